@@ -14,17 +14,17 @@ test.each([
   ['0.1234567890123456789', Number('0.1234567890123456789')],
   ['1234567890123456789.5', Number('1234567890123456789.5')],
   ['1234567890123456789e3', Number('1234567890123456789e3')],
-])('%s keeps what it says', (text, expected) => {
+])('parses %s without loss', (text, expected) => {
   expect(parseExact(text)).toEqual(expected)
 })
 
-test('what is no JSON stays none', () => {
+test('rejects invalid JSON that contains long integers', () => {
   expect(() => parseExact('{"a":1234567890123456789')).toThrow(SyntaxError)
   expect(() => parseExact('1234567890123456789 1234567890123456789')).toThrow(SyntaxError)
   expect(() => parseExact('"1234567890123456789')).toThrow(SyntaxError)
 })
 
-test('any JSON comes back as the same text', () => {
+test('any JSON round-trips to the same text', () => {
   const long = fc.bigInt({ min: 10n ** 16n, max: 2n ** 64n })
   const tree = fc.letrec((tie) => ({
     node: fc.oneof(

@@ -1,4 +1,4 @@
-// Coordinators, groups and topics of a cluster of three, on virtual time.
+// Tests coordinators, groups and topics on a three-node cluster, in virtual time.
 import { beforeAll, expect, test } from 'vitest'
 import { errors } from '../../protocol/errors.ts'
 import {
@@ -47,7 +47,7 @@ beforeAll(async () => {
   for (const group of GROUPS) await run(commitOffsets(client, group, OFFSETS))
 })
 
-test('each topic has its own outcome', async () => {
+test('topic operations return a separate result for each topic', async () => {
   const codes = async (work: ReturnType<typeof deleteTopics>) =>
     (await run(work)).map(({ errorCode }) => errorCode)
   const made = await run(createTopics(client, [{ name: 'new', numPartitions: 2 }, { name: 't' }]))
@@ -61,7 +61,7 @@ test('each topic has its own outcome', async () => {
   expect(await codes(deleteTopics(client, ['new']))).toEqual([errors.UNKNOWN_TOPIC_OR_PARTITION])
 })
 
-test('a question is repeated for the codes that it names, until patience ends', async () => {
+test('a coordinator request is retried for the listed error codes until it times out', async () => {
   const coordinator = new Coordinator(client, 'group', 'a', { patienceMs: 1000 })
   const ask = (codes: number[], retries: number[]) =>
     run(
@@ -77,7 +77,7 @@ test('a question is repeated for the codes that it names, until patience ends', 
   expect(await ask([moved], [])).toBe(moved)
 })
 
-test('groups of all nodes are listed, and found again when their coordinator has died', async () => {
+test('lists the groups of all brokers, and finds a group again after its coordinator dies', async () => {
   const listed = await run(listGroups(client))
   expect(new Set(listed.map(({ node }) => node))).toEqual(new Set([1, 2, 3]))
   const { groupId } = listed.find(({ node }) => node === 2)!

@@ -1,4 +1,4 @@
-// Consumers and producers on several brokers in memory, whose logs and addresses change.
+// Tests consumers and producers on an in-memory cluster whose logs and addresses change.
 import { expect, test } from 'vitest'
 import { Codecs } from '../../protocol/records/index.ts'
 import { deleteTopics } from '../../src/client/admin.ts'
@@ -18,7 +18,7 @@ const ONE_OF_EACH = ['offsets.topic', 'transaction.state.log'].flatMap((log) => 
   `${log}.replication.factor=1`,
 ])
 
-/** Node 1 is the only controller, and stays. */
+/** Node 1 is the only controller and stays up. */
 async function start({ set = [], ...options }: ClusterOptions) {
   const all = [...ONE_OF_EACH, 'transaction.state.log.min.isr=1', ...set]
   const cluster = await ClusterHarness.start({ voters: 1, set: all, ...options })
@@ -55,7 +55,7 @@ async function start({ set = [], ...options }: ClusterOptions) {
   }
 }
 
-test('after an unclean election a consumer goes back to where the logs part', async () => {
+test('after an unclean election a consumer rewinds to where the logs diverge', async () => {
   const set = ['unclean.leader.election.enable=true']
   const { cluster, consumer, send, poll, pass } = await start({ set })
   await cluster.createTopic('t', [2, 3])
@@ -77,23 +77,20 @@ test('after an unclean election a consumer goes back to where the logs part', as
   expect(await pass(strict.position(T0))).toBe(4)
 })
 
-test.each(['xy', 'wxyz'])(
-  'a topic that was made anew is read from its start: %s',
-  async (values) => {
-    const { cluster, clientOf, consumer, send, poll, pass } = await start({ nodes: 1 })
-    await cluster.createTopic('t', [1])
-    await send('abc')
-    const reader = consumer()
-    reader.assign([T0])
-    expect(await poll(reader)).toBe('abc')
-    await pass(deleteTopics(clientOf(), ['t']))
-    await cluster.createTopic('t', [1])
-    await send(values)
-    expect(await poll(reader)).toBe(values)
-  },
-)
+test.each(['xy', 'wxyz'])('a recreated topic is read from the beginning: %s', async (values) => {
+  const { cluster, clientOf, consumer, send, poll, pass } = await start({ nodes: 1 })
+  await cluster.createTopic('t', [1])
+  await send('abc')
+  const reader = consumer()
+  reader.assign([T0])
+  expect(await poll(reader)).toBe('abc')
+  await pass(deleteTopics(clientOf(), ['t']))
+  await cluster.createTopic('t', [1])
+  await send(values)
+  expect(await poll(reader)).toBe(values)
+})
 
-test('a coordinator that comes back at another address is found there', async () => {
+test('finds a coordinator that restarts at another address', async () => {
   let port = clientPort(2)
   const setOf = (id) => (id === 2 ? [`listeners=PLAINTEXT://127.0.0.1:${port}`] : [])
   const { cluster, clientOf, pass } = await start({ nodes: 2, setOf })
@@ -108,7 +105,7 @@ test('a coordinator that comes back at another address is found there', async ()
   await expect(pass(TransactionalProducer.open({ client, transactionalId }))).resolves.toBeDefined()
 })
 
-test('a member reads an assigned topic that the broker it asked did not know yet', async () => {
+test("a member reads an assigned topic that was missing from its broker's metadata", async () => {
   const { cluster, clientOf, consumer, send, poll, pass } = await start({ nodes: 2 })
   const nodeOf = (id) => pass(new Coordinator(clientOf(), 'group', id).find())
   let groupId = 'g'

@@ -38,7 +38,7 @@ function texts(records: readonly ConsumedRecord[]): string[] {
   return records.map(({ value }) => Buffer.from(value!).toString())
 }
 
-test('a dead bootstrap address is passed over, and an old ApiVersions is understood', async () => {
+test('skips a dead bootstrap address, and falls back to an older ApiVersions version', async () => {
   const { cluster, client } = await start()
   expect(cluster.asked).toEqual(['0 18v5', '0 18v4'])
   const reply = await cluster.run(client.send(Metadata, { topics: [] }))
@@ -48,7 +48,7 @@ test('a dead bootstrap address is passed over, and an old ApiVersions is underst
   expect(cluster.asked.at(-1)).toBe('0 3v4')
 })
 
-test('what is produced to partitions of several leaders is consumed in order', async () => {
+test('records produced to partitions with different leaders are consumed in order', async () => {
   const { cluster, client } = await start(3)
   const partitions = cluster.topic('words', [0, 1, 2])
   const words = Array.from({ length: 300 }, (_, index) => record(`${index}`, `key ${index % 7}`))
@@ -68,7 +68,7 @@ test('what is produced to partitions of several leaders is consumed in order', a
   }
 })
 
-test('many batches, the last of each reply cut, arrive whole and once', async () => {
+test('batches arrive complete and once, although each response ends in a partial batch', async () => {
   const { cluster, client } = await start()
   cluster.topic('t', [0])
   for (let i = 0; i < 10; i++) {
@@ -91,7 +91,7 @@ test('when the leader moves, producing and consuming follow it', async () => {
   expect(texts(found)).toEqual(['before', 'after'])
 })
 
-test('following goes on past the end until it is told to stop', async () => {
+test('follow continues past the log end until it is aborted', async () => {
   const { cluster, client } = await start()
   cluster.topic('t', [0])
   const stop = new AbortController()
@@ -110,7 +110,7 @@ test('following goes on past the end until it is told to stop', async () => {
   expect(found).toEqual(['one', 'two'])
 })
 
-test('an unknown topic is a KafkaError with its name', async () => {
+test('an unknown topic fails with a KafkaError that names the error code', async () => {
   const { cluster, client } = await start()
   await expect(cluster.run(client.topic('nothing'))).rejects.toMatchObject({
     name: 'KafkaError',
@@ -118,7 +118,7 @@ test('an unknown topic is a KafkaError with its name', async () => {
   })
 })
 
-test('a broker that is silent costs the request timeout, not more', async () => {
+test('a request to an unresponsive broker fails after the request timeout', async () => {
   const { cluster, client } = await start()
   cluster.isMute = true
   const before = cluster.clock.monotonic()
@@ -130,7 +130,7 @@ test('a broker that is silent costs the request timeout, not more', async () => 
   await cluster.run(client.metadata(null))
 })
 
-test('a broker that is frozen holds up one request, not all that follow', async () => {
+test('an unresponsive broker delays one request, not the following ones', async () => {
   const { cluster, client } = await start(3)
   await cluster.run(client.metadata(null))
   cluster.muteNode = 0
@@ -142,7 +142,7 @@ test('a broker that is frozen holds up one request, not all that follow', async 
   expect(cluster.clock.monotonic() - before).toBeLessThan(100)
 })
 
-test('after close nothing is sent, and what waits fails', async () => {
+test('close fails pending requests and rejects new ones', async () => {
   const { cluster, client } = await start()
   cluster.isMute = true
   const waiting = client.metadata(null)

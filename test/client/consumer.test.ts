@@ -1,4 +1,4 @@
-// The consumer on real brokers in memory: what polls return, and who has which partition when.
+// Tests the consumer on real in-memory brokers: poll results and partition assignment.
 import { expect, test } from 'vitest'
 import { CreatePartitions } from '../../protocol/api/37-create-partitions.ts'
 import { Codecs } from '../../protocol/records/index.ts'
@@ -62,7 +62,7 @@ function keepPolling(consumer) {
   return values
 }
 
-test('a poll keeps to its limits, and a commit covers only what was returned', async () => {
+test('a poll respects its limits, and a commit covers only the returned records', async () => {
   const { consumer, send, poll, pass } = await start()
   await send(0, 'aaaa', 'bb', 'cc', 'dd', 'e', 'f')
   const reader = consumer()
@@ -75,7 +75,7 @@ test('a poll keeps to its limits, and a commit covers only what was returned', a
   expect(await pass(reader.position(T0))).toBe(5)
 })
 
-test('a poll without records ends at its timeout, its signal, or the close', async () => {
+test('an empty poll ends on timeout, abort or close', async () => {
   const { bench, consumer, poll, pass } = await start()
   const reader = consumer()
   reader.assign([T0])
@@ -92,7 +92,7 @@ test('a poll without records ends at its timeout, its signal, or the close', asy
   expect(await last).toEqual([])
 })
 
-test('a busy partition does not starve another, and a paused one waits', async () => {
+test('a busy partition does not starve another, and a paused one is not read', async () => {
   const { consumer, send, poll, pass } = await start()
   await send(0, 'a1', 'a2', 'a3')
   await send(1, 'b1', 'b2')
@@ -107,7 +107,7 @@ test('a busy partition does not starve another, and a paused one waits', async (
   expect(await poll(reader)).toEqual(['a2', 'a3'])
 })
 
-test('a seek drops what was fetched, and what is on its way', async () => {
+test('a seek discards buffered and in-flight fetches', async () => {
   const { bench, consumer, send, poll } = await start()
   await send(0, 'a', 'b')
   bench.advance(1000)
@@ -130,7 +130,7 @@ test('a seek drops what was fetched, and what is on its way', async () => {
   expect(() => reader.subscribe(['t'])).toThrow('cannot use both subscribe() and assign()')
 })
 
-test('without a reset policy a poll names what has no offset, and a seek mends it', async () => {
+test('without a reset policy a poll reports partitions without an offset, until a seek', async () => {
   const { consumer, send, poll } = await start()
   await send(0, 'a')
   const reader = consumer({ reset: () => undefined })
@@ -142,7 +142,7 @@ test('without a reset policy a poll names what has no offset, and a seek mends i
   expect(await poll(reader)).toEqual(['a'])
 })
 
-test('a reader of committed records moves past aborted ones and markers', async () => {
+test('a read_committed consumer advances past aborted records and markers', async () => {
   const { bench, consumer, pass } = await start()
   const link = bench.link()
   createTopic(link, 'marked')
@@ -157,7 +157,7 @@ test('a reader of committed records moves past aborted ones and markers', async 
 })
 
 test.each(PROTOCOLS)(
-  '%s members hand partitions over, and no record comes twice',
+  '%s members hand over partitions without duplicating records',
   async (protocol) => {
     const { bench, consumer, send, pass } = await start()
     const [one, other] = [1, 2].map(() => consumer({ protocol, autoCommitIntervalMs: 60_000 }))
@@ -193,18 +193,21 @@ test.each(PROTOCOLS)('a %s member keeps its partitions until its next poll', asy
   expect((await pass(committedOffsets(client, 'g'))).get('t')!.get(0)).toBe(1)
 })
 
-test.each(PROTOCOLS)('a %s member that is not polled leaves, and comes back', async (protocol) => {
-  const { client, consumer, send, poll, pass } = await start()
-  const reader = consumer({ protocol, maxPollIntervalMs: 1000 })
-  await send(0, 'a')
-  reader.subscribe(['t'])
-  expect(await poll(reader)).toEqual(['a'])
-  await pass(client.sleep(1500))
-  expect(await pass(describeGroup(client, 'g'))).toMatchObject({ members: [] })
-  await expect(pass(reader.commit())).rejects.toMatchObject({ code: 'UNKNOWN_MEMBER_ID' })
-  await send(0, 'b')
-  expect(await poll(reader)).toEqual(['b'])
-})
+test.each(PROTOCOLS)(
+  'a %s member that stops polling leaves the group, and rejoins on the next poll',
+  async (protocol) => {
+    const { client, consumer, send, poll, pass } = await start()
+    const reader = consumer({ protocol, maxPollIntervalMs: 1000 })
+    await send(0, 'a')
+    reader.subscribe(['t'])
+    expect(await poll(reader)).toEqual(['a'])
+    await pass(client.sleep(1500))
+    expect(await pass(describeGroup(client, 'g'))).toMatchObject({ members: [] })
+    await expect(pass(reader.commit())).rejects.toMatchObject({ code: 'UNKNOWN_MEMBER_ID' })
+    await send(0, 'b')
+    expect(await poll(reader)).toEqual(['b'])
+  },
+)
 
 test.each(PROTOCOLS)('a %s member finds new partitions and topics', async (protocol) => {
   const { client, consumer, send, poll, pass } = await start()
@@ -225,7 +228,7 @@ test.each(PROTOCOLS)('a %s member finds new partitions and topics', async (proto
   expect(reader.assignment().map(({ topic }) => topic)).toEqual(['later', 'later'])
 })
 
-test('what the group refuses is told to the poll', async () => {
+test("a poll rejects with the group coordinator's error", async () => {
   const { client, poll } = await start()
   const protocol = { name: 'classic', sessionTimeoutMs: 2 ** 30 } as const
   const reader = new Consumer({ client, codecs, groupId: 'g', protocol })
@@ -233,7 +236,7 @@ test('what the group refuses is told to the poll', async () => {
   await expect(poll(reader)).rejects.toMatchObject({ code: 'INVALID_SESSION_TIMEOUT' })
 })
 
-test('a request on a connection that has just ended may be repeated, but not after a close', async () => {
+test('a request on a lost connection is retriable, but not after the client is closed', async () => {
   const { client, pass } = await start()
   const ask = () => pass(client.metadata([]).catch((error: unknown) => error))
   const link = await pass(client.link())
@@ -244,7 +247,7 @@ test('a request on a connection that has just ended may be repeated, but not aft
   expect(isPassing(await ask())).toBe(false)
 })
 
-test('a partition without a leader holds up no other, and is read when it has one', async () => {
+test('a leaderless partition does not block the others, and is read once it has a leader', async () => {
   const cluster = await ClusterHarness.start()
   await cluster.createTopic('t', [1], [2])
   const bootstrap = [1, 2, 3].map((node) => ({ host: '127.0.0.1', port: clientPort(node) }))

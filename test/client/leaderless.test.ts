@@ -1,4 +1,4 @@
-// One partition of a topic has no leader, as when the only node with its records is down.
+// Tests a topic in which one partition has no leader, as when its only replica is down.
 import { expect, test } from 'vitest'
 import { Codecs } from '../../protocol/records/index.ts'
 import { connectClient, Producer } from '../../src/client/index.ts'
@@ -25,7 +25,7 @@ async function start() {
   return { cluster, partitions, client, send, within, troubles }
 }
 
-test('records for the other partitions do not wait, and its own arrive when it is back', async () => {
+test('records for other partitions are not delayed, and the rest arrive once a leader returns', async () => {
   const { partitions, send, within, troubles } = await start()
   partitions[1].leader = -1
   const waiting = send(1)
@@ -33,21 +33,21 @@ test('records for the other partitions do not wait, and its own arrive when it i
     expect(await within(100, Promise.all([send(0), send(2)]))).toEqual([0, 2])
     expect(await within(500, waiting)).toBe('late')
   }
-  // Nobody is told that all is well while records wait.
+  // Recovery is not reported while records are still waiting.
   expect(new Set(troubles)).toEqual(new Set([true]))
   partitions[1].leader = 1
   expect(await within(2000, waiting)).toBe(1)
   expect(troubles.at(-1)).toBe(false)
 })
 
-test("records without a key go to the others, as with Java's producer", async () => {
+test("records without a key avoid the leaderless partition, as in Java's producer", async () => {
   const { partitions, send, within } = await start()
   partitions[1].leader = -1
   const sent = Array.from({ length: 4 }, () => send(null))
   expect(await within(100, Promise.all(sent))).toEqual([0, 2, 0, 2])
 })
 
-test('who follows the topic goes on with the others, and with it when it is back', async () => {
+test('Follower reads the other partitions, and resumes this one when its leader returns', async () => {
   const { cluster, partitions, client, send, within } = await start()
   const taken = []
   const follower = new Follower({

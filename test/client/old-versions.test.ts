@@ -63,7 +63,7 @@ test.each(['2.8', '1.0'] as const)(
   },
 )
 
-test('what a broker is too old for fails with a message that names the version', async () => {
+test('an operation that the broker is too old for fails with the required Kafka version', async () => {
   const { newClient, pass } = await startHarness()
   advertise(RELEASES['1.0'])
   await expect(pass(createTopics(newClient(), [{ name: 't' }]))).rejects.toThrow('Kafka 2.4')

@@ -13,6 +13,6 @@ test.each([
   expect(murmur2(Buffer.from(text))).toBe(expected)
 })
 
-test('a negative hash still gives a partition', () => {
+test('a negative hash still maps to a valid partition', () => {
   expect(partitionOfKey(Buffer.from('21'), 10)).toBe((-973_932_308 & 0x7fffffff) % 10)
 })

@@ -41,7 +41,7 @@ test('a pending record fails if the recreated topic lacks its explicit partition
   expect(error?.message).toBe('Topic t has no partition 5: UNKNOWN_TOPIC_OR_PARTITION')
 })
 
-test('3 MB for 8 partitions pass a broker that takes requests of 2 MB', async () => {
+test('3 MB for 8 partitions reach a broker that limits requests to 2 MB', async () => {
   const set = ['socket.request.max.bytes=2097152']
   const { create, newClient, pass } = await startHarness({ set })
   await create('t', 8)
@@ -95,7 +95,7 @@ test('a throttle beyond the request timeout is reported and duplicates nothing',
   expect(await pass(recordsOf(admin, 't'))).toHaveLength(2)
 })
 
-test('pending records fail when the client is closed under the producer', async () => {
+test("pending records fail when the producer's client is closed", async () => {
   const { newClient, pass } = await startHarness()
   const client = newClient()
   const sent = send(new Producer({ client }), 't', { value: 'v' })

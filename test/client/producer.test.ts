@@ -16,7 +16,10 @@ function passedOn(events: SocketEvents): SocketEvents {
   }
 }
 
-/** A network whose connections break when `breaks` says so: what arrives then is lost. */
+/**
+ * Returns a network that breaks a connection when `breaks` returns true, and loses the incoming
+ * bytes.
+ */
 function breaking(network: Network, breaks: () => boolean): Network {
   return {
     listen: (address, accept) => network.listen(address, accept),
@@ -59,7 +62,7 @@ async function readAll(client: Client, topic: string): Promise<string[]> {
   return records.map(({ key, value }) => `${String(key)} ${String(value)}`)
 }
 
-test('records of several keys arrive once and in order, and each is told', async () => {
+test('records with several keys arrive once and in order, and each callback is called', async () => {
   const { bench, client } = await start()
   const producer = new Producer({ client })
   const records = Array.from({ length: 2000 }, (_, i) => [`k${i % 7}`, `${i}`] as const)
@@ -74,7 +77,7 @@ test('records of several keys arrive once and in order, and each is told', async
 })
 
 test.each([1, 2, 3, 4])(
-  'answers that get lost neither lose, double nor reorder records (seed %i)',
+  'lost responses do not lose, duplicate or reorder records (seed %i)',
   async (seed) => {
     const random = seededRandom(seed)
     let left = 0
@@ -102,8 +105,10 @@ test.each([1, 2, 3, 4])(
   },
 )
 
-/** Says of some answered batches that their sequence was wrong, as a broker does that has forgotten the
- * producer. The answers are those of Produce 13 for one partition. */
+/**
+ * Rewrites some responses to report a sequence error, as a broker does that has lost the producer's
+ * state. Assumes Produce v13 responses for one partition.
+ */
 function forgetting({ network, clock }: BrokerHarness, forgets: () => boolean): Network {
   const [topicIdAt, errorCodeAt, length] = [10, 31, 80]
   return {
@@ -114,7 +119,7 @@ function forgetting({ network, clock }: BrokerHarness, forgets: () => boolean): 
         if (isProduced && chunk[topicIdAt - 1] === 2 && chunk[topicIdAt + 16] === 2 && forgets()) {
           chunk.writeInt16BE(errors.OUT_OF_ORDER_SEQUENCE_NUMBER, errorCodeAt)
         }
-        // On its way for longer than a second attempt waits.
+        // Delays the response for longer than the retry backoff.
         const late = Buffer.from(chunk)
         clock.at(clock.monotonic() + 25, () => events.bytes(late))
       }
@@ -124,7 +129,7 @@ function forgetting({ network, clock }: BrokerHarness, forgets: () => boolean): 
 }
 
 test.each([1, 2, 3])(
-  'a forgotten producer loses nothing and keeps the order (seed %i)',
+  'a producer whose state the broker lost keeps all records in order (seed %i)',
   async (seed) => {
     const random = seededRandom(seed)
     const bench = await BrokerHarness.start({ set: ['num.partitions=1'] })
@@ -134,7 +139,7 @@ test.each([1, 2, 3])(
     const sent: Promise<(string | null)[]>[] = []
     for (let i = 0; i < 200; i++) {
       sent.push(sendAll(producer, 't', [['k', `${i}`]]))
-      // Records come while others wait for their second attempt.
+      // New records are sent while others are waiting for a retry.
       await passing(
         bench,
         new Promise((resolve) => bench.clock.at(bench.clock.monotonic() + 7, () => resolve(null))),
@@ -147,7 +152,7 @@ test.each([1, 2, 3])(
   },
 )
 
-test('a record that is too large is refused alone; those around it arrive', async () => {
+test('an oversized record fails alone, and the records around it arrive', async () => {
   const { bench, client } = await start(['message.max.bytes=2000'])
   const producer = new Producer({ client })
   const large = 'x'.repeat(3000)
@@ -161,7 +166,7 @@ test('a record that is too large is refused alone; those around it arrive', asyn
   expect(found).toEqual(records.filter((_, i) => i !== 7).map(([k, v]) => `${k} ${v}`))
 })
 
-test('a name that is no topic is refused, and other topics go on', async () => {
+test('an invalid topic name is rejected without affecting other topics', async () => {
   const { bench, client } = await start()
   const producer = new Producer({ client })
   const refused = await passing(bench, sendAll(producer, 'a b', [['k', 'v']]))
@@ -169,7 +174,7 @@ test('a name that is no topic is refused, and other topics go on', async () => {
   expect(await passing(bench, sendAll(producer, 't', [['k', 'v']]))).toEqual([null])
 })
 
-test('after close every record is told that it may not have arrived', async () => {
+test('close fails pending records and all later ones', async () => {
   const { bench, client } = await start()
   const producer = new Producer({ client })
   const sent = sendAll(producer, 't', [['k', 'v']])

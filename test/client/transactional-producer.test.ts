@@ -1,4 +1,4 @@
-// Transactions on a real broker in memory, in both versions of their protocol.
+// Tests transactions on a real in-memory broker, with both versions of the transaction protocol.
 import { describe, expect, test } from 'vitest'
 import { Codecs } from '../../protocol/records/index.ts'
 import {
@@ -15,7 +15,10 @@ const [PRODUCE, ADD_PARTITIONS, END_TXN] = [0, 24, 26]
 const NOBODY = { memberId: '', generationId: -1 }
 const OFFSET = [{ topic: 't', partition: 0, offset: 7 }]
 
-/** Notes the API of each write, and ends the connection instead of the answer to those in `lost`. */
+/**
+ * Records the API key of each request, and closes the connection instead of delivering the response
+ * for the APIs in `lost`.
+ */
 function watched(network: Network, sent: number[], lost: number[]): Network {
   return {
     listen: (address, accept) => network.listen(address, accept),
@@ -74,7 +77,7 @@ describe.each([
       ),
     )
 
-  test('records and offsets count with the commit, and not after an abort', async () => {
+  test('records and offsets take effect on commit, and not after an abort', async () => {
     const { open, pass, committed, sent } = await start()
     const producer = await open()
     await pass(producer.commit())
@@ -92,7 +95,7 @@ describe.each([
     expect(sent.includes(ADD_PARTITIONS)).toBe(protocol === 1)
   })
 
-  test('answers that get lost neither lose nor double a record', async () => {
+  test('lost responses neither lose nor duplicate a record', async () => {
     const { open, pass, committed, lost } = await start()
     const producer = await open()
     for (const value of 'ab') {
@@ -104,7 +107,7 @@ describe.each([
     expect(await committed()).toEqual(['ab', undefined])
   })
 
-  test('a refused record fails the commit, and the next transaction works', async () => {
+  test('a rejected record fails the commit, and the next transaction succeeds', async () => {
     const { open, pass, committed } = await start()
     const producer = await open()
     void send(producer, 'x')
@@ -121,7 +124,7 @@ describe.each([
     expect(await committed()).toEqual(['ab', undefined])
   })
 
-  test('the next producer with the id ends what was open, and fences the first', async () => {
+  test('a new producer with the same id aborts the open transaction and fences the old one', async () => {
     const { open, pass, committed } = await start()
     const first = await open()
     await pass(send(first, 'x'))
@@ -132,7 +135,7 @@ describe.each([
     expect(await committed()).toEqual(['a', undefined])
   })
 
-  test('a member that its group has left behind commits nothing', async () => {
+  test('a member with a stale generation cannot commit', async () => {
     const { client, open, pass, committed } = await start()
     const producer = await open()
     await pass(send(producer, 'x'))

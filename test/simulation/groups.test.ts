@@ -1,17 +1,17 @@
-// Fixed seeds of the short runs. `npm run sim -- --groups --seed N` shows one of them, and
-// test/broken-rules plays this file with more seeds.
+// Runs the short group simulations with fixed seeds. `npm run sim -- --groups --seed N` shows one
+// run, and test/broken-rules runs this file with more seeds.
 import { expect, test } from 'vitest'
 import { scenes } from '../../src/simulation/scenes/scenes.ts'
 import { playShortRun } from '../../src/simulation/short-run.ts'
 import { seedsOf } from '../support/seeds.ts'
 
-test.each(seedsOf(1, 4 * scenes.length))('seed %i: clients recover by themselves', async (seed) => {
+test.each(seedsOf(1, 4 * scenes.length))('seed %i: clients recover automatically', async (seed) => {
   const { failure, timeline } = await playShortRun(seed)
   if (failure === undefined) return
   throw new Error(`${failure.message}\n${timeline.slice(-40).join('\n')}`, { cause: failure })
 })
 
-test('a seed plays the same short run again', async () => {
+test('the same seed reproduces the same short run', async () => {
   const { timeline } = await playShortRun(1)
   expect((await playShortRun(1)).timeline).toEqual(timeline)
 })

@@ -1,4 +1,4 @@
-// What the simulation holds against a cluster whose share group breaks a promise.
+// Tests the simulation's checker for violations of share group guarantees.
 import { beforeEach, expect, test } from 'vitest'
 import { ShareLedger, type ShareLedgerOptions } from '../../src/simulation/checks/share-ledger.ts'
 
@@ -33,7 +33,7 @@ beforeEach(() => {
   })
 })
 
-/** Record 7 comes to a member. */
+/** Delivers record 7 to a member. */
 function give(stay, count = 1): void {
   const question = ledger.asks(stay, [0])
   now += 10
@@ -47,7 +47,7 @@ function say(stay, said): void {
   now += 10
 }
 
-test('a record is free again when its lock has run out, or its member is gone', () => {
+test('a record may be redelivered after its lock expires or its member leaves', () => {
   const [a, b, c] = [ledger.begin(1), ledger.begin(1), ledger.begin(1)]
   give(a)
   now += LOCK_MS
@@ -57,23 +57,26 @@ test('a record is free again when its lock has run out, or its member is gone', 
   expect(complaints).toEqual([])
 })
 
-test('a record has one owner', () => {
+test('reports a record that has two owners', () => {
   const [a, b] = [ledger.begin(1), ledger.begin(1)]
   give(a)
   give(b, 2)
   expect(complaints).toEqual(['t-0: record 7 was delivered while its previous lock was still held'])
 })
 
-test.each(['accept', 'reject'])('after a confirmed %s a record never comes again', (said) => {
-  const a = ledger.begin(1)
-  give(a)
-  say(a, said)
-  partition.leaderEpoch = image.leaderEpoch = 2
-  give(ledger.begin(1), 2)
-  expect(complaints).toEqual(['t-0: record 7 was redelivered after it had been accepted or rejected'])
-})
+test.each(['accept', 'reject'])(
+  'reports a record that is redelivered after a confirmed %s',
+  (said) => {
+    const a = ledger.begin(1)
+    give(a)
+    say(a, said)
+    partition.leaderEpoch = image.leaderEpoch = 2
+    give(ledger.begin(1), 2)
+    expect(complaints).toEqual(['t-0: record 7 was redelivered after it had been accepted or rejected'])
+  },
+)
 
-test('a former leader may still give it out', () => {
+test('allows a former leader to redeliver an accepted record', () => {
   const a = ledger.begin(1)
   give(a)
   say(a, 'accept')
@@ -82,7 +85,7 @@ test('a former leader may still give it out', () => {
   expect(complaints).toEqual([])
 })
 
-test('each delivery counts, up to the limit; what a leader did not write down is forgotten', () => {
+test('delivery counts rise up to the limit, but a new leader may lose unpersisted counts', () => {
   const a = ledger.begin(1)
   give(a)
   say(a, 'release')
@@ -110,7 +113,7 @@ function loseAnswers(count): void {
   }
 }
 
-test('a record that nobody has accepted is missing, unless it came as often as it may', () => {
+test('an unaccepted record is missing unless it has reached the delivery limit', () => {
   give(ledger.begin(1))
   loseAnswers(1)
   startsAt(8)
@@ -118,7 +121,7 @@ test('a record that nobody has accepted is missing, unless it came as often as i
   expect(ledger.missing(storedAt(7))).toBe(complaint)
 })
 
-test('answers that were lost may have held a record, but no earlier or later one', () => {
+test('lost responses count as possible deliveries only for records available at that time', () => {
   startsAt(7)
   loseAnswers(3)
   now += 10_000
@@ -131,7 +134,7 @@ test('answers that were lost may have held a record, but no earlier or later one
   ])
 })
 
-test('a record whose acknowledgement was refused is missing until it is written as done', () => {
+test('a record whose acknowledgement was rejected is missing until it is persisted as done', () => {
   const a = ledger.begin(1)
   give(a)
   ledger.speaks(a, [{ partition: 0, offset: 7, said: 'accept' }])

@@ -1,32 +1,36 @@
-// Fixed seeds of the simulation, in short. `npm run sim -- --seed N` shows one of them, and
-// `npm run verify sim` plays many new ones.
+// Runs short simulations with fixed seeds. `npm run sim -- --seed N` shows one run, and `npm run
+// verify sim` runs many new seeds.
 import { expect, test } from 'vitest'
 import { seedsOf } from '../support/seeds.ts'
 import { simulate, type SimulationOptions } from '../../src/simulation/simulation.ts'
 
 const MINUTES = 0.2
 
-test.each(seedsOf(1, 30))('seed %i: a cluster under faults keeps its promises', (seed) =>
+test.each(seedsOf(1, 30))('seed %i: a cluster keeps its guarantees under faults', (seed) =>
   play({ seed, minutes: MINUTES }),
 )
 
-test.each(seedsOf(31, 5))('seed %i: so it does while partitions move', (seed) =>
-  play({ seed, minutes: MINUTES, nodes: 5, moves: true }),
+test.each(seedsOf(31, 5))(
+  'seed %i: a cluster keeps its guarantees during partition reassignments',
+  (seed) => play({ seed, minutes: MINUTES, nodes: 5, moves: true }),
 )
 
-test.each(seedsOf(41, 5))('seed %i: so it does with eligible leader replicas', (seed) =>
-  play({ seed, minutes: MINUTES, elr: true }),
+test.each(seedsOf(41, 5))(
+  'seed %i: a cluster keeps its guarantees with eligible leader replicas',
+  (seed) => play({ seed, minutes: MINUTES, elr: true }),
 )
 
-test.each(seedsOf(51, 5))('seed %i: so it does while controllers get and lose votes', (seed) =>
-  play({ seed, minutes: MINUTES, voters: true }),
+test.each(seedsOf(51, 5))(
+  'seed %i: a cluster keeps its guarantees while voters are added and removed',
+  (seed) => play({ seed, minutes: MINUTES, voters: true }),
 )
 
-test.each(seedsOf(61, 3))('seed %i: so it does with two log directories', (seed) =>
-  play({ seed, minutes: MINUTES, dirs: true }),
+test.each(seedsOf(61, 3))(
+  'seed %i: a cluster keeps its guarantees with two log directories',
+  (seed) => play({ seed, minutes: MINUTES, dirs: true }),
 )
 
-test.each([2002])('seed %i: so it does for a whole minute', (seed) =>
+test.each([2002])('seed %i: a cluster keeps its guarantees for a whole minute', (seed) =>
   play({ seed, minutes: 1, moves: true }),
 )
 
@@ -38,14 +42,14 @@ async function play(options: SimulationOptions): Promise<void> {
   expect(records).toBeGreaterThan(0)
 }
 
-test('a seed plays the same run however often the checker looks', async () => {
+test('a seed produces the same run regardless of how often the checker runs', async () => {
   const first = await simulate({ seed: 7, minutes: MINUTES })
   const second = await simulate({ seed: 7, minutes: MINUTES, lookMs: 7 })
   expect(eventsOf(second)).toEqual(eventsOf(first))
   expect(second.records).toBe(first.records)
 })
 
-test('one more act changes only what follows from it', async () => {
+test('an extra action changes the timeline but not the injected faults', async () => {
   let isDone = false
   const first = await simulate({ seed: 7, minutes: MINUTES })
   const second = await simulate({
@@ -63,7 +67,7 @@ test('one more act changes only what follows from it', async () => {
   expect(faultsOf(second)).toEqual(faultsOf(first))
 })
 
-/** Without what the checker noted when it looked. */
+/** Returns the timeline without the checker's own entries. */
 function eventsOf({ timeline }) {
   return timeline.filter((line) => !/ node \d leads /.test(line))
 }

@@ -1,11 +1,11 @@
-// The simulated network where it has to behave as sockets of an operating system do.
+// Tests that the simulated network behaves like operating system sockets.
 import { expect, test } from 'vitest'
 import { VirtualClock } from '../../base/virtual-clock.ts'
 import { NodeNetwork, Wires } from '../../src/simulation/wires.ts'
 
 const [CLIENT, SERVER, PORT] = [100, 1, 9001]
 
-test('a connection that is given up is closed, though the news of its end is still on its way', async () => {
+test('a destroyed connection closes locally before the peer learns of it', async () => {
   const clock = new VirtualClock()
   const wires = new Wires(clock)
   const told: string[] = []
@@ -17,7 +17,7 @@ test('a connection that is given up is closed, though the news of its end is sti
   let server
   await new NodeNetwork(wires, SERVER, clock).listen({ host: 'a', port: PORT }, (socket) => {
     server = socket
-    // As of a broker that does not serve yet.
+    // Behaves like a broker that is not serving requests yet.
     socket.pause()
     return events('server')
   })

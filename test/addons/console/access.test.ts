@@ -1,4 +1,4 @@
-// ACLs and users in the console, and the ACLs that its form stands for.
+// Tests ACLs and users in the console, and the ACLs that its form generates.
 import { expect, test } from 'vitest'
 import { calls } from '../../../src/addons/console/calls.ts'
 import { MUTATING_CALLS } from '../../../src/addons/console/contract.ts'
@@ -11,7 +11,7 @@ const GUARDED = [
 ]
 const CONSUMER = { ...NEW_ACL, principal: 'alice', name: 'shop-*', second: '*' }
 
-test('a form stands for the ACLs that kafka-acls gives a consumer and a producer', () => {
+test('the form generates the same ACLs as kafka-acls for a consumer and a producer', () => {
   const said = (form) => aclsOf(form).map((acl) => `${acl.operation} ${resourceText(acl)}`)
   expect(said(CONSUMER)).toEqual([
     'READ topics with the prefix shop-',
@@ -33,7 +33,7 @@ test('a form stands for the ACLs that kafka-acls gives a consumer and a producer
   ])
 })
 
-test('ACLs are added, and deleted one at a time whatever the request says', async () => {
+test('adds ACLs, and deletes only one at a time, rejecting wildcard filters', async () => {
   const bench = await ConsoleHarness.start(GUARDED)
   const acls = aclsOf(CONSUMER)
   await bench.ask('createAcls', { acls })
@@ -50,7 +50,7 @@ test('ACLs are added, and deleted one at a time whatever the request says', asyn
   await expect(bench.ask('createAcls', wrong)).rejects.toThrow('1 of 2 ACLs were not added')
 })
 
-test('a new password leaves no old one behind, and a cluster may have no ACLs at all', async () => {
+test('a new password replaces all old credentials, and ACLs are null without an authorizer', async () => {
   const bench = await ConsoleHarness.start()
   expect(await bench.ask('acls', {})).toEqual({ acls: null })
   const both = ['SCRAM-SHA-256', 'SCRAM-SHA-512'] as const
@@ -65,7 +65,7 @@ test('a new password leaves no old one behind, and a cluster may have no ACLs at
   )
 })
 
-test('every call whose name says that it changes something is refused with --read-only', () => {
+test('the calls that --read-only rejects are exactly those whose names imply a change', () => {
   const changing = Object.keys(calls).filter((name) => {
     return /^(create|delete|empty|copy|add|set(?!tings)|change|abort|reset|write|produce)/.test(
       name,

@@ -14,7 +14,7 @@ async function watched() {
   return { bench, link }
 }
 
-test('a client is listed with its library and what it asks', async () => {
+test('lists a client with its library and its requests', async () => {
   const { bench, link } = await watched()
   for (let i = 0; i < 20; i++) link.ask(Metadata, 9, { topics: [] })
   const { clients, refusals } = await bench.ask('clients', {})
@@ -34,7 +34,7 @@ test('a client is listed with its library and what it asks', async () => {
   expect((await bench.ask('clients', {})).clients).toEqual([])
 })
 
-test('a refusal deep in a reply names error, topic, client and what to do', async () => {
+test('reports an error nested in a response with its topic, client and advice', async () => {
   const { bench, link } = await watched()
   const topic = { name: 'orders', numPartitions: 1, replicationFactor: 3 }
   link.ask(CreateTopics, 5, {
@@ -56,7 +56,7 @@ test('a refusal deep in a reply names error, topic, client and what to do', asyn
   expect(await bench.ask('cluster', {})).toMatchObject({ refused: 1 })
 })
 
-test('where the reply does not say what it is about, the request does', async () => {
+test('takes the subject of an error from the request if the response does not name it', async () => {
   const { bench, link } = await watched()
   const member = { groupId: 'billing', memberId: '', protocolType: 'consumer' }
   const protocols = [{ name: 'range', metadata: Buffer.alloc(0) }]
@@ -66,7 +66,7 @@ test('where the reply does not say what it is about, the request does', async ()
   ])
 })
 
-test('a closed connection is a refusal with its reason', async () => {
+test('reports a connection that the broker closed as an error, with the reason', async () => {
   const { bench, link } = await watched()
   link.bytes(Buffer.from('GET / HTTP/1.1\r\n\r\n'))
   bench.broker.settle()
@@ -87,12 +87,12 @@ test.each([
   expect(adviceFor({ error: null, message } as never)).toContain(advice)
 })
 
-test('of other clusters nothing is known', async () => {
+test('has no client list for an external cluster', async () => {
   const bench = await ConsoleHarness.start()
   expect(await bench.ask('clients', {})).toMatchObject({ clients: null, refusals: [] })
 })
 
-test('segments are those of the broker, whose files may be in memory', async () => {
+test('lists segments through the broker, so that in-memory files work too', async () => {
   const bench = await ConsoleHarness.ofBroker()
   await bench.create('t', 1, { 'segment.bytes': '1048576' })
   const value = Buffer.alloc(600_000)

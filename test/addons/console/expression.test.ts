@@ -51,7 +51,7 @@ test.each([
   ['-value.id == -1152921504606846977', true],
   ['value.id / 2 > value.amount && typeof value.id == "number"', true],
   ['`${value.id}` == "1152921504606846977" && /77$/.test(value.id)', true],
-])('%s is %s', (text, expected) => {
+])('%s evaluates to %s', (text, expected) => {
   expect(compileExpression(text).matches(SUBJECT)).toBe(expected)
 })
 
@@ -62,7 +62,7 @@ test.each([
   'value.items.constructor',
   'value["constructor"]',
   'value.toString',
-])('%s leads nowhere', (text) => {
+])('%s does not match', (text) => {
   expect(compileExpression(text).matches(SUBJECT)).toBe(false)
 })
 
@@ -77,6 +77,6 @@ test.each([
   ['value.items.some(function (i) { return i })', /this syntax is not supported/],
   ['this', /this syntax is not supported/],
   ['() => { while (true); }', /only arrow functions such as/],
-])('%s is refused', (text, sentence) => {
+])('rejects the expression %s', (text, sentence) => {
   expect(() => compileExpression(text)).toThrow(sentence)
 })

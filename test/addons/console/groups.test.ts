@@ -1,4 +1,5 @@
-// Groups in the console: members, lag and resets, in the classic and the consumer protocol.
+// Tests groups in the console: members, lag and offset resets, for the classic and consumer
+// protocols.
 import { expect, test } from 'vitest'
 import { ShareGroupHeartbeat } from '../../../protocol/api/76-share-group-heartbeat.ts'
 import { commitOffsets, ConsumerProtocolMember, GroupMember } from '../../../src/client/index.ts'
@@ -15,7 +16,7 @@ async function start() {
   return { bench, client, pass }
 }
 
-test('a group without members goes where it is told, one with members stays', async () => {
+test('resets the offsets of an empty group, but not of a group with members', async () => {
   const { bench, client, pass } = await start()
   await pass(commitOffsets(client, 'idle', new Map([['t', new Map([[0, 0]])]])))
   await pass(new GroupMember(client, 'busy', ['t']).join())
@@ -38,7 +39,7 @@ test('a group without members goes where it is told, one with members stays', as
   await bench.broker.stop()
 })
 
-test('the lag of a group that has committed nothing is unknown, unless there is nothing to read', async () => {
+test('the lag of a group without committed offsets is unknown, unless the topic is empty', async () => {
   const { bench, client, pass } = await start()
   await pass(client.topic('empty', true))
   await pass(new GroupMember(client, 'new', ['t']).join())
@@ -74,14 +75,14 @@ test('the lag of a share group is unknown until a record is acknowledged', async
   await bench.broker.stop()
 })
 
-test('a member says what it is to give up, and another one what it waits for', async () => {
+test('shows which partitions a member must revoke and another member is waiting for', async () => {
   const { bench, client, pass } = await start()
   const [first, second] = ['one', 'two'].map((memberId) => {
     return new ConsumerProtocolMember(client, 'modern', { memberId, topics: ['t'] })
   })
   await pass(first!.join())
   await pass(second!.join())
-  // A group gets a new assignment after a second.
+  // The group computes a new assignment after one second.
   await pass(client.sleep(1500))
   await pass(second!.heartbeat())
   const { type, epoch, members } = await bench.ask('group', { group: 'modern' })

@@ -1,4 +1,5 @@
-// Files as people have them: read as they are meant, or refused with the line and the reason.
+// Tests the import of real-world files. Each is either parsed correctly or rejected with the line
+// number and the reason.
 import { expect, test } from 'vitest'
 import { NoResponseError } from '../../../src/addons/console/page/no-response.ts'
 import { draftsIn } from '../../../src/addons/console/page/import-lines.ts'
@@ -11,7 +12,7 @@ import {
 
 const { signal } = new AbortController()
 
-/** A file that comes in pieces of so many bytes. */
+/** Returns a file that streams in chunks of `pieceBytes` bytes. */
 function fileOf(name: string, text: string, pieceBytes = Infinity): File {
   const bytes = Buffer.from(text)
   const step = Math.min(pieceBytes, bytes.length)
@@ -71,19 +72,19 @@ test.each([
   }
 })
 
-test('lines that are arrays stay values', async () => {
+test('imports a line that is a JSON array as one value', async () => {
   expect(await valuesOf('x.json', '[1,2]\n[3]')).toEqual(['[1,2]', '[3]'])
   expect(await valuesOf('x.jsonl', '[1,2]\n')).toEqual(['[1,2]'])
   expect(await valuesOf('x.json', '[1, "]", [2], true]')).toEqual(['1', ']', '[2]', 'true'])
 })
 
-test('values keep their numbers as they are written, and their spaces', async () => {
+test('preserves number formatting and whitespace in values', async () => {
   const value = '{"2":1.10,"1":[0.12345678901234567890,1e400],"value":"a, }"}'
   expect(await valuesOf('x.json', `{"key": {"value": 1}, "value": ${value}}`)).toEqual([value])
   expect(await valuesOf('x.csv', 'key,value,offset\na, b ,1')).toEqual([' b '])
 })
 
-test('fields that a record has no place for are named, and can be kept in its value', async () => {
+test('reports unknown fields as ignored, and can keep them in the record value', async () => {
   const json = '{"id":"1","value":"5","Unit":"kg"}'
   for (const [name, text] of [
     ['x.jsonl', json],
@@ -103,7 +104,7 @@ test.each([
   ['1,709,634,600,000', 1_709_634_600_000],
   ['1709634600000.0', 1_709_634_600_000],
   ['-1', null],
-])('the timestamp %s', async (text, time) => {
+])('parses the timestamp %s', async (text, time) => {
   expect((await read(fileOf('x.csv', `value;timestamp\nv;${text}`)))[0].timestamp).toBe(time)
 })
 
@@ -120,11 +121,11 @@ test.each([
   ['x.json', `[${A},\n${B}`, 'no closing bracket'],
   ['x.jsonl', `${A}\n{"value":"a}\n${B}`, 'line 2: the text is not valid JSON'],
   ['x.jsonl', '{"value":1,"headers":"a=b"}', 'headers must have the form'],
-])('%s with %j is refused', async (name, text, why) => {
+])('rejects %s with the content %j', async (name, text, why) => {
   await expect(read(fileOf(name, text))).rejects.toThrow(why)
 })
 
-test('an import that fails again and again writes each record once', async () => {
+test('an import that is resumed after repeated failures writes each record once', async () => {
   const values = Array.from({ length: 4500 }, (_, n) => `${n}`)
   const file = fileOf('x.jsonl', values.join('\n'))
   const refusals = new Set(['1', '1999', '3500', '4499'])
@@ -133,7 +134,7 @@ test('an import that fails again and again writes each record once', async () =>
   const write = async (records) => {
     if (++calls === 2) throw new Error('refused as a whole')
     const texts = records.map(({ value }) => value.text)
-    // As one partition of two: the other one goes on.
+    // Behaves like a topic with two partitions, where one fails and the other continues.
     const index = texts.findIndex((text) => refusals.delete(text))
     const left = [...texts.keys()].filter(
       (at) => index >= 0 && at >= index && (at - index) % 2 === 0,
@@ -156,7 +157,7 @@ test('an import that fails again and again writes each record once', async () =>
   expect(said).toEqual(['Record 2 was rejected. No.', 'refused as a whole', ...refused])
 })
 
-test('the oldest time of a file is known before it is imported, and can be given up', async () => {
+test('reports the oldest timestamp before the import, and can discard timestamps', async () => {
   const file = fileOf('x.csv', 'value,timestamp\na,1766275200\nb,\nc,1766275200000')
   const found = await summarizeFile(file, false, signal)
   expect(found.oldest).toBe(1_766_275_200)
@@ -170,7 +171,7 @@ test('the oldest time of a file is known before it is imported, and can be given
   expect(times).toEqual([null, null, null])
 })
 
-test('records whose answer was lost are neither counted as written nor as refused', async () => {
+test('counts records whose response was lost as uncertain, not as written or rejected', async () => {
   const file = fileOf('x.jsonl', '1\n2')
   let progress = fromTheStart(await summarizeFile(file, false, signal))
   const write = () => Promise.reject(new NoResponseError())

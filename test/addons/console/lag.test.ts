@@ -1,10 +1,13 @@
-// What is left for a group to read, and where a reset takes it: only from what is known.
+// Tests consumer lag and offset resets. Neither guesses at offsets that are unknown.
 import { expect, test } from 'vitest'
 import { commitOffsets } from '../../../src/client/index.ts'
 import { TxnProducer } from '../../support/txn-producer.ts'
 import { ConsoleHarness, record } from './console-harness.ts'
 
-/** Two partitions of 100 records; the group has read 10 of the first, and never seen the second. */
+/**
+ * Creates two partitions of 100 records. The group has committed offset 10 in the first and nothing
+ * in the second.
+ */
 async function start() {
   const bench = await ConsoleHarness.start()
   await bench.create('t', 2)
@@ -17,7 +20,7 @@ async function start() {
   return bench
 }
 
-/** As the group, the list of groups and the topic tell it. */
+/** Returns the lag as reported by the group page, the group list and the topic page. */
 async function lags(bench: ConsoleHarness) {
   const told = [
     await bench.ask('group', { group: 'g' }),
@@ -27,7 +30,7 @@ async function lags(bench: ConsoleHarness) {
   return told.map(({ lag, unknownLags }) => [lag, unknownLags])
 }
 
-test('a shift leaves out a partition in which the group has no offset', async () => {
+test('a shift skips a partition in which the group has no committed offset', async () => {
   const bench = await start()
   const wish = {
     group: 'g',
@@ -47,7 +50,7 @@ test('a shift leaves out a partition in which the group has no offset', async ()
   )
 })
 
-test('a time behind the last record leads to the end, and says so', async () => {
+test('a reset to a time after the last record goes to the log end offset, with a note', async () => {
   const bench = await start()
   const target = { to: 'time', time: bench.broker.clock.now() + 1000 } as const
   const wish = { group: 'g', topic: 't', partitions: [0], target }
@@ -56,7 +59,7 @@ test('a time behind the last record leads to the end, and says so', async () => 
   ])
 })
 
-test('the lag of a group without members counts the partitions that it leaves out', async () => {
+test('the lag of an empty group reports how many partitions have no committed offset', async () => {
   const bench = await start()
   expect(await lags(bench)).toEqual([
     [90, 1],
@@ -65,7 +68,7 @@ test('the lag of a group without members counts the partitions that it leaves ou
   ])
 })
 
-test('records that were deleted are not left to read', async () => {
+test('deleted records do not count as lag', async () => {
   const bench = await start()
   await bench.ask('emptyTopic', { topic: 't' })
   expect(await lags(bench)).toEqual([
@@ -75,7 +78,7 @@ test('records that were deleted are not left to read', async () => {
   ])
 })
 
-test('transaction markers and aborted records are not lag', async () => {
+test('transaction markers and aborted records do not count as lag', async () => {
   const bench = await ConsoleHarness.start()
   await bench.create('t', 1)
   const producer = new TxnProducer(bench.broker.link(), 'payments')

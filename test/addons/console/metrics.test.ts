@@ -7,10 +7,12 @@ import { metricsText, textOf } from '../../../src/addons/console/metrics.ts'
 import { gauge } from '../../../src/telemetry/families.ts'
 import { ConsoleHarness, record } from './console-harness.ts'
 
-/** What the queries of Confluent's dashboards "Kafka Cluster - KRaft" and "Kafka Topics - KRaft" name,
- * with the labels that they choose and group by. `job`, `env` and `instance` are Prometheus' own. Not
- * here are figures that Apache Kafka does not have either: of tiered storage at Confluent, and of stray
- * partitions. */
+/**
+ * The metrics that Confluent's dashboards "Kafka Cluster - KRaft" and "Kafka Topics - KRaft" query,
+ * with the labels that they filter and group by. Prometheus itself adds `job`, `env` and
+ * `instance`. The list omits metrics that Apache Kafka does not have either: those for Confluent's
+ * tiered storage and for stray partitions.
+ */
 const DASHBOARD = `
 jvm_gc_collection_seconds_sum
 jvm_memory_bytes_max area
@@ -67,7 +69,7 @@ kafka_server_socketservermetrics_connection_creation_rate listener
 kafka_server_socketservermetrics_connections client_software_name client_software_version
 process_cpu_seconds_total`
 
-/** Labels and value of each sample, by name. */
+/** Returns the labels and value of each sample, by metric name. */
 function samplesIn(text: string) {
   const samples = new Map<string, { labels: Record<string, string>; value: number }[]>()
   for (const line of text.split('\n').filter((each) => each !== '' && !each.startsWith('#'))) {
@@ -107,7 +109,7 @@ async function busyBroker() {
   return bench
 }
 
-test('a dashboard for Kafka finds all that it asks for', async () => {
+test('exports every metric that the Kafka dashboards query', async () => {
   const bench = await busyBroker()
   const samples = samplesIn(
     (await bench.run(metricsText(bench.around))) +
@@ -123,7 +125,7 @@ test('a dashboard for Kafka finds all that it asks for', async () => {
   expect(missing).toEqual([])
 })
 
-test('the figures are those of what happened', async () => {
+test("metric values reflect the broker's activity", async () => {
   const bench = await busyBroker()
   const sum = await sumsOf(bench)
   expect(sum('kafka_server_brokertopicmetrics_messagesinpersec', { topic: 'orders' })).toBe(3)
@@ -141,7 +143,7 @@ test('the figures are those of what happened', async () => {
   ).toBe(1)
 })
 
-test('a partition needs no more replicas in sync than it has', async () => {
+test('a partition with fewer replicas than min.insync.replicas is not under min ISR', async () => {
   const bench = await ConsoleHarness.ofBroker(['min.insync.replicas=2'])
   await bench.create('orders', 1)
   const sum = await sumsOf(bench)
@@ -149,7 +151,7 @@ test('a partition needs no more replicas in sync than it has', async () => {
   expect(sum('kafka_server_replicamanager_underminisrpartitioncount')).toBe(0)
 })
 
-test('refused writes and reads are in the totals; only unusual ones count as failed', async () => {
+test('rejected requests count in the totals, but only unexpected errors count as failed', async () => {
   const bench = await ConsoleHarness.ofBroker()
   await bench.create('t', 1, { 'cleanup.policy': 'compact', 'max.message.bytes': '200' })
   const key = Buffer.from('k')
@@ -179,7 +181,7 @@ test('numgroups counts groups of the classic protocol only', async () => {
   expect(sum('kafka_coordinator_group_groupmetadatamanager_numgroups')).toBe(1)
 })
 
-test('several nodes are told apart by their address, and names cannot break a line', () => {
+test('labels each node with its address, and escapes label values', () => {
   const families = (value: number) => [gauge('a', 'A', [[{ of: 'x"\n\\' }, value]])]
   const reports = [1, 2].map((nodeId) => ({ nodeId, families: families(nodeId) }))
   expect(textOf(reports, (id) => `host:${id}`)).toBe(
@@ -191,7 +193,7 @@ test('several nodes are told apart by their address, and names cannot break a li
   )
 })
 
-test('for other clusters a sentence says that there are none', async () => {
+test('for an external cluster, fails with a message that points to the JMX exporter', async () => {
   const bench = await ConsoleHarness.start()
   await expect(metricsText(bench.around)).rejects.toThrow('JMX exporter')
 })

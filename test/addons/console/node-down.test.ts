@@ -1,5 +1,5 @@
-// The console of a cluster of which a node is down: what the others have is shown, and what is missing
-// is said.
+// Tests the console while one broker is down. It shows the data of the other brokers and reports
+// what is missing.
 import { beforeAll, expect, test } from 'vitest'
 import { seededRandom } from '../../../base/random.ts'
 import { commitOffsets, connectClient, produce } from '../../../src/client/index.ts'
@@ -22,10 +22,10 @@ import { record } from './console-harness.ts'
 
 let bench: ClusterHarness
 let around: ClusterSession
-/** Groups whose coordinators are up and down. */
+/** A group whose coordinator is up, and a group whose coordinator is down. */
 let [known, hidden] = ['', '']
 
-/** Lets virtual time run while `work` waits. */
+/** Advances virtual time until `work` settles. */
 async function run<T>(work: Promise<T>): Promise<T> {
   const state = { isDone: false }
   const finish = () => {
@@ -69,7 +69,7 @@ beforeAll(async () => {
   for (const partition of [0, 1]) {
     await run(produce(client, 't', [record(`of ${partition}`, { partition })]))
   }
-  // Each node coordinates one of them.
+  // Each broker coordinates one of these groups.
   for (const group of ['a', 'b']) {
     await run(
       commitOffsets(
@@ -97,7 +97,7 @@ beforeAll(async () => {
   while (await isLed()) await bench.pass(1000)
 })
 
-test('records of the partitions that have a leader are listed at once', async () => {
+test('lists the records of partitions that have a leader without delay', async () => {
   const before = bench.clock.monotonic()
   const wish = { topic: 't', partitions: null, place: { at: 'newest' }, count: 10 } as const
   const page = await run(recordsPage(around, wish))
@@ -106,7 +106,7 @@ test('records of the partitions that have a leader are listed at once', async ()
   expect(bench.clock.monotonic() - before).toBeLessThan(1000)
 })
 
-test('the live view follows the others, and ends to ask for the missing one again', async () => {
+test('the live view streams the online partitions, then ends to retry the offline one', async () => {
   const rows: string[] = []
   const all = async () => {
     const wish = { topic: 't', from: { 0: 0, 1: 0 } }
@@ -118,7 +118,7 @@ test('the live view follows the others, and ends to ask for the missing one agai
   expect(rows).toEqual(['of 0'])
 })
 
-test('a search says where it could not look', async () => {
+test('a search reports the partitions that it could not read', async () => {
   const lines: SearchLine[] = []
   const all = async () => {
     const wish = { topic: 't', partitions: null, text: 'of' }
@@ -128,14 +128,14 @@ test('a search says where it could not look', async () => {
   expect(lines.at(-1)).toMatchObject({ found: 1, total: 1, isDone: true, leaderless: [1] })
 })
 
-test('a record without a leader is refused with a sentence', async () => {
+test('reading a record from a leaderless partition fails with an explanation', async () => {
   const asked = run(wholeRecord(around, { topic: 't', partition: 1, offset: 0 }))
   await expect(asked).rejects.toThrow(
     'Partition 1 of t has no leader: no running broker has its records.',
   )
 })
 
-test('the node is told as down', async () => {
+test('reports the broker as fenced', async () => {
   const { nodes } = await run(describeNodes(around))
   expect(nodes.map(({ id, isFenced }) => [id, isFenced])).toEqual([
     [1, false],
@@ -143,7 +143,7 @@ test('the node is told as down', async () => {
   ])
 })
 
-test('the lag of a group says that it lacks a partition, which is not deleted', async () => {
+test('group lag counts the offline partition as unknown, not as deleted', async () => {
   expect(await run(describeGroup(around, { group: known }))).toMatchObject({
     lag: 1,
     unknownLags: 1,
@@ -154,14 +154,14 @@ test('the lag of a group says that it lacks a partition, which is not deleted', 
   ])
 })
 
-test('a group whose coordinator is down is not said to have vanished', async () => {
+test('a group whose coordinator is down is reported as unavailable, not as missing', async () => {
   await expect(run(describeGroup(around, { group: hidden }))).rejects.toThrow(
     'Its coordinator may be down',
   )
   expect(await run(missingCoordinators(around, { of: 'groups' }))).toBe(1)
 })
 
-test('a reset leaves out the partition without a leader', async () => {
+test('an offset reset skips the leaderless partition', async () => {
   const wish = { group: known, topic: 't', partitions: null, target: { to: 'latest' } } as const
   expect(await run(planReset(around, wish))).toMatchObject({
     changes: [{ partition: 0, after: 1 }],
@@ -169,19 +169,19 @@ test('a reset leaves out the partition without a leader', async () => {
   })
 })
 
-test('a sum of some log ends gives no rate', async () => {
+test('reports no total log end offset if a partition is offline', async () => {
   const { records, ends } = await run(getTopicStats(around, { topics: ['t'] }))
   expect({ records, ends }).toEqual({ records: [1], ends: [null] })
 })
 
-test('no records are deleted while some cannot be', async () => {
+test('emptying a topic deletes nothing if a partition has no leader', async () => {
   await expect(run(emptyTopic(around, { topic: 't' }))).rejects.toThrow(
     'Partition 1 of t has no leader',
   )
   expect((await run(getTopicStats(around, { topics: ['t'] }))).records).toEqual([1])
 })
 
-test('a write to the partition without a leader is named as not done', async () => {
+test('reports a write to the leaderless partition as not written', async () => {
   const records = [{ key: null, value: null, headers: [], partition: 1, timestamp: null }]
   expect(await run(writeRecords(around, { topic: 't', records }))).toMatchObject({
     left: [0],

@@ -11,7 +11,7 @@ async function setting(name: string, of = {}) {
   return (await bench.ask('settings', of)).find((each) => each.name === name)
 }
 
-test('a node says what it leads, and that it is the active controller', async () => {
+test('lists a node with its leader count and as the active controller', async () => {
   await bench.create('t', 3)
   expect(await bench.ask('nodes', {})).toMatchObject({
     nodes: [{ id: 1, leads: 3, replicas: 3, isFenced: false }],
@@ -19,13 +19,13 @@ test('a node says what it leads, and that it is the active controller', async ()
   })
 })
 
-test('the program of a node is known where the console can ask beside the protocol', async () => {
+test("reports a node's software only if the console runs inside the broker", async () => {
   expect((await bench.ask('nodes', {})).nodes).toMatchObject([{ program: null }])
   const watched = await ConsoleHarness.ofBroker()
   expect((await watched.ask('nodes', {})).nodes).toMatchObject([{ program: 'Samsa' }])
 })
 
-test('a setting tells where it comes from, and is changed and taken back', async () => {
+test('shows the source of a configuration value, and changes and resets it', async () => {
   const name = 'message.max.bytes'
   const before = await setting(name, { node: 1 })
   expect(before).toMatchObject({ source: 'default', isReadOnly: false })
@@ -43,7 +43,7 @@ test('a setting tells where it comes from, and is changed and taken back', async
   expect(await setting(name, { node: 1 })).toEqual(before)
 })
 
-test('what Kafka refuses stays, and its reason is told', async () => {
+test('an invalid configuration change is rejected with the reason and changes nothing', async () => {
   await bench.create('t', 1)
   const wish = { topic: 't', name: 'retention.ms', value: 'long' }
   await expect(bench.ask('changeSetting', wish)).rejects.toThrow(

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { metricsIn } from '../../../src/addons/console/otlp.ts'
 
-/** A field of bytes, as protobuf writes it: number and length in front. */
+/** Encodes a length-delimited protobuf field. */
 function part(number: number, ...content: readonly (Buffer | string)[]): Buffer {
   const bytes = Buffer.concat(content.map((each) => Buffer.from(each)))
   const length =
@@ -46,7 +46,7 @@ const metrics = [
 ]
 const message = part(1, part(1, part(1, label)), part(2, part(1, 'scope'), ...metrics))
 
-test('numbers are read with their names and labels', () => {
+test('parses metric values with their names and labels', () => {
   expect(metricsIn(message)).toEqual([
     { name: 'a.gauge', labels: { topic: 'orders' }, value: 2.5 },
     { name: 'a.sum', labels: {}, value: -3 },
@@ -54,7 +54,7 @@ test('numbers are read with their names and labels', () => {
   expect(metricsIn(Buffer.alloc(0))).toEqual([])
 })
 
-test('a negative label is read as such, and what was not measured yet is left out', () => {
+test('parses a negative label, and skips values that have not been measured yet', () => {
   const minusOne = Buffer.from([3 << 3, 255, 255, 255, 255, 255, 255, 255, 255, 255, 1])
   const point = (value: number) =>
     part(
@@ -68,7 +68,7 @@ test('a negative label is read as such, and what was not measured yet is left ou
   ])
 })
 
-test('bytes that are no metrics are refused', () => {
+test('rejects bytes that are not valid metrics', () => {
   expect(() => metricsIn(message.subarray(0, -3))).toThrow(RangeError)
   expect(() => metricsIn(Buffer.from('nothing of this kind'))).toThrow(RangeError)
 })

@@ -9,7 +9,7 @@ const content = fc.oneof(
   text.map((each) => ({ text: each })),
 )
 
-test('a record that nobody touches is sent again as it was', () => {
+test('resends an unedited record unchanged', () => {
   const headers = fc.array(fc.tuple(text, content), { maxLength: 3 })
   const record = fc.record({ key: content, value: content, headers })
   fc.assert(
@@ -20,13 +20,13 @@ test('a record that nobody touches is sent again as it was', () => {
   )
 })
 
-test('fields get only text that they give back unchanged', () => {
+test('fills form fields only with text that they preserve', () => {
   const lines = { text: 'a\r\nb' }
   const { key, value, headers } = formOf({ key: lines, value: lines, headers: [['h', lines]] })
   expect([key.text, value.text, headers[0].value.text]).toEqual(['', 'a\nb', ''])
 })
 
-test('what is large stays out of the fields, which say that it is there', () => {
+test('keeps large content out of the form fields and shows a hint instead', () => {
   const large = { text: 'x'.repeat(5_000_000) }
   const form = formOf({ key: large, value: large, headers: [['h', large]] })
   for (const entry of [form.key, form.value, form.headers[0].value]) {
@@ -35,12 +35,12 @@ test('what is large stays out of the fields, which say that it is there', () => 
   expect(draftsOf({ ...form, isLines: true })[0].value).toBe(large)
 })
 
-test('a header with a value and no name is sent, an empty row is not', () => {
+test('sends a header with a value and no name, but skips an empty row', () => {
   const headers = ['', 'v'].map((text) => ({ name: '', value: { text } }))
   expect(draftsOf({ ...EMPTY, headers })[0].headers).toEqual([['', { text: 'v' }]])
 })
 
-test('a binary number stays out of its field, although it is valid UTF-8', () => {
+test('keeps a binary number out of its form field, although it is valid UTF-8', () => {
   const offset = { text: '\0\0\0\0\0\0\x03q' }
   const form = formOf({ key: null, value: null, headers: [['offset', offset]] })
   expect(hintOf(form.headers[0].value)).toBe('Original content (8 B), sent unchanged')

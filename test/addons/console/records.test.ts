@@ -12,7 +12,7 @@ function textsOf(rows) {
   return rows.map(({ value }) => value.text)
 }
 
-/** Pages of `count` until there are no more. */
+/** Reads pages of `count` records until there are no more. */
 async function allPages(bench: ConsoleHarness, wish, count: number) {
   const rows = []
   for (let next = {}; ;) {
@@ -24,8 +24,9 @@ async function allPages(bench: ConsoleHarness, wish, count: number) {
   }
 }
 
-/** The merge as one would do it by hand: of the next record of each partition, the one whose turn
- * it is. */
+/**
+ * Reference merge, which repeatedly takes the oldest (or newest) of the partitions' next records.
+ */
 function merged(partitions, isNewest: boolean) {
   const lanes = partitions.map((records) => (isNewest ? records.toReversed() : [...records]))
   const result = []
@@ -41,7 +42,7 @@ function merged(partitions, isNewest: boolean) {
   }
 }
 
-test('pages of any size give every record once, merged by time, whatever the batches are', async () => {
+test('pages of any size return every record once, merged by time, for any batch layout', async () => {
   const bench = await ConsoleHarness.start()
   await bench.create('t', 3)
   const random = seededRandom(7)
@@ -49,7 +50,7 @@ test('pages of any size give every record once, merged by time, whatever the bat
   const partitions = [[], [], []]
   for (let n = 0; n < 40; n++) {
     const partition = below(3)
-    // Clocks of producers differ: times go back within a partition, too.
+    // Producer clocks differ, so timestamps can go backwards within a partition.
     const lot = Array.from({ length: 1 + below(9) }, (_, i) => {
       const timestamp = 1_000_000 + n * 100 + below(400)
       return { ...record(`${partition} ${n} ${i}`, { partition }), timestamp }
@@ -72,7 +73,7 @@ function gzip() {
   return { compression: 'gzip', codecs: new Codecs() } as const
 }
 
-test('from an offset and from a time on, in one partition', async () => {
+test('lists records from an offset or a timestamp, optionally in one partition', async () => {
   const bench = await ConsoleHarness.start()
   await bench.create('t', 2)
   const all = Array.from({ length: 20 }, (_, n) => {
@@ -90,7 +91,7 @@ test('from an offset and from a time on, in one partition', async () => {
   await expect(ask({ at: 'newest' }, [2])).rejects.toThrow('t has no partition 2: expected 0 to 1.')
 })
 
-test('records of transactions say what became of them', async () => {
+test('shows the transaction outcome of each transactional record', async () => {
   const bench = await ConsoleHarness.start()
   await bench.create('t', 1)
   const link = bench.broker.link()
@@ -124,7 +125,7 @@ test('records of transactions say what became of them', async () => {
   expect(settled.map(({ transaction }) => transaction)).toEqual(['aborted', 'committed'])
 })
 
-test('a list has the beginning of a large record, and the record itself is whole', async () => {
+test('truncates a large record in the list, and returns it in full on request', async () => {
   const bench = await ConsoleHarness.start()
   await bench.create('t', 1)
   const text = `${'é'.repeat(400_000)}end`
@@ -142,7 +143,7 @@ test('a list has the beginning of a large record, and the record itself is whole
   await expect(bench.ask('record', { ...place, offset: 3 })).rejects.toThrow('There is no record')
 })
 
-test('what was deleted is neither shown nor a reason to fail', async () => {
+test('deleted records are not shown and cause no error', async () => {
   const bench = await ConsoleHarness.start()
   await bench.create('t', 2)
   await bench.produce('t', [record('old', { partition: 0 }), record('old', { partition: 1 })])
@@ -156,7 +157,7 @@ test('what was deleted is neither shown nor a reason to fail', async () => {
   expect(rows).toMatchObject([{ offset: 1, value: { text: 'new' } }])
 })
 
-/** Partition 0 has records at these times, partition 1 those of yesterday. */
+/** Partition 0 gets records with these timestamps, and partition 1 gets records from yesterday. */
 async function withWrongClock(times: (now: number) => number[]) {
   const bench = await ConsoleHarness.start()
   await bench.create('t', 2, { 'message.timestamp.after.max.ms': `${2 ** 50}` })
@@ -178,7 +179,7 @@ test.each([
   ['one record of 1970 behind the new ones', (now) => [...run(now, 50), 5]],
   ['one record of 1970 among them', (now) => [...run(now - 50, 25), 5, ...run(now, 25)]],
   ['many records of 1970 behind them', (now) => [...run(now, 50), ...run(500, 200)]],
-])('newest first, %s hides nothing', async (_, times) => {
+])('newest-first order lists every record despite %s', async (_, times) => {
   const bench = await withWrongClock(times)
   for (const count of [7, 1000]) {
     const rows = await allPages(bench, { topic: 't', ...NEWEST }, count)
@@ -186,7 +187,7 @@ test.each([
   }
 })
 
-test('a record of the future holds back no older ones, and brings none to the top', async () => {
+test('a record with a future timestamp does not disturb the order of the others', async () => {
   const [old, future] = [(now) => run(now - 2 * 86_400_000, 10), 4_000_000_000_000]
   const bench = await withWrongClock((now) => [...old(now), future, ...old(now + 10)])
   const [zeros, ones] = ['0'.repeat(21), '1'.repeat(20)]
@@ -205,7 +206,7 @@ test.each([
   ['0805', true],
   ['610962', false],
   ['383d4649582e342e320133353d4401', false],
-])('the bytes %s are shown as hex: %s', (hex, isHex) => {
+])('whether the bytes %s are shown as hex: %s', (hex, isHex) => {
   const bytes = Buffer.from(hex, 'hex')
   expect(previewOf(bytes).text).toBe(isHex ? hex : bytes.toString())
 })

@@ -1,4 +1,4 @@
-// Records with schemas and binary numbers in the console: shown, searched, exported and written.
+// Tests how the console shows, searches, exports and writes records with schemas or binary numbers.
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import type { Decoders } from '../../../src/addons/console/contract.ts'
@@ -21,10 +21,10 @@ const ORDER = JSON.stringify({
     { name: 'who', type: 'string' },
   ],
 })
-/** Schema 1, the id 2^53 + 1 as a zigzag varint, and "Zoë". */
+/** Schema id 1, then the field `id` = 2^53 + 1 as a zigzag varint, then "Zoë". */
 const LARGE = '00 00000001 8280808080808020 08 5a6fc3ab'
 const LARGE_TEXT = '{"id":9007199254740993,"who":"Zoë"}'
-/** Valid UTF-8 by chance. */
+/** These bytes happen to be valid UTF-8. */
 const SMALL = '00 00000001 0e 04 4c69'
 const ALL = { topic: 't', partitions: null }
 
@@ -66,7 +66,7 @@ function draft(value: string) {
   return { key: null, value: { text: value }, headers: [], partition: null, timestamp: null }
 }
 
-test('records of a registry are shown with every digit, and as bytes to programs', async () => {
+test('decodes registry records without losing digits, and returns raw bytes to API clients', async () => {
   const { bench, asked, put, rows } = await start()
   await put(LARGE, SMALL, '7b7d', '00 00000063 02', '00 00000001 0e 7e')
   expect((await rows()).map(({ value }) => value)).toMatchObject([
@@ -77,7 +77,7 @@ test('records of a registry are shown with every digit, and as bytes to programs
     { isBinary: true, problem: expect.stringContaining('who') },
   ])
   expect(asked.filter((target) => target === '/schemas/ids/1')).toHaveLength(1)
-  // The keys are 64-bit integers, which begin like a schema's id.
+  // The keys are 64-bit integers, whose first bytes look like a schema id.
   expect((await rows())[0]!.key).not.toHaveProperty('problem')
   expect((await rows({}))[0]!.value).toEqual({
     text: hex(LARGE).toString('hex'),
@@ -87,7 +87,7 @@ test('records of a registry are shown with every digit, and as bytes to programs
   expect(await bench.ask('cluster', {})).toMatchObject({ registry: 'http://localhost:8081' })
 })
 
-test('a search and an export look at what is decoded', async () => {
+test('search and export use the decoded content', async () => {
   const { bench, put, found } = await start()
   await put(LARGE, SMALL, Buffer.from('{"id":7}').toString('hex'))
   expect(await found({ expression: 'value.id == 9007199254740993' })).toEqual([0])
@@ -105,7 +105,7 @@ test('a search and an export look at what is decoded', async () => {
   expect(await exported(false)).toEqual({ base64: hex(LARGE).toString('base64') })
 })
 
-test('binary data that only looks as if it had schemas costs few questions', async () => {
+test('binary data that only resembles schema ids causes few registry requests', async () => {
   const { asked, put, rows, found } = await start()
   const junk = Array.from(
     { length: 200 },
@@ -121,14 +121,14 @@ test('binary data that only looks as if it had schemas costs few questions', asy
 test.each([
   ['http://localhost:1', 'Cannot reach the schema registry at http://localhost:1'],
   ['', 'schema 1 from a schema registry. To decode it, start samsa console with --schema-registry'],
-])('with the registry %j records are shown as bytes, with the reason', async (url, reason) => {
+])('with the registry URL %j, shows records as bytes and gives the reason', async (url, reason) => {
   const { put, rows } = await start(url)
   await put(SMALL)
   const { value } = (await rows())[0]!
   expect(value).toMatchObject({ isBinary: true, problem: expect.stringContaining(reason) })
 })
 
-test('text is written by a schema, and nothing when one line does not fit', async () => {
+test('serializes text with a schema, and writes nothing if one line is invalid', async () => {
   const { bench, bytesAt, rows } = await start()
   const encoders = { value: { as: 'registry', subject: 't-value' } } as const
   const write = (...values: string[]) =>
@@ -140,7 +140,7 @@ test('text is written by a schema, and nothing when one line does not fit', asyn
   expect(await bytesAt(0)).toEqual(hex(LARGE))
 })
 
-test('a record is sent again as its bytes, and by its own schema when it was edited', async () => {
+test('resends a record as its original bytes, or with its original schema if it was edited', async () => {
   const { bench, put, register, whole, bytesAt } = await start()
   await put(SMALL)
   const note = { name: 'note', type: 'string', default: '' }
@@ -156,7 +156,7 @@ test('a record is sent again as its bytes, and by its own schema when it was edi
   expect([await bytesAt(1), await bytesAt(2)]).toEqual([hex(SMALL), hex(LARGE)])
 })
 
-test('a schema may be named by a header, which an edited record loses', async () => {
+test('reads the schema id from a header, and drops that header from an edited record', async () => {
   const { bench, whole, found } = await start()
   const headers = [{ key: '__value_schema_id', value: hex('00 00000001') }]
   await bench.produce('t', [{ key: null, value: hex('0e 04 4c69'), headers }])
@@ -167,7 +167,7 @@ test('a schema may be named by a header, which an edited record loses', async ()
   expect(await whole(1)).toMatchObject({ headers: [], decoded: { value: { text: LARGE_TEXT } } })
 })
 
-test('decoders without a registry read and write the same bytes', async () => {
+test('decoders that need no registry round-trip the same bytes', async () => {
   const { bench, rows, bytesAt } = await start('')
   const descriptor = new URL('../registry/formats/protobuf-files/shop.desc', import.meta.url)
   const proto = { as: 'protobuf', name: '', base64: readFileSync(descriptor, 'base64') } as const

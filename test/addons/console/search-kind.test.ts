@@ -16,7 +16,7 @@ test.each([
   "value.a = 'b'",
   'value.amount >',
   "headers['trace-id']",
-])('%s is an expression', (text) => {
+])('treats %s as an expression', (text) => {
   expect(kindOf(text)).toBe('expression')
 })
 
@@ -36,11 +36,11 @@ test.each([
   '5 < 7',
   "'value' == 5",
   '(time)',
-])('%s is text', (text) => {
+])('treats %s as text', (text) => {
   expect(kindOf(text)).toBe('text')
 })
 
-test('text that compares something may have been meant as an expression', () => {
+test('flags text that contains a comparison as a possible expression', () => {
   const texts = ['amount > 100', "status == 'a'", "name.startsWith('a')", 'paid', 'a.b']
   expect(texts.map(mayBeExpression)).toEqual([true, true, true, false, false])
 })

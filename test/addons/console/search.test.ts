@@ -20,7 +20,7 @@ async function withRecords(records, options = {}) {
 }
 
 test.each([{}, { compression: 'lz4', codecs: new Codecs() }] as const)(
-  'text is found in key, value and headers, whatever its case (%s)',
+  'finds text in key, value and headers, ignoring case (%s)',
   async (options) => {
     const headers = [{ key: 'Trace', value: Buffer.from('x-42') }]
     const bench = await withRecords(
@@ -40,7 +40,7 @@ test.each([{}, { compression: 'lz4', codecs: new Codecs() }] as const)(
   },
 )
 
-test('text is found in whatever way JSON was written', async () => {
+test('finds text in JSON regardless of escapes and spacing', async () => {
   const bench = await withRecords([
     record(String.raw`{"city":"M\u00fcnchen","at":"https:\/\/x.org"}`),
     record('{"city": "MÜNCHEN", "at": "https://x.org"}'),
@@ -54,7 +54,7 @@ test('text is found in whatever way JSON was written', async () => {
   expect((await found(bench, { text: '.' })).found).toBe(2)
 })
 
-test('an expression finds what it says, and names fields that no record has', async () => {
+test('an expression finds matching records, and reports fields that no record has', async () => {
   const orders = Array.from({ length: 50 }, (_, n) => {
     return record(JSON.stringify({ n, tags: n % 2 ? ['odd'] : [] }), { key: Buffer.from(`k${n}`) })
   })
@@ -72,21 +72,21 @@ test('an expression finds what it says, and names fields that no record has', as
   await expect(found(bench, { expression: 'amount > 1' })).rejects.toThrow('try value.amount')
 })
 
-test('an id of 64 bits is found, and not its neighbours', async () => {
+test('matches a 64-bit id exactly', async () => {
   const ids = ['9007199254740992', '9007199254740993', '9007199254740994']
   const bench = await withRecords(ids.map((id) => record(`{"id":${id}}`)))
   const { texts } = await found(bench, { expression: `value.id == ${ids[1]}` })
   expect(texts).toEqual([`{"id":${ids[1]}}`])
 })
 
-test('a common word is counted everywhere, and the newest are kept', async () => {
+test('counts all matches of a common word, and keeps the newest', async () => {
   const bench = await withRecords(Array.from({ length: 2500 }, (_, n) => record(`word ${n}`)))
   const { found: count, texts } = await found(bench, { text: 'word' })
   expect(count).toBe(2500)
   expect(texts.slice(-1000)).toEqual(Array.from({ length: 1000 }, (_, n) => `word ${n + 1500}`))
 })
 
-test('a time and partitions narrow a search', async () => {
+test('limits a search by time and by partition', async () => {
   const bench = await withRecords(
     Array.from({ length: 10 }, (_, n) => record(`a ${n}`, { partition: n % 2 })),
   )
@@ -95,7 +95,7 @@ test('a time and partitions narrow a search', async () => {
   expect((await found(bench, { text: 'a', partitions: [1], since: 1007 })).found).toBe(2)
 })
 
-test('times of an expression are in the zone that is asked for, or in the one that they name', async () => {
+test('times in an expression use the requested time zone unless they specify one', async () => {
   const bench = await ConsoleHarness.start()
   await bench.create('t', 1, { 'message.timestamp.after.max.ms': `${2 ** 50}` })
   const times = ['2024-07-21T21:00Z', '2024-12-21T21:00Z', '2024-12-21T22:00Z']

@@ -3,7 +3,7 @@ import { commitOffsets } from '../../../src/client/index.ts'
 import { TxnProducer } from '../../support/txn-producer.ts'
 import { ConsoleHarness } from './console-harness.ts'
 
-test('an open transaction tells where it holds up readers, and can be aborted', async () => {
+test('lists an open transaction with the partitions that it blocks, and aborts it', async () => {
   const bench = await ConsoleHarness.start()
   await bench.create('t', 1)
   await bench.produce('t', [{ key: null, value: Buffer.from('before') }])
@@ -27,7 +27,7 @@ test('an open transaction tells where it holds up readers, and can be aborted', 
   await expect(again).rejects.toThrow('payments no longer has an open transaction')
 })
 
-test('a group behind a transaction that stays open says so', async () => {
+test('reports a group that is blocked by a long-running transaction', async () => {
   const bench = await ConsoleHarness.start()
   await bench.create('t', 1)
   await bench.produce('t', [{ key: null, value: Buffer.from('before') }])

@@ -30,7 +30,7 @@ const whole = fc.record({
   headers: fc.array(fc.tuple(text, content), { maxLength: 3 }),
 })
 
-/** Text and base64 may say the same. */
+/** Normalizes to bytes, because text and base64 can represent the same content. */
 function bytesIn(drafts) {
   return drafts.map(({ key, value, headers, partition, timestamp }) => {
     const texts = headers.map(([name, each]) => [name, bytesOf(each)])
@@ -38,7 +38,7 @@ function bytesIn(drafts) {
   })
 }
 
-test('what was exported is imported as the same bytes', async () => {
+test('exported records are imported with the same bytes', async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(whole, { maxLength: 5 }), async (records) => {
       const drafts = bytesIn(records)
@@ -51,7 +51,7 @@ test('what was exported is imported as the same bytes', async () => {
   )
 })
 
-test('no cell of a CSV is a formula', () => {
+test('escapes CSV cells that a spreadsheet would treat as formulas', () => {
   const record = { partition: 0, offset: 1, timestamp: 2, headers: [] }
   const cells = (value: string) => {
     return csvLineOf({ ...record, key: null, value: { text: value } })
@@ -63,7 +63,7 @@ test('no cell of a CSV is a formula', () => {
   }
 })
 
-test('lines that people write are records too', async () => {
+test('imports lines that are not in the export format', async () => {
   const text = '{"value":"a","headers":{"h":"1"}}\n\n{"value":{"n":1},"partition":2}\n"plain"\n7'
   const drafts = await read('x.jsonl', text)
   expect(drafts.map(({ value }) => value)).toEqual(
@@ -79,7 +79,7 @@ test('lines that people write are records too', async () => {
   expect(csv.map(({ value }) => value)).toEqual([{ text: 'one' }, { text: 'two\r\nlines' }])
 })
 
-test('files are read as spreadsheets save them', async () => {
+test('reads the CSV variants that spreadsheets save', async () => {
   const rows = ['key;value', 'ü;"a;b"', '2;1,5', ''].join('\r\n')
   const values = [{ text: 'a;b' }, { text: '1,5' }]
   const wide = Buffer.from(rows.replaceAll('key;', 'Key;').replaceAll(/;(?!b)/g, '\t'), 'utf16le')
@@ -98,13 +98,13 @@ test('files are read as spreadsheets save them', async () => {
   expect((await read('one.csv', 'value\na,b'))[0].value).toEqual({ text: 'a,b' })
 })
 
-test('a code page is refused', async () => {
+test('rejects a file in Latin-1', async () => {
   const text = Buffer.from('value\nplain\nMüller\n', 'latin1')
   await expect(read('x.csv', text)).rejects.toThrow('not valid UTF-8')
   await expect(read('x.jsonl', text)).rejects.toThrow('not valid UTF-8')
 })
 
-test('what cannot be read is refused with its place', async () => {
+test('rejects invalid input and reports where the problem is', async () => {
   await expect(read('x.jsonl', '{"value":1}\n{')).rejects.toThrow(
     'Invalid record on line 2: the text is not valid JSON',
   )

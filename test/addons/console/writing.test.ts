@@ -1,4 +1,5 @@
-// Records that the console writes: when some are refused, it says which are in the topic.
+// Tests writing records from the console. If some are rejected, the console reports which ones were
+// written.
 import { expect, test } from 'vitest'
 import { rowOf } from '../../../src/addons/console/previews.ts'
 import { ConsoleHarness, record } from './console-harness.ts'
@@ -7,7 +8,7 @@ function draft(text: string, more = {}) {
   return { key: null, value: { text }, headers: [], partition: null, timestamp: null, ...more }
 }
 
-/** The 28th is too large. */
+/** The 28th record is too large. */
 const THIRTY = Array.from({ length: 30 }, (_, n) => draft(n === 27 ? 'x'.repeat(2000) : `${n}`))
 const SMALL = { 'max.message.bytes': '1000' }
 
@@ -16,7 +17,7 @@ async function valuesOf(bench: ConsoleHarness, topic: string) {
   return (await bench.ask('records', wish)).rows.map(({ value }) => value!.text)
 }
 
-test('a refusal says how many records were written before it', async () => {
+test('the error reports how many records were written before it', async () => {
   const bench = await ConsoleHarness.start()
   await bench.create('t', 1, SMALL)
   await expect(bench.ask('produce', { topic: 't', records: THIRTY })).rejects.toThrow(
@@ -26,7 +27,7 @@ test('a refusal says how many records were written before it', async () => {
 })
 
 test.each([1, 3])(
-  'of %i partitions: exactly the records that are not named are there',
+  'with %i partitions, the topic has exactly the records not reported as unwritten',
   async (partitions) => {
     const bench = await ConsoleHarness.start()
     await bench.create('t', partitions, SMALL)
@@ -40,7 +41,7 @@ test.each([1, 3])(
   },
 )
 
-test('the record without a key is the one that a topic with compaction refuses', async () => {
+test('identifies the keyless record that a compacted topic rejects', async () => {
   const bench = await ConsoleHarness.start()
   await bench.create('t', 1, { 'cleanup.policy': 'compact' })
   const key = { text: 'k' }
@@ -51,7 +52,7 @@ test('the record without a key is the one that a topic with compaction refuses',
   })
 })
 
-test('records that each fit are written and copied, though their batch would not', async () => {
+test('writes and copies records that fit individually but not as one batch', async () => {
   const bench = await ConsoleHarness.start()
   await bench.create('from', 1)
   const values = Array.from({ length: 20 }, (_, n) => `${n}`.padEnd(400))
@@ -69,7 +70,7 @@ test('records that each fit are written and copied, though their batch would not
   )
 })
 
-test('a row says that it has only the first headers', () => {
+test('marks a row whose header list is truncated', () => {
   const row = (length: number) => {
     const headers = Array.from({ length }, () => ({ key: 'h', value: null }))
     const place = { partition: 0, offset: 0, timestamp: 0, producerId: -1, transaction: null }

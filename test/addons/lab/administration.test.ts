@@ -1,4 +1,4 @@
-// What an administrator does while the cluster runs, and what two runs make of it.
+// Tests administrative actions on the running lab cluster, and the comparison of two runs.
 import { beforeAll, describe, expect, test } from 'vitest'
 import type { Action } from '../../../src/addons/lab/acts.ts'
 import { differencesOf } from '../../../src/addons/lab/comparison.ts'
@@ -17,7 +17,7 @@ async function play(acts: readonly Action[], ms = 2000) {
   return lab
 }
 
-describe('an administrator', () => {
+describe('administrative actions', () => {
   let lab: Lab
   beforeAll(async () => {
     lab = await play([
@@ -31,19 +31,19 @@ describe('an administrator', () => {
     ])
   })
 
-  test('creates a topic that can be written to at once', async () => {
+  test('a new topic can be written to immediately', async () => {
     const { view } = lab
     expect(view.partitions.get('teas-1')).toMatchObject({ leader: 2, replicas: [2, 3] })
     expect([...view.writes.values()]).toMatchObject([{ value: 'green', state: 'acknowledged' }])
   })
 
-  test('changes settings of a topic and of all brokers', async () => {
+  test('topic and cluster-wide configuration can be changed', async () => {
     const { view } = lab
     expect(view.settings.get('orders min.insync.replicas')).toBe('2')
     expect(view.settings.get('* message.max.bytes')).toBe('5000')
   })
 
-  test('is told what is done, and why something is refused', async () => {
+  test('each request shows its outcome, with the reason if it was rejected', async () => {
     const requests = [...lab.view.requests.values()]
     const [create, one, all, long, nowhere, again] = requests
     expect([create, one, all]).toMatchObject(Array(3).fill({ state: 'done', error: null }))
@@ -53,7 +53,7 @@ describe('an administrator', () => {
   })
 })
 
-test('two runs differ in what followed from another act', async () => {
+test('comparing two runs lists the effects of their different actions', async () => {
   const write = { do: 'write', topic: 'orders', key: null, value: 'tea', idempotent: true } as const
   const one = await play([{ ...write, acks: 'all' }])
   const other = await play([{ do: 'kill', node: 1 }], 4000)

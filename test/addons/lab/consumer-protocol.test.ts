@@ -1,11 +1,12 @@
-// Consumers of the lab for whom the coordinator shares out the partitions.
+// Tests lab consumers that use the consumer protocol, in which the coordinator assigns the
+// partitions.
 import { expect, test } from 'vitest'
 import { readAction } from '../../../src/addons/lab/acts.ts'
 import { Lab } from '../../../src/addons/lab/lab.ts'
 
 const SETUP = { seed: 5, topics: [{ name: 'orders', partitions: 2, replicas: 3 }] }
 
-test('a member reads on what it keeps while another one joins', async () => {
+test('a member keeps reading its remaining partition while another member joins', async () => {
   for (const [protocol, stops] of [
     ['classic', true],
     ['consumer', false],
@@ -32,7 +33,7 @@ test('a member reads on what it keeps while another one joins', async () => {
   }
 })
 
-test('two consumers take a partition each, and one that is left takes both', async () => {
+test('two consumers get one partition each, and the last remaining one gets both', async () => {
   const lab = await Lab.start(SETUP)
   const pass = async (ms: number) => {
     const end = lab.now + ms

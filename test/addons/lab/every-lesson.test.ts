@@ -1,5 +1,5 @@
-// Every lesson can be done as its text says, no step is done before somebody does it, and what a
-// step or its answer says of Kafka is so in the brokers.
+// Checks that every lesson can be completed by following its text, that no step is complete before
+// the learner acts, and that the brokers behave as the steps and answers claim.
 import { expect, test } from 'vitest'
 import { holds } from '../../../src/addons/lab/conditions.ts'
 import {
@@ -15,10 +15,10 @@ import { momentsOf } from '../../../src/addons/lab/story.ts'
 import type { View } from '../../../src/addons/lab/tables.ts'
 import { lessonFiles } from './lesson-files.ts'
 
-/** `story`: the sentences of this step. */
+/** `story` holds the messages that the lab showed during this step. */
 type Claim = (view: View, story: readonly string[]) => void
 
-/** What each consumer of a group has done, the first consumer first. */
+/** Returns the values that each consumer of a group has processed, in consumer order. */
 const seenBy = (view: View, group: string) => consumersOf(view, group).map(({ seen }) => seen)
 
 /** The leader's records by offset. */
@@ -32,7 +32,7 @@ function logOf(view: View, partition: string) {
 
 const valuesOf = (view: View, partition: string) => Object.values(logOf(view, partition))
 
-/** By lesson and step: what the text says beyond the step's checks. */
+/** Claims that the text makes beyond the step's own checks, by lesson and step. */
 const CLAIMS: Record<string, Record<string, Claim>> = {
   '01-log.md': {
     'Add a second group': (view) => {
@@ -189,7 +189,7 @@ const CLAIMS: Record<string, Record<string, Claim>> = {
 
 const writes = (...values: string[]) => values.map((value) => `write "${value}"`)
 
-/** By lesson: what its text says would happen next, played on behind its last step. */
+/** Extra steps that test what a lesson's text predicts after its last step, by lesson. */
 const SEQUELS: Record<
   string,
   { title: string; does: string[]; checks: string[]; claim?: Claim }[]
@@ -249,7 +249,7 @@ const SEQUELS: Record<
   ],
 }
 
-test.each(lessonFiles())('%s is played to its end, and is right', async (name, text) => {
+test.each(lessonFiles())('%s can be completed, and its claims hold', async (name, text) => {
   const { setup, steps } = readLesson(text)
   const claims = CLAIMS[name]!
   expect(steps.map(({ title }) => title)).toEqual(expect.arrayContaining(Object.keys(claims)))

@@ -1,4 +1,4 @@
-// What the page offers in the form for a consumer, and where it puts the labels under a log.
+// Tests the group that the consumer form suggests, and the placement of labels under a log.
 import { expect, test } from 'vitest'
 import { suggestedGroup } from '../../../src/addons/lab/instructions.ts'
 import { readLesson } from '../../../src/addons/lab/lesson.ts'

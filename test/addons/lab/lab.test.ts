@@ -1,4 +1,4 @@
-// The lab plays a run, and plays it again.
+// Tests that lab runs can be replayed deterministically.
 import { describe, expect, test } from 'vitest'
 import type { Action, RecordedAction } from '../../../src/addons/lab/acts.ts'
 import type { LabEvent, Setup } from '../../../src/addons/lab/events.ts'
@@ -13,7 +13,7 @@ const write = (value: string): Action => {
   return { do: 'write', topic: 'orders', key: null, value, acks: 'all', idempotent: false }
 }
 
-/** Plays what a viewer did once more. */
+/** Replays a user's recorded actions. */
 async function repeat(acts: readonly RecordedAction[], until: number) {
   const lab = await Lab.start(SETUP)
   const events: LabEvent[] = [lab.begin()]
@@ -22,7 +22,10 @@ async function repeat(acts: readonly RecordedAction[], until: number) {
   return events
 }
 
-/** A viewer acts at some moments; `acts` has the number that each act got. */
+/**
+ * Runs the lab with actions at the given times. The returned `acts` has the event number of each
+ * action.
+ */
 async function play(wanted: readonly (readonly [number, Action])[], until: number) {
   const lab = await Lab.start(SETUP)
   const events: LabEvent[] = [lab.begin()]
@@ -38,8 +41,8 @@ async function play(wanted: readonly (readonly [number, Action])[], until: numbe
   return { lab, events, acts }
 }
 
-describe('a run of the lab', () => {
-  test('is the same again with the same acts at the same moments', async () => {
+describe('a lab run', () => {
+  test('is identical when the same actions are replayed at the same times', async () => {
     const wanted = [
       [70, write('tea')],
       [1500, { do: 'kill', node: 1 }],
@@ -49,7 +52,7 @@ describe('a run of the lab', () => {
     expect(await repeat(acts, 8000)).toEqual(events)
     const kinds = events.flatMap(({ act }) => (act === undefined ? [] : [act.do]))
     expect(kinds).toEqual(['write', 'kill', 'write'])
-    // Nobody refuses what is sent to a dead leader.
+    // A write to a dead leader gets no error response.
     const writes = events.flatMap(({ changes }) =>
       changes.filter(({ table }) => table === 'writes'),
     )
@@ -58,11 +61,11 @@ describe('a run of the lab', () => {
     expect((writes.at(-1)!.after as WriteRow).state).toBe('acknowledged')
   })
 
-  test('differs after an act from what it was, not before', async () => {
+  test('is changed by an action only from that point on', async () => {
     const [without, withAct] = [await play([], 3000), await play([[1000, write('tea')]], 3000)]
     const before = withAct.events.filter(({ act, at }) => act === undefined && at < 1000)
     expect(without.events.slice(0, before.length)).toEqual(before)
-    // Nobody else asks another question at another time because of the record.
+    // The write does not change the timing of the heartbeats.
     const heartbeats = ({ events }: { events: readonly LabEvent[] }) =>
       events.flatMap(({ at, changes }) =>
         changes.some(({ after }) => (after as { api?: string })?.api === 'BrokerHeartbeat')
@@ -72,7 +75,7 @@ describe('a run of the lab', () => {
     expect(heartbeats(withAct)).toEqual(heartbeats(without))
   })
 
-  test('shows a moment again as it was', async () => {
+  test('can be rewound to show any earlier state', async () => {
     const { events, lab } = await play([[100, write('tea')]], 2000)
     const recording = new Recording()
     recording.add(events, lab.now)
@@ -95,7 +98,7 @@ function rowsOf({ view }: Pick<Recording, 'view'>): unknown {
   ])
 }
 
-test('a record that the only copy had is lost with its leader, and the story says so', async () => {
+test('an unreplicated record is lost with its leader, and the story reports it', async () => {
   const lab = await Lab.start(SETUP)
   const news: string[] = []
   const until = async (time: number) => {

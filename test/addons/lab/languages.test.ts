@@ -1,5 +1,5 @@
-// The lab in other languages. Missing translations are listed and fail nothing, so that the
-// English can change by itself.
+// Tests the lab's translations. Missing translations are listed but do not fail, so that the
+// English text can change independently.
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { afterEach, describe, expect, test } from 'vitest'
 import { setPhraseBook, t, translated } from '../../../src/addons/lab/language.ts'
@@ -24,22 +24,22 @@ it is too large
 
 afterEach(() => setPhraseBook(new Map()))
 
-describe('a sentence', () => {
-  test('is English until a language is chosen, and where the language lacks it', () => {
+describe('a translatable message', () => {
+  test('is in English until a language is chosen, or if it has no translation', () => {
     expect(t`${'ann'} reads ${0}`).toBe('ann reads 0')
     setPhraseBook(readLanguage(BOOK).phrases)
     expect(t`${'ann'} writes`).toBe('ann writes')
     expect(translated('ann writes')).toBe('ann writes')
   })
 
-  test('takes its values in the order of the language, and as they are', () => {
+  test('inserts its values verbatim, in the word order of the language', () => {
     setPhraseBook(readLanguage(BOOK).phrases)
     expect(t`${'{2} $&'} reads ${'it is too large'}`).toBe(
       'it is too large wird von {2} $& gelesen',
     )
   })
 
-  test('that was finished in English is translated later', () => {
+  test('can be translated after it was formatted in English', () => {
     setPhraseBook(readLanguage(BOOK).phrases)
     expect(translated('ann reads a-0')).toBe('a-0 wird von ann gelesen')
     expect(translated('ann reads nothing at all')).toBe('ann liest gar nichts')
@@ -47,13 +47,13 @@ describe('a sentence', () => {
     expect(translated('it is too large (TOO_LARGE)')).toBe('er ist zu groß (TOO_LARGE)')
   })
 
-  test('is found in the source, also inside another', () => {
+  test('is extracted from the source, even when nested in another message', () => {
     const source = "say(t`A ${is ? t`b ${f({ x })}` : `c`} d`, phrase('e'), `cut`)\n// t`no`"
     expect(sentencesIn(source)).toEqual(['A {1} d', 'b {1}', 'e'])
   })
 })
 
-test('the file of a language names the line that is wrong', () => {
+test('an invalid language file is rejected with the line number', () => {
   expect(() => readLanguage('Write\n  Schreiben')).toThrow(/^Line 1: /)
   expect(() => readLanguage('language: x\n  Schreiben')).toThrow(/^Line 2: .*English/)
   expect(() => readLanguage('language: x\nNode {1}\n  Node {2}')).toThrow(/^Line 3: .*\{2\}/)
@@ -67,7 +67,7 @@ describe('a translated lesson', () => {
   )
   const GERMAN = `# B\n${head}\n## Zwei\n${two}\nZweiter.\nask: Warum?\n## Eins\n${one}\nErst.\n\nZuletzt.`
 
-  test('has its own words, and the commands and do: lines of the original', () => {
+  test('has its own text, but the commands and do: lines of the original', () => {
     const { lesson: german, missing } = translate(lesson, GERMAN)
     expect(missing).toEqual([])
     expect(german).toMatchObject({
@@ -79,18 +79,18 @@ describe('a translated lesson', () => {
     })
   })
 
-  test('shows a step in English when that has changed since', () => {
+  test('shows a step in English if the original has changed since the translation', () => {
     const changed = translate(readLesson(ENGLISH.replace('Second', 'Other')), GERMAN)
     expect(changed.lesson.steps.map(({ title }) => title)).toEqual(['Eins', 'Two'])
     expect(changed.missing).toEqual([expect.stringMatching(/^## Two \(english: \w+\)$/)])
   })
 
-  test('without marks is taken in its order, if it has as many steps', () => {
+  test('without english: markers is matched by position, if the step counts are equal', () => {
     expect(translate(lesson, '# B\n## Eins\n## Zwei').missing).toEqual([])
     expect(translate(lesson, '# B\n## Eins').missing).toHaveLength(2)
   })
 
-  test('is a lesson by itself when it says what to do, or has no original', () => {
+  test('is a separate lesson if it has its own actions or no original', () => {
     const names = ['a', 'a.de', 'b.de', 'a']
     const files = [
       ...names.map((name) => ({ name, text: ENGLISH })),
@@ -111,7 +111,7 @@ describe.for(readdirSync(FOLDER))('%s', (file) => {
     return { path, original, ...translate(original, words) }
   })
 
-  test('can be read; what it lacks is listed', () => {
+  test('parses, and its missing translations are listed', () => {
     setPhraseBook(phrases)
     const checks = lessons.flatMap(({ lesson }) => lesson.steps.flatMap((step) => step.checks))
     const sentences = [...markedSentences(), ...Object.entries(TERMS).flat()]
@@ -126,7 +126,7 @@ describe.for(readdirSync(FOLDER))('%s', (file) => {
     expect(phrases.size).toBeGreaterThan(0)
   })
 
-  test('has lessons that ask, and name values, where the English does', () => {
+  test('has lessons with the same questions and values as the English ones', () => {
     for (const { path, original, lesson } of lessons) {
       for (const [i, step] of lesson.steps.entries()) {
         expect(outlineOf(step), `${path}: ${step.title}`).toEqual(outlineOf(original.steps[i]))

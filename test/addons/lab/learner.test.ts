@@ -1,4 +1,5 @@
-// Learners slip and play around. `SEEDS=200 npx vitest run test/addons/lab/learner.test.ts` plays fresh ones.
+// Tests lessons with simulated learners who make mistakes and experiment. `SEEDS=200 npx vitest run
+// test/addons/lab/learner.test.ts` runs more seeds.
 import { describe, expect, test } from 'vitest'
 import { writeStatusOf } from '../../../src/addons/lab/comparison.ts'
 import { holds } from '../../../src/addons/lab/conditions.ts'
@@ -13,16 +14,17 @@ import { lessonFiles } from './lesson-files.ts'
 
 const LESSONS = lessonFiles().map(([, text]) => readLesson(text))
 
-// The number of lessons is odd, so each gets learners who slip and learners who do anything.
+// The number of lessons is odd, so each lesson gets both learners who make mistakes and learners
+// who act at random.
 test.each(seedsOf(1, 2))(
-  'the learner of seed %i gets to the end of a lesson',
+  'the learner with seed %i completes a lesson',
   { timeout: 120_000 },
   async (seed) => {
     await expect(learn(LESSONS[seed % LESSONS.length]!, seed)).resolves.toBeInstanceOf(Array)
   },
 )
 
-describe('after an ordinary slip', () => {
+describe('after a common mistake', () => {
   const six = ['a', 'b', 'c', 'd', 'e', 'f'].map((value) => `write "${value}"`)
   const eager = 'add a consumer to eager, isolation.level=read_uncommitted'
   test.each([
@@ -53,15 +55,18 @@ describe('after an ordinary slip', () => {
     { lesson: 7, step: 2, does: ['write "tea"', 'pause node 3'], isDone: false },
     { lesson: 11, step: 4, does: ['commit payment', eager, 'clean'], isDone: false },
     { lesson: 17, step: 4, does: ['give orders 2 partitions'], isDone: false },
-  ])('in lesson $lesson, step $step, the check is right, and the lesson goes on', async (slip) => {
-    const lesson = LESSONS[slip.lesson - 1]!
-    const learner = new Learner(lesson)
-    await learner.startAt(slip.step - 1)
-    for (const line of slip.does) await learner.act(actOf(line, learner.lab.view)!, 2000)
-    expect(learner.isDone(lesson.steps[slip.step - 1]!)).toBe(slip.isDone)
-    for (let i = slip.step - 1; i < lesson.steps.length; i++) await learner.finish(i)
-    expect(learner.startOvers).toEqual([])
-  })
+  ])(
+    'lesson $lesson, step $step is checked correctly and the lesson can be completed',
+    async (slip) => {
+      const lesson = LESSONS[slip.lesson - 1]!
+      const learner = new Learner(lesson)
+      await learner.startAt(slip.step - 1)
+      for (const line of slip.does) await learner.act(actOf(line, learner.lab.view)!, 2000)
+      expect(learner.isDone(lesson.steps[slip.step - 1]!)).toBe(slip.isDone)
+      for (let i = slip.step - 1; i < lesson.steps.length; i++) await learner.finish(i)
+      expect(learner.startOvers).toEqual([])
+    },
+  )
 
   test.each([
     {
@@ -92,7 +97,7 @@ describe('after an ordinary slip', () => {
         'crash a consumer of auto',
       ],
     },
-  ])('what came before does not end step $step of lesson $lesson', async (slip) => {
+  ])('earlier actions do not complete step $step of lesson $lesson', async (slip) => {
     const lesson = LESSONS[slip.lesson - 1]!
     const learner = new Learner(lesson)
     await learner.startAt(slip.from - 1)
@@ -118,7 +123,7 @@ describe('in free play', () => {
     return { view: lab.view, story, fates }
   }
 
-  test('a record that no disk had is lost with the power of all nodes', async () => {
+  test('an unflushed record is lost when all nodes lose power', async () => {
     const off = ['write "tea"', 'power node 1', 'power node 2']
     expect((await play(off)).fates).toEqual(['acknowledged'])
     const { story, fates } = await play([
@@ -136,7 +141,7 @@ describe('in free play', () => {
     expect(fates).toEqual(['acknowledged but lost'])
   })
 
-  test('a record of a node that was stopped properly is on its disk', async () => {
+  test('a record survives on a node that was shut down cleanly', async () => {
     const { view } = await play([
       'write "tea"',
       'stop node 3',
@@ -148,7 +153,7 @@ describe('in free play', () => {
     expect(view.records.get('3/orders-0/0')).toMatchObject({ value: 'tea' })
   })
 
-  test('a consumer that works in the background polls on behind a long backlog', async () => {
+  test('a consumer that processes in the background keeps polling despite a long backlog', async () => {
     const backlog = Array.from({ length: 110 }, (_, i) => `"${i}"`).join(', ')
     const add =
       'add a consumer to pool, it commits by time, it needs 2000 ms, it works in the background'
@@ -157,7 +162,7 @@ describe('in free play', () => {
     expect(holds('group pool has committed 2 records too early', view)).toBe(true)
   })
 
-  test('a leader that is cut off takes a record, cannot replicate it, and does not fill the story', async () => {
+  test('an isolated leader accepts a record, cannot replicate it, and does not flood the story', async () => {
     const cut = ['cut 1 to 2', 'cut 1 to 3', 'clean', 'clean', 'write "tea" with acks=1']
     const { view, story, fates } = await play(cut, 3000)
     expect(holds('"tea" is on node 1', view)).toBe(true)
@@ -169,7 +174,7 @@ describe('in free play', () => {
     ).toHaveLength(1)
   })
 
-  test('a leader that was not in sync is not said to have been', async () => {
+  test('the story does not describe an uncleanly elected leader as in sync', async () => {
     const { story } = await play(
       [
         'create topic teas with 1 partition and 2 replicas',
@@ -189,14 +194,14 @@ describe('in free play', () => {
     )
   })
 
-  test('a leader that the controller cannot reach does not give up its place by itself', async () => {
+  test('the story blames missed heartbeats when the controller cannot reach a leader', async () => {
     const { story } = await play(['cut 2 to 1', 'clean'], 4000)
     expect(story.find((text) => text.includes('the leader of'))).toMatch(
       /^Node 1 missed its heartbeats/,
     )
   })
 
-  test('a batch whose last record is compacted away is shown with its first', async () => {
+  test('a batch whose last record was compacted away still shows its first record', async () => {
     const lab = await Lab.start(LESSONS[5]!.setup)
     for (const key of ['a', 'b']) await lab.act(actOf(`write "${key}" with key ${key}`, lab.view)!)
     const does = [
@@ -209,7 +214,7 @@ describe('in free play', () => {
     expect(holds('"new" is on 3 nodes', lab.view)).toBe(true)
   })
 
-  test('the story names key, transaction and topic of a write', async () => {
+  test('the story names the key, transaction and topic of a write', async () => {
     const { story } = await play([
       'write "tea" with key anna',
       'create topic teas',
@@ -222,18 +227,18 @@ describe('in free play', () => {
     ])
   })
 
-  test('nobody acknowledges a write with acks=0', async () => {
+  test('a write with acks=0 is never acknowledged', async () => {
     expect((await play(['write "tea" with acks=0'])).fates).toEqual(['sent with acks=0'])
   })
 
-  test('a group with members is not rewound', async () => {
+  test('the offsets of a group with members cannot be reset', async () => {
     const { story } = await play(['add a consumer to shop', 'clean', 'rewind shop'])
     expect(story).toContain(
       'Kafka rejected the request to reset the offsets of group shop: the group still has members',
     )
   })
 
-  test('a slow member of the consumer protocol is thrown out, and joins again', async () => {
+  test('a slow member of the consumer protocol is removed from its group and rejoins', async () => {
     const slow = 'it needs 2000 ms, max.poll.interval.ms=1000'
     const add = `add a consumer to shop with the consumer protocol, ${slow}`
     const { view } = await play(['write "tea"', add, 'clean', 'clean'], 3000)

@@ -1,4 +1,4 @@
-// Lessons are text, and so is the address of a moment.
+// Tests the text formats of lessons and of shared-run URLs.
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { readAction } from '../../../src/addons/lab/acts.ts'
@@ -13,28 +13,28 @@ import { lessonFiles } from './lesson-files.ts'
 
 const OWN = lessonFiles()
 
-describe('a lesson', () => {
-  test.each(OWN)('%s can be read, and each of its steps can fail', (_, text) => {
+describe('lessons', () => {
+  test.each(OWN)('%s parses, and the checks of each step can fail', (_, text) => {
     const { steps } = readLesson(text)
     for (const { checks } of steps.filter((step) => step.checks.length > 0)) {
       expect(checks.every((check) => holds(check, emptyView()) === true)).toBe(false)
     }
   })
 
-  test.each(OWN)('%s marks only words that the glossary knows', (_, text) => {
+  test.each(OWN)('%s marks only terms that are in the glossary', (_, text) => {
     const said = text.replaceAll(/^ {4}.*$/gm, '')
     const marked = [...said.matchAll(/\[([^\]]+)\]/g)].map((match) => match[1])
     for (const word of marked) expect(TERMS).toHaveProperty([word])
   })
 
-  test('is found by its name, or by its number as the list of lessons writes it', () => {
+  test('a lesson is found by its name or by its number in the lesson list', () => {
     const files = OWN.map(([file, text]) => ({ name: file.replace('.md', ''), text }))
     const library = readLibrary({ version: '1', files })
     const wanted = ['08-acks', '08', '8', '1', '10', '0', '99', '']
     expect(wanted.map((name) => indexOfLesson(library, name))).toEqual([7, 7, 7, 0, 9, -1, -1, -1])
   })
 
-  test('shows each word of the glossary at some moment', () => {
+  test('every glossary term is shown at some point', () => {
     const lessons = OWN.map(([, text]) => readLesson(text))
     const words = Object.keys(TERMS).filter((term) => !HEADINGS.includes(term))
     const hidden = words.filter((term) => whereShown(lessons, term) === undefined)
@@ -43,7 +43,7 @@ describe('a lesson', () => {
     expect(shown.filter((term) => !Object.hasOwn(TERMS, term))).toEqual([])
   })
 
-  test('names the line that is wrong', () => {
+  test('an invalid lesson is rejected with the line number', () => {
     const head = '# A title\ntopic: orders\n\n## A step\n'
     expect(() => readLesson(`${head}check: the moon is full`)).toThrow(
       /^Line 5: .*the moon is full/,
@@ -53,14 +53,14 @@ describe('a lesson', () => {
     expect(() => readLesson('# A title')).toThrow('steps')
   })
 
-  test('is read from a file of Windows as well', () => {
+  test('Windows line endings are accepted', () => {
     const text = '# A title\r\ntopic: orders, 2 partitions\r\n\r\n## A step\r\nTwo\r\nlines.\r\n'
     const { setup, steps } = readLesson(text)
     expect(setup.topics).toEqual([{ name: 'orders', partitions: 2, replicas: 3, settings: {} }])
     expect(steps[0]!.text).toEqual(['Two lines.'])
   })
 
-  test('asks before it answers', () => {
+  test('answer: lines are recognized only after an ask: line', () => {
     const [asking, plain] = readLesson(
       '# A\n## B\nText\nask: Which?\nanswer: This.\nanswer: And that.\n## C\nanswer: no',
     ).steps
@@ -68,7 +68,7 @@ describe('a lesson', () => {
     expect(plain).toMatchObject({ text: ['answer: no'], question: '', answer: '' })
   })
 
-  test('says what to do as acts', () => {
+  test('do: lines are parsed into actions', () => {
     const view = { partitions: new Map([['a-0', { topic: 'a', leader: 2 }]]) } as never
     expect(actOf('write "x y" with key k and acks=1', view)).toEqual({
       do: 'write',
@@ -82,7 +82,7 @@ describe('a lesson', () => {
   })
 })
 
-test('what the manual says of lessons is understood', () => {
+test('the actions and checks that the manual lists can be parsed', () => {
   const manual = readFileSync('docs/learning.md', 'utf8')
   const [acts, checks] = ['### Actions', '### Checks'].map((head) => {
     const block = manual.slice(manual.indexOf(head)).split('```')[1]!
@@ -96,7 +96,7 @@ test('what the manual says of lessons is understood', () => {
   }
 })
 
-describe('an address', () => {
+describe('a shared-run URL', () => {
   const place = {
     version: '1.2.3',
     lesson: '08-acks',
@@ -105,18 +105,18 @@ describe('an address', () => {
     acts: [{ event: 7, at: 80.5, act: { do: 'kill', node: 1 } as const }],
   }
 
-  test('holds a whole run', () => {
+  test('encodes a whole run', () => {
     expect(decodeSharedRun(encodeSharedRun(place))).toEqual(place)
   })
 
-  test('that was damaged is none', () => {
+  test('decodes to undefined if it is corrupt', () => {
     const text = encodeSharedRun(place)
     expect(decodeSharedRun(text.slice(0, -9))).toBeUndefined()
     expect(decodeSharedRun('')).toBeUndefined()
     expect(decodeSharedRun(btoa('[1,2,3]'))).toBeUndefined()
   })
 
-  test('brings acts, and nothing else', () => {
+  test('can contain only valid actions', () => {
     expect(readAction({ do: 'kill', node: 1, more: 'x' })).toEqual({ do: 'kill', node: 1 })
     expect(readAction({ do: 'kill', node: 'all' })).toBeUndefined()
     expect(readAction({ do: 'constructor' })).toBeUndefined()

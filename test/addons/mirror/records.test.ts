@@ -1,4 +1,4 @@
-// Records of a mirror: their bytes and offsets, transactions, limits, and a source that loses some.
+// Tests mirrored records: bytes and offsets, transactions, limits, and data loss at the source.
 import { describe, expect, test } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
@@ -36,7 +36,7 @@ function fetchAt(link: RawLink, topic: string, offset: number) {
   return fetched(link.ask(Fetch, 12, fetchDraft(topic, { offset })))
 }
 
-/** Both ends of a log, and its batches without their leader epochs. */
+/** Returns a log's start and end offsets, and its batches without their leader epochs. */
 function logOf(link: RawLink, topic: string) {
   const { logStartOffset, highWatermark } = fetchAt(link, topic, endOf(link, topic))
   const batches: string[] = []
@@ -76,7 +76,7 @@ function producerOn(link: RawLink, id: string): TxnProducer {
   return producer
 }
 
-test('batches keep their bytes and offsets: compressed, compacted, in transactions, behind a start', async () => {
+test('preserves bytes and offsets of compressed, compacted, transactional and trimmed logs', async () => {
   const { bench, source, there } = await MirrorHarness.withSource()
   createTopic(there, 'mixed')
   append(there, 'mixed', ['gone'])
@@ -118,7 +118,7 @@ test('batches keep their bytes and offsets: compressed, compacted, in transactio
   expect(again.printed()).not.toContain('WARN')
 })
 
-test('a local producer is not taken for the one of the source that has the same id', async () => {
+test('does not confuse a local producer with a source producer that has the same id', async () => {
   const { bench, there } = await MirrorHarness.withSource()
   const produceFirst = (link: RawLink, value: string) => {
     const draft = { transactionalId: null, transactionTimeoutMs: 0 }
@@ -134,7 +134,7 @@ test('a local producer is not taken for the one of the source that has the same 
   })
 })
 
-test.each(['Ctrl-C', 'kill -9'])('after %s it goes on, inside a transaction too', async (end) => {
+test.each(['Ctrl-C', 'kill -9'])('resumes after %s, even inside a transaction', async (end) => {
   const { bench, there } = await MirrorHarness.withSource()
   createTopic(there, 't')
   append(there, 't', ['before'])
@@ -147,7 +147,9 @@ test.each(['Ctrl-C', 'kill -9'])('after %s it goes on, inside a transaction too'
   if (end === 'kill -9') await bench.kill(first)
   else {
     expect(await first.stop()).toBe(0)
-    expect(first.printed()).toContain('Aborted open transactions in the mirrored topics transactions=1')
+    expect(first.printed()).toContain(
+      'Aborted open transactions in the mirrored topics transactions=1',
+    )
     expect(await bench.served((here) => readCommitted(here, 't'))).toEqual(['before', 'behind'])
   }
   producer.end(true)
@@ -161,7 +163,7 @@ test.each(['Ctrl-C', 'kill -9'])('after %s it goes on, inside a transaction too'
   expect(second.printed()).toContain('Stopped: 1 topic, 3 records')
 })
 
-test('local clients cannot write to a mirrored topic, not even a marker, but to their own', async () => {
+test('local clients can write to their own topics, but no record or marker to a mirrored one', async () => {
   const { bench, there } = await MirrorHarness.withSource()
   createTopic(there, 't')
   append(there, 't', ['one'])
@@ -184,7 +186,7 @@ test('local clients cannot write to a mirrored topic, not even a marker, but to 
   await run.stop()
 })
 
-test('an administrator cannot end a transaction of the source in a mirrored topic', async () => {
+test('an administrator cannot end a source transaction in a mirrored topic', async () => {
   const { bench, there } = await MirrorHarness.withSource()
   createTopic(there, 't')
   const producer = producerOn(there, 'remote')
@@ -211,7 +213,7 @@ test.each([
   ['as many others', 13, 7],
   ['more others', 13, 20],
   ['only others', 0, 30],
-])('a source that has lost records and has %s now', async (_, kept, added) => {
+])('recovers when the source has lost records and now has %s', async (_, kept, added) => {
   const { bench, source, there } = await MirrorHarness.withSource()
   createTopic(there, 't')
   for (let n = 0; n < 20; n++) append(there, 't', [`old ${n}`])
@@ -219,11 +221,13 @@ test.each([
   source.parts!.partitions.get('t', 0)!.cut(kept, 'end')
   for (let n = 0; n < added; n++) append(there, 't', [`new ${n}`])
   const run = await bench.once()
-  expect(run.printed().match(/mirror of t-0 because the source cluster has lost records/g)).toHaveLength(1)
+  expect(
+    run.printed().match(/mirror of t-0 because the source cluster has lost records/g),
+  ).toHaveLength(1)
   expect(await bench.served((here) => logOf(here, 't'))).toEqual(logOf(there, 't'))
 })
 
-test('the start follows that of the source, also beyond the end of the copy', async () => {
+test('the log start offset follows the source, even past the end of the copy', async () => {
   const { bench, there } = await MirrorHarness.withSource()
   createTopic(there, 't')
   for (const value of 'abc') append(there, 't', [value])
@@ -238,7 +242,7 @@ test('the start follows that of the source, also beyond the end of the copy', as
   expect(await bench.served((here) => logOf(here, 't'))).toEqual(logOf(there, 't'))
 })
 
-test('compaction at the source between two runs is no loss', async () => {
+test('does not treat compaction at the source between two runs as data loss', async () => {
   const { bench, source, there } = await MirrorHarness.withSource()
   for (const [topic, keys] of [
     ['thinned', 'ab'],
@@ -258,7 +262,7 @@ test('compaction at the source between two runs is no loss', async () => {
   expect(run.printed()).toContain('Copied: 2 topics, 2 records')
 })
 
-describe('a tombstone that the source has cleaned', () => {
+describe('tombstones that the source has removed', () => {
   const HOUR = 3_600_000
 
   async function compactedSource(deleteRetentionMs: number) {
@@ -272,7 +276,7 @@ describe('a tombstone that the source has cleaned', () => {
       await source.broker().logs.roll('table')
       await bench.settled(source.broker().logs.compact('table'))
     }
-    /** The first cleaning sets the delete horizon, and the second one removes the tombstones. */
+    /** The first cleaner pass sets the delete horizon, and the second removes the tombstones. */
     const cleanTombstones = async () => {
       await compact()
       await bench.pass(deleteRetentionMs + 1)
@@ -295,21 +299,24 @@ describe('a tombstone that the source has cleaned', () => {
         ['other', 'x'],
       ],
     ],
-  ])('between two runs makes the mirror copy the partition again: %s', async (_how, batch) => {
-    const { bench, write, cleanTombstones, expectSameLog } = await compactedSource(1000)
-    await bench.once()
-    write(...batch)
-    write(['new', 'x'])
-    await cleanTombstones()
-    const run = await bench.once()
-    await expectSameLog()
-    expect(run.outcome).toBe(0)
-    expect(run.printed()).toMatch(/WARN.*table-0 will be copied again .*delete.retention.ms/)
-    await bench.pass(2000)
-    expect((await bench.once()).printed()).not.toContain('WARN')
-  })
+  ])(
+    'the partition is copied again if they were removed between two runs: %s',
+    async (_how, batch) => {
+      const { bench, write, cleanTombstones, expectSameLog } = await compactedSource(1000)
+      await bench.once()
+      write(...batch)
+      write(['new', 'x'])
+      await cleanTombstones()
+      const run = await bench.once()
+      await expectSameLog()
+      expect(run.outcome).toBe(0)
+      expect(run.printed()).toMatch(/WARN.*table-0 will be copied again .*delete.retention.ms/)
+      await bench.pass(2000)
+      expect((await bench.once()).printed()).not.toContain('WARN')
+    },
+  )
 
-  test('while a running mirror cannot fetch makes it copy the partition again', async () => {
+  test('the partition is copied again if they were removed while fetches were failing', async () => {
     const { bench, hooks, write, cleanTombstones, expectSameLog } = await compactedSource(1000)
     const run = await bench.follow()
     hooks.intervene = ({ api }) => (api.name === 'Fetch' ? { refuse: 'disconnect' } : null)
@@ -323,7 +330,7 @@ describe('a tombstone that the source has cleaned', () => {
     expect(run.printed().match(/copied again/g)).toHaveLength(1)
   })
 
-  test('is assumed at any gap if the directory does not record when the copy was current', async () => {
+  test('any gap causes a new copy if the directory does not record when it was up to date', async () => {
     const { bench, write, compact, expectSameLog } = await compactedSource(HOUR)
     await bench.once()
     const path = '/copy/samsa.mirror.json'
@@ -337,7 +344,7 @@ describe('a tombstone that the source has cleaned', () => {
     await expectSameLog()
   })
 
-  test('is not assumed within delete.retention.ms, nor without a gap', async () => {
+  test('nothing is copied again within delete.retention.ms, or if there is no gap', async () => {
     const { bench, write, compact } = await compactedSource(10_000)
     await bench.once()
     await bench.pass(20_000)
@@ -351,7 +358,7 @@ describe('a tombstone that the source has cleaned', () => {
     expect(run.printed()).toContain('Copied: 1 topic, 1 record')
   })
 
-  test('is not assumed during the first copy of a topic that is no longer compacted', async () => {
+  test('the first copy of a topic that is no longer compacted causes no warning', async () => {
     const { bench, there, write, compact } = await compactedSource(HOUR)
     for (const key of ['a', 'b', 'c', 'd']) {
       write([key, 'replaced'])
@@ -366,7 +373,7 @@ describe('a tombstone that the source has cleaned', () => {
     expect(run.printed()).not.toContain('WARN')
   })
 
-  test('during a copy from the start is a warning, so that the copy ends', async () => {
+  test('a copy from the log start only warns about them, so that it can finish', async () => {
     const { bench, hooks, write, compact } = await compactedSource(0)
     for (const key of ['a', 'b', 'c', 'd']) {
       write([key, 'replaced'])
@@ -380,7 +387,7 @@ describe('a tombstone that the source has cleaned', () => {
   })
 })
 
-test('--max-age leaves older records out, at the start and later; a table keeps its keys', async () => {
+test('--max-age drops older records at startup and later, except in compacted topics', async () => {
   const { bench, there } = await MirrorHarness.withSource()
   createTopic(there, 't')
   createTopic(there, 'table', { configs: { 'cleanup.policy': 'compact' } })
@@ -412,7 +419,7 @@ test('--max-size fetches and keeps the newest records that fit', async () => {
   await run.stop()
 })
 
-test('batches above the limits of a fetch come, in every partition', async () => {
+test('copies batches that exceed the fetch size limits, in every partition', async () => {
   const { bench, there } = await MirrorHarness.withSource(['message.max.bytes=2000000'])
   createTopic(there, 't', { partitions: 2 })
   for (const partition of [0, 1]) append(there, 't', ['x'.repeat(1_100_000)], partition)
@@ -420,7 +427,7 @@ test('batches above the limits of a fetch come, in every partition', async () =>
   expect((await bench.once()).printed()).toContain('Copied: 1 topic, 0 records')
 })
 
-/** The records of each answer to the mirror are replaced. */
+/** Replaces the records in each response to the mirror. */
 function withRecords(next: () => Buffer) {
   return (reply: unknown) => {
     const { responses } = reply as ResponseOf<typeof Fetch>
@@ -432,7 +439,7 @@ function withRecords(next: () => Buffer) {
   }
 }
 
-test('messages from before Kafka 0.11 keep their offsets, and a damaged batch is not stored', async () => {
+test('messages from before Kafka 0.11 keep their offsets, and a corrupt batch is not stored', async () => {
   const { bench, there, hooks } = await MirrorHarness.withSource()
   createTopic(there, 't')
   append(there, 't', ['a', 'b', 'c'])
@@ -458,7 +465,7 @@ test('messages from before Kafka 0.11 keep their offsets, and a damaged batch is
   )
 })
 
-test('it follows partitions to their new leaders when a broker of the source is killed', async () => {
+test('follows partitions to their new leaders when a source broker is killed', async () => {
   const cluster = await ClusterHarness.start()
   await cluster.createTopic('t', [1, 2, 3], [2, 3, 1])
   const bench = new MirrorHarness(cluster.clock, () => cluster.wires.shared)

@@ -1,4 +1,5 @@
-// Topics, settings and groups of a mirror, what it asks of its source, and its command line.
+// Tests the mirror's topics, configuration and groups, its requests to the source, and its command
+// line.
 import { expect, test } from 'vitest'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { ListGroups } from '../../../protocol/api/16-list-groups.ts'
@@ -11,7 +12,7 @@ import type { RawLink } from '../../support/raw-link.ts'
 import { append, createTopic, deleteTopic, readAll } from '../../support/requests.ts'
 import { commit, committed, MirrorHarness, SMALL } from './mirror-harness.ts'
 
-/** As `name/partitions`. */
+/** Lists the topics as `name/partitions`. */
 function topicsOf(link: RawLink, withInternal = false): string[] {
   const { topics } = link.ask(Metadata, 12, {
     topics: null,
@@ -25,11 +26,11 @@ function topicsOf(link: RawLink, withInternal = false): string[] {
 
 function settingsOf(bench: MirrorHarness, topic: string) {
   const settings = [...bench.parts!.metadata.image().config(2, topic)]
-  // All brokers of the bench have small indexes.
+  // Every broker in the harness is configured with small indexes.
   return Object.fromEntries(settings.filter(([name]) => name !== 'segment.index.bytes'))
 }
 
-test('it sends the source only requests that read, and leaves nothing there', async () => {
+test('sends only read requests to the source, and creates nothing there', async () => {
   const { bench, source, there, asked, hooks } = await MirrorHarness.withSource()
   const bodies = new Set<string>()
   hooks.intervene = ({ api, request }) => {
@@ -63,7 +64,7 @@ test('it sends the source only requests that read, and leaves nothing there', as
   expect(run.printed()).toContain("No topic in the source cluster matches 'absent'")
 })
 
-test('topics that are made, grown, configured, made anew and deleted at the source', async () => {
+test('follows topics that are created, expanded, reconfigured, recreated and deleted', async () => {
   const { bench, there } = await MirrorHarness.withSource(['log.retention.hours=1000'])
   const configs = { 'segment.ms': '5000000', 'leader.replication.throttled.replicas': '0:1' }
   for (const name of ['shop.grown', 'shop.anew', 'shop.deleted', 'shop.tmp', 'shopXother']) {
@@ -107,7 +108,7 @@ test('topics that are made, grown, configured, made anew and deleted at the sour
   ])
 })
 
-test('records that local producers wrote between two runs stay, unless --overwrite is given', async () => {
+test('keeps records that local producers wrote between two runs, unless --overwrite is given', async () => {
   const { bench, there } = await MirrorHarness.withSource()
   for (const name of ['used', 'deleted', 'unused']) {
     createTopic(there, name)
@@ -155,13 +156,15 @@ test('committed offsets follow the source until local consumers commit in their 
   const { groups } = here.ask(ListGroups, 4, { statesFilter: [] })
   expect(groups.map(({ groupId }) => groupId).toSorted()).toEqual(['app-1', 'app-2'])
   expect([committed(here, 'app-1'), committed(here, 'app-2')]).toEqual([['t 4 at t'], ['t 2 at t']])
-  expect(second.printed()).toContain('Skipping group app-2: local consumers have committed offsets in it')
+  expect(second.printed()).toContain(
+    'Skipping group app-2: local consumers have committed offsets in it',
+  )
   await second.stop()
   await bench.once(...words, '--overwrite')
   expect(await bench.served((link) => committed(link, 'app-2'))).toEqual(['t 3 at t'])
 })
 
-test('a source with the versions of Kafka 1.1: no topic ids, no leader epochs, one group at a time', async () => {
+test('mirrors a Kafka 1.1 source: no topic ids, no leader epochs, one group per request', async () => {
   const { bench, there, hooks } = await MirrorHarness.withSource()
   const newest = new Map([
     [1, 7],
@@ -198,7 +201,7 @@ test('a source with the versions of Kafka 1.1: no topic ids, no leader epochs, o
   })
 })
 
-test('a topic that the user may not read is named, and one without settings is copied', async () => {
+test('reports an unauthorized topic, and copies a topic whose configuration is unreadable', async () => {
   const { bench, there, hooks } = await MirrorHarness.withSource()
   const secret = createTopic(there, 'secret')
   createTopic(there, 'open')
@@ -222,12 +225,14 @@ test('a topic that the user may not read is named, and one without settings is c
     },
   })
   const run = await bench.once()
-  expect(run.outcome).toBe('Skipping topic secret: the source cluster returned TOPIC_AUTHORIZATION_FAILED.')
+  expect(run.outcome).toBe(
+    'Skipping topic secret: the source cluster returned TOPIC_AUTHORIZATION_FAILED.',
+  )
   expect(run.printed()).toContain('Copied: 1 topic, 1 record')
   expect(settingsOf(bench, 'open')).toEqual({ 'retention.ms': '-1' })
 })
 
-test('it outlasts a source that is away, and says so; a single run gives up', async () => {
+test('survives and reports a source outage, while a single run gives up', async () => {
   const { bench, source, there, hooks } = await MirrorHarness.withSource()
   createTopic(there, 't')
   const run = await bench.follow('--json')
@@ -255,7 +260,7 @@ test('it outlasts a source that is away, and says so; a single run gives up', as
   expect((await bench.once()).outcome).toMatch(/^The mirror made no progress for a minute: t-0: /)
 })
 
-test('a directory of another cluster or of a broker, and wrong options, are refused', async () => {
+test('rejects invalid options, and the directory of a broker or of another cluster', async () => {
   const { bench } = await MirrorHarness.withSource()
   const refusal = async (...words: string[]) => (await bench.once(...words)).outcome
   expect(await refusal('--from', 'localhost:1')).toBe(
@@ -286,7 +291,7 @@ test.each([
   ['records', '1h', 'ListGroups'],
   ['groups', '1s', 'ListOffsets'],
 ])(
-  'another cluster at the address of the source takes no %s from the copy',
+  'a different cluster at the source address removes no %s from the copy',
   async (_, refresh, slow) => {
     const { bench, source, there, hooks } = await MirrorHarness.withSource()
     createTopic(there, 't')
@@ -294,7 +299,7 @@ test.each([
     commit(there, 'g', 't', 1)
     const run = await bench.follow('--refresh', refresh)
     await bench.settled(source.broker().stop())
-    // The question for all topics, by which the mirror would notice, is the last to be answered.
+    // The Metadata request for all topics, which would reveal the change, gets its response last.
     hooks.intervene = ({ api, request }) => {
       const isOfAll = api.name === 'Metadata' && (request as { topics: unknown }).topics === null
       return isOfAll || api.name === slow ? { refuse: 'hang' } : null

@@ -40,7 +40,7 @@ async function start(
   return { bench, mqtt, bridge, said, failures, texts }
 }
 
-test('messages become records by their routes and are acknowledged then', async () => {
+test('routes messages to records, and acknowledges them after they are written', async () => {
   const { bench, mqtt, bridge, texts } = await start(['cars/+/obd => obd key={1}'])
   await until(bench, () => mqtt.subscriptions().length > 0)
   expect(mqtt.received[0]).toMatchObject({ clientId: 'bridge', clean: false, username: 'ann' })
@@ -59,7 +59,7 @@ test('messages become records by their routes and are acknowledged then', async 
   expect(mqtt.received.at(-1)!.cmd).toBe('disconnect')
 })
 
-test('what a route cannot read is a dead letter with the reason', async () => {
+test('sends a message that a route cannot parse to the dead letter topic, with the reason', async () => {
   const { bench, mqtt, bridge, texts, said } = await start(['j/# => t.{1} value=$.a.b'])
   await until(bench, () => mqtt.subscriptions().length > 0)
   mqtt.publish('j/x', '{"a":{"b":"text"}}')
@@ -101,7 +101,7 @@ test('the key of a record can be a field of the payload', async () => {
   ])
 })
 
-/** Accepts connections on the port of Kafka, and never answers. */
+/** Accepts connections on the Kafka port and never responds. */
 async function mute(bench: BrokerHarness) {
   await bench.stop()
   const nothing = () => undefined
@@ -109,7 +109,7 @@ async function mute(bench: BrokerHarness) {
   return bench.network.listen({ host: 'localhost', port: 9092 }, () => events)
 }
 
-test('a number is the key of its own digits', async () => {
+test('a numeric key field keeps its exact digits', async () => {
   const { bench, mqtt, texts } = await start(['v => v key=$.id value=$.x'])
   await until(bench, () => mqtt.subscriptions().length > 0)
   const ids = ['9007199254740993001', '9007199254740993002', '21.0', '21']
@@ -123,7 +123,7 @@ test('a number is the key of its own digits', async () => {
 test.each([
   ['refuses connections', (bench: BrokerHarness) => bench.stop().then(() => undefined)],
   ['is silent', mute],
-])('a stop while Kafka %s is the end: nothing connects later', async (_what, away) => {
+])('stopping while Kafka %s is final, and nothing connects later', async (_what, away) => {
   let listening: Listening | undefined
   const { bench, mqtt, bridge } = await start(['a => t'], async (_mqtt, broker) => {
     listening = await away(broker)
@@ -138,7 +138,7 @@ test.each([
   expect(mqtt.received).toEqual([])
 })
 
-test('after a lost connection what was not acknowledged comes again, in order', async () => {
+test('unacknowledged messages are redelivered in order after a lost connection', async () => {
   const { bench, mqtt, bridge, texts, said } = await start(['a/+ => t'])
   await until(bench, () => mqtt.subscriptions().length > 0)
   for (let i = 0; i < 300; i++) {
@@ -152,19 +152,20 @@ test('after a lost connection what was not acknowledged comes again, in order', 
   const values = (await texts('t')).map(({ value }) => Number(value))
   const once = [...new Set(values)]
   expect(once).toEqual(Array.from({ length: 300 }, (_, i) => i))
-  // One subscription: another would bring all retained messages again.
+  // The bridge subscribes only once, because subscribing again would redeliver all retained
+  // messages.
   expect(mqtt.subscriptions()).toEqual(['a/+'])
   expect(said.filter((line) => line.startsWith('No MQTT broker'))).toHaveLength(3)
 })
 
-test('routes inside others are not subscribed to, and those that cross are named', async () => {
+test('does not subscribe to filters that others cover, and warns about partial overlaps', async () => {
   const { bench, mqtt, said } = await start(['a/b => x', 'a/+ => y', '+/c => z'])
   await until(bench, () => mqtt.subscriptions().length > 0)
   expect(mqtt.subscriptions()).toEqual(['a/+', '+/c'])
   expect(said).toContain('Messages that match both a/+ and +/c may come twice from the MQTT broker')
 })
 
-test('subscriptions of earlier routes end, which the session at the broker still has', async () => {
+test('unsubscribes from filters of earlier routes that remain in the MQTT session', async () => {
   const { bench, mqtt, texts } = await start(['sensors/+ => sensors'], (broker) => {
     broker.subscribed.add('#').add('sensors/old/+')
   })
@@ -186,16 +187,19 @@ test('subscriptions of earlier routes end, which the session at the broker still
 test.each([
   [5, 1, 'refuses the connection: this client is not allowed to connect.'],
   [0, 128, 'refuses the subscription to a.'],
-])('return code %i, granted %i: the bridge ends and says why', async (code, granted, why) => {
-  const { bench, failures } = await start(['a => t'], (mqtt) => {
-    mqtt.returnCode = code
-    mqtt.granted = granted
-  })
-  await until(bench, () => failures.length > 0)
-  expect(failures).toEqual([`The MQTT broker at localhost:1883 ${why}`])
-})
+])(
+  'with return code %i and granted QoS %i, the bridge fails with the reason',
+  async (code, granted, why) => {
+    const { bench, failures } = await start(['a => t'], (mqtt) => {
+      mqtt.returnCode = code
+      mqtt.granted = granted
+    })
+    await until(bench, () => failures.length > 0)
+    expect(failures).toEqual([`The MQTT broker at localhost:1883 ${why}`])
+  },
+)
 
-test('connections that keep ending at once are made slowly, and the client id is named', async () => {
+test('backs off when connections keep closing immediately, and suspects a duplicate client id', async () => {
   const { bench, mqtt, said } = await start(['a => b'])
   const connections = () => said.filter((line) => line.startsWith('Connected')).length
   const began = bench.clock.monotonic()

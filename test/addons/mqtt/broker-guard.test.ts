@@ -1,5 +1,5 @@
-// The MQTT port with the guard of a whole broker: a device may do what its user may do by Kafka's
-// protocol, and no faster.
+// Tests the MQTT port with a real broker's security. A device has the same permissions and quotas
+// as its user has over the Kafka protocol.
 import { describe, expect, test } from 'vitest'
 import { seededRandom } from '../../../base/random.ts'
 import { DeleteTopics } from '../../../protocol/api/20-delete-topics.ts'
@@ -30,7 +30,9 @@ const SET = [
 ]
 const [READ, WRITE, CREATE] = [3, 4, 5]
 
-/** alice may write to and read `a*`, bob may do everything. The topics `a1` and `b1` exist. */
+/**
+ * alice may write to and read from `a*`, and bob may do everything. The topics `a1` and `b1` exist.
+ */
 async function start(more: string[] = [], messageMs = 0) {
   const set = [...SET, ...more]
   const bench = await BrokerHarness.start({ set })
@@ -83,7 +85,7 @@ async function start(more: string[] = [], messageMs = 0) {
     admin.ask(AlterClientQuotas, 1, { entries, validateOnly: false })
   }
   const hasTopic = (name) => bench.parts!.metadata.image().topicsByName.has(name)
-  /** Milliseconds of virtual time until the condition holds. */
+  /** Returns the virtual time in milliseconds until the condition holds. */
   const timeUntil = async (condition) => {
     const from = clock.monotonic()
     for (let step = 0; step < 2000 && !condition(); step++) {
@@ -93,7 +95,10 @@ async function start(more: string[] = [], messageMs = 0) {
     expect(condition()).toBe(true)
     return clock.monotonic() - from
   }
-  /** Messages of 50 kB, each behind the acknowledgement of the one before. */
+  /**
+   * Publishes messages of 50 kB, each after the previous one is acknowledged, and returns the time
+   * taken.
+   */
   const timeToPublish = async (sender, count, topic = 'a1/x') => {
     let ms = 0
     for (let sent = 0; sent < count; sent++) {
@@ -114,7 +119,7 @@ test('the guard knows the users of its listener', () => {
   ])
 })
 
-describe('a topic that is not there', () => {
+describe('a topic that does not exist', () => {
   test('is not created by a message or a will without CREATE', async () => {
     const { bench, port, said, device, hasTopic } = await start()
     const will = { topic: 'a3/gone', payload: Buffer.from('x'), qos: 1, retain: true }
@@ -137,7 +142,7 @@ describe('a topic that is not there', () => {
     expect(hasTopic('a2')).toBe(true)
   })
 
-  test('does not come back by a message that was on its way when it was deleted', async () => {
+  test('is not recreated by a message that was in flight when it was deleted', async () => {
     const { bench, port, admin, device, hasTopic, timeUntil } = await start()
     const alice = await device('alice')
     alice.publish('a1/x', 'late')
@@ -147,33 +152,34 @@ describe('a topic that is not there', () => {
     expect([hasTopic('a1'), port.traffic().refused]).toEqual([false, 1])
   })
 
-  test('counts against controller_mutation_rate', async () => {
+  test('counts against controller_mutation_rate when it is created', async () => {
     const { allow, limit, device, timeToPublish } = await start()
     allow(CREATE)
     limit('controller_mutation_rate', 0.1)
     const alice = await device('alice')
     await timeToPublish(alice, 1, 'a2/x')
-    // Two partitions, of which 1.1 were saved up.
+    // The topic has two partitions, and the accumulated quota covered 1.1 of them.
     expect(await timeToPublish(alice, 1, 'a3/x')).toBeGreaterThan(8000)
   })
 })
 
-describe('byte rates', () => {
+describe('byte rate quotas', () => {
   test.each([
     ['user', 'alice'],
     ['client-id', 'phone'],
-  ])('producer_byte_rate of a %s slows its devices, and no others', async (type, name) => {
+  ])('producer_byte_rate of a %s throttles its devices and no others', async (type, name) => {
     const { limit, device, timeToPublish } = await start()
     const alice = await device('alice', 'phone', { keepalive: 1 })
     limit('producer_byte_rate', 10_000, type, name)
-    // Ten seconds were saved up, and the last message is waited off behind its acknowledgement.
+    // Ten seconds of quota had accumulated, and the delay for the last message follows its
+    // acknowledgement.
     const ms = await timeToPublish(alice, 8)
     expect(ms).toBeGreaterThan(20_000)
     expect(ms).toBeLessThan(40_000)
     expect(await timeToPublish(await device('bob'), 8)).toBeLessThan(1000)
   })
 
-  test('messages that come in one piece wait each for its time, and none is lost', async () => {
+  test('messages that arrive together are throttled individually, and none is lost', async () => {
     const { bench, port, limit, device, timeUntil } = await start()
     limit('producer_byte_rate', 1000)
     const alice = await device('alice')
@@ -185,7 +191,7 @@ describe('byte rates', () => {
     await timeUntil(() => port.connections() === 0)
   })
 
-  test('a new connection goes on waiting, and wills count', async () => {
+  test('throttling carries over to a new connection, and wills count against the quota', async () => {
     const { bench, limit, device, timeToPublish } = await start()
     limit('producer_byte_rate', 1000)
     const will = { topic: 'a1/gone', payload: Buffer.alloc(20_000), qos: 0, retain: false }
@@ -199,30 +205,34 @@ describe('byte rates', () => {
     ['QoS 0', 0, false],
     ['QoS 1', 1, false],
     ['retained messages', 1, true],
-  ] as const)('consumer_byte_rate slows %s, and loses none', async (_what, qos, isRetained) => {
-    const { limit, device, timeUntil } = await start()
-    limit('consumer_byte_rate', 1000)
-    const [alice, bob] = [await device('alice'), await device('bob')]
-    if (!isRetained) await alice.subscribe({ topic: 'a1/#', qos })
-    const names = ['0', '1', '2', '3', '4', '5']
-    const topicOf = (name) => (isRetained ? `a1/${name}` : 'a1/x')
-    for (const name of names) bob.publish(topicOf(name), name.repeat(6000), 1, isRetained)
-    await timeUntil(() => bob.acknowledged().length === 6)
-    if (isRetained) await alice.subscribe({ topic: 'a1/#', qos })
-    expect(await timeUntil(() => alice.messages.length === 6)).toBeGreaterThan(15_000)
-    expect(alice.messages.map((message) => message.at(-1))).toEqual(names)
-  })
+  ] as const)(
+    'consumer_byte_rate throttles %s without losing any',
+    async (_what, qos, isRetained) => {
+      const { limit, device, timeUntil } = await start()
+      limit('consumer_byte_rate', 1000)
+      const [alice, bob] = [await device('alice'), await device('bob')]
+      if (!isRetained) await alice.subscribe({ topic: 'a1/#', qos })
+      const names = ['0', '1', '2', '3', '4', '5']
+      const topicOf = (name) => (isRetained ? `a1/${name}` : 'a1/x')
+      for (const name of names) bob.publish(topicOf(name), name.repeat(6000), 1, isRetained)
+      await timeUntil(() => bob.acknowledged().length === 6)
+      if (isRetained) await alice.subscribe({ topic: 'a1/#', qos })
+      expect(await timeUntil(() => alice.messages.length === 6)).toBeGreaterThan(15_000)
+      expect(alice.messages.map((message) => message.at(-1))).toEqual(names)
+    },
+  )
 })
 
-test('request_percentage slows the devices of a user, and no others', async () => {
+test('request_percentage throttles the devices of one user and no others', async () => {
   const { limit, device, timeToPublish } = await start([], 200)
   limit('request_percentage', 1)
-  // Ten seconds save up 100 ms. Each message but the first waits a second, the longest pause.
+  // Ten seconds accumulate 100 ms of quota. Each message after the first waits one second, the
+  // maximum delay.
   expect(await timeToPublish(await device('alice'), 4)).toBeGreaterThan(2500)
   expect(await timeToPublish(await device('bob'), 4)).toBeLessThan(1000)
 })
 
-test('a message for several topics needs the right to each of them', async () => {
+test('a message that is routed to several topics needs permission for each', async () => {
   const { bench, port, device } = await start()
   const alice = await device('alice')
   alice.publish('both', 'x')
@@ -231,7 +241,7 @@ test('a message for several topics needs the right to each of them', async () =>
 })
 
 describe('subscribers', () => {
-  test('get $SYS with DESCRIBE on the cluster', async () => {
+  test('need DESCRIBE on the cluster to subscribe to $SYS', async () => {
     const { bench, allow, device } = await start()
     const alice = await device('alice')
     expect(await alice.subscribe('$SYS/#', '$share/g/$SYS/#')).toEqual([0x80, 0x80])
@@ -241,7 +251,7 @@ describe('subscribers', () => {
     expect(alice.messages).toEqual(['$SYS/broker/clients/connected 1'])
   })
 
-  test('get nothing under an MQTT topic whose Kafka topic its writer may not write to', async () => {
+  test('get no record whose mqtt.topic header is routed to a different Kafka topic', async () => {
     const { bench, device, timeUntil } = await start()
     const [alice, bob] = [await device('alice'), await device('bob')]
     await bob.subscribe('b1/#', 'kafka/b1', 'a1/#')
@@ -259,7 +269,7 @@ describe('subscribers', () => {
     expect(bob.messages).toEqual(['a1/order x', 'a1/last y'])
   })
 
-  test('do not get what has waited for them when they have lost READ', async () => {
+  test('do not get queued messages after losing READ permission', async () => {
     const { bench, admin, device, timeUntil, timeToPublish } = await start()
     const alice = await device('alice', 'phone', { clean: false })
     const bob = await device('bob')
@@ -280,7 +290,7 @@ describe('subscribers', () => {
 })
 
 describe('connections', () => {
-  test('silent ones count against the limits of the broker until they are closed', async () => {
+  test("idle connections count against the broker's limits until they are closed", async () => {
     const { bench, port } = await start(['listener.name.mqtt.max.connections=2'])
     const silent = [0, 1, 2].map(() => new TestDevice(bench, 1883))
     bench.settle()
@@ -299,7 +309,7 @@ describe('connections', () => {
     expect(port.connections()).toBe(1)
   })
 
-  test('connection_creation_rate holds for devices', async () => {
+  test('connection_creation_rate applies to devices', async () => {
     const { bench, port, limit } = await start()
     limit('connection_creation_rate', 1, 'ip', 'localhost')
     for (let more = 0; more < 12; more++) void new TestDevice(bench, 1883)
@@ -307,7 +317,7 @@ describe('connections', () => {
     expect(port.connections()).toBe(10)
   })
 
-  test('a login lasts for connections.max.reauth.ms', async () => {
+  test('a device is disconnected after connections.max.reauth.ms', async () => {
     const { bench, device } = await start(['connections.max.reauth.ms=60000'])
     const alice = await device('alice')
     bench.advance(59_000)
@@ -316,7 +326,7 @@ describe('connections', () => {
     expect(alice.isClosed).toBe(true)
   })
 
-  test('a health check leaves no line', async () => {
+  test('a health check is not logged', async () => {
     const { bench, port, said } = await start()
     const check = new TestDevice(bench, 1883)
     bench.settle()
@@ -325,7 +335,7 @@ describe('connections', () => {
     expect([port.connections(), said]).toEqual([0, []])
   })
 
-  /** alice reads nothing, and more waits for her than the network holds. */
+  /** alice reads nothing, and more data is queued for her than the network can buffer. */
   async function startWithDeafDevice() {
     const started = await start()
     const [alice, bob] = [await started.device('alice'), await started.device('bob')]
@@ -336,14 +346,14 @@ describe('connections', () => {
     return { ...started, alice }
   }
 
-  test('a device that says goodbye and takes nothing more is cut off', async () => {
+  test('a device that sends DISCONNECT and stops reading is closed', async () => {
     const { bench, port, alice } = await startWithDeafDevice()
     alice.link.send({ cmd: 'disconnect' })
     bench.advance(6000)
     expect(port.connections()).toBe(1)
   })
 
-  test('a device that asks and never takes the answers is cut off', async () => {
+  test('a device that sends requests and never reads the responses is closed', async () => {
     const { bench, port, said, alice } = await startWithDeafDevice()
     alice.link.sendBytes(Buffer.alloc(2 * (MAX_UNTAKEN_ANSWERS + 1), Buffer.of(0xc0, 0)))
     bench.settle()

@@ -18,7 +18,7 @@ const LOGIN = [
 ]
 const OPTIONS = { route: ['+/# => {1}'], routes: undefined, 'dead-letter-topic': 'dead' }
 
-/** The port is node 2's. The process itself is anonymous there; devices log in. */
+/** Opens the port on node 2. The process itself is anonymous there, while devices authenticate. */
 async function take(bench, context = fakeContext()) {
   const { clock } = bench
   const network = bench.wires.shared
@@ -52,7 +52,7 @@ async function publish(bench, device, topic, retain = false) {
   await bench.until(() => device.acknowledged().includes(id), 5000)
 }
 
-test('messages go to and come from partitions that other nodes lead', async () => {
+test('publishes to and delivers from partitions that other nodes lead', async () => {
   const bench = await ClusterHarness.start({ nodes: 2, voters: 1 })
   await bench.createTopic('there', [1])
   await bench.createTopic('here', [2])
@@ -70,7 +70,7 @@ test('messages go to and come from partitions that other nodes lead', async () =
   expect(bench.valuesOnDisk(1, 'mqtt-retained-0')).toEqual(['there/x'])
 })
 
-test('subscribers read a new partition on a node that led none of the topic before', async () => {
+test("subscribers read a new partition on a node that led none of the topic's partitions", async () => {
   const bench = await ClusterHarness.start({ nodes: 2, voters: 1 })
   await bench.createTopic('grown', [2])
   const port = await take(bench)
@@ -86,7 +86,7 @@ test('subscribers read a new partition on a node that led none of the topic befo
   expect(alice.messages).toHaveLength(10)
 })
 
-test('the port waits for the leader of the retained messages', async () => {
+test('the port waits until the retained messages topic has a leader', async () => {
   const bench = await ClusterHarness.start({ nodes: 3, voters: 1 })
   await bench.createTopic('mqtt-retained', [3])
   await bench.kill(3)
@@ -97,7 +97,7 @@ test('the port waits for the leader of the retained messages', async () => {
   expect(bench.valuesOnDisk(3, 'mqtt-retained-0')).toEqual(['a/x'])
 })
 
-test('a kept session subscribes while the topic of sessions has no leader', async () => {
+test('a persistent session can subscribe while the sessions topic has no leader', async () => {
   const bench = await ClusterHarness.start({ nodes: 3, voters: 1 })
   await bench.createTopic('mqtt-retained', [2])
   await bench.createTopic('__mqtt_sessions', [3])
@@ -109,7 +109,7 @@ test('a kept session subscribes while the topic of sessions has no leader', asyn
   await bench.until(() => alice.received.some(({ cmd }) => cmd === 'suback'), 6000)
 })
 
-test('sessions are on three nodes where there are three', async () => {
+test('the sessions topic has three replicas in a three-node cluster', async () => {
   const bench = await ClusterHarness.start({
     nodes: 3,
     voters: 1,
@@ -123,7 +123,7 @@ test('sessions are on three nodes where there are three', async () => {
   expect(copies()).toEqual([1, 1, 1])
 })
 
-test('a node without the rights for the topic of sessions serves kept sessions', async () => {
+test('a node without permission for the sessions topic still serves persistent sessions', async () => {
   const bench = await ClusterHarness.start({
     security: () => Promise.resolve(listenerSecurity),
     nodes: 2,
@@ -145,7 +145,7 @@ test('a node without the rights for the topic of sessions serves kept sessions',
   expect(await alice.subscribe('a/#')).toEqual([1])
 })
 
-test('a controller that alone has an authorizer decides which device creates a topic', async () => {
+test('an authorizer on the controller alone decides which device may create a topic', async () => {
   const controller = [
     'process.roles=controller',
     'listeners=CONTROLLER://127.0.0.1:9501',
@@ -169,17 +169,17 @@ test('a controller that alone has an authorizer decides which device creates a t
   await publish(bench, alice, 'b1/refused')
   expect(bench.metadata.topicsByName.has('b1')).toBe(false)
   expect(bench.valuesOnDisk(2, 'dead-0')).toEqual(['b1/refused'])
-  // The refusal of one device is not that of another one whose message waits with it.
+  // Denying one device does not affect another device whose message is waiting for the same topic.
   alice.publish('b1/first', 'b1/first')
   await publish(bench, bob, 'b1/second')
   await publish(bench, alice, 'b1/third')
   expect(bench.valuesOnDisk(2, 'b1-0')).toEqual(['b1/first', 'b1/second', 'b1/third'])
 })
 
-test('no more devices wait for the broker than it has descriptors for connections', async () => {
+test('limits the devices that wait for the broker to its connection descriptor budget', async () => {
   const bench = await ClusterHarness.start({ nodes: 2, voters: 1 })
   const context = fakeContext()
-  // The least share: 16 connections.
+  // This gives the minimum budget of 16 connections.
   context.fs.descriptorLimit = () => 64
   const port = await take(bench, context)
   const devices = Array.from({ length: 18 }, () => port.device())

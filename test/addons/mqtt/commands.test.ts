@@ -1,4 +1,5 @@
-// Records of Kafka to the devices on our own port, also to those that sleep over a restart.
+// Tests the delivery of Kafka records to devices on the built-in MQTT port, including devices that
+// are offline during a restart.
 import { describe, expect, test } from 'vitest'
 import { below, seededRandom } from '../../../base/random.ts'
 import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
@@ -13,7 +14,7 @@ const KEPT = { clean: false }
 const numbers = (count, from = 0) => Array.from({ length: count }, (_, i) => from + i)
 const payloads = ({ messages }) => messages.map((message) => message.split(' ')[1])
 
-/** The device `a` has subscribed to its commands and gone to sleep. */
+/** Starts with device `a` subscribed to its commands and offline. */
 async function startAsleep(routes = ROUTES) {
   const on = await start(routes)
   await on.write('commands', ['a before'])
@@ -28,7 +29,7 @@ async function startAsleep(routes = ROUTES) {
   return { ...on, wake, sleep }
 }
 
-test('a record appears under the topic of its route, and comes in no second time', async () => {
+test("publishes a record under its route's MQTT topic, and does not ingest it again", async () => {
   const { device, write, pass, port, said } = await start([...ROUTES, '# => all'])
   const [a, wide] = [await device().connect('a'), await device().connect('wide')]
   await a.subscribe('d/a/cmd')
@@ -41,7 +42,7 @@ test('a record appears under the topic of its route, and comes in no second time
   expect(said.join()).toContain('passes over a record: the record has no key')
 })
 
-test('a topic that is routed both ways gives a message once', async () => {
+test('a topic that is routed in both directions delivers a message once', async () => {
   const { device, pass } = await start([ROUTES[0]!, '+/+/cmd => commands key={2}'])
   const a = await device().connect('a')
   await a.subscribe('#')
@@ -51,7 +52,7 @@ test('a topic that is routed both ways gives a message once', async () => {
   expect(a.messages).toEqual(['d/a/cmd 1', 'app/a/cmd 2', 'd/a/cmd 2'])
 })
 
-test('a header that is no MQTT topic is not sent as one', async () => {
+test('ignores an mqtt.topic header that is not a valid MQTT topic', async () => {
   const { device, write, pass } = await start(['# => all'])
   await write('all', ['k before'])
   const wide = await device().connect('wide')
@@ -63,7 +64,7 @@ test('a header that is no MQTT topic is not sent as one', async () => {
   expect(wide.messages).toEqual(['kafka/all v', 'kafka/all v', 'kafka/all v', 'fine v'])
 })
 
-test('a command of a transaction comes with its commit, or never', async () => {
+test('delivers a transactional command only when its transaction commits', async () => {
   const { bench, client, device, wake, pass, port, restart } = await startAsleep()
   const awake = await device().connect('awake')
   await awake.subscribe('d/a/cmd')
@@ -88,7 +89,7 @@ test('a command of a transaction comes with its commit, or never', async () => {
   expect(payloads(a)).toEqual(['first', 'committed'])
 })
 
-test('a route with retain keeps the last record of each key, and a null value ends it', async () => {
+test('a route with retain keeps the last record of each key, and a null value clears it', async () => {
   const { device, write, pass, port, restart } = await start(
     ['d/{key}/config <= configs retain'],
     (bench, client) => passing(bench, produce(client, 'configs', recordsFrom(['a 1', 'b 1']))),
@@ -105,8 +106,8 @@ test('a route with retain keeps the last record of each key, and a null value en
   expect(await retained()).toEqual(['d/a/config 3', 'd/c/config 1'])
 })
 
-describe('a device that sleeps', () => {
-  test.each(['stop', 'kill'] as const)('gets its commands after a %s, each once', async (how) => {
+describe('an offline device', () => {
+  test.each(['stop', 'kill'] as const)('gets each of its commands once after a %s', async (how) => {
     const { write, wake, sleep, pass, port, restart, device } = await startAsleep()
     await write('commands', ['a 1', 'b 1', 'a 2'])
     await pass(1500)
@@ -125,7 +126,7 @@ describe('a device that sleeps', () => {
     expect(again.messages).toEqual([])
   })
 
-  test('gets more commands than wait in memory, in their order', async () => {
+  test('gets more commands than fit in memory, in order', async () => {
     const { bench, write, wake, pass } = await startAsleep()
     const commands = (from) => numbers(1500, from).map((i) => `a ${i}`)
     await write('commands', commands(0))
@@ -136,11 +137,11 @@ describe('a device that sleeps', () => {
     expect(payloads(a).map(Number)).toEqual(numbers(3000))
   })
 
-  test('has large commands wait in Kafka, not in memory', async () => {
+  test('has large commands queued in Kafka rather than in memory', async () => {
     const { bench, client, write, wake, pass } = await startAsleep()
     for (const number of numbers(12)) await write('commands', [`a ${number}`.padEnd(900_000, '.')])
     await pass(500)
-    // What is in memory is all that it can get then.
+    // After the deletion, the device can only get the commands that are in memory.
     const topics = [{ name: 'commands', partitions: [{ partitionIndex: 0, offset: 13 }] }]
     await passing(bench, client.send(DeleteRecords, { topics, timeoutMs: 1000 }))
     const a = await wake()
@@ -148,7 +149,7 @@ describe('a device that sleeps', () => {
     expect(a.messages).toHaveLength(Math.ceil(MAX_QUEUED_BYTES / 900_000))
   })
 
-  test('gets nothing old for a filter that it adds while it catches up', async () => {
+  test('gets no old commands for a filter that it adds while it catches up', async () => {
     const { write, device, pass, port, restart, wake } = await startAsleep()
     await write('commands', ['a 1', 'b old'])
     await pass(1500)
@@ -162,7 +163,7 @@ describe('a device that sleeps', () => {
     expect(payloads(a)).toEqual(['1', 'new'])
   })
 
-  test('gets the commands of a topic that was made anew, and of new partitions', async () => {
+  test('gets the commands of a recreated topic and of new partitions', async () => {
     const { bench, client, write, wake, pass, port, restart } = await startAsleep()
     await write('commands', ['a deleted', 'a deleted'])
     await pass(1500)
@@ -182,7 +183,7 @@ describe('a device that sleeps', () => {
     expect(payloads(a)).toEqual(['1', '2', '3', '4', '5'])
   })
 
-  test('is owed nothing by the offsets of a topic that was deleted while it slept', async () => {
+  test('does not resume from its offsets in a topic that was deleted in the meantime', async () => {
     const { bench, client, write, wake, pass, port, restart } = await startAsleep()
     await write('commands', ['b 1', 'b 2', 'b 3', 'a deleted'])
     await pass(1500)
@@ -197,7 +198,7 @@ describe('a device that sleeps', () => {
     expect(payloads(a)).toEqual(['1', '2'])
   })
 
-  test('needs no reading of its own after a restart: one at the start serves all', async () => {
+  test('needs no fetch of its own after a restart, because one at startup serves all sessions', async () => {
     const { bench, write, wake, pass, port, restart } = await startAsleep()
     await write('commands', ['a 1', 'a 2'])
     await pass(500)
@@ -209,7 +210,7 @@ describe('a device that sleeps', () => {
     expect(payloads(a)).toEqual(['1', '2'])
   })
 
-  test('goes on behind what retention has deleted, and the log says so', async () => {
+  test('resumes after records that retention has deleted, and the gap is logged', async () => {
     const { bench, write, wake, pass, port, restart, said } = await startAsleep()
     await write('commands', ['a 1', 'a 2', 'a 3'])
     await pass(500)
@@ -226,7 +227,7 @@ describe('a device that sleeps', () => {
   })
 })
 
-test('what a client has ended does not come back with a restart', async () => {
+test('sessions and subscriptions that a client has ended stay ended after a restart', async () => {
   const { device, wake, write, pass, port, restart } = await startAsleep()
   const b = await wake('b')
   await b.subscribe('d/b/cmd')
@@ -242,7 +243,7 @@ test('what a client has ended does not come back with a restart', async () => {
   ])
 })
 
-test('sessions outlast foreign records in their topic, and its deletion', async () => {
+test('sessions survive invalid records in their topic, and its deletion', async () => {
   const { bench, client, wake, write, pass, port, restart, said } = await startAsleep()
   const foreign = ['1/session/x {"user":1}', '1/topic/y [', '2/session/a']
   const second = await restart(port, 'stop', () => write('__mqtt_sessions', foreign))
@@ -257,45 +258,48 @@ test('sessions outlast foreign records in their topic, and its deletion', async 
   expect(payloads(a)).toEqual(['1'])
 })
 
-test.each([2, 3])('kills and naps at random lose nothing and keep the order, %i', async (seed) => {
-  const random = seededRandom(seed)
-  const on = await start(ROUTES, (bench, client) =>
-    passing(bench, createTopics(client, [{ name: 'commands', numPartitions: 2 }])),
-  )
-  const names = ['a', 'b', 'c']
-  const connections = new Map<string, ReturnType<typeof on.device>[]>(names.map((n) => [n, []]))
-  const wake = async (name) => {
-    const device = on.device()
-    connections.get(name)!.push(device)
-    device.acknowledges = below(random, 3) > 0
-    return device.connect(name, KEPT)
-  }
-  for (const name of names) await (await wake(name)).subscribe(`d/${name}/cmd`)
-  const written = new Map(names.map((name) => [name, 0]))
-  let { port } = on
-  for (let step = 0; step < 30; step++) {
-    const name = names[below(random, 3)]!
-    const count = below(random, 8) === 0 ? 1200 : 1 + below(random, 5)
-    await on.write(
-      'commands',
-      numbers(count, written.get(name)).map((i) => `${name} ${i}`),
+test.each([2, 3])(
+  'random kills and disconnects lose nothing and preserve order, %i',
+  async (seed) => {
+    const random = seededRandom(seed)
+    const on = await start(ROUTES, (bench, client) =>
+      passing(bench, createTopics(client, [{ name: 'commands', numPartitions: 2 }])),
     )
-    written.set(name, written.get(name)! + count)
-    const choice = below(random, 6)
-    if (choice === 0) port = await on.restart(port, 'kill')
-    else if (choice < 3) await wake(name)
-    else if (choice === 3) connections.get(name)!.at(-1)!.link.destroy(null)
-    await on.pass(below(random, 700))
-  }
-  for (const name of names) (await wake(name)).acknowledgeAll()
-  await on.pass(3000)
-  for (const name of names) {
-    const once = new Set(connections.get(name)!.flatMap((device) => payloads(device).map(Number)))
-    expect([...once]).toEqual(numbers(written.get(name)))
-  }
-})
+    const names = ['a', 'b', 'c']
+    const connections = new Map<string, ReturnType<typeof on.device>[]>(names.map((n) => [n, []]))
+    const wake = async (name) => {
+      const device = on.device()
+      connections.get(name)!.push(device)
+      device.acknowledges = below(random, 3) > 0
+      return device.connect(name, KEPT)
+    }
+    for (const name of names) await (await wake(name)).subscribe(`d/${name}/cmd`)
+    const written = new Map(names.map((name) => [name, 0]))
+    let { port } = on
+    for (let step = 0; step < 30; step++) {
+      const name = names[below(random, 3)]!
+      const count = below(random, 8) === 0 ? 1200 : 1 + below(random, 5)
+      await on.write(
+        'commands',
+        numbers(count, written.get(name)).map((i) => `${name} ${i}`),
+      )
+      written.set(name, written.get(name)! + count)
+      const choice = below(random, 6)
+      if (choice === 0) port = await on.restart(port, 'kill')
+      else if (choice < 3) await wake(name)
+      else if (choice === 3) connections.get(name)!.at(-1)!.link.destroy(null)
+      await on.pass(below(random, 700))
+    }
+    for (const name of names) (await wake(name)).acknowledgeAll()
+    await on.pass(3000)
+    for (const name of names) {
+      const once = new Set(connections.get(name)!.flatMap((device) => payloads(device).map(Number)))
+      expect([...once]).toEqual(numbers(written.get(name)))
+    }
+  },
+)
 
-test('retained messages outlast the deletion of their topic, in a compacted one', async () => {
+test('retained messages are rewritten to a compacted topic when theirs is deleted', async () => {
   const { bench, client, port, said, device, restart } = await start(['# => all'])
   const one = await device().connect('one')
   one.publish('a', 'old', 1, true)
@@ -311,7 +315,7 @@ test('retained messages outlast the deletion of their topic, in a compacted one'
   expect(other.messages.toSorted()).toEqual(['a old', 'b new'])
 })
 
-test('the log says that a client does not speak MQTT', async () => {
+test('logs a client that does not speak MQTT', async () => {
   const { bench, said, device } = await start()
   const one = device()
   one.link.sendBytes(Buffer.of(0, 0, 0, 20))

@@ -1,5 +1,5 @@
-// The normative statements of MQTT 5, each by its number: how Samsa's own port keeps it, and a test
-// where that can be seen from outside. Those that it does not keep stand in docs/mqtt.md with the reason.
+// Lists the normative statements of MQTT 5 by number, with how the built-in port satisfies each,
+// and tests those that a client can observe. docs/mqtt.md lists the deviations and their reasons.
 import { expect, test } from 'vitest'
 import { until } from '../../support/broker-client.ts'
 import { start } from './own-port.ts'
@@ -66,13 +66,13 @@ const SECTIONS = {
   '6.0.0': 4,
 }
 
-/** Statements about what a client does. The standard has no 2.2.1-1. */
+/** Statements that apply to clients. The standard has no 2.2.1-1. */
 const NOT_OURS =
   '2.2.1-1 3.1.2-20 3.1.2-21 3.1.2-30 3.2.2-4 3.2.2-5 3.2.2-11 3.2.2-14 3.2.2-18 3.2.2-21 ' +
   '3.3.2-10 3.3.4-7 3.3.4-8 4.5.0-2 4.6.0-1 4.6.0-2 4.6.0-3 4.6.0-4 ' +
   '4.12.0-3 4.12.1-1'
 
-/** Kept by how it is built: nothing that a client could do shows it. */
+/** Statements that hold by design and that no client can observe. */
 const BUILT_SO: Record<string, string> = {
   '3.1.3-2': 'sessions are found by the client id alone',
   '3.2.2-9 3.2.2-12 3.2.2-13': 'every QoS and retained messages are taken',
@@ -91,7 +91,7 @@ const BUILT_SO: Record<string, string> = {
   '6.0.0-1 6.0.0-2 6.0.0-3 6.0.0-4': 'web-socket.test.ts shows them for both versions',
 }
 
-/** These stand in docs/mqtt.md. */
+/** Deviations, which docs/mqtt.md lists. */
 const NOT_KEPT = '3.1.2-8 3.3.2-17 3.8.4-8 4.4.0-1 4.6.0-6'
 
 const RESUME = { clean: false }
@@ -105,7 +105,7 @@ const head = (flags: number, ...own: number[]) => [
   0,
   ...properties(...own),
 ]
-/** A CONNECT with these flags, and the fields behind the client id as they are. */
+/** Builds a CONNECT with these flags and these raw bytes after the client id. */
 const connect = (flags: number, ...rest: number[]) =>
   packet(0x10, ...head(flags), ...text('c'), ...rest)
 const connectWith = (...own: number[]) => packet(0x10, ...head(2, ...own), ...text('c'))
@@ -114,7 +114,7 @@ const subscribe = (filter, options = 1, ...own: number[]) =>
 const publish = (topic, ...own: number[]) => packet(0x30, ...text(topic), ...properties(...own), 1)
 const badText = Buffer.of(0x61, 0xed, 0xa0, 0x80)
 
-/** Each of these packets ends the connection of a client that is connected, with this reason. */
+/** Checks that each packet makes the port disconnect a connected client with this reason code. */
 const closes =
   (reasonCode: number, ...packets: Buffer[]): Show =>
   async ({ bench, device }) => {
@@ -126,7 +126,7 @@ const closes =
     }
   }
 
-/** Each of these ends a new connection without an answer. */
+/** Checks that each packet makes the port close a new connection without a response. */
 const refuses =
   (...packets: Buffer[]): Show =>
   async ({ bench, device }) => {
@@ -144,7 +144,7 @@ const all =
     for (const show of shows) await show(on)
   }
 
-/** A subscriber with these properties of CONNECT, and a publisher. */
+/** Connects a subscriber with these CONNECT properties, and a publisher. */
 async function pair({ device }: On, filters: Parameters<TestDevice['subscribe']>, own = {}) {
   const reader = await device().connectFive('reader', own)
   await reader.subscribe(...filters)
@@ -640,7 +640,7 @@ for (const [statements, what, show] of SHOWN) {
   })
 }
 
-test('every statement is kept, is not for a server, or stands in docs/mqtt.md', () => {
+test('every statement is satisfied, applies only to clients, or is listed in docs/mqtt.md', () => {
   const listed = [...SHOWN.map(([some]) => some), ...Object.keys(BUILT_SO), NOT_OURS, NOT_KEPT]
   expect(listed.join(' ').split(' ').toSorted()).toEqual(statementsOf(SECTIONS))
   expect(documented('5')).toEqual(NOT_KEPT.split(' ').toSorted())

@@ -1,5 +1,6 @@
-// The normative statements of MQTT 3.1.1, each by its number: how Samsa's own port keeps it, and a test
-// where that can be seen from outside. Those that it does not keep stand in docs/mqtt.md with the reason.
+// Lists the normative statements of MQTT 3.1.1 by number, with how the built-in port satisfies
+// each, and tests those that a client can observe. docs/mqtt.md lists the deviations and their
+// reasons.
 import { expect, test } from 'vitest'
 import { until } from '../../support/broker-client.ts'
 import { start } from './own-port.ts'
@@ -49,12 +50,12 @@ const SECTIONS: Record<string, number> = {
   '7.1.2': 1,
 }
 
-/** Statements about what a client does. */
+/** Statements that apply to clients. */
 const NOT_OURS =
   '2.3.1-2 2.3.1-3 3.1.2-23 3.1.3-7 3.14.4-1 3.14.4-2 4.5.0-2 4.6.0-2 4.6.0-3 4.6.0-4 ' +
   '6.0.0-3 7.1.2-1'
 
-/** Kept by how it is built: nothing that a client could do shows it. */
+/** Statements that hold by design and that no client can observe. */
 const BUILT_SO: Record<string, string> = {
   '2.3.1-5': 'mqtt-packet writes no identifier with QoS 0',
   '3.1.2-1': 'another protocol name ends the connection',
@@ -73,17 +74,17 @@ const BUILT_SO: Record<string, string> = {
   '7.1.1-1': 'TCP',
 }
 
-/** These stand in docs/mqtt.md. */
+/** Deviations, which docs/mqtt.md lists. */
 const NOT_KEPT = '3.1.2-8 3.8.4-6 4.4.0-1 4.6.0-6 4.7.1-2 4.7.1-3 4.8.0-1'
 
-/** A CONNECT with these flags, and the fields behind the client id as they are. */
+/** Builds a CONNECT with these flags and these raw bytes after the client id. */
 const connect = (flags: number, ...rest: number[]): Buffer =>
   packet(0x10, ...text('MQTT'), 4, flags, 0, 0, ...text('c'), ...rest)
 const subscribe = (filter: string | Buffer, options = 1): Buffer =>
   packet(0x82, 0, 7, ...text(filter), options)
 const publish = (topic: string | Buffer, head = 0x30): Buffer => packet(head, ...text(topic), 1)
 
-/** Each of these packets ends the connection of a client that is connected. */
+/** Checks that each packet makes the port disconnect a connected client. */
 const closes =
   (...packets: Buffer[]): Show =>
   async ({ bench, device }) => {
@@ -95,7 +96,7 @@ const closes =
     }
   }
 
-/** Each of these ends a new connection without an answer. */
+/** Checks that each packet makes the port close a new connection without a response. */
 const refuses =
   (...packets: Buffer[]): Show =>
   async ({ bench, device }) => {
@@ -107,7 +108,7 @@ const refuses =
     }
   }
 
-/** What a subscriber gets of messages that are published after it has subscribed. */
+/** Returns the messages that a subscriber receives from those published after it subscribed. */
 async function delivered(on: On, filters: Parameters<TestDevice['subscribe']>, count: number) {
   const reader = await on.device().connect('reader')
   await reader.subscribe(...filters)
@@ -223,7 +224,7 @@ const takesQos2Once: Show = async ({ bench, device, values }) => {
   const content = { topic: 'a', payload: 'x', qos: 2 as const, retain: false, messageId: 9 }
   const first = await device().connect('one', { clean: false })
   first.link.send({ cmd: 'publish', ...content, dup: false })
-  // Taken over while the message is on its way to Kafka.
+  // The session is taken over while the message is being written to Kafka.
   const one = await device().connect('one', { clean: false })
   one.link.send({ cmd: 'publish', ...content, dup: true })
   one.link.send({ cmd: 'publish', ...content, dup: true })
@@ -426,7 +427,7 @@ for (const [statements, what, show] of SHOWN) {
   })
 }
 
-test('every statement is kept, is not for a server, or stands in docs/mqtt.md', () => {
+test('every statement is satisfied, applies only to clients, or is listed in docs/mqtt.md', () => {
   const shown = SHOWN.flatMap(([statements]) => statements.split(' '))
   const notKept = NOT_KEPT.split(' ')
   const listed = [...shown, ...Object.keys(BUILT_SO), ...NOT_OURS.split(' '), ...notKept]

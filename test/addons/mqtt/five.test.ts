@@ -1,4 +1,5 @@
-// MQTT 5 on our own port, where it meets Kafka: headers, restarts, rights, shared subscriptions.
+// Tests how MQTT 5 on the built-in port interacts with Kafka: headers, restarts, ACLs and shared
+// subscriptions.
 import { describe, expect, test } from 'vitest'
 import { MAX_USER_PROPERTIES } from '../../../src/addons/mqtt/limits.ts'
 import { produce } from '../../../src/client/index.ts'
@@ -11,7 +12,7 @@ const RESUME = { clean: false }
 const numbers = (count) => Array.from({ length: count }, (_, i) => i)
 const payloads = ({ messages }) => messages.map((message) => message.split(' ')[1])
 
-test('properties become headers, and no device writes a header of ours', async () => {
+test('properties become headers, and a device cannot set a reserved header', async () => {
   const { bench, client, device } = await start(ROUTES)
   const a = await device().connectFive('a')
   await a.subscribe('d/a/ack')
@@ -64,7 +65,7 @@ test('headers of any Kafka client become properties, as far as MQTT can carry th
   expect(old.messages).toEqual(['d/a/cmd open'])
 })
 
-test('a dead letter, and a message without the right, are told by their reason codes', async () => {
+test('reason codes report a dead letter and an unauthorized message', async () => {
   const guard = {
     tls: undefined,
     identify: ({ password }) => (password === 'right' ? { type: 'User', name: 'ann' } : undefined),
@@ -87,7 +88,7 @@ test('a dead letter, and a message without the right, are told by their reason c
   expect(await a.packet('disconnect')).toMatchObject({ reasonCode: 0x87 })
 })
 
-test('options, properties and both kinds of expiry outlast a restart', async () => {
+test('options, properties, session expiry and message expiry survive a restart', async () => {
   const { bench, device, port, restart, write, pass, values } = await start([...ROUTES, 'r/# => r'])
   const a = await device().connectFive('a', HOUR)
   const subscriptions = [{ topic: 'd/a/#', qos: 1 as const, nl: true }]
@@ -129,7 +130,7 @@ test('options, properties and both kinds of expiry outlast a restart', async () 
 describe('a shared subscription', () => {
   const FILTER = '$share/workers/d/+/cmd'
 
-  test('gives each message to one member in turn, of either version', async () => {
+  test('delivers messages round-robin to members of either MQTT version', async () => {
     const { device, write, pass } = await start(ROUTES)
     const members = [await device().connectFive('one'), await device().connect('two')]
     for (const member of members) await member.subscribe(FILTER)
@@ -147,7 +148,7 @@ describe('a shared subscription', () => {
     ])
   })
 
-  test('passes over a member that is stuck, and hands on what it leaves', async () => {
+  test('skips a stuck member, and reassigns its messages when it leaves', async () => {
     const { device, write, pass } = await start(ROUTES)
     const stuck = await device().connectFive('stuck', { receiveMaximum: 2, ...HOUR })
     const quick = await device().connectFive('quick')
@@ -169,7 +170,7 @@ describe('a shared subscription', () => {
     ])
   })
 
-  test('keeps more than fits memory for members that sleep, over a kill', async () => {
+  test('keeps more messages than fit in memory for offline members, across a kill', async () => {
     const { bench, device, write, pass, port, restart } = await start(ROUTES)
     const first = await device().connectFive('one', HOUR)
     first.acknowledges = false
@@ -185,7 +186,7 @@ describe('a shared subscription', () => {
     expect(payloads(again).map(Number)).toEqual(numbers(1300))
   })
 
-  test('gives a message to a member that may read it', async () => {
+  test('delivers a message to a member that is authorized to read it', async () => {
     const guard = {
       tls: undefined,
       identify: ({ username }) => ({ type: 'User', name: username }),
@@ -206,7 +207,7 @@ describe('a shared subscription', () => {
   })
 })
 
-test('user properties are limited, also empty ones and those of a will', async () => {
+test('limits the number of user properties, including empty ones and those of a will', async () => {
   const { device, pass } = await start()
   const empty = (count) => ({ userProperties: { '': Array.from({ length: count }, () => '') } })
   const one = await device().connectFive('one')
@@ -221,7 +222,7 @@ test('user properties are limited, also empty ones and those of a will', async (
   expect([one.isClosed, other.isClosed]).toEqual([true, true])
 })
 
-test('a payload format that does not exist ends the connection', async () => {
+test('an invalid payload format indicator closes the connection', async () => {
   const { device } = await start()
   const one = await device().connectFive('one')
   one.link.sendBytes(Buffer.of(0x30, 7, 0, 1, 0x61, 2, 1, 2, 0x78))

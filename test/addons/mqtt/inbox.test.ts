@@ -1,4 +1,4 @@
-// The memory that the inboxes of all subscribers take together.
+// Tests the memory limit that the inboxes of all subscribers share.
 import { expect, test } from 'vitest'
 import { Inbox } from '../../../src/addons/mqtt/inbox.ts'
 import { until } from '../../support/broker-client.ts'
@@ -8,7 +8,7 @@ const MIB = 1024 * 1024
 const source = { topic: 't', partition: 0, next: 0, liveFrom: 0, isGone: false }
 const payload = Buffer.alloc(MIB)
 
-/** So many inboxes, each of which is offered eight messages of 1 MiB. */
+/** Creates `count` inboxes and offers each of them eight messages of 1 MiB. */
 function filled(count: number, memory, isConnected: () => boolean): Inbox[] {
   return Array.from({ length: count }, () => {
     const inbox = new Inbox(memory, isConnected)
@@ -22,7 +22,7 @@ function filled(count: number, memory, isConnected: () => boolean): Inbox[] {
 
 const held = (inboxes: Inbox[]) => inboxes.reduce((sum, { waiting }) => sum + waiting.length, 0)
 
-test('those without a connection hold 64 MiB, and leave the rest in Kafka', () => {
+test('offline inboxes hold 64 MiB in total, and leave the rest in Kafka', () => {
   const memory = { bytes: 0 }
   const asleep = filled(100, memory, () => false)
   expect(held(asleep)).toBe(64)
@@ -31,7 +31,7 @@ test('those without a connection hold 64 MiB, and leave the rest in Kafka', () =
   expect(held(filled(1, memory, () => true))).toBe(8)
 })
 
-test('past 128 MiB a connected one holds one message, and gives memory back when it leaves', () => {
+test('above 128 MiB a connected inbox holds one message, and frees memory on disconnect', () => {
   const memory = { bytes: 0 }
   let isConnected = true
   const inboxes = filled(17, memory, () => isConnected)
@@ -46,7 +46,7 @@ test('past 128 MiB a connected one holds one message, and gives memory back when
   expect(memory.bytes).toBe(0)
 })
 
-test('sessions that had no room get every message once, in order', async () => {
+test('sessions that hit the memory limit get every message once, in order', async () => {
   const { bench, device, write, pass } = await start(['out <= commands'])
   const connect = (id) => device().connect(`${id}`, { clean: false })
   const sleepers = 100
@@ -55,7 +55,7 @@ test('sessions that had no room get every message once, in order', async () => {
     await one.subscribe('out')
     one.link.end()
   }
-  // It leaves with messages on their way and in its inbox.
+  // This client disconnects with messages in flight and in its inbox.
   const leaving = await device().connectFive(
     'leaving',
     { receiveMaximum: 1, sessionExpiryInterval: 600 },

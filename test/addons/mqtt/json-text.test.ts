@@ -22,7 +22,7 @@ test.each([
   expect(fieldText(json, field.split('.'))).toEqual(text)
 })
 
-test('what JavaScript can hold is found as JSON.parse finds it', () => {
+test('extracts the same fields as JSON.parse for values that JavaScript can represent', () => {
   const value = jsonValue({ maxDepth: 3 })
   const spaces = constantFrom(0, 1, '\t')
   assert(

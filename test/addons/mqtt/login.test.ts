@@ -1,4 +1,4 @@
-// Devices that have to log in at our own port.
+// Tests authentication and authorization on the built-in MQTT port.
 import { describe, expect, test } from 'vitest'
 import { until } from '../../support/broker-client.ts'
 import { start } from './own-port.ts'
@@ -23,7 +23,7 @@ const login = (username, password = PASSWORDS[username]) => ({
 const ROUTES = ['cars/+/obd => obd key={1}', 'phones/# => phones']
 const startGuarded = () => start(ROUTES, undefined, guard)
 
-test('who logs in is served, and messages that came with the login too', async () => {
+test('serves an authenticated device, including messages sent right after its CONNECT', async () => {
   const { bench, device, values } = await startGuarded()
   const one = device()
   one.link.send({ cmd: 'connect', clientId: 'one', clean: true, keepalive: 0, ...login('ann') })
@@ -37,7 +37,7 @@ test.each([
   ['a wrong password', login('ann', 'wrong'), 4],
   ['an unknown user', login('eve', 'secret'), 4],
   ['no login', {}, 5],
-])('%s is answered with its return code after a while', async (_what, more, returnCode) => {
+])('rejects %s with the matching return code after a delay', async (_what, more, returnCode) => {
   const { bench, device, port, said } = await startGuarded()
   const one = device()
   one.link.send({ cmd: 'connect', clientId: 'one', clean: true, keepalive: 0, ...more })
@@ -51,7 +51,7 @@ test.each([
   expect(said.join('\n')).not.toContain('secret')
 })
 
-test('nobody takes the session or the connection of another user', async () => {
+test("a user cannot take over another user's session or connection", async () => {
   const { bench, device } = await startGuarded()
   const kept = { clean: false, ...login('ann') }
   const ann = await device().connect('phone', kept)
@@ -68,7 +68,7 @@ test('nobody takes the session or the connection of another user', async () => {
   expect(own.received[0]).toMatchObject({ returnCode: 0, sessionPresent: true })
 })
 
-describe('the kept session of a removed user', () => {
+describe('the persistent session of a removed user', () => {
   async function removed() {
     const users = new Set(['ann', 'bob'])
     const started = await start(ROUTES, undefined, { ...guard, knows: (name) => users.has(name) })
@@ -81,7 +81,7 @@ describe('the kept session of a removed user', () => {
     return { ...started, users, connect }
   }
 
-  test('ends when another user comes with its client id', async () => {
+  test('ends when another user connects with its client id', async () => {
     const { connect } = await removed()
     const bob = await connect('bob')
     expect(bob.received[0]).toMatchObject({ returnCode: 0, sessionPresent: false })
@@ -90,7 +90,7 @@ describe('the kept session of a removed user', () => {
   test.each([
     [11, true],
     [21, false],
-  ])('is there after %i minutes: %s', async (minutes, sessionPresent) => {
+  ])('is still present after %i minutes: %s', async (minutes, sessionPresent) => {
     const { bench, users, connect } = await removed()
     bench.clock.advance(minutes * 60_000)
     users.add('ann')
@@ -98,8 +98,8 @@ describe('the kept session of a removed user', () => {
   })
 })
 
-describe('rights on Kafka topics', () => {
-  test('who publishes without them is disconnected, and nothing is written', async () => {
+describe('permissions on Kafka topics', () => {
+  test('an unauthorized publisher is disconnected, and nothing is written', async () => {
     const { bench, device, values, said } = await startGuarded()
     const bob = await device().connect('bob', login('bob'))
     bob.publish('phones/bob', 'fine')
@@ -119,7 +119,7 @@ describe('rights on Kafka topics', () => {
     await expect(values('obd')).rejects.toThrow('UNKNOWN_TOPIC_OR_PARTITION')
   })
 
-  test('who subscribes without them is refused, or gets the rest of a wildcard', async () => {
+  test('an unauthorized subscription is rejected, and a wildcard gets only authorized topics', async () => {
     const { bench, device } = await startGuarded()
     const ann = await device().connect('ann', login('ann'))
     ann.publish('cars/a/obd', 'retained', 1, true)
@@ -137,7 +137,7 @@ describe('rights on Kafka topics', () => {
 })
 
 describe('after a restart', () => {
-  test('a sleeping member holds up no shared subscription by what it may not read', async () => {
+  test('an offline member without READ permission does not block a shared subscription', async () => {
     const { device, write, pass, port, restart } = await startGuarded()
     const kept = { clean: false, ...login('bob') }
     for (const id of ['asleep', 'awake']) {
@@ -152,7 +152,7 @@ describe('after a restart', () => {
     expect(awake.messages).toEqual(['kafka/phones v'])
   })
 
-  test('the session of nobody locks out no device that logs in now', async () => {
+  test('an anonymous session does not lock out a device that now authenticates', async () => {
     const identify = ({ username }) => ({ type: 'User', name: username ?? 'ANONYMOUS' })
     const { device, port, restart } = await start(ROUTES, undefined, { ...guard, identify })
     await (await device().connect('phone', { clean: false })).subscribe('cars/#')
@@ -162,7 +162,7 @@ describe('after a restart', () => {
   })
 })
 
-test('what a route has retained is replaced only with WRITE on its Kafka topic', async () => {
+test("replacing a route's retained message requires WRITE on its Kafka topic", async () => {
   const routes = ['phones/{key}/config <= configs retain', ...ROUTES]
   const { device, write, pass } = await start(routes, undefined, guard)
   await write('configs', ['a right', 'b right'])

@@ -95,7 +95,7 @@ test.each([
   },
 )
 
-test('the port closes the connection for each of them, with the reason in MQTT 5', async () => {
+test('the port closes the connection for each malformed packet, with a reason in MQTT 5', async () => {
   const { bench, device } = await start(['# => all'])
   for (const [name, protocolVersion, bytes, reasonCode] of FROM_CLIENT) {
     const one = await device().connect('one', { protocolVersion })

@@ -1,4 +1,4 @@
-// A Kafka topic behind Samsa's own port gets more partitions.
+// Tests the built-in MQTT port when partitions are added to a routed Kafka topic.
 import { expect, test } from 'vitest'
 import { createTopics, growTopics } from '../../../src/client/admin.ts'
 import { produce } from '../../../src/client/index.ts'

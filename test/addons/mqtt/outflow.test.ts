@@ -1,4 +1,4 @@
-// Records of Kafka to an MQTT broker that is there already.
+// Tests publishing Kafka records to an external MQTT broker.
 import { describe, expect, test } from 'vitest'
 import { growTopics } from '../../../src/client/admin.ts'
 import { committedOffsets, produce } from '../../../src/client/index.ts'
@@ -50,7 +50,7 @@ async function start(routes = [OUT], version?: 4 | 5) {
   }
 }
 
-test('records are published, also of a topic that comes later, and once over a stop', async () => {
+test('publishes records once across a stop, including those of a topic created later', async () => {
   const { mqtt, run, write, pass, committed } = await start([OUT, 'c/{key} <= configs retain'])
   await write(['a 1'])
   const first = run()
@@ -69,7 +69,7 @@ test('records are published, also of a topic that comes later, and once over a s
   expect([mqtt.subscriptions(), await committed()]).toEqual([[], 2])
 })
 
-test('what has no acknowledgement is sent again, after a lost connection and a kill', async () => {
+test('resends unacknowledged messages after a lost connection and after a kill', async () => {
   const { bench, mqtt, run, write, pass, committed } = await start()
   const all = Array.from({ length: 1500 }, (_, i) => i)
   await write(all.map((i) => `a ${i}`))
@@ -90,7 +90,7 @@ test('what has no acknowledgement is sent again, after a lost connection and a k
   expect(mqtt.published.slice(before)).toEqual(all.slice(50).map((i) => `d/a/cmd ${i}`))
 })
 
-test('a record without an MQTT topic is a dead letter, and holds up no other', async () => {
+test('a record without a valid MQTT topic becomes a dead letter and blocks no others', async () => {
   const { mqtt, run, write, pass, records, committed } = await start([OUT, 'e/{header.x} <= dead'])
   await write(['a/b 1', 'a 2'])
   run()
@@ -101,7 +101,7 @@ test('a record without an MQTT topic is a dead letter, and holds up no other', a
   ])
 })
 
-test('what went out does not come in again, and the log names the topics', async () => {
+test('does not ingest messages that it published, and logs the excluded filters', async () => {
   const { bench, mqtt, run, write, pass, records, said } = await start([OUT, '# => all'])
   run()
   await write(['a open'])
@@ -113,7 +113,7 @@ test('what went out does not come in again, and the log names the topics', async
   expect(said.join()).toContain('Nothing is taken from d/+/cmd')
 })
 
-test('what came in does not go out again under the same topic', async () => {
+test('does not republish an ingested message under the same MQTT topic', async () => {
   const { mqtt, run, write, pass } = await start([OUT, '+/+/cmd => commands key={2}'])
   await write(['a 1'], { 'mqtt.topic': 'd/a/cmd' })
   await write(['a 2'], { 'mqtt.topic': 'app/a/cmd' })
@@ -130,7 +130,7 @@ describe('MQTT 5', () => {
     ['speaks', 1, [5, 4, 5]],
     ['speaks', 2, [5, 4, 5]],
   ] as const)(
-    'a broker that %s it, after %i lost connections: %j',
+    'with a broker that %s it and %i lost connections, tries protocol levels %j',
     async (five, silences, levels) => {
       const { mqtt, run, write, pass } = await start()
       Object.assign(mqtt, { five, silences })
@@ -145,15 +145,18 @@ describe('MQTT 5', () => {
     ['refuses', {}, 'refuses the connection: it does not speak MQTT 5.'],
     ['speaks', { retainAvailable: false }, 'retains no messages.'],
     ['speaks', { maximumQoS: 0 }, 'takes no messages of QoS 1.'],
-  ] as const)('a broker that %s it with %j ends the bridge', async (five, properties, why) => {
-    const { mqtt, run, pass, said } = await start([`${OUT} retain`], 5)
-    Object.assign(mqtt, { five, properties })
-    run()
-    await pass(1000)
-    expect(said).toEqual([`The MQTT broker at localhost:1883 ${why}`])
-  })
+  ] as const)(
+    'the bridge fails if the broker %s it with the properties %j',
+    async (five, properties, why) => {
+      const { mqtt, run, pass, said } = await start([`${OUT} retain`], 5)
+      Object.assign(mqtt, { five, properties })
+      run()
+      await pass(1000)
+      expect(said).toEqual([`The MQTT broker at localhost:1883 ${why}`])
+    },
+  )
 
-  test('properties are headers both ways, and only its own messages are left out', async () => {
+  test("maps properties to headers and back, and skips only the bridge's own messages", async () => {
     const { bench, mqtt, run, write, pass, records } = await start([OUT, '$share/g/d/# => all'])
     mqtt.five = 'speaks'
     run()
@@ -171,7 +174,7 @@ describe('MQTT 5', () => {
     ])
   })
 
-  test('the limits of the broker are kept, and what it refuses is a dead letter', async () => {
+  test("respects the broker's limits, and turns rejected messages into dead letters", async () => {
     const { mqtt, run, write, pass, records, committed } = await start()
     mqtt.five = 'speaks'
     mqtt.properties = { receiveMaximum: 2, maximumPacketSize: 50 }
@@ -193,12 +196,12 @@ describe('MQTT 5', () => {
   })
 })
 
-test('a payload format that the broker has not checked stops nothing', async () => {
+test('an invalid payload format that the broker passes on does not stop the bridge', async () => {
   const { mqtt, run, pass, records } = await start(['# => all'])
   mqtt.five = 'speaks'
   run()
   await pass(500)
-  // The topic a, QoS 0, the payload format 2 and the payload x.
+  // A PUBLISH with topic "a", QoS 0, payload format 2 and payload "x".
   mqtt.sendBytes(Buffer.of(0x30, 7, 0, 1, 0x61, 2, 1, 2, 0x78))
   await pass(500)
   expect(mqtt.levels).toEqual([5])
@@ -206,7 +209,7 @@ test('a payload format that the broker has not checked stops nothing', async () 
 })
 
 describe('connections that end without an acknowledgement', () => {
-  test('a record for which the broker hangs up is a dead letter, and no other', async () => {
+  test('only the record that makes the broker disconnect becomes a dead letter', async () => {
     const { mqtt, run, write, pass, records, committed } = await start()
     mqtt.hangsUpAt = (payload) => payload === 'bad'
     await write(['a 1', 'a 2', 'a bad', 'a 3', 'a 4'])
@@ -223,7 +226,7 @@ describe('connections that end without an acknowledgement', () => {
     expect(mqtt.published.slice(-2)).toEqual(['d/a/cmd 5', 'd/a/cmd 6'])
   })
 
-  test('make no dead letter where they end whatever is sent', async () => {
+  test('no record becomes a dead letter if connections end regardless of what is sent', async () => {
     const { mqtt, run, write, pass, committed } = await start()
     mqtt.acknowledges = 0
     await write(['a 1'])

@@ -9,7 +9,7 @@ function publish(topic: string, size: number): Buffer {
   return format.generate({ cmd: 'publish', topic, payload, qos: 0, dup: false, retain: false })
 }
 
-test('packets come whole however their bytes are cut', () => {
+test('reassembles packets from arbitrary chunks', () => {
   const random = seededRandom(5)
   const sizes = Array.from({ length: 200 }, () =>
     below(random, below(random, 10) === 0 ? 40_000 : 300),
@@ -31,7 +31,7 @@ test('packets come whole however their bytes are cut', () => {
   expect(found).toEqual(sizes.map((size, index) => [`t${index}`, size]))
 })
 
-test('a packet over the limit is refused by its length, before its bytes come', () => {
+test('rejects an oversized packet from its length, before the body arrives', () => {
   const head = publish('t', 5000).subarray(0, 5)
   expect(() => new PacketCutter(1000).offer(head, () => true)).toThrow(
     'a packet of 5006 bytes is over the limit of 1000',
@@ -49,7 +49,7 @@ test.each([
   expect(offer).toThrow(expect.objectContaining({ name: 'MalformedPacket' }))
 })
 
-test('after a malformed packet, and a CONNECT of MQTT 5, others are read as before', () => {
+test('a malformed packet or an MQTT 5 CONNECT does not affect later parsing', () => {
   expect(() => format.parse(Buffer.from([0x36, 0x03, 0x00, 0x01, 0x61]))).toThrow()
   format.parse(
     format.generate({ cmd: 'connect', clientId: 'five', protocolVersion: 5, clean: true }),
@@ -57,14 +57,14 @@ test('after a malformed packet, and a CONNECT of MQTT 5, others are read as befo
   expect(format.parse(publish('t', 3))).toMatchObject({ topic: 't', payload: Buffer.from('ttt') })
 })
 
-test('a packet that ends in the middle of a field does not spoil that of the next client', () => {
+test("a packet that is truncated inside a field does not corrupt the next client's packet", () => {
   const subscriptions = [{ topic: 'a/b', qos: 1 as const }]
   const whole = format.generate({ cmd: 'subscribe', messageId: 7, subscriptions })
   expect(() => format.parse(Buffer.of(0x82, 5, 0, 7, 0, 9, 0x61))).toThrow('Cannot parse topic')
   expect(format.parse(whole)).toMatchObject({ messageId: 7, subscriptions })
 })
 
-test('damaged packets of MQTT 5 are read or called malformed, and nothing else', () => {
+test('corrupt MQTT 5 packets either parse or are reported as malformed', () => {
   const random = seededRandom(9)
   const properties = { userProperties: { a: 'b' }, contentType: 't', messageExpiryInterval: 5 }
   const will = { topic: 'w', payload: 'x', properties }

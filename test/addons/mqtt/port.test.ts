@@ -5,7 +5,7 @@ import { passing, until } from '../../support/broker-client.ts'
 import { start } from './own-port.ts'
 import type { TestDevice } from './test-device.ts'
 
-test('a device has its PUBACK when Kafka has the message, each in its order', async () => {
+test('sends PUBACKs in order, once Kafka has the messages', async () => {
   const { bench, device, values, port } = await start()
   const one = await device().connect('one')
   const sent = Array.from({ length: 300 }, (_, i) => one.publish(`cars/v${i % 3}/obd`, `${i}`))
@@ -17,7 +17,7 @@ test('a device has its PUBACK when Kafka has the message, each in its order', as
   expect(port.traffic()).toEqual({ received: 300, delivered: 300, refused: 0, waiting: 0 })
 })
 
-test('while Kafka is away nothing is acknowledged, and the devices are not read for ever', async () => {
+test('while Kafka is down, acknowledges nothing and eventually stops reading from devices', async () => {
   const { bench, device, port } = await start()
   const one = await device().connect('one')
   one.publish('cars/a/obd', 'before')
@@ -45,7 +45,8 @@ test('subscribers get routed messages from Kafka, and other records under kafka/
   one.publish('cars/v1/obd', 'a')
   one.publish('cars/v2/obd', 'b')
   one.publish('nowhere', 'c')
-  // The header of a message that another bridge has written counts in topics of our routes only.
+  // The `mqtt.topic` header that another bridge wrote applies only in topics that this port routes
+  // to.
   const headers = [{ key: 'mqtt.topic', value: Buffer.from('cars/v1/obd') }]
   const record = { key: null, value: Buffer.from('d'), headers }
   await passing(bench, produce(client, 'plain', [record]))
@@ -62,22 +63,25 @@ test('subscribers get routed messages from Kafka, and other records under kafka/
 test.each([
   ['at once', 0],
   ['after a while', 2000],
-])('who subscribes %s when the last subscriber has left gets what comes', async (_when, ms) => {
-  const { bench, device } = await start()
-  const one = await device().connect('one')
-  for (const name of ['first', 'second', 'third']) {
-    const reader = await device().connect(name)
-    await reader.subscribe('cars/#')
-    one.publish('cars/a/obd', name)
-    await until(bench, () => reader.messages.length === 1)
-    expect(reader.messages).toEqual([`cars/a/obd ${name}`])
-    reader.link.send({ cmd: 'disconnect' })
-    await until(bench, () => reader.isClosed)
-    bench.advance(ms)
-  }
-})
+])(
+  'a client that subscribes %s after the last subscriber left gets new messages',
+  async (_when, ms) => {
+    const { bench, device } = await start()
+    const one = await device().connect('one')
+    for (const name of ['first', 'second', 'third']) {
+      const reader = await device().connect(name)
+      await reader.subscribe('cars/#')
+      one.publish('cars/a/obd', name)
+      await until(bench, () => reader.messages.length === 1)
+      expect(reader.messages).toEqual([`cars/a/obd ${name}`])
+      reader.link.send({ cmd: 'disconnect' })
+      await until(bench, () => reader.isClosed)
+      bench.advance(ms)
+    }
+  },
+)
 
-test('a subscription while Kafka is away counts from then on, not for what was there', async () => {
+test('a subscription made while Kafka is down gets new messages but no old ones', async () => {
   const { bench, device, client } = await start()
   const one = await device().connect('one')
   one.publish('cars/a/obd', 'old')
@@ -99,7 +103,7 @@ test.each([
   ['mqtt-retained', 'holds the retained messages'],
   ['dead', 'holds the refused messages'],
   ['__consumer_offsets', "is one of Kafka's own topics"],
-])('no device writes into %s by a wildcard', async (topic, why) => {
+])('a device cannot write to %s through a wildcard route', async (topic, why) => {
   const { bench, device, said, values, port } = await start(['site/+/# => {1}'])
   const one = await device().connect('one')
   one.publish(`site/${topic}/x`, 'forged')
@@ -110,7 +114,7 @@ test.each([
   expect(await values('mqtt-retained')).toEqual([])
 })
 
-test('a fast stream reaches a subscriber whole and in order', async () => {
+test('a fast stream reaches a subscriber completely and in order', async () => {
   const { bench, device } = await start()
   const reader = await device().connect('reader')
   await reader.subscribe('cars/#')
@@ -120,7 +124,7 @@ test('a fast stream reaches a subscriber whole and in order', async () => {
   expect(reader.messages).toEqual(Array.from({ length: 2500 }, (_, i) => `cars/a/obd ${i}`))
 })
 
-test('a subscriber that takes nothing holds the others up for a while only', async () => {
+test('a stuck subscriber delays the others only temporarily', async () => {
   const { bench, device } = await start()
   const [stuck, reader] = [await device().connect('stuck'), await device().connect('reader')]
   stuck.acknowledges = false
@@ -132,7 +136,7 @@ test('a subscriber that takes nothing holds the others up for a while only', asy
   expect(stuck.messages).toHaveLength(100)
 })
 
-test('a kept session gets what came while it was away, and what it did not acknowledge', async () => {
+test('a persistent session gets missed and unacknowledged messages on reconnect', async () => {
   const { bench, device } = await start()
   const first = await device().connect('reader', { clean: false })
   expect(await first.packet('connack')).toMatchObject({ sessionPresent: false })
@@ -158,7 +162,7 @@ test('a kept session gets what came while it was away, and what it did not ackno
   expect(third.messages).toEqual([])
 })
 
-test('retained messages and wills outlast a restart, and an empty message ends them', async () => {
+test('retained messages and wills survive a restart, and an empty message clears them', async () => {
   const { bench, device, port, restart, values } = await start()
   const one = await device().connect('one', {
     will: { topic: 'cars/one/obd', payload: 'lost', qos: 1, retain: true },
@@ -182,7 +186,7 @@ test('retained messages and wills outlast a restart, and an empty message ends t
 
 const RETAINED = Array.from({ length: 5000 }, (_, i) => `home/${i}`)
 
-/** 2 MB in 5,000 topics, as a start of Samsa finds them. */
+/** Stores 2 MB of retained messages for 5,000 MQTT topics, which the port loads at startup. */
 function retain(bench: BrokerHarness, client: Client): Promise<unknown> {
   const value = Buffer.from('x'.repeat(400))
   const records = RETAINED.map((topic) => ({ key: Buffer.from(topic), value, partition: 0 }))
@@ -198,7 +202,7 @@ test.each([0, 1] as const)('a subscriber gets all retained messages, QoS %i', as
   expect(reader.messages.map((message) => message.split(' ')[0])).toEqual(RETAINED)
 })
 
-test('live messages pass retained ones, but not that of their own topic', async () => {
+test('live messages overtake retained ones, except the retained message of their own topic', async () => {
   const { bench, device } = await start(['# => all'], retain)
   const [reader, one] = [await device().connect('reader'), await device().connect('one')]
   reader.acknowledges = false
@@ -233,7 +237,7 @@ test('a will is not sent after DISCONNECT, nor when the port is closed', async (
   expect(port.traffic().received).toBe(0)
 })
 
-test('QoS 2 is taken once, however often the device sends it before it is released', async () => {
+test('writes a QoS 2 message once, even if the device resends it before PUBREL', async () => {
   const { bench, device, values } = await start()
   const one = await device().connect('one')
   const messageId = one.publish('cars/a/obd', 'x', 2)
@@ -253,7 +257,7 @@ test.each([
     (one: TestDevice) => one.link.sendBytes(Buffer.from('GET / HTTP/1.1')),
   ],
   ['no packet at all', () => undefined],
-])('%s ends the connection, and no other', async (_what, send) => {
+])("%s closes only that client's connection", async (_what, send) => {
   const { bench, device } = await start()
   const [one, other] = [device(), await device().connect('other')]
   send(one)
@@ -262,7 +266,7 @@ test.each([
   await other.packet('pingresp')
 })
 
-test('a silent device is disconnected after its keep-alive, a talking one is not', async () => {
+test('disconnects a silent device after its keep-alive, but not one that sends pings', async () => {
   const { bench, device } = await start()
   const silent = await device().connect('silent', { keepalive: 10 })
   const talking = await device().connect('talking', { keepalive: 10 })
@@ -273,13 +277,13 @@ test('a silent device is disconnected after its keep-alive, a talking one is not
   expect([silent.isClosed, talking.isClosed]).toEqual([true, false])
 })
 
-test('filters that are not legal are refused, the others of the packet are not', async () => {
+test('rejects invalid filters, and accepts the others in the same SUBSCRIBE', async () => {
   const { device } = await start()
   const one = await device().connect('one')
   expect(await one.subscribe('a/#/b', 'a/+', '$share/g')).toEqual([128, 1, 128])
 })
 
-test('an empty payload is a null value where the route says so', async () => {
+test('an empty payload becomes a null value if the route has empty=null', async () => {
   const { bench, device, values } = await start([
     'n/+ => nulls value=$.x empty=null',
     'e/+ => empties',
@@ -293,7 +297,7 @@ test('an empty payload is a null value where the route says so', async () => {
   expect(one.messages).toEqual(['n/a 1', 'n/a '])
 })
 
-test('a route that continues gives a message to the next one too, and to subscribers once', async () => {
+test('a route with continue passes a message to the next route, and subscribers get it once', async () => {
   const routes = [
     'cars/# => raw continue',
     'other => no',

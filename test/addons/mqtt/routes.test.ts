@@ -49,7 +49,7 @@ test.each([
   expect(covers(one, other)).toBe(wider)
 })
 
-test('a route says filter, topic, key and value; without a key it is the MQTT topic', () => {
+test("parses a route's filter, topic, key and value, with the MQTT topic as the default key", () => {
   const routes = [
     parseRoute('vehicles/+/obd => obd key={1}', '--route'),
     parseRoute('my house/+/# => house.{1} key={topic}-{2} value=$.a.b', '--route'),
@@ -92,11 +92,11 @@ test.each([
   ['a/{key <= b', 3, "'{key' is not understood"],
   ['a <= __mqtt_sessions', 6, "'__mqtt_sessions' is one of Kafka's own topics"],
   ['a <= b key=x', 8, "'key=x' is not understood: allowed is retain"],
-])('%s is refused at character %i', (text, at, why) => {
+])('rejects %s at character %i', (text, at, why) => {
   expect(() => parseAnyRoute(text, '--route')).toThrow(`--route '${text}', character ${at}: ${why}`)
 })
 
-test('a file of routes has comments, any line end, and errors with their line', () => {
+test('a route file allows comments and CRLF, and errors name the line', () => {
   const text = '\uFEFF# cars\r\nvehicles/+ => cars\r\n\r\n#old/+ => old\r\n# => rest\r\n'
   const filters = parseRouteFile(text, 'routes.txt').map(({ filter }) => filter)
   expect(filters).toEqual(['vehicles/+', '#'])
@@ -123,7 +123,7 @@ test.each([
   expect(topicOfRecord(route!, { key: Buffer.from(key, 'latin1'), headers })).toEqual(topic)
 })
 
-test('a filter before => may hold <=', () => {
+test('a filter before => may contain <=', () => {
   expect(parseAnyRoute('a<=b => t', '--route')).toMatchObject({ direction: 'in', filter: 'a<=b' })
 })
 

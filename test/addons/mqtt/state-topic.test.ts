@@ -1,11 +1,11 @@
-// The topic in which the port keeps sessions.
+// Tests the topic in which the port stores sessions.
 import { expect, test } from 'vitest'
 import { Producer } from '../../../src/client/index.ts'
 import { StateTopic } from '../../../src/addons/mqtt/state-topic.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
 import { clientOf, passing, recordsOf } from '../../support/broker-client.ts'
 
-test('the first save waits until the own node has heard of the new topic', async () => {
+test("the first save waits until the local node's metadata has the new topic", async () => {
   const bench = await BrokerHarness.start()
   const client = await clientOf(bench)
   const heardAt = bench.clock.monotonic() + 300

@@ -1,4 +1,4 @@
-// $SYS on our own port.
+// Tests the $SYS topics of the built-in MQTT port.
 import { expect, test } from 'vitest'
 import { until } from '../../support/broker-client.ts'
 import { start } from './own-port.ts'
@@ -10,7 +10,7 @@ const valuesOf = ({ received }) =>
     ),
   )
 
-test('a subscriber gets the numbers at once, and every ten seconds those that change', async () => {
+test('a subscriber gets all statistics at once, and the changed ones every ten seconds', async () => {
   const { bench, device, pass } = await start(['# => all'])
   const sleeper = await device().connect('sleeper', { clean: false })
   await sleeper.subscribe('a', '$share/g/b')
@@ -38,7 +38,8 @@ test('a subscriber gets the numbers at once, and every ten seconds those that ch
     'publish/messages/sent': '2',
   })
   bench.advance(10_000)
-  // Two messages in ten seconds are 12 a minute, of which 1 - exp(-1/6) count.
+  // Two messages in ten seconds are 12 per minute, which the moving average weights by 1 -
+  // exp(-1/6).
   expect(valuesOf(reader)).toMatchObject({
     uptime: '10 seconds',
     'load/publish/received/1min': '1.84',

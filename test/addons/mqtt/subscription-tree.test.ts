@@ -3,7 +3,7 @@ import { below, seededRandom } from '../../../base/random.ts'
 import { SubscriptionTree } from '../../../src/addons/mqtt/subscription-tree.ts'
 import { matchTopic } from '../../../src/addons/mqtt/topic-filter.ts'
 
-test('the tree finds whom a comparison with every filter finds', () => {
+test('the tree finds the same subscribers as matching every filter', () => {
   const random = seededRandom(11)
   const tree = new SubscriptionTree<number>()
   const held = new Map<string, { filter: string; subscriber: number; qos: 0 | 1 }>()

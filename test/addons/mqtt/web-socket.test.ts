@@ -1,4 +1,5 @@
-// MQTT over WebSockets on our own port. The frames are made and read here, after RFC 6455.
+// Tests MQTT over WebSockets on the built-in port. This file builds and parses the frames itself,
+// following RFC 6455.
 import { expect, test } from 'vitest'
 import { below, seededRandom } from '../../../base/random.ts'
 import { startBridge } from '../../../src/addons/mqtt/bridge.ts'
@@ -78,7 +79,7 @@ async function open({ bench }, head = request()) {
 }
 
 test.each([4, 5])(
-  'packets of level %i come and go however frames and bytes are cut',
+  'exchanges packets of protocol level %i however frames and bytes are split',
   async (version) => {
     const on = await start(['# => all'])
     const page = await open(on, request().slice(0, 20))
@@ -121,7 +122,7 @@ test.each([4, 5])(
   },
 )
 
-test('pages of this machine and named ones get in, and programs', async () => {
+test('accepts local origins, configured origins and non-browser clients', async () => {
   const on = await start()
   const statuses = async (origins, more = {}) => {
     const found: number[] = []
@@ -154,7 +155,7 @@ test('pages of this machine and named ones get in, and programs', async () => {
   )
 })
 
-test('what follows a refused request is not served', async () => {
+test('ignores data that follows a rejected upgrade request', async () => {
   const on = await start(['# => all'])
   const packets = [CONNECT, { cmd: 'publish', topic: 'a', payload: 'x', qos: 0 }]
   const bytes = frame(0x82, Buffer.concat(packets.map((one) => format.generate(one))))
@@ -173,7 +174,7 @@ test('what follows a refused request is not served', async () => {
   expect(on.port.traffic().received).toBe(0)
 })
 
-test('a frame that closes, or is wrong, ends the connection and sends the will', async () => {
+test('a close frame or an invalid frame ends the connection and publishes the will', async () => {
   const on = await start(['# => all'])
   const will = { topic: 'will', payload: 'gone' }
   const last = [frame(0x88), frame(0x81), frame(0x80), frame(0xc2), frame(0x09), Buffer.of(0x82, 0)]
@@ -187,7 +188,7 @@ test('a frame that closes, or is wrong, ends the connection and sends the will',
   expect(on.said.join()).toContain('MQTT comes in binary frames')
 })
 
-test('a WebSocket logs in, has its rights, and has no longer for CONNECT than others', async () => {
+test('authentication, permissions and the CONNECT timeout also apply to WebSockets', async () => {
   const guard = {
     tls: undefined,
     identify: ({ username }) => (username === 'ann' ? { type: 'User', name: 'ann' } : undefined),
@@ -218,7 +219,7 @@ function bridgeTo({ clock, network }, port: number, said: string[]) {
   })
 }
 
-test('the bridge carries messages of each size both ways over a WebSocket', async () => {
+test('the bridge carries messages of various sizes in both directions over a WebSocket', async () => {
   const { bench, port, device, write, values } = await start()
   const said: string[] = []
   const texts = [1, 200, 70_000].map((length) => 'abc'.repeat(length).slice(0, length))
@@ -250,7 +251,7 @@ test('the bridge carries messages of each size both ways over a WebSocket', asyn
 test.each([
   ['HTTP/1.1 404 Not Found', 'is answered with HTTP/1.1 404 Not Found'],
   ['HTTP/1.1 101 Yes\r\nSec-WebSocket-Accept: x', 'a wrong Sec-WebSocket-Accept'],
-])('the bridge sends no packet to a server that answers %j', async (answer, reason) => {
+])('the bridge sends no MQTT packet to a server that responds with %j', async (answer, reason) => {
   const { bench } = await start()
   const [said, requests]: [string[], string[]] = [[], []]
   await bench.network.listen({ host: 'localhost', port: 8000 }, (socket) => ({

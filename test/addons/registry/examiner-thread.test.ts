@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
 import { ExaminerThread } from '../../../src/addons/registry/index.ts'
 
-test('a job that fails or never ends is refused, and those behind it are done', async () => {
+test('a job that throws or hangs is rejected, and the jobs after it still run', async () => {
   const clock = new VirtualClock()
   const thread = new ExaminerThread(path.join(import.meta.dirname, 'examiner.cjs'), clock)
   onTestFinished(() => thread.close())

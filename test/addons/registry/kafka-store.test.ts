@@ -15,14 +15,14 @@ function recorded(name: string) {
     .map((line) => JSON.parse(line))
 }
 
-/** By path, where the documentation of Confluent's registry has another answer than Karapace. */
+/** Expected responses, by path, for which Confluent's documentation differs from Karapace. */
 const OF_CONFLUENT = {
   'GET /config/none': 40408,
   'DELETE /config/orders-value': { compatibilityLevel: 'FULL_TRANSITIVE' },
   'GET /subjects?deleted=true': ['common.proto', 'item-value', 'orders-value', 'pay-value'],
 }
 
-test('answers as Karapace was recorded to, but for the spelling of schemas and the order of subjects', async () => {
+test("matches Karapace's recorded responses, apart from schema formatting and subject order", async () => {
   const { whole } = await (await onKafka()).start()
   for (const { method, path, body, status, answer } of recorded('answers')) {
     const line = `${method} ${path}`
@@ -41,7 +41,7 @@ test('answers as Karapace was recorded to, but for the spelling of schemas and t
   }
 })
 
-/** A registry that starts on what compaction leaves of the topic. */
+/** Starts a registry on the records that would remain after compaction. */
 async function afterCompaction(before) {
   const last = new Map<string, string | null>()
   for (const [key, value] of await before.records()) {
@@ -61,8 +61,8 @@ function schemaRecord(subject: string, id: number, content: object) {
   ]
 }
 
-describe('the topic', () => {
-  test("has the records of Confluent's registry, and a new registry reads them", async () => {
+describe('the _schemas topic', () => {
+  test("has Confluent's record format, and a new registry reads it", async () => {
     const kafka = await onKafka()
     const first = await kafka.start()
     await first.register('a', { schema: '"string"' })
@@ -134,7 +134,7 @@ describe('the topic', () => {
     expect(await (await afterCompaction(kafka)).ask('GET /subjects')).toEqual([])
   })
 
-  test('loses no id to an import in the place of a soft-deleted version', async () => {
+  test('does not lose an id to an import over a soft-deleted version', async () => {
     const kafka = await onKafka()
     const { ask, register } = await kafka.start()
     await ask('PUT /mode', { mode: 'IMPORT' })
@@ -145,14 +145,14 @@ describe('the topic', () => {
     expect(await register('a', { ...TWO, id: 2, version: 1 })).toBe(2)
   })
 
-  test('gets no version that it could not read back', async () => {
+  test('never gets a version number that the registry could not read back', async () => {
     const { ask, register } = await (await onKafka()).start()
     await ask('PUT /mode', { mode: 'IMPORT' })
     await register('a', { ...ONE, id: 1, version: 2 ** 31 - 1 })
     expect(await register('a', { ...TWO, id: 2 })).toBe(42205)
   })
 
-  test('of Karapace is continued, whatever its spelling of schemas', async () => {
+  test('can be taken over from Karapace, despite its different schema formatting', async () => {
     const kafka = await onKafka()
     await kafka.create()
     await kafka.write(recorded('schemas-topic').map(({ key, payload }) => [key, payload || null]))
@@ -168,7 +168,7 @@ describe('the topic', () => {
     expect(await register('orders-value', avro(...fields, withDefault('more')))).toBe(6)
   })
 
-  test('may have records that are damaged, unknown, or claim the id of another schema', async () => {
+  test('may have records that are corrupt, unknown, or reuse the id of another schema', async () => {
     const kafka = await onKafka()
     await kafka.create()
     const schema = (subject, text) => schemaRecord(subject, 1, { schema: text })
@@ -181,14 +181,14 @@ describe('the topic', () => {
   test.each([
     [{ numPartitions: 2 }, '2 partitions'],
     [{ configs: [] }, 'cleanup.policy=delete'],
-  ])('is refused where it would lose schemas: %j', async (topic, words) => {
+  ])('is rejected if its configuration could lose schemas: %j', async (topic, words) => {
     const kafka = await onKafka()
     await kafka.create(topic)
     const { body } = await (await kafka.start()).whole('GET /subjects')
     expect(body).toEqual({ error_code: 50001, message: expect.stringContaining(words) })
   })
 
-  test('refuses a schema over its limit, and takes the next', async () => {
+  test('rejects a schema above the message size limit, and accepts the next one', async () => {
     const kafka = await onKafka(['message.max.bytes=2000'])
     await kafka.create()
     const { register } = await kafka.start()
@@ -198,7 +198,7 @@ describe('the topic', () => {
     expect(await register('a', ONE)).toBe(1)
   })
 
-  test('is made again when somebody deletes it, and ids go on', async () => {
+  test('is recreated after deletion, and ids continue', async () => {
     const kafka = await onKafka()
     const { ask, register } = await kafka.start()
     await register('a', ONE)
@@ -207,7 +207,7 @@ describe('the topic', () => {
     expect(await ask('GET /subjects')).toEqual(['b'])
   })
 
-  test('away: look-ups go on, a change fails, and the next works when it is back', async () => {
+  test('is needed only for changes, which fail during an outage and succeed after it', async () => {
     const kafka = await onKafka()
     const { ask, register } = await kafka.start()
     await register('a', ONE)
@@ -219,11 +219,11 @@ describe('the topic', () => {
   })
 })
 
-describe('a write that arrives late, from a former leader or after its timeout,', () => {
+describe('a late write from a former leader or a timed-out request', () => {
   test.each([
     ['another schema', schemaRecord('a', 1, TWO)],
     ['other metadata', schemaRecord('b', 1, { ...ONE, metadata: { properties: { k: 'v' } } })],
-  ])('and gives the id that is being chosen to %s, makes the request fail', async (_, late) => {
+  ])('fails the current request if it assigns the same id to %s', async (_, late) => {
     const kafka = await onKafka()
     const { ask, send, hold } = await kafka.start()
     await ask('PUT /config', {})
@@ -235,7 +235,7 @@ describe('a write that arrives late, from a former leader or after its timeout,'
     expect((await played(kafka.clock, reply)).body).toMatchObject({ error_code: 50001 })
   })
 
-  test('does not get the id by compaction, when its own request has timed out', async () => {
+  test('does not take over the id through compaction after its own request timed out', async () => {
     const kafka = await onKafka()
     const { ask, register, hold } = await kafka.start()
     await ask('PUT /config', {})
@@ -247,7 +247,7 @@ describe('a write that arrives late, from a former leader or after its timeout,'
     expect(await (await afterCompaction(kafka)).ask('GET /schemas/ids/1')).toMatchObject(ONE)
   })
 
-  test('under another subject does not get the id by a soft delete and compaction', async () => {
+  test('under another subject does not take over the id through soft delete and compaction', async () => {
     const kafka = await onKafka()
     const { ask, register } = await kafka.start()
     await register('a', ONE)
@@ -256,7 +256,7 @@ describe('a write that arrives late, from a former leader or after its timeout,'
     expect(await (await afterCompaction(kafka)).ask('GET /schemas/ids/1')).toMatchObject(ONE)
   })
 
-  test('does not take the place of a version with another id', async () => {
+  test('does not replace a version that has another id', async () => {
     const kafka = await onKafka()
     const { ask, register } = await kafka.start()
     expect([await register('a', ONE), await register('b', TWO)]).toEqual([1, 2])
@@ -266,7 +266,7 @@ describe('a write that arrives late, from a former leader or after its timeout,'
     expect(await (await afterCompaction(kafka)).ask('GET /schemas/ids/2')).toMatchObject(TWO)
   })
 
-  test('while no registry ran is undone by the next change, where it hides a version', async () => {
+  test('that hid a version while no registry was running is undone by the next change', async () => {
     const kafka = await onKafka()
     await kafka.create()
     const old = [schemaRecord('a', 1, ONE), schemaRecord('a', 1, TWO), schemaRecord('b', 1, TWO)]
@@ -277,8 +277,8 @@ describe('a write that arrives late, from a former leader or after its timeout,'
   })
 })
 
-describe('several registries', () => {
-  test('one that speaks HTTPS sends no password to a leader that does not', async () => {
+describe('multiple registries', () => {
+  test('an HTTPS follower does not forward a password to a plain HTTP leader', async () => {
     const kafka = await onKafka()
     await kafka.start(8081)
     const follower = await kafka.start(8082, {}, { scheme: 'https' })
@@ -308,7 +308,7 @@ describe('several registries', () => {
     expect([await force('a'), await force('_schemas')]).toEqual([409, 200])
   })
 
-  test('give each schema its own id, and each reads what any has answered', async () => {
+  test('each schema gets a unique id, and every registry sees every completed change', async () => {
     const kafka = await onKafka()
     const all = [await kafka.start(8081), await kafka.start(8082), await kafka.start(8083)]
     const one = async (i: number) => {
@@ -326,7 +326,7 @@ describe('several registries', () => {
     expect(await all[2].ask('GET /subjects')).not.toContain('s0')
   })
 
-  test('the next one writes at once when the leader stops, and after its session when it dies', async () => {
+  test('failover is immediate after a clean stop, and takes a session timeout after a crash', async () => {
     const kafka = await onKafka()
     const [a, b, c] = [await kafka.start(8081), await kafka.start(8082), await kafka.start(8083)]
     await c.register('x', ONE)
@@ -343,7 +343,7 @@ describe('several registries', () => {
     expect(await took('z', 3)).toBeGreaterThan(8000)
   })
 
-  test('one that was killed writes at once after its restart', async () => {
+  test('a killed registry can write immediately after its restart', async () => {
     const kafka = await onKafka()
     const first = await kafka.start()
     await first.register('a', ONE)
@@ -354,15 +354,17 @@ describe('several registries', () => {
     expect(kafka.clock.monotonic() - from).toBeLessThan(1000)
   })
 
-  test('one that is not eligible does not write', async () => {
+  test('a registry that is not leader-eligible does not write', async () => {
     const kafka = await onKafka()
     const follower = await kafka.start(8081, {}, { isEligible: false })
-    expect((await follower.whole('PUT /config', {})).body.message).toContain('The schema registry has no known leader to handle writes: no registry is eligible to be the leader.')
+    expect((await follower.whole('PUT /config', {})).body.message).toContain(
+      'The schema registry has no known leader to handle writes: no registry is eligible to be the leader.',
+    )
     await kafka.start(8082)
     expect(await follower.register('a', ONE)).toBe(1)
   })
 
-  test('of two with one URL the older stops writing, and says why', async () => {
+  test('if two registries have the same URL, the older one stops writing and reports why', async () => {
     const kafka = await onKafka()
     const older = await kafka.start(8081)
     await older.register('a', ONE)

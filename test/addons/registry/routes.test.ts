@@ -14,7 +14,7 @@ const paying = (subject = 'money', version = 1) => ({
 })
 
 describe('registering', () => {
-  test('a schema has one id under all subjects and in all spellings', async () => {
+  test('a schema has the same id under all subjects and with any formatting', async () => {
     const { ask, register } = await inMemory()
     const spaced = { schema: JSON.stringify(JSON.parse(ONE.schema), null, 2) }
     expect([await register('a', ONE), await register('a', spaced)]).toEqual([1, 1])
@@ -29,7 +29,7 @@ describe('registering', () => {
     expect(await ask('GET /schemas?latestOnly=true&offset=1')).toMatchObject([{ subject: 'b' }])
   })
 
-  test('a schema that clients send again and again is parsed once', async () => {
+  test('a schema that clients send repeatedly is parsed once', async () => {
     const { register, jobs } = await inMemory()
     const spaced = { schema: ` ${ONE.schema}` }
     for (const body of [ONE, spaced]) await register('a', body)
@@ -38,7 +38,7 @@ describe('registering', () => {
     expect(jobs.length).toBe(before)
   })
 
-  test('metadata and rules have a limit, in a schema and in a config', async () => {
+  test('limits the size of metadata, in a schema and in a config', async () => {
     const { ask, register } = await inMemory()
     const [large, larger] = [130_000, 132_000].map((n) => ({ properties: { k: 'v'.repeat(n) } }))
     expect(await register('a', { ...ONE, metadata: larger })).toBe(42209)
@@ -47,7 +47,7 @@ describe('registering', () => {
     expect(await register('a', { ...ONE, metadata: large })).toBe(1)
   })
 
-  test('a list of schemas that is too large is refused, and served in pages', async () => {
+  test('rejects an oversized schema list, but serves it in pages', async () => {
     const { ask, store } = await inMemory()
     const schema = ' '.repeat(1024 * 1024)
     const stored = { schema, schemaType: 'AVRO', references: [], id: 1, md5: '0', deleted: false }
@@ -58,14 +58,14 @@ describe('registering', () => {
     expect(await ask('GET /schemas?offset=64')).toMatchObject([{ version: 65 }])
   })
 
-  test('a wrong default is refused in a new schema, unless the config forgives it', async () => {
+  test('rejects an invalid default in a new schema, unless validateNewSchemas is false', async () => {
     const { ask, register } = await inMemory()
     const wrong = avro({ name: 'id', type: 'int', default: 'none' })
     await ask('PUT /config/a', { validateNewSchemas: false })
     expect([await register('a', wrong), await register('b', wrong)]).toEqual([1, 42201])
   })
 
-  test('the refusal of an incompatible schema names level, version and field', async () => {
+  test('the error for an incompatible schema names the level, version and field', async () => {
     const { whole, register } = await inMemory()
     await register('a', ONE)
     const { status, body } = await whole('POST /subjects/a/versions', BREAKING)
@@ -100,7 +100,7 @@ describe('registering', () => {
     }
   })
 
-  test('a test of compatibility names a version, and says why when asked', async () => {
+  test('a compatibility check targets a version, and gives reasons with verbose=true', async () => {
     const { ask, register } = await inMemory()
     const path = 'POST /compatibility/subjects/a/versions'
     expect(await ask(`${path}/latest`, ONE)).toEqual({ is_compatible: true })
@@ -111,7 +111,7 @@ describe('registering', () => {
     expect((await ask(`${path}/1?verbose=true`, { schema: '{' })).is_compatible).toBe(false)
   })
 
-  test('normalize, in the request or the config, makes one schema of two', async () => {
+  test('normalize, in the request or the config, gives equivalent schemas the same id', async () => {
     const { ask, register } = await inMemory()
     const withProperties = (more) => avro({ name: 'id', type: 'string', ...more })
     const [ab, ba] = [withProperties({ a: 1, b: 2 }), withProperties({ b: 2, a: 1 })]
@@ -131,13 +131,13 @@ describe('registering', () => {
     [{ schema: `"${'x'.repeat(1024 * 1024)}"` }, 42209],
     [{ schema: '"string"', ruleSet: { domainRules: [{ name: 'no type' }] } }, 42210],
     [paying(), 42201],
-  ])('bad request %#', async (body, code) => {
+  ])('rejects invalid request %#', async (body, code) => {
     const { ask, register } = await inMemory()
     expect(await register('a', body)).toBe(code)
     expect(await ask('GET /subjects?deleted=true')).toEqual([])
   })
 
-  test('text stays text, in subjects, schemas and properties', async () => {
+  test('preserves special characters in subjects, schemas and properties', async () => {
     const { ask, register } = await inMemory()
     const text = '</script>${process.exit(1)}\u2028"\\ 😀'
     const properties = JSON.parse('{"__proto__":"x","constructor":"y"}')
@@ -156,7 +156,7 @@ describe('registering', () => {
 })
 
 describe('references', () => {
-  test('keep their target, also while the schema that has them is soft-deleted', async () => {
+  test('protect their target from deletion, even while the referring schema is soft-deleted', async () => {
     const { ask, register } = await inMemory()
     await register('money', MONEY)
     expect(await register('pay', paying('money', -1))).toBe(2)
@@ -170,7 +170,7 @@ describe('references', () => {
     expect((await ask('GET /schemas/ids/2?format=resolved')).schema).toContain('cents')
   })
 
-  test('a schema with the referenced types inside is found', async () => {
+  test('a lookup finds a schema whose referenced types are inlined', async () => {
     const { ask, register } = await inMemory()
     await register('money', MONEY)
     await register('pay', paying())
@@ -180,7 +180,7 @@ describe('references', () => {
 })
 
 describe('deleting', () => {
-  test('a soft delete keeps the id, and version numbers go on', async () => {
+  test('a soft delete keeps the id, and version numbers continue', async () => {
     const { ask, register } = await inMemory()
     await register('a', ONE)
     await register('a', TWO)
@@ -198,7 +198,7 @@ describe('deleting', () => {
     expect(await ask('GET /subjects/a/versions?deleted=true')).toEqual([2, 3, 4])
   })
 
-  test('a permanent delete takes id and config, and the id is not given out again', async () => {
+  test('a permanent delete removes the id and the config, and the id is not reused', async () => {
     const { ask, register } = await inMemory()
     await register('a', ONE)
     await ask('PUT /config/a', { compatibility: 'NONE' })
@@ -210,7 +210,7 @@ describe('deleting', () => {
 })
 
 describe('config and mode', () => {
-  test('a field comes from the subject, its context, or all contexts', async () => {
+  test('a setting is inherited from the subject, its context or the global config', async () => {
     const { ask } = await inMemory()
     await ask('PUT /config/:.__GLOBAL:', { compatibility: 'FULL' })
     await ask('PUT /config', { compatibility: 'NONE' })
@@ -240,14 +240,14 @@ describe('config and mode', () => {
     expect(await register('a', open({ id: { type: 'string' } }))).toBe(2)
   })
 
-  test('an alias stands for its subject', async () => {
+  test('an alias resolves to its subject', async () => {
     const { ask, register } = await inMemory()
     await ask('PUT /config/short', { alias: 'long' })
     await register('short', ONE)
     expect(await ask('GET /subjects')).toEqual(['long'])
   })
 
-  test('READONLY refuses changes, but answers a schema that is there', async () => {
+  test('READONLY rejects changes, but returns the id of an existing schema', async () => {
     const { ask, register } = await inMemory()
     await register('a', ONE)
     expect(await ask('PUT /mode', { mode: 'readonly' })).toEqual({ mode: 'READONLY' })
@@ -261,7 +261,7 @@ describe('config and mode', () => {
     expect([await ask('GET /mode/a'), await ask('PUT /mode', {})]).toEqual([40409, 42204])
   })
 
-  test('IMPORT takes ids and versions as they are, but none twice', async () => {
+  test('IMPORT accepts explicit ids and versions, but rejects conflicting ones', async () => {
     const { ask, register } = await inMemory()
     await register('old', MONEY)
     expect(await ask('PUT /mode', { mode: 'IMPORT' })).toBe(42205)
@@ -306,7 +306,7 @@ describe('contexts', () => {
 describe('metadata and rules', () => {
   const rule = { name: 'positive', kind: 'CONDITION', mode: 'WRITE', type: 'CEL', expr: 'true' }
 
-  test('are kept, make another id, and pass on to the next version', async () => {
+  test('are stored, produce a new id, and carry over to the next version', async () => {
     const { ask, register } = await inMemory()
     const contract = { metadata: { properties: { owner: 'x' } }, ruleSet: { domainRules: [rule] } }
     await register('a', ONE)
@@ -319,7 +319,7 @@ describe('metadata and rules', () => {
     expect(await ask('GET /schemas?ruleType=CEL')).toHaveLength(3)
   })
 
-  test('those of the config are merged in, and a group limits what is compared', async () => {
+  test('are merged with those of the config, and compatibilityGroup limits the comparison', async () => {
     const { ask, register } = await inMemory()
     await ask('PUT /config/a', {
       compatibilityGroup: 'major',
@@ -352,7 +352,7 @@ describe('metadata and rules', () => {
   })
 })
 
-test('after a reset there are no subjects, and no id has another meaning', async () => {
+test('a reset removes all subjects, and never reassigns an id to another schema', async () => {
   const { ask, register, registry } = await inMemory()
   await register('money', MONEY)
   await register('pay', paying())
@@ -410,7 +410,7 @@ test('aliases=true lists the subjects that the matching aliases point to', async
   expect(await listed('subjectPrefix=pur')).toEqual([])
 })
 
-test('a text that adds only the visibility of edition 2024 is a new version', async () => {
+test('a schema that only adds edition 2024 visibility is a new version', async () => {
   const { register } = await inMemory()
   const proto = (text: string) => ({ schemaType: 'PROTOBUF', schema: `edition = "2024"; ${text}` })
   expect(await register('a', proto('message A {}'))).toBe(1)

@@ -1,7 +1,8 @@
-// The proxy of `samsa start`, on a listener with logins: Kafka sees each caller as that user.
+// Tests the REST proxy of `samsa start` on a listener with authentication. Kafka sees each caller
+// as the user that it authenticated as.
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { systemClock } from '../../../base/clock.ts'
-// Loaded with this file, not while a test waits.
+// Imported here so that the module loads with this file and not during a test.
 import '../../../src/cli/start/own-broker.ts'
 import '../../../src/cli/start/rest-proxy.ts'
 import { restProxy } from '../../../src/cli/rest-proxy/command.ts'
@@ -51,7 +52,7 @@ async function ask(login: string | undefined, route: string, body?: object, more
   return answer.error_code ?? answer
 }
 
-test('callers without the right password and pages of other sites are refused', async () => {
+test('rejects callers without valid credentials, and cross-origin requests', async () => {
   expect(await ask(undefined, 'GET /topics')).toBe(401)
   expect(await ask('alice:admin', 'POST ~/topics/t/records', {})).toBe(401)
   expect(await ask('admin:admin', 'GET /topics', undefined, { origin: 'http://a.example' })).toBe(
@@ -59,7 +60,7 @@ test('callers without the right password and pages of other sites are refused', 
   )
 })
 
-test('a user has the rights that ACLs give, and no more', async () => {
+test('a user has exactly the permissions that the ACLs grant', async () => {
   const alice = (route, body?) => ask('alice:alice', route, body)
   for (const name of ['hers', 'other'])
     await ask('admin:admin', 'POST ~/topics', { topic_name: name })
@@ -87,7 +88,7 @@ test('a user has the rights that ACLs give, and no more', async () => {
   ]).toEqual([40301, 40301, 40301, 40301])
 })
 
-test('samsa rest-proxy asks as its callers, not with its own login', async () => {
+test("samsa rest-proxy uses its callers' credentials, not its own", async () => {
   await ask('admin:admin', 'POST ~/topics', { topic_name: 'secret' })
   const environment = {
     KAFKA_REST_CLIENT_SECURITY_PROTOCOL: 'SASL_PLAINTEXT',
@@ -113,7 +114,7 @@ test('samsa rest-proxy asks as its callers, not with its own login', async () =>
   expect([statuses, await ended]).toEqual([[200, 403, 401], 0])
 })
 
-test("samsa rest-proxy takes the variables of Confluent's image", () => {
+test("samsa rest-proxy accepts the environment variables of Confluent's image", () => {
   const environment = {
     KAFKA_REST_BOOTSTRAP_SERVERS: 'PLAINTEXT://kafka:29092',
     KAFKA_REST_LISTENERS: 'http://0.0.0.0:8083',
@@ -133,7 +134,7 @@ test("samsa rest-proxy takes the variables of Confluent's image", () => {
   })
 })
 
-test('a registry may be named without http://, as for the other commands', () => {
+test('the registry URL may omit http://, as in the other commands', () => {
   const urlOf = (registry: string) =>
     proxySettings(fakeContext(), {
       file: undefined,
@@ -146,7 +147,7 @@ test('a registry may be named without http://, as for the other commands', () =>
   expect(() => urlOf('ftp://localhost:8081')).toThrow('expected a URL such as')
 })
 
-test('the JSON form of Protobuf is a setting of both commands', async () => {
+test('both commands can configure the JSON form of Protobuf', async () => {
   const context = fakeContext()
   const words = { file: undefined, servers: undefined, port: undefined, registry: undefined }
   const settings = (value) => proxySettings(context, { ...words, set: [`protobuf.json=${value}`] })

@@ -22,8 +22,8 @@ async function start() {
   }
 }
 
-describe('an instance', () => {
-  test('is made, subscribes, reads and is deleted; the next goes on behind it', async () => {
+describe('a consumer instance', () => {
+  test('is created, subscribes, reads and is deleted, and the next one resumes after it', async () => {
     const { ask, whole, send, read, instance, members } = await start()
     await send('t', 0, 'a', 'b')
     const made = await ask('POST /consumers/g', { name: 'a/1', 'auto.offset.reset': 'earliest' })
@@ -51,7 +51,7 @@ describe('an instance', () => {
     expect(await read(await instance({}, 't'))).toEqual(['c'])
   })
 
-  test('refuses settings that it does not have', async () => {
+  test('rejects unknown or invalid settings', async () => {
     const { ask } = await start()
     for (const bad of [{ format: 'xml' }, { 'auto.offset.reset': 'smallest' }, { nam: 'a' }]) {
       expect(await ask('POST /consumers/g', bad)).toBe(42204)
@@ -59,7 +59,7 @@ describe('an instance', () => {
     expect((await ask('POST /consumers/g')).instance_id).toMatch(/^rest-consumer-[\da-f-]{36}$/)
   })
 
-  test('belongs to the user who has made it', async () => {
+  test('belongs to the user who created it', async () => {
     const { ask, instance } = await start()
     const url = await instance({ name: 'a' })
     const other = { authorization: `Basic ${base64('bob:secret')}` }
@@ -67,7 +67,7 @@ describe('an instance', () => {
     expect(await ask(`DELETE ${url}`)).toBe(204)
   })
 
-  test('that is forgotten commits and leaves; one that is used stays', async () => {
+  test('commits and leaves when it is idle, but stays while it is used', async () => {
     const { ask, send, read, instance, committed, members, pass } = await start()
     await send('t', 0, 'a')
     const [used, forgotten] = [await instance(), await instance()]
@@ -81,7 +81,7 @@ describe('an instance', () => {
     expect([await committed(), await members()]).toEqual([1, 0])
   })
 
-  test('there are only so many, and so many requests wait for one', async () => {
+  test('is subject to limits on the number of instances and of waiting requests', async () => {
     const { ask, begin, play, instance, proxy } = await start()
     const url = await instance({}, 't')
     const asked = Array.from({ length: MOST_WAITING_CALLS + 1 }, () => begin(`GET ${url}/records`))
@@ -97,7 +97,7 @@ describe('an instance', () => {
     expect(await ask('POST /consumers/g')).toBe(429)
   })
 
-  test('two share the partitions of their group', async () => {
+  test('shares the partitions with another instance of its group', async () => {
     const { ask, begin, play, instance } = await start()
     const urls = [await instance({}, 't'), await instance({}, 't')]
     await play(Promise.all(urls.map((url) => begin(`GET ${url}/records?timeout=5000`))))
@@ -108,7 +108,7 @@ describe('an instance', () => {
 })
 
 describe('subscriptions and assignments', () => {
-  test("a pattern is Java's, fits whole names, and excludes the other two ways", async () => {
+  test('a pattern is a Java regex that matches whole names, and excludes topics and assignments', async () => {
     const { ask, send, read, instance } = await start()
     for (const topic of ['t1', 't1x']) await send(topic, 0, topic)
     const url = await instance()
@@ -125,7 +125,7 @@ describe('subscriptions and assignments', () => {
     expect(await read(url)).toEqual(['t1x'])
   })
 
-  test('a pattern that would take for ever is given up', async () => {
+  test('abandons a pattern with catastrophic backtracking', async () => {
     const { ask, send, read, instance } = await start()
     await send('a'.repeat(40), 0, 1)
     const url = await instance()
@@ -133,7 +133,7 @@ describe('subscriptions and assignments', () => {
     expect([await read(url), await read(url)]).toEqual([[], 40903])
   })
 
-  test('positions: an offset, a time, the beginning, the end as it is now', async () => {
+  test('seeks to an offset, a timestamp, the beginning or the current end', async () => {
     const { ask, send, read, instance } = await start()
     for (const second of [1, 2, 3]) {
       const value = { type: 'JSON', data: second }
@@ -157,7 +157,7 @@ describe('subscriptions and assignments', () => {
     expect(await read(url)).toEqual([4])
   })
 
-  test('a commit names the last record that is done, or means the positions', async () => {
+  test('a commit names the last processed record, or defaults to the current positions', async () => {
     const { ask, send, read, instance, committed } = await start()
     await send('t', 0, 'a', 'b', 'c')
     const url = await instance({ 'auto.commit.enable': 'false' }, 't')
@@ -175,7 +175,7 @@ describe('subscriptions and assignments', () => {
 })
 
 describe('no record is skipped', () => {
-  test('behind one that cannot be decoded, until the user says so', async () => {
+  test('after a record that cannot be decoded, until the user skips it', async () => {
     const { ask, whole, send, read, instance, committed } = await start()
     const records = ['1', 'no JSON', '3'].map((text) => ({ value: base64(text) }))
     await ask('POST /topics/t/partitions/0', { records })
@@ -192,7 +192,7 @@ describe('no record is skipped', () => {
     expect(await read(url)).toEqual([3, 4])
   })
 
-  test('for a caller who has gone', async () => {
+  test('when the caller has disconnected', async () => {
     const { whole, send, read, instance } = await start()
     const url = await instance({}, 't')
     const impatient = whole(`GET ${url}/records?timeout=30000`, undefined, {}, 2000)

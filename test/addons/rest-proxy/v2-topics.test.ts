@@ -6,7 +6,7 @@ const as = (format) => ({ 'content-type': typeOf(format) })
 const texts = (records) => records.map(({ key, value }) => `${key} ${value}`)
 
 describe('topics', () => {
-  test('brokers, topics, partitions and their offsets', async () => {
+  test('lists brokers, topics, partitions and their offsets', async () => {
     const { ask, whole, send, instance } = await proxied()
     await send('t', 1, 'a', 'b')
     await ask(`GET ${await instance({}, 't')}/records`)
@@ -35,7 +35,7 @@ describe('topics', () => {
     ])
   })
 
-  test('a broker that is gone is 50302', async () => {
+  test('returns 50302 when the broker is down', async () => {
     const { ask, bench } = await proxied()
     await bench.stop()
     expect(await ask('GET /topics')).toBe(50302)
@@ -43,7 +43,7 @@ describe('topics', () => {
 })
 
 describe('producing', () => {
-  test('binary records go where Java sends their keys, or where they are told', async () => {
+  test('partitions binary records by key as Java does, unless they name a partition', async () => {
     const { ask, stored } = await proxied()
     // murmur2 of "abc" is 479470107, an odd number.
     const records = [{ key: base64('abc'), value: base64('x') }, { partition: 0 }]
@@ -55,7 +55,7 @@ describe('producing', () => {
     expect(texts(await stored('t')).toSorted()).toEqual(['abc x', 'null null'])
   })
 
-  test('JSON keeps its digits and its order, there and back', async () => {
+  test('JSON keeps its digits and field order when produced and consumed', async () => {
     const { ask, whole, stored, instance } = await proxied()
     const value = '{"b":9007199254740993,"1":1.10,"__proto__":"ä"}'
     await ask('POST /topics/t/partitions/0', `{"records":[{"value": ${value}}]}`, as('json'))
@@ -65,7 +65,7 @@ describe('producing', () => {
     )
   })
 
-  test('a request with one bad record writes none, and names it', async () => {
+  test('a request with one invalid record writes nothing, and the error names that record', async () => {
     const { ask, whole, stored } = await proxied()
     const records = [{ value: base64('x') }, { value: 'not base64' }]
     const { body } = await whole('POST /topics/t', { records }, as('binary'))
@@ -82,7 +82,7 @@ describe('producing', () => {
     expect(await stored('t')).toEqual([])
   })
 
-  test('a record that Kafka refuses does not take the others with it', async () => {
+  test('a record that Kafka rejects does not fail the others', async () => {
     const { ask } = await proxied({ set: ['message.max.bytes=2000'] })
     const records = [1, 'x'.repeat(3000), 3].map((value) => ({ value, partition: 0 }))
     const all = { records: [...records, { value: 4, partition: 7 }] }
@@ -90,7 +90,7 @@ describe('producing', () => {
     expect(offsets.map((one) => one.error_code ?? one.offset)).toEqual([0, 50002, 1, 50003])
   })
 
-  test('topics and partitions that are not there, and new ones', async () => {
+  test('reports unknown topics and partitions, and finds new ones', async () => {
     const { ask, send, client, play } = await proxied({ set: ['auto.create.topics.enable=false'] })
     expect(await send('t', 0, 'a')).toBe(40401)
     await ask('POST ~/topics', { topic_name: 't' })
@@ -99,7 +99,7 @@ describe('producing', () => {
     expect((await send('t', 2, 'a')).offsets[0].offset).toBe(0)
   })
 
-  test('a record that Kafka does not take is answered in time, and never written later', async () => {
+  test('a record that cannot be delivered fails in time, and is never written later', async () => {
     const { send, bench, stored, pass } = await proxied()
     await send('t', 0, 'a')
     await bench.stop()
@@ -142,7 +142,7 @@ describe('schemas', () => {
     },
   )
 
-  test('a schema that is missing, invalid, incompatible, unknown or of another format', async () => {
+  test('rejects a schema that is missing, invalid, incompatible, unknown or of another format', async () => {
     const { ask } = await proxied()
     const post = (body, format = 'avro') =>
       ask('POST /topics/t', { records: [{ value: 1 }], ...body }, as(format))
@@ -157,7 +157,7 @@ describe('schemas', () => {
     ]).toEqual([42201, 42202, 42205, 42207, 42207, 42205])
   })
 
-  test('without a registry the answer says how to get one', async () => {
+  test('without a registry, the error explains how to enable one', async () => {
     const { whole } = await proxied({ hasRegistry: false })
     const { status, body } = await whole('POST /consumers/g', { format: 'avro' })
     expect([status, body.message]).toEqual([422, expect.stringContaining('--schema-registry-port')])

@@ -13,7 +13,7 @@ const text = (data) => ({ value: { type: 'STRING', data } })
 const lines = (...records) => records.map((record) => JSON.stringify(record)).join('\n')
 
 describe('resources', () => {
-  test('every link leads to a resource that names itself by it', async () => {
+  test('every link leads to a resource whose metadata.self is that link', async () => {
     const { ask, send, instance } = await proxied({ set: AUTHORIZER })
     await send('t', 0, 'a')
     const url = await instance({ name: 'a b' }, 't')
@@ -37,7 +37,7 @@ describe('resources', () => {
     expect(kinds).toEqual(new Set([...listed.flatMap((one) => [one, `${one}List`]), ...others]))
   })
 
-  test('what is not there', async () => {
+  test('returns 404 for resources that do not exist', async () => {
     const { ask, send } = await proxied()
     await send('t', 0, 'a')
     const paths = ['brokers/7', 'brokers/x/configs', 'topics/t/partitions/2', 'topics/t/configs/x']
@@ -50,7 +50,7 @@ describe('resources', () => {
     ])
   })
 
-  test('a topic is tried, made, grown, set and deleted', async () => {
+  test('validates, creates, expands, configures and deletes a topic', async () => {
     const { ask, whole, bench } = await proxied()
     const configs = [{ name: 'cleanup.policy', value: 'compact' }]
     const wish = { topic_name: 't', partitions_count: 3, configs }
@@ -88,7 +88,7 @@ describe('resources', () => {
     expect([await ask('DELETE ~/topics/t'), await ask('DELETE ~/topics/t')]).toEqual([204, 40403])
   })
 
-  test('ACLs are made, found, and deleted only by a whole filter', async () => {
+  test('creates and finds ACLs, and deletes them only with a complete filter', async () => {
     const { ask, whole } = await proxied({ set: AUTHORIZER })
     const acl = {
       resource_type: 'TOPIC',
@@ -109,7 +109,7 @@ describe('resources', () => {
     expect((await ask('GET ~/acls')).data).toHaveLength(1)
   })
 
-  test('lags, the largest first, also of a group without members', async () => {
+  test('lists lags, largest first, also for a group without members', async () => {
     const { ask, send, instance } = await proxied()
     await send('t', 0, 1, 2)
     await send('t', 1, 1, 2, 3, 4)
@@ -135,7 +135,7 @@ describe('resources', () => {
 })
 
 describe('records', () => {
-  test('one, with all that it can have', async () => {
+  test('produces a single record with all optional fields', async () => {
     const { ask, stored, bench } = await proxied()
     const record = {
       partition_id: 1,
@@ -160,7 +160,7 @@ describe('records', () => {
     expect(await ask('POST ~/topics/t/records', ' ')).toBe(422)
   })
 
-  test('each of a stream has its answer, in order; bad JSON ends the stream', async () => {
+  test('responds to each record of a stream in order, and invalid JSON ends the stream', async () => {
     const { whole, stored } = await proxied({ set: ['num.partitions=1'] })
     const post = async (body) =>
       (await whole('POST ~/topics/t/records', body)).all.map((one) => one.offset ?? one.error_code)
@@ -171,7 +171,7 @@ describe('records', () => {
     expect((await stored('t')).map(({ value }) => `${value}`)).toEqual(['}"{\\', 'b', 'c', 'e'])
   })
 
-  test('a stream is answered while it is open, also after a long pause', async () => {
+  test('responds while a stream is still open, even after a long pause', async () => {
     const { bench, cluster, play } = await proxied({ set: ['num.partitions=1'] })
     const stream = new SocketStream()
     await play(
@@ -193,7 +193,7 @@ describe('records', () => {
     sent.destroy()
   })
 
-  test('a schema by its text, id, version, or the latest of a subject', async () => {
+  test('selects a schema by text, id, version, or as the latest of a subject', async () => {
     const { whole } = await proxied()
     const schema = '{"type":"record","name":"a.Order","fields":[{"name":"id","type":"int"}]}'
     const values = [
@@ -223,7 +223,7 @@ describe('records', () => {
     expect(answers.slice(5)).toEqual([422, 422, 400, 400, 400, 400])
   })
 
-  test('a batch names its successes and failures', async () => {
+  test('a batch reports its successes and failures', async () => {
     const { ask, whole } = await proxied()
     const entries = ['a', 1].map((data, id) => ({ id: `${id}`, ...text(data) }))
     expect(await whole('POST ~/topics/t/records:batch', { entries })).toMatchObject({
@@ -234,7 +234,7 @@ describe('records', () => {
     expect(await ask('POST ~/topics/t/records:batch', twice)).toBe(422)
   })
 
-  test('objects are found wherever the chunks end', () => {
+  test('splits a stream into JSON objects at any chunk boundary', () => {
     const objects = ['{"a":"\\\\"}', '{"ä":{"b":"}\\"{"}}', '{}']
     const bytes = Buffer.from(objects.join('\r\n '))
     for (let size = 1; size < bytes.length; size++) {
@@ -246,7 +246,7 @@ describe('records', () => {
     }
   })
 
-  test('only so many bytes wait for Kafka', () => {
+  test('limits the bytes that are waiting for Kafka', () => {
     const budget = new Budget()
     budget.take(MOST_WAITING_BYTES)
     expect(() => budget.take(1)).toThrow('Too many')

@@ -1,4 +1,5 @@
-// What only programs in plain JavaScript can write, and async functions, which types let through.
+// Tests invalid arguments that only plain JavaScript can pass, and async functions, which the types
+// allow.
 import { expect, test } from 'vitest'
 import {
   JoinWindows,
@@ -17,7 +18,7 @@ const text = { key: Serdes.string, value: Serdes.string }
 type Stream = KStream<string, string>
 type Table = KTable<string, string>
 
-/** Every place of an operator that takes a function and uses what it returns. */
+/** Every operator argument that is a function whose return value is used. */
 const PLACES: Record<string, (stream: Stream, work: never, table: Table) => unknown> = {
   filter: (stream, work) => stream.filter(work),
   filterNot: (stream, work) => stream.filterNot(work),
@@ -63,7 +64,7 @@ const PLACES: Record<string, (stream: Stream, work: never, table: Table) => unkn
 function run(build: (stream: Stream, table: Table) => unknown): void {
   const builder = new StreamsBuilder()
   build(builder.stream('in', text), builder.table('table', { ...text, as: 'table' }))
-  // A policy for single records does not hide it.
+  // A `failedRecords` policy must not hide the error.
   const driver = new TopologyTestDriver(builder.build(), {
     failedRecords: 'skip',
     unreadableRecords: 'skip',
@@ -76,7 +77,7 @@ function run(build: (stream: Stream, table: Table) => unknown): void {
 
 for (const [place, build] of Object.entries(PLACES)) {
   const operator = place.trim()
-  test(`${place} refuses async functions, promises and what is no function`, () => {
+  test(`${place} rejects async functions, promises and non-functions`, () => {
     const refused = `${operator} got an async function, but operators are synchronous`
     expect(() => run((stream, table) => build(stream, (async () => 'a') as never, table))).toThrow(
       refused,
@@ -88,7 +89,7 @@ for (const [place, build] of Object.entries(PLACES)) {
   })
 }
 
-test('a serde that returns promises is refused, whatever happens to single records', () => {
+test('rejects a serde that returns promises, regardless of the error policy', () => {
   const late = { serialize: async () => Buffer.of(1), deserialize: async () => 'a' } as never
   expect(() => run((stream) => stream.to('out', { value: late }))).toThrow(
     'serialize of a serde returned a promise',
@@ -101,13 +102,13 @@ test('a serde that returns promises is refused, whatever happens to single recor
   )
 })
 
-test('foreach and peek may start something that goes on by itself', () => {
+test('foreach and peek may start asynchronous work', () => {
   const seen: string[] = []
   run((stream) => stream.peek(async (key) => void seen.push(key)).foreach(async () => undefined))
   expect(seen).toEqual(['a', 'a'])
 })
 
-test('a processor cannot forward a record when its turn is over', async () => {
+test('a processor cannot forward a record after its call has returned', async () => {
   let context: ProcessorContext<string, string> | undefined
   run((stream) =>
     stream.process<string, string>((given) => {
@@ -127,7 +128,7 @@ const byKey = (value: string) => value
 const options = { applicationId: 'a', bootstrapServers: 'a:1' }
 const topology = () => new StreamsBuilder().build()
 
-/** What a compiler would refuse, and the sentence that says so. */
+/** Code that the compiler would reject, with the expected error message. */
 const REFUSED: [string, (stream: Stream, table: Table, builder: StreamsBuilder) => unknown][] = [
   ['join of two streams needs JoinWindows, not undefined', (a) => a.join(a as never, byKey)],
   ['leftJoin of two streams needs JoinWindows', (a) => a.leftJoin(a as never, byKey)],

@@ -8,7 +8,7 @@ import {
   taskAssignor,
 } from '../../../src/addons/streams/runtime/assignor.ts'
 
-test('one more member takes its share of every sub-topology, the others keep the rest', () => {
+test('a new member gets its share of every sub-topology, and the others keep the rest', () => {
   const tasks = ['0_0', '0_1', '1_0', '1_1']
   const alone = assignTasks(tasks, [{ id: 'a', has: [] }])
   expect(alone.get('a')).toEqual(tasks)
@@ -30,7 +30,7 @@ test('one more member takes its share of every sub-topology, the others keep the
   ).toEqual(both)
 })
 
-test('each task has one member, and no two members differ by more than one in a sub-topology', () => {
+test('each task has one owner, and task counts differ by at most one per sub-topology', () => {
   const counts = array(integer({ min: 0, max: 9 }), { minLength: 1, maxLength: 4 })
   const shape = record({ counts, members: integer({ min: 1, max: 5 }), seed: nat() })
   assert(
@@ -38,7 +38,7 @@ test('each task has one member, and no two members differ by more than one in a 
       const tasks = counts.flatMap((count, part) =>
         Array.from({ length: count }, (_, partition) => `${part}_${partition}`),
       )
-      // Several may believe that a task is theirs.
+      // Several members may claim the same task.
       const all = Array.from({ length: members }, (_, i) => ({
         id: `m${i}`,
         has: tasks.filter((_task, at) => (seed >> ((at + i) % 20)) % 2 === 1),
@@ -57,7 +57,7 @@ test('each task has one member, and no two members differ by more than one in a 
   )
 })
 
-test('members speak in the bytes of earlier releases, which kafkajs wrote', async () => {
+test('subscriptions and assignments use the same bytes as earlier, kafkajs-based releases', async () => {
   const { MemberAssignment, MemberMetadata } = kafkajs.AssignerProtocol
   const topics = ['left', 'right']
   const tasks = new Map(
@@ -78,7 +78,7 @@ test('members speak in the bytes of earlier releases, which kafkajs wrote', asyn
   )
 })
 
-test('the task of a member that has gone goes to its standby, and gets another', () => {
+test('the task of a departed member moves to its standby, and gets a new standby', () => {
   const tasks = ['0_0', '0_1', '0_2']
   const members = [
     { id: 'b', has: ['0_1'], warm: ['0_2'], standbys: 1 },
@@ -90,7 +90,7 @@ test('the task of a member that has gone goes to its standby, and gets another',
   expect(Object.fromEntries(standbys)).toEqual({ b: ['0_0', '0_2'], c: ['0_1'] })
 })
 
-test('a member of an earlier release is told nothing of standbys', async () => {
+test('a member from an earlier release gets no standby assignment', async () => {
   const part = { stores: [{}] }
   const tasks = new Map(
     [0, 1].map((partition) => [`0_${partition}`, { topics: ['in'], partition, part }]),

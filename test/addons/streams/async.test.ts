@@ -1,4 +1,4 @@
-// Operators whose functions have to be waited for.
+// Tests operators with asynchronous functions.
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, test, vi } from 'vitest'
@@ -10,7 +10,7 @@ import { topologies } from './topologies.ts'
 
 const turn = () => new Promise((resolve) => setImmediate(resolve))
 
-/** Answers after a random number of other promises. */
+/** Returns a function that resolves after awaiting a random number of other promises. */
 function dawdler(seed: number) {
   const random = seededRandom(seed)
   return async (value) => {
@@ -19,7 +19,7 @@ function dawdler(seed: number) {
   }
 }
 
-/** A function whose calls the test answers. */
+/** Returns a function whose calls the test settles manually. */
 function desk() {
   const calls = new Map()
   const work = (value, _key, { signal }) =>
@@ -41,7 +41,7 @@ function drive(build, options = {}) {
   return { driver, send, output }
 }
 
-// Records that go through a topic of the topology have no fixed order among the others.
+// Records that pass through an internal topic have no fixed order relative to the others.
 const IN_ONE_TASK = [
   'merge',
   'split',
@@ -57,45 +57,42 @@ const IN_ONE_TASK = [
   'processor',
 ]
 
-test.each(IN_ONE_TASK)(
-  '%s: behind functions that wait, results are those of Kafka Streams',
-  async (name) => {
-    const file = path.resolve(import.meta.dirname, `../../golden/streams/${name}.txt`)
-    const lines = readFileSync(file, 'utf8')
-      .split('\n')
-      .map((line) => line.split('\t'))
-    const builder = new StreamsBuilder()
-    const stream = builder.stream.bind(builder)
-    // Two functions in a row for one topic, and none or one for the other.
-    builder.stream = ((topic) => {
-      const once = () => stream(topic, text).mapValuesAsync(dawdler(1), text)
-      if (topic === 'a') return once().mapValuesAsync(dawdler(2), text)
-      return name === 'stream-join' ? stream(topic, text) : once()
-    }) as never
-    topologies[name]!(builder)
-    const driver = new TopologyTestDriver(builder.build())
-    const read = (field) => (field === '-' ? null : field)
-    for (const [what, time, key, value] of lines.filter(([first]) => first!.startsWith('>'))) {
-      if (what !== '> wall') {
-        driver
-          .createInputTopic(what!.slice(2), text.key, text.value)
-          .pipeInput(read(key), read(value), Number(time))
-      } else if (name === 'processor') {
-        await driver.settled()
-        driver.advanceWallClockTime(Number(time))
-      }
+test.each(IN_ONE_TASK)('%s: results after async operators match Kafka Streams', async (name) => {
+  const file = path.resolve(import.meta.dirname, `../../golden/streams/${name}.txt`)
+  const lines = readFileSync(file, 'utf8')
+    .split('\n')
+    .map((line) => line.split('\t'))
+  const builder = new StreamsBuilder()
+  const stream = builder.stream.bind(builder)
+  // Two functions in a row for one topic, and none or one for the other.
+  builder.stream = ((topic) => {
+    const once = () => stream(topic, text).mapValuesAsync(dawdler(1), text)
+    if (topic === 'a') return once().mapValuesAsync(dawdler(2), text)
+    return name === 'stream-join' ? stream(topic, text) : once()
+  }) as never
+  topologies[name]!(builder)
+  const driver = new TopologyTestDriver(builder.build())
+  const read = (field) => (field === '-' ? null : field)
+  for (const [what, time, key, value] of lines.filter(([first]) => first!.startsWith('>'))) {
+    if (what !== '> wall') {
+      driver
+        .createInputTopic(what!.slice(2), text.key, text.value)
+        .pipeInput(read(key), read(value), Number(time))
+    } else if (name === 'processor') {
+      await driver.settled()
+      driver.advanceWallClockTime(Number(time))
     }
-    await driver.settled()
-    for (const topic of ['out', 'out-2']) {
-      const found = driver.createOutputTopic(topic, text.key, text.value).readRecordsToList()
-      expect(
-        found.map(({ timestamp, key, value }) => [`${timestamp}`, key ?? '-', value ?? '-']),
-      ).toEqual(lines.filter(([what]) => what === `< ${topic}`).map((fields) => fields.slice(1)))
-    }
-  },
-)
+  }
+  await driver.settled()
+  for (const topic of ['out', 'out-2']) {
+    const found = driver.createOutputTopic(topic, text.key, text.value).readRecordsToList()
+    expect(
+      found.map(({ timestamp, key, value }) => [`${timestamp}`, key ?? '-', value ?? '-']),
+    ).toEqual(lines.filter(([what]) => what === `< ${topic}`).map((fields) => fields.slice(1)))
+  }
+})
 
-test('calls of one key follow each other, others run side by side, and results keep their order', async () => {
+test('calls are sequential per key and concurrent across keys, and results keep their order', async () => {
   const { calls, work } = desk()
   const { driver, send, output } = drive((stream) =>
     stream.mapValuesAsync(work, { concurrency: 2 }).to('out', text),
@@ -116,7 +113,7 @@ test('calls of one key follow each other, others run side by side, and results k
   expect(output()).toEqual(['A2', 'B1', 'C1'])
 })
 
-test('a table that is written before and read behind the function is no dead end', async () => {
+test('a table that is written before and read after an async function does not deadlock', async () => {
   const { driver, send, output } = drive((stream) => {
     const table = stream.toTable()
     table
@@ -130,7 +127,7 @@ test('a table that is written before and read behind the function is no dead end
   expect(output()).toEqual(['a1/a2', 'a2/a2'])
 })
 
-test('a rejection and a call without an answer are failed records', async () => {
+test('a rejected call and a timed-out call count as failed records', async () => {
   const { calls, work } = desk()
   const { driver, send, output } = drive(
     (stream) => stream.mapValuesAsync(work, { timeoutMs: 50 }).to('out', text),
@@ -147,7 +144,7 @@ test('a rejection and a call without an answer are failed records', async () => 
   expect([output(), output('dead'), driver.dropped.failed]).toEqual([['B2'], ['a1', 'b1'], 2])
 })
 
-test('a failure that stops the application is the last call of its key', async () => {
+test('after a failure that stops the application, its key gets no further calls', async () => {
   const seen: string[] = []
   const { driver, send } = drive((stream) =>
     stream.foreachAsync(async (_key, value) => {
@@ -163,7 +160,7 @@ test('a failure that stops the application is the last call of its key', async (
   expect(seen).toEqual(['a1'])
 })
 
-test('options that make no sense are refused', () => {
+test('rejects invalid options', () => {
   const refused = (options) => () => drive((stream) => stream.mapValuesAsync(String, options))
   expect(refused({ concurrency: 0 })).toThrow('concurrency of mapValuesAsync is 0')
   expect(refused({ timeoutMs: '5s' })).toThrow("timeoutMs of mapValuesAsync is the text '5s'")
@@ -171,7 +168,7 @@ test('options that make no sense are refused', () => {
 })
 
 test.each(GUARANTEES)(
-  'a record whose call was given up is not committed (%s)',
+  'a record whose call was aborted is not committed (%s)',
   async (processingGuarantee) => {
     const { kafka, run, results } = await stage({ in: 1, out: 1 })
     const counting = (work) => {
@@ -198,7 +195,7 @@ test.each(GUARANTEES)(
   },
 )
 
-test('a task takes a few records ahead, and commits between slow calls', async () => {
+test('a task reads a few records ahead, and commits between slow calls', async () => {
   const { kafka, run } = await stage({ in: 1 })
   const real = systemClock()
   let skippedMs = 0
@@ -255,7 +252,7 @@ test.each([
   expect(taken).toHaveBeenCalledTimes(100)
 })
 
-test.each([1, 4])('slow functions of %i tasks do not hold up the heartbeats', async (tasks) => {
+test.each([1, 4])('slow functions in %i tasks do not delay heartbeats', async (tasks) => {
   const { kafka, run } = await stage({ in: tasks })
   const records = Array.from({ length: 40 }, (_, i) => ({ value: `${i}`, partition: i % tasks }))
   await kafka.produce('in', ...records)
@@ -266,7 +263,7 @@ test.each([1, 4])('slow functions of %i tasks do not hold up the heartbeats', as
     monotonic: () => real.monotonic() + skippedMs,
     at: (time, work) => real.at(time - skippedMs, work),
   }
-  // Each call takes 300 ms; those between two turns of the event loop are counted.
+  // Each call takes 300 ms. The test counts the calls within one tick of the event loop.
   const inTurn = { now: 0, most: 0, all: 0 }
   const builder = new StreamsBuilder()
   builder.stream('in', text).foreach(() => {

@@ -1,4 +1,4 @@
-// Topics that are deleted, or made anew, under an application that runs.
+// Tests topics that are deleted or recreated while an application is running.
 import { describe, expect, test, vi } from 'vitest'
 import { deleteTopics } from '../../../src/client/admin.ts'
 import { Serdes, StreamsBuilder } from '../../../src/addons/streams/index.ts'
@@ -27,7 +27,7 @@ test.each([
   { processingGuarantee: 'at_least_once', groupProtocol: 'classic' },
   { processingGuarantee: 'exactly_once_v2', groupProtocol: 'streams' },
 ] as const)(
-  'a reset of the cluster stops it before old state makes a result (%o)',
+  'a cluster reset stops the application before stale state produces a result (%o)',
   async (options) => {
     const { kafka, run, results, builder, streams, failed, count } = await counting(options)
     await kafka.reset()
@@ -40,7 +40,7 @@ test.each([
 )
 
 test.each(GUARANTEES)(
-  'a deleted changelog stops it, and is not made again with the defaults of the broker (%s)',
+  'a deleted changelog stops the application and is not auto-created (%s)',
   async (processingGuarantee) => {
     const { client, failed, count } = await counting({ processingGuarantee })
     await deleteTopics(client, [CHANGELOG])
@@ -50,7 +50,7 @@ test.each(GUARANTEES)(
   },
 )
 
-test('a source that is made anew is read from its start, and the state stays', async () => {
+test('a recreated source topic is read from the beginning, and the state is kept', async () => {
   const { kafka, client, results, failed, count } = await counting()
   await deleteTopics(client, ['in'])
   await kafka.createTopic('in', 2)
@@ -59,7 +59,7 @@ test('a source that is made anew is read from its start, and the state stays', a
   expect(failed).not.toHaveBeenCalled()
 })
 
-test('a source that is made anew during a rebalance is read from its start', async () => {
+test('a source topic that is recreated during a rebalance is read from the beginning', async () => {
   const { kafka, client, run, results } = await stage({ in: 1, out: 1 })
   const builder = new StreamsBuilder()
   builder.stream('in', text).to('out')
@@ -77,7 +77,7 @@ test('a source that is made anew during a rebalance is read from its start', asy
   expect(await results(1)).toEqual(['k=old', 'k=first', 'k=second'])
 })
 
-test('a global table whose topic is made anew stops it, although no record comes', async () => {
+test("recreating a global table's topic stops the application, even without new records", async () => {
   const { kafka, client, run } = await stage({ in: 1, rows: 1 })
   const builder = new StreamsBuilder()
   builder.stream('in', text)
@@ -89,7 +89,7 @@ test('a global table whose topic is made anew stops it, although no record comes
   await soon(() => expect(failed).toHaveBeenCalledExactlyOnceWith(gone('rows')))
 })
 
-describe('among several brokers', () => {
+describe('with several brokers', () => {
   const [THERE, UNKNOWN] = [
     { errorCode: 0, topicId: 'one' },
     { errorCode: 3, topicId: '' },
@@ -104,7 +104,7 @@ describe('among several brokers', () => {
     return (await TopicWatch.open(client as never, ['t'])).check()
   }
 
-  test('one that does not know a new topic yet stops nothing', async () => {
+  test('a broker that does not know a new topic yet does not stop the application', async () => {
     await expect(check(UNKNOWN, THERE)).resolves.toBeUndefined()
     await expect(check(UNKNOWN, UNKNOWN)).rejects.toEqual(gone('t'))
   })

@@ -1,4 +1,4 @@
-// What tasks send reaches its topics, whatever the cluster answers meanwhile.
+// Tests that task output reaches its topics despite errors from the cluster.
 import { Kafka, logLevel } from 'kafkajs'
 import { expect, onTestFinished, test } from 'vitest'
 import { systemClock } from '../../../base/clock.ts'
@@ -20,7 +20,7 @@ async function cluster(options) {
   return kafka
 }
 
-/** `stopped` tells why the application ended by itself. */
+/** `stopped` resolves with the error if the application fails. */
 async function run({ bootstrapServers }, builder, options = {}) {
   let failed
   const stopped = new Promise((resolve) => (failed = resolve))
@@ -42,7 +42,7 @@ async function valuesOf(kafka, topic, count) {
 }
 
 test.each(GUARANTEES)(
-  'results for two partitions arrive when one has moved to the leader of the other (%s)',
+  "results for two partitions arrive after one moves to the other's leader (%s)",
   async (processingGuarantee) => {
     const kafka = await cluster({ brokers: 3, topics: { in: 1, out: 2 } })
     await kafka.moveLeader('out', 0, 1)
@@ -62,7 +62,7 @@ test.each(GUARANTEES)(
   },
 )
 
-test('headers pass whatever they are called, in their order, also without a value', async () => {
+test('headers pass through in order, with any name and with null values', async () => {
   const kafka = await cluster({ topics: { in: 1, out: 1 } })
   const [host, port] = kafka.bootstrapServers.split(':')
   const bootstrap = [{ host, port: Number(port) }]
@@ -100,7 +100,7 @@ test('headers pass whatever they are called, in their order, also without a valu
   expect(written).toEqual([[...named, ['none', null]]])
 })
 
-test('results reach a partition that their topic got while the application ran', async () => {
+test('results reach a partition that was added while the application was running', async () => {
   const kafka = await cluster({ topics: { in: 1, out: 1 } })
   const builder = new StreamsBuilder()
   builder.stream('in', text).to('out')
@@ -114,7 +114,7 @@ test('results reach a partition that their topic got while the application ran',
   const admin = new Kafka({ ...kafka.clientSettings().kafkajs, logLevel: logLevel.NOTHING }).admin()
   await admin.createPartitions({ topicPartitions: [{ topic: 'out', count: 2 }] })
   await admin.disconnect()
-  // The application's metadata is old now.
+  // This makes the application's metadata expire.
   skipped = 300_000
   await kafka.produce('in', { key, value: 'after' })
   await kafka.waitForNoLag('app', PATIENT)
@@ -134,7 +134,7 @@ test('records that waited for another topic are read again after a failed transa
   expect(fault.fired).toBe(1)
 })
 
-test('a task whose transaction has timed out is taken up again', async () => {
+test('a task recovers after its transaction times out', async () => {
   const kafka = await cluster({ topics: { in: 1, out: 1 } })
   const builder = new StreamsBuilder()
   builder.stream('in', text).to('out')
@@ -146,7 +146,7 @@ test('a task whose transaction has timed out is taken up again', async () => {
   expect(fault.fired).toBe(1)
 })
 
-/** Sends `value` once, by the clock and not for a record. */
+/** Builds a topology that sends `value` once from a wall-clock punctuator. */
 function punctuating(value) {
   const builder = new StreamsBuilder()
   const processor = (context) => {
@@ -161,7 +161,7 @@ function punctuating(value) {
 }
 
 test.each(GUARANTEES)(
-  'a result of a punctuator that Kafka refuses stops the application (%s)',
+  'a punctuator result that Kafka rejects stops the application (%s)',
   async (processingGuarantee) => {
     const out = { config: { 'max.message.bytes': '100' } }
     const kafka = await cluster({ topics: { in: 1, out } })
@@ -171,7 +171,7 @@ test.each(GUARANTEES)(
 )
 
 test.each(['NOT_COORDINATOR', 'INVALID_PRODUCER_EPOCH', 'INVALID_PRODUCER_ID_MAPPING'] as const)(
-  'a task goes on without a record after a transaction of its punctuator failed with %s',
+  "a task resumes without new input after its punctuator's transaction fails with %s",
   async (error) => {
     const kafka = await cluster({ topics: { in: 1, out: 1 } })
     const fault = kafka.faults.add({ api: 'EndTxn', times: 1, then: { error } })
@@ -181,7 +181,7 @@ test.each(['NOT_COORDINATOR', 'INVALID_PRODUCER_EPOCH', 'INVALID_PRODUCER_ID_MAP
   },
 )
 
-test('a task that begins at the end keeps that place when its first transaction fails', async () => {
+test('a task that starts at the log end keeps that position if its first transaction fails', async () => {
   const kafka = await cluster({ topics: { in: 1, out: 1 } })
   await kafka.produce('in', 'old')
   const builder = new StreamsBuilder()
@@ -193,7 +193,7 @@ test('a task that begins at the end keeps that place when its first transaction 
   expect(fault.fired).toBe(1)
 })
 
-test('a timestamp with a fraction is cut, and a header that is no bytes is named', async () => {
+test('truncates a fractional timestamp, and reports a header value that is not bytes', async () => {
   const kafka = await cluster({ topics: { in: 1, out: 1 } })
   const builder = new StreamsBuilder()
   const processor = (context) => (record) => {
@@ -208,7 +208,7 @@ test('a timestamp with a fraction is cut, and a header that is no bytes is named
   expect(await stopped).toMatchObject({ message: expect.stringContaining('a header for out') })
 })
 
-test('a task is opened anew while the node that led its changelog stays away', async () => {
+test('a task is reopened while the former leader of its changelog is still down', async () => {
   const kafka = await cluster({ brokers: 3, topics: { in: 1, out: 1 } })
   const builder = new StreamsBuilder()
   builder
@@ -228,11 +228,11 @@ test('a task is opened anew while the node that led its changelog stays away', a
   expect(fault.fired).toBe(1)
 })
 
-test('a commit that failed is repeated without waiting for the next record', async () => {
+test('a failed commit is retried without waiting for the next record', async () => {
   const kafka = await cluster({ topics: { in: 1, out: 1 } })
   const builder = new StreamsBuilder()
   builder.stream('in', text).to('out')
-  // No alarm rings that is more than five seconds away.
+  // This clock never fires timers that are more than five seconds away.
   const real = systemClock()
   const at = (deadline, ring) =>
     real.at(deadline, deadline > real.monotonic() + 5000 ? () => undefined : ring)

@@ -1,4 +1,5 @@
-// Entries in memory and on disk beside a Map, while processes die and the power fails.
+// Compares in-memory and on-disk store entries with a Map, through process crashes and power
+// failures.
 import assert from 'node:assert'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { below, seededRandom } from '../../../base/random.ts'
@@ -31,7 +32,7 @@ function machine() {
   return { clock, memory, open }
 }
 
-/** Changes both at random, and compares what a few reads find. */
+/** Applies the same random changes to the entries and the model, and compares a few reads. */
 function play(entries: Entries, model: Map<string, number>, random, steps: number): void {
   const anyKey = () =>
     ['', '\0', '\xff'][below(random, 3)]! + String(below(random, 400)).slice(below(random, 2))
@@ -65,14 +66,14 @@ function assertSame(
   assert.equal(entries.size, model.size)
 }
 
-test('entries in memory are a sorted map', () => {
+test('in-memory entries behave like a sorted map', () => {
   const [entries, model, random] = [new MemoryEntries(), new Map(), seededRandom(1)]
   for (let round = 0; round < 40; round++) play(entries, model, random, 100)
   expect(model.size).toBeGreaterThan(300)
 })
 
 test.each([1, 2, 3])(
-  'after any crash entries are those of the place that they name (seed %i)',
+  'after any crash the entries match the position in their checkpoint (seed %i)',
   (seed) => {
     const { clock, memory, open } = machine()
     const random = seededRandom(seed)
@@ -107,7 +108,7 @@ test.each([1, 2, 3])(
 )
 
 test.each(['memory', 'disk'])(
-  'an iteration in %s skips what is deleted meanwhile, and what is new',
+  'an iteration over %s entries skips those deleted or added in the meantime',
   (kind) => {
     const entries = kind === 'disk' ? machine().open() : new MemoryEntries()
     for (const key of 'ace') entries.set(key, entry(1))
@@ -124,7 +125,7 @@ test.each(['memory', 'disk'])(
   },
 )
 
-test('an iteration goes on when its runs were merged, and deleted entries leave the disk', () => {
+test('an iteration continues after its runs are merged, and deleted entries leave the disk', () => {
   const { clock, memory, open } = machine()
   const entries = open()
   const keys = Array.from({ length: 300 }, (_, i) => `${1000 + i}`)
@@ -142,7 +143,7 @@ test('an iteration goes on when its runs were merged, and deleted entries leave 
   expect(memory.stat(`${DIRECTORY}/5.run`)!.size).toBeLessThan(7000)
 })
 
-test('damage is no missing entry, and the next start begins anew', () => {
+test('corruption is an error rather than a missing entry, and the next start begins empty', () => {
   const { memory, open } = machine()
   const first = open()
   first.set('a', entry(1))
@@ -154,7 +155,7 @@ test('damage is no missing entry, and the next start begins anew', () => {
   expect([open().place, memory.readdir(DIRECTORY)]).toEqual([null, []])
 })
 
-test('old windows are deleted, and keys that begin alike stay apart', () => {
+test('deletes old windows, and keeps keys with a common prefix separate', () => {
   const entries = new MemoryEntries()
   const timed = new TimedEntries(entries, 10)
   const ids = ['a', 'a\0', 'a\0\0', 'a\x01']
@@ -166,7 +167,7 @@ test('old windows are deleted, and keys that begin alike stay apart', () => {
   expect([...new Set(Array.from(timed.byKey(), ([{ id }]) => id))]).toEqual(ids)
 })
 
-test('entries that are taken from the front are not passed over again and again', () => {
+test('entries that were removed from the front are not scanned repeatedly', () => {
   const entries = machine().open()
   const keys = Array.from({ length: 100 }, (_, i) => `${1000 + i}`)
   for (const key of keys) entries.set(key, entry(1))

@@ -1,4 +1,4 @@
-// The examples of docs/streams.md, as they stand there.
+// Runs the examples of docs/streams.md verbatim.
 import { expect, test } from 'vitest'
 import * as streams from '../../../src/addons/streams/index.ts'
 import { docExamples, runExample } from '../../support/doc-examples.ts'
@@ -10,7 +10,7 @@ function run(code: string, result: string, given: object = {}): unknown {
   return runExample(code, result, { ...streams, ...given })
 }
 
-test('the word count of the first example counts what the last one says', () => {
+test('the word count example produces the output that the test driver example shows', () => {
   const first = examples.find((code) => code.includes("applicationId: 'word-count'"))!
   const topology = run(first.slice(0, first.indexOf('const streams =')), 'builder.build()')
   const last = examples.find((code) => code.includes('new TopologyTestDriver'))!
@@ -20,7 +20,7 @@ test('the word count of the first example counts what the last one says', () => 
   expect(counted).toEqual(run('', expected!))
 })
 
-test('the example of a processor leaves out what it has seen within the hour', () => {
+test('the processor example drops records that it has seen within the last hour', () => {
   const builder = new streams.StreamsBuilder()
   const serdes = { key: streams.Serdes.string, value: streams.Serdes.string }
   const stream = builder.stream('in', serdes)
@@ -42,7 +42,7 @@ test('the example of a processor leaves out what it has seen within the hour', (
   ])
 })
 
-test('the examples of joins find payments and customers', () => {
+test('the join examples match payments and customers', () => {
   const builder = new streams.StreamsBuilder()
   const json = { key: streams.Serdes.string, value: streams.Serdes.json() }
   const [orders, payments] = [builder.stream('orders', json), builder.stream('payments', json)]
@@ -65,7 +65,7 @@ test('the examples of joins find payments and customers', () => {
   ])
 })
 
-test('the example of functions that wait saves each order with its price', async () => {
+test('the async example saves each order with its price', async () => {
   const builder = new streams.StreamsBuilder()
   const json = { key: streams.Serdes.string, value: streams.Serdes.json() }
   const saved = new Map()
@@ -85,7 +85,7 @@ test('the example of functions that wait saves each order with its price', async
   expect([...saved]).toEqual([['1', { item: 'tea', price: 5 }]])
 })
 
-test('the example of a timestamp extractor takes the time from the value', () => {
+test('the timestamp extractor example takes the timestamp from the value', () => {
   const builder = new streams.StreamsBuilder()
   const json = { key: streams.Serdes.string, value: streams.Serdes.json() }
   run(

@@ -1,4 +1,5 @@
-// With `failedRecords` set to skip or a dead letter topic, one failed result never costs another.
+// Checks that one failed result never causes another to be lost when `failedRecords` is 'skip' or a
+// dead letter topic.
 import { describe, expect, test } from 'vitest'
 import {
   type ErrorPolicy,

@@ -5,19 +5,19 @@ import { ClientError, isPassing, KafkaError } from '../../../src/client/index.ts
 import { PeerError } from '../../../src/net/peer.ts'
 import { LoginRefused } from '../../../src/net/session.ts'
 
-test('the only broker dies while it is asked for the coordinator: it may come back', () => {
+test('losing the only broker during coordinator lookup is retriable', () => {
   expect(isPassing(new PeerError('CONNECTION_LOST', 'why'))).toBe(true)
   expect(isPassing(new ClientError('NO_BROKER', 'why'))).toBe(true)
   expect(isPassing(new KafkaError(errors.COORDINATOR_NOT_AVAILABLE, 'why'))).toBe(true)
 })
 
-test('what no wait can mend ends the application', () => {
+test('authentication, authorization and unknown errors are not retriable', () => {
   expect(isPassing(new PeerError('CONNECT_FAILED', 'why', new LoginRefused('why')))).toBe(false)
   expect(isPassing(new KafkaError(errors.GROUP_AUTHORIZATION_FAILED, 'why'))).toBe(false)
   expect(isPassing(new Error('why'))).toBe(false)
 })
 
-test('a process without a connection lives on while something is tried again', () => {
+test('a pending retry keeps a process without connections alive', () => {
   const program = `
     import { systemClock } from './base/clock.ts'
     import { PeerError } from './src/net/peer.ts'

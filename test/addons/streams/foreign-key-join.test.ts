@@ -1,4 +1,4 @@
-// Foreign-key joins when rows change again before their subscriptions are answered.
+// Tests foreign-key joins when rows change again before their subscriptions get a response.
 import assert from 'node:assert'
 import { expect, test } from 'vitest'
 import { below, seededRandom } from '../../../base/random.ts'

@@ -1,4 +1,4 @@
-// Topologies on a real broker in this process, whose topics kafkajs writes and reads.
+// Runs topologies on a real in-process broker, with kafkajs writing and reading the topics.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -96,7 +96,7 @@ function wordCount(): Topology {
 }
 
 test.each(GUARANTEES)(
-  'words are counted through a topic of the application, and a restart goes on counting (%s)',
+  'counts words through a repartition topic, and continues after a restart (%s)',
   async (processingGuarantee) => {
     const on = await cluster({ lines: 2, words: 1 })
     const first = await run(on, wordCount(), { processingGuarantee })
@@ -116,7 +116,7 @@ test.each(GUARANTEES)(
 )
 
 test.each(GUARANTEES)(
-  'a second instance takes tasks over with their state, and gives them back (%s)',
+  'a second instance takes over tasks with their state, and hands them back (%s)',
   async (processingGuarantee) => {
     const on = await cluster({ lines: 2, words: 1 })
     const first = await run(on, wordCount(), { processingGuarantee })
@@ -128,7 +128,7 @@ test.each(GUARANTEES)(
       [first, second].map(
         (each) => each.getKeyValueStore('counts', Serdes.string, Serdes.long).size,
       )
-    // The first instance gives up half of its tasks a moment after the second has got them.
+    // The first instance releases half of its tasks shortly after they are assigned to the second.
     await send(on, 'lines', words)
     expect((await take(on, 'words', 80)).slice(40).every((each) => each.endsWith('=2'))).toBe(true)
     expect(sizes().every((size) => size > 0 && size < 40)).toBe(true)
@@ -139,27 +139,25 @@ test.each(GUARANTEES)(
   },
 )
 
-test.each(GUARANTEES)(
-  'a broker that goes away and comes back costs nothing (%s)',
-  async (processingGuarantee) => {
-    const dataDir = mkdtempSync(path.join(tmpdir(), 'samsa-streams-'))
-    onTestFinished(() => rmSync(dataDir, { recursive: true, force: true }))
-    const on = await cluster({ lines: 1, words: 1 }, dataDir)
-    let again: RunningBroker | undefined
-    // The last one that is named here is stopped first: the application leaves its group before.
-    onTestFinished(() => again?.stop())
-    await run(on, wordCount(), { processingGuarantee })
-    await send(on, 'lines', [['1', 'to be']])
-    await take(on, 'words', 2)
-    await on.broker.stop()
-    const port = Number(on.bootstrapServers.split(':')[1])
-    again = await startBroker({ port, dataDir })
-    await send(on, 'lines', [['2', 'not to be']])
-    expect((await take(on, 'words', 5)).slice(2).sort()).toEqual(['be=2', 'not=1', 'to=2'])
-  },
-)
+test.each(GUARANTEES)('a broker restart loses nothing (%s)', async (processingGuarantee) => {
+  const dataDir = mkdtempSync(path.join(tmpdir(), 'samsa-streams-'))
+  onTestFinished(() => rmSync(dataDir, { recursive: true, force: true }))
+  const on = await cluster({ lines: 1, words: 1 }, dataDir)
+  let again: RunningBroker | undefined
+  // These hooks run in reverse order, so the application leaves its group before the broker
+  // stops.
+  onTestFinished(() => again?.stop())
+  await run(on, wordCount(), { processingGuarantee })
+  await send(on, 'lines', [['1', 'to be']])
+  await take(on, 'words', 2)
+  await on.broker.stop()
+  const port = Number(on.bootstrapServers.split(':')[1])
+  again = await startBroker({ port, dataDir })
+  await send(on, 'lines', [['2', 'not to be']])
+  expect((await take(on, 'words', 5)).slice(2).sort()).toEqual(['be=2', 'not=1', 'to=2'])
+})
 
-test('what was in a table before is there for the first record of a stream', async () => {
+test('existing table rows are loaded before the first stream record is processed', async () => {
   const on = await cluster({ prices: 1, orders: 1, names: 3, bills: 1 })
   await send(on, 'prices', [
     ['tea', '1'],
@@ -190,7 +188,7 @@ test('what was in a table before is there for the first record of a stream', asy
   expect(await take(on, 'bills', 3)).toEqual(['tea=Tea:A:2', 'rum=Rum:B:9', 'ale=null:C:null'])
 })
 
-test('a record that cannot be read goes to the dead letters, with the reason', async () => {
+test('an unreadable record goes to the dead letter topic, with the reason', async () => {
   const on = await cluster({ numbers: 1, doubled: 1, dead: 1 })
   const builder = new StreamsBuilder()
   builder
@@ -211,7 +209,7 @@ test('a record that cannot be read goes to the dead letters, with the reason', a
   expect(streams.dropped()).toMatchObject({ unreadable: 1, failed: 1 })
 })
 
-test('without another wish the application stops at such a record and says where it is', async () => {
+test('by default an unreadable record stops the application, and the error locates it', async () => {
   const on = await cluster({ numbers: 1 })
   const builder = new StreamsBuilder()
   builder.stream('numbers', { key: Serdes.string, value: Serdes.json() }).foreach(() => undefined)
@@ -238,7 +236,7 @@ async function grow({ kafka }: Cluster, topic: string, count: number, record: [s
   await producer.disconnect()
 }
 
-test('new partitions of a topic are read while the application runs, by a global table too', async () => {
+test('reads partitions that are added at runtime, in a global table too', async () => {
   const on = await cluster({ in: 2, names: 1, out: 1 })
   const builder = new StreamsBuilder()
   const names = builder.globalTable('names', { ...text, as: 'names' })
@@ -262,7 +260,7 @@ test('new partitions of a topic are read while the application runs, by a global
   expect(await take(on, 'out', 2)).toEqual(['a=1 null', 'b=2 Bo'])
 })
 
-test('a topic that grows under an application with stores ends it, and is named', async () => {
+test('adding partitions stops a stateful application with an error that names the topic', async () => {
   const on = await cluster({ lines: 2, words: 1 })
   const error = await new Promise<unknown>((resolve, reject) => {
     run(on, wordCount(), { failed: resolve, metadataMaxAgeMs: 200 }).then(
@@ -276,7 +274,7 @@ test('a topic that grows under an application with stores ends it, and is named'
   })
 })
 
-test('topics that are not there or do not fit are named before anything runs', async () => {
+test('reports missing or mismatched topics before processing starts', async () => {
   const on = await cluster({ one: 1, two: 2 })
   const missing = new StreamsBuilder()
   missing.stream(['one', 'three', 'four'], text).to('out')

@@ -1,4 +1,4 @@
-// An application on a cluster that wants a login over TLS.
+// Tests applications on a cluster that requires authentication over TLS.
 import { expect, onTestFinished, test } from 'vitest'
 import { systemClock } from '../../../base/clock.ts'
 import { CreateDelegationToken } from '../../../protocol/api/38-create-delegation-token.ts'
@@ -27,7 +27,7 @@ function application(security, options = {}) {
   })
 }
 
-test('it takes the properties of a Java client', async () => {
+test('accepts Java client properties', async () => {
   const topics = { lines: 1, counted: 1 }
   const kafka = await startKafka({ users: { ann: 'secret' }, tls: true, topics })
   const { java } = kafka.clientSettings({ mechanism: 'SCRAM-SHA-256' })
@@ -53,7 +53,7 @@ async function withUser(config = {}) {
   return { kafka, counted, java: kafka.clientSettings({ mechanism: 'SCRAM-SHA-256' }).java }
 }
 
-test('it logs in with a delegation token', async () => {
+test('authenticates with a delegation token', async () => {
   const { kafka, java, counted } = await withUser({ 'delegation.token.secret.key': 'a secret' })
   const [host, port] = java['bootstrap.servers'].split(':')
   const clock = systemClock()
@@ -76,7 +76,7 @@ test('it logs in with a delegation token', async () => {
   expect(await counted()).toMatchObject({ key: 'a' })
 })
 
-test('a broker that goes away in the middle of a login does not stop it', async () => {
+test('survives a disconnect during authentication', async () => {
   const { kafka, java, counted } = await withUser()
   const cut = () => kafka.faults.add({ api: 'SaslHandshake', times: 1, then: 'disconnect' })
   let failed
@@ -92,7 +92,7 @@ test('a broker that goes away in the middle of a login does not stop it', async 
   expect([atStart.fired, later.fired]).toEqual([1, 1])
 })
 
-test('one without a login is told what may be missing', async () => {
+test('an application without credentials gets a hint that authentication may be required', async () => {
   const { kafka } = await withUser()
   const real = systemClock()
   let skipped = 0

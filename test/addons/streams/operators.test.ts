@@ -1,4 +1,5 @@
-// Joins, windows and patterns where a test driver cannot go: on several partitions, and across restarts.
+// Tests joins, windows and patterns in cases that a test driver cannot cover: multiple partitions
+// and restarts.
 import { expect, test, vi } from 'vitest'
 import { deleteTopics } from '../../../src/client/admin.ts'
 import {
@@ -13,11 +14,14 @@ import {
 import { GUARANTEES, PATIENT, stage, text } from './stage.ts'
 
 const slash = (one, other) => `${one}/${other}`
-/** Old enough to be no matter of the wall clock, young enough for retention. */
+/**
+ * A timestamp that is old enough not to depend on the wall clock, and recent enough to survive
+ * retention.
+ */
 const T = Math.floor(Date.now() / 60_000) * 60_000 - 60_000
 
 test.each(GUARANTEES)(
-  'a join by a foreign key finds rows in any partition, and follows them after a restart (%s)',
+  'a foreign-key join finds rows in any partition, and tracks them after a restart (%s)',
   async (processingGuarantee) => {
     const { kafka, run, results } = await stage({ orders: 3, customers: 2, out: 1 })
     const builder = new StreamsBuilder()
@@ -29,7 +33,7 @@ test.each(GUARANTEES)(
     const first = await run(builder, { processingGuarantee })
     await kafka.produce('customers', { key: 'ann', value: 'Ann' }, { key: 'bob', value: 'Bob' })
     await kafka.waitForNoLag('app', PATIENT)
-    // Not where Java's partitioner puts them.
+    // These rows are not in the partitions that Java's partitioner would choose.
     const orders = ['ann', 'bob', 'ann', 'ann'].map((value, i) => ({
       key: `${i}`,
       value,
@@ -46,7 +50,7 @@ test.each(GUARANTEES)(
   },
 )
 
-test('two streams with new keys and other partitions meet, and wait for partners across a restart', async () => {
+test('joins two rekeyed streams with different partition counts, across a restart', async () => {
   const { kafka, run, results } = await stage({ left: 1, right: 3, out: 1 })
   const builder = new StreamsBuilder()
   const byLetter = (topic) =>
@@ -70,7 +74,7 @@ test('two streams with new keys and other partitions meet, and wait for partners
 })
 
 test.each(GUARANTEES)(
-  'a window has one final result, also if a late record is the first after a restart (%s)',
+  'a window has one final result, even if a restart is followed by a late record (%s)',
   async (processingGuarantee) => {
     const { kafka, run, results } = await stage({ in: 1, out: 1 })
     const builder = new StreamsBuilder()
@@ -96,7 +100,7 @@ test.each(GUARANTEES)(
   },
 )
 
-test('a pattern follows topics that come and go, and leaves out those of the application', async () => {
+test('a pattern tracks created and deleted topics, and excludes internal topics', async () => {
   const { kafka, client, run } = await stage({ 'in-1': 2, out: 1 })
   const builder = new StreamsBuilder()
   builder
@@ -120,7 +124,7 @@ test('a pattern follows topics that come and go, and leaves out those of the app
   await vi.waitFor(() => expect(later.get('all')).toBe(4), 60_000)
 })
 
-test('a pattern without a topic waits for one, unless the application has topics to make', async () => {
+test('a pattern without a match waits for one, unless internal topics must be created', async () => {
   const { kafka, run, results } = await stage({ out: 1 })
   const counting = new StreamsBuilder()
   counting.stream(/in-.*/, text).groupByKey().count()
@@ -133,7 +137,7 @@ test('a pattern without a topic waits for one, unless the application has topics
   expect(await results(1)).toEqual(['a=b'])
 })
 
-test('windows and sessions of all partitions can be read while the application runs', async () => {
+test('window and session stores of all partitions can be queried at runtime', async () => {
   const { kafka, run } = await stage({ in: 2 })
   const builder = new StreamsBuilder()
   const grouped = () => builder.stream('in', text).groupByKey()
@@ -187,7 +191,7 @@ test('each stream and table of one topic reads it with its own serdes', () => {
   expect(output()).toEqual([['a', '5 41']])
 })
 
-test('a stream with new keys that is joined twice goes through its topic once', () => {
+test('a rekeyed stream that is joined twice is repartitioned once', () => {
   const { input, output } = drive((builder) => {
     const table = builder.table('table', text)
     const moved = builder.stream('in', text).selectKey((key) => key, Serdes.string)
@@ -204,7 +208,7 @@ test('a stream with new keys that is joined twice goes through its topic once', 
   ])
 })
 
-test('an aggregation behind suppress takes out the value that it was given', () => {
+test('an aggregation after suppress subtracts the value that it last received', () => {
   const { input, output } = drive((builder) => {
     const held = builder.table('in', text).suppress(Suppressed.untilTimeLimit(10))
     const counts = held.groupBy((key, value) => [value, key], text).count()
@@ -225,7 +229,7 @@ test('an aggregation behind suppress takes out the value that it was given', () 
   ])
 })
 
-test('a full buffer passes records on early, or stops the application whatever its policy', () => {
+test('a full buffer emits early, or stops the application regardless of failedRecords', () => {
   const limited = (whenFull) => {
     const how = Suppressed.untilTimeLimit(10, { maxBytes: 200, whenFull })
     return drive((builder) => builder.table('in', text).suppress(how).toStream().to('out'), {

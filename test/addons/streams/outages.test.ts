@@ -1,4 +1,4 @@
-// An application starts and closes while brokers are down or stand still.
+// Tests starting and closing an application while brokers are down or unresponsive.
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { expect, onTestFinished, test, vi } from 'vitest'
@@ -15,7 +15,9 @@ async function broker() {
   return kafka
 }
 
-/** Accepts connections and answers nothing. `asked` resolves with the first that sends bytes. */
+/**
+ * Accepts connections and never responds. `asked` resolves with the first socket that sends bytes.
+ */
 async function frozenBroker() {
   const sockets: Socket[] = []
   let heard
@@ -41,7 +43,7 @@ function copying(bootstrapServers, options = {}) {
   return streams
 }
 
-test('a bootstrap server that stands still is waited for once, and the next one is taken', async () => {
+test('an unresponsive bootstrap server times out once, and then the next one is used', async () => {
   const [kafka, frozen, clock] = [await broker(), await frozenBroker(), skippingClock()]
   const options = { clock, processingGuarantee: 'exactly_once_v2' }
   const starting = copying(`${frozen.address},${kafka.bootstrapServers}`, options).start()
@@ -52,7 +54,7 @@ test('a bootstrap server that stands still is waited for once, and the next one 
 })
 
 test.each(GUARANTEES)(
-  'close gives up a batch that Kafka does not answer, and commits nothing of it (%s)',
+  'close abandons a batch that gets no response, and commits none of it (%s)',
   async (processingGuarantee) => {
     const kafka = await broker()
     const warn = vi.fn()
@@ -69,7 +71,7 @@ test.each(GUARANTEES)(
   },
 )
 
-test('close ends a start that waits for the cluster, and its connection', async () => {
+test('close cancels a start that is waiting for the cluster, and closes its connection', async () => {
   const frozen = await frozenBroker()
   const streams = copying(frozen.address, { closeTimeoutMs: 1 })
   const starting = streams.start()
@@ -85,6 +87,6 @@ test('an application that is closed as it starts does not run', async () => {
   expect(streams.state).toBe('NOT_RUNNING')
 })
 
-test.each([-1, '30s', NaN])('closeTimeoutMs %s is refused', (closeTimeoutMs) => {
+test.each([-1, '30s', NaN])('rejects closeTimeoutMs %s', (closeTimeoutMs) => {
   expect(() => copying('127.0.0.1:1', { closeTimeoutMs })).toThrow('closeTimeoutMs')
 })

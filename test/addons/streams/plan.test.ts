@@ -10,7 +10,7 @@ import { Names, planOf } from '../../../src/addons/streams/runtime/plan.ts'
 const text = { key: Serdes.string, value: Serdes.string }
 const DAY = 86_400_000
 
-test('topics that the application makes are named and configured as those of Kafka Streams', () => {
+test('internal topics are named and configured as in Kafka Streams', () => {
   const builder = new StreamsBuilder()
   const grouped = builder.stream('in', text).groupBy((_key, value) => value, text)
   grouped.count({ as: 'all' })
@@ -37,7 +37,7 @@ test('topics that the application makes are named and configured as those of Kaf
   expect(internalTopics.every(({ partitions }) => partitions === 3)).toBe(true)
 })
 
-test('a topic made for a join has the partitions of the other side', () => {
+test('a repartition topic for a join has the partition count of the other side', () => {
   const builder = new StreamsBuilder()
   const table = builder.table('five', text)
   const moved = builder.stream('two', text).selectKey((_key, value) => value, Serdes.string)

@@ -1,4 +1,4 @@
-// What an application reads: compressed records, and logs whose beginning is deleted.
+// Tests reading compressed records, and logs whose oldest records were deleted.
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { systemClock } from '../../../base/clock.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
@@ -49,7 +49,7 @@ function copying(source = {}) {
   return builder
 }
 
-test('records of each compression are read', async () => {
+test('reads records with every compression type', async () => {
   const { client, run, results } = await start()
   const compressions = ['gzip', 'snappy', 'lz4', 'zstd'] as const
   const valueOf = (compression) => compression.repeat(100)
@@ -61,7 +61,7 @@ test('records of each compression are read', async () => {
   expect(await results()).toEqual(compressions.map(valueOf))
 })
 
-test('a source that began at the end skips only what retention has deleted', async () => {
+test("a source with reset 'latest' skips only the records that retention has deleted", async () => {
   const { kafka, client, run, results } = await start()
   await kafka.produce('in', 'read', 'gone', 'kept')
   await commitOffsets(client, 'app', new Map([['in', new Map([[0, 1]])]]))
@@ -72,7 +72,7 @@ test('a source that began at the end skips only what retention has deleted', asy
   expect(warn).toHaveBeenCalledWith(expect.stringContaining('records 1 to 1 of in-0 are gone'))
 })
 
-test('a global table goes on when the log has been deleted beyond its last record', async () => {
+test('a global table continues when the log start offset moves past its last record', async () => {
   const { kafka, client, run } = await start()
   const producer = await TransactionalProducer.open({ client, transactionalId: 'x' })
   producer.send('table', recordOf('old'))
@@ -82,7 +82,7 @@ test('a global table goes on when the log has been deleted beyond its last recor
   builder.globalTable('table', { ...text, as: 'all' })
   const warn = vi.fn()
   const streams = await run(builder, { warn, metadataMaxAgeMs: 50 })
-  // The marker goes too.
+  // This deletes the transaction marker too.
   await purge(client, 'table', 0, 2)
   const fault = kafka.faults.add({ api: 'Fetch', topic: 'table', times: 1, then: 'disconnect' })
   await vi.waitFor(() => expect(fault.fired).toBe(1), { timeout: PATIENT.timeoutMs })

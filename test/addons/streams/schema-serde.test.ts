@@ -62,7 +62,7 @@ test('a running topology reads records of a schema that was registered after its
   })
 })
 
-test('values keep their digits, and take bytes and dates', async () => {
+test('values keep their precision, and may contain bytes and dates', async () => {
   const { serde } = await started()
   const exact = { type: 'bytes', logicalType: 'decimal', precision: 30, scale: 2 }
   const types = {
@@ -78,7 +78,7 @@ test('values keep their digits, and take bytes and dates', async () => {
   expect(read).toEqual({ ...same, raw: '/w==', at: '1970-01-01T00:00:00.000Z' })
 })
 
-test('an unknown schema makes a record unreadable, and is not registered if that is forbidden', async () => {
+test('an unknown schema id makes a record unreadable, and autoRegister: false is respected', async () => {
   const { serde } = await started()
   await expect(serde(order(), { autoRegister: false })).rejects.toMatchObject({ status: 404 })
   const of = await serde(order())
@@ -87,18 +87,20 @@ test('an unknown schema makes a record unreadable, and is not registered if that
   expect(() => of.deserialize(bytes)).toThrow('returned HTTP 404')
 })
 
-test('the registry is reached over https with a login', async () => {
+test('connects to the registry over HTTPS with credentials', async () => {
   const { kafka, serde } = await started({ tls: true, users: { alice: 'secret' } })
   const ca = kafka.clientSettings().kafkajs.ssl.ca[0]
   const url = kafka.schemaRegistryUrl.replace('//', '//alice:secret@')
-  await expect(serde(order(), { ca })).rejects.toThrow('Add credentials to the URL as USER:PASSWORD@HOST.')
+  await expect(serde(order(), { ca })).rejects.toThrow(
+    'Add credentials to the URL as USER:PASSWORD@HOST.',
+  )
   await expect(serde(order(), { url })).rejects.toThrow(/^Cannot reach .*NODE_EXTRA_CA_CERTS/)
   expect((await serde(order(), { url, ca })).serialize({ id: 1 })).toEqual(
     Buffer.of(0, 0, 0, 0, 1, 2),
   )
 })
 
-test('a serde that cannot prepare is asked again, for both values of a change', async () => {
+test('a failed prepare of a serde is retried, for both values of a change', async () => {
   const [asked, waits]: [number[], unknown[]] = [[], []]
   const prepare = (bytes) =>
     asked.push(bytes[0]) === 1 ? Promise.reject(new Error('away')) : undefined
@@ -113,7 +115,7 @@ test('a serde that cannot prepare is asked again, for both values of a change', 
 test.each([
   ['syntax = "proto3"; message A {}', 'PROTOBUF'],
   ['{"type": "object"}', 'JSON'],
-])('a schema without its schemaType is told of it: %s', async (schema, type) => {
+])('the error for a missing schemaType suggests the right one: %s', async (schema, type) => {
   const { serde } = await started()
   await expect(serde(schema)).rejects.toThrow(`set "schemaType": "${type}".`)
 })

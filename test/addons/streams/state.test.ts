@@ -1,4 +1,4 @@
-// State that outlives a task: on disk and in standbys, in both protocols of groups.
+// Tests state that outlives a task, on disk and in standby replicas, with both group protocols.
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -58,7 +58,7 @@ function watchFetches(kafka, topicId) {
 }
 
 test.each(GUARANTEES)(
-  'a restart goes on from the disk, and reads only what is new (%s)',
+  'a restart resumes from disk, and reads only new changelog records (%s)',
   async (processingGuarantee) => {
     const { kafka, client, run } = await stage({ in: 2, out: 1 })
     const [stateDir, warn] = [directory(), vi.fn()]
@@ -76,7 +76,7 @@ test.each(GUARANTEES)(
   },
 )
 
-test('changes of a transaction that was not committed reach no disk', async () => {
+test('changes from an uncommitted transaction are not written to disk', async () => {
   const { kafka, run, results } = await stage({ in: 2, out: 1 })
   const options = { stateDir: directory(), processingGuarantee: 'exactly_once_v2' } as const
   const first = await run(counting(), options)
@@ -95,7 +95,7 @@ test('changes of a transaction that was not committed reach no disk', async () =
   expect(await results(3)).toEqual(['a=1', 'a=2', 'a=3'])
 })
 
-test('state that is damaged, or of another changelog, is read anew', async () => {
+test('state that is corrupt or belongs to another changelog is restored again', async () => {
   const { kafka, client, run } = await stage({ in: 2, out: 1 })
   const [stateDir, warn] = [directory(), vi.fn()]
   const first = await run(counting(), { stateDir })
@@ -113,7 +113,7 @@ test('state that is damaged, or of another changelog, is read anew', async () =>
   expect(warn).toHaveBeenCalledWith('the state of counts-1 is read anew: its topic was made anew')
 })
 
-test('a store that has changed its kind is refused until its changelog is deleted', async () => {
+test('a store whose type has changed is rejected until its changelog is deleted', async () => {
   const { kafka, client, run } = await stage({ in: 2, out: 1 })
   const stateDir = directory()
   const windowed = (windows) => {
@@ -133,7 +133,7 @@ test('a store that has changed its kind is refused until its changelog is delete
     await count(kafka, 'a')
     await streams.close()
   }
-  // Without records nothing can be misread.
+  // An empty changelog cannot be misread.
   await (await run(tumbling, { stateDir })).close()
   await countOnce(counting())
   expect(await refusalOf(tumbling)).toContain('counts was a key-value store and is a window store')
@@ -143,7 +143,7 @@ test('a store that has changed its kind is refused until its changelog is delete
   expect(await refusalOf(sessions)).toContain('was a window store and is a session store')
 })
 
-test('a record of a changelog that its store cannot take names the store', async () => {
+test('the error for a changelog record that cannot be restored names the store', async () => {
   const { kafka, run } = await stage({ in: 1, [CHANGELOG]: 1 })
   await kafka.produce(CHANGELOG, { key: 'a', value: '1' })
   const builder = new StreamsBuilder()
@@ -154,7 +154,7 @@ test('a record of a changelog that its store cannot take names the store', async
   await soon(() => expect(failed.mock.lastCall?.[0].message).toContain('changelog of counts'))
 })
 
-test('global tables are on disk too, and serdes prepare for what is there', async () => {
+test('global tables are stored on disk too, and serdes are prepared for the stored entries', async () => {
   const { kafka, client, run } = await stage({ in: 1, rows: 2 })
   const stateDir = directory()
   const prepare = vi.fn(() => undefined)
@@ -179,7 +179,7 @@ test('global tables are on disk too, and serdes prepare for what is there', asyn
   expect(prepare).toHaveBeenCalledTimes(2)
 })
 
-test("a store of the user's gets its whole changelog at each start", async () => {
+test('a custom store is restored from its whole changelog at each start', async () => {
   const { kafka, run } = await stage({ in: 2 })
   const stateDir = directory()
   const restore = vi.fn()
@@ -216,7 +216,7 @@ function countingIn(store: typeof COUNTS) {
 
 const COUNTS = keyValueStoreBuilder('counts', { key: Serdes.string, value: Serdes.long })
 
-test('a store that the user builds from one of Samsa gets its whole changelog', async () => {
+test('a custom store that wraps a built-in one is restored from its whole changelog', async () => {
   const { kafka, run } = await stage({ in: 2 })
   const stateDir = directory()
   const bare = { ...COUNTS, build: ({ log, timestamp }) => COUNTS.build({ log, timestamp }) }
@@ -228,7 +228,7 @@ test('a store that the user builds from one of Samsa gets its whole changelog', 
   }
 })
 
-test('what a timer writes after its task was closed reaches no store', async () => {
+test('a write from a timer after its task was closed does not reach the store', async () => {
   const { kafka, run } = await stage({ in: 1 })
   const options = { stateDir: directory(), processingGuarantee: 'exactly_once_v2' } as const
   const builder = new StreamsBuilder()
@@ -242,7 +242,7 @@ test('what a timer writes after its task was closed reaches no store', async () 
     { stores: [COUNTS] },
   )
   const first = await run(builder, options)
-  // The task is opened anew, on a store that has no uncommitted change.
+  // The task is reopened on a store that has no uncommitted changes.
   kafka.faults.add({ api: 'TxnOffsetCommit', then: { error: 'TRANSACTION_ABORTABLE' }, times: 1 })
   await kafka.produce('in', { key: 'skip', value: '' })
   await kafka.waitForNoLag('app', PATIENT)
@@ -253,7 +253,7 @@ test('what a timer writes after its task was closed reaches no store', async () 
   expect(countsOf(await run(builder, options))).toEqual({ b: 1 })
 })
 
-test('a reader of a store in memory answers after close', async () => {
+test('an in-memory store can still be queried after close', async () => {
   const { kafka, run } = await stage({ in: 2, out: 1 })
   const streams = await run(counting())
   const counts = streams.getKeyValueStore('counts', Serdes.string, Serdes.long)
@@ -262,7 +262,7 @@ test('a reader of a store in memory answers after close', async () => {
   expect(Object.fromEntries(counts.all())).toEqual({ a: 2, b: 1 })
 })
 
-test('a file of the state directory that cannot be used fails with STATE', async () => {
+test('an unusable file in the state directory fails with STATE', async () => {
   const { run } = await stage({ in: 1 })
   const stateDir = directory()
   mkdirSync(path.join(stateDir, 'app/0/member'), { recursive: true })
@@ -270,7 +270,7 @@ test('a file of the state directory that cannot be used fails with STATE', async
 })
 
 test.each(PROTOCOLS)(
-  'an instance takes its crashed forerunner out of the group (%s)',
+  'an instance removes its crashed predecessor from the group (%s)',
   async (groupProtocol) => {
     const { kafka, run } = await stage({ in: 2, out: 1 })
     const options = { stateDir: directory(), groupProtocol, sessionTimeoutMs: 600_000 }
@@ -329,7 +329,7 @@ test.each(PROTOCOLS)(
   },
 )
 
-test('an application changes its protocol while it is stopped, with topics of its own', async () => {
+test('an application with internal topics can switch group protocols while it is stopped', async () => {
   const { kafka, run, results } = await stage({ in: 2, rows: 3, out: 1 })
   const builder = new StreamsBuilder()
   const counts = builder
@@ -356,7 +356,7 @@ test('an application changes its protocol while it is stopped, with topics of it
   expect((await run(counting(), { groupProtocol: 'streams' })).tasks().active).toHaveLength(2)
 })
 
-test('options that cannot work are refused', async () => {
+test('rejects invalid options', async () => {
   const { run } = await stage({ in: 1 })
   const made =
     (options, builder = counting()) =>
@@ -377,7 +377,7 @@ test('options that cannot work are refused', async () => {
   await expect(run(counting(), { stateDir })).rejects.toThrow(`stateDir ${stateDir} cannot be used`)
 })
 
-test('a misspelt option is named, and so is a store that the topology has not', () => {
+test('reports a misspelled option, and a store that is not in the topology', () => {
   const warn = vi.fn()
   const options = { applicationId: 'a', bootstrapServers: 'a:1', statedir: '/s', warn }
   const streams = new KafkaStreams(counting().build(), options)
@@ -388,7 +388,7 @@ test('a misspelt option is named, and so is a store that the topology has not', 
   )
 })
 
-test('state is given up when it may have missed records, and removed when it has moved away', async () => {
+test('discards state that may have missed records, and removes the state of moved tasks', async () => {
   const clock = new VirtualClock()
   const fs = new MemoryFileSystem({ defer: (run) => clock.endOfTurn(run), now: () => 0 })
   const warn = vi.fn()

@@ -38,7 +38,7 @@ test('a first start is silent while its coordinator and leaders become ready', a
 test.each([
   { api: 'InitProducerId', then: { error: 'NOT_COORDINATOR' } },
   { api: 'Produce', topic: 'out', then: { error: 'NOT_LEADER_OR_FOLLOWER' } },
-] as const)('$then.error is reported when it lasts', async (rule) => {
+] as const)('$then.error is reported if it persists', async (rule) => {
   const { kafka, run, results } = await stage({ in: 1, out: 1 })
   await kafka.produce('in', { key: 'a', value: '1' })
   const fault = kafka.faults.add(rule)

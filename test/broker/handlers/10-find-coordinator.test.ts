@@ -31,7 +31,7 @@ test.each(versionsOf(findCoordinator))('version %i finds the coordinator of a gr
   expect(ask(version, 'g')).toMatchObject({ errorCode: 0, nodeId: 1, port: 9092 })
 })
 
-test('the first request creates __consumer_offsets as a compacted topic', () => {
+test('the first request creates __consumer_offsets', () => {
   const topics = [{ name: '__consumer_offsets' }]
   const before = link.ask(Metadata, 12, { topics, allowAutoTopicCreation: false })
   expect(before.topics[0]!.errorCode).toBe(errors.UNKNOWN_TOPIC_OR_PARTITION)

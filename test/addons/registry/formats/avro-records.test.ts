@@ -19,7 +19,7 @@ const record = (name, fields, more = {}) => ({
 const logical = (type, logicalType, more = {}) => ({ type, logicalType, ...more })
 const money = logical('bytes', 'decimal', { precision: 22, scale: 2 })
 
-test("a record has avsc's bytes, and Avro's own JSON if that is asked for", () => {
+test("encodes a record as avsc does, and supports Avro's standard JSON encoding", () => {
   const schema = record('shop.Order', {
     id: 'long',
     note: ['null', 'string'],
@@ -73,7 +73,7 @@ test.each([
   [['int', 'long'], '{"long":1}', '0202'],
   [['null', { type: 'map', values: 'int' }], '{"map":{"map":1}}', '0202066d61700200'],
   [{ type: 'map', values: 'int' }, '{"__proto__":1}', '02125f5f70726f746f5f5f0200'],
-])('a value goes to its bytes and back (%#)', (schema, json, hex) => {
+])('a value round-trips through its bytes (%#)', (schema, json, hex) => {
   expect(encode(schema, json)).toBe(hex)
   expect(decode(schema, hex)).toBe(json)
 })
@@ -93,7 +93,7 @@ test.each([
     '{}',
     '{"a":0.01,"b":null}',
   ],
-])('a value may be written in other ways (%#)', (schema, given, shown) => {
+])('accepts alternative JSON forms of a value (%#)', (schema, given, shown) => {
   expect(decode(schema, encode(schema, given))).toBe(shown)
 })
 
@@ -101,31 +101,42 @@ test.each([
   ['{"id":2147483648}', 'Order.id must be an integer (int), but is 2147483648.'],
   ['{}', 'Order.id is missing and has no default.'],
   ['{"id":1,"ib":1}', 'Order has no field "ib".'],
-  ['{"id":1,"lines":[1.005]}', 'Order.lines[0] must be a decimal with at most 22 digits, 2 of them after the decimal point, but is 1.005.'],
+  [
+    '{"id":1,"lines":[1.005]}',
+    'Order.lines[0] must be a decimal with at most 22 digits, 2 of them after the decimal point, but is 1.005.',
+  ],
   ['{"id":1,"lines":true}', 'Order.lines must be null or array, but is true.'],
-])('a value that does not fit is refused: %s', (json, sentence) => {
+])('rejects a value that does not match the schema: %s', (json, sentence) => {
   const schema = record('Order', { id: 'int', lines: ['null', { type: 'array', items: money }] })
   expect(() => encode(schema, json)).toThrow(sentence)
 })
 
 test.each([
   [logical('string', 'uuid'), '"4711"', 'The value must be a UUID, but is "4711".'],
-  [logical('long', 'timestamp-millis'), '"2030-01-31T12:00:00.123456Z"', 'The value must be a timestamp such as "2030-01-31T12:00:00Z" (at most 3 fractional digits), but is "2030-01-31T12:00:00.123456Z".'],
-])('a value that its logical type cannot hold is refused (%#)', (schema, json, sentence) => {
+  [
+    logical('long', 'timestamp-millis'),
+    '"2030-01-31T12:00:00.123456Z"',
+    'The value must be a timestamp such as "2030-01-31T12:00:00Z" (at most 3 fractional digits), but is "2030-01-31T12:00:00.123456Z".',
+  ],
+])('rejects a value that its logical type cannot represent (%#)', (schema, json, sentence) => {
   expect(() => encode(schema, json)).toThrow(sentence)
 })
 
 test.each([
   [record('R', { a: 'string' }), '0861', 'R.a is truncated.'],
-  ['int', '0000', 'The value is followed by 1 unread bytes, so the record may have been written with a different schema.'],
+  [
+    'int',
+    '0000',
+    'The value is followed by 1 unread bytes, so the record may have been written with a different schema.',
+  ],
   [['null'], '02', 'The value has the union branch index 1, which is out of range.'],
   [{ type: 'array', items: 'null' }, 'feffffffff0f', 'more than 2000000 values'],
   [record('R', { a: 'R' }), '', 'more than 200 levels'],
-])('bytes that do not fit are refused (%#)', (schema, hex, sentence) => {
+])('rejects bytes that do not match the schema (%#)', (schema, hex, sentence) => {
   expect(() => decode(schema, hex)).toThrow(sentence)
 })
 
-test("a reader's schema renames, drops, widens and fills in", () => {
+test('a reader schema renames, drops, promotes and defaults fields', () => {
   const suit = (symbols, more = {}) => ({ type: 'enum', name: 'S', symbols, ...more })
   const writer = record('R', { old: 'int', gone: 'string', suit: suit(['A', 'B']) })
   const reader = record(
@@ -137,8 +148,8 @@ test("a reader's schema renames, drops, widens and fills in", () => {
   expect(decode(writer, hex, { reader: typeOf(reader) })).toBe('{"added":null,"suit":"A","now":1}')
 })
 
-describe('the calendar', () => {
-  test("agrees with JavaScript's from the year 1 to 9999", () => {
+describe('date conversion', () => {
+  test("agrees with JavaScript's Date from the year 1 to 9999", () => {
     const days = Array.from({ length: 5000 }, (_, i) => [-719_162 + 730 * i, 10_000 + i]).flat()
     const texts = days.map((day) => new Date(day * 86_400_000).toISOString().slice(0, 10))
     expect(days.map(dayText)).toEqual(texts)

@@ -18,8 +18,8 @@ const reasons = (reader, writer) =>
     ({ message }) => message,
   )
 
-describe('the text of an Avro schema', () => {
-  test("has Java's order and spelling, and the digits of a long", () => {
+describe('Avro schema text', () => {
+  test("uses Java's order and formatting, and keeps the digits of a long", () => {
     const schema = parse(`{ "fields": [ // the key
       {"default": 9223372036854775807, "type": {"type": "long"}, "name": "id", "order": "ascending"},
       {"name": "rate", "type": "double", "default": 1e7},
@@ -41,7 +41,7 @@ describe('the text of an Avro schema', () => {
     expect(parse(normalized).canonical).toBe(normalized)
   })
 
-  test('names the types of its references, or spells them out', () => {
+  test('refers to referenced types by name, or inlines them when resolved', () => {
     const money = { type: 'fixed', name: 'Money', size: 8 }
     const schema = parse(order('Money'), [money])
     expect(schema.canonical).toBe(text(order('Money')))
@@ -59,18 +59,27 @@ test.each([
   ['{"type": ', 'The schema is not valid JSON: expected a value at line 1, column 10.'],
   [order('nothing'), 'The type "nothing" is not defined (in Order.id).'],
   [order(['int', 'int']), 'The union contains "int" more than once (in Order.id).'],
-  [order('int', { default: 2 ** 31 }), "The default value of Order.id, 2147483648, does not match the field's type."],
-  [record('a-b'), 'Invalid name "a-b": expected letters, digits and "_", not starting with a digit.'],
+  [
+    order('int', { default: 2 ** 31 }),
+    "The default value of Order.id, 2147483648, does not match the field's type.",
+  ],
+  [
+    record('a-b'),
+    'Invalid name "a-b": expected letters, digits and "_", not starting with a digit.',
+  ],
   [order(record('Order')), 'The type "Order" is defined twice'],
-  [order('Order', { default: {} }), 'The default value of Order.id is too complex: validating it goes more than 400 levels deep.'],
+  [
+    order('Order', { default: {} }),
+    'The default value of Order.id is too complex: validating it goes more than 400 levels deep.',
+  ],
   [{ type: 'enum', name: 'E', symbols: ['A'], default: 'B' }, 'is not a symbol of E'],
   ['['.repeat(100_000), 'at most 200 levels of nesting'],
   [' ', 'The schema is empty.'],
-])('a wrong Avro schema is refused with a sentence (%#)', (schema, sentence) => {
+])('rejects an invalid Avro schema with an explanation (%#)', (schema, sentence) => {
   expect(() => parse(schema)).toThrow(sentence)
 })
 
-test('a stored Avro schema is forgiven a wrong default', () => {
+test('tolerates an invalid default in a stored Avro schema', () => {
   expect(parse(order('int', { default: null }), [], false).canonical).toContain('"default":null')
 })
 
@@ -85,7 +94,7 @@ describe('an Avro reader', () => {
     [{ ...order('int'), namespace: 'other' }, order('int')],
     [suit(['A'], { default: 'A' }), suit(['A', 'B'])],
     [order(['null', 'Order']), order(['Order', 'null'])],
-  ])('reads what resolves (%#)', (reader, writer) => {
+  ])('is compatible with a writer schema that resolves to it (%#)', (reader, writer) => {
     expect(reasons(reader, writer)).toEqual([])
   })
 
@@ -110,7 +119,7 @@ describe('an Avro reader', () => {
     expect(reasons(reader, writer)).toEqual([sentence])
   })
 
-  test('gives a bounded number of reasons, also where their number doubles with each type', () => {
+  test('limits the number of reasons, even if it would double with each type', () => {
     const doubling = (leaf) => {
       let type = record('T0', { name: 'a', type: leaf })
       for (let i = 1; i < 50; i++) {

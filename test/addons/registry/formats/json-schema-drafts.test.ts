@@ -142,7 +142,7 @@ describe('a pattern', () => {
   )
 })
 
-describe('a keyword that the draft does not have', () => {
+describe("a keyword that the schema's draft does not define", () => {
   test.each([
     { ...DRAFT_7, $defs: { note: 'text', other: { type: 'text' } } },
     { $defs: { note: 'text' } },

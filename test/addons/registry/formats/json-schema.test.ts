@@ -24,7 +24,7 @@ const open = (properties, more = {}) => ({ type: 'object', properties, ...more }
 const closed = (properties, more = {}) => open(properties, { additionalProperties: false, ...more })
 const [string, integer, number] = ['string', 'integer', 'number'].map((type) => ({ type }))
 
-test('the text of a JSON Schema keeps order and digits, and is normalized by sorting', () => {
+test('JSON Schema text keeps its order and digits, and is normalized by sorting', () => {
   const schema = parse(
     '{ "title": "T", "properties": { "2": true, "1": {}, "__proto__": { "maximum": 9223372036854775807 } } }',
   )
@@ -42,13 +42,19 @@ test.each([
   [open({ a: { type: 'text' } }), '#/properties/a/type must be one of null, boolean,'],
   [{ required: true }, '#/required must be an array of names, but is true.'],
   [{ pattern: '(' }, 'The pattern "(" is not a valid regular expression: a group is not closed.'],
-  [{ $ref: '#/constructor' }, 'Cannot resolve the $ref "#/constructor" in the schema or its references.'],
-  [{ $ref: 'https://example.invalid/a.json' }, 'Cannot resolve the $ref "https://example.invalid/a.json" in the schema or its references.'],
-])('a wrong JSON Schema is refused with a sentence (%#)', (schema, sentence) => {
+  [
+    { $ref: '#/constructor' },
+    'Cannot resolve the $ref "#/constructor" in the schema or its references.',
+  ],
+  [
+    { $ref: 'https://example.invalid/a.json' },
+    'Cannot resolve the $ref "https://example.invalid/a.json" in the schema or its references.',
+  ],
+])('rejects an invalid JSON Schema with an explanation (%#)', (schema, sentence) => {
   expect(() => parse(schema)).toThrow(sentence)
 })
 
-test('a $ref finds a reference by its name or its $id, and a stored one may lead nowhere', () => {
+test('a $ref resolves by reference name or $id, and may be unresolved in a stored schema', () => {
   const others = {
     'money.json': { $id: 'urn:money', $defs: { 'a/b': integer, c: { $anchor: 'c', ...string } } },
   }
@@ -82,7 +88,7 @@ describe('a JSON Schema as a reader', () => {
     ],
     [{ multipleOf: 0.1 }, { multipleOf: 0.3 }],
     [tree(number), tree(integer)],
-  ])('reads what it only widens (%#)', (reader, writer) => {
+  ])('is compatible with a writer schema that it only widens (%#)', (reader, writer) => {
     expect(reasons(reader, writer)).toEqual([])
   })
 
@@ -93,7 +99,11 @@ describe('a JSON Schema as a reader', () => {
       open({}),
       '$.a is new in v2, and v1 allows any value there, since its additionalProperties is not false.',
     ],
-    [closed({}), closed({ a: string }), '$.a is defined in v1, but v2 does not define it and allows no additional properties or items.'],
+    [
+      closed({}),
+      closed({ a: string }),
+      '$.a is defined in v1, but v2 does not define it and allows no additional properties or items.',
+    ],
     [
       open({ a: string }, { required: ['a'] }),
       open({ a: string }),
@@ -123,7 +133,7 @@ describe('a JSON Schema as a reader', () => {
     expect(reasons(closed({ a: string }), open({ b: string }), true)).toEqual([])
   })
 
-  test('does not keep a verdict that rested on a recursive pair which then failed', () => {
+  test('discards a cached result that assumed a recursive pair which later failed', () => {
     const defs = (leaf) => ({
       a: closed({ b: { $ref: '#/$defs/b' }, leaf }),
       b: closed({ a: { $ref: '#/$defs/a' } }),
@@ -169,7 +179,7 @@ describe('a JSON value', () => {
       modern,
       { $schema: 'https://json-schema.org/draft/2020-12/schema' },
     ],
-  ])('gets the verdict of Ajv in %s', (_, ajv, schemas, head) => {
+  ])('gets the same validation result as with Ajv in %s', (_, ajv, schemas, head) => {
     for (const schema of schemas.map((each) => ({ ...head, ...each }))) {
       const accepts = ajv.compile(schema)
       expect([schema, values.filter((value) => problem(schema, value) === undefined)]).toEqual([
@@ -179,8 +189,10 @@ describe('a JSON value', () => {
     }
   })
 
-  test('cannot be kept busy by its schema', () => {
+  test('cannot be validated endlessly because of a pathological schema', () => {
     expect(problem({ pattern: '^(a+)+$' }, `"${'a'.repeat(50)}b"`)).toContain('cannot be checked')
-    expect(problem({ $ref: '#' }, '1')).toContain('$ cannot be validated because its schema recurses too deeply (check for a circular $ref).')
+    expect(problem({ $ref: '#' }, '1')).toContain(
+      '$ cannot be validated because its schema recurses too deeply (check for a circular $ref).',
+    )
   })
 })

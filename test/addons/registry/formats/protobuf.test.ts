@@ -18,7 +18,7 @@ const money = [{ name: 'money.proto', text: file('money.proto') }]
 const parse = (text, references = money) => parseSchema({ type: 'PROTOBUF', text, references })
 const proto3 = (text) => parse(`syntax = "proto3"; ${text}`)
 
-describe('the text of a Protobuf schema', () => {
+describe('Protobuf schema text', () => {
   const text = `package p; /* gone */ enum E { B = 1; A = 0; } message M {
     message In { oneof o { E e = 1; } } In b = 2 [json_name = 'x', deprecated=true]; map<string,E> a=1; }`
 
@@ -32,32 +32,37 @@ describe('the text of a Protobuf schema', () => {
     expect(proto3(text).name).toBe('p.M')
   })
 
-  test('has no descriptor if its parts are too many', () => {
+  test('cannot be converted to a descriptor if it has too many parts', () => {
     const numbers = Array.from({ length: 60_000 }, (_, i) => i + 2).join(',')
     const schema = proto3(`enum E { A = 0; reserved ${numbers}; }`)
-    expect(() => schema.formatted('serialized')).toThrow('Cannot convert the schema to a Protobuf descriptor: it has more than 60000 elements.')
+    expect(() => schema.formatted('serialized')).toThrow(
+      'Cannot convert the schema to a Protobuf descriptor: it has more than 60000 elements.',
+    )
   })
 
-  test('is normalized with full names, in the order of the numbers', () => {
+  test('is normalized with fully qualified names, in field number order', () => {
     expect(proto3(text).normalized()).toContain('  map<string, .p.E> a = 1;\n  .p.M.In b = 2 [')
     expect(proto3(text).normalized()).toContain('A = 0;\n  B = 1;')
   })
 
-  test.each(['order.proto', 'money.proto'])('of %s stays as it is when read again', (name) => {
-    const schema = parse(file(name))
-    expect(parse(schema.canonical).canonical).toBe(schema.canonical)
-    expect(parse(schema.normalized()).canonical).toBe(schema.normalized())
-    expect(parse(schema.formatted('serialized')).normalized()).toBe(schema.normalized())
-  })
+  test.each(['order.proto', 'money.proto'])(
+    'of %s is unchanged when it is parsed again',
+    (name) => {
+      const schema = parse(file(name))
+      expect(parse(schema.canonical).canonical).toBe(schema.canonical)
+      expect(parse(schema.normalized()).canonical).toBe(schema.normalized())
+      expect(parse(schema.formatted('serialized')).normalized()).toBe(schema.normalized())
+    },
+  )
 
-  test("is the same, normalized, from Python's descriptor as from the file", () => {
+  test("normalizes to the same text from Python's descriptor as from the file", () => {
     const sent = parse(file('order.base64'))
     expect(sent.normalized()).toBe(parse(file('order.proto')).normalized())
     expect(sent.canonical).toContain('repeated .shop.Order.LinesEntry lines = 4;')
     expect(sent.canonical).toContain('(shop.common.rule) = {\n    least: 1,')
   })
 
-  test('may import what is well known, and what it needs only for options', () => {
+  test('may import well-known files, and missing files that only options use', () => {
     const schema = proto3(`import "google/type/date.proto"; import "confluent/meta.proto";
       import "validate.proto"; message M { google.type.Date d = 1
       [(confluent.field_meta) = { params: [{ key: "a", value: "b" }] }, (validate.x).y = 1]; }`)
@@ -71,20 +76,28 @@ test.each([
   ['message M { int32 a = 1 }', 'Expected ";" but found "}" at line 1, column 44.'],
   ['message M { Other a = 1; }', 'The type "Other" is not defined.'],
   ['import "o.proto"; message M { O a = 1; }', 'the import "o.proto" is not among the references'],
-  ['message M { int32 a = 1; bool b = 1; }', 'The message M uses the field number 1 for both a and b.'],
-  ['message M { int32 a = 0; }', 'The field "a" has the invalid number 0: expected 1 to 536870911, excluding 19000 to 19999.'],
+  [
+    'message M { int32 a = 1; bool b = 1; }',
+    'The message M uses the field number 1 for both a and b.',
+  ],
+  [
+    'message M { int32 a = 0; }',
+    'The field "a" has the invalid number 0: expected 1 to 536870911, excluding 19000 to 19999.',
+  ],
   ['message M {} enum M { A = 0; }', '"M" is defined twice.'],
   ['message M { constructor a = 1; }', 'The type "constructor" is not defined.'],
   ['message M {'.repeat(1000), 'more than 32 levels of nesting'],
   ['/* ', 'Unterminated comment at line 1, column 20.'],
-])('a wrong Protobuf schema is refused with a sentence (%#)', (text, sentence) => {
+])('rejects an invalid Protobuf schema with an explanation (%#)', (text, sentence) => {
   expect(() => proto3(text)).toThrow(sentence)
 })
 
-test('a descriptor cannot bring its own text into the stored schema', () => {
+test('a descriptor cannot inject text into the stored schema', () => {
   const name = Buffer.from('A {} message B')
   const bytes = Buffer.from([0x22, name.length + 2, 0x0a, name.length, ...name])
-  expect(() => parse(bytes.toString('base64'))).toThrow('The Protobuf descriptor contains the invalid name "A {} message B".')
+  expect(() => parse(bytes.toString('base64'))).toThrow(
+    'The Protobuf descriptor contains the invalid name "A {} message B".',
+  )
   expect(() => parse('hello')).toThrow('not a Protobuf descriptor')
 })
 
@@ -104,7 +117,7 @@ describe('a Protobuf reader', () => {
     [m('oneof o { bool a = 1; bool b = 2; }'), m('optional bool a = 1;')],
     [m(''), m('oneof o { bool a = 1; }')],
     [`message N {} ${m('')}`, m('map<string, M> a = 1;')],
-  ])('reads what keeps its encoding (%#)', (reader, writer) => {
+  ])('is compatible with changes that keep the wire encoding (%#)', (reader, writer) => {
     expect(reasons(reader, writer)).toEqual([])
   })
 
@@ -141,7 +154,7 @@ describe('a Protobuf reader', () => {
     expect(reasons(reader, writer)).toEqual([sentence])
   })
 
-  test('looks into the references', () => {
+  test('also checks referenced schemas', () => {
     const text = m('optional shop.common.Money sum = 1;')
     const changed = [{ name: 'money.proto', text: money[0]!.text.replace('int64', 'sint64') }]
     expect(incompatibilities(parse(text, changed), parse(text))).toMatchObject([
@@ -164,7 +177,7 @@ describe('a Protobuf record', () => {
   const encode = (text) => encodeProtobuf(schema, order, parseJson(text)).toString('hex')
   const decode = (text) => jsonText(decodeProtobuf(schema, order, Buffer.from(text, 'hex')))
 
-  test("is read and written as Google's library does", () => {
+  test("is decoded and encoded as in Google's library", () => {
     expect(decode(hex)).toBe(json)
     expect(encode(json)).toBe(hex)
   })
@@ -180,13 +193,16 @@ describe('a Protobuf record', () => {
     ['{"marks":[1,0.5]}', 'Order.marks[1] must be an integer (sint32), but is 0.5.'],
     ['{"card":"","voucher":""}', 'Order can set only one of the fields card and voucher.'],
     ['{"sum":{}}', 'Order.sum lacks the required field cents.'],
-    ['{"placed_at":"2023-02-29T00:00:00Z"}', 'Order.placed_at must be a timestamp such as "2030-01-31T12:00:00Z", but is "2023-02-29T00:00:00Z".'],
+    [
+      '{"placed_at":"2023-02-29T00:00:00Z"}',
+      'Order.placed_at must be a timestamp such as "2030-01-31T12:00:00Z", but is "2023-02-29T00:00:00Z".',
+    ],
     ['{"idd":1}', 'Order has no field "idd".'],
-  ])('that does not fit is refused: %s', (text, sentence) => {
+  ])('is rejected if it does not match the schema: %s', (text, sentence) => {
     expect(() => encode(text)).toThrow(sentence)
   })
 
-  test('that is cut off or endless is refused', () => {
+  test('is rejected if it is truncated or nested too deeply', () => {
     expect(() => decode(hex.slice(0, 40))).toThrow('Order is truncated.')
     expect(() => decode('7b'.repeat(10_000))).toThrow('Order is not valid Protobuf.')
   })

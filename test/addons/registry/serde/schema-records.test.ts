@@ -35,7 +35,10 @@ const ANSWERS = {
   '/subjects/lib%2Fmoney/versions/1?deleted=true': { schema: `${file('money.proto')}` },
 }
 
-/** A registry that only has these answers. `%` in the URL stands for its port. */
+/**
+ * Opens a client for a stub registry with fixed responses. `%` in the URL is replaced with its
+ * port.
+ */
 async function opened(url = 'http://localhost:%') {
   const clock = new VirtualClock()
   const network = memoryNetwork(clock)
@@ -87,7 +90,7 @@ describe("a record in Confluent's wire format", () => {
     expect(await decode(hex)).toMatchObject({ id, name, json: text })
   })
 
-  test("names Protobuf's first message with one zero", async () => {
+  test('encodes the index of the first Protobuf message as a single zero', async () => {
     const { decode, encode } = await opened()
     expect(await encode(2, '{"id":1}')).toBe('0000000002000801')
     expect((await decode('0000000002000801'))!.name).toBe('shop.Order')
@@ -106,10 +109,12 @@ describe("a record in Confluent's wire format", () => {
   test('is checked against its JSON Schema', async () => {
     const { encode } = await opened()
     await expect(encode(3, '{}')).rejects.toThrow('$ lacks the required property "id".')
-    await expect(encode(3, '{')).rejects.toThrow('The text is not valid JSON: expected a name in double quotes at line 1, column 2.')
+    await expect(encode(3, '{')).rejects.toThrow(
+      'The text is not valid JSON: expected a name in double quotes at line 1, column 2.',
+    )
   })
 
-  test('is told from other bytes without a question', async () => {
+  test('is distinguished from other bytes without a registry request', async () => {
     const { decode, asked } = await opened()
     for (const hex of ['', '7b7d', '00000001', '0000000000000007'])
       expect(await decode(hex)).toBeUndefined()
@@ -117,8 +122,8 @@ describe("a record in Confluent's wire format", () => {
   })
 })
 
-describe('the client of a registry', () => {
-  test('asks once for a schema, also for records that come together', async () => {
+describe('the registry client', () => {
+  test('fetches a schema once, even for concurrent records', async () => {
     const { decode, asked, records } = await opened()
     const bytes = Buffer.from('000000000102', 'hex')
     expect(records.decodeKnown(bytes)).toBeUndefined()
@@ -127,7 +132,7 @@ describe('the client of a registry', () => {
     expect(asked).toHaveLength(1)
   })
 
-  test('keeps a refusal for a while, and then asks again', async () => {
+  test('caches an error for a while, and then retries', async () => {
     const { decode, asked, clock } = await opened()
     const refused = () =>
       expect(decode('000000000900')).rejects.toMatchObject({ status: 404, code: 40403 })
@@ -139,7 +144,7 @@ describe('the client of a registry', () => {
     expect(asked).toHaveLength(2)
   })
 
-  test('forgets the schema that was used longest ago', async () => {
+  test('evicts the least recently used schema', async () => {
     const { decode, registry } = await opened()
     await decode('000000000102')
     await decode('00000000037b7d')
@@ -149,7 +154,7 @@ describe('the client of a registry', () => {
     expect([registry.known(1)?.id, registry.known(3)]).toEqual([1, undefined])
   })
 
-  test('logs in, keeps the path, and goes on to the next address', async () => {
+  test('authenticates, keeps the URL path, and fails over to the next address', async () => {
     const { decode, asked } = await opened(
       'http://localhost:1, http://ann:p%40ss,w@localhost:%/sr/',
     )
@@ -157,7 +162,7 @@ describe('the client of a registry', () => {
     expect(asked).toEqual([{ target: '/sr/schemas/ids/1', login: `Basic ${btoa('ann:p@ss,w')}` }])
   })
 
-  test('says what is wrong, without the password', async () => {
+  test('reports errors without revealing the password', async () => {
     const away = await opened('http://ann:secret@localhost:1')
     await expect(away.decode('000000000102')).rejects.toThrow(
       /^Cannot reach the schema registry at http:\/\/localhost:1: /,
@@ -171,8 +176,8 @@ describe('the client of a registry', () => {
   })
 })
 
-describe('a file in place of a registry', () => {
-  test("may be protoc's descriptors, with a message of any of their files", () => {
+describe('a schema file instead of a registry', () => {
+  test('may be a protoc descriptor set, with a message from any of its files', () => {
     const bytes = file('shop.desc')
     expect(messagesOfFile(bytes)).toEqual([
       'shop.Order',
