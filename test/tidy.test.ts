@@ -1,12 +1,12 @@
-// The rules of the source as a test over the source: layers, cycles, sizes, banned calls and names,
-// mirrored API files, living files, a whole lock. The layer table stands here and nowhere else.
+// Structural rules that the linter cannot check: layers, import cycles, unreachable files, names,
+// the handler table, the lock file and links. .oxlintrc.json has the size limits and banned APIs.
 import { existsSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { listFiles, readSource, root, type SourceFile } from './support/source-tree.ts'
 import { BOUNDED_SPREADS, countSpreadCalls } from './support/spreads.ts'
 
-/** The top-level order: a file imports only from its own line and from earlier lines. */
+/** The top-level layers, lowest first. A file may import from its own layer and earlier ones. */
 const ORDER = [
   /^(base|protocol|storage)\//,
   /^src\/(config|net|security|telemetry)\//,
@@ -18,7 +18,7 @@ const ORDER = [
   /^src\/cli\//,
 ]
 
-/** What a folder may import from, besides itself. The longest matching prefix counts. */
+/** The paths that each folder may import, besides its own. The longest matching prefix applies. */
 const LAYERS: Record<string, readonly string[]> = {
   base: [],
   protocol: ['base'],
@@ -162,10 +162,10 @@ const LOW = [
 ]
 
 /**
- * The files of src/broker that others may import. A list and no index file, which would pull the
- * whole broker into the package's types.
+ * The files in src/broker that other folders may import. An index file would pull the whole broker
+ * into the package's type declarations.
  */
-const OPEN_TO_OTHERS = [
+const BROKER_ENTRY_POINTS = [
   'assembly/budgets.ts',
   'assembly/inspect-directory.ts',
   'assembly/listener-security.ts',
@@ -200,35 +200,10 @@ const OPEN_TO_OTHERS = [
   'share/start-offset.ts',
 ]
 
-/** The only files that may touch the process's files, network, time and chance. */
-const SEAMS: Record<string, RegExp> = {
-  'base/accelerator.ts': /process\.env/,
-  'base/clock.ts': /performance|setTimeout|clearTimeout|setImmediate/,
-  'base/random.ts': /node:crypto/,
-  'storage/fs/kernel-lock.ts': /node:(fs|child_process)/,
-  'storage/fs/node-fs.ts': /node:(fs|net)/,
-  'storage/fs/node-lock.ts': /node:(fs|net)/,
-  'src/addons/console/start-search.ts': /node:worker_threads/,
-  'src/addons/console/search-thread.ts': /node:worker_threads/,
-  'src/addons/registry/examiner-thread.ts': /node:worker_threads/,
-  'src/net/tcp-network.ts': /node:(net|dns)/,
-  'src/net/tcp-socket.ts': /node:net/,
-  'src/net/scratch-socket.ts': /node:net/,
-  'src/testing/remote.ts': /process\.env/,
-  'src/net/tls-context.ts': /node:tls/,
-  'src/net/tls-network.ts': /node:(tls|net)/,
-  'src/net/tls-server.ts': /node:(tls|net)/,
-  'src/net/tls-socket.ts': /node:net/,
-}
+/** Matches files that run in a browser, where the injected interfaces do not exist. */
+const BROWSER_FILE = /(^|\/)(page|worker)\//
 
-/** Runs in a browser, which has no seams: the simulated machine ends at the server. */
-const OF_A_PAGE = /(^|\/)(page|worker)\//
-
-/** Hot-path files over a limit, each with its reason (ten at most). */
-const LONG_FILES: Record<string, string> = {}
-const LONG_FUNCTIONS: Record<string, string> = {}
-
-/** Tables: data and nothing else. */
+/** Files that contain only data. */
 const TABLES = [/^protocol\/errors\.ts$/, /^src\/config\/keys\//, /^protocol\/(api|state)\//]
 
 const files = listFiles()
@@ -240,52 +215,52 @@ const tests = files
   .map((name) => readSource(name))
 
 describe('layers', () => {
-  test('every file belongs to a top-level folder, and imports from no later one', () => {
+  test('every file belongs to a top-level layer and imports from no higher layer', () => {
     const rank = (name: string): number => ORDER.findIndex((line) => line.test(name))
-    const wrong = sources.flatMap((file) =>
+    const violations = sources.flatMap((file) =>
       rank(file.path) === -1
         ? [file.path]
         : file.imports
             .filter((to) => rank(to) > rank(file.path))
             .map((to) => `${file.path} -> ${to}`),
     )
-    expect(wrong).toEqual([])
+    expect(violations).toEqual([])
   })
 
   test('a file imports only from its own folder and the layers below it', () => {
-    const wrong = sources.flatMap((file) =>
+    const violations = sources.flatMap((file) =>
       file.imports
         .filter((target) => !mayImport(file.path, target))
         .map((to) => `${file.path} -> ${to}`),
     )
-    expect(wrong).toEqual([])
+    expect(violations).toEqual([])
   })
 
-  test('others import the listed files of the broker, each of them, and no more', () => {
+  test('other folders import exactly the listed broker files', () => {
     const used = sources
       .filter((file) => !file.path.startsWith('src/broker/'))
       .flatMap((file) => file.imports.filter((target) => target.startsWith('src/broker/')))
       .map((target) => target.slice('src/broker/'.length))
-    expect([...new Set(used)].toSorted()).toEqual(OPEN_TO_OTHERS)
+    expect([...new Set(used)].toSorted()).toEqual(BROKER_ENTRY_POINTS)
   })
 
-  test('no file imports itself over others; below src/ types count too', () => {
+  test('there are no import cycles, including type imports outside src/', () => {
     const importsOf = (file: SourceFile): readonly string[] =>
       file.path.startsWith('src/') ? file.valueImports : file.imports
-    expect(cycles(new Map(sources.map((file) => [file.path, importsOf(file)])))).toEqual([])
+    expect(findCycles(new Map(sources.map((file) => [file.path, importsOf(file)])))).toEqual([])
   })
 
-  test('the folders of storage/ import each other in one direction, types included', () => {
+  test('there are no import cycles between the folders of storage/, including type imports', () => {
     const folders = new Map<string, string[]>()
     for (const file of sources.filter(({ path: name }) => name.startsWith('storage/'))) {
       const folder = path.dirname(file.path)
       const others = file.imports.map((name) => path.dirname(name)).filter((to) => to !== folder)
       folders.set(folder, [...(folders.get(folder) ?? []), ...others])
     }
-    expect(cycles(folders)).toEqual([])
+    expect(findCycles(folders)).toEqual([])
   })
 
-  test('every source file is reached from an entry point, a script or a test', () => {
+  test('every source file is reachable from an entry point or a test', () => {
     const reached = reachable(
       [...sources, ...tests],
       [
@@ -294,7 +269,7 @@ describe('layers', () => {
         'src/addons/console/page/main.tsx',
         'src/addons/lab/page/main.tsx',
         'src/addons/lab/worker/worker.ts',
-        // Take the place of Node's modules there (scripts/pages.mjs).
+        // These replace Node's modules in the lab's worker (see scripts/pages.mjs).
         ...files.filter((name) => name.startsWith('src/addons/lab/worker/node/')),
         'src/addons/streams/index.ts',
         'src/testing/index.ts',
@@ -311,45 +286,22 @@ describe('layers', () => {
   })
 })
 
-describe('the four seams', () => {
-  test('a broker reaches the machine only through the seams that it is given', () => {
+describe('the injected interfaces', () => {
+  const adapters = listHostAdapters()
+
+  test('the broker does not import an adapter that accesses the host', () => {
     const values = sources.map((file) => ({ ...file, imports: file.valueImports }))
     const reached = reachable(values, ['src/broker/broker.ts'])
-    // Both hold the process's own clock and chance beside the interface; nothing here calls them.
+    // These files also declare interfaces that the broker needs. It never calls their host adapters.
     const declared = new Set(['base/clock.ts', 'base/random.ts', 'base/accelerator.ts'])
-    const found = Object.keys(SEAMS).filter((name) => reached.has(name) && !declared.has(name))
-    expect(found).toEqual([])
+    expect(adapters.filter((name) => reached.has(name) && !declared.has(name))).toEqual([])
   })
 
-  const banned: [RegExp, string][] = [
-    [/from 'node:(fs|net|tls|dns|dgram|worker_threads|child_process)(\/\w+)?'/, 'files or network'],
-    [/\bDate\b(?!\w)/, 'Date'],
-    [/\bperformance\./, 'performance'],
-    [/\bprocess\.(hrtime|env|on|once|nextTick)\b/, 'process'],
-    [/\b(setTimeout|setInterval|setImmediate|queueMicrotask)\(/, 'timers'],
-    [/\bMath\.random\b/, 'Math.random'],
-    [/\bcrypto\.(random|getRandom)/, 'crypto.random'],
-    [/\bconsole\./, 'console'],
-  ]
-  test('nothing outside a seam touches files, network, time or chance', () => {
-    const wrong = sources
-      .filter((file) => SEAMS[file.path] === undefined && !file.path.startsWith('src/cli/'))
-      .filter((file) => !OF_A_PAGE.test(file.path))
-      .flatMap((file) =>
-        banned
-          .filter(([pattern, what]) =>
-            pattern.test(what === 'files or network' ? file.text : file.code),
-          )
-          .map(([, what]) => `${file.path}: ${what}`),
-      )
-    expect(wrong).toEqual([])
-  })
-
-  test('every seam listed here exists and still needs its exception', () => {
-    for (const [name, needs] of Object.entries(SEAMS)) {
-      const file = sources.find((source) => source.path === name)
-      if (file !== undefined) expect(file.text).toMatch(needs)
-    }
+  test('every adapter that the linter exempts exists and still accesses the host', () => {
+    const usesHost =
+      /node:(fs|net|tls|dns|crypto|worker_threads|child_process)|process\.env|\bperformance\b/
+    expect(adapters).toContain('base/clock.ts')
+    expect(adapters.filter((name) => !usesHost.test(readSource(name).text))).toEqual([])
   })
 })
 
@@ -364,27 +316,20 @@ describe("Jest's sandbox", () => {
   )
 
   test('built-in types are checked with base/built-in-types.ts, not with instanceof', () => {
-    const wrong = sources
-      .filter((file) => file.path !== 'base/built-in-types.ts' && !OF_A_PAGE.test(file.path))
+    const violations = sources
+      .filter((file) => file.path !== 'base/built-in-types.ts' && !BROWSER_FILE.test(file.path))
       .flatMap((file) =>
         [...file.code.matchAll(builtIn)]
           .filter(([, type]) => type !== 'Map' || !parsedJson.test(file.path))
           .map(([check]) => `${file.path}: ${check}`),
       )
-    expect(wrong).toEqual([])
+    expect(violations).toEqual([])
   })
 })
 
 describe('sizes', () => {
-  test('files have at most 800 lines', () => {
-    const wrong = [...sources.filter((file) => !isTable(file.path)), ...tests]
-      .filter((file) => !LONG_FILES[file.path] && lineCount(file.text) > 800)
-      .map((file) => `${file.path}: ${lineCount(file.text)}`)
-    expect(wrong).toEqual([])
-  })
-
-  test('lines have at most 100 columns, but for a string that cannot be broken', () => {
-    const wrong = sources
+  test('lines have at most 100 columns, except for strings that cannot be wrapped', () => {
+    const violations = sources
       .filter((file) => !isTable(file.path))
       .flatMap((file) =>
         file.text
@@ -395,37 +340,31 @@ describe('sizes', () => {
               : [],
           ),
       )
-    expect(wrong).toEqual([])
+    expect(violations).toEqual([])
   })
 
-  test('functions have at most 70 lines and four positional parameters', () => {
-    const wrong = sources
-      .filter((file) => !isTable(file.path))
-      .flatMap((file) => longFunctions(file))
-    expect(wrong).toEqual([])
-  })
-
-  test('the lists of exceptions are short and alive', () => {
-    const listed = [...Object.keys(LONG_FILES), ...Object.keys(LONG_FUNCTIONS)]
-    expect(listed.length).toBeLessThanOrEqual(10)
-    for (const key of listed) expect(files).toContain(key.split(':')[0])
+  test("at most ten places are exempt from the linter's size limits", () => {
+    const exemptions = [...sources, ...tests].flatMap((file) =>
+      [...file.text.matchAll(/\/[/*] (?:ox|es)lint-disable.* max-/g)].map(() => file.path),
+    )
+    expect(exemptions.length, exemptions.join('\n')).toBeLessThanOrEqual(10)
   })
 })
 
 describe('spreads', () => {
   test('no array of unbounded length is spread into a built-in call: use base/arrays.ts', () => {
-    const wrong = sources
+    const violations = sources
       .filter((file) => countSpreadCalls(file.code) > (BOUNDED_SPREADS[file.path] ?? 0))
       .map((file) => file.path)
-    expect(wrong).toEqual([])
+    expect(violations).toEqual([])
   })
 })
 
 describe('names', () => {
-  test('no file or declared name uses a word that says nothing', () => {
+  test('no declared name ends in Helper, Util, Utils or Impl', () => {
     const words = /(Helper|Utils|Util|Impl)\b/
     const declared = /\b(?:class|interface|type|const|let|function)\s+([A-Za-z_$][\w$]*)/g
-    const wrong = sources
+    const violations = sources
       .filter((file) => !file.path.startsWith('protocol/'))
       .flatMap((file) =>
         [...file.code.matchAll(declared)]
@@ -433,52 +372,32 @@ describe('names', () => {
           .filter((name) => words.test(name))
           .map((name) => `${file.path}: ${name}`),
       )
-    expect(wrong).toEqual([])
+    expect(violations).toEqual([])
   })
 
-  test('files are kebab-case nouns, and none is called after a layer', () => {
-    const wrong = sources
+  test('paths are kebab-case, and no file has a generic name such as utils.ts', () => {
+    const violations = sources
       .map((file) => file.path)
       .filter(
         (name) =>
           !/^([a-z0-9-]+\/)*[a-z0-9-]+\.tsx?$/.test(name) ||
           /\/(types|constants|helpers|utils|util|common|misc)\.ts$/.test(name),
       )
-    expect(wrong).toEqual([])
+    expect(violations).toEqual([])
   })
 
-  test('every source file opens with a comment that says what it owns', () => {
-    const silent = sources.filter((file) => !/^(\/\/|\/\*)/.test(file.text) && !isTable(file.path))
-    expect(silent.map((file) => file.path)).toEqual([])
-  })
-
-  test('no escape from the type checker, and no unfinished work', () => {
-    const patterns: [RegExp, string][] = [
-      [/\bas any\b|: any\b|<any>/, 'any'],
-      [/@ts-(ignore|expect-error|nocheck)/, 'ts-ignore'],
-      [/\b(TODO|FIXME|XXX)\b/, 'unfinished'],
-      [/\bexport default\b/, 'default export'],
-      [/\b(enum|namespace)\s+[A-Z]\w*\s*\{/, 'enum or namespace'],
-      [/\bnew Function\b/, 'new Function'],
-    ]
-    const wrong = sources.flatMap((file) =>
-      patterns
-        .filter(([, what]) => what !== 'new Function' || file.path !== 'protocol/schema/compile.ts')
-        // Its enums are Protobuf's, in a text.
-        .filter(([, what]) => !what.startsWith('enum') || !file.path.endsWith('/well-known.ts'))
-        .filter(([pattern, what]) =>
-          pattern.test(/unfinished|ts-ignore/.test(what) ? file.text : file.code),
-        )
-        .map(([, what]) => `${file.path}: ${what}`),
+  test('every source file starts with a comment that describes it', () => {
+    const undocumented = sources.filter(
+      (file) => !/^(\/\/|\/\*)/.test(file.text) && !isTable(file.path),
     )
-    expect(wrong).toEqual([])
+    expect(undocumented.map((file) => file.path)).toEqual([])
   })
 })
 
 describe('the protocol table', () => {
-  test('every handler has the schema of the same name, and is registered once', () => {
-    const handlers = numbered('src/broker/handlers')
-    const schemas = numbered('protocol/api')
+  test('every handler has a schema with the same file name and is registered once', () => {
+    const handlers = listApiFiles('src/broker/handlers')
+    const schemas = listApiFiles('protocol/api')
     expect(handlers.filter((name) => !schemas.includes(name))).toEqual([])
     const index = readFileSync(path.join(root, 'src/broker/handlers/index.ts'), 'utf8')
     const missing = handlers.filter((name) => index.split(`'./${name}.ts'`).length !== 2)
@@ -487,7 +406,7 @@ describe('the protocol table', () => {
 })
 
 describe('the package', () => {
-  test('the lock names no registry and holds every optional platform package', () => {
+  test('the lock file has no registry URLs and lists every optional platform package', () => {
     const lock = JSON.parse(readFileSync(path.join(root, 'package-lock.json'), 'utf8')) as {
       packages: Record<string, { resolved?: string; optionalDependencies?: Record<string, string> }>
     }
@@ -503,7 +422,7 @@ describe('the package', () => {
     expect(missing).toEqual([])
   })
 
-  test('links in the documents lead to files, those of the package into the package', () => {
+  test('Markdown links resolve, and links in packaged files stay inside the package', () => {
     const manifest = readFileSync(path.join(root, 'package.json'), 'utf8')
     const { files: parts } = JSON.parse(manifest) as { files: string[] }
     const isPacked = (name: string): boolean =>
@@ -536,8 +455,8 @@ function prefixOf(name: string): string | undefined {
   return prefixes.toSorted((a, b) => b.length - a.length)[0]
 }
 
-/** Circles in a graph of imports, each as the way around it. */
-function cycles(imports: ReadonlyMap<string, readonly string[]>): string[] {
+/** Returns the cycles in an import graph, each formatted as `a -> b -> a`. */
+function findCycles(imports: ReadonlyMap<string, readonly string[]>): string[] {
   const done = new Set<string>()
   const found: string[] = []
   const visit = (name: string, trail: readonly string[]): void => {
@@ -562,63 +481,21 @@ function reachable(all: readonly SourceFile[], entries: readonly string[]): Set<
   return reached
 }
 
-/** Functions and methods by their indentation: from the line that opens one to the closing brace.
- * */
-function longFunctions(file: SourceFile): string[] {
-  const lines = file.code.split('\n')
-  const opens =
-    /^(\s*)(?:export )?(?:async )?(?:function\*? (\w+)|(?:static |override )?(#?\w+))\s*(?:<[^(]*>)?\(/
-  const found: string[] = []
-  for (const [i, line] of lines.entries()) {
-    const match = opens.exec(line)
-    if (match === null || /^\s*(if|for|while|switch|return|catch|super|await|expect)\b/.test(line))
-      continue
-    const name = match[2] ?? match[3]!
-    const indent = match[1]!
-    const body = lines.findIndex(
-      (other, j) => j >= i && new RegExp(`^${indent}\\S.*\\{$|^${indent}\\}.*\\{$`).test(other),
-    )
-    if (body === -1 || body - i > 12) continue
-    const end = lines.findIndex((other, j) => j > body && other.startsWith(`${indent}}`))
-    const key = `${file.path}:${name}`
-    if (end - i + 1 > 70 && !LONG_FUNCTIONS[key]) found.push(`${key}: ${end - i + 1} lines`)
-    const parameters = parameterCount(lines.slice(i, body + 1).join('\n'))
-    // The file seam has the shape of read(2) and write(2).
-    if (parameters > 4 && !LONG_FUNCTIONS[key] && !/-fs\.ts:/.test(key)) {
-      found.push(`${key}: ${parameters} parameters`)
-    }
+/** Returns the individual files that .oxlintrc.json allows to access the host. */
+function listHostAdapters(): string[] {
+  const text = readFileSync(path.join(root, '.oxlintrc.json'), 'utf8')
+  const { overrides } = JSON.parse(text.replaceAll(/^\s*\/\/.*$/gm, '')) as {
+    overrides: { files: string[]; rules: Record<string, unknown> }[]
   }
-  return found
+  return overrides
+    .filter(({ rules }) => rules['no-restricted-imports'] === 'off')
+    .flatMap((override) => override.files.filter((name) => !name.includes('*')))
 }
 
-function parameterCount(head: string): number {
-  const open = head.indexOf('(')
-  let depth = 0
-  let commas = 0
-  let last = ''
-  for (let i = open; i < head.length; i++) {
-    const char = head[i]!
-    if (char === '=' && head[i + 1] === '>') {
-      i++
-      continue
-    }
-    if ('([{<'.includes(char)) depth++
-    if (')]}>'.includes(char)) depth--
-    if (depth === 0) break
-    if (depth === 1 && char === ',') commas++
-    if (!/\s/.test(char)) last = char
-  }
-  return commas + (last === ',' || last === '(' ? 0 : 1)
-}
-
-function numbered(folder: string): string[] {
+function listApiFiles(folder: string): string[] {
   return files
     .filter((name) => name.startsWith(`${folder}/`) && /\/\d\d-[^/]+\.ts$/.test(name))
     .map((name) => path.basename(name, '.ts'))
-}
-
-function lineCount(text: string): number {
-  return text.split('\n').length - 1
 }
 
 function isTable(name: string): boolean {

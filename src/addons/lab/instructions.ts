@@ -26,6 +26,7 @@ const CONDITION = /^((?:[^"]|"[^"]*")+) (when|unless) (.+)$/
 const ACTS: readonly (readonly [RegExp, Make])[] = [
   [
     WRITE,
+    // oxlint-disable-next-line max-params -- one parameter per capture group
     (view, value, topic, key, acks, transaction) => ({
       do: 'write',
       topic: topic || firstTopic(view),
@@ -85,6 +86,7 @@ const ACTS: readonly (readonly [RegExp, Make])[] = [
   ],
   [
     ADD,
+    // oxlint-disable-next-line max-params -- one parameter per capture group
     (view, name, group, how, options) =>
       Object.assign(
         {
@@ -155,6 +157,7 @@ const ACTS: readonly (readonly [RegExp, Make])[] = [
   ],
   [
     /^run (an application|[\w.-]+) that (sum|count)s ([\w.-]+) into ([\w.-]+)$/,
+    // oxlint-disable-next-line max-params -- one parameter per capture group
     (view, given, makes, from, to) => {
       const name = given === 'an application' ? nextName('stream', view) : given
       return { do: 'stream', name, from, to, makes: makes as 'sum' }

@@ -158,6 +158,7 @@ export class Metadata {
     return new Metadata(options)
   }
 
+  // oxlint-disable-next-line max-lines-per-function -- initializes readonly fields
   private constructor({ loaded: known, ...options }: MetadataOptions) {
     this.#options = options
     const { fs, clock, deadlines, random, identity, validators } = options
