@@ -8,8 +8,18 @@ import { StartFailure, usageFailure } from '../config/start-failure.ts'
 import { RUN_SERVERS, withRunDefaults } from './run/enclosing-run.ts'
 import { nameAndVersion } from './version.ts'
 
+/** The headings under which `samsa --help` lists the commands, in this order. */
+const GROUPS = {
+  broker: 'Run a broker',
+  data: 'Work with topics, records and groups',
+  services: 'Add services to any Kafka cluster',
+  maintenance: 'Inspect and maintain a broker',
+  other: 'Get started',
+} as const
+
 interface Command {
   readonly name: string
+  readonly group: keyof typeof GROUPS
   readonly summary: string
   /** Runs the command and resolves with its exit code. */
   readonly run: (context: CommandContext, words: readonly string[]) => Promise<number>
@@ -20,6 +30,7 @@ interface Command {
 export const COMMANDS: readonly Command[] = [
   {
     name: 'start',
+    group: 'broker',
     summary: 'Start a broker in the foreground',
     run: async (context, words) => {
       const [{ start }, { startBroker }] = await Promise.all([
@@ -32,42 +43,49 @@ export const COMMANDS: readonly Command[] = [
   },
   {
     name: 'cluster',
+    group: 'broker',
     summary: 'Run a local cluster, and kill or pause its brokers',
     run: async (context, words) => (await import('./cluster/command.ts')).cluster(context, words),
     declaration: async () => (await import('./cluster/command.ts')).clusterDeclaration,
   },
   {
     name: 'run',
+    group: 'broker',
     summary: 'Run tests or any other command with a temporary broker',
     run: async (context, words) => (await import('./run/command.ts')).run(context, words),
     declaration: async () => (await import('./run/command.ts')).runDeclaration,
   },
   {
     name: 'ready',
+    group: 'broker',
     summary: 'Check whether a broker is ready, or wait until it is',
     run: async (context, words) => (await import('./ready/command.ts')).ready(context, words),
     declaration: async () => (await import('./ready/command.ts')).readyDeclaration,
   },
   {
     name: 'topics',
+    group: 'data',
     summary: 'List, create, describe and delete topics',
     run: async (context, words) => (await import('./topics/command.ts')).topics(context, words),
     declaration: async () => (await import('./topics/command.ts')).topicsDeclaration,
   },
   {
     name: 'produce',
+    group: 'data',
     summary: 'Send lines from standard input to a topic',
     run: async (context, words) => (await import('./produce/command.ts')).produce(context, words),
     declaration: async () => (await import('./produce/command.ts')).produceDeclaration,
   },
   {
     name: 'consume',
+    group: 'data',
     summary: 'Print the records of a topic',
     run: async (context, words) => (await import('./consume/command.ts')).consume(context, words),
     declaration: async () => (await import('./consume/command.ts')).consumeDeclaration,
   },
   {
     name: 'transactions',
+    group: 'data',
     summary: 'List, describe and abort transactions',
     run: async (context, words) => {
       return (await import('./transactions/command.ts')).transactions(context, words)
@@ -76,6 +94,7 @@ export const COMMANDS: readonly Command[] = [
   },
   {
     name: 'schema-registry',
+    group: 'services',
     summary: 'Run a schema registry for any Kafka cluster',
     run: async (context, words) =>
       (await import('./schema-registry/command.ts')).schemaRegistry(context, words),
@@ -84,6 +103,7 @@ export const COMMANDS: readonly Command[] = [
   },
   {
     name: 'rest-proxy',
+    group: 'services',
     summary: 'Run a REST proxy for any Kafka cluster',
     run: async (context, words) =>
       (await import('./rest-proxy/command.ts')).restProxy(context, words),
@@ -91,6 +111,7 @@ export const COMMANDS: readonly Command[] = [
   },
   {
     name: 'console',
+    group: 'services',
     summary: 'Open a web console for any Kafka cluster',
     run: async (context, words) =>
       (await import('./console/command.ts')).runConsole(context, words),
@@ -98,48 +119,56 @@ export const COMMANDS: readonly Command[] = [
   },
   {
     name: 'learn',
+    group: 'other',
     summary: 'Learn Kafka with interactive lessons in the browser',
     run: async (context, words) => (await import('./learn/command.ts')).learn(context, words),
     declaration: async () => (await import('./learn/command.ts')).learnDeclaration,
   },
   {
     name: 'mqtt',
+    group: 'services',
     summary: 'Bridge messages between an MQTT broker and Kafka',
     run: async (context, words) => (await import('./mqtt/command.ts')).mqtt(context, words),
     declaration: async () => (await import('./mqtt/command.ts')).mqttDeclaration,
   },
   {
     name: 'mirror',
+    group: 'data',
     summary: 'Copy any Kafka cluster into a local broker',
     run: async (context, words) => (await import('./mirror/command.ts')).mirror(context, words),
     declaration: async () => (await import('./mirror/command.ts')).mirrorDeclaration,
   },
   {
     name: 'config',
+    group: 'maintenance',
     summary: 'Print the effective configuration',
     run: async (context, words) => (await import('./config/command.ts')).config(context, words),
     declaration: async () => (await import('./config/command.ts')).configDeclaration,
   },
   {
     name: 'protocol',
+    group: 'maintenance',
     summary: 'List the Kafka protocol requests that Samsa knows',
     run: async (context, words) => (await import('./protocol/command.ts')).protocol(context, words),
     declaration: async () => (await import('./protocol/command.ts')).protocolDeclaration,
   },
   {
     name: 'log',
+    group: 'maintenance',
     summary: 'Inspect, verify and repair log files',
     run: async (context, words) => (await import('./log/command.ts')).log(context, words),
     declaration: async () => (await import('./log/command.ts')).logDeclaration,
   },
   {
     name: 'kafka',
+    group: 'data',
     summary: "Run the equivalents of Apache Kafka's kafka-*.sh tools",
     run: async (context, words) =>
       (await import('./kafka-tools/tools.ts')).runKafkaTool(context, words),
   },
   {
     name: 'storage',
+    group: 'maintenance',
     summary: 'Format and inspect data directories, like kafka-storage.sh',
     run: async (context, words) => (await import('./storage/command.ts')).storage(context, words),
     declaration: async () => (await import('./storage/command.ts')).storageDeclaration,
@@ -204,12 +233,18 @@ async function help(context: CommandContext, name: string): Promise<number> {
 }
 
 function overview(context: CommandContext): number {
-  const rows = COMMANDS.map(({ name, summary }) => [name, summary] as const)
+  const width = COMMANDS.reduce((widest, { name }) => Math.max(widest, name.length), 0)
+  const sections = Object.entries(GROUPS).map(([key, heading]) => {
+    const members = COMMANDS.filter(({ group }) => group === key)
+    const rows = members.map(({ name, summary }) => [name.padEnd(width), summary] as const)
+    return `${heading}:\n${columns(rows)}`
+  })
   context.out(
-    `${nameAndVersion()}, a Kafka-compatible broker\n\nUsage: samsa COMMAND ` +
-      `[OPTIONS]\n\nCommands:\n${columns(rows)}\nRun 'samsa COMMAND --help' for the options ` +
-      "of a command.\nRun 'samsa --version' to print the version.\nSamsa is not affiliated " +
-      'with the Apache Software Foundation.\n',
+    `${nameAndVersion()}, a Kafka-compatible broker\n\nUsage: samsa COMMAND [OPTIONS]\n\n` +
+      `${sections.join('\n')}\n` +
+      "Run 'samsa COMMAND --help' for the options of a command.\n" +
+      "Run 'samsa --version' to print the version.\n" +
+      'Samsa is not affiliated with the Apache Software Foundation.\n',
   )
   return 0
 }

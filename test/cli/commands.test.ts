@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { runCommand } from '../../src/cli/commands.ts'
+import { COMMANDS, runCommand } from '../../src/cli/commands.ts'
 import { fakeContext } from './fake-context.ts'
 
 test('lists the commands when run without arguments', async () => {
@@ -7,6 +7,15 @@ test('lists the commands when run without arguments', async () => {
   expect(await runCommand(context, [])).toBe(0)
   expect(context.printed.out).toMatch(/Usage: samsa COMMAND/)
   expect(context.printed.out).toMatch(/not affiliated with the Apache Software Foundation/)
+})
+
+test('the overview lists every command once, under the heading of its task', async () => {
+  const context = fakeContext()
+  await runCommand(context, ['--help'])
+  const listed = [...context.printed.out.matchAll(/^ {2}([a-z-]+) /gm)].map(([, name]) => name!)
+  expect(listed.toSorted()).toEqual(COMMANDS.map(({ name }) => name).toSorted())
+  expect(context.printed.out).toMatch(/^Run a broker:\n {2}start /m)
+  expect(context.printed.out).toMatch(/^Work with topics, records and groups:\n {2}topics /m)
 })
 
 test('an unknown command exits with code 2 and suggests the closest name', async () => {
