@@ -13,7 +13,7 @@ import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import { readMessageSet } from '../../../protocol/records/legacy.ts'
 
 /** The maximum decompressed size of one message in the format used before Kafka 0.11. */
-const MOST_UNFOLDED_BYTES = 256 * 1024 * 1024
+const MAX_DECOMPRESSED_BYTES = 256 * 1024 * 1024
 
 /**
  * Returns views of the complete batches, ignoring a last batch that the fetch truncated. Samsa's
@@ -26,26 +26,29 @@ export function batchesOf(bytes: Uint8Array): BatchView[] | BatchFault {
   for (let at = 0, size = 0; (size = nextBatch(bytes, at, bytes.length)) > 0; at += size) {
     const batch =
       bytes[at + MAGIC_AT]! < MAGIC_V2
-        ? converted(bytes.subarray(at, at + size), (codecs ??= new Codecs()))
+        ? convertLegacyMessage(bytes.subarray(at, at + size), (codecs ??= new Codecs()))
         : (checkBatch(bytes, at, at + size) ?? new BatchView(bytes, at))
     if ('error' in batch) return batch
-    if (batch.baseOffset < (batches.at(-1)?.nextOffset ?? 0)) return DISORDER
+    if (batch.baseOffset < (batches.at(-1)?.nextOffset ?? 0)) return OFFSETS_OUT_OF_ORDER
     batches.push(batch)
   }
   return batches
 }
 
-const DISORDER: BatchFault = {
+const OFFSETS_OUT_OF_ORDER: BatchFault = {
   error: 'CORRUPT_MESSAGE',
   reason: 'The offsets are not in increasing order.',
 }
-const HOLLOW: BatchFault = { error: 'CORRUPT_MESSAGE', reason: 'A compressed message is empty.' }
+const EMPTY_COMPRESSED_MESSAGE: BatchFault = {
+  error: 'CORRUPT_MESSAGE',
+  reason: 'A compressed message is empty.',
+}
 
-function converted(message: Uint8Array, codecs: Codecs): BatchView | BatchFault {
-  const messages = readMessageSet(message, codecs, MOST_UNFOLDED_BYTES)
+function convertLegacyMessage(message: Uint8Array, codecs: Codecs): BatchView | BatchFault {
+  const messages = readMessageSet(message, codecs, MAX_DECOMPRESSED_BYTES)
   if (!Array.isArray(messages)) return messages
   const baseOffset = messages[0]?.offset
-  if (baseOffset === undefined) return HOLLOW
+  if (baseOffset === undefined) return EMPTY_COMPRESSED_MESSAGE
   const records = messages.map((one) => ({ ...one, offsetDelta: one.offset - baseOffset }))
   return new BatchView(buildBatch(records, { baseOffset }))
 }

@@ -6,7 +6,7 @@ import type { Client } from '../../client/client.ts'
 import { KafkaError } from '../../client/errors.ts'
 import { commitPlaces, committedOffsets, NO_EPOCH } from '../../client/group-offsets.ts'
 import { byTopic, nameOf } from '../../client/topic-partition.ts'
-import type { MirrorMemory } from './memory.ts'
+import type { MirrorState } from './state.ts'
 import type { Selection } from './selection.ts'
 import type { Committed, Source } from './source.ts'
 import type { MirroredTopics } from './topics.ts'
@@ -15,7 +15,7 @@ export interface GroupsOptions {
   readonly source: Source
   /** A client of the local broker. */
   readonly local: Client
-  readonly memory: MirrorMemory
+  readonly memory: MirrorState
   readonly topics: Pick<MirroredTopics, 'logOf'>
   readonly selection: Selection
   /** Whether to overwrite offsets that local consumers committed before this run. */
@@ -29,7 +29,7 @@ export interface GroupsOptions {
  * The committed offsets of each selected source group, by group ID. The value is undefined if the
  * source returned an error for the group.
  */
-export type GroupsReading = ReadonlyMap<string, readonly Committed[] | undefined>
+export type GroupOffsetsSnapshot = ReadonlyMap<string, readonly Committed[] | undefined>
 
 const WITHOUT_MEMBER = { memberId: '', generationId: -1 }
 const HAS_MEMBERS: readonly number[] = [errors.UNKNOWN_MEMBER_ID, errors.ILLEGAL_GENERATION]
@@ -49,7 +49,7 @@ export class MirroredGroups {
    * Reads the offsets of the selected groups. Rejects if a request to the source fails, including
    * while a coordinator is moving.
    */
-  async read(): Promise<GroupsReading> {
+  async read(): Promise<GroupOffsetsSnapshot> {
     const { source, selection, confirm, warnOnce } = this.#options
     const listed = await source.groups()
     for (const pattern of selection.unmatched(listed.map(({ groupId }) => groupId))) {
@@ -68,8 +68,8 @@ export class MirroredGroups {
       for (const [groupId, { errorCode, offsets }] of await source.committed(node, groupIds)) {
         reading.set(groupId, errorCode === errors.NONE ? offsets : undefined)
         if (errorCode === errors.NONE) continue
-        const refusal = new KafkaError(errorCode, `offsets of group ${groupId}`)
-        if (refusal.isRetriable) throw refusal
+        const failure = new KafkaError(errorCode, `offsets of group ${groupId}`)
+        if (failure.isRetriable) throw failure
         warnOnce(`Skipping group ${groupId}: the source cluster returned ${errorName(errorCode)}`)
       }
     }
@@ -79,7 +79,7 @@ export class MirroredGroups {
     return reading
   }
 
-  async write(reading: GroupsReading): Promise<void> {
+  async write(reading: GroupOffsetsSnapshot): Promise<void> {
     const { memory, selection } = this.#options
     const due = new Map<string, Committed[]>()
     for (const [groupId, offsets] of reading) {
@@ -108,8 +108,8 @@ export class MirroredGroups {
       return log === undefined ? [] : [{ ...one, offset: Math.min(one.offset, log.end) }]
     })
     if (offsets.length === 0) return undefined
-    const present = await this.#present(groupId)
-    if (!this.#overwrites && !this.#isOwnWork(groupId, present)) {
+    const present = await this.#localOffsets(groupId)
+    if (!this.#overwrites && !this.#wasWrittenByMirror(groupId, present)) {
       warnOnce(`Skipping group ${groupId}: local consumers have committed offsets in it`)
       return undefined
     }
@@ -123,7 +123,7 @@ export class MirroredGroups {
   }
 
   /** Returns the group's local committed offsets, by partition name. */
-  async #present(groupId: string): Promise<Map<string, number>> {
+  async #localOffsets(groupId: string): Promise<Map<string, number>> {
     const present = new Map<string, number>()
     for (const [topic, offsets] of await committedOffsets(this.#options.local, groupId)) {
       for (const [partition, offset] of offsets) present.set(nameOf({ topic, partition }), offset)
@@ -131,7 +131,7 @@ export class MirroredGroups {
     return present
   }
 
-  #isOwnWork(groupId: string, present: ReadonlyMap<string, number>): boolean {
+  #wasWrittenByMirror(groupId: string, present: ReadonlyMap<string, number>): boolean {
     const remembered = this.#options.memory.groups.get(groupId)
     return [...present].every(([name, offset]) => remembered?.get(name)?.includes(offset) === true)
   }
@@ -166,7 +166,8 @@ export class MirroredGroups {
    */
   async #forget(groupId: string): Promise<void> {
     const { local, memory } = this.#options
-    if (this.#isOwnWork(groupId, await this.#present(groupId))) await deleteGroup(local, groupId)
+    if (this.#wasWrittenByMirror(groupId, await this.#localOffsets(groupId)))
+      await deleteGroup(local, groupId)
     memory.groups.delete(groupId)
   }
 }

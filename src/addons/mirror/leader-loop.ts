@@ -27,11 +27,11 @@ export interface LeaderLoopOptions {
    * Called after each round of requests. The argument is true after a retriable error, which may
    * mean that leaders have changed.
    */
-  readonly answered: (isRefused: boolean) => void
+  readonly onRoundComplete: (needsMetadata: boolean) => void
 }
 
 const RETRY_MS = 250
-const LASTING_RETRY_MS = 10_000
+const PERMANENT_ERROR_RETRY_MS = 10_000
 /** How often to look up the first offset within the age limit. */
 const AGE_CHECK_MS = 60_000
 
@@ -56,7 +56,7 @@ export class LeaderLoop {
       const now = clock.monotonic()
       if (maxAgeMs < Infinity && now - agedAt >= AGE_CHECK_MS) {
         agedAt = now
-        for (const copy of all) if (copy.topic.isLimited) copy.doubt()
+        for (const copy of all) if (copy.topic.isLimited) copy.invalidatePosition()
       }
       const due = all.filter(({ isBusy, notBefore }) => !isBusy && notBefore <= now)
       if (due.length === 0) await sleep(RETRY_MS)
@@ -65,23 +65,23 @@ export class LeaderLoop {
   }
 
   async #round(due: readonly PartitionCopy[]): Promise<void> {
-    const { clock, answered } = this.#options
+    const { clock, onRoundComplete } = this.#options
     for (const copy of due) copy.isBusy = true
     try {
       await this.#place(due.filter(({ needsPlace }) => needsPlace))
       await this.#fetch(due.filter(({ needsPlace }) => !needsPlace))
     } catch (error) {
       if (!isPassing(error)) throw error
-      for (const copy of due) copy.failed({ text: error.message, isLasting: false })
+      for (const copy of due) copy.failed({ text: error.message, isPermanent: false })
     } finally {
       for (const copy of due) copy.isBusy = false
     }
     const unplaced = due.filter(({ needsPlace }) => needsPlace)
     for (const copy of unplaced) {
-      const waitMs = copy.problem?.isLasting === true ? LASTING_RETRY_MS : RETRY_MS
+      const waitMs = copy.problem?.isPermanent === true ? PERMANENT_ERROR_RETRY_MS : RETRY_MS
       copy.notBefore = clock.monotonic() + waitMs
     }
-    answered(unplaced.some(({ problem }) => problem?.isLasting === false))
+    onRoundComplete(unplaced.some(({ problem }) => problem?.isPermanent === false))
   }
 
   async #place(copies: readonly PartitionCopy[]): Promise<void> {
@@ -90,7 +90,7 @@ export class LeaderLoop {
     const ask = (of: readonly PartitionCopy[], timestamp: number) => {
       return source.offsets(
         leaderId,
-        of.map((copy) => copy.asked()),
+        of.map((copy) => copy.toSourcePartition()),
         timestamp,
       )
     }
@@ -107,12 +107,16 @@ export class LeaderLoop {
       const [end, start] = [ends.get(copy.name), starts.get(copy.name)]
       const first = young.get(copy.name) ?? start
       if (end === undefined || start === undefined || first === undefined) {
-        return copy.refused(errors.UNKNOWN_TOPIC_OR_PARTITION)
+        return copy.handleErrorCode(errors.UNKNOWN_TOPIC_OR_PARTITION)
       }
-      const refusal = [end, start, first].find(({ errorCode }) => errorCode !== errors.NONE)
-      if (refusal !== undefined) return copy.refused(refusal.errorCode)
-      const firstYoung = first.offset < 0 ? end.offset : first.offset
-      const range = { start: start.offset, end: Math.max(start.offset, end.offset), firstYoung }
+      const failure = [end, start, first].find(({ errorCode }) => errorCode !== errors.NONE)
+      if (failure !== undefined) return copy.handleErrorCode(failure.errorCode)
+      const firstWithinMaxAge = first.offset < 0 ? end.offset : first.offset
+      const range = {
+        start: start.offset,
+        end: Math.max(start.offset, end.offset),
+        firstWithinMaxAge,
+      }
       await copy.place(log, range)
     })
   }
@@ -124,7 +128,9 @@ export class LeaderLoop {
       .toSorted((one, other) => rank(one) - rank(other))
       .flatMap((copy) => {
         const log = logOf(copy)
-        return log === undefined ? [] : [{ ...copy.asked(), offset: copy.fetchOffset(log) }]
+        return log === undefined
+          ? []
+          : [{ ...copy.toSourcePartition(), offset: copy.fetchOffset(log) }]
       })
     if (wanted.length === 0) return
     const sentAt = clock.now()
@@ -134,8 +140,10 @@ export class LeaderLoop {
       const answer = answers.get(copy.name)
       if (answer === undefined) {
         // A broker responds without partitions while it is throttling the client.
-        if (throttleTimeMs === 0) copy.refused(errors.UNKNOWN_SERVER_ERROR)
-      } else if (await copy.take(log, answer, isEmpty && throttleTimeMs === 0, sentAt)) {
+        if (throttleTimeMs === 0) copy.handleErrorCode(errors.UNKNOWN_SERVER_ERROR)
+      } else if (
+        await copy.handleFetchResponse(log, answer, isEmpty && throttleTimeMs === 0, sentAt)
+      ) {
         this.#served.set(copy, ++this.#count)
       }
     })
@@ -158,7 +166,7 @@ async function withLogs(
         if (log !== undefined) await work(copy, log)
       } catch (error) {
         if (!(error instanceof LogFailure)) throw error
-        copy.failed({ text: error.message, isLasting: false })
+        copy.failed({ text: error.message, isPermanent: false })
       }
     }),
   )
@@ -166,6 +174,7 @@ async function withLogs(
 
 function logOf(copy: PartitionCopy): MirroredLog | undefined {
   const log = copy.topic.log(copy.partition)
-  if (log === undefined) copy.failed({ text: 'the local log cannot be written', isLasting: false })
+  if (log === undefined)
+    copy.failed({ text: 'the local log cannot be written', isPermanent: false })
   return log
 }

@@ -9,15 +9,15 @@ import type { Client, ClusterMetadata } from '../../client/client.ts'
 import { isPassing } from '../../client/errors.ts'
 import { StartFailure } from '../../config/start-failure.ts'
 import type { Logger } from '../../../base/logger.ts'
-import { MirroredGroups, type GroupsReading } from './groups.ts'
+import { MirroredGroups, type GroupOffsetsSnapshot } from './groups.ts'
 import { LeaderLoop } from './leader-loop.ts'
-import type { MirrorMemory } from './memory.ts'
+import type { MirrorState } from './state.ts'
 import type { PartitionCopy } from './partition-copy.ts'
 import type { Selection } from './selection.ts'
 import type { Source } from './source.ts'
 import { MirroredTopics } from './topics.ts'
 
-export interface MirrorWishes {
+export interface MirrorConfig {
   readonly topics: Selection
   /** The groups whose offsets are copied, or undefined to copy none. */
   readonly groups: Selection | undefined
@@ -32,7 +32,7 @@ export interface MirrorWishes {
   readonly overwrites: boolean
 }
 
-export interface MirrorOptions extends MirrorWishes {
+export interface MirrorOptions extends MirrorConfig {
   readonly clock: Clock
   readonly log: Logger
   /** The source cluster. The mirror closes this client when it stops. */
@@ -40,9 +40,9 @@ export interface MirrorOptions extends MirrorWishes {
   readonly target: MirrorTarget
   /** A client of the local broker. */
   readonly local: Client
-  readonly memory: MirrorMemory
+  readonly memory: MirrorState
   /** Called four times a second. */
-  readonly progressed: (progress: Progress) => void
+  readonly onProgress: (progress: Progress) => void
 }
 
 export interface Progress {
@@ -58,7 +58,7 @@ export interface Progress {
    * Whether the mirror has everything that the source had at the start, apart from data that cannot
    * be copied.
    */
-  readonly hasArrived: boolean
+  readonly hasInitialData: boolean
   /** A description of the temporary problem that is blocking the mirror, if any. */
   readonly waitsFor: string | undefined
   /** A message for each topic that is not copied. */
@@ -69,12 +69,12 @@ const TICK_MS = 250
 /** The delay between retries, and between metadata requests while partitions return errors. */
 const RETRY_MS = 1000
 /** A one-time copy fails after this long without progress. */
-const PATIENCE_MS = 60_000
+const STALL_TIMEOUT_MS = 60_000
 /**
  * The number of warnings remembered in order to suppress duplicates. Beyond this, a warning may be
  * repeated.
  */
-const MOST_WARNINGS = 10_000
+const MAX_REMEMBERED_WARNINGS = 10_000
 
 export class Mirror {
   readonly #options: MirrorOptions
@@ -82,14 +82,14 @@ export class Mirror {
   readonly #groups: MirroredGroups | undefined
   readonly #copied = { records: 0, bytes: 0 }
   readonly #stopped = new AbortController()
-  /** Notified on each response and on stop. `#sleeper` is notified only on stop. */
-  readonly #bell: Bell
-  readonly #sleeper: Bell
+  /** Notified on each response and on stop. `#stopNotifier` is notified only on stop. */
+  readonly #responseNotifier: Bell
+  readonly #stopNotifier: Bell
   /** The running fetch loops, by leader ID. */
   readonly #loops = new Map<number, Promise<void>>()
   readonly #warned = new Set<string>()
   /** The error messages of the last topic refresh and group refresh, if they failed. */
-  readonly #troubles = new Map<'topics' | 'groups', string>()
+  readonly #refreshErrors = new Map<'topics' | 'groups', string>()
   #failure: { readonly error: unknown } | undefined
   #hasTopics = false
   #hasGroups = false
@@ -97,11 +97,11 @@ export class Mirror {
 
   constructor(options: MirrorOptions) {
     this.#options = options
-    this.#bell = new Bell(options.clock)
-    this.#sleeper = new Bell(options.clock)
+    this.#responseNotifier = new Bell(options.clock)
+    this.#stopNotifier = new Bell(options.clock)
     const shared = {
       ...options,
-      confirm: (clusterId: string) => this.#confirm(clusterId),
+      confirm: (clusterId: string) => this.#verifyClusterId(clusterId),
       warnOnce: (line: string) => this.#warnOnce(line),
     }
     const topics = new MirroredTopics({
@@ -124,9 +124,9 @@ export class Mirror {
   async run(): Promise<Progress> {
     const { source, log, memory, isOnce } = this.#options
     const jobs = isOnce
-      ? [this.#copyOnce(), this.#watchSteps()]
+      ? [this.#copyOnce(), this.#watchForStall()]
       : [this.#followTopics(), this.#followGroups()]
-    await Promise.race([...jobs, this.#tell()].map((job) => this.#guarded(job)))
+    await Promise.race([...jobs, this.#reportProgress()].map((job) => this.#guarded(job)))
     this.stop()
     const progress = this.#progress()
     await source.close()
@@ -141,8 +141,8 @@ export class Mirror {
 
   stop(): void {
     this.#stopped.abort()
-    this.#bell.ring()
-    this.#sleeper.ring()
+    this.#responseNotifier.ring()
+    this.#stopNotifier.ring()
   }
 
   get #isStopped(): boolean {
@@ -162,8 +162,8 @@ export class Mirror {
     }
   }
 
-  async #sleep(ms: number, bell = this.#sleeper): Promise<void> {
-    if (!this.#isStopped) await bell.wait(this.#options.clock.monotonic() + ms)
+  async #sleep(ms: number, notifier = this.#stopNotifier): Promise<void> {
+    if (!this.#isStopped) await notifier.wait(this.#options.clock.monotonic() + ms)
   }
 
   /**
@@ -172,16 +172,16 @@ export class Mirror {
    */
   async #copyOnce(): Promise<void> {
     const groups = this.#groups
-    let reading: GroupsReading | undefined
+    let reading: GroupOffsetsSnapshot | undefined
     if (groups !== undefined) {
-      await this.#persist('groups', async () => void (reading = await groups.read()))
+      await this.#retryUntilSuccess('groups', async () => void (reading = await groups.read()))
     }
     await this.#followTopics(() => this.#hasRecords())
     if (reading !== undefined && !this.#isStopped) await groups?.write(reading)
     this.#hasGroups = !this.#isStopped
   }
 
-  async #watchSteps(): Promise<void> {
+  async #watchForStall(): Promise<void> {
     const { clock } = this.#options
     let last = { step: '', at: 0 }
     while (!this.#isStopped) {
@@ -193,7 +193,7 @@ export class Mirror {
       } = this.#progress()
       const step = `${topics} ${bytes} ${lag}`
       if (step !== last.step) last = { step, at: clock.monotonic() }
-      if (clock.monotonic() - last.at >= PATIENCE_MS) {
+      if (clock.monotonic() - last.at >= STALL_TIMEOUT_MS) {
         throw new StartFailure(
           `The mirror made no progress for a minute: ${waitsFor}. Run the same command ` +
             'again to resume.',
@@ -209,7 +209,7 @@ export class Mirror {
     let askedAt = -Infinity
     while (!this.#isStopped && !isDone()) {
       const now = clock.monotonic()
-      const isUnsure = this.#topics.awaited.size > 0 || this.#troubles.has('topics')
+      const isUnsure = this.#topics.awaited.size > 0 || this.#refreshErrors.has('topics')
       const isLookDue = now - lookedAt >= (isUnsure ? RETRY_MS : refreshMs)
       const lacksLeader = () => this.#topics.copies().some(({ leaderId }) => leaderId < 0)
       if (isLookDue || (now - askedAt >= RETRY_MS && (this.#needsLeaders || lacksLeader()))) {
@@ -226,18 +226,18 @@ export class Mirror {
       }
       this.#startLoops()
       // A one-time copy wakes up on each response, so that it ends right after the last one.
-      await this.#sleep(TICK_MS, this.#options.isOnce ? this.#bell : this.#sleeper)
+      await this.#sleep(TICK_MS, this.#options.isOnce ? this.#responseNotifier : this.#stopNotifier)
     }
   }
 
   async #metadata(): Promise<ClusterMetadata> {
     const metadata = await this.#options.source.metadata(null)
-    await this.#confirm(metadata.clusterId ?? '')
+    await this.#verifyClusterId(metadata.clusterId ?? '')
     return metadata
   }
 
   /** Rejects with StartFailure unless `found` is the ID of the source cluster. */
-  async #confirm(found: string): Promise<void> {
+  async #verifyClusterId(found: string): Promise<void> {
     const { memory, local } = this.#options
     if (found === memory.clusterId) return
     if (found === (await local.metadata([])).clusterId) {
@@ -260,7 +260,7 @@ export class Mirror {
       const isLast = !this.#hasGroups && this.#hasRecords()
       if (this.#hasTopics && (isLast || clock.monotonic() - lookedAt >= refreshMs)) {
         const groups = this.#groups
-        await this.#persist('groups', async () => groups?.write(await groups.read()))
+        await this.#retryUntilSuccess('groups', async () => groups?.write(await groups.read()))
         this.#hasGroups ||= isLast && !this.#isStopped
         lookedAt = clock.monotonic()
       }
@@ -268,7 +268,7 @@ export class Mirror {
     }
   }
 
-  async #persist(about: 'groups', work: () => Promise<void>): Promise<void> {
+  async #retryUntilSuccess(about: 'groups', work: () => Promise<void>): Promise<void> {
     while (!this.#isStopped && !(await this.#attempt(about, work))) await this.#sleep(RETRY_MS)
   }
 
@@ -276,11 +276,11 @@ export class Mirror {
   async #attempt(about: 'topics' | 'groups', work: () => Promise<void>): Promise<boolean> {
     try {
       await work()
-      this.#troubles.delete(about)
+      this.#refreshErrors.delete(about)
       return true
     } catch (error) {
       if (!isPassing(error) && !(error instanceof LogFailure)) throw error
-      this.#troubles.set(about, error.message)
+      this.#refreshErrors.set(about, error.message)
       return false
     }
   }
@@ -295,12 +295,12 @@ export class Mirror {
         source,
         leaderId,
         maxAgeMs,
-        confirm: (clusterId) => this.#confirm(clusterId),
+        confirm: (clusterId) => this.#verifyClusterId(clusterId),
         copies: () => this.#unfinished().filter((copy) => copy.leaderId === leaderId),
         sleep: (ms) => this.#sleep(ms),
-        answered: (isRefused) => {
-          this.#needsLeaders ||= isRefused
-          this.#bell.ring()
+        onRoundComplete: (needsMetadata) => {
+          this.#needsLeaders ||= needsMetadata
+          this.#responseNotifier.ring()
         },
       })
       const ended = this.#guarded(loop.run()).then(() => {
@@ -322,9 +322,9 @@ export class Mirror {
     return this.#hasTopics && topics.awaited.size === 0 && topics.copies().every(isFinished)
   }
 
-  async #tell(): Promise<void> {
+  async #reportProgress(): Promise<void> {
     while (!this.#isStopped) {
-      this.#options.progressed(this.#progress())
+      this.#options.onProgress(this.#progress())
       await this.#sleep(TICK_MS)
     }
   }
@@ -334,21 +334,21 @@ export class Mirror {
     const copies = topics.copies()
     const reasons = new Map(topics.leftOut)
     for (const { topic, problem } of copies) {
-      if (problem?.isLasting === true) reasons.set(topic.name, problem.text)
+      if (problem?.isPermanent === true) reasons.set(topic.name, problem.text)
     }
     const leftOut = Array.from(reasons, ([name, why]) => `Skipping topic ${name}: ${why}`)
     for (const line of leftOut) this.#warnOnce(line)
-    const held = copies.find(({ problem }) => problem?.isLasting === false)
+    const held = copies.find(({ problem }) => problem?.isPermanent === false)
     const [awaited] = topics.awaited
-    const [trouble] = this.#troubles.values()
-    const lagging = copies.filter(({ problem }) => problem?.isLasting !== true)
+    const [trouble] = this.#refreshErrors.values()
+    const lagging = copies.filter(({ problem }) => problem?.isPermanent !== true)
     return {
       ...this.#copied,
       topics: topics.count - (reasons.size - topics.leftOut.size),
       partitions: lagging.length,
       groups: this.#groups?.count ?? 0,
       lag: lagging.reduce((sum, { lag }) => sum + lag, 0),
-      hasArrived: this.#hasGroups,
+      hasInitialData: this.#hasGroups,
       waitsFor:
         trouble ??
         (held && `${held.name}: ${held.problem!.text}`) ??
@@ -360,12 +360,12 @@ export class Mirror {
 
   #warnOnce(line: string): void {
     if (this.#warned.has(line)) return
-    if (this.#warned.size >= MOST_WARNINGS) this.#warned.clear()
+    if (this.#warned.size >= MAX_REMEMBERED_WARNINGS) this.#warned.clear()
     this.#warned.add(line)
     this.#options.log.warn(line)
   }
 }
 
-function isFinished({ hasArrived, problem }: PartitionCopy): boolean {
-  return hasArrived || problem?.isLasting === true
+function isFinished({ hasInitialData, problem }: PartitionCopy): boolean {
+  return hasInitialData || problem?.isPermanent === true
 }

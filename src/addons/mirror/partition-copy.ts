@@ -15,7 +15,7 @@ import type { MirroredLog } from '../../broker/assembly/mirror-target.ts'
 import { nameOf } from '../../client/topic-partition.ts'
 import type { Logger } from '../../../base/logger.ts'
 import { batchesOf, isSameBatch } from './batches.ts'
-import type { Fetched, SourcePartition } from './source.ts'
+import type { FetchedPartition, SourcePartition } from './source.ts'
 import { hasGaps, mayHaveLostTombstones } from './tombstones.ts'
 
 /** The state shared by all mirrored partitions of one topic. */
@@ -43,7 +43,7 @@ export interface CopiedTopic {
   willAppend(partition: number, log: MirroredLog): void
 }
 
-export interface CopySurroundings {
+export interface CopyContext {
   /** The size limit per partition, or Infinity for no limit. */
   readonly maxBytes: number
   readonly clock: Clock
@@ -56,13 +56,13 @@ export interface SourceRange {
   readonly start: number
   readonly end: number
   /** The first offset within the age limit. */
-  readonly firstYoung: number
+  readonly firstWithinMaxAge: number
 }
 
 export interface Problem {
   readonly text: string
   /** True if retrying will not help. */
-  readonly isLasting: boolean
+  readonly isPermanent: boolean
 }
 
 /** The number of offsets at the end of the log from which the record size is estimated. */
@@ -78,7 +78,7 @@ export class PartitionCopy {
   notBefore = 0
   /** The last error. The next successful response clears it. */
   problem: Problem | undefined
-  readonly #around: CopySurroundings
+  readonly #context: CopyContext
   #phase: 'placing' | 'sizing' | 'checking' | 'copying' = 'placing'
   #leader = { id: -1, epoch: -1 }
   #sourceStart = 0
@@ -109,11 +109,11 @@ export class PartitionCopy {
    * compaction has removed the last batches. */
   #caughtUpTo = 0
 
-  constructor(topic: CopiedTopic, partition: number, around: CopySurroundings) {
+  constructor(topic: CopiedTopic, partition: number, context: CopyContext) {
     this.topic = topic
     this.partition = partition
     this.name = nameOf({ topic: topic.name, partition })
-    this.#around = around
+    this.#context = context
   }
 
   get leaderId(): number {
@@ -123,7 +123,7 @@ export class PartitionCopy {
     return this.#phase === 'placing'
   }
   /** Whether the copy has all records that the source had when this process started. */
-  get hasArrived(): boolean {
+  get hasInitialData(): boolean {
     return this.#phase === 'copying' && this.#reached >= this.#goal
   }
   /** The number of offsets that remain to be copied, based on the last known end offset. */
@@ -131,7 +131,7 @@ export class PartitionCopy {
     return Math.max(0, this.#sourceEnd - this.#reached)
   }
 
-  asked(): SourcePartition {
+  toSourcePartition(): SourcePartition {
     const { name: topic, sourceId: topicId } = this.topic
     return { topic, topicId, partition: this.partition, leaderEpoch: this.#leader.epoch }
   }
@@ -140,35 +140,35 @@ export class PartitionCopy {
    * Records the current leader. After a leader change the position is checked again, because the
    * new leader's log may differ.
    */
-  ledBy(id: number, epoch: number): void {
-    if (id !== this.#leader.id || epoch !== this.#leader.epoch) this.doubt()
+  setLeader(id: number, epoch: number): void {
+    if (id !== this.#leader.id || epoch !== this.#leader.epoch) this.invalidatePosition()
     this.#leader = { id, epoch }
-    if (id < 0) this.refused(errors.LEADER_NOT_AVAILABLE)
+    if (id < 0) this.handleErrorCode(errors.LEADER_NOT_AVAILABLE)
   }
 
-  doubt(): void {
+  invalidatePosition(): void {
     this.#phase = 'placing'
   }
 
-  refused(errorCode: number): void {
-    const isLasting = errorCode === errors.TOPIC_AUTHORIZATION_FAILED
+  handleErrorCode(errorCode: number): void {
+    const isPermanent = errorCode === errors.TOPIC_AUTHORIZATION_FAILED
     const text = errorFacts(errorCode) === undefined ? `error ${errorCode}` : errorName(errorCode)
-    this.failed({ text: `the source cluster returned ${text}`, isLasting })
+    this.failed({ text: `the source cluster returned ${text}`, isPermanent })
   }
 
   failed(problem: Problem): void {
     this.problem = problem
-    this.doubt()
+    this.invalidatePosition()
   }
 
   /** Positions the copy within the source's offset range. Rejects with LogFailure. */
-  async place(log: MirroredLog, { start, end, firstYoung }: SourceRange): Promise<void> {
+  async place(log: MirroredLog, { start, end, firstWithinMaxAge }: SourceRange): Promise<void> {
     this.#sourceStart = start
     this.#sourceEnd = end
     this.#goal = Math.min(this.#goal, end)
-    this.#floor = Math.max(start, firstYoung)
-    if (log.end > end) await this.#cutBack(log, end)
-    const isSized = this.topic.isLimited && this.#around.maxBytes < Infinity
+    this.#floor = Math.max(start, firstWithinMaxAge)
+    if (log.end > end) await this.#truncate(log, end)
+    const isSized = this.topic.isLimited && this.#context.maxBytes < Infinity
     const isFar = end - Math.max(log.end, this.#floor) > SAMPLED_OFFSETS
     if (isSized && isFar) this.#phase = 'sizing'
     else await this.#begin(log)
@@ -184,21 +184,21 @@ export class PartitionCopy {
    * `isAllThereIs` means that no size limit or quota kept records out of the response. `sentAt` is
    * the wall-clock time of the request. Rejects with LogFailure.
    */
-  async take(
+  async handleFetchResponse(
     log: MirroredLog,
-    answer: Fetched,
+    answer: FetchedPartition,
     isAllThereIs: boolean,
     sentAt: number,
   ): Promise<boolean> {
     if (this.#phase === 'placing') return false
     if (answer.errorCode !== errors.NONE) {
-      this.refused(answer.errorCode)
+      this.handleErrorCode(answer.errorCode)
       return false
     }
     const batches = batchesOf(answer.records ?? NOTHING)
     if (!Array.isArray(batches)) {
       const text = `a batch at or after offset ${this.fetchOffset(log)} is corrupt. ${batches.reason}`
-      this.failed({ text: text.slice(0, -1), isLasting: false })
+      this.failed({ text: text.slice(0, -1), isPermanent: false })
       return false
     }
     this.problem = undefined
@@ -217,7 +217,7 @@ export class PartitionCopy {
     }
     if (this.#phase === 'copying') await this.#copy(log, batches, isExhausted)
     else if (batches.length > 0 || isExhausted) await this.#check(log, batches, isExhausted)
-    else if (answer.highWatermark < log.end) this.doubt()
+    else if (answer.highWatermark < log.end) this.invalidatePosition()
     if (this.#phase === 'copying' && this.#reached >= this.#sourceEnd) {
       this.#firstPass = 'none'
       this.#caughtUpTo = this.#sourceEnd
@@ -231,7 +231,7 @@ export class PartitionCopy {
     if (sample.length > 0) {
       const offsets = sample.at(-1)!.nextOffset - sample[0]!.baseOffset
       const bytes = sample.reduce((sum, batch) => sum + batch.sizeInBytes, 0)
-      const fitting = Math.ceil((this.#around.maxBytes * offsets) / bytes)
+      const fitting = Math.ceil((this.#context.maxBytes * offsets) / bytes)
       this.#floor = Math.max(this.#floor, this.#sourceEnd - fitting)
     }
     await this.#begin(log)
@@ -246,8 +246,8 @@ export class PartitionCopy {
     this.#reached = log.end
     this.#last = log.isEmpty || isGone ? undefined : log.batchFrom(log.end - 1)
     if (this.#last !== undefined) this.#phase = 'checking'
-    else if (isSuspect && !isUseless) await this.#differ(log)
-    else this.#agree()
+    else if (isSuspect && !isUseless) await this.#handleDivergence(log)
+    else this.#startCopying()
   }
 
   async #check(
@@ -262,26 +262,26 @@ export class PartitionCopy {
     const isAgreed = isMissing
       ? this.topic.mayHaveGaps && this.#stepBack === 0 && this.#sourceEnd >= log.end
       : isSameBatch(first, last)
-    if (!isAgreed) return this.#differ(log)
-    this.#agree()
+    if (!isAgreed) return this.#handleDivergence(log)
+    this.#startCopying()
     await this.#copy(log, isMissing ? batches : batches.slice(1), isExhausted)
   }
 
-  #agree(): void {
+  #startCopying(): void {
     this.#phase = 'copying'
     this.#stepBack = 0
     this.#last = undefined
   }
 
-  async #differ(log: MirroredLog): Promise<void> {
-    await this.#cutBack(log, log.end - Math.max(1, this.#stepBack))
+  async #handleDivergence(log: MirroredLog): Promise<void> {
+    await this.#truncate(log, log.end - Math.max(1, this.#stepBack))
     await this.#begin(log)
   }
 
   /** Truncates the local log to the start of the batch that contains `offset`. */
-  async #cutBack(log: MirroredLog, offset: number): Promise<void> {
+  async #truncate(log: MirroredLog, offset: number): Promise<void> {
     if (this.#stepBack === 0) {
-      this.#around.log.warn(
+      this.#context.log.warn(
         `Truncating the mirror of ${this.name} because the source cluster has lost records`,
       )
     }
@@ -298,7 +298,7 @@ export class PartitionCopy {
   ): Promise<void> {
     const [first] = batches
     if (first !== undefined && first.baseOffset < log.end) {
-      if (!log.isEmpty) return this.#differ(log)
+      if (!log.isEmpty) return this.#handleDivergence(log)
       // A batch cannot be split, so the log restarts at its base offset. The log start offset is
       // advanced at the end of this method.
       this.#floor = Math.max(this.#floor, log.start)
@@ -313,7 +313,7 @@ export class PartitionCopy {
       this.topic.willAppend(this.partition, log)
       await log.append(batches)
     }
-    const { copied, maxBytes } = this.#around
+    const { copied, maxBytes } = this.#context
     for (const batch of batches) {
       copied.bytes += batch.sizeInBytes
       if (!batch.isControl) copied.records += batch.recordCount
@@ -328,16 +328,16 @@ export class PartitionCopy {
   #mayKeepDeletedKeys(log: MirroredLog, batches: readonly BatchView[], to: number): boolean {
     if (log.isEmpty || !hasGaps(batches, Math.max(log.end, this.#caughtUpTo), to)) return false
     const { topic, partition } = this
-    const now = this.#around.clock.now()
+    const now = this.#context.clock.now()
     return mayHaveLostTombstones(topic.currentAt(partition), now, topic.deleteRetentionMs)
   }
 
   async #startAgain(log: MirroredLog): Promise<void> {
-    this.#around.log.warn(
+    this.#context.log.warn(
       `Partition ${this.name} will be copied again because the source may have removed tombstones that the ` +
         'mirror has not seen (delete.retention.ms)',
     )
-    this.doubt()
+    this.invalidatePosition()
     this.#caughtUpTo = 0
     this.#reached = this.#floor
     await log.cut(this.#floor, 'all')
@@ -346,7 +346,7 @@ export class PartitionCopy {
   #warnOfSlowPass(): void {
     if (this.#firstPass === 'warned') return
     this.#firstPass = 'warned'
-    this.#around.log.warn(
+    this.#context.log.warn(
       `The mirror of ${this.name} may keep deleted keys if the source compacts the ` +
         'partition during the copy, because delete.retention.ms is unknown or shorter than ' +
         'the time that the copy takes',

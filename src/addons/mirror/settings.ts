@@ -16,10 +16,10 @@ export interface CopiedSettings {
 }
 
 /** The DescribeConfigs source DYNAMIC_TOPIC_CONFIG: the value is set on the topic itself. */
-const OF_TOPIC = 1
+const DYNAMIC_TOPIC_CONFIG = 1
 
 /** Matches keys that refer to the source's brokers or tiered storage. */
-const OF_THE_CLUSTER = /\.throttled\.replicas$|^remote\.|^local\.retention\./
+const CLUSTER_SPECIFIC_KEYS = /\.throttled\.replicas$|^remote\.|^local\.retention\./
 
 /**
  * Used if the source topic's configuration cannot be read. Retention is unlimited, so that only the
@@ -42,9 +42,9 @@ export function copiedSettings(described: Described | undefined): CopiedSettings
   const values = new Map<string, string>()
   const leftOut: string[] = []
   for (const { name, value, configSource } of described.configs) {
-    const isOwn = configSource === OF_TOPIC
+    const isOwn = configSource === DYNAMIC_TOPIC_CONFIG
     if (value === null || (!isOwn && value === topicKey(name)?.defaultValue)) continue
-    const fits = !OF_THE_CLUSTER.test(name) && validateTopicConfig(name, value) === undefined
+    const fits = !CLUSTER_SPECIFIC_KEYS.test(name) && validateTopicConfig(name, value) === undefined
     if (fits) values.set(name, value)
     else if (isOwn) leftOut.push(name)
   }

@@ -20,7 +20,7 @@ export interface SourcePartition extends TopicPartition {
   readonly leaderEpoch: number
 }
 
-export type Fetched = ResponseOf<typeof Fetch>['responses'][number]['partitions'][number]
+export type FetchedPartition = ResponseOf<typeof Fetch>['responses'][number]['partitions'][number]
 export type Described = TopicConfigs
 
 export interface Committed extends TopicPartition {
@@ -28,7 +28,7 @@ export interface Committed extends TopicPartition {
   readonly metadata: string
 }
 
-export interface GroupReading {
+export interface GroupOffsetsResult {
   readonly errorCode: number
   readonly offsets: readonly Committed[]
 }
@@ -46,7 +46,7 @@ const MANY_GROUPS = 8
 /**
  * The maximum number of topics per DescribeConfigs request and of groups per OffsetFetch request.
  */
-const NAMES_AT_ONCE = 200
+const MAX_NAMES_PER_REQUEST = 200
 
 /**
  * Sends read-only requests to the source cluster. Its methods reject with PeerError, ClientError or
@@ -90,7 +90,7 @@ export class Source {
 
   async settings(topics: readonly string[]): Promise<Map<string, Described>> {
     const found = new Map<string, Described>()
-    for (const names of inParts(topics, NAMES_AT_ONCE)) {
+    for (const names of chunked(topics, MAX_NAMES_PER_REQUEST)) {
       const results = await describeTopicConfigs(this.#client, names)
       for (const result of results) found.set(result.resourceName, result)
     }
@@ -128,8 +128,8 @@ export class Source {
   async fetch(
     leader: number,
     wanted: readonly (SourcePartition & { readonly offset: number })[],
-  ): Promise<{ readonly answers: Map<string, Fetched>; readonly throttleTimeMs: number }> {
-    const topics: { topic: string; topicId: Uuid; partitions: Asked[] }[] = []
+  ): Promise<{ readonly answers: Map<string, FetchedPartition>; readonly throttleTimeMs: number }> {
+    const topics: { topic: string; topicId: Uuid; partitions: FetchPartition[] }[] = []
     for (const { topic, topicId, partition, leaderEpoch, offset } of wanted) {
       if (topics.at(-1)?.topic !== topic) topics.push({ topic, topicId, partitions: [] })
       topics.at(-1)!.partitions.push({
@@ -150,7 +150,7 @@ export class Source {
       ...(isTooNew && { version: FETCH_BY_NAME }),
     })
     const names = new Map(topics.map(({ topic, topicId }) => [topicId, topic]))
-    const answers = new Map<string, Fetched>()
+    const answers = new Map<string, FetchedPartition>()
     for (const response of reply.responses) {
       const topic = response.topic || (names.get(response.topicId) ?? '')
       for (const one of response.partitions) {
@@ -166,12 +166,15 @@ export class Source {
   }
 
   /** Returns the committed offsets of groups that the given broker coordinates, by group ID. */
-  async committed(node: number, groupIds: readonly string[]): Promise<Map<string, GroupReading>> {
+  async committed(
+    node: number,
+    groupIds: readonly string[],
+  ): Promise<Map<string, GroupOffsetsResult>> {
     const link = await this.#client.link(node)
     const version = Math.min(link.version(OffsetFetch) ?? 0, OFFSETS_BY_NAME)
     const takesMany = version >= MANY_GROUPS
-    const found = new Map<string, GroupReading>()
-    for (const ids of inParts(groupIds, takesMany ? NAMES_AT_ONCE : 1)) {
+    const found = new Map<string, GroupOffsetsResult>()
+    for (const ids of chunked(groupIds, takesMany ? MAX_NAMES_PER_REQUEST : 1)) {
       const groups = ids.map((groupId) => ({ groupId, topics: null }))
       const draft = takesMany ? { groups } : groups[0]!
       const reply = await link.call({ api: OffsetFetch, draft, version })
@@ -190,13 +193,13 @@ export class Source {
   }
 }
 
-interface Asked {
+interface FetchPartition {
   readonly partition: number
   readonly currentLeaderEpoch: number
   readonly fetchOffset: number
   readonly partitionMaxBytes: number
 }
 
-function* inParts<Item>(items: readonly Item[], most: number): Generator<readonly Item[], void> {
-  for (let at = 0; at < items.length; at += most) yield items.slice(at, at + most)
+function* chunked<Item>(items: readonly Item[], size: number): Generator<readonly Item[], void> {
+  for (let at = 0; at < items.length; at += size) yield items.slice(at, at + size)
 }

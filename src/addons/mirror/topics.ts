@@ -7,26 +7,26 @@ import { errorName, errors } from '../../../protocol/errors.ts'
 import type { LocalTopic, MirroredLog, MirrorTarget } from '../../broker/assembly/mirror-target.ts'
 import { createTopics, deleteTopics, growTopics, type Outcome } from '../../client/admin.ts'
 import type { Client, ClusterMetadata, TopicMetadata } from '../../client/client.ts'
-import type { MirrorMemory, RememberedTopic } from './memory.ts'
-import { type CopiedTopic, type CopySurroundings, PartitionCopy } from './partition-copy.ts'
+import type { MirrorState, TopicState } from './state.ts'
+import { type CopiedTopic, type CopyContext, PartitionCopy } from './partition-copy.ts'
 import type { Selection } from './selection.ts'
 import { type CopiedSettings, copiedSettings, UNKNOWN_SETTINGS } from './settings.ts'
 import { type Source, TOPIC_RESOURCE } from './source.ts'
 
-export interface TopicsOptions extends CopySurroundings {
+export interface TopicsOptions extends CopyContext {
   readonly source: Source
   readonly target: MirrorTarget
   /** A client of the local broker. */
   readonly local: Client
-  readonly memory: MirrorMemory
+  readonly memory: MirrorState
   readonly selection: Selection
   /** Whether to recreate a topic even if local producers have written to it. */
   readonly overwrites: boolean
   readonly warnOnce: (line: string) => void
 }
 
-interface Followed extends CopiedTopic {
-  readonly remembered: RememberedTopic
+interface MirroredTopic extends CopiedTopic {
+  readonly remembered: TopicState
   readonly copies: PartitionCopy[]
   settings: CopiedSettings
 }
@@ -38,7 +38,7 @@ const SET = 0
 const DELETE = 1
 
 /** Thrown when a local topic cannot be created, changed or used for the mirror. */
-class TopicRefusal extends Error {}
+class LocalTopicError extends Error {}
 
 export class MirroredTopics {
   /** Selected topics that are not copied, with the reason. */
@@ -46,7 +46,7 @@ export class MirroredTopics {
   /** Selected topics whose metadata or configuration the source has not returned yet. */
   readonly awaited = new Set<string>()
   readonly #options: TopicsOptions
-  readonly #followed = new Map<string, Followed>()
+  readonly #followed = new Map<string, MirroredTopic>()
 
   constructor(options: TopicsOptions) {
     this.#options = options
@@ -70,7 +70,7 @@ export class MirroredTopics {
     for (const { name, partitions } of topics) {
       const copies = this.#followed.get(name ?? '')?.copies ?? []
       for (const { partitionIndex, leaderId, leaderEpoch } of partitions) {
-        copies[partitionIndex]?.ledBy(leaderId, leaderEpoch)
+        copies[partitionIndex]?.setLeader(leaderId, leaderEpoch)
       }
     }
   }
@@ -120,17 +120,17 @@ export class MirroredTopics {
       return
     }
     try {
-      const followed = this.#stillFollowed(topic) ?? (await this.#takeUp(topic, settings))
+      const followed = this.#stillFollowed(topic) ?? (await this.#startMirroring(topic, settings))
       await this.#configure(followed, settings)
       await this.#grow(followed, partitions.length)
     } catch (error) {
-      if (!(error instanceof TopicRefusal)) throw error
+      if (!(error instanceof LocalTopicError)) throw error
       if (!this.#followed.has(name)) this.leftOut.set(name, error.message)
       this.#options.warnOnce(`Skipping topic ${name}: ${error.message}`)
     }
   }
 
-  #stillFollowed(topic: Listed): Followed | undefined {
+  #stillFollowed(topic: Listed): MirroredTopic | undefined {
     const followed = this.#followed.get(topic.name)
     if (followed === undefined) return undefined
     const { remembered } = followed
@@ -140,14 +140,14 @@ export class MirroredTopics {
     return undefined
   }
 
-  async #takeUp(topic: Listed, settings: CopiedSettings): Promise<Followed> {
+  async #startMirroring(topic: Listed, settings: CopiedSettings): Promise<MirroredTopic> {
     const { target, memory, local, log, overwrites } = this.#options
     const { name, topicId: sourceId } = topic
     const here = target.topic(name)
     const isUsed = here !== undefined && this.#hasLocalRecords(name, here)
     if (isUsed && !overwrites) {
       const advice = 'use samsa mirror --overwrite to discard their records'
-      throw new TopicRefusal(`local producers have written to it; ${advice}`)
+      throw new LocalTopicError(`local producers have written to it; ${advice}`)
     }
     target.guarded.add(name)
     const known = memory.topics.get(name)
@@ -160,7 +160,7 @@ export class MirroredTopics {
     const numPartitions = topic.partitions.length
     check(await createTopics(local, [{ name, numPartitions, replicationFactor: 1, configs }]))
     const localId = target.topic(name)?.id
-    if (localId === undefined) throw new TopicRefusal('a local client has deleted it')
+    if (localId === undefined) throw new LocalTopicError('a local client has deleted it')
     const remembered = { sourceId, localId, epochs: [], aborted: [] }
     memory.topics.set(name, remembered)
     return this.#add({ name, sourceId }, remembered, settings)
@@ -172,7 +172,7 @@ export class MirroredTopics {
     return Array.from({ length: partitions }).some((_, index) => {
       const log = this.#options.target.log(name, index, id)
       if (log === undefined)
-        throw new TopicRefusal(`partition ${index} is offline on the local broker`)
+        throw new LocalTopicError(`partition ${index} is offline on the local broker`)
       return (log.lastEpoch() ?? -1) > (epochs[index] ?? -1)
     })
   }
@@ -181,7 +181,7 @@ export class MirroredTopics {
    * Resumes a topic from an earlier run. Transactions that were open are copied again, because the
    * mirror may have aborted them and compaction at the source may have removed their markers since.
    */
-  async #resume(name: string, known: RememberedTopic, settings: CopiedSettings): Promise<Followed> {
+  async #resume(name: string, known: TopicState, settings: CopiedSettings): Promise<MirroredTopic> {
     const aborted = new Map(known.aborted)
     await Promise.all(
       known.epochs.map(async (_, index) => {
@@ -196,11 +196,11 @@ export class MirroredTopics {
 
   #add(
     { name, sourceId }: { readonly name: string; readonly sourceId: Uuid },
-    remembered: RememberedTopic,
+    remembered: TopicState,
     settings: CopiedSettings,
-  ): Followed {
+  ): MirroredTopic {
     const { target, memory } = this.#options
-    const followed: Followed = {
+    const followed: MirroredTopic = {
       name,
       sourceId,
       remembered,
@@ -234,7 +234,7 @@ export class MirroredTopics {
     return followed
   }
 
-  async #configure(followed: Followed, settings: CopiedSettings): Promise<void> {
+  async #configure(followed: MirroredTopic, settings: CopiedSettings): Promise<void> {
     const { target, local, warnOnce } = this.#options
     const { name: resourceName } = followed
     followed.settings = settings
@@ -250,12 +250,12 @@ export class MirroredTopics {
     if (configs.length === 0) return
     const resources = [{ resourceType: TOPIC_RESOURCE, resourceName, configs }]
     const reply = await local.send(IncrementalAlterConfigs, { resources, validateOnly: false })
-    const refusal = refusalIn(reply.responses)
-    if (refusal !== undefined)
-      warnOnce(`Cannot update the configuration of topic ${resourceName}: ${refusal}`)
+    const failure = firstErrorMessage(reply.responses)
+    if (failure !== undefined)
+      warnOnce(`Cannot update the configuration of topic ${resourceName}: ${failure}`)
   }
 
-  async #grow(followed: Followed, count: number): Promise<void> {
+  async #grow(followed: MirroredTopic, count: number): Promise<void> {
     const { name, copies, remembered } = followed
     const { target, local } = this.#options
     const present = target.topic(name)?.partitions ?? count
@@ -294,7 +294,7 @@ export class MirroredTopics {
         }
         memory.topics.delete(name)
       } catch (error) {
-        if (!(error instanceof TopicRefusal)) throw error
+        if (!(error instanceof LocalTopicError)) throw error
         warnOnce(
           `Topic ${name} was deleted in the source cluster, but the local copy is kept: ` +
             `${error.message}`,
@@ -329,17 +329,17 @@ export class MirroredTopics {
  * Whether the source topic is still the one that was copied. Without topic IDs, a recreated topic
  * is detected only by a lower partition count, or later by its records.
  */
-function isSameTopic({ sourceId, epochs }: RememberedTopic, topic: Listed): boolean {
+function isSameTopic({ sourceId, epochs }: TopicState, topic: Listed): boolean {
   if (sourceId !== ZERO_UUID && topic.topicId !== ZERO_UUID) return sourceId === topic.topicId
   return epochs.length <= topic.partitions.length
 }
 
 function check(outcomes: readonly Outcome[]): void {
-  const refusal = refusalIn(outcomes)
-  if (refusal !== undefined) throw new TopicRefusal(refusal)
+  const failure = firstErrorMessage(outcomes)
+  if (failure !== undefined) throw new LocalTopicError(failure)
 }
 
-function refusalIn(outcomes: readonly Outcome[]): string | undefined {
+function firstErrorMessage(outcomes: readonly Outcome[]): string | undefined {
   const refused = outcomes.find(({ errorCode }) => errorCode !== errors.NONE)
   return refused && (refused.errorMessage?.replace(/\.$/, '') ?? errorName(refused.errorCode))
 }

@@ -1,6 +1,6 @@
 // The entry point of dist/formats.cjs, which the schema parser thread also loads. Other parts of
 // Samsa import the formats and the serializers from here, and only in modules that are loaded
 // lazily. The formats depend on no npm package (see docs/decisions/0013).
-export { examine } from './examination.ts'
+export { examine } from './schema-jobs.ts'
 export { parseSchema } from './formats/format.ts'
 export * from './serde/index.ts'

@@ -28,7 +28,7 @@ export const LATEST = -1
  * Each new leader writes a NOOP record first, so the record must fit within Kafka's default batch
  * size limit.
  */
-const MOST_NOOP_BYTES = 512 * 1024
+const MAX_NOOP_BYTES = 512 * 1024
 
 export class Catalog {
   readonly #defaultLevel: Level
@@ -167,13 +167,15 @@ export class Catalog {
    * it prefers those whose highest ID the topic would lose: first the contexts of the versions
    * being deleted, then the newest contexts whose highest ID has no schema.
    */
-  noop(going: readonly Version[] = []): Change {
+  noop(removed: readonly Version[] = []): Change {
     const all = [...this.#maxIds.keys()].reverse()
     const bare = all.filter((each) => !this.#byId.first(idKey(each, this.maxId(each))))
     let bytes = 0
-    const kept = [...new Set([...going.map(({ subject }) => contextOf(subject)), ...bare, ...all])]
+    const kept = [
+      ...new Set([...removed.map(({ subject }) => contextOf(subject)), ...bare, ...all]),
+    ]
       .map((context) => [context, this.maxId(context)] as const)
-      .filter((entry) => (bytes += Buffer.byteLength(JSON.stringify(entry))) <= MOST_NOOP_BYTES)
+      .filter((entry) => (bytes += Buffer.byteLength(JSON.stringify(entry))) <= MAX_NOOP_BYTES)
     return { kind: 'NOOP', maxIds: Object.fromEntries(kept) }
   }
 

@@ -3,7 +3,7 @@
 import type { JsonObject } from '../../net/rest/exchange.ts'
 import { type Config, type Mode, readConfig, readMode } from './config.ts'
 import { type Content, readContent } from './content.ts'
-import { mapOf, object, optional, text, truth, unlessEmpty, whole } from './fields.ts'
+import { mapOf, object, optional, text, bool, unlessEmpty, int32 } from './fields.ts'
 
 export interface StoredSchema extends Content {
   readonly id: number
@@ -92,7 +92,7 @@ export function changeOf(
   const subject = optional(key, 'subject', text) ?? ''
   switch (kind) {
     case 'SCHEMA': {
-      const version = whole(key['version'], 'version')
+      const version = int32(key['version'], 'version')
       return { kind, subject, version, stored: value && storedIn(value) }
     }
     case 'CONFIG':
@@ -104,13 +104,13 @@ export function changeOf(
         mode: value === undefined ? undefined : readMode(value['mode'], 'mode'),
       }
     case 'DELETE_SUBJECT':
-      return value && { kind, subject, version: whole(value['version'], 'version') }
+      return value && { kind, subject, version: int32(value['version'], 'version') }
     case 'CLEAR_SUBJECT':
       return value && { kind, scope: subject }
     case 'CONTEXT':
       return { kind, context: text(key['context'], 'context'), exists: value !== undefined }
     case 'NOOP':
-      return value && { kind, maxIds: optional(value, 'maxIds', mapOf(whole)) ?? {} }
+      return value && { kind, maxIds: optional(value, 'maxIds', mapOf(int32)) ?? {} }
     default:
       return undefined
   }
@@ -119,8 +119,8 @@ export function changeOf(
 function storedIn(value: JsonObject): StoredSchema {
   return {
     ...readContent(value),
-    id: whole(value['id'], 'id'),
-    deleted: optional(value, 'deleted', truth) ?? false,
+    id: int32(value['id'], 'id'),
+    deleted: optional(value, 'deleted', bool) ?? false,
     md5: optional(value, 'md5', text),
   }
 }

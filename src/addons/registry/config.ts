@@ -1,8 +1,8 @@
 // The config fields, compatibility levels and modes of a subject or context.
 import type { JsonObject } from '../../net/rest/exchange.ts'
 import { readMetadata, readRuleSet } from './contracts.ts'
-import { optional, text, truth } from './fields.ts'
-import { refusal } from './refusals.ts'
+import { optional, text, bool } from './fields.ts'
+import { restError } from './errors.ts'
 
 export const LEVELS = [
   'NONE',
@@ -21,10 +21,10 @@ export type Mode = (typeof MODES)[number]
 const FIELDS = {
   alias: text,
   aliasForDeks: text,
-  normalize: truth,
-  validateFields: truth,
-  validateNewSchemas: truth,
-  validateRules: truth,
+  normalize: bool,
+  validateFields: bool,
+  validateNewSchemas: bool,
+  validateRules: bool,
   compatibilityLevel: readLevel,
   compatibilityPolicy: text,
   compatibilityGroup: text,
@@ -50,7 +50,7 @@ export function readLevel(value: unknown, name: string): Level {
   const word = text(value, name).toUpperCase()
   const found = LEVELS.find((level) => level === word)
   if (found !== undefined) return found
-  throw refusal(
+  throw restError(
     'invalidCompatibility',
     `Invalid compatibility level: expected one of ${LEVELS.join(', ')}.`,
   )
@@ -61,5 +61,5 @@ export function readMode(value: unknown, name: string): Mode {
   const word = text(value, name).toUpperCase()
   const found = MODES.find((mode) => mode === word)
   if (found !== undefined) return found
-  throw refusal('invalidMode', `Invalid mode: expected one of ${MODES.join(', ')}.`)
+  throw restError('invalidMode', `Invalid mode: expected one of ${MODES.join(', ')}.`)
 }

@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto'
 import type { JsonObject } from '../../net/rest/exchange.ts'
 import { type Metadata, readMetadata, readRuleSet, type RuleSet, rulesOf } from './contracts.ts'
-import { listOf, object, optional, sortedEntries, text, whole } from './fields.ts'
+import { listOf, object, optional, sortedEntries, text, int32 } from './fields.ts'
 
 export interface Reference {
   readonly name: string
@@ -39,15 +39,20 @@ function readReference(value: unknown, where: string): Reference {
   return {
     name: text(name, `${where}.name`),
     subject: text(subject, `${where}.subject`),
-    version: whole(version, `${where}.version`),
+    version: int32(version, `${where}.version`),
   }
 }
 
 export function isSameContent(one: Content, other: Content): boolean {
-  return one.schema === other.schema && besidesText(one) === besidesText(other)
+  return one.schema === other.schema && serializeWithoutText(one) === serializeWithoutText(other)
 }
 
-export function besidesText({ schemaType, references, metadata, ruleSet }: Content): string {
+export function serializeWithoutText({
+  schemaType,
+  references,
+  metadata,
+  ruleSet,
+}: Content): string {
   return JSON.stringify([schemaType, references, metadata, ruleSet])
 }
 

@@ -2,8 +2,8 @@
 // only stores rules, and serializers run them. Objects are built with a fixed field order, so that
 // equal objects have equal JSON.
 import type { JsonObject } from '../../net/rest/exchange.ts'
-import { listOf, mapOf, object, oneOf, optional, text, truth, unlessEmpty } from './fields.ts'
-import { refusal } from './refusals.ts'
+import { listOf, mapOf, object, oneOf, optional, text, bool, unlessEmpty } from './fields.ts'
+import { restError } from './errors.ts'
 
 export interface Metadata {
   readonly tags?: Readonly<Record<string, readonly string[]>> | undefined
@@ -32,17 +32,17 @@ const VERSION_PROPERTY = 'confluent:version'
  * The maximum length of metadata and rules, in characters of JSON. They are sorted and compared on
  * the event loop, which a broker may share.
  */
-const MOST_CONTRACT_LENGTH = 128 * 1024
+const MAX_CONTRACT_LENGTH = 128 * 1024
 
 /** Checks the size of a request's metadata and rules before they are read. Throws RestError. */
 export function checkContractSize(...parts: unknown[]): void {
   try {
-    if (JSON.stringify(parts).length <= MOST_CONTRACT_LENGTH) return
+    if (JSON.stringify(parts).length <= MAX_CONTRACT_LENGTH) return
   } catch {
     // The values are nested too deeply for the stack, which is reported as too large.
   }
-  const limit = `${MOST_CONTRACT_LENGTH} characters of JSON`
-  throw refusal('schemaTooLarge', `The metadata and rules exceed the limit of ${limit}.`)
+  const limit = `${MAX_CONTRACT_LENGTH} characters of JSON`
+  throw restError('schemaTooLarge', `The metadata and rules exceed the limit of ${limit}.`)
 }
 
 function textSet(value: unknown, name: string): string[] {
@@ -85,7 +85,7 @@ function readRule(from: JsonObject) {
     expr: words('expr'),
     onSuccess: words('onSuccess'),
     onFailure: words('onFailure'),
-    disabled: optional(from, 'disabled', truth) ?? false,
+    disabled: optional(from, 'disabled', bool) ?? false,
   }
 }
 
@@ -102,19 +102,19 @@ export function checkRuleSet(ruleSet: RuleSet | undefined): void {
   for (const list of RULE_LISTS) {
     const modes: readonly string[] = list === 'migrationRules' ? MIGRATION_MODES : RECORD_MODES
     for (const { name = '', type, mode } of ruleSet?.[list] ?? []) {
-      const refuse = (why: string): never => {
-        throw refusal('invalidRuleSet', `The rule '${name.slice(0, 100)}' in ${list} ${why}.`)
+      const reject = (why: string): never => {
+        throw restError('invalidRuleSet', `The rule '${name.slice(0, 100)}' in ${list} ${why}.`)
       }
       if (!/^[\p{L}_][\p{L}\p{Nd}_-]{0,63}$/u.test(name)) {
-        refuse(
+        reject(
           'has an invalid name: expected up to 64 letters, digits, _ and -, starting with a ' +
             'letter or _',
         )
       }
-      if (names.has(name)) refuse('has the same name as another rule')
-      if (type === undefined) refuse('has no type')
+      if (names.has(name)) reject('has the same name as another rule')
+      if (type === undefined) reject('has no type')
       if (!modes.includes(mode))
-        refuse(`has the invalid mode ${mode}: expected one of ${modes.join(', ')}`)
+        reject(`has the invalid mode ${mode}: expected one of ${modes.join(', ')}`)
       names.add(name)
     }
   }

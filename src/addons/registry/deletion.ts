@@ -2,8 +2,8 @@
 // permanent deletes.
 import { type Catalog, LATEST, type Version } from './catalog.ts'
 import type { Change } from './changes.ts'
-import { noSubject, noVersion, refusal } from './refusals.ts'
-import { refuseReadOnly } from './settings.ts'
+import { noSubject, noVersion, restError } from './errors.ts'
+import { rejectIfReadOnly } from './settings.ts'
 import { DEFAULT_CONTEXT, joined } from './subject-names.ts'
 
 export interface Deleted {
@@ -11,8 +11,8 @@ export interface Deleted {
   readonly changes: readonly Change[]
 }
 
-const THEN = 'Use permanent=true to delete it permanently'
-const FIRST = 'must be soft-deleted first. Send the same request without permanent=true'
+const PERMANENT_DELETE_HINT = 'Use permanent=true to delete it permanently'
+const SOFT_DELETE_FIRST = 'must be soft-deleted first. Send the same request without permanent=true'
 
 /** Returns the changes that delete one version. Throws RestError if the deletion is not allowed. */
 export function deleteVersion(
@@ -29,15 +29,18 @@ export function deleteVersion(
   const { version } = one
   const what = `Version ${version} of '${subject}'`
   if (one.deleted && !isPermanent) {
-    throw refusal('versionSoftDeleted', `${what} is already soft-deleted. ${THEN}.`)
+    throw restError(
+      'versionSoftDeleted',
+      `${what} is already soft-deleted. ${PERMANENT_DELETE_HINT}.`,
+    )
   }
-  refuseReadOnly(catalog, subject)
-  refuseReferred(catalog, [one], isPermanent)
+  rejectIfReadOnly(catalog, subject)
+  rejectIfReferenced(catalog, [one], isPermanent)
   if (!isPermanent) {
     const stored = { ...one, deleted: true }
     return { versions: [version], changes: [{ kind: 'SCHEMA', subject, version, stored }] }
   }
-  if (!one.deleted) throw refusal('versionNotSoftDeleted', `${what} ${FIRST}.`)
+  if (!one.deleted) throw restError('versionNotSoftDeleted', `${what} ${SOFT_DELETE_FIRST}.`)
   const settings = all.length === 1 ? withoutSettings(catalog, subject) : []
   return { versions: [version], changes: [...removalOf(catalog, [one]), ...settings] }
 }
@@ -47,13 +50,13 @@ export function deleteSubject(catalog: Catalog, subject: string, isPermanent: bo
   if (catalog.version(subject, LATEST, true) === undefined) throw noSubject(subject)
   const all = catalog.versions(subject, isPermanent)
   if (all.length === 0) {
-    throw refusal(
+    throw restError(
       'subjectSoftDeleted',
-      `The subject '${subject}' is already soft-deleted. ${THEN}.`,
+      `The subject '${subject}' is already soft-deleted. ${PERMANENT_DELETE_HINT}.`,
     )
   }
-  refuseReadOnly(catalog, subject)
-  refuseReferred(catalog, all, isPermanent)
+  rejectIfReadOnly(catalog, subject)
+  rejectIfReferenced(catalog, all, isPermanent)
   const versions = all.map(({ version }) => version)
   if (!isPermanent) {
     // Compaction keeps only the last of these records, so it has to cover the earlier ones.
@@ -61,7 +64,7 @@ export function deleteSubject(catalog: Catalog, subject: string, isPermanent: bo
     return { versions, changes: [{ kind: 'DELETE_SUBJECT', subject, version }] }
   }
   if (all.some(({ deleted }) => !deleted)) {
-    throw refusal('subjectNotSoftDeleted', `The subject '${subject}' ${FIRST}.`)
+    throw restError('subjectNotSoftDeleted', `The subject '${subject}' ${SOFT_DELETE_FIRST}.`)
   }
   return { versions, changes: [...removalOf(catalog, all), ...withoutSettings(catalog, subject)] }
 }
@@ -69,7 +72,7 @@ export function deleteSubject(catalog: Catalog, subject: string, isPermanent: bo
 /** Returns the changes that delete a context. Throws RestError if the context is not empty. */
 export function deleteContext(catalog: Catalog, context: string): Change[] {
   if (catalog.inScope(joined(context, '')).length > 0) {
-    throw refusal(
+    throw restError(
       'contextNotEmpty',
       `Cannot delete the context ${context} because it still contains subjects, which may be ` +
         'soft-deleted.',
@@ -85,13 +88,13 @@ export function deleteContext(catalog: Catalog, context: string): Change[] {
 export function clearForImport(catalog: Catalog, scope: string): Change[] {
   const all = catalog.inScope(scope)
   if (all.some(({ deleted }) => !deleted)) {
-    throw refusal(
+    throw restError(
       'notPermitted',
       'Cannot switch to IMPORT mode because schemas already exist. Use force=true to import ' +
         'alongside them.',
     )
   }
-  refuseReferred(catalog, all, true)
+  rejectIfReferenced(catalog, all, true)
   return all.length === 0 ? [] : removalOf(catalog, all)
 }
 
@@ -113,9 +116,13 @@ function withoutSettings(catalog: Catalog, scope: string): Change[] {
  * Throws if another schema references one of the versions being deleted. Records written with a
  * soft-deleted schema can still be read, so its references block a permanent delete too.
  */
-function refuseReferred(catalog: Catalog, going: readonly Version[], isPermanent: boolean): void {
-  const all = new Set(going)
-  for (const one of going) {
+function rejectIfReferenced(
+  catalog: Catalog,
+  removed: readonly Version[],
+  isPermanent: boolean,
+): void {
+  const all = new Set(removed)
+  for (const one of removed) {
     const referrer = catalog
       .referrers(one)
       .find((other) => !all.has(other) && (isPermanent || !other.deleted))
@@ -123,6 +130,6 @@ function refuseReferred(catalog: Catalog, going: readonly Version[], isPermanent
     const named = ({ subject, version }: Version): string => `version ${version} of '${subject}'`
     const state = referrer.deleted ? ', which is only soft-deleted,' : ''
     const why = `${named(referrer)}${state} references it`
-    throw refusal('referenceExists', `Cannot delete ${named(one)} because ${why}.`)
+    throw restError('referenceExists', `Cannot delete ${named(one)} because ${why}.`)
   }
 }

@@ -14,7 +14,7 @@ import { KafkaError } from '../../client/errors.ts'
 import { isJsonObject } from '../../net/rest/exchange.ts'
 import type { Logger } from '../../../base/logger.ts'
 import { Conditions } from './conditions.ts'
-import { messageOf, refusal } from './refusals.ts'
+import { messageOf, restError } from './errors.ts'
 
 /** The address at which other registries reach a registry, and whether it may lead. */
 export interface Identity {
@@ -94,7 +94,7 @@ export class Election {
       this.term() === undefined
         ? this.#problem
         : 'the registries disagree about which one is the leader'
-    throw refusal(
+    throw restError(
       'unknownLeader',
       `The schema registry has no known leader to handle writes: ${why}.`,
     )

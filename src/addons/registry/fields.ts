@@ -17,37 +17,37 @@ export function optional<Value>(
 export function text(value: unknown, name: string): string {
   if (typeof value === 'string') return value
   if (typeof value === 'number' || typeof value === 'boolean') return String(value)
-  throw wrong(name, 'a string')
+  throw invalidField(name, 'a string')
 }
 
-export function whole(value: unknown, name: string): number {
+export function int32(value: unknown, name: string): number {
   const number = typeof value === 'string' && /^-?\d+$/.test(value) ? Number(value) : value
   if (typeof number === 'number' && number === (number | 0)) return number
-  throw wrong(name, 'a 32-bit integer')
+  throw invalidField(name, 'a 32-bit integer')
 }
 
-export function truth(value: unknown, name: string): boolean {
+export function bool(value: unknown, name: string): boolean {
   if (value === true || value === 'true') return true
   if (value === false || value === 'false') return false
-  throw wrong(name, 'true or false')
+  throw invalidField(name, 'true or false')
 }
 
 export function object(value: unknown, name: string): JsonObject {
   if (isJsonObject(value)) return value
-  throw wrong(name, 'an object')
+  throw invalidField(name, 'an object')
 }
 
 export function oneOf<const Word extends string>(words: readonly Word[]): Reader<Word> {
   return (value, name) => {
     const found = words.find((word) => word === value)
-    if (found === undefined) throw wrong(name, `one of ${words.join(', ')}`)
+    if (found === undefined) throw invalidField(name, `one of ${words.join(', ')}`)
     return found
   }
 }
 
 export function listOf<Value>(read: Reader<Value>): Reader<Value[]> {
   return (value, name) => {
-    if (!Array.isArray(value)) throw wrong(name, 'an array')
+    if (!Array.isArray(value)) throw invalidField(name, 'an array')
     return value.map((each, i) => read(each, `${name}[${i}]`))
   }
 }
@@ -68,6 +68,6 @@ export function unlessEmpty<Value extends object>(value: Value | undefined): Val
   return value === undefined || Object.keys(value).length === 0 ? undefined : value
 }
 
-function wrong(name: string, expected: string): RestError {
+function invalidField(name: string, expected: string): RestError {
   return new RestError(400, `The field ${name.slice(0, 100)} must be ${expected}.`)
 }

@@ -14,11 +14,11 @@ import { Conditions } from './conditions.ts'
 import type { Level } from './config.ts'
 import { Election, type ElectionOptions, type Term, urlOf } from './election.ts'
 import { LateWrites } from './late-writes.ts'
-import { messageOf, refusal } from './refusals.ts'
+import { messageOf, restError } from './errors.ts'
 import { MEDIA_TYPE, type Store } from './registry.ts'
 import type { Decision } from './routes.ts'
 import { SchemasTopic, type TopicOptions } from './schemas-topic.ts'
-import { Turns } from './turns.ts'
+import { SerialQueue } from './serial-queue.ts'
 
 export interface KafkaStoreOptions extends TopicOptions, ElectionOptions {
   readonly client: ClientOptions
@@ -34,7 +34,7 @@ export interface KafkaStoreOptions extends TopicOptions, ElectionOptions {
  * The timeout of one request. It is longer than the session timeout, so that a request survives a
  * leader failure.
  */
-const PATIENCE_MS = 20_000
+const REQUEST_TIMEOUT_MS = 20_000
 /** How long to wait for new records when the registry could also respond from its current state. */
 const CATCH_UP_MS = 1000
 const RETRY_MS = 250
@@ -50,7 +50,7 @@ export class KafkaStore implements Store {
   readonly #topic: SchemasTopic
   readonly #election: Election
   readonly #lateWrites: LateWrites
-  readonly #turns = new Turns('pending changes')
+  readonly #queue = new SerialQueue('pending changes')
   readonly #conditions: Conditions
   #state: 'loading' | 'serving' | 'closed' = 'loading'
   /** The error of the last failed attempt to load the topic. */
@@ -60,7 +60,7 @@ export class KafkaStore implements Store {
    * The term in which the catalog is known to contain every record that can be committed before the
    * next write.
    */
-  #certainIn: Term | undefined
+  #syncedTerm: Term | undefined
   #isCorrectionDue = false
 
   constructor(options: KafkaStoreOptions) {
@@ -82,7 +82,9 @@ export class KafkaStore implements Store {
   })
 
   loaded(): Promise<void> | undefined {
-    return this.#state === 'serving' ? undefined : this.#awaitLoad(this.#after(PATIENCE_MS), true)
+    return this.#state === 'serving'
+      ? undefined
+      : this.#awaitLoad(this.#after(REQUEST_TIMEOUT_MS), true)
   }
 
   /** Like `loaded`, but waits for the first attempt only, without a timeout. */
@@ -98,7 +100,7 @@ export class KafkaStore implements Store {
     request: RestRequest,
     decide: () => Decision | Promise<Decision>,
   ): Promise<RestReply> {
-    const deadline = this.#after(PATIENCE_MS)
+    const deadline = this.#after(REQUEST_TIMEOUT_MS)
     const isForwarded = request.headers[FORWARDED] === 'true'
     let outage: RestError | undefined
     for (;;) {
@@ -107,7 +109,7 @@ export class KafkaStore implements Store {
         // The election also fails when Kafka is unavailable, so report the original error.
         .catch((error: RestError) => Promise.reject(outage ?? error))
       const outcome = term.isOwn
-        ? await this.#writeInTurn(term, decide, deadline)
+        ? await this.#enqueueWrite(term, decide, deadline)
         : await this.#forward(term, request, deadline)
       if (outcome instanceof RestError) outage = outcome
       else if (outcome !== undefined) return outcome
@@ -126,11 +128,11 @@ export class KafkaStore implements Store {
   }
 
   #isWriter(): boolean {
-    return this.#certainIn !== undefined && this.#certainIn === this.#election.term()
+    return this.#syncedTerm !== undefined && this.#syncedTerm === this.#election.term()
   }
 
   #forget(): void {
-    this.#certainIn = undefined
+    this.#syncedTerm = undefined
     this.catalog.forget()
   }
 
@@ -152,9 +154,9 @@ export class KafkaStore implements Store {
   async #correct(term: Term): Promise<void> {
     const nothing = (): Decision => ({ changes: [], reply: () => ({ body: '' }) })
     try {
-      await this.#turns.take(() => {
+      await this.#queue.take(() => {
         this.#isCorrectionDue = false
-        return this.#write(term, nothing, this.#after(PATIENCE_MS))
+        return this.#write(term, nothing, this.#after(REQUEST_TIMEOUT_MS))
       })
     } catch (error) {
       this.#isCorrectionDue = false
@@ -170,11 +172,11 @@ export class KafkaStore implements Store {
     while (this.#state === 'loading') {
       try {
         this.#clusterId = await this.#topic.clusterId()
-        await this.#topic.catchUp(this.#after(3 * PATIENCE_MS))
+        await this.#topic.catchUp(this.#after(3 * REQUEST_TIMEOUT_MS))
         if (this.#state === 'loading') this.#state = 'serving'
       } catch (error) {
         if (this.#state !== 'loading') return
-        const failure = asRefusal(error)
+        const failure = toRestError(error)
         if (failure.message !== this.#failure?.error.message) {
           this.#options.log.error('Cannot read the schemas topic', { why: failure.message })
         }
@@ -194,7 +196,7 @@ export class KafkaStore implements Store {
     if (this.#state === 'serving') return
     throw (
       this.#failure?.error ??
-      refusal('timedOut', `The registry has not finished loading the topic ${this.topic}.`)
+      restError('timedOut', `The registry has not finished loading the topic ${this.topic}.`)
     )
   }
 
@@ -202,7 +204,7 @@ export class KafkaStore implements Store {
    * Queues a call to `#write`. If the change can be retried, the error is returned instead of
    * thrown.
    */
-  async #writeInTurn(
+  async #enqueueWrite(
     term: Term,
     decide: () => Decision | Promise<Decision>,
     deadline: number,
@@ -213,13 +215,13 @@ export class KafkaStore implements Store {
       return decide()
     }
     try {
-      return await this.#turns.take(() => this.#write(term, decideOnce, deadline))
+      return await this.#queue.take(() => this.#write(term, decideOnce, deadline))
     } catch (error) {
       // After the decision its records may have reached the topic, so it must not be repeated.
       const mayRetry = !isDecided && this.#state !== 'closed' && this.#after(RETRY_MS) < deadline
       if (!mayRetry || !isPassing((error as Error).cause)) throw error
       await this.#pause(RETRY_MS)
-      return asRefusal(error)
+      return toRestError(error)
     }
   }
 
@@ -233,23 +235,23 @@ export class KafkaStore implements Store {
     deadline: number,
   ): Promise<RestReply | undefined> {
     if (this.#after(0) >= deadline)
-      throw refusal('timedOut', 'Timed out waiting for earlier changes to be written.')
+      throw restError('timedOut', 'Timed out waiting for earlier changes to be written.')
     if (this.#election.term() !== term) return undefined
     await this.#stored(async () => {
       const isNew = await this.#topic.ensure(deadline)
       await this.#topic.catchUp(deadline)
       // A write by the previous leader, or a failed write of this registry, may still be
       // uncommitted. Reading back a NOOP record ensures that the catalog has seen it.
-      if (!isNew && this.#certainIn !== term)
+      if (!isNew && this.#syncedTerm !== term)
         await this.#topic.append([this.catalog.noop()], deadline)
-      this.#certainIn = term
+      this.#syncedTerm = term
       if (!this.#lateWrites.isEmpty && this.#isWriter())
         await this.#topic.append(this.#lateWrites.corrections(), deadline)
     })
     const { changes, reply } = await decide()
     if (this.#election.term() !== term) return undefined
     // The write gets a new deadline, regardless of how long the decision took.
-    const readBy = this.#after(PATIENCE_MS)
+    const readBy = this.#after(REQUEST_TIMEOUT_MS)
     if (changes.length > 0) await this.#stored(() => this.#topic.append(changes, readBy))
     return reply()
   }
@@ -258,8 +260,8 @@ export class KafkaStore implements Store {
     try {
       await run()
     } catch (error) {
-      this.#certainIn = undefined
-      throw asRefusal(error)
+      this.#syncedTerm = undefined
+      throw toRestError(error)
     }
   }
 
@@ -278,7 +280,7 @@ export class KafkaStore implements Store {
     // its identity.
     if (authorization !== undefined && identity.scheme === 'https' && leader.scheme !== 'https') {
       const why = 'credentials are not forwarded without TLS'
-      throw refusal(
+      throw restError(
         'forwardingFailed',
         `Cannot forward the request to the leader registry at ${urlOf(leader)}: ${why}.`,
       )
@@ -297,7 +299,7 @@ export class KafkaStore implements Store {
             ...(authorization !== undefined && { authorization }),
           },
           body,
-          timeoutMs: PATIENCE_MS + CATCH_UP_MS,
+          timeoutMs: REQUEST_TIMEOUT_MS + CATCH_UP_MS,
         },
       )
       if (status < 300) await this.#catchUpBriefly()
@@ -306,7 +308,7 @@ export class KafkaStore implements Store {
       const isUnsent = NEVER_SENT.includes((error as { readonly code?: string }).code ?? '')
       if (!isUnsent || this.#after(RETRY_MS) >= deadline) {
         const why = `${urlOf(leader)} did not respond: ${messageOf(error)}`
-        throw refusal('forwardingFailed', `The leader registry at ${why}.`)
+        throw restError('forwardingFailed', `The leader registry at ${why}.`)
       }
       await this.#pause(RETRY_MS)
       return undefined
@@ -341,12 +343,12 @@ export class KafkaStore implements Store {
   }
 }
 
-function asRefusal(error: unknown): RestError {
+function toRestError(error: unknown): RestError {
   if (error instanceof RestError) return error
   if (TOO_LARGE.includes((error as Partial<KafkaError>).errorCode)) {
-    return refusal('schemaTooLarge', 'The schema exceeds max.message.bytes of the schemas topic.')
+    return restError('schemaTooLarge', 'The schema exceeds max.message.bytes of the schemas topic.')
   }
-  const failure = refusal(
+  const failure = restError(
     'storeFailed',
     `The registry's request to Kafka failed: ${messageOf(error)}.`,
   )

@@ -7,19 +7,19 @@ import type { Change, StoredSchema } from './changes.ts'
 import { isSameContent } from './content.ts'
 import { contextOf } from './subject-names.ts'
 
-type Place = Pick<Version, 'subject' | 'version'>
+type VersionRef = Pick<Version, 'subject' | 'version'>
 
 export class LateWrites {
   readonly #catalog: Catalog
   /** The keys whose last record was skipped. */
-  readonly #places = new Map<string, Place>()
+  readonly #skipped = new Map<string, VersionRef>()
 
   constructor(catalog: Catalog) {
     this.#catalog = catalog
   }
 
   get isEmpty(): boolean {
-    return this.#places.size === 0
+    return this.#skipped.size === 0
   }
 
   /**
@@ -36,11 +36,11 @@ export class LateWrites {
       // a client.
       this.#catalog.apply({ kind: 'NOOP', maxIds: { [contextOf(subject)]: stored.id } }, ts)
     } else if (this.#catalog.apply(change, ts)) {
-      this.#places.delete(versionKey(change))
+      this.#skipped.delete(versionKey(change))
       return true
     }
     if (isWriter || this.#at(change) !== undefined) {
-      this.#places.set(versionKey(change), { subject, version })
+      this.#skipped.set(versionKey(change), { subject, version })
     }
     return false
   }
@@ -50,19 +50,19 @@ export class LateWrites {
    * correction is read back.
    */
   corrections(): Change[] {
-    const schemas = Array.from(this.#places.values(), (place) => {
+    const schemas = Array.from(this.#skipped.values(), (place) => {
       return { kind: 'SCHEMA', ...place, stored: this.#at(place) } as const
     })
     return [this.#catalog.noop(), ...schemas]
   }
 
-  #contradicts(place: Place, stored: StoredSchema): boolean {
+  #contradicts(place: VersionRef, stored: StoredSchema): boolean {
     if ((this.#at(place)?.id ?? stored.id) !== stored.id) return true
     const others = this.#catalog.withId(contextOf(place.subject), stored.id)
     return others.length > 0 && !others.some((one) => isSameContent(one, stored))
   }
 
-  #at({ subject, version }: Place): Version | undefined {
+  #at({ subject, version }: VersionRef): Version | undefined {
     return version > 0 ? this.#catalog.version(subject, version, true) : undefined
   }
 }

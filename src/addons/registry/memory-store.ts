@@ -4,11 +4,11 @@
 import type { Clock } from '../../../base/clock.ts'
 import { Catalog } from './catalog.ts'
 import type { Store } from './registry.ts'
-import { Turns } from './turns.ts'
+import { SerialQueue } from './serial-queue.ts'
 
 export function memoryStore(clock: Clock, clusterId: string): Store {
   const catalog = new Catalog('BACKWARD')
-  const turns = new Turns('pending changes')
+  const queue = new SerialQueue('pending changes')
   return {
     catalog,
     topic: '_schemas',
@@ -16,7 +16,7 @@ export function memoryStore(clock: Clock, clusterId: string): Store {
     loaded: () => undefined,
     caughtUp: () => Promise.resolve(false),
     change: (_, decide) =>
-      turns.take(async () => {
+      queue.take(async () => {
         const { changes, reply } = await decide()
         for (const change of changes) catalog.apply(change, clock.now())
         return reply()

@@ -3,7 +3,7 @@
 import type { JsonObject } from '../../net/rest/exchange.ts'
 import { type Catalog, LATEST, type Version } from './catalog.ts'
 import type { Change } from './changes.ts'
-import { besidesText, type Content, isSameContent, readContent } from './content.ts'
+import { serializeWithoutText, type Content, isSameContent, readContent } from './content.ts'
 import {
   checkContractSize,
   checkRuleSet,
@@ -12,14 +12,14 @@ import {
   versionIn,
   withVersion,
 } from './contracts.ts'
-import { earlierSpelling } from './earlier-spelling.ts'
-import { optional, whole } from './fields.ts'
-import { refusal } from './refusals.ts'
+import { legacySchemaText } from './legacy-schema-text.ts'
+import { optional, int32 } from './fields.ts'
+import { restError } from './errors.ts'
 import type { SchemaTexts } from './schema-texts.ts'
-import { refuseReadOnly } from './settings.ts'
+import { rejectIfReadOnly } from './settings.ts'
 import { contextOf } from './subject-names.ts'
 
-export interface Offer {
+export interface SchemaRequest {
   readonly subject: string
   readonly content: Content
   /** The requested schema ID, which only an import sets. */
@@ -41,20 +41,24 @@ export interface Registered {
 }
 
 /** Slightly less than Kafka's default batch size limit. */
-const MOST_SCHEMA_BYTES = 1024 * 1024
+const MAX_SCHEMA_BYTES = 1024 * 1024
 /** The highest schema ID and version number. */
-const MOST_NUMBER = 2 ** 31 - 1
+const MAX_ID_OR_VERSION = 2 ** 31 - 1
 
 /** Reads and validates the schema in a request body. Throws RestError. */
-export function readOffer(subject: string, body: JsonObject, normalize: boolean): Offer {
+export function readSchemaRequest(
+  subject: string,
+  body: JsonObject,
+  normalize: boolean,
+): SchemaRequest {
   checkContractSize(body['metadata'], body['ruleSet'])
   const content = readContent(body)
   checkRuleSet(content.ruleSet)
-  if (Buffer.byteLength(content.schema) > MOST_SCHEMA_BYTES) {
-    throw refusal('schemaTooLarge', `The schema exceeds the limit of ${MOST_SCHEMA_BYTES} bytes.`)
+  if (Buffer.byteLength(content.schema) > MAX_SCHEMA_BYTES) {
+    throw restError('schemaTooLarge', `The schema exceeds the limit of ${MAX_SCHEMA_BYTES} bytes.`)
   }
-  const id = optional(body, 'id', whole) ?? -1
-  const version = Math.max(optional(body, 'version', whole) ?? 0, LATEST)
+  const id = optional(body, 'id', int32) ?? -1
+  const version = Math.max(optional(body, 'version', int32) ?? 0, LATEST)
   return { subject, content, id: id < 0 ? undefined : id, version, normalize }
 }
 
@@ -68,13 +72,16 @@ export class Registration {
   }
 
   /** Returns the version of the subject that has this schema, if any. Rejects with RestError. */
-  async lookUp(offer: Offer, withDeleted: boolean): Promise<Version | undefined> {
-    const versions = this.#catalog.versions(offer.subject, withDeleted)
-    return this.#findBySpelling(
-      offer,
+  async lookUp(submitted: SchemaRequest, withDeleted: boolean): Promise<Version | undefined> {
+    const versions = this.#catalog.versions(submitted.subject, withDeleted)
+    return this.#findByText(
+      submitted,
       async (content) =>
-        (await this.#among(versions, content)) ??
-        (await this.#among(versions, this.#completed(offer.subject, content))),
+        (await this.#findEquivalent(versions, content)) ??
+        (await this.#findEquivalent(
+          versions,
+          this.#withInheritedContract(submitted.subject, content),
+        )),
     )
   }
 
@@ -82,10 +89,10 @@ export class Registration {
    * Returns the existing version if the schema is already registered, which is true for most
    * requests. A follower or a read-only registry can also respond to these. Rejects with RestError.
    */
-  async existing(offer: Offer): Promise<Version | undefined> {
-    const { subject, id, version } = offer
+  async existing(submitted: SchemaRequest): Promise<Version | undefined> {
+    const { subject, id, version } = submitted
     const all = this.#catalog.versions(subject)
-    if (all.length === 0 || offer.content.schema.trim() === '') return undefined
+    if (all.length === 0 || submitted.content.schema.trim() === '') return undefined
     if (version > 0 && id === undefined) return undefined
     const wanted = version > 0 ? all.filter((one) => one.version === version) : all
     const fitting = wanted
@@ -94,12 +101,12 @@ export class Registration {
     const config = this.#catalog.config(subject)
     const { defaultMetadata, overrideMetadata, defaultRuleSet, overrideRuleSet } = config
     const adds = defaultMetadata ?? overrideMetadata ?? defaultRuleSet ?? overrideRuleSet
-    return this.#findBySpelling(
-      offer,
+    return this.#findByText(
+      submitted,
       async (content) =>
-        (adds === undefined ? await this.#among(fitting, content) : undefined) ??
+        (adds === undefined ? await this.#findEquivalent(fitting, content) : undefined) ??
         (id === undefined
-          ? await this.#among(fitting, this.#completed(subject, content))
+          ? await this.#findEquivalent(fitting, this.#withInheritedContract(subject, content))
           : undefined),
     )
   }
@@ -108,35 +115,41 @@ export class Registration {
    * Decides on the version, ID and records for a registration. `isForced` skips the compatibility
    * check. Rejects with RestError.
    */
-  async register(offer: Offer, isForced: boolean): Promise<Registered> {
-    const { subject } = offer
-    const known = await this.existing(offer)
+  async register(submitted: SchemaRequest, isForced: boolean): Promise<Registered> {
+    const { subject } = submitted
+    const known = await this.existing(submitted)
     if (known !== undefined) return unchanged(known)
-    const isImport = this.#checkMode(offer)
+    const isImport = this.#checkMode(submitted)
     const next = (this.#catalog.version(subject, LATEST, true)?.version ?? 0) + 1
-    const version = offer.version > 0 ? offer.version : next
-    if (version > MOST_NUMBER) {
-      throw refusal(
+    const version = submitted.version > 0 ? submitted.version : next
+    if (version > MAX_ID_OR_VERSION) {
+      throw restError(
         'notPermitted',
         `The subject '${subject}' has reached the maximum version number.`,
       )
     }
     if (!isImport && version !== next) {
-      throw refusal('invalidSchema', `The next version of '${subject}' is ${next}, not ${version}.`)
+      throw restError(
+        'invalidSchema',
+        `The next version of '${subject}' is ${next}, not ${version}.`,
+      )
     }
-    const content = isImport ? await this.#spelled(offer, false) : await this.#asNext(offer, next)
+    const content = isImport
+      ? await this.#canonicalize(submitted, false)
+      : await this.#asNext(submitted, next)
     if (!isImport) {
       const versions = this.#catalog.versions(subject)
-      const same = offer.version === 0 ? await this.#among(versions, content) : undefined
+      const same =
+        submitted.version === 0 ? await this.#findEquivalent(versions, content) : undefined
       if (same !== undefined) return unchanged(same)
-      const reasons = isForced ? [] : await this.#objections(subject, content, versions)
+      const reasons = isForced ? [] : await this.#checkCompatibility(subject, content, versions)
       if (reasons.length > 0) {
         const { compatibilityLevel: level } = this.#catalog.config(subject)
         const what = `The schema is incompatible with an earlier schema of '${subject}' (${level})`
-        throw refusal('incompatibleSchema', `${what}. ${reasons.join(' ')}`)
+        throw restError('incompatibleSchema', `${what}. ${reasons.join(' ')}`)
       }
     }
-    const id = this.#idFor(offer, content, version)
+    const id = this.#idFor(submitted, content, version)
     return { version, id, content, changes: this.#changes({ subject, version, id }, content) }
   }
 
@@ -144,58 +157,65 @@ export class Registration {
    * Returns the reasons why the schema is incompatible with the given versions. Rejects with
    * RestError.
    */
-  async test(offer: Offer, earlier: readonly Version[]): Promise<readonly string[]> {
-    const content = this.#completed(offer.subject, await this.#spelled(offer, true))
-    return this.#objections(offer.subject, content, earlier)
+  async test(submitted: SchemaRequest, earlier: readonly Version[]): Promise<readonly string[]> {
+    const content = this.#withInheritedContract(
+      submitted.subject,
+      await this.#canonicalize(submitted, true),
+    )
+    return this.#checkCompatibility(submitted.subject, content, earlier)
   }
 
   /**
    * Searches with the schema's current canonical text, then with the text that earlier releases
    * stored.
    */
-  async #findBySpelling(
-    offer: Offer,
+  async #findByText(
+    submitted: SchemaRequest,
     find: (content: Content) => Promise<Version | undefined>,
   ): Promise<Version | undefined> {
-    const content = await this.#spelled(offer, false)
+    const content = await this.#canonicalize(submitted, false)
     const found = await find(content)
-    const schema = found === undefined ? earlierSpelling(offer.content, content.schema) : undefined
+    const schema =
+      found === undefined ? legacySchemaText(submitted.content, content.schema) : undefined
     if (schema === undefined) return found
-    return find(await this.#spelled({ ...offer, content: { ...content, schema } }, false))
+    return find(await this.#canonicalize({ ...submitted, content: { ...content, schema } }, false))
   }
 
   /**
    * Throws if the subject's mode does not allow this registration. Returns whether the subject is
    * in IMPORT mode.
    */
-  #checkMode({ subject, id }: Offer): boolean {
-    refuseReadOnly(this.#catalog, subject)
+  #checkMode({ subject, id }: SchemaRequest): boolean {
+    rejectIfReadOnly(this.#catalog, subject)
     const isImport = this.#catalog.mode(subject) === 'IMPORT'
     if (isImport === (id !== undefined)) return isImport
     const why = isImport
       ? 'is in IMPORT mode, so the request must include a schema ID'
       : 'is not in IMPORT mode, so the request must not include a schema ID'
-    throw refusal('notPermitted', `The subject '${subject}' ${why}.`)
+    throw restError('notPermitted', `The subject '${subject}' ${why}.`)
   }
 
   /**
    * Builds the content of the next version. A request without schema text reuses the latest
    * version's schema with new metadata or rules.
    */
-  async #asNext(offer: Offer, next: number): Promise<Content> {
-    const latest = this.#catalog.version(offer.subject, LATEST)
-    let given = offer.content
+  async #asNext(submitted: SchemaRequest, next: number): Promise<Content> {
+    const latest = this.#catalog.version(submitted.subject, LATEST)
+    let given = submitted.content
     if (given.schema.trim() === '' && latest !== undefined) {
       const { schema, schemaType, references } = latest
       given = { ...given, schema, schemaType, references }
     }
-    const spelled = await this.#spelled({ ...offer, content: given }, true)
-    const content = this.#completed(offer.subject, spelled)
-    const isNumbered = offer.version !== 0 || versionIn(content.metadata) !== undefined
+    const spelled = await this.#canonicalize({ ...submitted, content: given }, true)
+    const content = this.#withInheritedContract(submitted.subject, spelled)
+    const isNumbered = submitted.version !== 0 || versionIn(content.metadata) !== undefined
     return isNumbered ? { ...content, metadata: withVersion(content.metadata, next) } : content
   }
 
-  async #spelled({ subject, content, normalize }: Offer, isNew: boolean): Promise<Content> {
+  async #canonicalize(
+    { subject, content, normalize }: SchemaRequest,
+    isNew: boolean,
+  ): Promise<Content> {
     const config = this.#catalog.config(subject)
     const isImport = this.#catalog.mode(subject) === 'IMPORT'
     const isNormalized = !isImport && (normalize || config.normalize === true)
@@ -204,7 +224,7 @@ export class Registration {
     if (!isNew && !isNormalized && this.#catalog.versions(subject).some(isStored)) return pinned
     const form = isNormalized ? 'normalized' : 'canonical'
     const isStrict = isNew && config.validateNewSchemas !== false
-    const schema = await this.#texts.spelled(subject, pinned, form, isStrict)
+    const schema = await this.#texts.format(subject, pinned, form, isStrict)
     const references = isNormalized ? sortedByName(pinned.references) : pinned.references
     return { ...pinned, schema, references }
   }
@@ -213,7 +233,7 @@ export class Registration {
    * Merges the config's default and override metadata and rules into `content`. If `content` has no
    * metadata or rules, it inherits those of the latest version.
    */
-  #completed(subject: string, content: Content): Content {
+  #withInheritedContract(subject: string, content: Content): Content {
     const latest = this.#catalog.version(subject, LATEST)
     const config = this.#catalog.config(subject)
     const { metadata = latest?.metadata, ruleSet = latest?.ruleSet } = content
@@ -225,11 +245,14 @@ export class Registration {
   }
 
   /** Returns the newest of `versions` that is equivalent to `content`. */
-  async #among(versions: readonly Version[], content: Content): Promise<Version | undefined> {
+  async #findEquivalent(
+    versions: readonly Version[],
+    content: Content,
+  ): Promise<Version | undefined> {
     const exact = versions.findLast((one) => isSameContent(one, content))
     if (exact !== undefined) return exact
     const numbered = versionIn(content.metadata)
-    const wanted = besidesText(unnumbered(content))
+    const wanted = serializeWithoutText(unnumbered(content))
     for (const one of versions.toReversed()) {
       if (numbered !== undefined && numbered !== (versionIn(one.metadata) ?? `${one.version}`))
         continue
@@ -240,14 +263,14 @@ export class Registration {
       if (one.schemaType !== content.schemaType || references.length !== content.references.length)
         continue
       // Compare the text first, because it is cached and large metadata is slow to compare.
-      const text = await this.#texts.spelledVersion(one, isInlined ? 'resolved' : 'canonical')
+      const text = await this.#texts.formatVersion(one, isInlined ? 'resolved' : 'canonical')
       if (text !== content.schema) continue
-      if (besidesText(unnumbered({ ...one, references })) === wanted) return one
+      if (serializeWithoutText(unnumbered({ ...one, references })) === wanted) return one
     }
     return undefined
   }
 
-  #objections(
+  #checkCompatibility(
     subject: string,
     content: Content,
     versions: readonly Version[],
@@ -258,24 +281,24 @@ export class Registration {
       group === undefined ? undefined : metadata?.properties?.[group]
     const earlier = versions.filter((one) => groupOf(one) === groupOf(content))
     const isLenient = config.compatibilityPolicy?.toUpperCase() === 'LENIENT'
-    return this.#texts.objections(subject, content, earlier, { level, isLenient })
+    return this.#texts.checkCompatibility(subject, content, earlier, { level, isLenient })
   }
 
-  #idFor({ subject, id }: Offer, content: Content, version: number): number {
+  #idFor({ subject, id }: SchemaRequest, content: Content, version: number): number {
     const context = contextOf(subject)
     if (id === undefined) {
       const found = this.#catalog.idOf(context, content) ?? this.#catalog.maxId(context) + 1
-      if (found <= MOST_NUMBER) return found
-      throw refusal('notPermitted', `The context ${context} has reached the maximum schema ID.`)
+      if (found <= MAX_ID_OR_VERSION) return found
+      throw restError('notPermitted', `The context ${context} has reached the maximum schema ID.`)
     }
     if (this.#catalog.withId(context, id).some((one) => !isSameContent(one, content))) {
-      throw refusal('notPermitted', `The ID ${id} already belongs to a different schema.`)
+      throw restError('notPermitted', `The ID ${id} already belongs to a different schema.`)
     }
     // Existing records may still use the ID of a soft-deleted version.
     const taken = this.#catalog.version(subject, version, true)
     if (taken === undefined || taken.id === id) return id
     const what = `Version ${version} of '${subject}' already exists with the ID ${taken.id}`
-    throw refusal('notPermitted', `${what}${taken.deleted ? ' (it is soft-deleted)' : ''}.`)
+    throw restError('notPermitted', `${what}${taken.deleted ? ' (it is soft-deleted)' : ''}.`)
   }
 
   #changes(place: Pick<Version, 'subject' | 'version' | 'id'>, content: Content): Change[] {

@@ -2,10 +2,10 @@
 // depend on the HTTP server or on where the store keeps its records.
 import { RestError, type RestReply, type RestRequest } from '../../net/rest/exchange.ts'
 import type { Catalog } from './catalog.ts'
-import type { Examiner } from './examination.ts'
-import { refusal } from './refusals.ts'
+import type { SchemaProcessor } from './schema-jobs.ts'
+import { restError } from './errors.ts'
 import { Registration } from './registration.ts'
-import { answer, type Decision, type Served } from './routes.ts'
+import { routeRequest, type Decision, type RouteContext } from './routes.ts'
 import { SchemaTexts } from './schema-texts.ts'
 
 /** Persists changes and applies them to its catalog. Its promises reject with RestError. */
@@ -34,27 +34,27 @@ export interface Store {
 
 export const MEDIA_TYPE = 'application/vnd.schemaregistry.v1+json'
 /** Large enough for the largest schema with each character escaped once. */
-export const MOST_BODY_BYTES = 4 * 1024 * 1024
+export const MAX_BODY_BYTES = 4 * 1024 * 1024
 
 export class Registry {
   readonly #store: Store
-  readonly #examiner: Examiner
-  readonly #served: Served
+  readonly #processor: SchemaProcessor
+  readonly #routeContext: RouteContext
 
   /** `version` is the Samsa version that the registry reports. */
-  constructor(store: Store, examiner: Examiner, version: string) {
+  constructor(store: Store, examiner: SchemaProcessor, version: string) {
     this.#store = store
-    this.#examiner = examiner
+    this.#processor = examiner
     const { catalog } = store
     const texts = new SchemaTexts(catalog, examiner)
-    this.#served = {
+    this.#routeContext = {
       catalog,
       texts,
       registration: new Registration(catalog, texts),
       about: () => ({ ...store.about(), version }),
       mayChangeEverything: ({ user }) => user.mayWrite(store.topic),
       write: async (request, decide, topic) => {
-        await refuseUnlessWriter(
+        await requireWritePermission(
           request,
           topic === undefined ? [store.topic] : [topic, store.topic],
         )
@@ -67,7 +67,7 @@ export class Registry {
   async serve(request: RestRequest): Promise<RestReply> {
     await this.#store.loaded()
     try {
-      return await answer(this.#served, request)
+      return await routeRequest(this.#routeContext, request)
     } catch (error) {
       // A consumer may request a schema that its producer has just registered through another
       // registry, so catch up and try again.
@@ -75,7 +75,7 @@ export class Registry {
         error instanceof RestError && error.errorCode > 40400 && error.status === 404
       const isQuestion = request.method === 'GET' || request.method === 'POST'
       if (!isMissing || !isQuestion || !(await this.#store.caughtUp())) throw error
-      return answer(this.#served, request)
+      return routeRequest(this.#routeContext, request)
     }
   }
 
@@ -84,14 +84,17 @@ export class Registry {
   }
 
   async close(): Promise<void> {
-    this.#examiner.close()
+    this.#processor.close()
     await this.#store.close()
   }
 }
 
-async function refuseUnlessWriter({ user }: RestRequest, topics: readonly string[]): Promise<void> {
+async function requireWritePermission(
+  { user }: RestRequest,
+  topics: readonly string[],
+): Promise<void> {
   for (const topic of topics) if (await user.mayWrite(topic)) return
-  throw refusal(
+  throw restError(
     'forbidden',
     `This change requires write permission on the topic ${topics.join(' or ')}.`,
   )

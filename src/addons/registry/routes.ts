@@ -16,10 +16,10 @@ import { asUuid, isSameContent } from './content.ts'
 import { rulesOf } from './contracts.ts'
 import { clearForImport, deleteContext, deleteSubject, deleteVersion } from './deletion.ts'
 import { unlessEmpty } from './fields.ts'
-import { noSchema, noSubject, noVersion, refusal } from './refusals.ts'
-import { type Offer, readOffer, type Registration } from './registration.ts'
+import { noSchema, noSubject, noVersion, restError } from './errors.ts'
+import { type SchemaRequest, readSchemaRequest, type Registration } from './registration.ts'
 import { isInvalidSchema, type SchemaTexts, TYPES } from './schema-texts.ts'
-import { changedConfig, refuseReadOnly } from './settings.ts'
+import { changedConfig, rejectIfReadOnly } from './settings.ts'
 import {
   ANY_CONTEXT,
   checkSubject,
@@ -41,7 +41,7 @@ export interface Decision {
 }
 
 /** The parts of the registry that routes use. */
-export interface Served {
+export interface RouteContext {
   readonly catalog: Catalog
   readonly texts: SchemaTexts
   readonly registration: Registration
@@ -58,7 +58,7 @@ export interface Served {
   ) => Promise<RestReply>
 }
 
-interface Call extends Served {
+interface Call extends RouteContext {
   readonly request: RestRequest
   /** The context from a /contexts/{context}/ path prefix, if any. */
   readonly context: string | undefined
@@ -71,7 +71,7 @@ type Route = (call: Call) => RestReply | Promise<RestReply>
  * The maximum total length of the schemas in one response, which is built in memory as a single
  * string.
  */
-const MOST_LISTED_LENGTH = 64 * 1024 * 1024
+const MAX_LISTED_LENGTH = 64 * 1024 * 1024
 
 const find = router<Route>({
   'GET /': () => json({}),
@@ -91,7 +91,7 @@ const find = router<Route>({
   'GET /subjects/{subject}/metadata': latestWithMetadata,
   'GET /subjects/{subject}/versions': listVersions,
   'POST /subjects/{subject}/versions': register,
-  'GET /subjects/{subject}/versions/{version}': (call) => shown(call, versionOf(call)),
+  'GET /subjects/{subject}/versions/{version}': (call) => versionResponse(call, versionOf(call)),
   'DELETE /subjects/{subject}/versions/{version}': removeVersion,
   'GET /subjects/{subject}/versions/{version}/schema': async (call) => ({
     body: await textOf(call, versionOf(call)),
@@ -122,12 +122,15 @@ const find = router<Route>({
 })
 
 /** Routes a request and returns its response. Throws or rejects with RestError. */
-export function answer(served: Served, request: RestRequest): RestReply | Promise<RestReply> {
+export function routeRequest(
+  routeContext: RouteContext,
+  request: RestRequest,
+): RestReply | Promise<RestReply> {
   const { method, path } = request
   const isInContext = path[0] === 'contexts' && path.length > 2
   const { target, values } = find({ method, path: isInContext ? path.slice(2) : path })
   const context = isInContext ? contextNamed(path[1]!) : undefined
-  return target({ ...served, request, context, values })
+  return target({ ...routeContext, request, context, values })
 }
 
 function listSchemas(call: Call): RestReply {
@@ -142,7 +145,7 @@ function listSchemas(call: Call): RestReply {
     .flatMap((versions) => (flagOf(request, 'latestOnly') ? versions.slice(-1) : versions))
     .filter(({ ruleSet }) => ruleType === '' || rulesOf(ruleSet).some((r) => r.type === ruleType))
   const listed = pageOf(call, found)
-  if (listed.reduce((sum, { schema }) => sum + schema.length, 0) > MOST_LISTED_LENGTH) {
+  if (listed.reduce((sum, { schema }) => sum + schema.length, 0) > MAX_LISTED_LENGTH) {
     throw new RestError(
       422,
       'The requested schemas exceed 64 MB. Use offset and limit to request fewer.',
@@ -233,13 +236,13 @@ function deletionFilter(request: RestRequest): (isDeleted: boolean) => boolean {
 }
 
 async function lookUp(call: Call): Promise<RestReply> {
-  const offer = offerOf(call)
+  const submitted = schemaRequestOf(call)
   const withDeleted = flagOf(call.request, 'deleted')
-  const subjects = namesakes(call, offer.subject, withDeleted)
-  if (subjects.length === 0) throw noSubject(offer.subject)
-  for (const subject of offer.content.schema.trim() === '' ? [] : subjects) {
-    const found = await call.registration.lookUp({ ...offer, subject }, withDeleted)
-    if (found !== undefined) return shown(call, found)
+  const subjects = matchingSubjects(call, submitted.subject, withDeleted)
+  if (subjects.length === 0) throw noSubject(submitted.subject)
+  for (const subject of submitted.content.schema.trim() === '' ? [] : subjects) {
+    const found = await call.registration.lookUp({ ...submitted, subject }, withDeleted)
+    if (found !== undefined) return versionResponse(call, found)
   }
   throw noSchema()
 }
@@ -256,20 +259,20 @@ function latestWithMetadata(call: Call): Promise<RestReply> {
     return properties !== undefined && keys.every((key, i) => properties[key] === values[i])
   })
   if (found === undefined) throw noSchema()
-  return shown(call, found)
+  return versionResponse(call, found)
 }
 
 async function register(call: Call): Promise<RestReply> {
   const { catalog, registration, request } = call
-  const offer = offerOf(call)
-  const { subject } = offer
+  const submitted = schemaRequestOf(call)
+  const { subject } = submitted
   checkSubject(subject, 'schemas')
   const reply = async (one: Version): Promise<RestReply> => {
     const { id, subject: _, ...fields } = await entityOf(call, one)
     return json({ id, ...fields })
   }
   // This registry may not have read a reference yet: the leader decides what is invalid.
-  const known = await registration.existing(offer).catch((error: unknown) => {
+  const known = await registration.existing(submitted).catch((error: unknown) => {
     if (isInvalidSchema(error)) return undefined
     throw error
   })
@@ -277,11 +280,11 @@ async function register(call: Call): Promise<RestReply> {
   // Overriding the compatibility level needs the same permission as changing it.
   const isForced = flagOf(request, 'force') && (await call.mayChangeEverything(request))
   const decide = async (): Promise<Decision> => {
-    const { version, id, content, changes } = await registration.register(offer, isForced)
+    const { version, id, content, changes } = await registration.register(submitted, isForced)
     const stored = (): Version => {
       const one = catalog.version(subject, version)
       if (one?.id === id && isSameContent(one, content)) return one
-      throw refusal(
+      throw restError(
         'storeFailed',
         'Another registry wrote a conflicting change at the same time. Try again.',
       )
@@ -335,16 +338,16 @@ function removeSubject(call: Call): Promise<RestReply> {
 
 async function testCompatibility(call: Call): Promise<RestReply> {
   const { catalog, registration, request, values } = call
-  const offer = offerOf(call)
+  const submitted = schemaRequestOf(call)
   const number = values[1] === undefined ? undefined : numberOf(values[1])
-  let earlier = catalog.versions(offer.subject)
+  let earlier = catalog.versions(submitted.subject)
   if (number === LATEST) earlier = earlier.slice(-1)
   else if (number !== undefined) {
     earlier = earlier.filter(({ version }) => version === number)
     if (earlier.length === 0) throw noVersion(number)
   }
   const isVerbose = flagOf(request, 'verbose')
-  const messages = await registration.test(offer, earlier).catch((error: unknown) => {
+  const messages = await registration.test(submitted, earlier).catch((error: unknown) => {
     if (isVerbose && isInvalidSchema(error)) return [error.message]
     throw error
   })
@@ -358,7 +361,7 @@ function getConfig(call: Call): RestReply {
   if (isTop(scope) || flagOf(request, 'defaultToGlobal')) return json(config)
   const own = catalog.ownConfig(scope)
   if (own !== undefined) return json({ ...own, compatibilityLevel: config.compatibilityLevel })
-  throw refusal('noSubjectConfig', `The subject '${scope}' has no subject-level config.`)
+  throw restError('noSubjectConfig', `The subject '${scope}' has no subject-level config.`)
 }
 
 function putConfig(call: Call): Promise<RestReply> {
@@ -379,7 +382,7 @@ function removeConfig(call: Call): Promise<RestReply> {
   return call.write(request, () => {
     const own = catalog.ownConfig(scope)
     if (own === undefined && !isTop(scope)) throw noSubject(scope)
-    refuseReadOnly(catalog, scope)
+    rejectIfReadOnly(catalog, scope)
     const { compatibilityLevel } = catalog.config(scope)
     const changes = [{ kind: 'CONFIG', scope, config: undefined } as const]
     return { changes, reply: () => json({ ...own, compatibilityLevel }) }
@@ -392,7 +395,7 @@ function getMode(call: Call): RestReply {
   const inherits = isTop(scope) || flagOf(request, 'defaultToGlobal')
   const mode = inherits ? catalog.mode(scope) : catalog.ownMode(scope)
   if (mode !== undefined) return json({ mode })
-  throw refusal('noSubjectMode', `The subject '${scope}' has no subject-level mode.`)
+  throw restError('noSubjectMode', `The subject '${scope}' has no subject-level mode.`)
 }
 
 function putMode(call: Call): Promise<RestReply> {
@@ -461,21 +464,25 @@ function aliased({ catalog, context }: Call, text: string): string {
  * Returns the existing subjects that the name can refer to. A subject without a context is looked
  * up in all contexts.
  */
-function namesakes({ catalog }: Call, subject: string, withDeleted: boolean): string[] {
+function matchingSubjects({ catalog }: Call, subject: string, withDeleted: boolean): string[] {
   const { context, name } = split(subject)
   return (context === DEFAULT_CONTEXT ? catalog.contexts() : [context])
     .map((each) => joined(each, name))
     .filter((each) => catalog.version(each, LATEST, withDeleted) !== undefined)
 }
 
-function offerOf(call: Call): Offer {
-  return readOffer(subjectOf(call), jsonBodyOf(call.request), flagOf(call.request, 'normalize'))
+function schemaRequestOf(call: Call): SchemaRequest {
+  return readSchemaRequest(
+    subjectOf(call),
+    jsonBodyOf(call.request),
+    flagOf(call.request, 'normalize'),
+  )
 }
 
 function versionOf(call: Call, withDeleted = flagOf(call.request, 'deleted')): Version {
   const number = numberOf(call.values[1]!)
   const subject = subjectOf(call)
-  const subjects = namesakes(call, subject, withDeleted)
+  const subjects = matchingSubjects(call, subject, withDeleted)
   for (const each of subjects) {
     const found =
       call.catalog.version(each, number) ?? call.catalog.version(each, number, withDeleted)
@@ -488,10 +495,10 @@ function numberOf(text: string): number {
   if (text.toLowerCase() === 'latest' || text === '-1') return LATEST
   if (/^\d{1,10}$/.test(text) && Number(text) > 0 && Number(text) < 2 ** 31) return Number(text)
   const allowed = 'an integer from 1 to 2147483647, or latest'
-  throw refusal('invalidVersion', `Invalid version '${text}': expected ${allowed}.`)
+  throw restError('invalidVersion', `Invalid version '${text}': expected ${allowed}.`)
 }
 
-async function shown(call: Call, one: Version): Promise<RestReply> {
+async function versionResponse(call: Call, one: Version): Promise<RestReply> {
   return json(await entityOf(call, one))
 }
 
@@ -523,7 +530,7 @@ function fieldsOf(one: Version) {
 
 function textOf({ texts, request }: Call, one: Version): string | Promise<string> {
   const format = request.query.get('format')?.trim().toLowerCase() ?? ''
-  return format === '' ? one.schema : texts.spelled(one.subject, one, format)
+  return format === '' ? one.schema : texts.format(one.subject, one, format)
 }
 
 function page(call: Call, all: readonly unknown[]): RestReply {

@@ -5,33 +5,33 @@ import { RestError } from '../../net/rest/exchange.ts'
 import { type Catalog, LATEST, targetOf, type Version, versionKey } from './catalog.ts'
 import type { Level } from './config.ts'
 import type { Content, Reference } from './content.ts'
-import type { Examiner, Job } from './examination.ts'
+import type { SchemaProcessor, SchemaJob } from './schema-jobs.ts'
 import type { ResolvedReference, SchemaSource, SchemaType } from './formats/format.ts'
-import { CODES, refusal } from './refusals.ts'
+import { CODES, restError } from './errors.ts'
 
 export const TYPES: readonly SchemaType[] = ['JSON', 'PROTOBUF', 'AVRO']
 /** The maximum number of direct and transitive references of one schema. */
-const MOST_REFERENCES = 1000
-const MOST_TOTAL_LENGTH = 4 * 1024 * 1024
+const MAX_REFERENCES = 1000
+const MAX_TOTAL_LENGTH = 4 * 1024 * 1024
 /** The capacity of the text cache, in characters. Each entry counts as at least ENTRY_LENGTH. */
-const MOST_REMEMBERED = 8 * 1024 * 1024
+const MAX_CACHED_LENGTH = 8 * 1024 * 1024
 const ENTRY_LENGTH = 1024
 /** The number of earlier versions compared in one job. Other jobs can run between two such jobs. */
 const COMPARED_AT_ONCE = 16
 
-type Spelling = readonly [text: string, notAsNew?: string]
+type FormattedText = readonly [text: string, notAsNew?: string]
 
 export class SchemaTexts {
   readonly #catalog: Catalog
-  readonly #examiner: Examiner
+  readonly #processor: SchemaProcessor
   /** The cached texts by job digest, oldest first. */
-  readonly #spellings = new Map<string, Spelling>()
-  #remembered = 0
+  readonly #cache = new Map<string, FormattedText>()
+  #cachedLength = 0
   readonly #ofVersions = new WeakMap<Version, Map<string, string>>()
 
-  constructor(catalog: Catalog, examiner: Examiner) {
+  constructor(catalog: Catalog, examiner: SchemaProcessor) {
     this.#catalog = catalog
-    this.#examiner = examiner
+    this.#processor = examiner
   }
 
   /** Replaces version -1 in references with the latest version number. Throws RestError. */
@@ -47,19 +47,20 @@ export class SchemaTexts {
    * Returns the schema text in the given form: 'canonical', 'normalized', or a value of `format=`.
    * Rejects with RestError.
    */
-  async spelled(subject: string, content: Content, form: string, isNew = false): Promise<string> {
+  async format(subject: string, content: Content, form: string, isNew = false): Promise<string> {
     const source = this.#sourceOf(subject, content, isNew)
     const key = keyOf(source, form)
-    let spelling = this.#spellings.get(key)
-    if (spelling === undefined) {
-      spelling = (await this.#examined({ kind: 'spell', source, form })) as Spelling
-      this.#remember(key, spelling)
+    let formatted = this.#cache.get(key)
+    if (formatted === undefined) {
+      formatted = (await this.#runJob({ kind: 'spell', source, form })) as FormattedText
+      this.#remember(key, formatted)
       // Such a text may be stored next, and is its own canonical form.
       const isStorable = form === 'canonical' || form === 'normalized'
-      if (isStorable) this.#remember(keyOf({ ...source, text: spelling[0] }, 'canonical'), spelling)
+      if (isStorable)
+        this.#remember(keyOf({ ...source, text: formatted[0] }, 'canonical'), formatted)
     }
-    const [text, notAsNew] = spelling
-    if (isNew && notAsNew !== undefined) throw unparsed(source.type, notAsNew)
+    const [text, newSchemaErrors] = formatted
+    if (isNew && newSchemaErrors !== undefined) throw unparsed(source.type, newSchemaErrors)
     return text
   }
 
@@ -67,11 +68,11 @@ export class SchemaTexts {
    * Formats a stored version, which another registry may have formatted differently. A text that
    * cannot be parsed is returned unchanged.
    */
-  async spelledVersion(one: Version, form: 'canonical' | 'resolved'): Promise<string> {
+  async formatVersion(one: Version, form: 'canonical' | 'resolved'): Promise<string> {
     const forms = this.#ofVersions.get(one) ?? new Map<string, string>()
     this.#ofVersions.set(one, forms)
     if (!forms.has(form)) {
-      const text = await this.spelled(one.subject, one, form).catch((error: unknown) => {
+      const text = await this.format(one.subject, one, form).catch((error: unknown) => {
         if (isInvalidSchema(error)) return one.schema
         throw error
       })
@@ -85,7 +86,7 @@ export class SchemaTexts {
    * Returns the reasons why `content` is incompatible with `earlier`, or an empty list if it is
    * compatible. `earlier` is ordered oldest first.
    */
-  async objections(
+  async checkCompatibility(
     subject: string,
     content: Content,
     earlier: readonly Version[],
@@ -111,14 +112,14 @@ export class SchemaTexts {
       const some = compared.splice(0, COMPARED_AT_ONCE).map((one) => {
         return { version: one.version, source: this.#sourceOf(one.subject, one, false) }
       })
-      const reasons = await this.#examined({ ...job, earlier: some })
+      const reasons = await this.#runJob({ ...job, earlier: some })
       if (reasons.length > 0) return reasons
     }
     return []
   }
 
-  async #examined(job: Job): Promise<readonly string[]> {
-    const outcome = await this.#examiner.examine(job)
+  async #runJob(job: SchemaJob): Promise<readonly string[]> {
+    const outcome = await this.#processor.examine(job)
     if ('texts' in outcome) return outcome.texts
     throw unparsed(job.source.type, outcome.invalid + typeAdvice(job.source))
   }
@@ -143,9 +144,9 @@ export class SchemaTexts {
       names.add(reference.name)
       const target = this.#target(parent, reference, withDeleted)
       length += target.schema.length
-      if (names.size > MOST_REFERENCES)
-        throw invalid(`it has more than ${MOST_REFERENCES} references`)
-      if (length > MOST_TOTAL_LENGTH) throw invalid('the schema and its references exceed 4 MB')
+      if (names.size > MAX_REFERENCES)
+        throw invalid(`it has more than ${MAX_REFERENCES} references`)
+      if (length > MAX_TOTAL_LENGTH) throw invalid('the schema and its references exceed 4 MB')
       if (target.schemaType !== type) {
         throw invalid(
           `its type is ${type}, but the reference ${reference.name} has the type ` +
@@ -171,14 +172,14 @@ export class SchemaTexts {
     )
   }
 
-  #remember(key: string, spelling: Spelling): void {
-    if (this.#spellings.has(key)) return
-    this.#spellings.set(key, spelling)
-    this.#remembered += Math.max(spelling[0].length, ENTRY_LENGTH)
-    for (const [oldest, [{ length }]] of this.#spellings) {
-      if (this.#remembered <= MOST_REMEMBERED) break
-      this.#spellings.delete(oldest)
-      this.#remembered -= Math.max(length, ENTRY_LENGTH)
+  #remember(key: string, formatted: FormattedText): void {
+    if (this.#cache.has(key)) return
+    this.#cache.set(key, formatted)
+    this.#cachedLength += Math.max(formatted[0].length, ENTRY_LENGTH)
+    for (const [oldest, [{ length }]] of this.#cache) {
+      if (this.#cachedLength <= MAX_CACHED_LENGTH) break
+      this.#cache.delete(oldest)
+      this.#cachedLength -= Math.max(length, ENTRY_LENGTH)
     }
   }
 }
@@ -207,9 +208,9 @@ function typeAdvice({ type, text }: SchemaSource): string {
 }
 
 function unparsed(type: SchemaType, why: string): RestError {
-  return refusal('invalidSchema', `Invalid schema of type ${type}: ${why}`)
+  return restError('invalidSchema', `Invalid schema of type ${type}: ${why}`)
 }
 
 function invalid(why: string): RestError {
-  return refusal('invalidSchema', `Invalid schema: ${why}.`)
+  return restError('invalidSchema', `Invalid schema: ${why}.`)
 }

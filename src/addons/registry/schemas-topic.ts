@@ -15,7 +15,7 @@ import type { Logger } from '../../../base/logger.ts'
 import type { Catalog } from './catalog.ts'
 import { type Change, changeOf, recordOf } from './changes.ts'
 import { Conditions } from './conditions.ts'
-import { messageOf, refusal } from './refusals.ts'
+import { messageOf, restError } from './errors.ts'
 
 export interface TopicOptions {
   readonly topic: string
@@ -48,12 +48,12 @@ export class SchemasTopic {
   readonly #conditions: Conditions
   readonly #codecs = new Codecs()
   /** The read position. The object is replaced when reading restarts from the beginning. */
-  #place: { readonly topicId: string | undefined; offset: number } = {
+  #position: { readonly topicId: string | undefined; offset: number } = {
     topicId: undefined,
     offset: 0,
   }
   #checkedId: string | undefined
-  #wishes = 0
+  #wakeups = 0
   #problem = 'the topic is still being read'
   #isClosed = false
 
@@ -95,7 +95,7 @@ export class SchemasTopic {
       throw new KafkaError(errorCode, `create ${name}`)
     while ((await this.#found(this.#client)) === undefined) {
       if (this.#client.clock.monotonic() > deadline)
-        throw refusal('timedOut', `Timed out waiting for the topic ${name} to be created.`)
+        throw restError('timedOut', `Timed out waiting for the topic ${name} to be created.`)
       await this.#client.sleep(RETRY_MS)
     }
     return true
@@ -117,7 +117,7 @@ export class SchemasTopic {
   /** Empties the catalog, and reads whatever topic there is from its beginning. */
   rewind(topicId?: string): void {
     this.#catalog.forget()
-    this.#place = { topicId, offset: 0 }
+    this.#position = { topicId, offset: 0 }
   }
 
   async close(): Promise<void> {
@@ -127,12 +127,13 @@ export class SchemasTopic {
   }
 
   async #reached(topicId: string, offset: number, deadline: number): Promise<void> {
-    const isThere = (): boolean => this.#place.topicId === topicId && this.#place.offset >= offset
-    this.#wishes++
+    const isThere = (): boolean =>
+      this.#position.topicId === topicId && this.#position.offset >= offset
+    this.#wakeups++
     this.#conditions.changed()
     await this.#conditions.until(() => isThere() || this.#isClosed, deadline)
     if (isThere()) return
-    throw refusal(
+    throw restError(
       'timedOut',
       `Timed out reading the topic ${this.#options.topic}: ${this.#problem}.`,
     )
@@ -153,7 +154,7 @@ export class SchemasTopic {
     if (found === undefined) return undefined
     if (found.topicId === this.#checkedId) return found
     if (found.partitions.length !== 1) {
-      throw refusal(
+      throw restError(
         'storeFailed',
         `The topic ${topic} has ${found.partitions.length} partitions, but the registry ` +
           'requires exactly one.',
@@ -169,7 +170,7 @@ export class SchemasTopic {
     const policy = results[0]?.configs[0]?.value ?? 'compact'
     if (policy !== 'compact') {
       const why = `The topic ${topic} has cleanup.policy=${policy}, so schemas would expire`
-      throw refusal('storeFailed', `${why}. Set cleanup.policy=compact.`)
+      throw restError('storeFailed', `${why}. Set cleanup.policy=compact.`)
     }
     this.#checkedId = found.topicId
     return found
@@ -185,7 +186,7 @@ export class SchemasTopic {
     })
     let retryMs = RETRY_MS
     while (!this.#isClosed) {
-      const wishes = this.#wishes
+      const wakeups = this.#wakeups
       try {
         // A broker may not know the topic yet, so the catalog stays until there is another one.
         const found = await this.#found(this.#reader)
@@ -201,9 +202,9 @@ export class SchemasTopic {
         const isRunning = this.#checkedId !== undefined && !this.#isClosed
         if (isRunning) backoff.failed(asError(error))
       }
-      const isWanted = (): boolean => this.#isClosed || this.#wishes !== wishes
+      const isWanted = (): boolean => this.#isClosed || this.#wakeups !== wakeups
       await this.#conditions.until(isWanted, clock.monotonic() + retryMs)
-      retryMs = this.#wishes === wishes ? Math.min(2 * retryMs, LONGEST_RETRY_MS) : RETRY_MS
+      retryMs = this.#wakeups === wakeups ? Math.min(2 * retryMs, LONGEST_RETRY_MS) : RETRY_MS
     }
   }
 
@@ -211,38 +212,38 @@ export class SchemasTopic {
    * Sends one Fetch and applies its records. Returns false if the topic must be looked up again.
    */
   async #read(topic: TopicMetadata): Promise<boolean> {
-    if (this.#place.topicId !== topic.topicId) this.#beginAnew(topic)
-    const place = this.#place
+    if (this.#position.topicId !== topic.topicId) this.#restartFromBeginning(topic)
+    const position = this.#position
     const from = {
       leader: topic.partitions[0]!.leaderId,
       topic,
-      wanted: new Map([[0, place.offset]]),
+      wanted: new Map([[0, position.offset]]),
     }
     const { errorCode, bytes } = (await fetchBatches(this.#reader, from, LIMITS))[0] ?? {
       errorCode: errors.NONE,
       bytes: new Uint8Array(0),
     }
-    if (place !== this.#place) return false
+    if (position !== this.#position) return false
     if (errorCode === errors.OFFSET_OUT_OF_RANGE) {
       const start = (await listOffsets(this.#reader, topic.name!, [0], EARLIEST)).get(0)!
-      if (start > place.offset) place.offset = start
-      else this.#beginAnew(topic)
+      if (start > position.offset) position.offset = start
+      else this.#restartFromBeginning(topic)
     } else if (errorCode !== errors.NONE) throw new KafkaError(errorCode, `fetch ${topic.name}`)
     let count = 0
     for (const { records, batch, hasMore } of decodedParts(bytes, this.#codecs)) {
       for (const record of records) {
         if (++count % SLICE === 0) await this.#reader.pause()
-        if (place !== this.#place) return false
-        if (record.offset >= place.offset) this.#apply(record)
+        if (position !== this.#position) return false
+        if (record.offset >= position.offset) this.#apply(record)
       }
-      if (!hasMore) place.offset = Math.max(place.offset, batch.nextOffset)
+      if (!hasMore) position.offset = Math.max(position.offset, batch.nextOffset)
     }
     this.#conditions.changed()
     return true
   }
 
-  #beginAnew({ name, topicId }: TopicMetadata): void {
-    if (this.#place.offset > 0) {
+  #restartFromBeginning({ name, topicId }: TopicMetadata): void {
+    if (this.#position.offset > 0) {
       this.#options.log.warn(
         'The schemas topic has lost records, reloading it from the beginning',
         {

@@ -3,14 +3,14 @@ import type { JsonObject } from '../../net/rest/exchange.ts'
 import type { Catalog } from './catalog.ts'
 import { type Config, readConfig } from './config.ts'
 import { checkContractSize, checkRuleSet } from './contracts.ts'
-import { refusal } from './refusals.ts'
+import { restError } from './errors.ts'
 
 /** Throws RestError if the scope is in a read-only mode. */
-export function refuseReadOnly(catalog: Catalog, scope: string): void {
+export function rejectIfReadOnly(catalog: Catalog, scope: string): void {
   const mode = catalog.mode(scope)
   if (mode !== 'READONLY' && mode !== 'READONLY_OVERRIDE') return
   const what = scope === '' ? 'The registry' : `The subject '${scope}'`
-  throw refusal('notPermitted', `${what} is in ${mode} mode and cannot be changed.`)
+  throw restError('notPermitted', `${what} is in ${mode} mode and cannot be changed.`)
 }
 
 /**
@@ -25,6 +25,6 @@ export function changedConfig(catalog: Catalog, scope: string, body: JsonObject)
   const config = readConfig({ ...catalog.ownConfig(scope), ...others, ...level })
   checkRuleSet(config.defaultRuleSet)
   checkRuleSet(config.overrideRuleSet)
-  refuseReadOnly(catalog, scope)
+  rejectIfReadOnly(catalog, scope)
   return config
 }

@@ -1,13 +1,13 @@
 // Parses and builds subject names. `:.eu:orders` is the subject `orders` in the context `.eu`, and
 // `:.eu:` is the context itself. The default context `.` is omitted from names.
-import { refusal } from './refusals.ts'
+import { restError } from './errors.ts'
 
 export const DEFAULT_CONTEXT = '.'
 /** The global context has no subjects. Its config and mode apply to all contexts. */
 export const GLOBAL_CONTEXT = '.__GLOBAL'
 /** Matches any context at the start of a subject prefix. */
 export const ANY_CONTEXT = ':*:'
-const MOST_LENGTH = 2048
+const MAX_SUBJECT_LENGTH = 2048
 
 export interface SubjectName {
   readonly context: string
@@ -63,12 +63,15 @@ export function isInScope(subject: string, scope: string): boolean {
  */
 export function checkSubject(subject: string, use: 'schemas' | 'settings'): void {
   const { context, name } = split(subject)
-  const refuse = (why: string): never => {
-    throw refusal('invalidSubject', `The subject ${JSON.stringify(subject.slice(0, 100))} ${why}.`)
+  const reject = (why: string): never => {
+    throw restError(
+      'invalidSubject',
+      `The subject ${JSON.stringify(subject.slice(0, 100))} ${why}.`,
+    )
   }
-  if (subject.length > MOST_LENGTH) refuse(`is longer than ${MOST_LENGTH} characters`)
-  if (/\p{Cc}/u.test(subject)) refuse('contains a control character')
+  if (subject.length > MAX_SUBJECT_LENGTH) reject(`is longer than ${MAX_SUBJECT_LENGTH} characters`)
+  if (/\p{Cc}/u.test(subject)) reject('contains a control character')
   const isReserved = name === '__GLOBAL' || name === '__EMPTY' || subject.startsWith(ANY_CONTEXT)
-  if (isReserved || (use === 'schemas' && context === GLOBAL_CONTEXT)) refuse('is reserved')
-  if (use === 'schemas' && name === '') refuse('has a context but no subject name')
+  if (isReserved || (use === 'schemas' && context === GLOBAL_CONTEXT)) reject('is reserved')
+  if (use === 'schemas' && name === '') reject('has a context but no subject name')
 }

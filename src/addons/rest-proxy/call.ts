@@ -9,7 +9,7 @@ import type { Session } from './sessions.ts'
 
 export const V2_TYPE = 'application/vnd.kafka.v2+json'
 /** The size limit of a request body, and of one record in a streaming request. */
-export const MOST_BODY_BYTES = 8 * 1024 * 1024
+export const MAX_BODY_BYTES = 8 * 1024 * 1024
 export const NO_CONTENT: ServedReply = { status: 204, body: '' }
 
 export interface Call {
@@ -53,17 +53,21 @@ export function isTopicName(name: string): boolean {
 }
 
 /** Like `findTopic`, but rejects with the error code `code` if the topic does not exist. */
-export async function needTopic(
+export async function requireTopic(
   client: Client,
   name: string,
   code: number,
 ): Promise<TopicMetadata> {
-  return (await findTopic(client, name)) ?? refuse(code, `The topic ${name} does not exist.`)
+  return (await findTopic(client, name)) ?? reject(code, `The topic ${name} does not exist.`)
 }
 
-export function needPartition(topic: TopicMetadata, id: string, code: number): PartitionMetadata {
+export function requirePartition(
+  topic: TopicMetadata,
+  id: string,
+  code: number,
+): PartitionMetadata {
   const found = topic.partitions.find(({ partitionIndex }) => `${partitionIndex}` === id)
-  return found ?? refuse(code, `The topic ${topic.name} has no partition ${id}.`)
+  return found ?? reject(code, `The topic ${topic.name} has no partition ${id}.`)
 }
 
 /** Returns the start offset and end offset of a partition. */
@@ -77,7 +81,7 @@ export async function offsetRange(
   return [await ask(EARLIEST), await ask(LATEST)]
 }
 
-export function refuse(code: number, message: string): never {
+export function reject(code: number, message: string): never {
   throw new RestError(code, message)
 }
 

@@ -4,7 +4,7 @@ import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-al
 import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import type { Client } from '../../client/client.ts'
 import { byText } from './call.ts'
-import { check } from './refusals.ts'
+import { check } from './errors.ts'
 
 /** A topic or a broker. The broker name '' stands for the cluster-wide broker defaults. */
 export interface ConfigOwner {

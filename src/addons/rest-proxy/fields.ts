@@ -3,11 +3,11 @@
 // missing field.
 import { describeJson, type Json, JsonNumber, type JsonObject } from '../registry/formats/json.ts'
 import { parseJson } from '../registry/formats/json.ts'
-import { refuse } from './call.ts'
+import { reject } from './call.ts'
 
-const MOST_INT32 = 2 ** 31 - 1
+const MAX_INT32 = 2 ** 31 - 1
 /** Older versions of Kafka's requests encode the length of a string in two bytes. */
-const MOST_NAME_BYTES = 32_767
+const MAX_STRING_BYTES = 32_767
 const UTF8 = new TextDecoder('utf-8', { fatal: true })
 
 /**
@@ -24,12 +24,12 @@ export class Fields {
     this.#members =
       json instanceof Map
         ? json
-        : refuse(400, `${what} must be an object, but is ${describeJson(json)}.`)
+        : reject(400, `${what} must be an object, but is ${describeJson(json)}.`)
     this.#path = path === '' ? '' : `${path}.`
   }
 
   static of(body: Uint8Array): Fields {
-    return Fields.ofAny(body) ?? refuse(422, 'The request needs a JSON object as its body.')
+    return Fields.ofAny(body) ?? reject(422, 'The request needs a JSON object as its body.')
   }
 
   /** Parses an optional body. Returns undefined if it is empty or null. */
@@ -38,7 +38,7 @@ export class Fields {
     try {
       json = body.length === 0 ? null : parseJson(UTF8.decode(body))
     } catch (error) {
-      refuse(400, `The body is not valid JSON: ${(error as Error).message}.`)
+      reject(400, `The body is not valid JSON: ${(error as Error).message}.`)
     }
     return json === null ? undefined : new Fields(json, '')
   }
@@ -54,7 +54,7 @@ export class Fields {
   only(...known: string[]): this {
     const other = this.names().find((name) => !known.includes(name))
     if (other === undefined) return this
-    return refuse(400, `Unknown field ${this.pathOf(other)}: expected one of ${known.join(', ')}.`)
+    return reject(400, `Unknown field ${this.pathOf(other)}: expected one of ${known.join(', ')}.`)
   }
 
   pathOf(name: string): string {
@@ -70,11 +70,11 @@ export class Fields {
   }
 
   missing(name: string): never {
-    return refuse(422, `The required field ${this.pathOf(name)} is missing.`)
+    return reject(422, `The required field ${this.pathOf(name)} is missing.`)
   }
 
   wrong(name: string, expected: string): never {
-    return refuse(
+    return reject(
       400,
       `Invalid value for ${this.pathOf(name)} (${describeJson(this.json(name))}): ${expected}.`,
     )
@@ -90,11 +90,11 @@ export class Fields {
   /** Reads a string that is short enough for any Kafka request. */
   text(name: string): string | undefined {
     const text = this.longText(name)
-    if (text === undefined || Buffer.byteLength(text) <= MOST_NAME_BYTES) return text
-    return this.wrong(name, `expected at most ${MOST_NAME_BYTES} bytes`)
+    if (text === undefined || Buffer.byteLength(text) <= MAX_STRING_BYTES) return text
+    return this.wrong(name, `expected at most ${MAX_STRING_BYTES} bytes`)
   }
 
-  needText(name: string): string {
+  requireText(name: string): string {
     return this.text(name) ?? this.missing(name)
   }
 
@@ -111,16 +111,16 @@ export class Fields {
     return word && word === 'true'
   }
 
-  integer(name: string, least = 0, most = MOST_INT32): number | undefined {
+  integer(name: string, min = 0, max = MAX_INT32): number | undefined {
     const text = this.longText(name)
     if (text === undefined) return undefined
     const value = /^-?\d+$/.test(text) ? Number(text) : NaN
-    if (value >= least && value <= most) return value
-    return this.wrong(name, `expected an integer from ${least} to ${most}`)
+    if (value >= min && value <= max) return value
+    return this.wrong(name, `expected an integer from ${min} to ${max}`)
   }
 
-  needInteger(name: string, least?: number, most?: number): number {
-    return this.integer(name, least, most) ?? this.missing(name)
+  requireInteger(name: string, min?: number, max?: number): number {
+    return this.integer(name, min, max) ?? this.missing(name)
   }
 
   object(name: string): Fields | undefined {
@@ -142,7 +142,7 @@ export class Fields {
     return this.list(name, (items, i) => items.object(i) ?? items.missing(i))
   }
 
-  needObjects(name: string): Fields[] {
+  requireObjects(name: string): Fields[] {
     return this.objects(name) ?? this.missing(name)
   }
 }

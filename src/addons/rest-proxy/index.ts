@@ -1,6 +1,6 @@
 // The entry point of dist/rest-proxy.cjs, which is loaded only when a REST proxy runs.
 import { type RestGuard, RestPort, type RestPortOptions } from '../../net/rest/port.ts'
-import { MOST_BODY_BYTES, V2_TYPE } from './call.ts'
+import { MAX_BODY_BYTES, V2_TYPE } from './call.ts'
 import type { ProxyUser } from './sessions.ts'
 import { isRecordStream } from './v3/records.ts'
 
@@ -16,6 +16,6 @@ export type ProxyPortOptions = Omit<RestPortOptions<ProxyUser>, 'mediaType' | 'm
  * Opens the proxy's HTTP port. Rejects with an error that has Node's `code`, such as EADDRINUSE.
  */
 export function openProxyPort(options: ProxyPortOptions): Promise<RestPort<ProxyUser>> {
-  const own = { mediaType: V2_TYPE, maxBodyBytes: MOST_BODY_BYTES, isStream: isRecordStream }
+  const own = { mediaType: V2_TYPE, maxBodyBytes: MAX_BODY_BYTES, isStream: isRecordStream }
   return RestPort.open({ ...options, ...own })
 }

@@ -12,7 +12,7 @@ import { nameOf, type TopicPartition } from '../../client/topic-partition.ts'
 import { schemaHeader } from '../registry/serde/wire.ts'
 import { RestError } from '../../net/rest/exchange.ts'
 import type { Logger } from '../../../base/logger.ts'
-import { refuse } from './call.ts'
+import { reject } from './call.ts'
 import { type Format, hasSchema, plainJson } from './payloads.ts'
 import type { Schemas } from './schemas.ts'
 
@@ -20,30 +20,30 @@ export interface InstanceSettings {
   readonly group: string
   readonly format: Exclude<Format, 'STRING'>
   readonly reset: 'earliest' | 'latest' | 'none'
-  readonly commitsItself: boolean
+  readonly autoCommit: boolean
   readonly fetchMinBytes: number
   /** The value of consumer.request.timeout.ms. */
   readonly waitMs: number | undefined
 }
 
-export interface Reading {
+export interface ReadOptions {
   readonly timeoutMs: number
   readonly maxBytes: number | undefined
   /** Aborted when the HTTP client disconnects. */
   readonly gone: AbortSignal | undefined
 }
 
-export const MOST_WAITING_CALLS = 16
+export const MAX_PENDING_CALLS = 16
 /** The maximum number of bytes that one instance buffers per broker. */
 const FETCH_BYTES = 1024 * 1024
-const MOST_POLLED_BYTES = 4 * 1024 * 1024
-const MOST_POLLED_RECORDS = 10_000
+const MAX_POLL_BYTES = 4 * 1024 * 1024
+const MAX_POLL_RECORDS = 10_000
 /**
  * The response length is limited separately, because decoded records can be much longer than their
  * bytes.
  */
-const MOST_REPLY_LENGTH = 8 * 1024 * 1024
-const RECORDS_PER_TURN = 500
+const MAX_RESPONSE_LENGTH = 8 * 1024 * 1024
+const RECORDS_PER_TICK = 500
 const AUTO_COMMIT_MS = 5000
 const METADATA_MS = 10_000
 /** The time allowed for the final commit and for leaving the group. */
@@ -82,7 +82,7 @@ export class Instance {
       log,
     }: { client: Client; schemas: Schemas; codecs: Codecs; log: Logger },
   ) {
-    const { group: groupId, reset, commitsItself, fetchMinBytes } = settings
+    const { group: groupId, reset, autoCommit, fetchMinBytes } = settings
     this.name = name
     this.settings = settings
     this.#client = client
@@ -101,7 +101,7 @@ export class Instance {
       metadataMaxAgeMs: METADATA_MS,
       createsTopics: true,
       reset: () => (reset === 'none' ? undefined : reset),
-      autoCommitIntervalMs: commitsItself ? AUTO_COMMIT_MS : undefined,
+      autoCommitIntervalMs: autoCommit ? AUTO_COMMIT_MS : undefined,
     })
   }
 
@@ -109,17 +109,17 @@ export class Instance {
    * Runs `call` after all earlier calls have finished. Every use of the instance must go through
    * this method.
    */
-  inTurn<Result>(call: () => Result | Promise<Result>): Promise<Result> {
-    if (this.#waiting >= MOST_WAITING_CALLS) {
-      refuse(
+  enqueue<Result>(call: () => Result | Promise<Result>): Promise<Result> {
+    if (this.#waiting >= MAX_PENDING_CALLS) {
+      reject(
         429,
-        `The consumer instance ${this.name} already has ${MOST_WAITING_CALLS} pending ` +
+        `The consumer instance ${this.name} already has ${MAX_PENDING_CALLS} pending ` +
           'requests. Try again later.',
       )
     }
     this.#waiting++
     const result = this.#calls.then(() =>
-      this.#isClosed ? refuse(40403, `The consumer instance ${this.name} was deleted.`) : call(),
+      this.#isClosed ? reject(40403, `The consumer instance ${this.name} was deleted.`) : call(),
     )
     const done = (): void => {
       this.#waiting--
@@ -182,36 +182,36 @@ export class Instance {
 
   /** Moves either all positions or none. A timestamp after the last record seeks to the end. */
   async seek(
-    wishes: readonly (TopicPartition & { readonly to: Parameters<Consumer['seek']>[1] })[],
+    targets: readonly (TopicPartition & { readonly to: Parameters<Consumer['seek']>[1] })[],
   ): Promise<void> {
     const assigned = new Set(this.consumer.assignment().map(nameOf))
-    const other = wishes.map(nameOf).find((name) => !assigned.has(name))
+    const other = targets.map(nameOf).find((name) => !assigned.has(name))
     if (other !== undefined) {
       const hint = 'After subscribing, request records first so that partitions are assigned.'
-      refuse(WRONG_STATE, `The partition ${other} is not assigned to this instance. ${hint}`)
+      reject(WRONG_STATE, `The partition ${other} is not assigned to this instance. ${hint}`)
     }
     const offsets: (number | undefined)[] = []
     // Look up the end offsets now, so that records produced after this request are consumed.
-    for (const { topic, partition, to } of wishes) {
+    for (const { topic, partition, to } of targets) {
       const ends =
         to === 'latest' ? await listOffsets(this.#client, topic, [partition], LATEST) : null
       offsets.push(ends?.get(partition))
     }
-    wishes.forEach((wish, i) => this.consumer.seek(wish, offsets[i] ?? wish.to))
+    targets.forEach((selector, i) => this.consumer.seek(selector, offsets[i] ?? selector.to))
   }
 
   /** Polls for records and returns them as the text of a JSON array. */
-  async read({ timeoutMs, maxBytes = Infinity, gone }: Reading): Promise<string> {
+  async read({ timeoutMs, maxBytes = Infinity, gone }: ReadOptions): Promise<string> {
     const subscription = this.#subscription
     if (subscription.kind === 'none') {
-      refuse(
+      reject(
         WRONG_STATE,
         'The consumer instance has no subscription or assignment. Subscribe to topics or ' +
           'assign partitions first.',
       )
     }
     if (subscription.kind === 'pattern' && subscription.isTooCostly) {
-      refuse(
+      reject(
         WRONG_STATE,
         'The topic_pattern is too expensive to match. Subscribe with a simpler pattern.',
       )
@@ -222,11 +222,11 @@ export class Instance {
     gone?.addEventListener('abort', () => interruption.abort())
     const { clock } = this.#client
     const deadline = clock.monotonic() + timeoutMs
-    const limits = { maxBytes: Math.min(maxBytes, MOST_POLLED_BYTES), signal }
+    const limits = { maxBytes: Math.min(maxBytes, MAX_POLL_BYTES), signal }
     for (;;) {
       const polled = await this.consumer.poll({
         ...limits,
-        maxRecords: MOST_POLLED_RECORDS,
+        maxRecords: MAX_POLL_RECORDS,
         timeoutMs: Math.max(deadline - clock.monotonic(), 0),
       })
       const texts = await this.#deliver(polled, signal)
@@ -260,18 +260,18 @@ export class Instance {
   async #deliver(polled: readonly Polled[], signal: AbortSignal): Promise<string[]> {
     const texts: string[] = []
     let length = 0
-    let refusal: Error | undefined
+    let restError: Error | undefined
     for (const part of polled) {
       for (const record of part.records) {
         const text =
-          length < MOST_REPLY_LENGTH ? await this.#textOf(part, record).catch(asError) : undefined
+          length < MAX_RESPONSE_LENGTH ? await this.#textOf(part, record).catch(asError) : undefined
         if (typeof text !== 'string') {
-          refusal ??= text
+          restError ??= text
           this.consumer.seek(part, record.offset)
           break
         }
         length += text.length
-        if (texts.push(text) % RECORDS_PER_TURN === 0) await this.#client.pause()
+        if (texts.push(text) % RECORDS_PER_TICK === 0) await this.#client.pause()
       }
     }
     if (signal.aborted) {
@@ -280,7 +280,7 @@ export class Instance {
       }
       return []
     }
-    if (refusal !== undefined && texts.length === 0) throw refusal
+    if (restError !== undefined && texts.length === 0) throw restError
     return texts
   }
 
@@ -312,7 +312,7 @@ export class Instance {
     const rule =
       'A consumer instance cannot combine a topic subscription, a pattern subscription and ' +
       'manual assignments'
-    refuse(WRONG_STATE, `${rule}. Delete its current subscription first.`)
+    reject(WRONG_STATE, `${rule}. Delete its current subscription first.`)
   }
 }
 
@@ -321,6 +321,6 @@ function compiled(source: string): JavaPattern {
     return new JavaPattern(source)
   } catch (error) {
     if (!(error instanceof PatternError)) throw error
-    return refuse(400, `The topic_pattern is not a valid regular expression: ${error.message}.`)
+    return reject(400, `The topic_pattern is not a valid regular expression: ${error.message}.`)
   }
 }

@@ -3,14 +3,14 @@ import type { Clock } from '../../../base/clock.ts'
 import type { Random } from '../../../base/random.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
 import type { Logger } from '../../../base/logger.ts'
-import { refuse } from './call.ts'
+import { reject } from './call.ts'
 import { Instance, type InstanceSettings } from './instance.ts'
 import type { Session } from './sessions.ts'
 
-export const MOST_INSTANCES = 500
+export const MAX_INSTANCES = 500
 const INSTANCE_TIMEOUT_MS = 300_000
 
-interface Surroundings {
+interface InstancesOptions {
   readonly clock: Clock
   readonly random: Random
   readonly log: Logger
@@ -18,14 +18,14 @@ interface Surroundings {
 }
 
 export class Instances {
-  readonly #around: Surroundings
+  readonly #options: InstancesOptions
   readonly #codecs = new Codecs()
   readonly #byKey = new Map<string, Instance>()
   /** Instances that are closing. They still hold connections, so they count toward the limit. */
   readonly #closing = new Set<Promise<void>>()
 
-  constructor(around: Surroundings) {
-    this.#around = around
+  constructor(options: InstancesOptions) {
+    this.#options = options
   }
 
   /** Creates an instance and returns its name. Throws RestError. */
@@ -33,19 +33,19 @@ export class Instances {
     const name = wanted ?? `rest-consumer-${this.#uuid()}`
     const key = keyOf(session, settings.group, name)
     if (this.#byKey.has(key)) {
-      refuse(40902, `The group ${settings.group} already has a consumer instance named ${name}.`)
+      reject(40902, `The group ${settings.group} already has a consumer instance named ${name}.`)
     }
-    if (this.#byKey.size + this.#closing.size >= MOST_INSTANCES) {
-      refuse(
+    if (this.#byKey.size + this.#closing.size >= MAX_INSTANCES) {
+      reject(
         429,
-        `The proxy has reached its limit of ${MOST_INSTANCES} consumer instances. Delete ` +
+        `The proxy has reached its limit of ${MAX_INSTANCES} consumer instances. Delete ` +
           'instances that are no longer needed.',
       )
     }
     const parts = {
       client: session.newClient(name),
       schemas: session.schemas,
-      log: this.#around.log,
+      log: this.#options.log,
     }
     this.#byKey.set(key, new Instance(name, settings, { ...parts, codecs: this.#codecs }))
     return name
@@ -56,7 +56,7 @@ export class Instances {
     const seconds = this.#timeoutMs() / 1000
     return (
       this.#byKey.get(keyOf(session, group, name)) ??
-      refuse(
+      reject(
         40403,
         `The group ${group} has no consumer instance ${name}. Instances expire after ` +
           `${seconds} s of inactivity.`,
@@ -69,8 +69,8 @@ export class Instances {
     return this.#end(keyOf(session, group, name), this.find(session, group, name))
   }
 
-  endForgotten(): void {
-    const { clock, log } = this.#around
+  closeIdle(): void {
+    const { clock, log } = this.#options
     for (const [key, instance] of this.#byKey) {
       if (instance.idleSince() > clock.monotonic() - this.#timeoutMs()) continue
       const facts = { group: instance.settings.group, instance: instance.name }
@@ -93,11 +93,11 @@ export class Instances {
   }
 
   #timeoutMs(): number {
-    return this.#around.instanceTimeoutMs ?? INSTANCE_TIMEOUT_MS
+    return this.#options.instanceTimeoutMs ?? INSTANCE_TIMEOUT_MS
   }
 
   #uuid(): string {
-    const digits = Buffer.from(this.#around.random.bytes(16)).toString('hex')
+    const digits = Buffer.from(this.#options.random.bytes(16)).toString('hex')
     return digits.replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
   }
 }

@@ -6,9 +6,9 @@ import type { Random } from '../../../base/random.ts'
 import type { RestRequest, ServedReply } from '../../net/rest/exchange.ts'
 import { router } from '../../net/rest/routes.ts'
 import type { Logger } from '../../../base/logger.ts'
-import { refuse, type Route, V2_TYPE } from './call.ts'
+import { reject, type Route, V2_TYPE } from './call.ts'
 import { Instances } from './instances.ts'
-import { inV3, refusalOf } from './refusals.ts'
+import { inV3, toRestError } from './errors.ts'
 import type { ProtobufJson } from './schemas.ts'
 import { type ProxyUser, Sessions } from './sessions.ts'
 import { CONSUMER_ROUTES } from './v2/consumers.ts'
@@ -65,7 +65,7 @@ export class RestProxy {
 
   /** Handles one REST request. Rejects with RestError. */
   async serve(request: RestRequest<ProxyUser>, scheme: 'http' | 'https'): Promise<ServedReply> {
-    if (this.#isClosed) refuse(503, 'The proxy is stopping.')
+    if (this.#isClosed) reject(503, 'The proxy is stopping.')
     const { target, values } = this.#route(request)
     const isV3 = request.path[0] === 'v3'
     const base = this.#options.advertised ?? `${scheme}://${request.headers.host ?? 'localhost'}`
@@ -77,9 +77,9 @@ export class RestProxy {
       const isPlain = isV3 || request.headers.accept === 'application/json'
       return { type: isPlain ? 'application/json' : V2_TYPE, ...reply }
     } catch (error) {
-      const refusal = refusalOf(error)
-      if (refusal === undefined) throw error
-      throw isV3 ? inV3(refusal) : refusal
+      const restError = toRestError(error)
+      if (restError === undefined) throw error
+      throw isV3 ? inV3(restError) : restError
     } finally {
       release()
     }
@@ -98,7 +98,7 @@ export class RestProxy {
   #sweepLater(): Alarm {
     const { clock } = this.#options
     return clock.at(clock.monotonic() + SWEEP_MS, () => {
-      this.#instances.endForgotten()
+      this.#instances.closeIdle()
       this.#sessions.endIdle()
       this.#sweep = this.#sweepLater()
     })

@@ -7,10 +7,10 @@ import { jsonText } from '../registry/formats/json.ts'
 import type { RegisteredSchema, RegistryOptions } from '../registry/serde/registry-client.ts'
 import type { SchemaRecords } from '../registry/serde/schema-records.ts'
 import { RestError } from '../../net/rest/exchange.ts'
-import { refuse } from './call.ts'
+import { reject } from './call.ts'
 import type { Fields } from './fields.ts'
 import type { SchemaFormat } from './payloads.ts'
-import { NOT_AUTHORIZED } from './refusals.ts'
+import { NOT_AUTHORIZED } from './errors.ts'
 
 export const STRATEGIES = ['TOPIC_NAME', 'RECORD_NAME', 'TOPIC_RECORD_NAME'] as const
 
@@ -24,7 +24,7 @@ export type ProtobufJson = 'declared' | 'standard'
  * Selects the schema for a key or value. Without `id`, `version` or `given`, it selects the latest
  * version of the subject.
  */
-export interface SchemaWish {
+export interface SchemaSelector {
   readonly topic: string
   readonly of: 'key' | 'value'
   readonly subject?: string | undefined
@@ -44,8 +44,8 @@ export interface ChosenSchema {
 }
 
 /** How long the schema that a selector resolved to is cached. */
-const CHOICE_KEPT_MS = 5000
-const MOST_CHOICES = 100
+const SELECTION_TTL_MS = 5000
+const MAX_CACHED_SELECTIONS = 100
 const NOT_SERIALIZED = 42207
 
 let loading: Promise<typeof Formats> | undefined
@@ -77,12 +77,12 @@ export class Schemas {
   }
 
   /** Returns the registry options, or throws RestError if the proxy has no registry. */
-  needRegistry(): Omit<RegistryOptions, 'clock'> {
+  requireRegistry(): Omit<RegistryOptions, 'clock'> {
     const how =
       'samsa start with --schema-registry-port, or samsa rest-proxy with --schema-registry'
     return (
       this.#options ??
-      refuse(
+      reject(
         NOT_SERIALIZED,
         `This format requires a schema registry, but the proxy has none. Run ${how}.`,
       )
@@ -90,19 +90,19 @@ export class Schemas {
   }
 
   /** Looks up or registers the selected schema. Rejects with RestError. */
-  async choose(wish: SchemaWish): Promise<ChosenSchema> {
-    const key = createHash('sha256').update(JSON.stringify(wish)).digest('base64')
+  async choose(selector: SchemaSelector): Promise<ChosenSchema> {
+    const key = createHash('sha256').update(JSON.stringify(selector)).digest('base64')
     const now = this.#clock.monotonic()
     for (const [oldest, { until }] of this.#choices) {
-      if (until > now && this.#choices.size <= MOST_CHOICES) break
+      if (until > now && this.#choices.size <= MAX_CACHED_SELECTIONS) break
       this.#choices.delete(oldest)
     }
     const known = this.#choices.get(key)
     if (known !== undefined) return known.chosen
-    const chosen = await this.#choose(wish).catch((error: unknown) => {
-      throw asRefusal(error)
+    const chosen = await this.#choose(selector).catch((error: unknown) => {
+      throw toSchemaRestError(error)
     })
-    this.#choices.set(key, { until: now + CHOICE_KEPT_MS, chosen })
+    this.#choices.set(key, { until: now + SELECTION_TTL_MS, chosen })
     return chosen
   }
 
@@ -119,7 +119,7 @@ export class Schemas {
 
   async #loaded(): Promise<SchemaRecords> {
     if (this.#records !== undefined) return this.#records
-    const options = { ...this.needRegistry(), clock: this.#clock }
+    const options = { ...this.requireRegistry(), clock: this.#clock }
     const { RegistryClient, SchemaRecords: Records } = await loadFormats()
     const protobuf = { isStandard: this.#protobufJson === 'standard' }
     return (this.#records ??= new Records(new RegistryClient(options), {
@@ -128,14 +128,14 @@ export class Schemas {
     }))
   }
 
-  async #choose(wish: SchemaWish): Promise<ChosenSchema> {
+  async #choose(selector: SchemaSelector): Promise<ChosenSchema> {
     const records = await this.#loaded()
-    const { subject, registered } = await find(records, wish)
+    const { subject, registered } = await find(records, selector)
     const { id, schema } = registered
     const version =
-      wish.version ??
+      selector.version ??
       (await records.registry.versionIn(subject, id)) ??
-      refuse(
+      reject(
         NOT_SERIALIZED,
         `The schema with ID ${id} is not registered under the subject ${subject}.`,
       )
@@ -146,7 +146,7 @@ export class Schemas {
       } catch (error) {
         if ((error as Error).name !== 'InvalidRecord') throw error
         const why = (error as Error).message
-        return refuse(
+        return reject(
           42203,
           `${fields.pathOf(name)} does not match the schema with ID ${id}. ${why}`,
         )
@@ -158,19 +158,19 @@ export class Schemas {
 
 async function find(
   { registry }: SchemaRecords,
-  wish: SchemaWish,
+  selector: SchemaSelector,
 ): Promise<{ subject: string; registered: RegisteredSchema }> {
-  if (wish.id !== undefined) {
-    const registered = await registry.schema(wish.id)
-    return { subject: subjectOf(wish, registered.schema.name), registered }
+  if (selector.id !== undefined) {
+    const registered = await registry.schema(selector.id)
+    return { subject: subjectOf(selector, registered.schema.name), registered }
   }
-  if (wish.given === undefined) {
-    const subject = subjectOf(wish, undefined)
-    return { subject, registered: await registry.version(subject, wish.version) }
+  if (selector.given === undefined) {
+    const subject = subjectOf(selector, undefined)
+    return { subject, registered: await registry.version(subject, selector.version) }
   }
-  const { format, text } = wish.given
+  const { format, text } = selector.given
   const source = { type: format === 'JSONSCHEMA' ? ('JSON' as const) : format, text }
-  const subject = subjectOf(wish, (await loadFormats()).parseSchema(source).name)
+  const subject = subjectOf(selector, (await loadFormats()).parseSchema(source).name)
   // Look the schema up first, because that does not require permission to register it.
   const registered = await registry
     .register(subject, source, { isLookUp: true })
@@ -178,12 +178,12 @@ async function find(
   return { subject, registered }
 }
 
-function subjectOf(wish: SchemaWish, recordName: string | undefined): string {
-  const { subject, strategy = 'TOPIC_NAME', topic, of } = wish
+function subjectOf(selector: SchemaSelector, recordName: string | undefined): string {
+  const { subject, strategy = 'TOPIC_NAME', topic, of } = selector
   if (subject !== undefined) return subject
   if (strategy === 'TOPIC_NAME') return `${topic}-${of}`
   if (recordName === undefined) {
-    refuse(400, `The ${strategy} strategy requires a named schema, given as schema or schema_id.`)
+    reject(400, `The ${strategy} strategy requires a named schema, given as schema or schema_id.`)
   }
   return strategy === 'RECORD_NAME' ? recordName : `${topic}-${recordName}`
 }
@@ -196,7 +196,7 @@ function formatOf(type: RegisteredSchema['schema']['type']): SchemaFormat {
  * Converts schema and registry errors to RestError. They are recognized by name, because the
  * formats are a separate bundle with its own classes.
  */
-function asRefusal(error: unknown): unknown {
+function toSchemaRestError(error: unknown): unknown {
   const { name, message, status } = error as Error & { readonly status?: number }
   if (name === 'InvalidSchema') return new RestError(42205, `The schema is invalid. ${message}`)
   if (name !== 'RegistryError') return error

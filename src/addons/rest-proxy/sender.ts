@@ -5,8 +5,8 @@ import type { Client } from '../../client/client.ts'
 import { hasCode } from '../../client/errors.ts'
 import { Producer, type ProducerRecord } from '../../client/producer.ts'
 import { RestError } from '../../net/rest/exchange.ts'
-import { isTopicName, refuse } from './call.ts'
-import { refusalOf, TRY_AGAIN } from './refusals.ts'
+import { isTopicName, reject } from './call.ts'
+import { toRestError, TRY_AGAIN } from './errors.ts'
 
 export type Sent = { readonly partition: number; readonly offset: number } | RestError
 
@@ -14,12 +14,12 @@ export type Sent = { readonly partition: number; readonly offset: number } | Res
  * The limit on the total size of unacknowledged records and of partially received records in
  * streaming requests.
  */
-export const MOST_WAITING_BYTES = 64 * 1024 * 1024
+export const MAX_PENDING_BYTES = 64 * 1024 * 1024
 export const DELIVERY_MS = 30_000
 /** The overhead counted for each pending record, in addition to its size. */
 const RECORD_BYTES = 256
 /** A producer keeps state for each topic, so it is replaced after this many topics. */
-const MOST_TOPICS = 1000
+const MAX_TOPICS_PER_PRODUCER = 1000
 const METADATA_MS = 10_000
 
 /** Limits the memory used by pending records. The whole proxy shares one budget. */
@@ -28,8 +28,8 @@ export class Budget {
 
   /** Reserves bytes, or throws RestError if that would exceed the limit. */
   take(bytes: number): void {
-    if (bytes > 0 && this.#bytes + bytes > MOST_WAITING_BYTES) {
-      refuse(429, 'Too many records are waiting to be sent to Kafka. Try again later.')
+    if (bytes > 0 && this.#bytes + bytes > MAX_PENDING_BYTES) {
+      reject(429, 'Too many records are waiting to be sent to Kafka. Try again later.')
     }
     this.#bytes += bytes
   }
@@ -39,7 +39,7 @@ export class Budget {
   }
 }
 
-interface Producing {
+interface ProducerState {
   readonly producer: Producer
   /**
    * A dedicated client, because a Produce request waits for replicas and blocks later requests on
@@ -55,9 +55,9 @@ interface Producing {
 export class Sender {
   readonly #client: Client
   readonly #budget: Budget
-  readonly #all = new Set<Producing>()
+  readonly #all = new Set<ProducerState>()
   /** The producer for new records. Older producers are closed when their last call completes. */
-  #current: Producing | undefined
+  #current: ProducerState | undefined
 
   constructor(client: Client, budget: Budget) {
     this.#client = client
@@ -69,12 +69,12 @@ export class Sender {
    * code `code` if it does not exist.
    */
   async prepare(topic: string, code: number): Promise<void> {
-    if (!isTopicName(topic)) refuse(code, `Invalid topic name '${topic}'.`)
+    if (!isTopicName(topic)) reject(code, `Invalid topic name '${topic}'.`)
     try {
       await this.#client.topicInService(topic, true)
     } catch (error) {
       if (hasCode(error, errors.UNKNOWN_TOPIC_OR_PARTITION)) {
-        refuse(code, `The topic ${topic} does not exist.`)
+        reject(code, `The topic ${topic} does not exist.`)
       }
       throw error
     }
@@ -89,7 +89,7 @@ export class Sender {
     this.#budget.take(sizes.reduce((sum, size) => sum + size, 0))
     const producing = (this.#current ??= this.#begin())
     producing.calls++
-    if (producing.topics.add(topic).size >= MOST_TOPICS) this.#current = undefined
+    if (producing.topics.add(topic).size >= MAX_TOPICS_PER_PRODUCER) this.#current = undefined
     const { clock } = this.#client
     return new Promise((resolve) => {
       const answers: (Sent | undefined)[] = records.map(() => undefined)
@@ -97,7 +97,7 @@ export class Sender {
       const finish = (): void => {
         left = -1
         alarm.cancel()
-        resolve(answers.map((answer) => answer ?? lateness(producing.trouble)))
+        resolve(answers.map((answer) => answer ?? deliveryTimeoutError(producing.trouble)))
         if (--producing.calls === 0 && producing !== this.#current) this.#end(producing)
       }
       const alarm = clock.at(clock.monotonic() + DELIVERY_MS, () => {
@@ -119,16 +119,22 @@ export class Sender {
     for (const producing of this.#all) this.#end(producing)
   }
 
-  #begin(): Producing {
+  #begin(): ProducerState {
     const client = this.#client.fork()
     const trouble = (error: Error | null): void => void (producing.trouble = error)
     const producer = new Producer({ client, trouble, metadataMaxAgeMs: METADATA_MS })
-    const producing: Producing = { producer, client, topics: new Set(), calls: 0, trouble: null }
+    const producing: ProducerState = {
+      producer,
+      client,
+      topics: new Set(),
+      calls: 0,
+      trouble: null,
+    }
     this.#all.add(producing)
     return producing
   }
 
-  #end(producing: Producing): void {
+  #end(producing: ProducerState): void {
     if (!this.#all.delete(producing)) return
     producing.producer.close()
     // The promise never rejects, and nothing needs to wait for the connections to close.
@@ -142,10 +148,10 @@ function sizeOf({ key, value, headers = [] }: ProducerRecord): number {
 }
 
 function failure(error: Error): RestError {
-  return refusalOf(error) ?? new RestError(500, error.message)
+  return toRestError(error) ?? new RestError(500, error.message)
 }
 
-function lateness(trouble: Error | null): RestError {
+function deliveryTimeoutError(trouble: Error | null): RestError {
   const why = trouble === null ? '' : ` (${trouble.message})`
   const late = `Kafka did not acknowledge the record within ${DELIVERY_MS / 1000} s${why}.`
   return new RestError(TRY_AGAIN, `${late} The record may still have been written.`)

@@ -3,7 +3,7 @@
 import type { Clock } from '../../../base/clock.ts'
 import { Client, type ClientOptions } from '../../client/client.ts'
 import type { RegistryOptions } from '../registry/serde/registry-client.ts'
-import { refuse } from './call.ts'
+import { reject } from './call.ts'
 import { type ProtobufJson, Schemas } from './schemas.ts'
 import { Budget, Sender } from './sender.ts'
 
@@ -21,7 +21,7 @@ export interface ProxyUser {
   access(): Access
 }
 
-export const MOST_SESSIONS = 256
+export const MAX_SESSIONS = 256
 /** A session is closed after this long without requests. */
 const SESSION_IDLE_MS = 300_000
 const CLIENT_ID = 'samsa-rest-proxy'
@@ -96,13 +96,13 @@ export class Sessions {
   of(user: ProxyUser): Session {
     let session = this.#byKey.get(user.key)
     this.#byKey.delete(user.key)
-    if (session === undefined && this.#byKey.size >= MOST_SESSIONS) {
+    if (session === undefined && this.#byKey.size >= MAX_SESSIONS) {
       const idle = [...this.#byKey].find(([, one]) => one.idleSince() < Infinity)
       this.#end(
         idle?.[0] ??
-          refuse(
+          reject(
             429,
-            `The proxy has reached its limit of ${MOST_SESSIONS} concurrent users. Try again later.`,
+            `The proxy has reached its limit of ${MAX_SESSIONS} concurrent users. Try again later.`,
           ),
       )
     }

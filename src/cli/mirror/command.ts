@@ -7,8 +7,8 @@ import { type Client, connectClient } from '../../client/client.ts'
 import type { BrokerConfig } from '../../config/load.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
 import { rejectUnsupported } from '../../config/supported.ts'
-import { MirrorMemory } from '../../addons/mirror/memory.ts'
-import { Mirror, type MirrorWishes } from '../../addons/mirror/mirror.ts'
+import { MirrorState } from '../../addons/mirror/state.ts'
+import { Mirror, type MirrorConfig } from '../../addons/mirror/mirror.ts'
 import { Source } from '../../addons/mirror/source.ts'
 import { createLogger, type Logger } from '../../../base/logger.ts'
 import { parseArguments } from '../arguments.ts'
@@ -35,11 +35,11 @@ export type LocalBroker = (
 interface Run {
   readonly context: CommandContext
   readonly options: MirrorArguments
-  readonly wishes: MirrorWishes
+  readonly wishes: MirrorConfig
   readonly config: BrokerConfig
   readonly log: Logger
   readonly source: Source
-  readonly memory: MirrorMemory
+  readonly memory: MirrorState
 }
 
 const CLIENT_ID = 'samsa-mirror'
@@ -59,7 +59,7 @@ export async function mirror(
   const bootstrap = bootstrapOf(options.from, '--from')
   const wishes = mirrorSettingsOf(options)
   const config = configurationOf(context, options)
-  const memory = new MirrorMemory(context.fs, options.memory ? undefined : config.metadataDirectory)
+  const memory = new MirrorState(context.fs, options.memory ? undefined : config.metadataDirectory)
   const { clock } = context
   const log = createLogger({ format: options.json ? 'json' : 'text', clock, write: context.log })
   const network = await withCommandConfig(context, options['command-config']).network()
@@ -189,11 +189,11 @@ async function copy(
   const { clock } = context
   const lines = new ProgressLines(clock, log, options.json)
   const parts = { clock, log, source, target, local, memory }
-  const running = new Mirror({ ...wishes, ...parts, progressed: (now) => lines.progressed(now) })
+  const running = new Mirror({ ...wishes, ...parts, onProgress: (now) => lines.progressed(now) })
   if (ended.aborted) running.stop()
   ended.addEventListener('abort', () => running.stop())
   const progress = await running.run()
-  const isWhole = wishes.isOnce && progress.hasArrived
+  const isWhole = wishes.isOnce && progress.hasInitialData
   lines.sum(isWhole ? 'Copied' : 'Stopped', progress)
   if (ended.reason === 'failure') return EXIT_FAILURE
   if (!options.json && !options.memory) {

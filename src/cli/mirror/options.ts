@@ -1,6 +1,6 @@
 // Declares the options of `samsa mirror` and converts them into the mirror's settings.
 import { usageFailure } from '../../config/start-failure.ts'
-import type { MirrorWishes } from '../../addons/mirror/mirror.ts'
+import type { MirrorConfig } from '../../addons/mirror/mirror.ts'
 import { Selection } from '../../addons/mirror/selection.ts'
 import type { Arguments, CommandDeclaration } from '../arguments.ts'
 import { CONFIGURATION_OPTIONS } from '../shared/configuration.ts'
@@ -99,7 +99,7 @@ const SIZE = { units: new Map(Object.entries(BYTES_OF)), examples: '500KB, 100MB
 /**
  * Validates the options and returns the mirror's settings. Throws StartFailure with exit code 2.
  */
-export function mirrorSettingsOf(options: MirrorArguments): MirrorWishes {
+export function mirrorSettingsOf(options: MirrorArguments): MirrorConfig {
   if (options['no-groups'] && options.group.length > 0) {
     throw usageFailure('--group and --no-groups cannot be used together.')
   }

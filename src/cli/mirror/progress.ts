@@ -25,7 +25,7 @@ export class ProgressLines {
   }
 
   progressed(progress: Progress): void {
-    const { records, bytes, lag, hasArrived } = progress
+    const { records, bytes, lag, hasInitialData: hasArrived } = progress
     const now = this.#clock.monotonic()
     this.#reportStall(progress, now)
     const last = this.#last

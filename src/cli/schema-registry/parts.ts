@@ -3,7 +3,7 @@
 import path from 'node:path'
 import type { ClientOptions } from '../../client/client.ts'
 import {
-  ExaminerThread,
+  SchemaWorker,
   KafkaStore,
   openRegistryPort,
   Registry,
@@ -48,6 +48,6 @@ export function startRegistry(
 ): { readonly registry: Registry; readonly store: KafkaStore } {
   const own = { clock, clientId: REGISTRY_CLIENT_ID, requestTimeoutMs: REQUEST_TIMEOUT_MS }
   const store = new KafkaStore({ ...options, client: { ...toCluster, ...own } })
-  const examiner = new ExaminerThread(path.join(builtFiles(), 'formats.cjs'), clock)
+  const examiner = new SchemaWorker(path.join(builtFiles(), 'formats.cjs'), clock)
   return { registry: new Registry(store, examiner, version()), store }
 }

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { committedOffsets, describeGroup } from '../../../src/client/index.ts'
-import { MOST_WAITING_CALLS } from '../../../src/addons/rest-proxy/instance.ts'
-import { MOST_INSTANCES } from '../../../src/addons/rest-proxy/instances.ts'
+import { MAX_PENDING_CALLS } from '../../../src/addons/rest-proxy/instance.ts'
+import { MAX_INSTANCES } from '../../../src/addons/rest-proxy/instances.ts'
 import type { Socket } from '../../../src/net/network.ts'
 import { halfCloser } from '../../net/rest/played.ts'
 import { base64, proxied, PROXY, typeOf } from './harness.ts'
@@ -84,7 +84,7 @@ describe('a consumer instance', () => {
   test('is subject to limits on the number of instances and of waiting requests', async () => {
     const { ask, begin, play, instance, proxy } = await start()
     const url = await instance({}, 't')
-    const asked = Array.from({ length: MOST_WAITING_CALLS + 1 }, () => begin(`GET ${url}/records`))
+    const asked = Array.from({ length: MAX_PENDING_CALLS + 1 }, () => begin(`GET ${url}/records`))
     expect((await play(Promise.race(asked))).status).toBe(429)
     expect(await ask(`DELETE ${url}`)).toBe(204)
     const statuses = (await play(Promise.all(asked))).map(({ status }) => status)
@@ -93,7 +93,7 @@ describe('a consumer instance', () => {
     const user = { name: 'a', key: 'a', access }
     const request = { method: 'POST', target: '', path: ['consumers', 'g'], headers: {}, user }
     const whole = { ...request, query: new URLSearchParams(), body: Buffer.alloc(0) }
-    for (let i = 0; i < MOST_INSTANCES; i++) await proxy.serve(whole, 'http')
+    for (let i = 0; i < MAX_INSTANCES; i++) await proxy.serve(whole, 'http')
     expect(await ask('POST /consumers/g')).toBe(429)
   })
 

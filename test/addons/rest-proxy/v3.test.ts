@@ -1,6 +1,6 @@
 import { request } from 'node:http'
 import { describe, expect, test } from 'vitest'
-import { Budget, MOST_WAITING_BYTES } from '../../../src/addons/rest-proxy/sender.ts'
+import { Budget, MAX_PENDING_BYTES } from '../../../src/addons/rest-proxy/sender.ts'
 import { ObjectSplitter } from '../../../src/addons/rest-proxy/v3/object-splitter.ts'
 import { SocketStream } from '../../../src/net/rest/socket-stream.ts'
 import { base64, PROXY, proxied } from './harness.ts'
@@ -248,7 +248,7 @@ describe('records', () => {
 
   test('limits the bytes that are waiting for Kafka', () => {
     const budget = new Budget()
-    budget.take(MOST_WAITING_BYTES)
+    budget.take(MAX_PENDING_BYTES)
     expect(() => budget.take(1)).toThrow('Too many')
     budget.give(1)
     budget.take(1)

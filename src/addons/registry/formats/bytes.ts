@@ -1,7 +1,7 @@
 // Helpers shared by the Avro and Protobuf binary encodings: varints, lossless conversion of numbers
 // to and from JSON, and the error for a record that does not match its schema.
 import { describeJson, type Json, JsonNumber } from './json.ts'
-import { MAX_NESTING, shortened } from './refusal.ts'
+import { MAX_NESTING, shortened } from './errors.ts'
 
 /**
  * The maximum number of values in one record. Without a limit, a few bytes could expand to billions
@@ -18,7 +18,7 @@ export class InvalidRecord extends Error {
  * Tracks the current field path while a record is read or written, and limits the nesting depth and
  * number of values.
  */
-export class Walk {
+export class RecordCursor {
   readonly #path: (string | number)[]
   #values = 0
 
@@ -57,15 +57,15 @@ export class Walk {
   }
 
   /** Returns an error message that consists of the current path followed by the given text. */
-  sentence(says: string): string {
+  describe(detail: string): string {
     const [root, ...steps] = this.#path
     const step = (each: string | number) =>
       typeof each === 'number' ? `[${each}]` : `.${shortened(each)}`
-    return `${root}${steps.map(step).join('')} ${says}.`
+    return `${root}${steps.map(step).join('')} ${detail}.`
   }
 
-  fail(says: string): never {
-    throw new InvalidRecord(this.sentence(says))
+  fail(detail: string): never {
+    throw new InvalidRecord(this.describe(detail))
   }
 
   expected(what: string, found: Json | undefined): never {
@@ -80,11 +80,11 @@ export class Walk {
 export class ByteReader {
   readonly bytes: Buffer
   at = 0
-  readonly #walk: Walk
+  readonly #cursor: RecordCursor
 
-  constructor(bytes: Uint8Array, walk: Walk) {
+  constructor(bytes: Uint8Array, cursor: RecordCursor) {
     this.bytes = asBuffer(bytes)
-    this.#walk = walk
+    this.#cursor = cursor
   }
 
   get left(): number {
@@ -95,12 +95,12 @@ export class ByteReader {
   varint(): bigint {
     let value = 0n
     for (let shift = 0n; shift < 70n; shift += 7n) {
-      const byte = this.bytes[this.at++] ?? this.#walk.fail('is truncated')
+      const byte = this.bytes[this.at++] ?? this.#cursor.fail('is truncated')
       if (byte < 0x80 && shift === 0n) return BigInt(byte)
       value |= BigInt(byte & 0x7f) << shift
       if (byte < 0x80) return BigInt.asUintN(64, value)
     }
-    this.#walk.fail('contains a varint longer than 10 bytes')
+    this.#cursor.fail('contains a varint longer than 10 bytes')
   }
 
   zigzag(): bigint {
@@ -110,7 +110,7 @@ export class ByteReader {
 
   /** Reads `length` bytes and returns a view of them without copying. */
   take(length: number): Buffer {
-    if (length < 0 || length > this.left) this.#walk.fail('is truncated')
+    if (length < 0 || length > this.left) this.#cursor.fail('is truncated')
     this.at += length
     return this.bytes.subarray(this.at - length, this.at)
   }

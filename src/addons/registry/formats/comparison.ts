@@ -12,7 +12,7 @@ export interface Incompatibility {
 }
 
 /** The names of the two schemas in messages, such as "the new schema" and "version 3". */
-export interface Sides {
+export interface ComparisonLabels {
   readonly reader: string
   readonly writer: string
   /**
@@ -34,7 +34,7 @@ export class ComparisonTooLarge extends Error {
   override readonly name = 'ComparisonTooLarge'
 }
 
-export class Effort {
+export class WorkBudget {
   #steps = 0
   #depth = 0
 
@@ -62,7 +62,7 @@ export interface Finding {
   readonly code: string
   readonly path: string
   /** The rest of the message, which follows the path. */
-  readonly says: string
+  readonly detail: string
 }
 
 /** Adds the findings of a nested type to those of its parent, prefixing their paths with `step`. */
@@ -74,9 +74,9 @@ export function addBelow(whole: Finding[], step: string, part: readonly Finding[
 }
 
 export function asIncompatibilities(root: string, found: readonly Finding[]): Incompatibility[] {
-  return found.slice(0, MAX_REASONS).map(({ code, path: below, says }) => {
+  return found.slice(0, MAX_REASONS).map(({ code, path: below, detail }) => {
     const whole = root + below
     const path = whole.length > MAX_PATH_LENGTH ? `...${whole.slice(-MAX_PATH_LENGTH)}` : whole
-    return { code, path, message: `${path} ${says}.` }
+    return { code, path, message: `${path} ${detail}.` }
   })
 }

@@ -6,7 +6,7 @@ import { avroIncompatibilities } from './avro/compatibility.ts'
 import { type AvroSchema, isNamed, parseAvro } from './avro/schema.ts'
 import { avroText } from './avro/text.ts'
 import { InvalidRecord } from './bytes.ts'
-import { ComparisonTooLarge, type Incompatibility, type Sides } from './comparison.ts'
+import { ComparisonTooLarge, type Incompatibility, type ComparisonLabels } from './comparison.ts'
 import { jsonText } from './json.ts'
 import { jsonIncompatibilities } from './json-schema/compatibility.ts'
 import { JsonSchema } from './json-schema/document.ts'
@@ -15,9 +15,9 @@ import { descriptorOf, readDescriptor, schemaOfDescriptor } from './protobuf/des
 import { ProtoSchema } from './protobuf/link.ts'
 import { parseProto } from './protobuf/syntax.ts'
 import { protoText } from './protobuf/text.ts'
-import { InvalidSchema, MAX_REFERENCES, MAX_SCHEMA_LENGTH, MAX_TOTAL_LENGTH } from './refusal.ts'
+import { InvalidSchema, MAX_REFERENCES, MAX_SCHEMA_LENGTH, MAX_TOTAL_LENGTH } from './errors.ts'
 
-export type { Incompatibility, Sides }
+export type { Incompatibility, ComparisonLabels }
 export { InvalidSchema, MAX_REFERENCES, MAX_SCHEMA_LENGTH, MAX_TOTAL_LENGTH }
 
 export const SCHEMA_TYPES = ['JSON', 'PROTOBUF', 'AVRO'] as const
@@ -93,7 +93,7 @@ export function parseSchema(source: SchemaSource, { isNew = false }: ParseOption
 export function incompatibilities(
   reader: Schema,
   writer: Schema,
-  sides: Sides = { reader: "the reader's schema", writer: "the writer's schema" },
+  sides: ComparisonLabels = { reader: "the reader's schema", writer: "the writer's schema" },
 ): Incompatibility[] {
   try {
     if (reader.type === 'AVRO' && writer.type === 'AVRO') {

@@ -1,6 +1,6 @@
 // A lossless JSON parser and serializer. Numbers keep their original text, properties keep their
 // order (JavaScript objects move "1" to the front), and `__proto__` is an ordinary property name.
-import { MAX_NESTING, quoted } from './refusal.ts'
+import { MAX_NESTING, quoted } from './errors.ts'
 
 export type Json = null | boolean | string | JsonNumber | Json[] | JsonObject
 export type JsonObject = Map<string, Json>
@@ -28,19 +28,19 @@ export function parseJson(text: string, { hasComments = false } = {}): Json {
   return value
 }
 
-export interface Spelling {
+export interface JsonTextOptions {
   readonly isSorted?: boolean
   readonly number?: (number: JsonNumber) => string
 }
 
 /** Serializes a value without whitespace. */
-export function jsonText(value: Json, spelling: Spelling = {}): string {
-  if (value instanceof JsonNumber) return spelling.number?.(value) ?? value.text
-  if (Array.isArray(value)) return `[${value.map((each) => jsonText(each, spelling)).join(',')}]`
+export function jsonText(value: Json, options: JsonTextOptions = {}): string {
+  if (value instanceof JsonNumber) return options.number?.(value) ?? value.text
+  if (Array.isArray(value)) return `[${value.map((each) => jsonText(each, options)).join(',')}]`
   if (!(value instanceof Map)) return JSON.stringify(value)
   const names = [...value.keys()]
-  if (spelling.isSorted === true) names.sort()
-  const member = (name: string) => `${JSON.stringify(name)}:${jsonText(value.get(name)!, spelling)}`
+  if (options.isSorted === true) names.sort()
+  const member = (name: string) => `${JSON.stringify(name)}:${jsonText(value.get(name)!, options)}`
   return `{${names.map(member).join(',')}}`
 }
 
@@ -54,7 +54,7 @@ export function describeJson(value: Json | undefined): string {
 }
 
 /** Describes a position in the text, such as "line 2, column 7". */
-export function placeIn(text: string, at: number): string {
+export function describePosition(text: string, at: number): string {
   const before = text.slice(0, at)
   return `line ${before.split('\n').length}, column ${at - before.lastIndexOf('\n')}`
 }
@@ -105,7 +105,7 @@ class Parser {
   }
 
   fail(expected: string): never {
-    throw new SyntaxError(`expected ${expected} at ${placeIn(this.#text, this.#at)}`)
+    throw new SyntaxError(`expected ${expected} at ${describePosition(this.#text, this.#at)}`)
   }
 
   #skipComment(): boolean {

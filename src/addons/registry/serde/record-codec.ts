@@ -1,16 +1,20 @@
 // Converts a record's payload, without Confluent's wire format prefix, to and from JSON. The schema
 // comes from a registry or from a user's file.
 import { decodeAvro } from '../formats/avro/decoder.ts'
-import { type AvroSpelling, encodeAvro } from '../formats/avro/encoder.ts'
+import { type AvroJsonOptions, encodeAvro } from '../formats/avro/encoder.ts'
 import { asBuffer, InvalidRecord } from '../formats/bytes.ts'
 import { InvalidSchema, MAX_TOTAL_LENGTH, parseSchema, type Schema } from '../formats/format.ts'
 import { validateJson } from '../formats/json-schema/validation.ts'
 import { type Json, jsonText, parseJson } from '../formats/json.ts'
-import { decodeProtobuf, encodeProtobuf, type ProtobufSpelling } from '../formats/protobuf/codec.ts'
+import {
+  decodeProtobuf,
+  encodeProtobuf,
+  type ProtobufJsonOptions,
+} from '../formats/protobuf/codec.ts'
 import { readDescriptorSet } from '../formats/protobuf/descriptor.ts'
 import { type MessageType, ProtoSchema } from '../formats/protobuf/link.ts'
 import type { Container } from '../formats/protobuf/syntax.ts'
-import { quoted, shortened } from '../formats/refusal.ts'
+import { quoted, shortened } from '../formats/errors.ts'
 
 /**
  * Converts between payload bytes and JSON text. Both methods throw InvalidRecord with a message
@@ -58,7 +62,7 @@ export function messagesOfFile(bytes: Uint8Array): string[] {
   return protobufOf(bytes).messages.map(({ type }) => type.fullName)
 }
 
-export interface CodecOptions extends AvroSpelling {
+export interface CodecOptions extends AvroJsonOptions {
   /** The Avro reader schema. Decoded records have the fields of this schema. */
   readonly reader?: Schema | undefined
 }
@@ -89,7 +93,7 @@ export function valueCodec(schema: Schema, options: CodecOptions = {}): ValueCod
 export function messageCodec(
   schema: ProtoSchema,
   type: MessageType,
-  spelling: ProtobufSpelling = {},
+  spelling: ProtobufJsonOptions = {},
 ): ValueCodec {
   return {
     name: type.fullName,
@@ -106,7 +110,7 @@ export function readJson(text: string): Json {
   }
 }
 
-export interface PlacedMessage {
+export interface IndexedMessage {
   readonly type: MessageType
   /**
    * The message indexes of Confluent's wire format: the message's position at each nesting level,
@@ -120,7 +124,7 @@ export function messagesOf(
   schema: ProtoSchema,
   container: Container = schema.file,
   above: number[] = [],
-): PlacedMessage[] {
+): IndexedMessage[] {
   return container.messages.flatMap((message, index) => {
     const placed = { type: schema.typeOf(message), indexes: [...above, index] }
     return placed.type.isMapEntry ? [] : [placed, ...messagesOf(schema, message, placed.indexes)]
@@ -128,9 +132,9 @@ export function messagesOf(
 }
 
 export function chooseMessage(
-  all: readonly PlacedMessage[],
+  all: readonly IndexedMessage[],
   name: string | undefined,
-): PlacedMessage {
+): IndexedMessage {
   if (all.length === 0) throw new InvalidSchema('The Protobuf schema defines no message.')
   if (name === undefined) return all[0]!
   const exact = all.find(({ type }) => type.fullName === name.replace(/^\./, ''))
@@ -152,7 +156,7 @@ function textCodec(codec: ValueCodec): RecordCodec {
   }
 }
 
-function protobufOf(bytes: Uint8Array): { schema: ProtoSchema; messages: PlacedMessage[] } {
+function protobufOf(bytes: Uint8Array): { schema: ProtoSchema; messages: IndexedMessage[] } {
   if (bytes.length > MAX_TOTAL_LENGTH)
     throw new InvalidSchema(`The file has more than ${MAX_TOTAL_LENGTH} bytes.`)
   // A descriptor has control characters in its tags and lengths, and a text has none.

@@ -14,7 +14,7 @@ import {
 } from '../formats/format.ts'
 import { parseProto } from '../formats/protobuf/syntax.ts'
 import { wellKnownFile } from '../formats/protobuf/well-known.ts'
-import { shortened } from '../formats/refusal.ts'
+import { shortened } from '../formats/errors.ts'
 import type { SchemaKey } from './wire.ts'
 
 export interface RegistryOptions {
@@ -90,7 +90,7 @@ interface Entry {
   length: number
 }
 
-interface Answer {
+interface SchemaResponse {
   readonly id?: unknown
   readonly version?: unknown
   readonly schema: string
@@ -123,7 +123,7 @@ export class RegistryClient {
       typeof key === 'number' ? `/schemas/ids/${key}` : `/schemas/guids/${encodeURIComponent(key)}`
     const entry: Entry = {
       length: 0,
-      pending: this.#answer('GET', path)
+      pending: this.#fetchSchema('GET', path)
         .then((answer) => this.#parsed(answer))
         .then(
           ({ id, schema, length }) => {
@@ -154,13 +154,13 @@ export class RegistryClient {
 
   async version(subject: string, version: number | 'latest' = 'latest'): Promise<RegisteredSchema> {
     const { id, schema } = await this.#parsed(
-      await this.#answer('GET', `${pathOf(subject)}/versions/${version}`),
+      await this.#fetchSchema('GET', `${pathOf(subject)}/versions/${version}`),
     )
     return { id, schema }
   }
 
   async latestVersion(subject: string): Promise<number> {
-    return Number((await this.#answer('GET', `${pathOf(subject)}/versions/latest`)).version)
+    return Number((await this.#fetchSchema('GET', `${pathOf(subject)}/versions/latest`)).version)
   }
 
   async subjects(): Promise<string[]> {
@@ -191,8 +191,8 @@ export class RegistryClient {
     const { type, text, references = await this.importsOf(given) } = given
     const body = { schema: text, ...(type !== 'AVRO' && { schemaType: type }), references }
     const answer = await this.#call('POST', pathOf(subject) + (isLookUp ? '' : '/versions'), body)
-    const id = (answer as Answer | null)?.id
-    if (typeof id !== 'number') throw this.#strange()
+    const id = (answer as SchemaResponse | null)?.id
+    if (typeof id !== 'number') throw this.#unexpectedResponse()
     return this.schema(id)
   }
 
@@ -235,7 +235,7 @@ export class RegistryClient {
     }
   }
 
-  async #parsed(answer: Answer): Promise<RegisteredSchema & { length: number }> {
+  async #parsed(answer: SchemaResponse): Promise<RegisteredSchema & { length: number }> {
     const type = SCHEMA_TYPES.find((each) => each === (answer.schemaType ?? 'AVRO'))
     if (type === undefined)
       throw new InvalidSchema(
@@ -244,7 +244,7 @@ export class RegistryClient {
     const references: ResolvedReference[] = []
     const seen = new Set<string>()
     let length = answer.schema.length
-    const follow = async (from: Answer): Promise<void> => {
+    const follow = async (from: SchemaResponse): Promise<void> => {
       for (const { name, subject, version } of from.references ?? []) {
         if (seen.has(name)) continue
         if (seen.add(name).size > MAX_REFERENCES || length > MAX_TOTAL_LENGTH) {
@@ -255,7 +255,7 @@ export class RegistryClient {
         }
         // The referenced version may have been soft-deleted since.
         const path = `${pathOf(subject)}/versions/${encodeURIComponent(version)}?deleted=true`
-        const referred = await this.#answer('GET', path)
+        const referred = await this.#fetchSchema('GET', path)
         length += referred.schema.length
         await follow(referred)
         references.push({ name, text: referred.schema })
@@ -266,8 +266,8 @@ export class RegistryClient {
     return { id, length, schema: parseSchema({ type, text: answer.schema, references }) }
   }
 
-  async #answer(method: string, path: string): Promise<Answer> {
-    const answer = (await this.#call(method, path)) as Partial<Answer> | null
+  async #fetchSchema(method: string, path: string): Promise<SchemaResponse> {
+    const answer = (await this.#call(method, path)) as Partial<SchemaResponse> | null
     const references: unknown = answer?.references ?? []
     const isReference = (each: Partial<SchemaReference> | null) =>
       typeof each?.name === 'string' && typeof each.subject === 'string'
@@ -276,14 +276,14 @@ export class RegistryClient {
       !Array.isArray(references) ||
       !references.every(isReference)
     ) {
-      throw this.#strange()
+      throw this.#unexpectedResponse()
     }
-    return answer as Answer
+    return answer as SchemaResponse
   }
 
   async #list(path: string): Promise<unknown[]> {
     const list = await this.#call('GET', path)
-    if (!Array.isArray(list)) throw this.#strange()
+    if (!Array.isArray(list)) throw this.#unexpectedResponse()
     return list as unknown[]
   }
 
@@ -353,7 +353,7 @@ export class RegistryClient {
     )
   }
 
-  #strange(): RegistryError {
+  #unexpectedResponse(): RegistryError {
     return new RegistryError(
       `Unexpected response from ${this.#urls[0]!.origin}. Check that the URL points to a ` +
         'schema registry.',

@@ -1,10 +1,10 @@
 // Converts records in Confluent's wire format to and from JSON, using schemas from a registry. In a
 // Protobuf record, the schema ID is followed by indexes that identify the message type.
-import type { AvroSpelling } from '../formats/avro/encoder.ts'
-import { ByteReader, ByteWriter, InvalidRecord, Walk } from '../formats/bytes.ts'
+import type { AvroJsonOptions } from '../formats/avro/encoder.ts'
+import { ByteReader, ByteWriter, InvalidRecord, RecordCursor } from '../formats/bytes.ts'
 import type { Schema, SchemaType } from '../formats/format.ts'
 import { type Json, jsonText } from '../formats/json.ts'
-import type { ProtobufSpelling } from '../formats/protobuf/codec.ts'
+import type { ProtobufJsonOptions } from '../formats/protobuf/codec.ts'
 import type { ProtoSchema } from '../formats/protobuf/link.ts'
 import type { Container, Message } from '../formats/protobuf/syntax.ts'
 import type { CodecOptions, ValueCodec } from './record-codec.ts'
@@ -28,8 +28,8 @@ export interface RecordWriter {
   encode(json: string): Buffer
 }
 
-export interface RecordOptions extends AvroSpelling {
-  readonly protobuf?: ProtobufSpelling
+export interface RecordOptions extends AvroJsonOptions {
+  readonly protobuf?: ProtobufJsonOptions
   /**
    * The value of a top-level Avro "bytes" schema is preceded by its length, as earlier releases
    * wrote it. This is never guessed: a correct value can start with the same bytes.
@@ -92,7 +92,10 @@ export function decodeFramed(
   bytes: Uint8Array,
   options: CodecOptions & RecordOptions & { readonly header?: Uint8Array | null | undefined },
 ): { name: string | undefined; value: Json } {
-  const prefix = new ByteReader(options.header ?? bytes, new Walk("The record's schema ID prefix"))
+  const prefix = new ByteReader(
+    options.header ?? bytes,
+    new RecordCursor("The record's schema ID prefix"),
+  )
   prefix.take(prefixLength(schemaKeyOf(bytes, options.header)!))
   const codec =
     schema.type === 'PROTOBUF'
@@ -135,7 +138,7 @@ function payloadCodec(schema: Schema, options: CodecOptions & RecordOptions): Va
       return codec.decode(writer.finish())
     },
     encode(json) {
-      const reader = new ByteReader(codec.encode(json), new Walk('The value'))
+      const reader = new ByteReader(codec.encode(json), new RecordCursor('The value'))
       return reader.take(Number(reader.zigzag()))
     },
   }
@@ -148,7 +151,7 @@ function payloadCodec(schema: Schema, options: CodecOptions & RecordOptions): Va
 function indexedCodec(
   schema: ProtoSchema,
   prefix: ByteReader,
-  spelling?: ProtobufSpelling,
+  spelling?: ProtobufJsonOptions,
 ): ValueCodec {
   const count = Number(prefix.zigzag())
   let container: Container | undefined = count === 0 ? schema.file.messages[0] : schema.file

@@ -2,21 +2,21 @@
 import type { TopicPartition } from '../../../client/topic-partition.ts'
 import { HALF_CLOSED } from '../../../net/http-messages.ts'
 import { json, RestError, type RestRequest, type ServedReply } from '../../../net/rest/exchange.ts'
-import { type Call, isTopicName, NO_CONTENT, refuse, type Route, type Routes } from '../call.ts'
+import { type Call, isTopicName, NO_CONTENT, reject, type Route, type Routes } from '../call.ts'
 import { Fields } from '../fields.ts'
 import type { Instance, InstanceSettings } from '../instance.ts'
 import { hasSchema, timeIn } from '../payloads.ts'
 import { formatsIn, mediaTypeOf, V2_FORMATS } from './media-types.ts'
 
-type Asked = RestRequest<unknown>
+type ConsumerRequest = RestRequest<unknown>
 
 const WAIT_MS = 1000
-export const MOST_WAIT_MS = 60_000
-const MOST_NAME_LENGTH = 1000
+export const MAX_WAIT_MS = 60_000
+const MAX_NAME_LENGTH = 1000
 /** The maximum number of topics or partitions in one request. */
-const MOST_LISTED = 10_000
-const MOST_FETCH_MIN_BYTES = 10_000_000
-const MOST_OFFSET = Number.MAX_SAFE_INTEGER - 1
+const MAX_LISTED = 10_000
+const MAX_FETCH_MIN_BYTES = 10_000_000
+const MAX_OFFSET = Number.MAX_SAFE_INTEGER - 1
 const AT = '/consumers/{group}/instances/{name}'
 
 export const CONSUMER_ROUTES: Routes = {
@@ -25,46 +25,48 @@ export const CONSUMER_ROUTES: Routes = {
     await instances.delete(session, group, name)
     return NO_CONTENT
   },
-  [`POST ${AT}/subscription`]: changing(subscribe),
-  [`GET ${AT}/subscription`]: asking(async (instance) =>
+  [`POST ${AT}/subscription`]: updateRoute(subscribe),
+  [`GET ${AT}/subscription`]: instanceRoute(async (instance) =>
     json({ topics: await instance.subscribed() }),
   ),
-  [`DELETE ${AT}/subscription`]: asking((instance) =>
+  [`DELETE ${AT}/subscription`]: instanceRoute((instance) =>
     instance.unsubscribe().then(() => NO_CONTENT),
   ),
-  [`POST ${AT}/assignments`]: changing((instance, body) => instance.assign(partitionsIn(body))),
-  [`GET ${AT}/assignments`]: asking(({ consumer }) =>
+  [`POST ${AT}/assignments`]: updateRoute((instance, body) => instance.assign(partitionsIn(body))),
+  [`GET ${AT}/assignments`]: instanceRoute(({ consumer }) =>
     json({
       partitions: consumer.assignment().map(({ topic, partition }) => ({ topic, partition })),
     }),
   ),
-  [`POST ${AT}/positions`]: changing(seek),
-  [`POST ${AT}/positions/beginning`]: seeking('earliest'),
-  [`POST ${AT}/positions/end`]: seeking('latest'),
-  [`POST ${AT}/offsets`]: asking(commit),
-  [`GET ${AT}/offsets`]: asking(committed),
-  [`GET ${AT}/records`]: asking(read),
+  [`POST ${AT}/positions`]: updateRoute(seek),
+  [`POST ${AT}/positions/beginning`]: seekRoute('earliest'),
+  [`POST ${AT}/positions/end`]: seekRoute('latest'),
+  [`POST ${AT}/offsets`]: instanceRoute(commit),
+  [`GET ${AT}/offsets`]: instanceRoute(committed),
+  [`GET ${AT}/records`]: instanceRoute(read),
 }
 
-function asking(
-  serve: (instance: Instance, request: Asked) => ServedReply | Promise<ServedReply>,
+function instanceRoute(
+  serve: (instance: Instance, request: ConsumerRequest) => ServedReply | Promise<ServedReply>,
 ): Route {
   return ({ instances, session, request }, group, name) => {
     const instance = instances.find(session, group, name)
-    return instance.inTurn(() => serve(instance, request))
+    return instance.enqueue(() => serve(instance, request))
   }
 }
 
-function changing(change: (instance: Instance, body: Fields) => Promise<void>): Route {
-  return asking((instance, { body }) => change(instance, Fields.of(body)).then(() => NO_CONTENT))
+function updateRoute(change: (instance: Instance, body: Fields) => Promise<void>): Route {
+  return instanceRoute((instance, { body }) =>
+    change(instance, Fields.of(body)).then(() => NO_CONTENT),
+  )
 }
 
 /**
  * Returns a route that seeks to the start or end. An empty partition list means all assigned
  * partitions.
  */
-function seeking(to: 'earliest' | 'latest'): Route {
-  return changing((instance, body) => {
+function seekRoute(to: 'earliest' | 'latest'): Route {
+  return updateRoute((instance, body) => {
     const named = partitionsIn(body)
     const partitions = named.length > 0 ? named : instance.consumer.assignment()
     return instance.seek(partitions.map((one) => ({ ...one, to })))
@@ -75,15 +77,15 @@ function create({ request, instances, session, base }: Call, group: string): Ser
   const body = Fields.ofAny(request.body) ?? Fields.of(Buffer.from('{}'))
   const settings = settingsIn(body, group)
   const wanted = body.text('id') ?? body.text('name')
-  if (wanted === '' || Math.max(group.length, wanted?.length ?? 0) > MOST_NAME_LENGTH) {
-    refuse(
+  if (wanted === '' || Math.max(group.length, wanted?.length ?? 0) > MAX_NAME_LENGTH) {
+    reject(
       42204,
-      `The group name and the instance name must each have 1 to ${MOST_NAME_LENGTH} characters.`,
+      `The group name and the instance name must each have 1 to ${MAX_NAME_LENGTH} characters.`,
     )
   }
   // Replace lone surrogates, which cannot be encoded in a URL.
   const named = wanted && Buffer.from(wanted).toString()
-  if (hasSchema(settings.format)) session.schemas.needRegistry()
+  if (hasSchema(settings.format)) session.schemas.requireRegistry()
   const name = instances.create(session, named, settings)
   const path = `consumers/${encodeURIComponent(group)}/instances/${encodeURIComponent(name)}`
   return json({ instance_id: name, base_uri: `${base}/${path}` })
@@ -91,15 +93,15 @@ function create({ request, instances, session, base }: Call, group: string): Ser
 
 function settingsIn(body: Fields, group: string): InstanceSettings {
   const [reset, commits] = ['auto.offset.reset', 'auto.commit.enable']
-  const [least, wait] = ['fetch.min.bytes', 'consumer.request.timeout.ms']
+  const [min, wait] = ['fetch.min.bytes', 'consumer.request.timeout.ms']
   try {
-    body.only('name', 'id', 'format', reset, commits, least, wait)
+    body.only('name', 'id', 'format', reset, commits, min, wait)
     return {
       group,
       format: body.word('format', V2_FORMATS) ?? 'BINARY',
       reset: body.word(reset, ['earliest', 'latest', 'none']) ?? 'latest',
-      commitsItself: body.flag(commits) ?? true,
-      fetchMinBytes: Math.max(body.integer(least, -1, MOST_FETCH_MIN_BYTES) ?? 1, 1),
+      autoCommit: body.flag(commits) ?? true,
+      fetchMinBytes: Math.max(body.integer(min, -1, MAX_FETCH_MIN_BYTES) ?? 1, 1),
       waitMs: body.integer(wait),
     }
   } catch (error) {
@@ -111,40 +113,40 @@ async function subscribe(instance: Instance, body: Fields): Promise<void> {
   const topics = body.list('topics', topicIn)
   const pattern = body.text('topic_pattern')
   if (topics !== undefined && pattern !== undefined) {
-    refuse(40903, 'A subscription must specify either topics or topic_pattern, not both.')
+    reject(40903, 'A subscription must specify either topics or topic_pattern, not both.')
   }
   if (pattern !== undefined) instance.subscribeToPattern(pattern)
-  else await instance.subscribe(few([...new Set(topics ?? body.missing('topics'))]))
+  else await instance.subscribe(checkListSize([...new Set(topics ?? body.missing('topics'))]))
 }
 
 function seek(instance: Instance, body: Fields): Promise<void> {
   body.only('offsets', 'timestamps')
   const offsets = (body.objects('offsets') ?? []).map((one) => {
-    return { ...partitionIn(one), to: one.needInteger('offset', 0, MOST_OFFSET) }
+    return { ...partitionIn(one), to: one.requireInteger('offset', 0, MAX_OFFSET) }
   })
   const times = (body.objects('timestamps') ?? []).map((one) => {
     const timestamp = timeIn(one, 'timestamp') ?? one.missing('timestamp')
     return { ...partitionIn(one), to: { timestamp } }
   })
-  return instance.seek(few([...offsets, ...times]))
+  return instance.seek(checkListSize([...offsets, ...times]))
 }
 
 /**
  * Commits offsets. The request gives the offset of the last processed record, and Kafka stores that
  * offset plus one. Without offsets, the current positions are committed.
  */
-async function commit({ consumer }: Instance, request: Asked): Promise<ServedReply> {
+async function commit({ consumer }: Instance, request: ConsumerRequest): Promise<ServedReply> {
   const given = Fields.ofAny(request.body)?.only('offsets').objects('offsets')
   const offsets = given?.map((one) => ({
     ...partitionIn(one),
-    offset: one.needInteger('offset', 0, MOST_OFFSET) + 1,
+    offset: one.requireInteger('offset', 0, MAX_OFFSET) + 1,
     metadata: one.text('metadata') ?? '',
   }))
-  await consumer.commit(offsets && few(offsets))
+  await consumer.commit(offsets && checkListSize(offsets))
   return json([])
 }
 
-async function committed({ consumer }: Instance, request: Asked): Promise<ServedReply> {
+async function committed({ consumer }: Instance, request: ConsumerRequest): Promise<ServedReply> {
   const body = Fields.ofAny(request.body)
   // Many HTTP libraries cannot send a body with GET.
   const partitions = body === undefined ? consumer.assignment() : partitionsIn(body)
@@ -155,12 +157,12 @@ async function committed({ consumer }: Instance, request: Asked): Promise<Served
   return json({ offsets })
 }
 
-async function read(instance: Instance, request: Asked): Promise<ServedReply> {
+async function read(instance: Instance, request: ConsumerRequest): Promise<ServedReply> {
   const { format, waitMs } = instance.settings
   const type = mediaTypeOf(format)
   const accepted = formatsIn(request.headers.accept)
   if (accepted.length > 0 && !accepted.includes(format)) {
-    refuse(
+    reject(
       40601,
       `The Accept header does not match the consumer instance's format. Use Accept: ${type}.`,
     )
@@ -168,37 +170,37 @@ async function read(instance: Instance, request: Asked): Promise<ServedReply> {
   // A HEAD response has no body, so polled records would be lost.
   if (request.method === 'HEAD') return { type, body: '' }
   const asked = positiveIn(request, 'timeout') ?? waitMs ?? WAIT_MS
-  const timeoutMs = Math.min(asked, waitMs ?? Infinity, MOST_WAIT_MS)
+  const timeoutMs = Math.min(asked, waitMs ?? Infinity, MAX_WAIT_MS)
   const maxBytes = positiveIn(request, 'max_bytes')
   const gone = request.gone?.()
   const body = await instance.read({ timeoutMs, maxBytes, gone })
   if (gone?.aborted === true && body === '[]') {
-    refuse(400, HALF_CLOSED)
+    reject(400, HALF_CLOSED)
   }
   return { type, body }
 }
 
-function positiveIn({ query }: Asked, name: string): number | undefined {
+function positiveIn({ query }: ConsumerRequest, name: string): number | undefined {
   const text = query.get(name) ?? '0'
   if (!/^-?\d+$/.test(text))
-    refuse(400, `Invalid value '${text}' for ${name}: expected an integer.`)
+    reject(400, `Invalid value '${text}' for ${name}: expected an integer.`)
   return Number(text) > 0 ? Number(text) : undefined
 }
 
 function partitionsIn(body: Fields): TopicPartition[] {
-  return few(body.needObjects('partitions')).map(partitionIn)
+  return checkListSize(body.requireObjects('partitions')).map(partitionIn)
 }
 
 function partitionIn(fields: Fields): TopicPartition {
-  return { topic: topicIn(fields, 'topic'), partition: fields.needInteger('partition') }
+  return { topic: topicIn(fields, 'topic'), partition: fields.requireInteger('partition') }
 }
 
 function topicIn(fields: Fields, name: string): string {
-  const topic = fields.needText(name)
+  const topic = fields.requireText(name)
   return isTopicName(topic) ? topic : fields.wrong(name, 'expected a valid topic name')
 }
 
-function few<Item>(items: Item[]): Item[] {
-  if (items.length <= MOST_LISTED) return items
-  return refuse(413, `A request can list at most ${MOST_LISTED} topics or partitions.`)
+function checkListSize<Item>(items: Item[]): Item[] {
+  if (items.length <= MAX_LISTED) return items
+  return reject(413, `A request can list at most ${MAX_LISTED} topics or partitions.`)
 }

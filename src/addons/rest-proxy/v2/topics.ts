@@ -2,16 +2,16 @@
 import type { ProducerRecord } from '../../../client/producer.ts'
 import { json, RestError, type ServedReply } from '../../../net/rest/exchange.ts'
 import type { Call, PartitionMetadata, Routes } from '../call.ts'
-import { needPartition, needTopic, offsetRange, refuse } from '../call.ts'
+import { requirePartition, requireTopic, offsetRange, reject } from '../call.ts'
 import { configsOf } from '../configs.ts'
 import { Fields } from '../fields.ts'
 import { hasSchema, plainBytes } from '../payloads.ts'
-import { KAFKA_FAILED, NOT_AUTHORIZED, TRY_AGAIN } from '../refusals.ts'
+import { KAFKA_FAILED, NOT_AUTHORIZED, TRY_AGAIN } from '../errors.ts'
 import type { Sent } from '../sender.ts'
 import { formatsIn, mediaTypeOf, V2_FORMATS, type V2Format } from './media-types.ts'
 
-export const MOST_RECORDS = 50_000
-const RECORDS_PER_TURN = 500
+export const MAX_RECORDS = 50_000
+const RECORDS_PER_TICK = 500
 const NO_TOPIC = 40401
 const NO_PARTITION = 40402
 
@@ -27,7 +27,7 @@ export const TOPIC_ROUTES: Routes = {
     return json(topics.flatMap(({ name, isInternal }) => (isInternal ? [] : [name!])).toSorted())
   },
   'GET /topics/{topic}': async ({ client }, name) => {
-    const { partitions } = await needTopic(client, name, NO_TOPIC)
+    const { partitions } = await requireTopic(client, name, NO_TOPIC)
     const [configs] = await configsOf(client, [{ kind: 'topic', name }])
     return json({
       name,
@@ -36,11 +36,11 @@ export const TOPIC_ROUTES: Routes = {
     })
   },
   'GET /topics/{topic}/partitions': async ({ client }, name) =>
-    json((await needTopic(client, name, NO_TOPIC)).partitions.map(shown)),
+    json((await requireTopic(client, name, NO_TOPIC)).partitions.map(shown)),
   'GET /topics/{topic}/partitions/{id}': async ({ client }, name, id) =>
-    json(shown(needPartition(await needTopic(client, name, NO_TOPIC), id, NO_PARTITION))),
+    json(shown(requirePartition(await requireTopic(client, name, NO_TOPIC), id, NO_PARTITION))),
   'GET /topics/{topic}/partitions/{id}/offsets': async ({ client }, name, id) => {
-    needPartition(await needTopic(client, name, NO_TOPIC), id, NO_PARTITION)
+    requirePartition(await requireTopic(client, name, NO_TOPIC), id, NO_PARTITION)
     const [first, end] = await offsetRange(client, name, Number(id))
     return json({ beginning_offset: first, end_offset: end })
   },
@@ -61,18 +61,18 @@ async function produce(call: Call, topic: string, id?: string): Promise<ServedRe
   const format = formatOf(request.headers['content-type'])
   const body = Fields.of(request.body)
   body.only('records', 'key_schema', 'key_schema_id', 'value_schema', 'value_schema_id')
-  const given = body.needObjects('records')
-  if (given.length === 0) refuse(422, 'The records array must not be empty.')
-  if (given.length > MOST_RECORDS)
-    refuse(413, `A request can contain at most ${MOST_RECORDS} records.`)
+  const given = body.requireObjects('records')
+  if (given.length === 0) reject(422, 'The records array must not be empty.')
+  if (given.length > MAX_RECORDS)
+    reject(413, `A request can contain at most ${MAX_RECORDS} records.`)
   await session.sender.prepare(topic, NO_TOPIC)
   if (id !== undefined && !/^\d{1,9}$/.test(id))
-    refuse(NO_PARTITION, `Invalid partition '${id}': expected a partition number.`)
+    reject(NO_PARTITION, `Invalid partition '${id}': expected a partition number.`)
   if (
     id !== undefined &&
     Number(id) >= (await client.topicInService(topic, true)).partitions.length
   ) {
-    needPartition(await needTopic(client, topic, NO_TOPIC), id, NO_PARTITION)
+    requirePartition(await requireTopic(client, topic, NO_TOPIC), id, NO_PARTITION)
   }
   const keys = await encoderOf(call, body, { topic, format, of: 'key' })
   const values = await encoderOf(call, body, { topic, format, of: 'value' })
@@ -83,7 +83,7 @@ async function produce(call: Call, topic: string, id?: string): Promise<ServedRe
     const partition = record.integer('partition') ?? (id === undefined ? null : Number(id))
     const content = { key: keys.bytes(record, 'key'), value: values.bytes(record, 'value') }
     const count = records.push({ ...content, partition, timestamp })
-    if (count % RECORDS_PER_TURN === 0) await client.pause()
+    if (count % RECORDS_PER_TICK === 0) await client.pause()
   }
   const offsets = (await session.sender.send(topic, records)).map(offsetOf)
   const isForbidden = offsets.some(({ error_code: code }) => code === NOT_AUTHORIZED)
@@ -96,7 +96,7 @@ async function produce(call: Call, topic: string, id?: string): Promise<ServedRe
 function formatOf(type: string | undefined): V2Format {
   if (type === undefined) return 'BINARY'
   const types = V2_FORMATS.map(mediaTypeOf).join(', ')
-  return formatsIn(type)[0] ?? refuse(415, `Content-Type must be one of ${types}.`)
+  return formatsIn(type)[0] ?? reject(415, `Content-Type must be one of ${types}.`)
 }
 
 interface Encoder {
@@ -118,12 +118,12 @@ async function encoderOf(
   if (id === undefined && text === undefined) {
     const why = `The request must include ${of}_schema or ${of}_schema_id because a record has a ${of}.`
     const code = of === 'key' ? 42201 : 42202
-    return { id: null, bytes: (record, name) => (record.has(name) ? refuse(code, why) : null) }
+    return { id: null, bytes: (record, name) => (record.has(name) ? reject(code, why) : null) }
   }
-  const wish = id === undefined ? { given: { format, text: text! } } : { id }
-  const chosen = await session.schemas.choose({ topic, of, ...wish })
+  const selector = id === undefined ? { given: { format, text: text! } } : { id }
+  const chosen = await session.schemas.choose({ topic, of, ...selector })
   if (chosen.format === format) return chosen
-  return refuse(
+  return reject(
     42205,
     `The schema with ID ${chosen.id} has the format ${chosen.format}, but the request uses ` +
       `${format}.`,

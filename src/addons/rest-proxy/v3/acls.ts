@@ -10,9 +10,9 @@ import {
   RESOURCE_TYPES,
 } from '../../../../protocol/acls.ts'
 import { json } from '../../../net/rest/exchange.ts'
-import { byText, NO_CONTENT, refuse } from '../call.ts'
+import { byText, NO_CONTENT, reject } from '../call.ts'
 import { Fields } from '../fields.ts'
-import { check } from '../refusals.ts'
+import { check } from '../errors.ts'
 import { type Cluster, type ClusterCall, type ClusterRoutes, listOf } from './resources.ts'
 
 /** An ACL as Kafka's requests represent it. */
@@ -44,7 +44,7 @@ export const ACL_ROUTES: ClusterRoutes = {
     return { status: 201, body: '', location: urlOf(call.cluster, acl) }
   },
   'POST /acls:batch': async (call) => {
-    await create(call, Fields.of(call.request.body).needObjects('data').map(aclIn))
+    await create(call, Fields.of(call.request.body).requireObjects('data').map(aclIn))
     return NO_CONTENT
   },
   'DELETE /acls': async (call) => {
@@ -68,10 +68,10 @@ function aclIn(fields: Fields): Acl {
   }
   return {
     resourceType: code('resource_type', RESOURCE_TYPES),
-    resourceName: fields.needText('resource_name'),
+    resourceName: fields.requireText('resource_name'),
     patternType: code('pattern_type', PATTERN_TYPES),
-    principal: fields.needText('principal'),
-    host: fields.needText('host'),
+    principal: fields.requireText('principal'),
+    host: fields.requireText('host'),
     operation: code('operation', OPERATIONS),
     permissionType: code('permission', PERMISSIONS),
   }
@@ -86,7 +86,7 @@ function filterIn({ request: { query } }: ClusterCall, usual?: number) {
     const word = query.get(name)?.toUpperCase()
     const index = word === undefined ? (usual ?? -1) : words.indexOf(word)
     if (index >= ANY) return index
-    return refuse(400, `The query parameter ${name} must be one of ${words.slice(ANY).join(', ')}.`)
+    return reject(400, `The query parameter ${name} must be one of ${words.slice(ANY).join(', ')}.`)
   }
   return {
     resourceTypeFilter: code('resource_type', RESOURCE_TYPES),

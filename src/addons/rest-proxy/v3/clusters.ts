@@ -1,7 +1,7 @@
 // The API v3 routes for the cluster and its brokers.
 import type { ClusterMetadata } from '../../../client/client.ts'
 import { json, type ServedReply } from '../../../net/rest/exchange.ts'
-import { byText, type Call, refuse } from '../call.ts'
+import { byText, type Call, reject } from '../call.ts'
 import { Cluster, type ClusterRoutes, listOf } from './resources.ts'
 import { replicaOf } from './topics.ts'
 
@@ -13,9 +13,10 @@ export const CLUSTER_ROUTES: ClusterRoutes = {
     const brokers = (await brokersOf(call)).map((broker) => brokerOf(call.cluster, broker))
     return listOf(call, 'Broker', brokers)
   },
-  'GET /brokers/{id}': async (call, id) => json(brokerOf(call.cluster, await needBroker(call, id))),
+  'GET /brokers/{id}': async (call, id) =>
+    json(brokerOf(call.cluster, await requireBroker(call, id))),
   'GET /brokers/{id}/partition-replicas': async (call, id) => {
-    const { nodeId } = await needBroker(call, id)
+    const { nodeId } = await requireBroker(call, id)
     const { topics } = await call.client.metadata(null)
     const replicas = topics.toSorted(byText(({ name }) => name!)).flatMap(({ name, partitions }) =>
       partitions
@@ -37,9 +38,9 @@ export async function brokersOf({ client }: Call): Promise<Broker[]> {
   return (await client.metadata([])).brokers.toSorted((a, b) => a.nodeId - b.nodeId)
 }
 
-export async function needBroker(call: Call, id: string): Promise<Broker> {
+export async function requireBroker(call: Call, id: string): Promise<Broker> {
   const found = (await brokersOf(call)).find(({ nodeId }) => `${nodeId}` === id)
-  return found ?? refuse(404, `The broker ${id} does not exist.`)
+  return found ?? reject(404, `The broker ${id} does not exist.`)
 }
 
 function clusterOf(cluster: Cluster, { controllerId }: ClusterMetadata): object {

@@ -1,11 +1,11 @@
 // The API v3 routes for topic configurations, broker configurations and cluster-wide broker
 // defaults.
 import { json, type ServedReply } from '../../../net/rest/exchange.ts'
-import { isTopicName, NO_CONTENT, refuse, type Route } from '../call.ts'
+import { isTopicName, NO_CONTENT, reject, type Route } from '../call.ts'
 import type { Config, ConfigChange, ConfigOwner } from '../configs.ts'
 import { changeConfigs, configsOf } from '../configs.ts'
 import { Fields } from '../fields.ts'
-import { brokersOf, needBroker } from './clusters.ts'
+import { brokersOf, requireBroker } from './clusters.ts'
 import { type Cluster, type ClusterCall, type ClusterRoutes, listOf } from './resources.ts'
 
 /** The configuration sources, indexed by their number in DescribeConfigs. */
@@ -36,10 +36,10 @@ export const CONFIG_ROUTES: ClusterRoutes = {
   ...routesAt('/topics/{topic}/configs', (_, name) =>
     isTopicName(name)
       ? { kind: 'topic', name }
-      : refuse(40403, `The topic ${name} does not exist.`),
+      : reject(40403, `The topic ${name} does not exist.`),
   ),
   ...routesAt('/brokers/{id}/configs', async (call, id) => {
-    return { kind: 'broker', name: `${(await needBroker(call, id)).nodeId}` }
+    return { kind: 'broker', name: `${(await requireBroker(call, id)).nodeId}` }
   }),
   ...routesAt('/broker-configs', () => ALL_BROKERS),
 }
@@ -60,8 +60,8 @@ function routesAt(
     ),
     [`POST ${path}:alter`]: route((call, owner) => {
       const body = Fields.of(call.request.body).only('data', 'validate_only')
-      const changes = body.needObjects('data').map((one) => ({
-        name: one.needText('name'),
+      const changes = body.requireObjects('data').map((one) => ({
+        name: one.requireText('name'),
         value: one.text('value') ?? null,
         isDeleted: one.word('operation', ['SET', 'DELETE']) === 'DELETE',
       }))
@@ -69,7 +69,7 @@ function routesAt(
     }),
     [`GET ${path}/{name}`]: route(async ({ client, cluster }, owner, name) => {
       const [configs] = await configsOf(client, [owner])
-      return json(shown(cluster, owner, needConfig(configs!, name)))
+      return json(shown(cluster, owner, requireConfig(configs!, name)))
     }),
     [`PUT ${path}/{name}`]: route((call, owner, name) => {
       const value = Fields.of(call.request.body).only('value').text('value') ?? null
@@ -90,16 +90,16 @@ async function change(
   // For cluster-wide defaults, Kafka lists only the keys that are set, so names cannot be checked.
   if (owner !== ALL_BROKERS) {
     const [configs] = await configsOf(client, [owner])
-    for (const { name } of changes) needConfig(configs!, name)
+    for (const { name } of changes) requireConfig(configs!, name)
   }
   await changeConfigs(client, owner, changes, validateOnly)
   return NO_CONTENT
 }
 
-function needConfig(configs: readonly Config[], name: string): Config {
+function requireConfig(configs: readonly Config[], name: string): Config {
   return (
     configs.find((one) => one.name === name) ??
-    refuse(404, `The configuration ${name} was not found.`)
+    reject(404, `The configuration ${name} was not found.`)
   )
 }
 

@@ -13,7 +13,7 @@ import { committedOffsets } from '../../../client/group-offsets.ts'
 import { topicOffsets } from '../../../client/topic-offsets.ts'
 import { nameOf, type TopicPartition } from '../../../client/topic-partition.ts'
 import { json, type ServedReply } from '../../../net/rest/exchange.ts'
-import { byText, refuse } from '../call.ts'
+import { byText, reject } from '../call.ts'
 import { type Cluster, type ClusterCall, type ClusterRoutes, listOf } from './resources.ts'
 
 type Group = DescribedGroup & { readonly coordinator: number }
@@ -34,23 +34,23 @@ export const GROUP_ROUTES: ClusterRoutes = {
     const groups = (await allGroups(call)).map((group) => groupOf(call.cluster, group))
     return listOf(call, 'ConsumerGroup', groups)
   },
-  [`GET ${GROUP}`]: async (call, id) => json(groupOf(call.cluster, await needGroup(call, id))),
+  [`GET ${GROUP}`]: async (call, id) => json(groupOf(call.cluster, await requireGroup(call, id))),
   [`GET ${GROUP}/consumers`]: async (call, id) => {
-    const members = (await needGroup(call, id)).members.toSorted(byText((one) => one.memberId))
+    const members = (await requireGroup(call, id)).members.toSorted(byText((one) => one.memberId))
     const shown = members.map((member) => memberOf(call.cluster, id, member))
     return listOf(call, 'Consumer', shown)
   },
   [`GET ${MEMBER}`]: async (call, id, memberId) =>
-    json(memberOf(call.cluster, id, await needMember(call, id, memberId))),
+    json(memberOf(call.cluster, id, await requireMember(call, id, memberId))),
   [`GET ${MEMBER}/assignments`]: async (call, id, memberId) => {
-    const assigned = assignedTo(await needMember(call, id, memberId))
+    const assigned = assignedTo(await requireMember(call, id, memberId))
     const shown = assigned.map((one) => assignmentOf(call.cluster, id, memberId, one))
     return listOf(call, 'ConsumerAssignment', shown)
   },
   [`GET ${MEMBER}/assignments/{topic}/partitions/{id}`]: async (call, id, memberId, ...place) => {
-    const found = among(assignedTo(await needMember(call, id, memberId)), place)
+    const found = among(assignedTo(await requireMember(call, id, memberId)), place)
     if (found === undefined)
-      refuse(404, `The partition ${place.join('-')} is not assigned to ${memberId}.`)
+      reject(404, `The partition ${place.join('-')} is not assigned to ${memberId}.`)
     return json(assignmentOf(call.cluster, id, memberId, found))
   },
   [`GET ${GROUP}/lags`]: async (call, id) => {
@@ -60,7 +60,7 @@ export const GROUP_ROUTES: ClusterRoutes = {
   [`GET ${GROUP}/lags/{topic}/partitions/{id}`]: async (call, id, ...place) => {
     const found = among(await lagsOf(call, id), place)
     if (found === undefined)
-      refuse(404, `The group ${id} has no committed offset for ${place.join('-')}.`)
+      reject(404, `The group ${id} has no committed offset for ${place.join('-')}.`)
     return json(lagOf(call.cluster, id, found))
   },
   [`GET ${GROUP}/lag-summary`]: lagSummary,
@@ -91,17 +91,21 @@ function isOfConsumers({ protocolType }: { readonly protocolType: string }): boo
   return protocolType === '' || protocolType === 'consumer'
 }
 
-async function needGroup({ client }: ClusterCall, id: string): Promise<Group> {
+async function requireGroup({ client }: ClusterCall, id: string): Promise<Group> {
   const group = await describeConsumerGroup(client, id).catch((error: unknown) => {
     if (!hasCode(error, errors.GROUP_ID_NOT_FOUND)) throw error
   })
   if (group && group.state !== 'Dead' && isOfConsumers(group)) return group
-  return refuse(404, `The consumer group ${id} does not exist.`)
+  return reject(404, `The consumer group ${id} does not exist.`)
 }
 
-async function needMember(call: ClusterCall, id: string, member: string): Promise<DescribedMember> {
-  const found = (await needGroup(call, id)).members.find(({ memberId }) => memberId === member)
-  return found ?? refuse(404, `The group ${id} has no consumer ${member}.`)
+async function requireMember(
+  call: ClusterCall,
+  id: string,
+  member: string,
+): Promise<DescribedMember> {
+  const found = (await requireGroup(call, id)).members.find(({ memberId }) => memberId === member)
+  return found ?? reject(404, `The group ${id} has no consumer ${member}.`)
 }
 
 function assignedTo({ assigned }: DescribedMember): TopicPartition[] {
@@ -123,7 +127,7 @@ function among<Item extends TopicPartition>(
  */
 async function lagsOf(call: ClusterCall, id: string): Promise<Lag[]> {
   const { client } = call
-  const { members } = await needGroup(call, id)
+  const { members } = await requireGroup(call, id)
   const owners = new Map(
     members.flatMap((member) => assignedTo(member).map((one) => [nameOf(one), member] as const)),
   )
@@ -138,7 +142,7 @@ async function lagsOf(call: ClusterCall, id: string): Promise<Lag[]> {
       return [{ topic, partition, current, end, lag: Math.max(end - current, 0), owner }]
     }),
   )
-  if (lags.length === 0) refuse(404, `The group ${id} has no committed offsets.`)
+  if (lags.length === 0) reject(404, `The group ${id} has no committed offsets.`)
   const byTopic = byText(({ topic }: Lag) => topic)
   return lags.toSorted((a, b) => b.lag - a.lag || byTopic(a, b) || a.partition - b.partition)
 }

@@ -4,22 +4,22 @@
 import type { IncomingMessage } from 'node:http'
 import { isoTime } from '../../../../base/clock.ts'
 import { json, RestError, type ServedReply } from '../../../net/rest/exchange.ts'
-import { MOST_BODY_BYTES, refuse } from '../call.ts'
+import { MAX_BODY_BYTES, reject } from '../call.ts'
 import { Fields } from '../fields.ts'
 import { FORMATS, hasSchema, plainBytes, SCHEMA_FORMATS, timeIn } from '../payloads.ts'
-import { inV3, refusalOf } from '../refusals.ts'
+import { inV3, toRestError } from '../errors.ts'
 import { STRATEGIES } from '../schemas.ts'
 import { ObjectSplitter } from './object-splitter.ts'
 import type { ClusterCall, ClusterRoutes } from './resources.ts'
 
-export const MOST_STREAMS = 512
-export const MOST_BATCH_ENTRIES = 1000
-const RECORDS_PER_TURN = 500
+export const MAX_STREAMS = 512
+export const MAX_BATCH_ENTRIES = 1000
+const RECORDS_PER_TICK = 500
 const RECORD_FIELDS = ['partition_id', 'headers', 'key', 'value', 'timestamp']
 const SCHEMA_FIELDS = ['subject', 'subject_name_strategy', 'schema_id', 'schema_version', 'schema']
 
 /** The result for one record: its partition, offset and serialization details, or an error. */
-type Answer = object | RestError
+type RecordResult = object | RestError
 
 export function isRecordStream({ method, url = '' }: IncomingMessage): boolean {
   return (
@@ -31,14 +31,14 @@ export function recordRoutes(): ClusterRoutes {
   const streams = { count: 0 }
   return {
     'POST /topics/{topic}/records': async (call, topic) => {
-      if (streams.count >= MOST_STREAMS)
-        refuse(
+      if (streams.count >= MAX_STREAMS)
+        reject(
           429,
-          `The proxy has reached its limit of ${MOST_STREAMS} streaming requests. Try again later.`,
+          `The proxy has reached its limit of ${MAX_STREAMS} streaming requests. Try again later.`,
         )
-      const more = answersTo(call, topic, streams)
+      const more = produceStream(call, topic, streams)
       const first = await more.next()
-      if (first.done === true) refuse(422, 'The request needs a record as its body.')
+      if (first.done === true) reject(422, 'The request needs a record as its body.')
       return { body: first.value, more }
     },
     'POST /topics/{topic}/records:batch': batch,
@@ -50,7 +50,7 @@ export function recordRoutes(): ClusterRoutes {
  * records of the previous chunk have completed. This applies backpressure to a fast client, whose
  * records accumulate in the meantime.
  */
-async function* answersTo(
+async function* produceStream(
   call: ClusterCall,
   topic: string,
   streams: { count: number },
@@ -66,14 +66,14 @@ async function* answersTo(
       const reads = objects.map((bytes) => () => Fields.of(bytes).only(...RECORD_FIELDS))
       if (reads.length > 0) yield (await produceAll(call, topic, reads)).map(lineOf).join('')
       if (splitter.isLost)
-        refuse(400, 'The body must be a sequence of JSON objects separated only by whitespace.')
-      if (splitter.heldBytes > MOST_BODY_BYTES) {
-        refuse(413, `A record exceeds the limit of ${MOST_BODY_BYTES} bytes.`)
+        reject(400, 'The body must be a sequence of JSON objects separated only by whitespace.')
+      if (splitter.heldBytes > MAX_BODY_BYTES) {
+        reject(413, `A record exceeds the limit of ${MAX_BODY_BYTES} bytes.`)
       }
       session.budget.take(splitter.heldBytes - takenBytes)
       takenBytes = splitter.heldBytes
     }
-    if (takenBytes > 0) refuse(400, 'The body ends in the middle of a record.')
+    if (takenBytes > 0) reject(400, 'The body ends in the middle of a record.')
   } catch (error) {
     if (!(error instanceof RestError)) throw error
     yield lineOf(error)
@@ -84,7 +84,7 @@ async function* answersTo(
   }
 }
 
-function lineOf(answer: Answer): string {
+function lineOf(answer: RecordResult): string {
   const shown = answer instanceof RestError ? failureOf(answer) : { error_code: 200, ...answer }
   return `${JSON.stringify(shown)}\r\n`
 }
@@ -94,12 +94,12 @@ function failureOf(error: RestError): object {
 }
 
 async function batch(call: ClusterCall, topic: string): Promise<ServedReply> {
-  const entries = Fields.of(call.request.body).needObjects('entries')
-  const ids = entries.map((entry) => entry.needText('id'))
-  if (ids.length === 0 || ids.length > MOST_BATCH_ENTRIES) {
-    refuse(422, `A batch must have 1 to ${MOST_BATCH_ENTRIES} entries.`)
+  const entries = Fields.of(call.request.body).requireObjects('entries')
+  const ids = entries.map((entry) => entry.requireText('id'))
+  if (ids.length === 0 || ids.length > MAX_BATCH_ENTRIES) {
+    reject(422, `A batch must have 1 to ${MAX_BATCH_ENTRIES} entries.`)
   }
-  if (new Set(ids).size < ids.length) refuse(422, 'Two entries have the same id.')
+  if (new Set(ids).size < ids.length) reject(422, 'Two entries have the same id.')
   const reads = entries.map((entry) => () => entry.only('id', ...RECORD_FIELDS))
   const successes: object[] = []
   const failures: object[] = []
@@ -115,44 +115,44 @@ async function produceAll(
   call: ClusterCall,
   topic: string,
   reads: readonly (() => Fields)[],
-): Promise<Answer[]> {
-  const refusal = await call.session.sender.prepare(topic, 40403).catch(asAnswer)
-  if (refusal instanceof RestError) return reads.map(() => refusal)
-  const answers: Promise<Answer>[] = []
+): Promise<RecordResult[]> {
+  const restError = await call.session.sender.prepare(topic, 40403).catch(asAnswer)
+  if (restError instanceof RestError) return reads.map(() => restError)
+  const answers: Promise<RecordResult>[] = []
   for (const read of reads) {
     try {
-      answers.push((await handOver(call, topic, read())).answer)
+      answers.push((await sendRecord(call, topic, read())).answer)
     } catch (error) {
       answers.push(Promise.resolve(asAnswer(error)))
     }
-    if (answers.length % RECORDS_PER_TURN === 0) await call.client.pause()
+    if (answers.length % RECORDS_PER_TICK === 0) await call.client.pause()
   }
   return Promise.all(answers)
 }
 
 function asAnswer(error: unknown): RestError {
-  const refusal = refusalOf(error)
-  if (refusal === undefined) throw error
-  return refusal
+  const restError = toRestError(error)
+  if (restError === undefined) throw error
+  return restError
 }
 
-async function handOver(
+async function sendRecord(
   call: ClusterCall,
   topic: string,
   fields: Fields,
-): Promise<{ answer: Promise<Answer> }> {
+): Promise<{ answer: Promise<RecordResult> }> {
   const partition = fields.integer('partition_id', -(2 ** 31)) ?? null
   if (partition !== null && partition < 0)
-    refuse(40402, `The partition ${partition} does not exist.`)
+    reject(40402, `The partition ${partition} does not exist.`)
   const timestamp = timeIn(fields, 'timestamp') ?? call.client.clock.now()
   const headers = (fields.objects('headers') ?? []).map((header) => ({
-    key: header.only('name', 'value').needText('name'),
+    key: header.only('name', 'value').requireText('name'),
     value: plainBytes('BINARY', header, 'value'),
   }))
   const key = await encoded(call, topic, 'key', fields)
   const value = await encoded(call, topic, 'value', fields)
   const record = { partition, timestamp, headers, key: key.bytes, value: value.bytes }
-  const answer = call.session.sender.send(topic, [record]).then(([sent]): Answer => {
+  const answer = call.session.sender.send(topic, [record]).then(([sent]): RecordResult => {
     if (sent instanceof RestError) return sent
     return {
       cluster_id: call.cluster.id,
@@ -183,16 +183,16 @@ async function encoded(
   const given = (...names: string[]): string[] => names.filter((name) => fields.has(name))
   if (type !== undefined && !hasSchema(type)) {
     const [needless] = given(...SCHEMA_FIELDS)
-    if (needless !== undefined) refuse(400, `A ${of} of type ${type} must not specify ${needless}.`)
+    if (needless !== undefined) reject(400, `A ${of} of type ${type} must not specify ${needless}.`)
     const bytes = plainBytes(type, fields, 'data')
     return { bytes, shown: { type, size: bytes?.length ?? 0 } }
   }
   for (const rivals of [given(...SCHEMA_FIELDS.slice(0, 2)), given(...SCHEMA_FIELDS.slice(2))]) {
-    if (rivals.length > 1) refuse(400, `A ${of} can specify only one of ${rivals.join(' and ')}.`)
+    if (rivals.length > 1) reject(400, `A ${of} can specify only one of ${rivals.join(' and ')}.`)
   }
   const text = fields.longText('schema')
   if (text !== undefined && type === undefined)
-    refuse(400, `A ${of} that specifies a schema must also specify its type.`)
+    reject(400, `A ${of} that specifies a schema must also specify its type.`)
   const chosen = await session.schemas.choose({
     topic,
     of,
@@ -204,7 +204,7 @@ async function encoded(
   })
   const { format, subject, id, version } = chosen
   if (format !== (type ?? format))
-    refuse(400, `The schema with ID ${id} has the format ${format}, but the request uses ${type}.`)
+    reject(400, `The schema with ID ${id} has the format ${format}, but the request uses ${type}.`)
   const bytes = chosen.bytes(fields, 'data')
   const size = bytes?.length ?? 0
   return { bytes, shown: { type: format, subject, schema_id: id, schema_version: version, size } }

@@ -1,6 +1,6 @@
 // Builds the common parts of API v3 resources: the kind, URL, resource name and links.
 import { json, type ServedReply } from '../../../net/rest/exchange.ts'
-import { type Call, refuse, type Route, type Routes } from '../call.ts'
+import { type Call, reject, type Route, type Routes } from '../call.ts'
 
 export interface ClusterCall extends Call {
   readonly cluster: Cluster
@@ -52,7 +52,7 @@ export function inCluster(routes: ClusterRoutes): Routes {
     route.replace(' ', ' /v3/clusters/{cluster}'),
     async (call, id, ...values) => {
       if (!(await call.session.isOfCluster(id))) {
-        refuse(404, `The cluster ${id} was not found. Use GET /v3/clusters to find the cluster ID.`)
+        reject(404, `The cluster ${id} was not found. Use GET /v3/clusters to find the cluster ID.`)
       }
       return serve({ ...call, cluster: new Cluster(call.base, id) }, ...values)
     },

@@ -6,16 +6,16 @@ import { OPERATIONS } from '../../../../protocol/acls.ts'
 import { deleteTopics, growTopics } from '../../../client/admin.ts'
 import type { Client, TopicMetadata } from '../../../client/client.ts'
 import { flagOf, json, type ServedReply } from '../../../net/rest/exchange.ts'
-import { byText, findTopic, isTopicName, needPartition, needTopic } from '../call.ts'
-import { NO_CONTENT, offsetRange, type PartitionMetadata, refuse } from '../call.ts'
+import { byText, findTopic, isTopicName, requirePartition, requireTopic } from '../call.ts'
+import { NO_CONTENT, offsetRange, type PartitionMetadata, reject } from '../call.ts'
 import { Fields } from '../fields.ts'
-import { check } from '../refusals.ts'
+import { check } from '../errors.ts'
 import { type Cluster, type ClusterCall, type ClusterRoutes, listOf } from './resources.ts'
 
 const NO_TOPIC = 40403
 /** How long to wait for a topic change to appear in the broker's metadata. */
-const SPREAD_MS = 2000
-const LOOK_AGAIN_MS = 10
+const METADATA_WAIT_MS = 2000
+const METADATA_POLL_MS = 10
 const PARTITION = '/topics/{topic}/partitions/{id}'
 
 export const TOPIC_ROUTES: ClusterRoutes = {
@@ -32,22 +32,22 @@ export const TOPIC_ROUTES: ClusterRoutes = {
   },
   'POST /topics': create,
   'GET /topics/{topic}': async (call, name) => {
-    if (!isTopicName(name)) refuse(NO_TOPIC, `The topic ${name} does not exist.`)
+    if (!isTopicName(name)) reject(NO_TOPIC, `The topic ${name} does not exist.`)
     const [topic] = await described(call, [{ name }], 'include_authorized_operations')
     check(topic!, `topic ${name}`)
     return json(topicOf(call.cluster, topic!))
   },
   'PATCH /topics/{topic}': async ({ request, client, cluster }, name) => {
-    const count = Fields.of(request.body).needInteger('partitions_count')
-    await needTopic(client, name, NO_TOPIC)
+    const count = Fields.of(request.body).requireInteger('partitions_count')
+    await requireTopic(client, name, NO_TOPIC)
     check((await growTopics(client, [name], count))[0]!, `topic ${name}`)
-    await spread(client, name, (topic) => (topic?.partitions.length ?? 0) >= count)
-    return json(topicOf(cluster, await needTopic(client, name, NO_TOPIC)))
+    await awaitMetadata(client, name, (topic) => (topic?.partitions.length ?? 0) >= count)
+    return json(topicOf(cluster, await requireTopic(client, name, NO_TOPIC)))
   },
   'DELETE /topics/{topic}': async ({ client }, name) => {
-    if (!isTopicName(name)) refuse(NO_TOPIC, `The topic ${name} does not exist.`)
+    if (!isTopicName(name)) reject(NO_TOPIC, `The topic ${name} does not exist.`)
     check((await deleteTopics(client, [name]))[0]!, `topic ${name}`)
-    await spread(client, name, (topic) => topic === undefined)
+    await awaitMetadata(client, name, (topic) => topic === undefined)
     return NO_CONTENT
   },
   'GET /topics/-/partitions/-/reassignment': async (call) =>
@@ -56,10 +56,10 @@ export const TOPIC_ROUTES: ClusterRoutes = {
     listOf(call, 'Reassignment', await reassignments(call, (topic) => topic === name)),
   [`GET ${PARTITION}/reassignment`]: async (call, name, id) => {
     const [found] = await reassignments(call, (topic, index) => topic === name && `${index}` === id)
-    return json(found ?? refuse(404, `The partition ${name}-${id} is not being reassigned.`))
+    return json(found ?? reject(404, `The partition ${name}-${id} is not being reassigned.`))
   },
   'GET /topics/{topic}/partitions': async (call, name) => {
-    const { partitions } = await needTopic(call.client, name, NO_TOPIC)
+    const { partitions } = await requireTopic(call.client, name, NO_TOPIC)
     const shown = partitions.map((partition) => partitionOf(call.cluster, name, partition))
     return listOf(call, 'Partition', shown)
   },
@@ -68,7 +68,7 @@ export const TOPIC_ROUTES: ClusterRoutes = {
   [`GET ${PARTITION}/offset`]: async (call, name, id) => {
     const type = call.request.query.get('offset_type') ?? 'earliest_and_latest'
     if (type !== 'earliest_and_latest')
-      refuse(400, 'The only supported offset_type is earliest_and_latest.')
+      reject(400, 'The only supported offset_type is earliest_and_latest.')
     const { partitionIndex } = await partitionNamed(call, name, id)
     const [first, end] = await offsetRange(call.client, name, partitionIndex)
     const at = { topic: name, partition: partitionIndex, path: ['offset'], name: '/offset' }
@@ -83,7 +83,7 @@ export const TOPIC_ROUTES: ClusterRoutes = {
   [`GET ${PARTITION}/replicas/{broker}`]: async (call, name, id, broker) => {
     const partition = await partitionNamed(call, name, id)
     const found = partition.replicaNodes.find((one) => `${one}` === broker)
-    if (found === undefined) refuse(404, `The broker ${broker} has no replica of ${name}-${id}.`)
+    if (found === undefined) reject(404, `The broker ${broker} has no replica of ${name}-${id}.`)
     return json(replicaOf(call.cluster, name, partition, found))
   },
 }
@@ -102,9 +102,9 @@ async function create({ request, client, cluster }: ClusterCall): Promise<Served
   const body = Fields.of(request.body)
   const counts = ['partitions_count', 'replication_factor', 'replicas_assignments']
   body.only('topic_name', ...counts, 'configs', 'validate_only')
-  const name = body.needText('topic_name')
+  const name = body.requireText('topic_name')
   if (!isTopicName(name))
-    refuse(422, 'Invalid topic_name: expected 1 to 249 letters, digits, ".", "_" and "-".')
+    reject(422, 'Invalid topic_name: expected 1 to 249 letters, digits, ".", "_" and "-".')
   const assignments = assignmentsIn(body.object('replicas_assignments'))
   const isPlaced = assignments.length > 0
   const wanted = {
@@ -113,14 +113,14 @@ async function create({ request, client, cluster }: ClusterCall): Promise<Served
     replicationFactor: isPlaced ? -1 : (body.integer('replication_factor', -1, 32_767) ?? -1),
     assignments,
     configs: (body.objects('configs') ?? []).map((config) => {
-      return { name: config.needText('name'), value: config.text('value') ?? null }
+      return { name: config.requireText('name'), value: config.text('value') ?? null }
     }),
   }
   const validateOnly = body.flag('validate_only') ?? false
   const draft = { topics: [wanted], timeoutMs: client.requestTimeoutMs, validateOnly }
   const made = (await client.send(CreateTopics, draft, { to: 'controller' })).topics[0]!
   check(made, `topic ${name}`)
-  if (!validateOnly) await spread(client, name, (topic) => topic !== undefined)
+  if (!validateOnly) await awaitMetadata(client, name, (topic) => topic !== undefined)
   const shown = {
     ...topicOf(cluster, { name, isInternal: false, partitions: [], topicAuthorizedOperations: 0 }),
     replication_factor: made.replicationFactor,
@@ -134,8 +134,8 @@ function assignmentsIn(
 ): { partitionIndex: number; brokerIds: number[] }[] {
   return (fields?.names() ?? []).map((id) => {
     if (!/^\d{1,9}$/.test(id))
-      refuse(400, `Invalid key ${fields!.pathOf(id)}: expected a partition number.`)
-    const brokerIds = fields!.list(id, (items, i) => items.needInteger(i)) ?? []
+      reject(400, `Invalid key ${fields!.pathOf(id)}: expected a partition number.`)
+    const brokerIds = fields!.list(id, (items, i) => items.requireInteger(i)) ?? []
     return { partitionIndex: Number(id), brokerIds }
   })
 }
@@ -143,15 +143,16 @@ function assignmentsIn(
 /**
  * Waits until a topic change is visible in the metadata, so that the caller's next request sees it.
  */
-async function spread(
+async function awaitMetadata(
   client: Client,
   name: string,
   isSeen: (topic: TopicMetadata | undefined) => boolean,
 ): Promise<void> {
-  const deadline = client.clock.monotonic() + SPREAD_MS
+  const deadline = client.clock.monotonic() + METADATA_WAIT_MS
   // The change has succeeded even if the user may not describe the topic.
   const look = (): Promise<boolean> => findTopic(client, name).then(isSeen, () => true)
-  while (!(await look()) && client.clock.monotonic() < deadline) await client.sleep(LOOK_AGAIN_MS)
+  while (!(await look()) && client.clock.monotonic() < deadline)
+    await client.sleep(METADATA_POLL_MS)
 }
 
 async function partitionNamed(
@@ -159,7 +160,7 @@ async function partitionNamed(
   name: string,
   id: string,
 ): Promise<PartitionMetadata> {
-  return needPartition(await needTopic(client, name, NO_TOPIC), id, 404)
+  return requirePartition(await requireTopic(client, name, NO_TOPIC), id, 404)
 }
 
 async function reassignments(

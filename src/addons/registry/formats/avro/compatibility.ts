@@ -2,16 +2,16 @@
 // "Schema Resolution" in the specification and gives the same results as Apache Avro's
 // SchemaCompatibility.
 import { ownValue } from '../../../../../base/own-value.ts'
-import type { Finding, Incompatibility, Sides } from '../comparison.ts'
-import { addBelow, asIncompatibilities, Effort } from '../comparison.ts'
-import { shortened } from '../refusal.ts'
+import type { Finding, Incompatibility, ComparisonLabels } from '../comparison.ts'
+import { addBelow, asIncompatibilities, WorkBudget } from '../comparison.ts'
+import { shortened } from '../errors.ts'
 import type { AvroEnum, AvroNamed, AvroRecord, AvroType, AvroUnion } from './schema.ts'
 import { branchName, isNamed } from './schema.ts'
 
 export function avroIncompatibilities(
   reader: AvroType,
   writer: AvroType,
-  sides: Sides,
+  sides: ComparisonLabels,
 ): Incompatibility[] {
   const found = new Comparison(sides).compare(reader, writer)
   return asIncompatibilities(isNamed(reader) ? reader.name : 'value', found)
@@ -32,17 +32,17 @@ const PROMOTIONS: Readonly<Record<string, readonly string[]>> = {
 const NONE: readonly Finding[] = []
 
 class Comparison {
-  readonly #sides: Sides
-  readonly #effort = new Effort()
+  readonly #sides: ComparisonLabels
+  readonly #budget = new WorkBudget()
   readonly #known = new Map<AvroNamed, Map<AvroNamed, readonly Finding[]>>()
   readonly #unions = new Map<AvroUnion, Map<string, AvroType[]>>()
 
-  constructor(sides: Sides) {
+  constructor(sides: ComparisonLabels) {
     this.#sides = sides
   }
 
   compare(reader: AvroType, writer: AvroType): readonly Finding[] {
-    return this.#effort.descend(() => {
+    return this.#budget.descend(() => {
       const found: Finding[] = []
       if (writer.kind === 'union') {
         for (const branch of writer.branches) addBelow(found, '', this.compare(reader, branch))
@@ -72,8 +72,8 @@ class Comparison {
     // incompatible field.
     if (nearest !== undefined) return nearest
     const { reader: reading, writer: writing } = this.#sides
-    const says = `can be ${label(writer)} in ${writing}, but the union in ${reading} has no matching branch`
-    return [{ code: 'MISSING_UNION_BRANCH', path: '', says }]
+    const detail = `can be ${label(writer)} in ${writing}, but the union in ${reading} has no matching branch`
+    return [{ code: 'MISSING_UNION_BRANCH', path: '', detail }]
   }
 
   /**
@@ -86,7 +86,7 @@ class Comparison {
     index = new Map()
     for (const branch of union.branches) {
       for (const key of isNamed(branch) ? [branch.name, ...branch.aliases] : ['']) {
-        this.#effort.spend(1)
+        this.#budget.spend(1)
         if (index.get(key)?.push(branch) === undefined) index.set(key, [branch])
       }
     }
@@ -106,13 +106,13 @@ class Comparison {
       ofReader.set(writer, this.#named(reader, writer))
     }
     const found = ofReader.get(writer)!
-    this.#effort.spend(found.length)
+    this.#budget.spend(found.length)
     return found
   }
 
   #named(reader: AvroNamed, writer: AvroNamed): Finding[] {
     const found: Finding[] = []
-    this.#effort.spend(reader.aliases.length)
+    this.#budget.spend(reader.aliases.length)
     if (reader.name !== writer.name && !reader.aliases.includes(writer.fullName)) {
       found.push(this.#differs('NAME_MISMATCH', 'is named', reader.fullName, writer.fullName))
     }
@@ -127,39 +127,39 @@ class Comparison {
   }
 
   #symbols(reader: AvroEnum, writer: AvroEnum, found: Finding[]): void {
-    this.#effort.spend(writer.symbols.length)
+    this.#budget.spend(writer.symbols.length)
     const missing = writer.symbols.filter((symbol) => !reader.indexes.has(symbol))
     if (missing.length === 0 || reader.default !== undefined) return
-    const says =
+    const detail =
       `can be ${shortened(missing.join(', '))} in ${this.#sides.writer}, but the enum in ` +
       `${this.#sides.reader} lacks these symbols and has no default`
-    found.push({ code: 'MISSING_ENUM_SYMBOLS', path: '', says })
+    found.push({ code: 'MISSING_ENUM_SYMBOLS', path: '', detail })
   }
 
   #fields(reader: AvroRecord, writer: AvroRecord, found: Finding[]): void {
     const { reader: reading, writer: writing } = this.#sides
     for (const field of reader.fields.values()) {
-      this.#effort.spend(1 + field.aliases.length)
+      this.#budget.spend(1 + field.aliases.length)
       const step = `.${field.name}`
       const names =
         field.aliases.length > 0 ? new Set([field.name, ...field.aliases]) : [field.name]
       const [written, second] = [...names].flatMap((name) => writer.fields.get(name) ?? [])
       if (written === undefined) {
         if (field.default !== undefined) continue
-        const says = `has no default in ${reading} and is missing from ${writing}`
-        addBelow(found, step, [{ code: 'READER_FIELD_MISSING_DEFAULT_VALUE', path: '', says }])
+        const detail = `has no default in ${reading} and is missing from ${writing}`
+        addBelow(found, step, [{ code: 'READER_FIELD_MISSING_DEFAULT_VALUE', path: '', detail }])
       } else if (second !== undefined) {
-        const says =
+        const detail =
           `matches two fields in ${writing} through its aliases: ${written.name} and ` +
           `${second.name}`
-        addBelow(found, step, [{ code: 'NAME_MISMATCH', path: '', says }])
+        addBelow(found, step, [{ code: 'NAME_MISMATCH', path: '', detail }])
       } else addBelow(found, step, this.compare(field.type, written.type))
     }
   }
 
   #differs(code: string, verb: string, read: string, written: string): Finding {
     const { reader, writer } = this.#sides
-    return { code, path: '', says: `${verb} ${read} in ${reader} and ${written} in ${writer}` }
+    return { code, path: '', detail: `${verb} ${read} in ${reader} and ${written} in ${writer}` }
   }
 }
 

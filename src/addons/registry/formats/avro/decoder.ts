@@ -1,13 +1,13 @@
 // Decodes Avro's binary encoding to JSON that the encoder converts back to the same bytes. If a
 // reader schema is given, fields are renamed, dropped or filled with defaults to match it.
-import { ByteReader, floatJson, integerJson, type Walk } from '../bytes.ts'
+import { ByteReader, floatJson, integerJson, type RecordCursor } from '../bytes.ts'
 import type { Json, JsonObject } from '../json.ts'
 import { promotes } from './compatibility.ts'
-import { type AvroSpelling, encodeAvro, walkOf } from './encoder.ts'
+import { type AvroJsonOptions, encodeAvro, cursorFor } from './encoder.ts'
 import { decimalJson, decimalOf, isFixedUuid, timeFormOf, uuidText } from './logical.ts'
 import type { AvroEnum, AvroField, AvroRecord, AvroType } from './schema.ts'
 import { branchName, isNamed } from './schema.ts'
-import { standsBare } from './unions.ts'
+import { canOmitBranchName } from './unions.ts'
 
 /**
  * Decodes one value. Throws InvalidRecord if the bytes are invalid or if any are left over, which
@@ -19,13 +19,13 @@ export function decodeAvro(
   {
     isStandard = false,
     reader = writer,
-  }: AvroSpelling & { readonly reader?: AvroType | undefined } = {},
+  }: AvroJsonOptions & { readonly reader?: AvroType | undefined } = {},
 ): Json {
-  const walk = walkOf(reader)
-  const input = new ByteReader(bytes, walk)
-  const json = new Decoder(input, walk, isStandard).value(writer, reader)
+  const cursor = cursorFor(reader)
+  const input = new ByteReader(bytes, cursor)
+  const json = new Decoder(input, cursor, isStandard).value(writer, reader)
   if (input.left > 0)
-    walk.fail(
+    cursor.fail(
       `is followed by ${input.left} unread bytes, so the record may have been written with a ` +
         'different schema',
     )
@@ -34,12 +34,12 @@ export function decodeAvro(
 
 class Decoder {
   readonly #input: ByteReader
-  readonly #walk: Walk
+  readonly #cursor: RecordCursor
   readonly #isStandard: boolean
 
-  constructor(input: ByteReader, walk: Walk, isStandard: boolean) {
+  constructor(input: ByteReader, cursor: RecordCursor, isStandard: boolean) {
     this.#input = input
-    this.#walk = walk
+    this.#cursor = cursor
     this.#isStandard = isStandard
   }
 
@@ -50,11 +50,11 @@ class Decoder {
       index = Number(this.#input.zigzag())
       written =
         writer.branches[index] ??
-        this.#walk.fail(`has the union branch index ${index}, which is out of range`)
+        this.#cursor.fail(`has the union branch index ${index}, which is out of range`)
     }
     if (reader.kind !== 'union') return this.#single(written, reader)
     if (reader !== writer) {
-      this.#walk.count(reader.branches.length / 8)
+      this.#cursor.count(reader.branches.length / 8)
       index = reader.branches.findIndex((branch) => branchName(branch) === branchName(written))
       if (index === -1) index = reader.branches.findIndex((branch) => isSame(branch, written))
       if (index === -1)
@@ -62,7 +62,7 @@ class Decoder {
     }
     const branch = reader.branches[index] ?? this.#unreadable(written)
     const json = this.#single(written, branch)
-    const isBare = json === null || (!this.#isStandard && standsBare(reader, index, json))
+    const isBare = json === null || (!this.#isStandard && canOmitBranchName(reader, index, json))
     return isBare ? json : new Map([[branchName(branch), json]])
   }
 
@@ -116,19 +116,20 @@ class Decoder {
     if (reader.kind === 'string') return bytes.toString()
     if (this.#isStandard) return bytes.toString('latin1')
     const decimal = decimalOf(reader)
-    if (decimal !== undefined) return decimalJson(bytes, decimal, this.#walk)
+    if (decimal !== undefined) return decimalJson(bytes, decimal, this.#cursor)
     return isFixedUuid(reader) ? uuidText(bytes) : bytes.toString('base64')
   }
 
   #symbol(writer: AvroEnum, reader: AvroEnum): string {
     const index = Number(this.#input.zigzag())
     const symbol =
-      writer.symbols[index] ?? this.#walk.fail(`has the enum index ${index}, which is out of range`)
-    this.#walk.count(symbol.length / 64)
+      writer.symbols[index] ??
+      this.#cursor.fail(`has the enum index ${index}, which is out of range`)
+    this.#cursor.count(symbol.length / 64)
     if (reader.indexes.has(symbol)) return symbol
     return (
       reader.default ??
-      this.#walk.fail(`is ${symbol}, which is not a symbol of the enum in the reader's schema`)
+      this.#cursor.fail(`is ${symbol}, which is not a symbol of the enum in the reader's schema`)
     )
   }
 
@@ -145,7 +146,7 @@ class Decoder {
     const renamed = reader === writer ? undefined : aliasesOf(reader)
     for (const { name, type } of writer.fields.values()) {
       const field = reader.fields.get(name) ?? renamed?.get(name)
-      this.#walk.count(name.length / 64)
+      this.#cursor.count(name.length / 64)
       const value = this.#below(name, type, field?.type ?? type)
       if (field !== undefined) json.set(field.name, value)
     }
@@ -156,24 +157,26 @@ class Decoder {
   }
 
   #default({ name, type, default: given }: AvroField): Json {
-    this.#walk.enter(name)
+    this.#cursor.enter(name)
     if (given === undefined)
-      this.#walk.fail("is not in the record and has no default in the reader's schema")
-    const input = new ByteReader(encodeAvro(type, given, { isStandard: true }), this.#walk)
-    const json = new Decoder(input, this.#walk, this.#isStandard).value(type, type)
-    this.#walk.leave()
+      this.#cursor.fail("is not in the record and has no default in the reader's schema")
+    const input = new ByteReader(encodeAvro(type, given, { isStandard: true }), this.#cursor)
+    const json = new Decoder(input, this.#cursor, this.#isStandard).value(type, type)
+    this.#cursor.leave()
     return json
   }
 
   #below(step: string | number, writer: AvroType, reader: AvroType): Json {
-    this.#walk.enter(step)
+    this.#cursor.enter(step)
     const json = this.value(writer, reader)
-    this.#walk.leave()
+    this.#cursor.leave()
     return json
   }
 
   #unreadable(written: AvroType): never {
-    this.#walk.fail(`has the type ${branchName(written)}, which does not match the reader's schema`)
+    this.#cursor.fail(
+      `has the type ${branchName(written)}, which does not match the reader's schema`,
+    )
   }
 }
 

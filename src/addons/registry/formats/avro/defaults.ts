@@ -1,12 +1,12 @@
 // Checks that the default value of each Avro field matches the field's type. As in Apache Avro
 // 1.12, the default of a union may match any branch.
-import { ComparisonTooLarge, Effort } from '../comparison.ts'
+import { ComparisonTooLarge, WorkBudget } from '../comparison.ts'
 import { describeJson, type Json, JsonNumber } from '../json.ts'
-import { InvalidSchema } from '../refusal.ts'
+import { InvalidSchema } from '../errors.ts'
 import type { AvroNamed, AvroType } from './schema.ts'
 
 export function checkDefaults(types: readonly AvroNamed[]): void {
-  const effort = new Effort()
+  const effort = new WorkBudget()
   for (const type of types) {
     for (const field of type.kind === 'record' ? type.fields.values() : []) {
       const subject = `The default value of ${type.name}.${field.name}`
@@ -23,7 +23,7 @@ export function checkDefaults(types: readonly AvroNamed[]): void {
   }
 }
 
-export function isDefaultOf(type: AvroType, value: Json | undefined, effort: Effort): boolean {
+export function isDefaultOf(type: AvroType, value: Json | undefined, effort: WorkBudget): boolean {
   effort.spend(1)
   const fits = (part: AvroType, each: Json | undefined) =>
     effort.descend(() => isDefaultOf(part, each, effort))

@@ -1,13 +1,13 @@
 // Encodes JSON in Avro's binary encoding. An omitted field gets its default value, or null if it is
 // nullable.
-import { ByteWriter, floatOf, fromBase64, scaledInteger, Walk } from '../bytes.ts'
+import { ByteWriter, floatOf, fromBase64, scaledInteger, RecordCursor } from '../bytes.ts'
 import type { Json } from '../json.ts'
-import { quoted, shortened } from '../refusal.ts'
+import { quoted, shortened } from '../errors.ts'
 import { decimalBytes, decimalOf, isFixedUuid, isUuid, timeFormOf, uuidBytes } from './logical.ts'
 import { type AvroRecord, type AvroType, type AvroUnion, branchName, isNamed } from './schema.ts'
-import { exactFirst, readings } from './unions.ts'
+import { exactFirst, candidateBranches } from './unions.ts'
 
-export interface AvroSpelling {
+export interface AvroJsonOptions {
   /**
    * Use Avro's standard JSON encoding, which is also used for default values: one character per
    * byte, and no logical types. Otherwise, bytes are base64 (default: false).
@@ -19,37 +19,37 @@ export interface AvroSpelling {
 export function encodeAvro(
   type: AvroType,
   json: Json,
-  { isStandard = false }: AvroSpelling = {},
+  { isStandard = false }: AvroJsonOptions = {},
 ): Buffer {
   const writer = new ByteWriter()
-  new Encoder(writer, walkOf(type), isStandard).value(type, json)
+  new Encoder(writer, cursorFor(type), isStandard).value(type, json)
   return writer.finish()
 }
 
-export function walkOf(type: AvroType): Walk {
-  return new Walk(isNamed(type) ? type.name : 'The value')
+export function cursorFor(type: AvroType): RecordCursor {
+  return new RecordCursor(isNamed(type) ? type.name : 'The value')
 }
 
 class Encoder {
   readonly #writer: ByteWriter
-  readonly #walk: Walk
+  readonly #cursor: RecordCursor
   readonly #isStandard: boolean
 
-  constructor(writer: ByteWriter, walk: Walk, isStandard: boolean) {
+  constructor(writer: ByteWriter, cursor: RecordCursor, isStandard: boolean) {
     this.#writer = writer
-    this.#walk = walk
+    this.#cursor = cursor
     this.#isStandard = isStandard
   }
 
   value(type: AvroType, json: Json): void {
-    const walk: Walk = this.#walk
+    const cursor: RecordCursor = this.#cursor
     const writer = this.#writer
     switch (type.kind) {
       case 'null':
-        return json === null ? undefined : walk.expected('null', json)
+        return json === null ? undefined : cursor.expected('null', json)
       case 'boolean':
         return writer.varint(
-          typeof json === 'boolean' ? Number(json) : walk.expected('true or false', json),
+          typeof json === 'boolean' ? Number(json) : cursor.expected('true or false', json),
         )
       case 'int':
       case 'long':
@@ -57,13 +57,13 @@ class Encoder {
       case 'float':
       case 'double': {
         const size = type.kind === 'float' ? 4 : 8
-        return writer.float(floatOf(json, size) ?? walk.expected(`a ${type.kind}`, json), size)
+        return writer.float(floatOf(json, size) ?? cursor.expected(`a ${type.kind}`, json), size)
       }
       case 'string':
         if (!this.#isStandard && isUuid(type) && uuidBytes(json) === undefined)
-          walk.expected('a UUID', json)
+          cursor.expected('a UUID', json)
         return this.#sized(
-          Buffer.from(typeof json === 'string' ? json : walk.expected('a string', json)),
+          Buffer.from(typeof json === 'string' ? json : cursor.expected('a string', json)),
         )
       case 'bytes':
         return this.#sized(this.#bytes(type, json, undefined))
@@ -72,18 +72,18 @@ class Encoder {
       case 'enum': {
         const index = typeof json === 'string' ? type.indexes.get(json) : undefined
         return writer.zigzag(
-          index ?? walk.expected(`one of ${shortened(type.symbols.join(', '))}`, json),
+          index ?? cursor.expected(`one of ${shortened(type.symbols.join(', '))}`, json),
         )
       }
       case 'array':
         return this.#block(
           type.items,
-          Array.isArray(json) ? [...json.entries()] : walk.expected('an array', json),
+          Array.isArray(json) ? [...json.entries()] : cursor.expected('an array', json),
         )
       case 'map':
         return this.#block(
           type.values,
-          json instanceof Map ? [...json] : walk.expected('an object', json),
+          json instanceof Map ? [...json] : cursor.expected('an object', json),
         )
       case 'record':
         return this.#record(type, json)
@@ -101,21 +101,21 @@ class Encoder {
       timeFormOf(type)?.ambiguous.test(json) === true
     ) {
       const advice = form === undefined ? '' : `${form.looks} or `
-      this.#walk.fail(
+      this.#cursor.fail(
         `is ambiguous as ${quoted(json)}: expected ${advice}the stored number without quotes`,
       )
     }
     const value = number ?? (typeof json === 'string' ? form?.parse(json) : undefined)
     if (value !== undefined && BigInt.asIntN(type.kind === 'int' ? 32 : 64, value) === value)
       return value
-    this.#walk.expected(form?.looks ?? `an integer (${type.kind})`, json)
+    this.#cursor.expected(form?.looks ?? `an integer (${type.kind})`, json)
   }
 
   #bytes(type: AvroType, json: Json, size: number | undefined): Buffer {
     const decimal = this.#isStandard ? undefined : decimalOf(type)
-    if (decimal !== undefined) return decimalBytes(json, decimal, size, this.#walk)
+    if (decimal !== undefined) return decimalBytes(json, decimal, size, this.#cursor)
     if (!this.#isStandard && isFixedUuid(type))
-      return uuidBytes(json) ?? this.#walk.expected('a UUID', json)
+      return uuidBytes(json) ?? this.#cursor.expected('a UUID', json)
     const isNarrow = typeof json === 'string' && !/[\u0100-\uffff]/.test(json)
     const bytes = !this.#isStandard
       ? fromBase64(json)
@@ -124,12 +124,12 @@ class Encoder {
         : undefined
     if (bytes !== undefined && bytes.length === (size ?? bytes.length)) return bytes
     const how = this.#isStandard ? 'as a string with one character per byte' : 'in base64'
-    this.#walk.expected(`${size === undefined ? '' : `${size} `}bytes ${how}`, json)
+    this.#cursor.expected(`${size === undefined ? '' : `${size} `}bytes ${how}`, json)
   }
 
   #sized(bytes: Buffer): void {
     // Count the bytes, because a small JSON input can expand to a large default value many times.
-    this.#walk.count(bytes.length / 64)
+    this.#cursor.count(bytes.length / 64)
     this.#writer.zigzag(bytes.length)
     this.#writer.put(bytes)
   }
@@ -138,38 +138,38 @@ class Encoder {
     if (entries.length > 0) this.#writer.zigzag(entries.length)
     for (const [key, json] of entries) {
       if (typeof key === 'string') this.#sized(Buffer.from(key))
-      this.#walk.enter(key)
+      this.#cursor.enter(key)
       this.value(type, json)
-      this.#walk.leave()
+      this.#cursor.leave()
     }
     this.#writer.zigzag(0)
   }
 
   #record(type: AvroRecord, json: Json): void {
-    const walk: Walk = this.#walk
-    if (!(json instanceof Map)) walk.expected('an object', json)
+    const cursor: RecordCursor = this.#cursor
+    if (!(json instanceof Map)) cursor.expected('an object', json)
     for (const name of json.keys())
-      if (!type.fields.has(name)) walk.fail(`has no field ${quoted(name)}`)
+      if (!type.fields.has(name)) cursor.fail(`has no field ${quoted(name)}`)
     for (const field of type.fields.values()) {
-      walk.enter(field.name)
+      cursor.enter(field.name)
       if (json.has(field.name)) this.value(field.type, json.get(field.name)!)
       else if (field.default !== undefined)
-        new Encoder(this.#writer, walk, true).value(field.type, field.default)
-      else if (field.type.kind === 'union' && readings(field.type, null).length > 0)
+        new Encoder(this.#writer, cursor, true).value(field.type, field.default)
+      else if (field.type.kind === 'union' && candidateBranches(field.type, null).length > 0)
         this.value(field.type, null)
-      else walk.fail('is missing and has no default')
-      walk.leave()
+      else cursor.fail('is missing and has no default')
+      cursor.leave()
     }
   }
 
   #union(type: AvroUnion, json: Json): void {
     const start = this.#writer.length
-    const all = readings(type, json)
+    const all = candidateBranches(type, json)
     // A default value belongs to the first branch that it matches.
     const candidates = this.#isStandard ? all : exactFirst(type, json, all)
     let first: Error | undefined
     for (const [index, value] of candidates) {
-      const error = this.#walk.attempt(() => {
+      const error = this.#cursor.attempt(() => {
         this.#writer.zigzag(index)
         this.value(type.branches[index]!, value)
       })
@@ -178,6 +178,6 @@ class Encoder {
       first ??= error
     }
     if (first !== undefined) throw first
-    this.#walk.expected(shortened(type.branches.map(branchName).join(' or ')), json)
+    this.#cursor.expected(shortened(type.branches.map(branchName).join(' or ')), json)
   }
 }

@@ -1,7 +1,7 @@
 // Converts Avro's logical types to and from readable JSON: decimals as exact numbers, dates and
 // times as ISO 8601, and UUIDs with dashes. A value that has no such form is represented by its
 // underlying type.
-import { scaledInteger, scaledText, type Walk } from '../bytes.ts'
+import { scaledInteger, scaledText, type RecordCursor } from '../bytes.ts'
 import { dayText, instantText, parseDay, parseInstant, parseTime, timeText } from '../calendar.ts'
 import { type Json, JsonNumber } from '../json.ts'
 import type { AvroType } from './schema.ts'
@@ -74,9 +74,9 @@ export function decimalOf(type: AvroType): Decimal | undefined {
   return isValid && isShort ? { precision: precision!, scale: scale! } : undefined
 }
 
-export function decimalJson(bytes: Buffer, { scale }: Decimal, walk: Walk): Json {
-  if (bytes.length > MAX_DECIMAL_BYTES) walk.fail(`has more than ${MAX_PRECISION} digits`)
-  walk.count((bytes.length + scale) / 8)
+export function decimalJson(bytes: Buffer, { scale }: Decimal, cursor: RecordCursor): Json {
+  if (bytes.length > MAX_DECIMAL_BYTES) cursor.fail(`has more than ${MAX_PRECISION} digits`)
+  cursor.count((bytes.length + scale) / 8)
   const value = BigInt.asIntN(8 * bytes.length, BigInt(`0x0${bytes.toString('hex')}`))
   return new JsonNumber(scaledText(value, scale))
 }
@@ -89,7 +89,7 @@ export function decimalBytes(
   json: Json,
   { precision, scale }: Decimal,
   size: number | undefined,
-  walk: Walk,
+  cursor: RecordCursor,
 ): Buffer {
   const value = scaledInteger(json, scale)
   const fewest =
@@ -99,7 +99,7 @@ export function decimalBytes(
     String(value < 0n ? -value : value).length > precision ||
     fewest > (size ?? fewest)
   ) {
-    walk.expected(
+    cursor.expected(
       `a decimal with at most ${precision} digits, ${scale} of them after the decimal point`,
       json,
     )

@@ -1,7 +1,7 @@
 // Parses an Avro schema according to the specification, as strictly as Apache Avro's Java parser,
 // which Confluent's registry uses. Named types are shared objects, so types can be cyclic.
 import { describeJson, type Json, JsonNumber, type JsonObject, parseJson } from '../json.ts'
-import { InvalidSchema, quoted } from '../refusal.ts'
+import { InvalidSchema, quoted } from '../errors.ts'
 import { checkDefaults } from './defaults.ts'
 
 const PRIMITIVES = ['null', 'boolean', 'int', 'long', 'float', 'double', 'bytes', 'string'] as const

@@ -1,7 +1,7 @@
 // Formats an Avro schema as text, with attributes in the order that Apache Avro's Java library
 // uses. Confluent's registry stores this text and uses it to look up known schemas.
 import { type Json, JsonNumber, type JsonObject, jsonText } from '../json.ts'
-import { InvalidSchema, MAX_NESTING } from '../refusal.ts'
+import { InvalidSchema, MAX_NESTING } from '../errors.ts'
 import type { AvroField, AvroNamed, AvroSchema, AvroType } from './schema.ts'
 import { isNamed, isPrimitive } from './schema.ts'
 

@@ -5,26 +5,26 @@ import { type Json, JsonNumber } from '../json.ts'
 import { decimalOf, timeFormOf } from './logical.ts'
 import { type AvroType, type AvroUnion, branchName, isNamed } from './schema.ts'
 
-type Look = 'null' | 'boolean' | 'number' | 'string' | 'array' | 'object'
+type JsonKind = 'null' | 'boolean' | 'number' | 'string' | 'array' | 'object'
 
 interface Branches {
   /** The branch indexes, by the JSON type of their values. */
-  readonly looks: Map<Look, number[]>
+  readonly looks: Map<JsonKind, number[]>
   readonly names: Map<string, number>
 }
 
 const indexed = new WeakMap<AvroUnion, Branches>()
 
 /** Whether the unwrapped value would be read back as this branch and no other. */
-export function standsBare(union: AvroUnion, index: number, value: Json): boolean {
-  const alike = branchesOf(union).looks.get(lookOfValue(value))
+export function canOmitBranchName(union: AvroUnion, index: number, value: Json): boolean {
+  const alike = branchesOf(union).looks.get(jsonKindOfValue(value))
   return alike?.length === 1 && alike[0] === index && namedBranch(union, value) === undefined
 }
 
 /** Returns the branches to try, most likely first, each with the value to encode for it. */
-export function readings(union: AvroUnion, value: Json): (readonly [number, Json])[] {
+export function candidateBranches(union: AvroUnion, value: Json): (readonly [number, Json])[] {
   const { looks } = branchesOf(union)
-  const look = lookOfValue(value)
+  const look = jsonKindOfValue(value)
   // A long may be given as a string, and a timestamp as a number.
   const other = look === 'string' ? 'number' : look === 'number' ? 'string' : undefined
   const indexes = [
@@ -50,7 +50,7 @@ export function exactFirst(
   const later = value.isWrittenAsInteger ? ['double', 'float'] : ['float', 'int', 'long']
   const rank = (index: number) => {
     const branch = union.branches[index]!
-    return lookOfType(branch) === 'number' ? later.indexOf(branch.kind) : later.length
+    return jsonKindOfType(branch) === 'number' ? later.indexOf(branch.kind) : later.length
   }
   return all.toSorted(([left], [right]) => rank(left) - rank(right))
 }
@@ -67,7 +67,7 @@ function branchesOf(union: AvroUnion): Branches {
   if (found !== undefined) return found
   found = { looks: new Map(), names: new Map() }
   for (const [index, branch] of union.branches.entries()) {
-    const look = lookOfType(branch)
+    const look = jsonKindOfType(branch)
     if (found.looks.get(look)?.push(index) === undefined) found.looks.set(look, [index])
     if (isNamed(branch) && !found.names.has(branch.name)) found.names.set(branch.name, index)
     found.names.set(branchName(branch), index)
@@ -76,7 +76,7 @@ function branchesOf(union: AvroUnion): Branches {
   return found
 }
 
-function lookOfType(type: AvroType): Look {
+function jsonKindOfType(type: AvroType): JsonKind {
   switch (type.kind) {
     case 'null':
     case 'boolean':
@@ -95,8 +95,8 @@ function lookOfType(type: AvroType): Look {
   }
 }
 
-function lookOfValue(value: Json): Look {
+function jsonKindOfValue(value: Json): JsonKind {
   if (value === null) return 'null'
   if (value instanceof JsonNumber) return 'number'
-  return Array.isArray(value) ? 'array' : (typeof value as Look)
+  return Array.isArray(value) ? 'array' : (typeof value as JsonKind)
 }

@@ -2,10 +2,10 @@
 // Confluent's registry. These rules compare subschemas structurally, so they reject some harmless
 // changes. They ignore `format`, `if`, `contains` and `propertyNames`.
 import { MatchTooCostly } from '../../../../../base/java-pattern.ts'
-import type { Finding, Incompatibility, Sides } from '../comparison.ts'
-import { addBelow, asIncompatibilities, ComparisonTooLarge, Effort } from '../comparison.ts'
+import type { Finding, Incompatibility, ComparisonLabels } from '../comparison.ts'
+import { addBelow, asIncompatibilities, ComparisonTooLarge, WorkBudget } from '../comparison.ts'
 import { type JsonObject, jsonText } from '../json.ts'
-import { shortened } from '../refusal.ts'
+import { shortened } from '../errors.ts'
 import type { JsonSchema, Subschema } from './document.ts'
 import { compareKeywords, namesOf } from './keywords.ts'
 import { type Shape, Shapes } from './shape.ts'
@@ -13,10 +13,10 @@ import { type Shape, Shapes } from './shape.ts'
 export function jsonIncompatibilities(
   reader: JsonSchema,
   writer: JsonSchema,
-  sides: Sides,
+  sides: ComparisonLabels,
 ): Incompatibility[] {
   const shared: Shared = {
-    effort: new Effort(),
+    effort: new WorkBudget(),
     known: new Map(),
     assumed: new Set(),
     isWrong: false,
@@ -36,7 +36,7 @@ export function jsonIncompatibilities(
 }
 
 interface Shared {
-  readonly effort: Effort
+  readonly effort: WorkBudget
   readonly known: Map<Shape, Map<Shape, readonly Finding[]>>
   /** The placeholder results that were used for pairs whose comparison was still in progress. */
   readonly assumed: Set<readonly Finding[]>
@@ -56,10 +56,10 @@ const EMPTY: JsonObject = new Map()
 class Comparison {
   readonly #reader: Shapes
   readonly #writer: Shapes
-  readonly #sides: Sides
+  readonly #sides: ComparisonLabels
   readonly #shared: Shared
 
-  constructor(reader: Shapes, writer: Shapes, sides: Sides, shared: Shared) {
+  constructor(reader: Shapes, writer: Shapes, sides: ComparisonLabels, shared: Shared) {
     this.#reader = reader
     this.#writer = writer
     this.#sides = sides
@@ -156,10 +156,12 @@ class Comparison {
       (part, index) => !partners.has(index) && this.#reader.of(part).kind === kind,
     )
     const found = alike.length === 1 ? this.compare(alike[0]!, alone) : NONE
-    const says =
+    const detail =
       `has a subschema (${kind}) in %w that is not compatible with any subschema of the ` +
       `${reader.kind} in %r`
-    return found.length > 0 ? found : [this.#finding('COMBINED_TYPE_SUBSCHEMAS_CHANGED', '', says)]
+    return found.length > 0
+      ? found
+      : [this.#finding('COMBINED_TYPE_SUBSCHEMAS_CHANGED', '', detail)]
   }
 
   #distinct(parts: readonly Part[]): readonly Part[] {
@@ -239,22 +241,22 @@ class Comparison {
           : needed.has(name)
             ? 'REQUIRED_PROPERTY_WITH_DEFAULT'
             : 'OPTIONAL_PROPERTY'
-        const says =
+        const detail =
           'is new in %r, and %w allows any value there, since its additionalProperties is not false'
-        found.push(this.#finding(`${role}_ADDED_TO_OPEN_CONTENT_MODEL`, step, says))
+        found.push(this.#finding(`${role}_ADDED_TO_OPEN_CONTENT_MODEL`, step, detail))
         continue
       }
       if (rest !== 'closed') addBelow(found, step, this.compare(now, rest))
       if (!isMissed) continue
-      const says = 'is required in %r without a default, and is missing from %w'
-      found.push(this.#finding('REQUIRED_PROPERTY_ADDED_TO_UNOPEN_CONTENT_MODEL', step, says))
+      const detail = 'is required in %r without a default, and is missing from %w'
+      found.push(this.#finding('REQUIRED_PROPERTY_ADDED_TO_UNOPEN_CONTENT_MODEL', step, detail))
     }
     const [dependent, before] = [dependentSchemas(reader), dependentSchemas(writer)]
     this.#shared.effort.spend(dependent.size + before.size)
     for (const [name, now] of dependent) {
-      const says = 'has a dependent schema in %r but not in %w'
+      const detail = 'has a dependent schema in %r but not in %w'
       if (before.has(name)) addBelow(found, '', this.compare(now, before.get(name)!))
-      else found.push(this.#finding('DEPENDENCY_SCHEMA_ADDED', `.${shortened(name)}`, says))
+      else found.push(this.#finding('DEPENDENCY_SCHEMA_ADDED', `.${shortened(name)}`, detail))
     }
     for (const key of ['additional', 'unevaluated']) {
       const [now, then] = [sub(reader, `${key}Properties`), sub(writer, `${key}Properties`)]
@@ -295,8 +297,8 @@ class Comparison {
         addBelow(found, step, this.#removed('ITEM', then!, restOf(reader, 'Items')))
       else if (other === 'open') {
         if (this.#reader.of(now).kind === 'anything') continue
-        const says = 'is new in %r, and %w allows any value there'
-        found.push(this.#finding('ITEM_ADDED_TO_OPEN_CONTENT_MODEL', step, says))
+        const detail = 'is new in %r, and %w allows any value there'
+        found.push(this.#finding('ITEM_ADDED_TO_OPEN_CONTENT_MODEL', step, detail))
       } else if (other !== 'closed') addBelow(found, step, this.compare(now, other))
     }
     for (const key of ['additional', 'unevaluated']) {
@@ -308,9 +310,9 @@ class Comparison {
   #removed(what: string, written: Subschema, rest: Rest | Subschema): readonly Finding[] {
     if (rest === 'open' || written === false) return NONE
     if (rest !== 'closed') return this.compare(rest, written)
-    const says =
+    const detail =
       'is defined in %w, but %r does not define it and allows no additional properties or items'
-    return [this.#finding(`${what}_REMOVED_FROM_CLOSED_CONTENT_MODEL`, '', says)]
+    return [this.#finding(`${what}_REMOVED_FROM_CLOSED_CONTENT_MODEL`, '', detail)]
   }
 
   #others(what: string, reader: Subschema = true, writer: Subschema = true): readonly Finding[] {
@@ -332,12 +334,12 @@ class Comparison {
   }
 
   /** `%r` and `%w` stand for the reader and the writer. */
-  #finding(code: string, path: string, says: string): Finding {
+  #finding(code: string, path: string, detail: string): Finding {
     const { reader, writer } = this.#sides
     return {
       code,
       path,
-      says: says.replaceAll(/%[rw]/g, (side) => (side === '%r' ? reader : writer)),
+      detail: detail.replaceAll(/%[rw]/g, (side) => (side === '%r' ? reader : writer)),
     }
   }
 }

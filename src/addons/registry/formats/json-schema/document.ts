@@ -2,7 +2,7 @@
 // keyword and resolves each `$ref`, using only the given texts.
 import { PatternError } from '../../../../../base/java-pattern.ts'
 import { describeJson, type Json, JsonNumber, type JsonObject, parseJson } from '../json.ts'
-import { InvalidSchema, quoted, shortened } from '../refusal.ts'
+import { InvalidSchema, quoted, shortened } from '../errors.ts'
 import { declaredDraft, type Draft, isModern, isUnknownIn } from './drafts.ts'
 import { compilePattern, type Pattern } from './pattern.ts'
 

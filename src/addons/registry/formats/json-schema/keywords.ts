@@ -1,9 +1,9 @@
 // Compares the validation keywords that contain no subschema, such as bounds, patterns and enums,
 // between two JSON Schemas of the same kind. The reader must accept at least what the writer
 // accepts.
-import type { Effort, Finding, Sides } from '../comparison.ts'
+import type { WorkBudget, Finding, ComparisonLabels } from '../comparison.ts'
 import { type Json, JsonNumber, type JsonObject, jsonText } from '../json.ts'
-import { shortened } from '../refusal.ts'
+import { shortened } from '../errors.ts'
 import type { Shape } from './shape.ts'
 import { compareNumbers, identityOf, isMultiple } from './values.ts'
 
@@ -17,12 +17,12 @@ const BOUNDS: Partial<Record<Shape['kind'], readonly string[]>> = {
 export function compareKeywords(
   reader: Shape,
   writer: Shape,
-  sides: Sides,
-  effort: Effort,
+  sides: ComparisonLabels,
+  effort: WorkBudget,
 ): Finding[] {
   const found: Finding[] = []
   const [read, written, { kind }] = [reader.keywords, writer.keywords, reader]
-  const report = (code: string, says: string) => found.push({ code, path: '', says })
+  const report = (code: string, detail: string) => found.push({ code, path: '', detail })
   const changed = (
     key: string,
     change: string,
@@ -31,8 +31,8 @@ export function compareKeywords(
     const [now, before] = [read, written].map((each) =>
       each.has(key) ? textOf(each.get(key)!, effort) : 'none',
     )
-    const says = `has a different ${key}: ${now} in ${sides.reader} and ${before} in ${sides.writer}`
-    report(`${code}_${written.has(key) ? change : 'ADDED'}`, says)
+    const detail = `has a different ${key}: ${now} in ${sides.reader} and ${before} in ${sides.writer}`
+    report(`${code}_${written.has(key) ? change : 'ADDED'}`, detail)
   }
   for (const key of BOUNDS[kind] ?? []) {
     const [now, before] = [read.get(key), written.get(key)]
@@ -67,20 +67,25 @@ export function compareKeywords(
   return kind === 'object' ? [...found, ...compareNeeds(read, written, sides, effort)] : found
 }
 
-function compareValues(reader: Shape, writer: Shape, sides: Sides, effort: Effort): Finding[] {
+function compareValues(
+  reader: Shape,
+  writer: Shape,
+  sides: ComparisonLabels,
+  effort: WorkBudget,
+): Finding[] {
   const [now, before] = [valuesOf(reader, effort), valuesOf(writer, effort)]
   const lost = [...before].find(([identity]) => !now.has(identity))
   if (lost === undefined) return []
   const change = [...now.keys()].every((each) => before.has(each)) ? 'NARROWED' : 'CHANGED'
-  const says = `can be ${textOf(lost[1], effort)} in ${sides.writer} but not in ${sides.reader}`
-  return [{ code: `ENUM_ARRAY_${change}`, path: '', says }]
+  const detail = `can be ${textOf(lost[1], effort)} in ${sides.writer} but not in ${sides.reader}`
+  return [{ code: `ENUM_ARRAY_${change}`, path: '', detail }]
 }
 
 function compareNeeds(
   reader: JsonObject,
   writer: JsonObject,
-  sides: Sides,
-  effort: Effort,
+  sides: ComparisonLabels,
+  effort: WorkBudget,
 ): Finding[] {
   const before = dependentNames(writer, effort)
   return [...dependentNames(reader, effort)].flatMap(([name, needs]) => {
@@ -89,7 +94,7 @@ function compareNeeds(
     return {
       code: `DEPENDENCY_ARRAY_${before.has(name) ? 'EXTENDED' : 'ADDED'}`,
       path: `.${shortened(name)}`,
-      says: `requires the property ${shortened(more)} in ${sides.reader} but not in ${sides.writer}`,
+      detail: `requires the property ${shortened(more)} in ${sides.reader} but not in ${sides.writer}`,
     }
   })
 }
@@ -98,13 +103,13 @@ export function namesOf(list: Json | undefined): ReadonlySet<string> {
   return new Set(list as string[] | undefined)
 }
 
-function textOf(value: Json, effort: Effort): string {
+function textOf(value: Json, effort: WorkBudget): string {
   const text = jsonText(value)
   effort.spend(text.length / 32)
   return shortened(text)
 }
 
-function valuesOf({ kind, keywords }: Shape, effort: Effort): Map<string, Json> {
+function valuesOf({ kind, keywords }: Shape, effort: WorkBudget): Map<string, Json> {
   const values = kind === 'enum' ? (keywords.get('enum') as Json[]) : [keywords.get('const')!]
   const entry = (value: Json) => {
     const identity = identityOf(value)
@@ -114,7 +119,7 @@ function valuesOf({ kind, keywords }: Shape, effort: Effort): Map<string, Json> 
   return new Map(values.map(entry))
 }
 
-function dependentNames(schema: JsonObject, effort: Effort): Map<string, ReadonlySet<string>> {
+function dependentNames(schema: JsonObject, effort: WorkBudget): Map<string, ReadonlySet<string>> {
   const found = new Map<string, ReadonlySet<string>>()
   for (const key of ['dependencies', 'dependentRequired']) {
     for (const [name, value] of (schema.get(key) as JsonObject | undefined) ?? []) {

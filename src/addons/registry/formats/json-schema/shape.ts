@@ -21,7 +21,7 @@ const ANYTHING: Shape = { kind: 'anything', keywords: new Map() }
 const NOTHING: Shape = { kind: 'nothing', keywords: new Map() }
 
 /** The keywords from which a kind is inferred if the schema's `type` does not name it. */
-const TELLING = Object.entries({
+const KIND_KEYWORDS = Object.entries({
   array:
     'items prefixItems additionalItems unevaluatedItems minItems maxItems uniqueItems contains',
   object: `properties required minProperties maxProperties dependencies dependentRequired
@@ -73,7 +73,7 @@ export class Shapes {
     })
     if (typed.length > 0)
       parts.push(Array.isArray(type) ? { kind: 'anyOf', keywords, parts: typed } : typed[0]!)
-    for (const [kind, keys] of TELLING) {
+    for (const [kind, keys] of KIND_KEYWORDS) {
       const isTold = keys.some(
         (key) => keywords.has(key) && !(key === 'format' && this.schema.isModern(keywords)),
       )

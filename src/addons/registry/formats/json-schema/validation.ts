@@ -1,9 +1,9 @@
 // Validates a value against a JSON Schema (drafts 4 to 2020-12). `format` is treated as an
 // annotation, as in the newer drafts, and `$dynamicRef` is followed like `$ref`.
 import { MatchTooCostly } from '../../../../../base/java-pattern.ts'
-import { InvalidRecord, Walk } from '../bytes.ts'
+import { InvalidRecord, RecordCursor } from '../bytes.ts'
 import { describeJson, type Json, JsonNumber, type JsonObject, jsonText } from '../json.ts'
-import { quoted, shortened } from '../refusal.ts'
+import { quoted, shortened } from '../errors.ts'
 import type { JsonSchema, Subschema } from './document.ts'
 import { compareNumbers, identityOf, isMultiple, isWhole } from './values.ts'
 
@@ -29,7 +29,7 @@ type Problem = string | undefined
 
 class Validation {
   readonly #schema: JsonSchema
-  readonly #walk: Walk = new Walk('$')
+  readonly #cursor: RecordCursor = new RecordCursor('$')
   #depth = 0
 
   constructor(schema: JsonSchema) {
@@ -38,12 +38,12 @@ class Validation {
 
   check(schema: Json, value: Json, outer: Seen): Problem {
     if (!(schema instanceof Map))
-      return schema === false ? this.#walk.sentence('is not allowed') : undefined
+      return schema === false ? this.#cursor.describe('is not allowed') : undefined
     if (++this.#depth > MAX_SCHEMA_DEPTH)
-      this.#walk.fail(
+      this.#cursor.fail(
         'cannot be validated because its schema recurses too deeply (check for a circular $ref)',
       )
-    this.#walk.count()
+    this.#cursor.count()
     const seen: Seen = new Set()
     const target = this.#schema.targetOf(schema)
     let problem = target === undefined ? undefined : this.check(target, value, seen)
@@ -59,7 +59,7 @@ class Validation {
 
   #plain(schema: JsonObject, value: Json): Problem {
     const wrong = (what: string) =>
-      this.#walk.sentence(`must be ${what}, but is ${describeJson(value)}`)
+      this.#cursor.describe(`must be ${what}, but is ${describeJson(value)}`)
     const types = [schema.get('type') ?? []].flat() as string[]
     if (types.length > 0 && !types.some((type) => isOfType(value, type)))
       return wrong(types.join(' or '))
@@ -68,7 +68,7 @@ class Validation {
       schema.has('const') ? [schema.get('const')!] : undefined,
     ]) {
       if (!Array.isArray(allowed)) continue
-      this.#walk.count(allowed.length / 16)
+      this.#cursor.count(allowed.length / 16)
       const identity = identityOf(value)
       const isAllowed =
         typeof value === 'string'
@@ -110,13 +110,15 @@ class Validation {
       const problems = all(key)
       const fitting = problems.filter((problem) => problem === undefined).length
       if (fitting > 1 && key === 'oneOf')
-        return this.#walk.sentence(`must match exactly one schema in oneOf, but matches ${fitting}`)
+        return this.#cursor.describe(
+          `must match exactly one schema in oneOf, but matches ${fitting}`,
+        )
       if (fitting > 0) continue
       const reasons = problems.slice(0, 3).map((problem) => shortened(problem!.slice(0, -1)))
-      return this.#walk.sentence(`does not match any schema in ${key} (${reasons.join('; ')})`)
+      return this.#cursor.describe(`does not match any schema in ${key} (${reasons.join('; ')})`)
     }
     if (schema.has('not') && this.check(schema.get('not')!, value, new Set()) === undefined) {
-      return this.#walk.sentence('must not match the schema in "not"')
+      return this.#cursor.describe('must not match the schema in "not"')
     }
     if (!schema.has('if')) return undefined
     const branch = this.check(schema.get('if')!, value, seen) === undefined ? 'then' : 'else'
@@ -134,7 +136,7 @@ class Validation {
         ? (need as string[]).find((name) => !value.has(name))
         : undefined
       if (missing !== undefined)
-        return this.#walk.sentence(`lacks the required property ${quoted(missing)}`)
+        return this.#cursor.describe(`lacks the required property ${quoted(missing)}`)
       const problem = Array.isArray(need) ? undefined : this.check(need, value, seen)
       if (problem !== undefined) return problem
     }
@@ -176,11 +178,11 @@ class Validation {
       if (problem !== undefined) return problem
     }
     if (schema.get('uniqueItems') === true && new Set(value.map(identityOf)).size < value.length) {
-      return this.#walk.sentence('must not contain duplicate items')
+      return this.#cursor.describe('must not contain duplicate items')
     }
     const wanted = 'items that match "contains"'
     if (schema.has('contains') && !schema.has('minContains') && contained === 0)
-      return this.#walk.sentence(`has no ${wanted}`)
+      return this.#cursor.describe(`has no ${wanted}`)
     const problem = schema.has('contains')
       ? this.#counted(schema, 'Contains', contained, wanted)
       : undefined
@@ -189,16 +191,16 @@ class Validation {
 
   #below(step: string | number, schema: Json | undefined, value: Json): Problem {
     if (schema === undefined) return undefined
-    this.#walk.enter(step)
+    this.#cursor.enter(step)
     const problem = this.check(schema, value, new Set())
-    this.#walk.leave()
+    this.#cursor.leave()
     return problem
   }
 
   #counted(schema: JsonObject, key: string, count: number, unit: string): Problem {
     const [least, most] = [schema.get(`min${key}`), schema.get(`max${key}`)]
     const wrong = (bound: string) =>
-      this.#walk.sentence(`must have at ${bound} ${unit}, but has ${count}`)
+      this.#cursor.describe(`must have at ${bound} ${unit}, but has ${count}`)
     if (least instanceof JsonNumber && count < Number(least.text))
       return wrong(`least ${least.text}`)
     return most instanceof JsonNumber && count > Number(most.text)
@@ -211,13 +213,13 @@ class Validation {
     try {
       const isFound = this.#schema
         .pattern(source)
-        ?.finds(text, (steps) => this.#walk.count(steps / 8))
+        ?.finds(text, (steps) => this.#cursor.count(steps / 8))
       if (isFound !== undefined) return isFound
     } catch (error) {
       if (!(error instanceof MatchTooCostly)) throw error
       reason = error.message
     }
-    this.#walk.fail(`cannot be checked against the pattern ${quoted(source)}: ${reason}`)
+    this.#cursor.fail(`cannot be checked against the pattern ${quoted(source)}: ${reason}`)
   }
 }
 

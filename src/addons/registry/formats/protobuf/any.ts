@@ -1,5 +1,5 @@
 // The content of a google.protobuf.Any whose type the schema neither defines nor imports.
-import { ByteReader, Walk } from '../bytes.ts'
+import { ByteReader, RecordCursor } from '../bytes.ts'
 import type { JsonObject } from '../json.ts'
 import { type EnumType, type MessageType, ProtoSchema } from './link.ts'
 import { parseProto } from './syntax.ts'
@@ -32,9 +32,9 @@ export function serializedIn(members: JsonObject): Buffer | undefined {
   if (members.size > 1 || typeof value !== 'string') return undefined
   const bytes = Buffer.from(value, 'base64')
   if (bytes.toString('base64') !== value) return undefined
-  const walk = new Walk('value')
-  const error = walk.attempt(() => {
-    for (const reader = new ByteReader(bytes, walk); reader.left > 0;) readField(reader, walk)
+  const cursor = new RecordCursor('value')
+  const error = cursor.attempt(() => {
+    for (const reader = new ByteReader(bytes, cursor); reader.left > 0;) readField(reader, cursor)
   })
   return error === undefined ? bytes : undefined
 }

@@ -2,9 +2,9 @@
 // from Google's printers in two ways that every parser accepts: fields use their declared names,
 // and 64-bit integers are numbers. Fields without presence are printed with their default value.
 import { ByteReader, ByteWriter, floatJson, floatOf, fromBase64 } from '../bytes.ts'
-import { integerJson, scaledInteger, Walk } from '../bytes.ts'
+import { integerJson, scaledInteger, RecordCursor } from '../bytes.ts'
 import { type Json, JsonNumber, type JsonObject } from '../json.ts'
-import { quoted } from '../refusal.ts'
+import { quoted } from '../errors.ts'
 import { builtInType, serializedIn, typeNameIn } from './any.ts'
 import type { EnumType, LinkedField, MessageType, ProtoSchema } from './link.ts'
 import { mapEntryOf } from './link.ts'
@@ -16,23 +16,23 @@ import { FIXED32, FIXED64, GROUP, GROUP_END, LENGTH, readField, VARINT } from '.
  * Looks up extensions and the types inside an Any, which the codec needs in addition to the message
  * type.
  */
-export type Surroundings = Pick<ProtoSchema, 'extensions' | 'find'>
+export type TypeLookup = Pick<ProtoSchema, 'extensions' | 'find'>
 
-export interface ProtobufSpelling {
+export interface ProtobufJsonOptions {
   /** Use JSON names (`firstName`) and print 64-bit integers as strings, as Google's printers do. */
   readonly isStandard?: boolean | undefined
 }
 
 /** Decodes a message to JSON, omitting unknown fields. Throws InvalidRecord. */
 export function decodeProtobuf(
-  schema: Surroundings,
+  schema: TypeLookup,
   type: MessageType,
   bytes: Uint8Array,
-  { isStandard = false }: ProtobufSpelling = {},
+  { isStandard = false }: ProtobufJsonOptions = {},
 ): Json {
   return new Decoder(
     schema,
-    new Walk(type.declaration.name),
+    new RecordCursor(type.declaration.name),
     isStandard ? 'standard' : 'declared',
   ).message(type, bytes)
 }
@@ -43,11 +43,11 @@ export function decodeProtobuf(
  * are a string literal. An enum value is an unquoted word, stored in a JsonNumber.
  */
 export function decodeLiterally(
-  schema: Surroundings,
+  schema: TypeLookup,
   type: MessageType,
   bytes: Uint8Array,
 ): JsonObject {
-  return new Decoder(schema, new Walk(type.declaration.name), 'literal').message(
+  return new Decoder(schema, new RecordCursor(type.declaration.name), 'literal').message(
     type,
     bytes,
   ) as JsonObject
@@ -55,45 +55,45 @@ export function decodeLiterally(
 
 /** Encodes JSON as a message. Throws InvalidRecord if it does not match the type. */
 export function encodeProtobuf(
-  schema: Surroundings,
+  schema: TypeLookup,
   type: MessageType,
   json: Json,
-  walk = new Walk(type.declaration.name),
+  cursor = new RecordCursor(type.declaration.name),
 ): Buffer {
-  return new Encoder(schema, walk).message(type, json)
+  return new Encoder(schema, cursor).message(type, json)
 }
 
 const ANY = 'google.protobuf.Any'
 const NULL_VALUE = 'google.protobuf.NullValue'
 
 class Decoder {
-  readonly #schema: Surroundings
-  readonly #walk: Walk
+  readonly #schema: TypeLookup
+  readonly #cursor: RecordCursor
   readonly #isLiteral: boolean
   readonly #isStandard: boolean
 
-  constructor(schema: Surroundings, walk: Walk, form: 'declared' | 'standard' | 'literal') {
+  constructor(schema: TypeLookup, cursor: RecordCursor, form: 'declared' | 'standard' | 'literal') {
     this.#schema = schema
-    this.#walk = walk
+    this.#cursor = cursor
     this.#isLiteral = form === 'literal'
     this.#isStandard = form === 'standard'
   }
 
   message(type: MessageType, bytes: Uint8Array): Json {
-    const found = this.#scan(type, new ByteReader(bytes, this.#walk))
+    const found = this.#scan(type, new ByteReader(bytes, this.#cursor))
     const json: JsonObject = new Map()
     // Map entries and well-known types are converted afterwards, by their declared names.
     const hasJsonNames = this.#isStandard && !type.isMapEntry && !hasOwnForm(type.fullName)
-    this.#walk.count(type.fields.size)
+    this.#cursor.count(type.fields.size)
     for (const field of new Set([...type.fields.values(), ...found.keys()])) {
       const parts = found.get(field)
       if (parts === undefined && (this.#isLiteral || (field.hasPresence && !type.isMapEntry)))
         continue
-      this.#walk.enter(field.name)
+      this.#cursor.enter(field.name)
       // Two fields of a proto2 message can have the same JSON name.
       const isJsonName = hasJsonNames && type.names.get(field.jsonName) === field
       json.set(isJsonName ? field.jsonName : field.name, this.#field(field, parts ?? []))
-      this.#walk.leave()
+      this.#cursor.leave()
     }
     if (this.#isLiteral) return json
     return type.fullName === ANY ? this.#any(json) : ownForm(type.fullName, json)
@@ -108,11 +108,11 @@ class Decoder {
     const chosen = new Map<unknown, LinkedField>()
     const extensions = this.#schema.extensions.get(type.fullName)
     while (reader.left > 0) {
-      const { number, wire, bytes } = readField(reader, this.#walk)
+      const { number, wire, bytes } = readField(reader, this.#cursor)
       const field = type.fields.get(number) ?? extensions?.get(number)
       if (field === undefined) continue
       if (!isReadable(field, wire)) {
-        this.#walk.fail(
+        this.#cursor.fail(
           `has a wire type for the field ${field.name} that does not match the schema`,
         )
       }
@@ -135,9 +135,9 @@ class Decoder {
       if (!field.isRepeated)
         return this.message(type, parts.length === 1 ? parts[0]! : Buffer.concat(parts))
       const items = parts.map((bytes, index) => {
-        this.#walk.enter(index)
+        this.#cursor.enter(index)
         const item = this.message(type, bytes)
-        this.#walk.leave()
+        this.#cursor.leave()
         return item
       })
       if (!type.isMapEntry || this.#isLiteral) return items
@@ -152,14 +152,18 @@ class Decoder {
     }
     const values: Json[] = []
     for (const bytes of parts) {
-      for (const reader = new ByteReader(bytes, this.#walk); reader.left > 0; this.#walk.count()) {
+      for (
+        const reader = new ByteReader(bytes, this.#cursor);
+        reader.left > 0;
+        this.#cursor.count()
+      ) {
         values.push(this.#number(type, reader))
       }
     }
     if (field.isRepeated) return values
     return values.length > 0
       ? values.at(-1)!
-      : this.#number(type, new ByteReader(ZEROS, this.#walk))
+      : this.#number(type, new ByteReader(ZEROS, this.#cursor))
   }
 
   #number(type: string | EnumType, reader: ByteReader): Json {
@@ -181,10 +185,10 @@ class Decoder {
     const type = own ?? builtInType(typeNameIn(url))
     let members: JsonObject = new Map([['value', value]])
     if (type?.kind === 'message') {
-      const error = this.#walk.attempt(() => {
-        this.#walk.enter('value')
+      const error = this.#cursor.attempt(() => {
+        this.#cursor.enter('value')
         const content = this.message(type, Buffer.from(value, 'base64'))
-        this.#walk.leave()
+        this.#cursor.leave()
         members = hasOwnForm(type.fullName)
           ? new Map([['value', content]])
           : (content as JsonObject)
@@ -241,24 +245,24 @@ function wireTypeOf({ type, isGroup }: LinkedField): number {
 }
 
 class Encoder {
-  readonly #schema: Surroundings
-  readonly #walk: Walk
+  readonly #schema: TypeLookup
+  readonly #cursor: RecordCursor
 
-  constructor(schema: Surroundings, walk: Walk) {
+  constructor(schema: TypeLookup, cursor: RecordCursor) {
     this.#schema = schema
-    this.#walk = walk
+    this.#cursor = cursor
   }
 
   message(type: MessageType, given: Json): Buffer {
     const json =
-      type.fullName === ANY ? this.#any(given) : plainForm(type.fullName, given, this.#walk)
-    if (!(json instanceof Map)) this.#walk.expected('an object', json)
+      type.fullName === ANY ? this.#any(given) : plainForm(type.fullName, given, this.#cursor)
+    if (!(json instanceof Map)) this.#cursor.expected('an object', json)
     const values = this.#valuesOf(type, json)
     const writer = new ByteWriter()
     for (const field of [...values.keys()].sort((a, b) => a.number - b.number)) {
-      this.#walk.enter(field.name)
+      this.#cursor.enter(field.name)
       this.#field(field, values.get(field)!, writer, field.hasPresence || type.isMapEntry)
-      this.#walk.leave()
+      this.#cursor.leave()
     }
     return writer.finish()
   }
@@ -268,18 +272,18 @@ class Encoder {
     const taken = new Map<unknown, string>()
     for (const [name, value] of json) {
       const field = type.names.get(name) ?? this.#schema.extensions.get(type.fullName)?.get(name)
-      if (field === undefined) this.#walk.fail(`has no field ${quoted(name)}`)
+      if (field === undefined) this.#cursor.fail(`has no field ${quoted(name)}`)
       if (value === null && !holdsNull(field)) continue
       const place = field.declaration.oneof ?? field
       if (taken.has(place))
-        this.#walk.fail(`can set only one of the fields ${taken.get(place)} and ${name}`)
+        this.#cursor.fail(`can set only one of the fields ${taken.get(place)} and ${name}`)
       taken.set(place, name)
       values.set(field, value)
     }
-    this.#walk.count(type.fields.size)
+    this.#cursor.count(type.fields.size)
     for (const field of type.fields.values()) {
       if (!field.isRequired || values.has(field)) continue
-      this.#walk.fail(`lacks the required field ${field.name}`)
+      this.#cursor.fail(`lacks the required field ${field.name}`)
     }
     return values
   }
@@ -294,11 +298,11 @@ class Encoder {
     }
     const entry = mapEntryOf(field)
     const items = entry === undefined ? json : this.#entries(entry, json)
-    if (!Array.isArray(items)) this.#walk.expected('an array', json)
+    if (!Array.isArray(items)) this.#cursor.expected('an array', json)
     const parts = items.map((item, index) => {
-      this.#walk.enter(index)
+      this.#cursor.enter(index)
       const bytes = this.#value(field, item)
-      this.#walk.leave()
+      this.#cursor.leave()
       return bytes
     })
     if (field.isPacked && parts.length > 0) put(writer, field.number, LENGTH, Buffer.concat(parts))
@@ -308,7 +312,7 @@ class Encoder {
   #entries(entry: MessageType, json: Json): Json[] {
     // Options in a .proto file write a map as a list of entries.
     if (Array.isArray(json)) return json
-    if (!(json instanceof Map)) this.#walk.expected('an object', json)
+    if (!(json instanceof Map)) this.#cursor.expected('an object', json)
     const [key, value] = [entry.fields.get(1)!, entry.fields.get(2)!]
     return [...json].map(([name, each]) => {
       const isTruth = key.type === 'bool' && (name === 'true' || name === 'false')
@@ -319,24 +323,26 @@ class Encoder {
   }
 
   #value({ type }: LinkedField, json: Json): Buffer {
-    const walk: Walk = this.#walk
+    const cursor: RecordCursor = this.#cursor
     if (typeof type !== 'string' && type.kind === 'message') return this.message(type, json)
     if (type === 'string')
-      return typeof json === 'string' ? Buffer.from(json) : walk.expected('a string', json)
-    if (type === 'bytes') return fromBase64(json) ?? walk.expected('bytes in base64', json)
+      return typeof json === 'string' ? Buffer.from(json) : cursor.expected('a string', json)
+    if (type === 'bytes') return fromBase64(json) ?? cursor.expected('bytes in base64', json)
     const writer = new ByteWriter()
     if (typeof type !== 'string') {
       const named = typeof json === 'string' ? type.numbers.get(json) : undefined
       const number =
         json === null && type.fullName === NULL_VALUE ? 0 : (named ?? integerIn('int32', json))
-      writer.varint(number ?? walk.expected(`a value of the enum ${type.fullName}`, json))
+      writer.varint(number ?? cursor.expected(`a value of the enum ${type.fullName}`, json))
     } else if (type === 'bool') {
-      writer.varint(typeof json === 'boolean' ? Number(json) : walk.expected('true or false', json))
+      writer.varint(
+        typeof json === 'boolean' ? Number(json) : cursor.expected('true or false', json),
+      )
     } else if (type === 'float' || type === 'double') {
       const size = type === 'float' ? 4 : 8
-      writer.float(floatOf(json, size) ?? walk.expected(`a ${type}`, json), size)
+      writer.float(floatOf(json, size) ?? cursor.expected(`a ${type}`, json), size)
     } else {
-      const value = integerIn(type, json) ?? walk.expected(`an integer (${type})`, json)
+      const value = integerIn(type, json) ?? cursor.expected(`an integer (${type})`, json)
       if (type.includes('fixed')) writer.fixed(value, type.endsWith('32') ? 4 : 8)
       else if (type.startsWith('sint')) writer.zigzag(value)
       else writer.varint(value)
@@ -361,18 +367,18 @@ class Encoder {
       const advice = 'Import its file, or give the serialized message as "value" in base64'
       return (
         bytes ??
-        this.#walk.fail(
+        this.#cursor.fail(
           `has the type ${quoted(name)}, which the schema does not define or import. ${advice}`,
         )
       )
     }
-    const error = this.#walk.attempt(() => {
-      this.#walk.enter('value')
+    const error = this.#cursor.attempt(() => {
+      this.#cursor.enter('value')
       bytes = this.message(
         type,
         hasOwnForm(type.fullName) ? (members.get('value') ?? null) : members,
       )
-      this.#walk.leave()
+      this.#cursor.leave()
     })
     if (bytes === undefined) throw error!
     return bytes

@@ -1,7 +1,7 @@
 // Checks whether one Protobuf schema can read data written with another, using the rules of
 // Confluent's registry. Fields are matched by number and messages by name. Enums may change freely.
-import type { Finding, Incompatibility, Sides } from '../comparison.ts'
-import { addBelow, asIncompatibilities, Effort } from '../comparison.ts'
+import type { Finding, Incompatibility, ComparisonLabels } from '../comparison.ts'
+import { addBelow, asIncompatibilities, WorkBudget } from '../comparison.ts'
 import { type LinkedField, mapEntryOf, type MessageType, type ProtoSchema } from './link.ts'
 import type { Container } from './syntax.ts'
 import { grouped } from './text.ts'
@@ -9,13 +9,13 @@ import { grouped } from './text.ts'
 export function protobufIncompatibilities(
   reader: ProtoSchema,
   writer: ProtoSchema,
-  sides: Sides,
+  sides: ComparisonLabels,
 ): Incompatibility[] {
   const found: Finding[] = []
   if (reader.file.package !== writer.file.package) {
     const [read, written] = [reader, writer].map(({ file }) => file.package || 'absent')
-    const says = `is ${read} in ${sides.reader} and ${written} in ${sides.writer}`
-    found.push({ code: 'PACKAGE_CHANGED', path: 'package', says })
+    const detail = `is ${read} in ${sides.reader} and ${written} in ${sides.writer}`
+    found.push({ code: 'PACKAGE_CHANGED', path: 'package', detail })
   }
   addBelow(found, '', new Comparison(reader, writer, sides).nested(reader.file, writer.file, ''))
   return asIncompatibilities('', found)
@@ -36,11 +36,11 @@ const ENCODINGS = new Map([
 class Comparison {
   readonly #reader: ProtoSchema
   readonly #writer: ProtoSchema
-  readonly #sides: Sides
-  readonly #effort = new Effort()
+  readonly #sides: ComparisonLabels
+  readonly #budget = new WorkBudget()
   readonly #seen = new Map<MessageType, Set<MessageType>>()
 
-  constructor(reader: ProtoSchema, writer: ProtoSchema, sides: Sides) {
+  constructor(reader: ProtoSchema, writer: ProtoSchema, sides: ComparisonLabels) {
     this.#reader = reader
     this.#writer = writer
     this.#sides = sides
@@ -66,8 +66,8 @@ class Comparison {
     const seen = this.#seen.get(reader) ?? new Set()
     if (seen.has(writer)) return []
     this.#seen.set(reader, seen.add(writer))
-    return this.#effort.descend(() => {
-      this.#effort.spend(reader.fields.size + writer.fields.size)
+    return this.#budget.descend(() => {
+      this.#budget.spend(reader.fields.size + writer.fields.size)
       const found = this.#oneofs(reader, writer)
       for (const [number, written] of writer.fields) {
         const read = reader.fields.get(number)
@@ -80,8 +80,8 @@ class Comparison {
       }
       for (const [number, read] of reader.fields) {
         if (writer.fields.has(number) || read.declaration.label !== 'required') continue
-        const says = `is required in ${this.#sides.reader} and missing from ${this.#sides.writer}`
-        found.push({ code: 'REQUIRED_FIELD_ADDED', path: `.${read.name}`, says })
+        const detail = `is required in ${this.#sides.reader} and missing from ${this.#sides.writer}`
+        found.push({ code: 'REQUIRED_FIELD_ADDED', path: `.${read.name}`, detail })
       }
       addBelow(found, '', this.nested(reader.declaration, writer.declaration))
       return found
@@ -100,7 +100,7 @@ class Comparison {
       found.push({
         code: moved > 1 ? 'MULTIPLE_FIELDS_MOVED_TO_ONEOF' : 'FIELD_MOVED_TO_EXISTING_ONEOF',
         path: `.${origins[1]![0]!.name}`,
-        says:
+        detail:
           `is in the same oneof as ${origins[0]![0]!.name} in ${this.#sides.reader}, but ` +
           `${this.#sides.writer} can set both fields`,
       })
@@ -121,7 +121,7 @@ class Comparison {
   #field(reader: LinkedField, writer: LinkedField): Finding[] {
     const { reader: reading, writer: writing } = this.#sides
     const differs = (code: string, read = typeText(reader), written = typeText(writer)) => [
-      { code, path: '', says: `is ${read} in ${reading} and ${written} in ${writing}` },
+      { code, path: '', detail: `is ${read} in ${reading} and ${written} in ${writing}` },
     ]
     const [read, written] = [messageOf(reader), messageOf(writer)]
     if (read === undefined && written === undefined) {
@@ -150,7 +150,7 @@ class Comparison {
         addBelow(
           found,
           step,
-          this.#effort.descend(() => this.#field(a, b)),
+          this.#budget.descend(() => this.#field(a, b)),
         )
       }
       return found
@@ -162,8 +162,8 @@ class Comparison {
   }
 
   #missing(code: string, role: string): Finding {
-    const says = `is ${role}in ${this.#sides.writer} and missing from ${this.#sides.reader}`
-    return { code, path: '', says }
+    const detail = `is ${role}in ${this.#sides.writer} and missing from ${this.#sides.reader}`
+    return { code, path: '', detail }
   }
 }
 

@@ -1,7 +1,7 @@
 // Converts a decoded FileDescriptorProto to the declarations of the equivalent .proto file. Every
 // name is validated, because it is later written into .proto text.
 import { type Json, JsonNumber, type JsonObject } from '../json.ts'
-import { InvalidSchema, quoted } from '../refusal.ts'
+import { InvalidSchema, quoted } from '../errors.ts'
 import { camelCase } from './link.ts'
 import { unescaped } from './string-literals.ts'
 import type {
@@ -235,6 +235,6 @@ function nameOf(json: JsonObject, key = 'name', pattern = NAME): string {
   return pattern.test(name) && isWhole ? name : fail(`contains the invalid name ${quoted(name)}`)
 }
 
-function fail(says: string): never {
-  throw new InvalidSchema(`The Protobuf descriptor ${says}.`)
+function fail(detail: string): never {
+  throw new InvalidSchema(`The Protobuf descriptor ${detail}.`)
 }

@@ -1,14 +1,14 @@
 // Converts between a .proto file and its FileDescriptorProto. The Python, Go and JavaScript
 // serializers send and request schemas in this form, and protoc uses it in descriptor files.
-import { floatOf, integerJson, InvalidRecord, Walk } from '../bytes.ts'
+import { floatOf, integerJson, InvalidRecord, RecordCursor } from '../bytes.ts'
 import { type Json, JsonNumber, type JsonObject } from '../json.ts'
-import { InvalidSchema, quoted } from '../refusal.ts'
-import { decodeLiterally, encodeProtobuf, type Surroundings } from './codec.ts'
+import { InvalidSchema, quoted } from '../errors.ts'
+import { decodeLiterally, encodeProtobuf, type TypeLookup } from './codec.ts'
 import { fileOfDescriptor } from './descriptor-reader.ts'
 import { type LinkedField, mapEntryOf, messagesIn, type MessageType, ProtoSchema } from './link.ts'
 import { bytesOfLiteral, escaped, literalOfBytes } from './string-literals.ts'
 import type { Container, Enum, Field, Message, Option, OptionValue, ProtoFile } from './syntax.ts'
-import { integerOf, optionText, type Range, type Reserved, type RpcGroup } from './syntax.ts'
+import { integerOf, optionText, type Range, type Reserved, type Service } from './syntax.ts'
 import { grouped, merged, nestedValue } from './text.ts'
 import { wellKnownFile } from './well-known.ts'
 
@@ -27,8 +27,8 @@ export function schemaOfDescriptor(
   return hasOptions ? new ProtoSchema(readDescriptor(bytes, schema), references) : schema
 }
 
-export function readDescriptor(bytes: Uint8Array, around: Surroundings = descriptors()): ProtoFile {
-  return fileOfDescriptor(decode(around, 'FileDescriptorProto', bytes))
+export function readDescriptor(bytes: Uint8Array, lookup: TypeLookup = descriptors()): ProtoFile {
+  return fileOfDescriptor(decode(lookup, 'FileDescriptorProto', bytes))
 }
 
 /** The files of a FileDescriptorSet, by their paths. */
@@ -58,9 +58,9 @@ function descriptorType(name: string): MessageType {
   return descriptors().find(`google.protobuf.${name}`) as MessageType
 }
 
-function decode(around: Surroundings, name: string, bytes: Uint8Array): JsonObject {
+function decode(lookup: TypeLookup, name: string, bytes: Uint8Array): JsonObject {
   try {
-    return decodeLiterally(around, descriptorType(name), bytes)
+    return decodeLiterally(lookup, descriptorType(name), bytes)
   } catch (error) {
     if (!(error instanceof InvalidRecord)) throw error
     throw new InvalidSchema(`The bytes are not a Protobuf descriptor: ${quoted(error.message)}`)
@@ -71,12 +71,12 @@ function decode(around: Surroundings, name: string, bytes: Uint8Array): JsonObje
  * The maximum number of messages, fields, enum values, ranges, options and similar elements in a
  * descriptor. A map counts as five. Writing a descriptor of this size takes about half a second.
  */
-const MOST_PARTS = 60_000
+const MAX_DESCRIPTOR_ELEMENTS = 60_000
 
 class Writer {
   readonly #schema: ProtoSchema
   /** Shared by all options, so that the work limit applies to their total. */
-  readonly #walk = new Walk('options')
+  readonly #cursor = new RecordCursor('options')
   #parts = 0
 
   constructor(schema: ProtoSchema) {
@@ -183,7 +183,7 @@ class Writer {
     })
   }
 
-  #service({ name, rpcs, options }: RpcGroup): JsonObject {
+  #service({ name, rpcs, options }: Service): JsonObject {
     const { file } = this.#schema
     const method = rpcs.map((rpc) =>
       this.#part({
@@ -212,7 +212,9 @@ class Writer {
       const value = this.#value(merged(same.map(nestedValue), field), field)
       const alone = new Map([[field.name, value]])
       // An option with an invalid value is omitted, like an unknown option.
-      const misfit = this.#walk.attempt(() => encodeProtobuf(this.#schema, type, alone, this.#walk))
+      const misfit = this.#cursor.attempt(() =>
+        encodeProtobuf(this.#schema, type, alone, this.#cursor),
+      )
       if (misfit === undefined) json.set(field.name, value)
     }
     return json.size === 0 ? undefined : json
@@ -264,9 +266,9 @@ class Writer {
 
   #count(parts: number): void {
     this.#parts += parts
-    if (this.#parts <= MOST_PARTS) return
+    if (this.#parts <= MAX_DESCRIPTOR_ELEMENTS) return
     throw new InvalidSchema(
-      `Cannot convert the schema to a Protobuf descriptor: it has more than ${MOST_PARTS} ` +
+      `Cannot convert the schema to a Protobuf descriptor: it has more than ${MAX_DESCRIPTOR_ELEMENTS} ` +
         'elements.',
     )
   }

@@ -1,7 +1,7 @@
 // Links a .proto file with its imports by resolving type names and determining each field's
 // encoding. It rejects what protoc would reject, as far as the error affects the encoding of
 // records.
-import { InvalidSchema, quoted } from '../refusal.ts'
+import { InvalidSchema, quoted } from '../errors.ts'
 import { bytesOfLiteral } from './string-literals.ts'
 import type { Container, Enum, Field, Message, ProtoFile } from './syntax.ts'
 import { featureText, MAX_FIELD_NUMBER, optionText } from './syntax.ts'
@@ -194,18 +194,18 @@ export class ProtoSchema {
 
   #field(field: Field, container: Container, file: ProtoFile, isInMapEntry = false): LinkedField {
     const { name, number, label, mapKey } = field
-    const refuse = (says: string) => fail(`The field ${quoted(name)} ${says}`)
+    const reject = (detail: string) => fail(`The field ${quoted(name)} ${detail}`)
     if (name.length > MAX_NAME_LENGTH)
-      refuse(`has a name longer than ${MAX_NAME_LENGTH} characters`)
+      reject(`has a name longer than ${MAX_NAME_LENGTH} characters`)
     if (number < 1 || number > MAX_FIELD_NUMBER || (number >= 19_000 && number < 20_000)) {
-      refuse(
+      reject(
         `has the invalid number ${number}: expected 1 to ${MAX_FIELD_NUMBER}, excluding 19000 ` +
           'to 19999',
       )
     }
-    if (label === 'required' && file.syntax === 'proto3') refuse('cannot be required in proto3')
+    if (label === 'required' && file.syntax === 'proto3') reject('cannot be required in proto3')
     if (label !== undefined && (field.oneof ?? mapKey) !== undefined)
-      refuse(`cannot be ${label} because it is a map or part of a oneof`)
+      reject(`cannot be ${label} because it is a map or part of a oneof`)
     const type =
       mapKey !== undefined
         ? this.#mapEntry(field, container, file)

@@ -70,7 +70,7 @@ export interface Rpc {
   readonly response: Rpc['request']
   readonly options: Option[]
 }
-export interface RpcGroup {
+export interface Service {
   readonly name: string
   readonly rpcs: Rpc[]
   readonly options: Option[]
@@ -85,7 +85,7 @@ export interface ProtoFile extends Container {
   edition: string | undefined
   package: string
   readonly imports: Import[]
-  readonly services: RpcGroup[]
+  readonly services: Service[]
 }
 
 export function parseProto(source: string): ProtoFile {
@@ -263,9 +263,9 @@ class Parser {
     return type
   }
 
-  #service(): RpcGroup {
+  #service(): Service {
     const tokens = this.#tokens
-    const service: RpcGroup = { name: tokens.take('name'), rpcs: [], options: [] }
+    const service: Service = { name: tokens.take('name'), rpcs: [], options: [] }
     const side = () => {
       tokens.expect('(')
       const found = { isStream: tokens.takes('stream'), type: this.#typeName() }

@@ -1,10 +1,10 @@
 // Formats a .proto file in the layout that Confluent's registry stores and uses to look up known
 // schemas. The normalized form also sorts declarations and fully qualifies type names.
-import { InvalidSchema, MAX_TOTAL_LENGTH } from '../refusal.ts'
+import { InvalidSchema, MAX_TOTAL_LENGTH } from '../errors.ts'
 import { mapEntryOf, type LinkedField, type ProtoSchema } from './link.ts'
 import { escaped } from './string-literals.ts'
 import type { Container, Enum, Field, Message, Oneof, Option, OptionValue } from './syntax.ts'
-import type { ProtoFile, Range, Reserved, RpcGroup } from './syntax.ts'
+import type { ProtoFile, Range, Reserved, Service } from './syntax.ts'
 import { asOne, integerOf, MAX_ENUM_NUMBER, MAX_FIELD_NUMBER } from './syntax.ts'
 
 export function protoText(schema: ProtoSchema, isNormalized: boolean): string {
@@ -185,7 +185,7 @@ class Writer {
     })
   }
 
-  #service(service: RpcGroup): void {
+  #service(service: Service): void {
     this.#block(`service ${service.name}`, () => {
       this.#optionSection(service.options)
       this.#section(service.rpcs, (rpc) => {

@@ -1,7 +1,7 @@
 // The tokenizer for .proto files. It produces names, numbers, strings and single punctuation
 // characters. Comments are dropped, as in Confluent's registry.
-import { placeIn } from '../json.ts'
-import { InvalidSchema, quoted } from '../refusal.ts'
+import { describePosition } from '../json.ts'
+import { InvalidSchema, quoted } from '../errors.ts'
 import { unescaped } from './string-literals.ts'
 
 const NAME = /[A-Za-z_]\w*/y
@@ -73,7 +73,7 @@ export class Tokens {
   }
 
   fail(problem: string): never {
-    throw new InvalidSchema(`${problem} at ${placeIn(this.#source, this.#start)}.`)
+    throw new InvalidSchema(`${problem} at ${describePosition(this.#source, this.#start)}.`)
   }
 
   #matches(pattern: RegExp, kind: 'name' | 'number'): boolean {

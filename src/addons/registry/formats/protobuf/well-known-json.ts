@@ -1,7 +1,7 @@
 // Converts the google.protobuf messages that have a special JSON form. For example, a Timestamp is
 // a string and a Struct is any object. The "plain" form is the object of fields that an ordinary
 // message would have.
-import { integerJson, scaledInteger, scaledText, type Walk } from '../bytes.ts'
+import { integerJson, scaledInteger, scaledText, type RecordCursor } from '../bytes.ts'
 import { instantText, parseInstant } from '../calendar.ts'
 import { type Json, JsonNumber, type JsonObject } from '../json.ts'
 import { camelCase } from './link.ts'
@@ -97,11 +97,11 @@ export function ownForm(fullName: string, plain: JsonObject): Json {
   return own === undefined ? plain : own
 }
 
-export function plainForm(fullName: string, json: Json, walk: Walk): Json {
+export function plainForm(fullName: string, json: Json, cursor: RecordCursor): Json {
   const form = FORMS.get(fullName)
   if (form === undefined) return json
   const isPlain = json instanceof Map && !/\.(Value|Struct)$/.test(fullName)
-  return isPlain ? json : (form.plain(json) ?? walk.expected(form.looks, json))
+  return isPlain ? json : (form.plain(json) ?? cursor.expected(form.looks, json))
 }
 
 function nanosOf(plain: JsonObject): bigint {

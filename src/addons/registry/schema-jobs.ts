@@ -13,7 +13,7 @@ export interface Earlier {
   readonly source: SchemaSource
 }
 
-export type Job =
+export type SchemaJob =
   /**
    * Formats a schema. The result is the text, followed by an error message if the schema is valid
    * only as a stored schema and not as a new one. `form` is 'canonical', 'normalized', or a value
@@ -40,37 +40,37 @@ export type Job =
 export type Outcome = { readonly texts: readonly string[] } | { readonly invalid: string }
 
 /** Runs schema jobs in the order in which they are submitted. */
-export interface Examiner {
+export interface SchemaProcessor {
   /** Rejects with RestError if the job could not be run. */
-  examine(job: Job): Outcome | Promise<Outcome>
+  examine(job: SchemaJob): Outcome | Promise<Outcome>
   close(): void
 }
 
-const MOST_REASONS = 50
+const MAX_REPORTED_REASONS = 50
 
-export function examine(job: Job): Outcome {
+export function examine(job: SchemaJob): Outcome {
   try {
-    return { texts: job.kind === 'compare' ? reasonsOf(job) : spellingOf(job.source, job.form) }
+    return { texts: job.kind === 'compare' ? reasonsOf(job) : formatSchema(job.source, job.form) }
   } catch (error) {
     if (error instanceof InvalidSchema) return { invalid: error.message }
     throw error
   }
 }
 
-function spellingOf(source: SchemaSource, form: string): string[] {
-  const notAsNew: string[] = []
+function formatSchema(source: SchemaSource, form: string): string[] {
+  const newSchemaErrors: string[] = []
   let schema: Schema
   try {
     schema = parseSchema(source, { isNew: true })
   } catch (error) {
     if (!(error instanceof InvalidSchema)) throw error
     schema = parseSchema(source)
-    notAsNew.push(error.message)
+    newSchemaErrors.push(error.message)
   }
-  return [form === 'normalized' ? schema.normalized() : schema.formatted(form), ...notAsNew]
+  return [form === 'normalized' ? schema.normalized() : schema.formatted(form), ...newSchemaErrors]
 }
 
-function reasonsOf(job: Extract<Job, { kind: 'compare' }>): string[] {
+function reasonsOf(job: Extract<SchemaJob, { kind: 'compare' }>): string[] {
   const next = parseSchema(job.source)
   const own = 'the new schema'
   const { isLenient = false } = job
@@ -94,9 +94,11 @@ function reasonsOf(job: Extract<Job, { kind: 'compare' }>): string[] {
         ? incompatibilities(old, next, { reader: other, writer: own, isLenient })
         : []),
     ]
-    const reasons = found.slice(0, MOST_REASONS).map(({ code, message }) => `${code}: ${message}`)
-    if (found.length > MOST_REASONS)
-      reasons.push(`${found.length - MOST_REASONS} more incompatibilities are not shown.`)
+    const reasons = found
+      .slice(0, MAX_REPORTED_REASONS)
+      .map(({ code, message }) => `${code}: ${message}`)
+    if (found.length > MAX_REPORTED_REASONS)
+      reasons.push(`${found.length - MAX_REPORTED_REASONS} more incompatibilities are not shown.`)
     if (reasons.length > 0) return reasons
   }
   return []

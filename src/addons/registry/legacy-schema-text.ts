@@ -8,7 +8,7 @@ const BASE64 = /^[A-Za-z\d+/]+={0,2}$/
  * Returns the schema as earlier releases understood it, or undefined if there is no difference.
  * `sent` is the schema of the request, and `spelled` is the text that would be stored for it today.
  */
-export function earlierSpelling(sent: Content, spelled: string): string | undefined {
+export function legacySchemaText(sent: Content, spelled: string): string | undefined {
   if (sent.schemaType !== 'PROTOBUF') return undefined
   // An escaped byte was stored as the Latin-1 character with that number.
   let text = spelled.replaceAll(/\\(?:([23][0-7]{2})|.)/g, (escape, octal: string | undefined) =>

@@ -2,11 +2,11 @@ import path from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { expect, onTestFinished, test } from 'vitest'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
-import { ExaminerThread } from '../../../src/addons/registry/index.ts'
+import { SchemaWorker } from '../../../src/addons/registry/index.ts'
 
 test('a job that throws or hangs is rejected, and the jobs after it still run', async () => {
   const clock = new VirtualClock()
-  const thread = new ExaminerThread(path.join(import.meta.dirname, 'examiner.cjs'), clock)
+  const thread = new SchemaWorker(path.join(import.meta.dirname, 'examiner.cjs'), clock)
   onTestFinished(() => thread.close())
   const [thrown, first, hung, last] = ['throw', 'a', 'hang', 'b'].map((form) =>
     thread

@@ -7,7 +7,7 @@ import { join } from '../../../storage/fs/path.ts'
 import { readFile, replaceFile } from '../../../storage/fs/whole-file.ts'
 import { StartFailure } from '../../config/start-failure.ts'
 
-export interface RememberedTopic {
+export interface TopicState {
   readonly sourceId: Uuid
   readonly localId: Uuid
   /**
@@ -31,21 +31,21 @@ export interface RememberedTopic {
  * For each partition name, the committed offset that the mirror found locally and the offset that
  * it wrote.
  */
-export type RememberedGroup = ReadonlyMap<string, readonly number[]>
+export type GroupState = ReadonlyMap<string, readonly number[]>
 
-interface Stored {
+interface StoredState {
   readonly version: number
   readonly clusterId: string
-  readonly topics: readonly (readonly [string, RememberedTopic])[]
+  readonly topics: readonly (readonly [string, TopicState])[]
   readonly groups: readonly (readonly [string, readonly (readonly [string, number[]])[]])[]
 }
 
 const FILE = 'samsa.mirror.json'
 const VERSION = 1
 
-export class MirrorMemory {
-  readonly topics = new Map<string, RememberedTopic>()
-  readonly groups = new Map<string, RememberedGroup>()
+export class MirrorState {
+  readonly topics = new Map<string, TopicState>()
+  readonly groups = new Map<string, GroupState>()
   /** The ID of the source cluster, or undefined before the first run. */
   clusterId: string | undefined
   readonly #fs: FileSystem
@@ -61,13 +61,13 @@ export class MirrorMemory {
     this.#path = directory === undefined ? undefined : join(directory, FILE)
     try {
       const bytes = this.#path === undefined ? undefined : readFile(fs, this.#path)
-      if (bytes !== undefined) this.#load(JSON.parse(bytes.toString()) as Stored)
+      if (bytes !== undefined) this.#load(JSON.parse(bytes.toString()) as StoredState)
     } catch (error) {
       throw new StartFailure(`Cannot read ${this.#path}: ${String(error)}.`)
     }
   }
 
-  #load({ version, clusterId, topics, groups }: Stored): void {
+  #load({ version, clusterId, topics, groups }: StoredState): void {
     if (version !== VERSION)
       throw new Error('the file was written by an incompatible version of Samsa')
     this.clusterId = clusterId

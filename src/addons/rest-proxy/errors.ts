@@ -27,7 +27,7 @@ const BAD_REQUESTS: readonly number[] = [
  * Converts an error to a RestError. Returns undefined for an unexpected error, which indicates a
  * bug in the proxy.
  */
-export function refusalOf(error: unknown): RestError | undefined {
+export function toRestError(error: unknown): RestError | undefined {
   if (error instanceof RestError) return error
   if (error instanceof KafkaError) return new RestError(codeOf(error), error.message)
   if (error instanceof NoOffset) {

@@ -2,9 +2,9 @@
 import { RestError } from '../../net/rest/exchange.ts'
 
 /** The same as the HTTP port's connection limit. */
-const MOST_WAITING = 1024
+const MAX_QUEUED = 1024
 
-export class Turns {
+export class SerialQueue {
   readonly #what: string
   #last: Promise<unknown> = Promise.resolve()
   #waiting = 0
@@ -16,10 +16,10 @@ export class Turns {
 
   /** Queues `run` and returns its result. Rejects with RestError if the queue is full. */
   async take<Result>(run: () => Promise<Result>): Promise<Result> {
-    if (this.#waiting >= MOST_WAITING) {
+    if (this.#waiting >= MAX_QUEUED) {
       throw new RestError(
         503,
-        `The registry already has ${MOST_WAITING} ${this.#what}. Try again later.`,
+        `The registry already has ${MAX_QUEUED} ${this.#what}. Try again later.`,
       )
     }
     this.#waiting++

@@ -31,21 +31,21 @@ export const CODES = {
   unknownLeader: 50004,
 } as const
 
-export function refusal(code: keyof typeof CODES, message: string): RestError {
+export function restError(code: keyof typeof CODES, message: string): RestError {
   return new RestError(CODES[code], message)
 }
 
 /** Clients match the text of this message and the next two, so do not reword them. */
 export function noSubject(subject: string): RestError {
-  return refusal('subjectNotFound', `Subject '${subject}' not found.`)
+  return restError('subjectNotFound', `Subject '${subject}' not found.`)
 }
 
 export function noVersion(version: number): RestError {
-  return refusal('versionNotFound', `Version ${version} not found.`)
+  return restError('versionNotFound', `Version ${version} not found.`)
 }
 
 export function noSchema(id?: number | string): RestError {
-  return refusal('schemaNotFound', `Schema ${id === undefined ? '' : `${id} `}not found`)
+  return restError('schemaNotFound', `Schema ${id === undefined ? '' : `${id} `}not found`)
 }
 
 export function messageOf(error: unknown): string {

@@ -3,9 +3,9 @@
 import { Worker } from 'node:worker_threads'
 import { isError } from '../../../base/built-in-types.ts'
 import type { Alarm, Clock } from '../../../base/clock.ts'
-import type { Examiner, Job, Outcome } from './examination.ts'
-import { messageOf, refusal } from './refusals.ts'
-import { Turns } from './turns.ts'
+import type { SchemaProcessor, SchemaJob, Outcome } from './schema-jobs.ts'
+import { messageOf, restError } from './errors.ts'
+import { SerialQueue } from './serial-queue.ts'
 
 /**
  * The job timeout. The formats limit their own work, so this only guards against a bug in those
@@ -21,10 +21,10 @@ const { parentPort, workerData } = require('node:worker_threads')
 const { examine } = require(workerData)
 parentPort.on('message', (job) => parentPort.postMessage(examine(job)))`
 
-export class ExaminerThread implements Examiner {
+export class SchemaWorker implements SchemaProcessor {
   readonly #program: string
   readonly #clock: Clock
-  readonly #turns = new Turns('schemas waiting to be parsed')
+  readonly #queue = new SerialQueue('schemas waiting to be parsed')
   #worker: Worker | undefined
   #alarm: Alarm | undefined
   #settle: ((result: Outcome | Error) => void) | undefined
@@ -35,8 +35,8 @@ export class ExaminerThread implements Examiner {
     this.#clock = clock
   }
 
-  examine(job: Job): Promise<Outcome> {
-    return this.#turns.take(async () => {
+  examine(job: SchemaJob): Promise<Outcome> {
+    return this.#queue.take(async () => {
       const result = await new Promise<Outcome | Error>((resolve) => {
         this.#settle = resolve
         this.#endAfter(JOB_MS, `it took more than ${JOB_MS / 1000} seconds`)
@@ -81,6 +81,6 @@ export class ExaminerThread implements Examiner {
     // Nothing needs to wait for the thread to exit.
     void this.#worker?.terminate()
     this.#worker = undefined
-    this.#settle?.(refusal('storeFailed', `Cannot process the schema: ${why}.`))
+    this.#settle?.(restError('storeFailed', `Cannot process the schema: ${why}.`))
   }
 }
