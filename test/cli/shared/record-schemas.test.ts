@@ -118,7 +118,9 @@ test('prints plain text unchanged, reports an unknown ID, and fails if the regis
   const away = await startKafka({ schemaRegistry: true })
   const url = away.schemaRegistryUrl
   await away.stop()
-  expect((await run(`consume mixed --schema-registry ${url}`)).error).toContain('Cannot reach the schema registry')
+  expect((await run(`consume mixed --schema-registry ${url}`)).error).toContain(
+    'Cannot reach the schema registry',
+  )
 })
 
 test('skips blank lines but counts them in line numbers', async () => {
