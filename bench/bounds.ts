@@ -1,6 +1,7 @@
-// What is held to a bound in the quick form, and printed as slow outside it. Bounds are ratios to the raw sink and to
-// Apache Kafka of the same run: CPU for the same work, and the latency of one request, never megabytes a second
-// of a shared machine.
+// Performance bounds that the quick run checks. A result outside its bound is printed as slow.
+// Bounds are ratios to the minimal C server (`sink`) and to Apache Kafka in the same run. They
+// compare CPU time for the same work and the latency of single requests, but never throughput,
+// which is unreliable on a shared machine.
 import { ratioTo, type StoredWorkload } from './results.ts'
 import type { PeerName } from './workload.ts'
 
@@ -11,9 +12,12 @@ export interface Bound {
   readonly atMost: number
 }
 
-/** Set at about twice what was found on a machine of two cores with ten others at work on it: small
- * requests 4.7-5.4 x the sink's CPU, produce 1.1-2.9 x, one at a time 0.5-1.4 x its time; of Apache Kafka's
- * 0.2, 0.3-0.6 and 0.2-0.4. */
+/**
+ * The bounds are about twice the ratios measured on a two-core machine with ten other busy jobs.
+ * Relative to the sink, those were 4.7-5.4 for the CPU of small requests, 1.1-2.9 for produce CPU
+ * and 0.5-1.4 for single-request latency. Relative to Apache Kafka, they were 0.2, 0.3-0.6 and
+ * 0.2-0.4.
+ */
 export const BOUNDS: readonly Bound[] = [
   { workload: 'start', figure: 'ms', against: 'apache', atMost: 1 / 5 },
   { workload: 'memory', figure: 'idle', against: 'apache', atMost: 1 / 3 },
@@ -26,7 +30,7 @@ export const BOUNDS: readonly Bound[] = [
   { workload: 'requests-single', figure: 'p50Us', against: 'apache', atMost: 2 },
 ]
 
-/** A sentence for each bound that does not hold, of what was measured. */
+/** Returns a message for each bound that a measured workload exceeds. */
 export function breachesOf(
   workloads: readonly StoredWorkload[],
   bounds: readonly Bound[] = BOUNDS,

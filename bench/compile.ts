@@ -1,6 +1,6 @@
-// The compiled programs of the bench: built at their first use into the cache outside the tree, keyed
-// by their sources and their compiler, whole or not at all. What Debian provides is named when it is
-// missing; scripts/install-packages.sh installs it.
+// Compiles the benchmark's C and Go programs on first use. Each binary is written atomically to a
+// cache outside the source tree, keyed by its sources and compiler version. If a Debian package is
+// missing, the error names it, and scripts/install-packages.sh installs it.
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import path from 'node:path'
@@ -26,7 +26,7 @@ type CompiledProgram = keyof typeof RECIPES
 
 const GCC_FLAGS = ['-O2', '-std=gnu17', '-D_GNU_SOURCE', '-pthread', '-Wall', '-Wextra']
 
-/** What a compiler says when it lacks something, and the package that has it. */
+/** Error messages that indicate a missing dependency, with the Debian package that provides it. */
 const PACKAGES: readonly (readonly [RegExp, string])[] = [
   [/cannot run gcc/, 'gcc'],
   [/cannot run go:/, 'golang (1.26 or newer)'],
@@ -34,7 +34,7 @@ const PACKAGES: readonly (readonly [RegExp, string])[] = [
   [/std(int|io|lib)\.h: No such file/, 'libc6-dev'],
 ]
 
-/** The path of that program, compiled now if it is not yet. */
+/** Returns the path of the program's binary, and compiles it if it is not cached. */
 export function compiled(name: CompiledProgram): string {
   const recipe: Recipe = RECIPES[name]
   const digest = createHash('sha256').update(compilerVersion(recipe.compiler))
@@ -61,7 +61,7 @@ function compile(recipe: Recipe, output: string): void {
   run('go', build, path.resolve(recipe.source))
 }
 
-/** Every file that the compiler may read of ours. */
+/** Returns every file in this repository that the compiler may read. */
 function sourcesOf(recipe: Recipe): string[] {
   if (recipe.compiler === 'go') return filesOf(recipe.source, '')
   return [recipe.source, ...filesOf('bench/load', '.h'), ...filesOf('bench/peers', '.h')]

@@ -1,4 +1,4 @@
-// The machine and the versions of a run, so that a figure is never read without them.
+// Describes the machine and the software versions, which are stored with every set of results.
 import { readFileSync } from 'node:fs'
 import { cpus, release, totalmem } from 'node:os'
 import { runProgram } from '../test/kit/program.ts'
@@ -34,7 +34,7 @@ export function describeMachine(): Machine {
 
 export interface Commit {
   readonly hash: string
-  /** The tree had changes that the commit does not have. */
+  /** Whether the working tree had uncommitted changes. */
   readonly isDirty: boolean
 }
 

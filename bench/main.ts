@@ -1,6 +1,7 @@
-// `npm run bench`: Samsa and Apache Kafka on this machine, in turns, on the same workloads, with a raw
-// sink, librdkafka's mock broker and kfake beside them. The load comes from compiled programs; CPU is
-// the broker's own, from /proc, and steadier than the wall clock. `--help` names the options.
+// Entry point of `npm run bench`. Runs the same workloads on Samsa and Apache Kafka in turns, and
+// compares them with a minimal C server, librdkafka's mock broker and kfake. Compiled programs
+// generate the load. The broker's CPU time comes from /proc and is more stable than wall-clock
+// time. `--help` lists the options.
 import { existsSync } from 'node:fs'
 import { apacheLibs } from '../test/apache/libs.ts'
 import { newestNode, requirePython } from '../test/interop/prepare.ts'
@@ -63,7 +64,9 @@ function list(): number {
   return 0
 }
 
-/** Downloads and compilers come first, where nothing is measured. */
+/**
+ * Downloads and compiles everything in advance, so that this work does not disturb a measurement.
+ */
 function prepare(): number {
   requirePython('confluent_kafka', 'python3-confluent-kafka')
   process.stdout.write(`Apache Kafka: ${apacheLibs(APACHE_VERSION)}\n`)

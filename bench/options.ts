@@ -1,4 +1,4 @@
-// The command line of the bench, checked before anything starts.
+// Parses and validates the benchmark's command line before anything starts.
 import { PEERS, type PeerName, type Workload } from './workload.ts'
 
 export interface Options {
@@ -7,11 +7,11 @@ export interface Options {
   readonly mode: 'run' | 'list' | 'prepare' | 'report' | 'work' | 'keep-work'
   readonly names: readonly string[]
   readonly peers: readonly PeerName[]
-  /** A results file to report. */
+  /** The results file to generate the report from. */
   readonly file?: string
-  /** One whose workloads it gets. */
+  /** A later results file whose workloads are merged into `file`. */
   readonly laterFile?: string
-  /** Instead of what the form says: to try a workload, not to publish it. */
+  /** Overrides the number of rounds. Meant for trying out a workload, not for published results. */
   readonly rounds?: number
 }
 
@@ -31,9 +31,9 @@ export const USAGE = `npm run bench -- [options]
   --with FILE        With --report, first merge the workloads of this later run into the results file
 `
 
-/** samsa-before only where it is asked for: it needs a second checkout. */
+/** samsa-before runs only on request, because it needs a second checkout. */
 const FULL_PEERS = PEERS.filter((peer) => peer !== 'samsa-before')
-/** What the bounds are about, and what costs next to nothing beside it. */
+/** The peers that the bounds refer to, and those that add very little run time. */
 const QUICK_PEERS = FULL_PEERS.filter((peer) => peer !== 'mock' && peer !== 'kfake')
 
 export class UsageError extends Error {}

@@ -1,5 +1,5 @@
-// A results file: all counted runs of all workloads, the machine and the commit. It is written after
-// each workload.
+// Defines the results file, which holds all measured runs, the machine and the commit. The file is
+// rewritten after each workload.
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import type { Commit, Machine } from './machine.ts'
@@ -14,7 +14,7 @@ export interface StoredRun {
 
 export interface StoredPeer {
   readonly runs: readonly StoredRun[]
-  /** Steal of runs that did not count. */
+  /** The steal share of each discarded run. */
   readonly discarded: readonly number[]
 }
 
@@ -25,7 +25,7 @@ export interface StoredWorkload {
   readonly rows: readonly Row[]
   readonly seconds: number
   readonly peers: Readonly<Partial<Record<PeerName, StoredPeer>>>
-  /** Measured after the others of its file. */
+  /** Set if this workload was measured later than the others in the file. */
   readonly later?: Pick<Results, 'date' | 'commit' | 'machine'>
 }
 
@@ -34,13 +34,13 @@ export interface Results {
   readonly date: string
   readonly form: 'full' | 'quick'
   readonly commit: Commit
-  /** Of the peer samsa-before. */
+  /** The commit of the peer samsa-before. */
   readonly before?: Commit
   readonly machine: Machine
   readonly workloads: StoredWorkload[]
-  /** Only the workloads that were named: not a whole table. */
+  /** Whether the run used `--workload` or `--rounds`, so that its results are incomplete. */
   readonly isPart: boolean
-  /** Workloads that could not be run to their end, with the reason. */
+  /** The workloads that failed, with the reason. */
   failures: { readonly workload: string; readonly why: string }[]
 }
 
@@ -56,7 +56,7 @@ export function readResults(file: string): Results {
   return results
 }
 
-/** With the workloads of a later run in place of its own. */
+/** Returns `results` with the workloads of a later run added, replacing those of the same name. */
 export function withLater(results: Results, later: Results): Results {
   const { date, commit, machine } = later
   const added = later.workloads.map((one) => ({ ...one, later: { date, commit, machine } }))
@@ -64,7 +64,7 @@ export function withLater(results: Results, later: Results): Results {
   return { ...results, workloads: [...kept, ...added] }
 }
 
-/** Whole or not at all; one line for each run, so that a file can be read and compared. */
+/** Writes the file atomically, with one line per run so that it is easy to read and diff. */
 export function writeResults(file: string, results: Results): void {
   mkdirSync(path.dirname(file), { recursive: true })
   writeFileSync(`${file}.new`, `${compactRuns(JSON.stringify(results, null, 1))}\n`)
@@ -77,7 +77,7 @@ function compactRuns(json: string): string {
   )
 }
 
-/** Ours divided by Apache Kafka's. */
+/** Returns Samsa's median divided by Apache Kafka's. */
 export function ratioOf(workload: StoredWorkload, row: Row): number | undefined {
   return ratioTo(workload, { figure: row.figure, against: 'apache', side: row.side ?? 'samsa' })
 }
@@ -101,12 +101,12 @@ export function summaryOf(
   return summary(runs.map(({ figures }) => figures[row.figure] ?? Number.NaN))
 }
 
-/** The rows whose own side was measured in this form. */
+/** Returns the rows whose Samsa variant was measured in this run. */
 export function rowsOf(workload: StoredWorkload): Row[] {
   return workload.rows.filter((row) => summaryOf(workload, row, row.side ?? 'samsa') !== undefined)
 }
 
-/** Undefined: there is no goal, or nothing to hold it to. */
+/** Returns undefined if the row has no goal, or no measurement to check it against. */
 export function isGoalMet(workload: StoredWorkload, row: Row): boolean | undefined {
   const { goal } = row
   if (goal === undefined) return undefined

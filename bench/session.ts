@@ -1,5 +1,5 @@
-// One run of the bench: the servers that stay up, the code paths that are warm already, and each
-// workload's outcome in the form in which it is stored.
+// One benchmark session. Tracks the long-lived servers and the warmed-up code paths, and converts
+// each workload's measurements to the stored format.
 import { formOf, runWorkload } from './method/run.ts'
 import { stealReading } from './method/usage.ts'
 import type { StoredPeer, StoredWorkload } from './results.ts'

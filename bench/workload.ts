@@ -1,10 +1,13 @@
-// What a benchmark is, as data: one question, who can be asked, what is measured and which goal the
-// figures are held to. Running, counting and printing are elsewhere.
+// The types that describe a workload: its question, its peers, its metrics and their goals. Other
+// modules run workloads and print the results.
 import type { Cluster } from '../test/apache/cluster.ts'
 import type { TlsListener } from './servers/settings.ts'
 
-/** Those that can be measured. The first two are what every ratio is made of; `samsa-*` are Samsa with
- * another setting, Node or version (`$BENCH_BEFORE`, a built checkout); the rest show where the limit is and what other stand-ins cost. */
+/**
+ * The servers that can be measured. Ratios compare the first two. The `samsa-*` peers are Samsa
+ * with other settings, another Node version, or from another built checkout (`$BENCH_BEFORE`). The
+ * rest show the machine's limit and the cost of other test brokers.
+ */
 export const PEERS = [
   'samsa',
   'apache',
@@ -19,35 +22,35 @@ export const PEERS = [
 export type PeerName = (typeof PEERS)[number]
 
 export interface Goal {
-  /** Bounds of Samsa's median divided by Apache Kafka's. */
+  /** Bounds for Samsa's median divided by Apache Kafka's. */
   readonly ratioAtMost?: number
   readonly ratioAtLeast?: number
-  /** Bounds of Samsa's median itself. */
+  /** An upper bound for Samsa's median itself. */
   readonly atMost?: number
 }
 
 export interface Row {
-  /** The name of the figure in a measurement. */
+  /** The metric's key in `Measurement.figures`. */
   readonly figure: string
   readonly what: string
   readonly unit: string
   readonly better: 'less' | 'more'
   readonly digits?: number
   readonly goal?: Goal
-  /** Another of ours that the goal is about; samsa unless said otherwise. */
+  /** The Samsa variant that the row and its goal refer to (default: samsa). */
   readonly side?: PeerName
 }
 
-/** Numbers that a workload reads: how many, how large, how long. */
+/** A workload's parameters, such as counts, sizes and durations. */
 export type Size = Readonly<Record<string, number>>
 
 export interface Form {
-  /** Counted runs of Samsa and Apache Kafka each, taking turns. */
+  /** The number of measured runs each for Samsa and Apache Kafka, which take turns. */
   readonly rounds: number
-  /** Counted runs of the others; 0 leaves them out. */
+  /** The number of measured runs for the other peers. 0 skips them. */
   readonly otherRounds: number
   readonly size: Size
-  /** What a run of this form takes altogether, for the estimate that is printed. */
+  /** The approximate total duration, used for the printed estimate. */
   readonly seconds: number
 }
 
@@ -56,25 +59,28 @@ export type Curve = readonly (readonly [number, number])[]
 export interface Measurement {
   readonly figures: Readonly<Record<string, number>>
   readonly curves?: Readonly<Record<string, Curve>>
-  /** Share of the machine's time that the hypervisor took during the counted part. */
+  /** The fraction of the machine's CPU time that the hypervisor stole during the measured part. */
   readonly steal: number
 }
 
-/** What a workload is given for one peer. */
+/** A workload's access to one peer. */
 export interface Target {
   readonly peer: PeerName
-  /** The one that stays up for all workloads; the others are stopped meanwhile. */
+  /** The peer's long-lived server. The other peers' servers are suspended while it is in use. */
   readonly warm: Cluster
-  /** A name for a topic that nobody had before. */
+  /** Returns a topic name that has not been used before. */
   topic(): string
-  /** Where a new one of this peer can be started, killed and started again. */
+  /**
+   * Allocates a data directory and port where a new server of this peer can be started, killed and
+   * restarted.
+   */
   place(tls?: TlsListener): Promise<Place>
 }
 
-/** A data directory and a port: what is the same before and after a restart. */
+/** A server's data directory and port, which stay the same across restarts. */
 export interface Place {
   readonly peer: PeerName
-  /** Undefined: it chooses one when it starts. */
+  /** Undefined if the server chooses its port at startup. */
   readonly port: number | undefined
   readonly dataDir: string
   start(): Promise<Cluster>
@@ -83,20 +89,25 @@ export interface Place {
 
 export interface Workload {
   readonly name: string
-  /** The question of a reader that it answers, in one sentence. */
+  /** The question that the workload answers, in one sentence. */
   readonly answers: string
   readonly peers: readonly PeerName[]
   readonly rows: readonly Row[]
   readonly full: Form
   readonly quick?: Form
-  /** On servers that it starts itself; then `warm` is not there. */
+  /** Whether the workload starts its own servers. If so, `Target.warm` is unavailable. */
   readonly isFresh?: boolean
-  /** Workloads of one path share compiled code: the first of them in a run warms up the longest. */
+  /**
+   * Workloads with the same path run the same JIT-compiled code, so only the first of them needs
+   * the long warm-up.
+   */
   readonly path?: string
-  /** Once for each peer, before its first run, and once after its last. */
+  /** `prepare` is called for each peer before its first run, and `finish` after its last. */
   prepare?(target: Target, size: Size): Promise<void>
   finish?(target: Target, size: Size): Promise<void>
-  /** One run that is not counted, about `seconds` long; returns the bytes it moved. */
+  /**
+   * Runs the workload unmeasured for about `seconds`, and returns the number of bytes transferred.
+   */
   warmUp?(target: Target, size: Size, seconds: number): Promise<number>
   measure(target: Target, size: Size): Promise<Measurement>
 }

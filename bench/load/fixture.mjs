@@ -1,4 +1,5 @@
-// samsa/testing in a process of its own, warm: medians in milliseconds as JSON.
+// Measures samsa/testing in a separate, warmed-up process, and prints the medians in milliseconds
+// as JSON.
 import { startKafka } from '../../dist/testing.js'
 
 const ROUNDS = 40
@@ -19,7 +20,10 @@ const reset = await median(async (time) => {
 await kafka.stop()
 process.stdout.write(`${JSON.stringify({ fixture, reset })}\n`)
 
-/** Of the second half of the rounds; `time` measures its part of a round. */
+/**
+ * Returns the median of the second half of the rounds. A round passes the part to be measured to
+ * `time`.
+ */
 async function median(round) {
   const taken = []
   for (let i = 0; i < ROUNDS; i++) {

@@ -1,11 +1,12 @@
-// A member of a group of the consumer protocol that reads nothing: heartbeats when the broker wants them,
-// and at once when it has given up or got partitions, as clients do.
+// A group member that uses the consumer protocol and fetches no records. Like real clients, it
+// sends heartbeats at the interval that the broker requests, and immediately after its assignment
+// changes.
 import type { Endpoint } from '../../test/apache/cluster.ts'
 import { answer } from '../../test/interop/ask.ts'
 import type { Message } from '../../test/oracle/codec.ts'
 import { RawClient } from '../../test/oracle/raw-client.ts'
 
-/** The coordinator of a new group is on its way. */
+/** Error codes that mean that the coordinator of a new group is not ready yet. */
 const NOT_YET: ReadonlySet<number> = new Set([14, 15, 16])
 const RETRY_MS = 100
 
@@ -24,7 +25,7 @@ export class BenchMember {
   #timer: NodeJS.Timeout | undefined
   #isLeaving = false
   #failed: (error: unknown) => void = () => undefined
-  /** Rejects when a heartbeat is refused. */
+  /** Rejects when a heartbeat fails with a non-retriable error. */
   readonly failure: Promise<never>
 
   private constructor(client: RawClient, group: string, topic: string, memberId: string) {
@@ -36,7 +37,7 @@ export class BenchMember {
     this.failure.catch(() => undefined)
   }
 
-  /** `number` makes its id; the first heartbeat comes after `delayMs`. */
+  /** `number` becomes part of the member id. The first heartbeat is sent after `delayMs`. */
   static async join(
     at: Endpoint,
     { group, topic }: { readonly group: string; readonly topic: string },
@@ -90,7 +91,7 @@ export class BenchMember {
     this.close()
   }
 
-  /** Without a word. */
+  /** Disconnects without leaving the group. */
   close(): void {
     this.#isLeaving = true
     clearTimeout(this.#timer)

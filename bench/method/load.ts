@@ -1,5 +1,5 @@
-// Runs a compiled load program to its end and counts what the server used meanwhile. A load that meets an
-// error is a failed run, never a figure.
+// Runs a compiled load generator to completion and measures the server's resource usage meanwhile.
+// Any error fails the run, so that it never produces a result.
 import { spawn } from 'node:child_process'
 import { constants, setPriority } from 'node:os'
 import type { Cluster } from '../../test/apache/cluster.ts'
@@ -11,9 +11,12 @@ export interface Load {
   readonly program: 'frames' | 'clients'
   readonly mode: string
   readonly options: Readonly<Record<string, string | number>>
-  /** Properties of librdkafka, for `clients`. */
+  /** librdkafka properties, for the `clients` program. */
   readonly properties?: Readonly<Record<string, string>>
-  /** It gets the CPU that the others leave, as if it ran on another machine. */
+  /**
+   * Runs the load at low priority, so that it takes little CPU from the others, as if it ran on
+   * another machine.
+   */
   readonly givesWay?: boolean
 }
 
@@ -68,8 +71,10 @@ export interface Counted {
   readonly steal: number
 }
 
-/** One counted load: pages first, as many as `bytes` need, then what the server's processes used from the load's
- * start to its end. */
+/**
+ * Runs one measured load and returns the CPU time that the server's processes used during it.
+ * Enough memory pages for `bytes` are recycled first.
+ */
 export async function countLoad(
   cluster: Cluster,
   load: Load,
@@ -85,7 +90,7 @@ export async function countLoad(
   return { load: result, serverCpuSeconds, steal: stealShare(stealBefore, stealReading()) }
 }
 
-/** The figures every load has; a workload's rows name those that matter to it. */
+/** Returns the metrics that every load has. A workload's rows select the relevant ones. */
 export function figuresOf({ load, serverCpuSeconds }: Counted): Record<string, number> {
   const gigabytes = load.bytes / 1e9
   return {

@@ -1,6 +1,6 @@
-// The state of the machine's memory and page cache around a run. On a virtual machine that gives freed
-// pages back to its host the first touch of a page is dear: a run that meets such pages measures the
-// hypervisor. So right before a counted run as many pages are touched and freed as it can need.
+// Prepares memory and the page cache for a run. On a virtual machine that returns freed pages to
+// its host, the first access to a page is expensive, and a run would measure the hypervisor. The
+// benchmark therefore touches and frees enough pages just before each measured run.
 import { closeSync, openSync, readdirSync, unlinkSync, writeSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -8,7 +8,7 @@ import { programOutput, runProgram } from '../../test/kit/program.ts'
 
 const chunk = Buffer.alloc(1 << 20, 'page')
 
-/** `sync`, then a file of twice these bytes is written and unlinked. */
+/** Runs `sync`, then writes and deletes a file of twice `runBytes`. */
 export function recyclePages(runBytes: number): void {
   runProgram('sync', [])
   const name = path.join(tmpdir(), `samsa-bench-pages-${process.pid}`)
@@ -21,7 +21,7 @@ export function recyclePages(runBytes: number): void {
   }
 }
 
-/** Takes the files of a directory out of the page cache; they have to be synced. */
+/** Evicts a directory's files from the page cache. The files must already be synced. */
 export async function evictPages(directory: string): Promise<void> {
   for (const name of readdirSync(directory)) {
     const file = `if=${path.join(directory, name)}`

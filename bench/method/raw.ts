@@ -1,5 +1,5 @@
-// Single requests from this process: set-up and clean-up around the load, and the few workloads whose
-// figure is one request. The load itself comes from compiled programs.
+// Sends individual requests from this process, for setup and cleanup and for the few workloads that
+// time a single request. Compiled programs generate the actual load.
 import { readdirSync } from 'node:fs'
 import type { Cluster, Endpoint } from '../../test/apache/cluster.ts'
 import { answer, ask, list } from '../../test/interop/ask.ts'
@@ -18,7 +18,7 @@ export async function isAnswering(endpoint: Endpoint, timeoutMs: number): Promis
 export interface TopicShape {
   readonly partitions: number
   readonly settings?: Readonly<Record<string, string>>
-  /** 1 */
+  /** Default: 1. */
   readonly replicationFactor?: number
 }
 
@@ -38,7 +38,10 @@ export async function createTopics(
   refuse('CreateTopics', list(reply, 'topics'))
 }
 
-/** Its files too: a run does not begin while those of the one before are still being deleted. */
+/**
+ * Deletes the topics and waits until their files are gone, so that the deletion does not overlap
+ * with the next run.
+ */
 export async function removeTopics(cluster: Cluster, names: readonly string[]): Promise<void> {
   const request = { topicNames: names, timeoutMs: 60_000 }
   refuse(
@@ -49,7 +52,7 @@ export async function removeTopics(cluster: Cluster, names: readonly string[]): 
   await until(`${cluster.name} to delete its files`, 60_000, isGone)
 }
 
-/** Partitions by topic that have not taken a record yet. */
+/** The partitions that have not accepted a record yet, by topic. */
 export type Pending = Map<string, readonly number[]>
 
 export function allPartitions(topics: readonly string[], partitions: number): Pending {
@@ -57,8 +60,10 @@ export function allPartitions(topics: readonly string[], partitions: number): Pe
   return new Map(topics.map((name) => [name, indexes]))
 }
 
-/** One record into each of the pending partitions; those that took it are pending no more. Throws
- * while some are left, so that it can be tried again. */
+/**
+ * Produces one record to each pending partition, and removes those that accept it from `pending`.
+ * Throws if any remain, so that the caller can retry.
+ */
 export async function produceInto(client: RawClient, pending: Pending): Promise<void> {
   const record = { key: 'key', value: 'v'.repeat(100) }
   const records = batch([record], { baseTimestamp: Date.now() })
@@ -77,7 +82,7 @@ export async function produceInto(client: RawClient, pending: Pending): Promise<
   if (pending.size > 0) throw new Error(`partitions of ${pending.size} topics take no record`)
 }
 
-/** From then until the first record of this process is acknowledged, in milliseconds. */
+/** Returns the milliseconds from `from` until the broker acknowledges a first record. */
 export async function untilProduced(
   endpoint: Endpoint,
   topic: string,
@@ -87,7 +92,7 @@ export async function untilProduced(
     const client = await RawClient.open(endpoint)
     try {
       const request = { topics: [{ name: topic }], allowAutoTopicCreation: true }
-      // The oldest of these that every peer speaks.
+      // Version 4 is the oldest one with this flag that every peer supports.
       await answer(client, 'Metadata', 4, request)
       await produceInto(client, allPartitions([topic], 1))
     } finally {
@@ -96,7 +101,7 @@ export async function untilProduced(
   })
 }
 
-/** Tries until it succeeds; the milliseconds since `from`. */
+/** Retries until `attempt` succeeds, and returns the milliseconds since `from`. */
 export async function untilDone(
   from: number,
   timeoutMs: number,

@@ -1,6 +1,6 @@
-// Runs one workload: every peer is prepared and warmed up, then they take turns, the order changing from
-// round to round. In the full form a run during which the hypervisor took more than its share is repeated,
-// a bounded number of times; a run that fails ends the workload.
+// Runs one workload. Every peer is prepared and warmed up, and then the peers take turns in an
+// order that changes each round. The full benchmark repeats a run, a limited number of times, if
+// the hypervisor stole too much CPU time. A failed run ends the workload.
 import type { Cluster } from '../../test/apache/cluster.ts'
 import type { Fleet } from '../servers/fleet.ts'
 import { placeOf } from '../servers/fleet.ts'
@@ -11,20 +11,20 @@ const MOST_STEAL = 0.04
 
 export interface PeerRuns {
   readonly runs: Measurement[]
-  /** Steal of those that do not count. */
+  /** The steal share of each discarded run. */
   readonly discarded: number[]
 }
 
 export interface RunOptions {
   readonly isFull: boolean
-  /** Instead of what the form says. */
+  /** Overrides the number of rounds that the workload specifies. */
   readonly rounds?: number | undefined
-  /** Who works and who is stopped. */
+  /** Controls which server runs and which ones are suspended. */
   readonly fleet: Pick<Fleet, 'only' | 'halt' | 'end'>
   readonly peers: readonly PeerName[]
-  /** What the hypervisor took so far. */
+  /** Reads the CPU time that the hypervisor has stolen so far. */
   readonly steal: () => StealReading
-  /** Paths that are warm already; this run adds its own. */
+  /** The code paths that are already warmed up. This run adds its own. */
   readonly warmPaths: Set<string>
   readonly print: (line: string) => void
 }
@@ -38,7 +38,7 @@ export function formOf(
   return { ...form, rounds, otherRounds: Math.min(rounds, form.otherRounds) }
 }
 
-/** Seconds and bytes that each side carries before its first counted run. */
+/** The seconds and bytes of warm-up that each peer gets before its first measured run. */
 export const FULL_WARM_UP = { first: 60, later: 5, others: 3, bytes: 2e9 }
 const QUICK_WARM_UP = { first: 3, later: 1.5, others: 1, bytes: 0 }
 
@@ -69,7 +69,7 @@ export async function runWorkload(
     for (const [peer, target] of targets) {
       if (workload.isFresh !== true) await options.fleet.only(peer)
       await workload.finish?.(target, form.size)
-      // Their logs end with the process.
+      // These servers free their logs only when the process exits.
       if (peer === 'sink' || peer === 'mock' || peer === 'kfake') await options.fleet.end(peer)
     }
   } finally {
@@ -99,7 +99,7 @@ async function takeTurns(
         const measured = await workload.measure(target, form.size)
         const whole = stealShare(before, options.steal())
         const steal = Number.isNaN(measured.steal) ? whole : measured.steal
-        // The quick form compares CPU, and has no time.
+        // The quick run repeats nothing, because it compares CPU time and has to be short.
         if (options.isFull && steal > MOST_STEAL && discarded.length < form.rounds) {
           discarded.push(steal)
           options.print(`    ${peer}: repeated, the hypervisor took ${(steal * 100).toFixed(1)} %`)
@@ -124,7 +124,8 @@ async function warmUp(
   const seconds = isKnown ? amount.later : amount.first
   const bytes = isKnown || !isCompared ? 0 : amount.bytes
   let moved = await workload.warmUp!(target, size, isCompared ? seconds : amount.others)
-  // Small requests never come to gigabytes: what is far from them after that time is warm by time.
+  // Small requests never add up to gigabytes. A workload that is still far below the byte target
+  // counts as warmed up by time alone.
   for (let more = 3; more > 0 && moved < bytes && moved > bytes / 4; more--) {
     moved += await workload.warmUp!(target, size, seconds / 4)
   }
@@ -138,7 +139,9 @@ function isCounted(peer: PeerName): boolean {
   return peer === 'samsa' || peer === 'apache' || peer === 'samsa-before'
 }
 
-/** What a run began and a failure in its middle must not leave behind. */
+/**
+ * The servers and directories that a workload created, which must be cleaned up even if it fails.
+ */
 interface Started {
   readonly places: Place[]
   readonly clusters: Cluster[]

@@ -1,8 +1,8 @@
-// Reads something of a process again and again while a run goes on: the curves of the report.
+// Samples a process metric periodically during a run, for the curves in the report.
 import type { Curve } from '../workload.ts'
 
 export interface Sampling {
-  /** Points of [seconds since the start, value]. */
+  /** Stops sampling, and returns the points as [seconds since the start, value]. */
   stop(): Curve
 }
 

@@ -1,4 +1,5 @@
-// The few statistics the bench uses. A median and its range say more of five runs than a mean would.
+// Summary statistics for the benchmark. With only five runs, the median and range are more
+// informative than the mean.
 
 export interface Summary {
   readonly median: number
@@ -11,7 +12,7 @@ export function median(values: readonly number[]): number {
   return percentile(values, 50)
 }
 
-/** Between the two nearest values where it falls between them. */
+/** Interpolates linearly between the two nearest values. */
 export function percentile(values: readonly number[], percent: number): number {
   if (values.length === 0) return Number.NaN
   const sorted = values.toSorted((left, right) => left - right)

@@ -1,11 +1,14 @@
-// What Linux says a process and the machine used: CPU of all threads, memory, bytes read from disk, and
-// the time that the hypervisor took away.
+// Reads resource usage from Linux's /proc: the CPU time of all threads, resident memory, and the
+// time that the hypervisor stole.
 import { readdirSync, readFileSync } from 'node:fs'
 
 const TICKS_PER_SECOND = 100
 
-/** CPU seconds of all its threads since it began. The scheduler counts nanoseconds, but only of threads
- * that still live; the process's own sum has the others too, in hundredths. */
+/**
+ * The CPU seconds that all threads of a process have used since it started. `live` has nanosecond
+ * resolution but covers only threads that still exist. `ticks` also includes exited threads, but
+ * has a resolution of 10 ms.
+ */
 export interface CpuReading {
   readonly ticks: number
   readonly live: number
@@ -24,7 +27,7 @@ function threadNanoseconds(pid: number, thread: string): number {
   try {
     return Number(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8').split(' ')[0])
   } catch (error) {
-    // It ended between the listing and this line.
+    // The thread exited after the directory was listed.
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return 0
     if ((error as NodeJS.ErrnoException).code === 'ESRCH') return 0
     throw error
@@ -51,7 +54,7 @@ export function stealReading(): StealReading {
   return { steal: ticks[7] ?? 0, total: ticks.reduce((sum, tick) => sum + tick, 0) }
 }
 
-/** The share of the time between two readings. */
+/** Returns the fraction of CPU time that the hypervisor stole between two readings. */
 export function stealShare(before: StealReading, after: StealReading): number {
   const total = after.total - before.total
   return total === 0 ? 0 : (after.steal - before.steal) / total

@@ -1,6 +1,6 @@
-// Nanoseconds and megabytes per second of what a produced batch costs besides its write: checksum,
-// header, record walk, codecs. `npx tsx bench/micro/records.ts`. CPU time, the best of
-// five rounds: on a shared machine the clock says little.
+// Microbenchmarks for the cost of a produced batch apart from writing it: checksums, record
+// iteration and codecs. Run it with `npx tsx bench/micro/records.ts`. It reports the best CPU time
+// of five rounds, because wall-clock time is unreliable on a shared machine.
 import { seededRandom } from '../../base/random.ts'
 import { BatchView } from '../../protocol/records/batch.ts'
 import { buildBatch } from '../../protocol/records/builder.ts'
@@ -18,7 +18,9 @@ function cpuSeconds(): number {
   return (user + system) / 1e6
 }
 
-/** Prints one row: what, per call, and per byte where `bytes` is given. */
+/**
+ * Measures `run`, and prints its label, the time per call and the throughput for `bytes` per call.
+ */
 function row(what: string, bytes: number, run: () => void): void {
   let calls = 0
   const until = cpuSeconds() + ROUND_SECONDS
@@ -45,7 +47,7 @@ function words(length: number): Buffer {
   return Buffer.from(text.slice(0, length))
 }
 
-/** Half of it random: as the payloads of most load generators. */
+/** Returns a payload that is half random, like those of most load generators. */
 function halfRandom(length: number): Buffer {
   return Buffer.concat([random.bytes(length / 2), words(length / 2)])
 }

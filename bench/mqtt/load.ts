@@ -1,7 +1,7 @@
-// MQTT devices that only send: load.ts PORT DEVICES WINDOW MESSAGES. Packets are made before the clock
-// starts, and acknowledgements are counted, not parsed, so that the client costs as little as it can.
-// Prints the seconds from the first message to the last acknowledgement; with 0 messages it prints `ready` and
-// stays connected.
+// Simulates MQTT devices that only publish. Usage: load.ts PORT DEVICES WINDOW MESSAGES. To keep
+// the client cheap, packets are built before timing starts, and acknowledgements are counted
+// without parsing. Prints the seconds from the first message to the last acknowledgement. With 0
+// messages it prints `ready` and stays connected.
 import { connect, type Socket } from 'node:net'
 import mqtt from 'mqtt-packet'
 
@@ -17,7 +17,7 @@ const CONNACK_BYTES = 4
 
 interface Device {
   readonly socket: Socket
-  /** `window` messages in one piece, and where each ends. */
+  /** `window` concatenated PUBLISH packets of `size` bytes each. */
   readonly packets: Buffer
   readonly size: number
   left: number
@@ -57,8 +57,10 @@ function open(clientId: string): Promise<Device> {
   })
 }
 
-/** Keeps `window` messages without acknowledgement. They are acknowledged in their order, so the packets
- * can be sent round and round. */
+/**
+ * Keeps `window` messages in flight. Acknowledgements arrive in order, so the same packets can be
+ * reused in a cycle.
+ */
 function send(device: Device): Promise<void> {
   const { socket, packets, size } = device
   let unacknowledged = 0

@@ -1,6 +1,7 @@
-// `npx tsx bench/mqtt/main.ts [--quick]`: messages a second of QoS 1 into Samsa's own MQTT port and
-// through `samsa mqtt`, beside Mosquitto alone with the same client, in turns; and what 2,000
-// connected devices cost. Needs mosquitto.
+// Measures QoS 1 messages per second into Samsa's built-in MQTT port and through `samsa mqtt`,
+// compared with Mosquitto alone. The servers take turns and use the same client. Also measures the
+// memory used by 2,000 connected devices. Requires mosquitto. Usage: `npx tsx bench/mqtt/main.ts
+// [--quick]`.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -59,7 +60,7 @@ async function main(): Promise<void> {
         await measure([behind.program, bridge, samsa], () => loadThrough(behind.port, kafka)),
       ],
     ] as const
-    // The first round warms all of them up.
+    // The first round is only a warm-up.
     if (round > 0) for (const [what, { seconds, cpu }] of results) note(what, seconds, cpu)
   }
   const base = median(found['Mosquitto alone']!.rates)
@@ -74,7 +75,8 @@ async function main(): Promise<void> {
     )
   }
   print(`\n${MANY_DEVICES} connected devices`)
-  // Fresh ones: what earlier messages have left would hide the devices.
+  // Use new servers, because memory left over from the earlier messages would hide the cost of the
+  // devices.
   const fresh = await startMosquitto('fresh')
   const port = await stablePort()
   const idle = await start('idle', /started/, [
@@ -103,7 +105,7 @@ async function measure(of: readonly Program[], run: () => Promise<number>) {
   return { seconds, cpu: before.map(used).reduce((sum, each) => sum + each, 0) }
 }
 
-/** Seconds until every message is acknowledged. */
+/** Returns the seconds until every message is acknowledged. */
 async function load(port: number): Promise<number> {
   const devices = await start('load', /^[\d.]+\n/, loadWords(port, DEVICES, MESSAGES))
   const [seconds] = await devices.line(/^[\d.]+/, 1000)
@@ -111,7 +113,7 @@ async function load(port: number): Promise<number> {
   return Number(seconds)
 }
 
-/** Seconds until every message is in Kafka. */
+/** Returns the seconds until every message is in Kafka. */
 async function loadThrough(port: number, kafka: number): Promise<number> {
   const clock = systemClock()
   const bootstrap = [{ host: 'localhost', port: kafka }]
@@ -129,7 +131,7 @@ async function loadThrough(port: number, kafka: number): Promise<number> {
   while ((await end()) < wanted) await new Promise((resolve) => setTimeout(resolve, 20))
   const took = performance.now() - started
   await client.close()
-  // Less what the client needed before its first message.
+  // Subtract the client's startup time before its first message.
   return (took - (await startUp)) / 1000
 }
 

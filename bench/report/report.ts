@@ -1,5 +1,5 @@
-// Writes docs/performance.md and its pictures from a results file; `reportOf` is the same as text, for
-// the test that holds the page to its file.
+// Writes docs/performance.md and its charts from a results file. `reportOf` returns the same
+// content without writing it, for the test that checks the page against its results file.
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { readResults } from '../results.ts'
@@ -9,11 +9,11 @@ import { pageOf } from './page.ts'
 const PAGE = path.join('docs', 'performance.md')
 const PICTURES = path.join('docs', 'performance')
 
-/** Every file of the report by its path. */
+/** Returns the content of every report file, by path. */
 export function reportOf(resultsFile: string): Map<string, string> {
   const results = readResults(resultsFile)
   const pictures = picturesOf(results)
-  // As the page and its test name it, however it was named on the command line.
+  // Normalize the path, so that the page does not depend on how it was written on the command line.
   const named = path.relative('', resultsFile)
   const files = new Map([[PAGE, pageOf(results, named, pictures)]])
   for (const { name, svg } of pictures) files.set(path.join(PICTURES, `${name}.svg`), svg)
@@ -28,7 +28,10 @@ export function writeReport(resultsFile: string): string[] {
   return [...files.keys()]
 }
 
-/** The results file that the page in the tree was made from; undefined before there is a page. */
+/**
+ * Returns the results file that the current page was generated from, or undefined if there is no
+ * page.
+ */
 export function reportedFile(): string | undefined {
   if (!existsSync(PAGE)) return undefined
   const found = /\(\.\.\/(bench\/results\/[^)]+\.json)\)/.exec(readFileSync(PAGE, 'utf8'))

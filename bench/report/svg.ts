@@ -1,5 +1,5 @@
-// Pictures as text: a light ground, axes with units, lines or bars, a legend. No library, nothing that
-// moves; the same input gives the same bytes.
+// Renders line and bar charts as static SVG without a library. The same input always produces the
+// same bytes.
 
 export interface Series {
   readonly name: string
@@ -9,7 +9,7 @@ export interface Series {
 
 export interface LineChart {
   readonly title: string
-  /** What the axes show. */
+  /** The axis labels. */
   readonly x: string
   readonly y: string
   readonly series: readonly Series[]
@@ -19,7 +19,7 @@ export interface Bar {
   readonly name: string
   readonly color: string
   readonly value: number
-  /** Written behind the bar. */
+  /** The text after the end of the bar. */
   readonly label: string
 }
 
@@ -113,7 +113,7 @@ function scale(values: readonly number[], [from, to]: [number, number]): Scale {
   return { at, ticks: ticks.map((tick) => [tick, shown(tick)] as const) }
 }
 
-/** 1, 2 or 5 times a power of ten, at least that large. */
+/** Returns the smallest step of 1, 2 or 5 times a power of ten that is at least `least`. */
 function stepFor(least: number): number {
   const power = 10 ** Math.floor(Math.log10(least))
   return [1, 2, 5, 10].map((factor) => factor * power).find((step) => step >= least)!

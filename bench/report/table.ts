@@ -1,4 +1,5 @@
-// A workload as lines of text: medians with their range, the ratio to Apache Kafka, goal met or not.
+// Formats a workload's results as text: medians with their ranges, the ratio to Apache Kafka, and
+// whether each goal is met.
 import { goalText, isGoalMet, ratioOf, rowsOf, summaryOf, type StoredWorkload } from '../results.ts'
 import type { PeerName, Row } from '../workload.ts'
 import { number, ratio } from './numbers.ts'

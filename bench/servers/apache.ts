@@ -1,5 +1,5 @@
-// Apache Kafka 4.4.0 as it is run: the heap and the options of the JVM are those of its own start
-// script. The format of the directory is made before, so a start is a start.
+// Runs Apache Kafka 4.4.0 with the heap size and JVM options of its own start script. The data
+// directory is formatted in advance, so that formatting does not count as startup time.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -13,7 +13,7 @@ import { SETTINGS, START_MS, STOP_MS, type TlsListener, withTls } from './settin
 export const APACHE_VERSION = '4.4.0'
 const CLUSTER_ID = 'YmVuY2gtb2Ytc2Ftc2EtMQ'
 
-/** kafka-server-start.sh and kafka-run-class.sh. */
+/** The options that kafka-server-start.sh and kafka-run-class.sh set. */
 export const JVM_OPTIONS = [
   '-Xmx1G',
   '-Xms1G',

@@ -1,5 +1,6 @@
-// The compiled stand-ins: a sink that checks and writes (the limit), librdkafka's mock broker and kfake.
-// Each prints the port it took and ends at SIGTERM.
+// Runs the compiled comparison servers: the sink, which only validates and writes and so shows the
+// machine's limit, librdkafka's mock broker, and kfake. Each prints the port it chose and exits on
+// SIGTERM.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'

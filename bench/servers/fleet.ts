@@ -1,5 +1,5 @@
-// Those that stay up for all workloads of a run. One of them works at a time; the others are stopped by
-// SIGSTOP, so that what they do in the background costs nobody anything.
+// Manages the servers that stay up across all workloads. Only one runs at a time. The others are
+// suspended with SIGSTOP, so that their background work does not affect the measurement.
 import type { Cluster } from '../../test/apache/cluster.ts'
 import { stablePort } from '../../test/apache/port.ts'
 import { isAnswering } from '../method/raw.ts'
@@ -32,7 +32,7 @@ interface Member {
 export class Fleet {
   readonly #members = new Map<PeerName, Member>()
 
-  /** Starts it if it was not asked for before, wakes it, and stops the others. */
+  /** Starts or resumes the peer's server, and suspends all others. */
   async only(peer: PeerName): Promise<Cluster> {
     for (const [name, member] of this.#members) if (name !== peer) halt(member)
     const known = this.#members.get(peer)
@@ -52,12 +52,15 @@ export class Fleet {
     return known.cluster
   }
 
-  /** Nobody works. */
+  /** Suspends all servers. */
   halt(): void {
     for (const member of this.#members.values()) halt(member)
   }
 
-  /** For those whose memory is their log: it is gone with the process. */
+  /**
+   * Stops the peer's server and removes its directory. This frees the log of a server that keeps it
+   * in memory.
+   */
   async end(peer: PeerName): Promise<void> {
     const member = this.#members.get(peer)
     if (member === undefined) return

@@ -1,5 +1,5 @@
-// Samsa from this checkout as one of the measured: the profile of Kafka unless the row is about a
-// default of development, the same settings as Apache Kafka beside it.
+// Runs Samsa for the benchmark. It uses the kafka profile and the same settings as Apache Kafka,
+// except in the variants that measure the development defaults.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'

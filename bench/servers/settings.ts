@@ -1,5 +1,6 @@
-// The settings that Samsa and Apache Kafka share while they are measured, so that both do the same work
-// with the same durability. Topics stay small, or the machine's page cache becomes what is measured.
+// Settings that Samsa and Apache Kafka share in the benchmark, so that both do the same work with
+// the same durability. Topics are kept small, because otherwise the benchmark would measure the
+// page cache.
 
 export const SETTINGS: Readonly<Record<string, string>> = {
   'offsets.topic.replication.factor': '1',
@@ -10,14 +11,16 @@ export const SETTINGS: Readonly<Record<string, string>> = {
   'log.initial.task.delay.ms': '500',
 }
 
-/** A second listener, over TLS. */
+/** An additional listener that uses TLS. */
 export interface TlsListener {
   readonly port: number
-  /** Key and certificate as PEM. */
+  /** The path of a PEM file with the key and certificate. */
   readonly keystore: string
 }
 
-/** The settings of a broker with these listeners and one over TLS. */
+/**
+ * Returns the broker settings that add the TLS listener to these listeners, or none without `tls`.
+ */
 export function withTls(
   listeners: string,
   protocols: string,
@@ -35,16 +38,16 @@ export function withTls(
   }
 }
 
-/** While one is measured the others are stopped, longer than a broker's session lasts. */
+/** A suspended broker can be paused for longer than the default broker session timeout. */
 export const STOPPABLE: Readonly<Record<string, string>> = {
   'broker.session.timeout.ms': '3600000',
 }
 
-/** Whoever has ten thousand logs to open or to close may take that long. */
+/** Opening or closing ten thousand logs can take this long. */
 export const START_MS = 300_000
 export const STOP_MS = 300_000
 
-/** Of every topic that carries load. */
+/** The configuration of every topic that receives load. */
 export const TOPIC_SETTINGS: Readonly<Record<string, string>> = {
   'segment.bytes': String(256 << 20),
   'retention.bytes': String(4 * 2 ** 30),

@@ -1,7 +1,7 @@
-// Counts of work, and which of them a change has made dearer.
+// Counts of system calls and allocations, and the detection of regressions in them.
 
 export interface Work {
-  /** Allocated on V8's heap. */
+  /** Bytes allocated on V8's heap. */
   readonly bytes: number
   /** System calls by name. */
   readonly calls: Readonly<Record<string, number>>
@@ -9,13 +9,13 @@ export interface Work {
 
 export interface Counts {
   readonly commit: string
-  /** Version and processor: others allocate and call differently. */
+  /** The Node version and CPU architecture, which both affect the counts. */
   readonly node: string
-  /** Of one step, by input. */
+  /** The work per step, by input name. */
   readonly work: Readonly<Record<string, Work>>
 }
 
-/** What timers add to a run that takes longer stays below these. */
+/** Regression thresholds. The extra work that timers cause in a slower run stays below them. */
 const MORE_CALLS = 1.1
 const MORE_BYTES = 1.15
 
@@ -31,7 +31,7 @@ export function allCalls({ calls }: Work): number {
   return Math.round(Object.values(calls).reduce((sum, count) => sum + count, 0) * 10) / 10
 }
 
-/** A sentence for each count that has grown. */
+/** Returns a message for each count that has grown beyond its threshold. */
 export function dearer(before: Counts, now: Counts): string[] {
   return Object.entries(now.work).flatMap(([input, work]) => {
     const was = before.work[input]

@@ -1,5 +1,5 @@
-// The fixed inputs whose work is counted. Each has one request under way at a time, so that no
-// batching by chance changes what the broker does.
+// The fixed inputs whose work is counted. Each has only one request in flight at a time, so that
+// accidental batching cannot change what the broker does.
 import { ConsumerGroupHeartbeat } from '../../protocol/api/68-consumer-group-heartbeat.ts'
 import { errors } from '../../protocol/errors.ts'
 import { createTopics, deleteTopics } from '../../src/client/admin.ts'
@@ -15,9 +15,14 @@ import {
 
 export interface Input {
   readonly name: string
-  /** How often it is counted; as often before, until V8 has optimized. */
+  /**
+   * The number of counted steps. The same number runs beforehand, so that V8 has optimized the
+   * code.
+   */
   readonly times: number
-  /** Gives one step. The topic has the input's name, and one partition. */
+  /**
+   * Returns a function that performs one step. The topic has the input's name and one partition.
+   */
   prepare(client: Client, topic: string): Promise<() => Promise<unknown>>
 }
 

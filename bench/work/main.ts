@@ -1,5 +1,5 @@
-// `npm run bench -- --work`: what the broker does for fixed inputs, beside what the last release did.
-// Counts need no quiet machine.
+// Implements `npm run bench -- --work`, which counts the broker's work for fixed inputs and
+// compares it with the last release. Unlike timings, counts do not need an idle machine.
 import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { systemClock } from '../../base/clock.ts'
@@ -13,7 +13,7 @@ import { startTraced } from './traced.ts'
 
 const RELEASED = path.join(import.meta.dirname, 'released.json')
 
-/** With `isKept` the counts of this checkout become those of the release. */
+/** With `isKept`, saves the counts of this checkout as the new release baseline. */
 export async function compareWork(print: (line: string) => void, isKept = false): Promise<Counts> {
   const other = process.env['BENCH_BEFORE']
   const before =

@@ -1,4 +1,5 @@
-// A broker whose work is counted, not timed: its system calls by strace, its allocations by V8.
+// Runs a broker and counts its work instead of timing it. strace counts system calls, and V8 counts
+// allocations.
 import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { createServer, type Socket } from 'node:net'
@@ -11,12 +12,15 @@ import type { Work } from './counts.ts'
 
 export interface Traced {
   readonly port: number
-  /** Since the start, or since it was last asked. */
+  /** Returns the work since the previous call, or since startup. */
   done(): Promise<Work>
   end(): Promise<void>
 }
 
-/** Those of files and sockets. Waiting and mapping depend on the moment, not on the input. */
+/**
+ * Only file and socket calls are counted. The numbers of epoll and mmap calls depend on timing, not
+ * on the input.
+ */
 const TRACED = 'trace=%file,%desc,%network'
 const NOT_COUNTED = /^(epoll_p?wait|mmap)/
 
@@ -28,9 +32,10 @@ export async function startTraced(checkout: string): Promise<Traced> {
   const port = await stablePort()
   const settings = Object.entries({ 'samsa.profile': 'kafka', ...SETTINGS })
   const args = [
-    // -D: the broker is our child, and strace ends with it.
+    // With -D the broker is the direct child of this process, and strace exits with it.
     ['-D', '-f', '--seccomp-bpf', '-qq', '-s0', '-e', TRACED, '-e', 'signal=none', '-o', trace],
-    // Without other threads V8 optimizes at the same point each time, and so allocates the same.
+    // Without background threads V8 optimizes at the same point in every run, so allocations are
+    // reproducible.
     [process.execPath, '--single-threaded', '--require', `${import.meta.dirname}/probe.cjs`],
     [path.join(checkout, 'bin/samsa'), 'start', '--port', String(port)],
     ['--data-dir', path.join(home, 'logs')],
@@ -62,7 +67,10 @@ export async function startTraced(checkout: string): Promise<Traced> {
   }
 }
 
-/** A line is "PID NAME(...". A call that another thread interrupts ends in a line without a name. */
+/**
+ * Counts the calls in lines of the form "PID NAME(...". A call that another thread interrupts is
+ * continued on a line that does not match, so it counts once.
+ */
 function callsIn(trace: string): Record<string, number> {
   const calls: Record<string, number> = {}
   for (const [, name] of trace.matchAll(/^\d+ +(\w+)\(.*\n/gm)) {

@@ -1,4 +1,5 @@
-// Bulk consume by librdkafka, from the page cache: one consumer, and several that each read everything.
+// Measures bulk consumption from the page cache with librdkafka, by one consumer and by several
+// that each read the whole topic.
 import { countLoad, figuresOf, runLoad, type Load } from '../method/load.ts'
 import { recyclePages } from '../method/pages.ts'
 import { createTopics, removeTopics } from '../method/raw.ts'
@@ -6,7 +7,7 @@ import { TOPIC_SETTINGS } from '../servers/settings.ts'
 import type { Form, PeerName, Size, Target, Workload } from '../workload.ts'
 import { keepsTopics } from './shapes.ts'
 
-/** The filled topic of each peer. */
+/** The prefilled topic of each peer. */
 const filled = new Map<PeerName, string>()
 
 function consuming(consumers: number, forms: { quick?: Form; full: Form }): Workload {

@@ -1,5 +1,6 @@
-// Groups of the consumer protocol: how soon the others have what a leaving member had, and what members
-// cost that only say that they are there. Nothing is read, so that the coordinator alone is measured.
+// Measures groups that use the consumer protocol: the rebalance time after a member leaves, and the
+// CPU cost of idle members' heartbeats. Members fetch no records, so that only the coordinator is
+// measured.
 import { ask, list } from '../../test/interop/ask.ts'
 import { BenchMember } from '../load/group-member.ts'
 import { createTopics, removeTopics } from '../method/raw.ts'
@@ -10,7 +11,7 @@ import { unknownSteal } from './shapes.ts'
 
 const PARTITIONS = 100
 const PATIENCE_MS = 120_000
-/** What the broker asks for unless it is told otherwise. */
+/** The broker's default heartbeat interval. */
 const HEARTBEAT_MS = 5_000
 
 async function serveProtocol({ warm }: Target): Promise<void> {
@@ -18,11 +19,11 @@ async function serveProtocol({ warm }: Target): Promise<void> {
   await ask(warm.bootstrap, 'UpdateFeatures', 1, { timeoutMs: 10_000, featureUpdates })
 }
 
-/** Members whose heartbeats are spread evenly, when each has its part. */
+/** Starts members with evenly spread heartbeats, and returns them once the group is stable. */
 async function stableGroup({ warm }: Target, topic: string, count: number): Promise<BenchMember[]> {
   await createTopics(warm.bootstrap, [topic], { partitions: PARTITIONS })
   await until('the coordinator', PATIENCE_MS, async () => {
-    // The first question makes the topic of the groups.
+    // The first request creates `__consumer_offsets`.
     const keys = { keyType: 0, coordinatorKeys: [topic] }
     const found = list(await ask(warm.bootstrap, 'FindCoordinator', 4, keys), 'coordinators')[0]!
     return found['errorCode'] === 0
@@ -43,7 +44,7 @@ function stable(members: readonly BenchMember[]): Promise<void> {
     return isLevel && members.reduce((sum, member) => sum + member.size(), 0) === PARTITIONS
   })
   return Promise.race([isStable, failed]).catch((error: unknown) => {
-    // They would keep this process alive.
+    // Open members would keep this process alive.
     for (const member of members) member.close()
     throw error
   })

@@ -1,5 +1,5 @@
-// All workloads in the order in which they run and are printed: what a developer waits for, then memory,
-// then what a warm broker does.
+// All workloads in the order in which they run and are printed: startup and restart times, then
+// memory, then the performance of a warmed-up broker.
 import type { Workload } from '../workload.ts'
 import { consume, consumeBy16, consumeBy4 } from './consume.ts'
 import { groupIdle, groupLeave } from './groups.ts'

@@ -1,4 +1,4 @@
-// Resident memory: idle, while and after 1 GB goes in and out.
+// Measures resident memory when idle, and during and after producing and consuming 1 GB.
 import { runLoad } from '../method/load.ts'
 import { recyclePages } from '../method/pages.ts'
 import { createTopics, untilProduced } from '../method/raw.ts'
@@ -34,7 +34,7 @@ export const memory: Workload = {
 async function inAndOut(target: Target, size: Size): Promise<Measurement> {
   const cluster = await (await target.place()).start()
   await untilProduced(cluster.bootstrap, 'first', performance.now())
-  // What is resident after a moment alone is idle.
+  // Let the broker settle before measuring its idle memory.
   await sleep(size['rest']! * 1000)
   const idle = residentMegabytes(cluster.pid)
   const records = size['records']!

@@ -1,6 +1,6 @@
-// What a small producer waits while consumers catch up: each of them reads a topic of its own from the start,
-// again and again. The producer keeps its pace whether it is answered or not, so that a pause counts for
-// every request that it holds up.
+// Measures a small producer's latency while consumers catch up. Each consumer repeatedly reads its
+// own topic from the beginning. The producer sends at a fixed rate without waiting for responses,
+// so that a broker pause counts for every request that it delays.
 import path from 'node:path'
 import { runProgram } from '../../test/kit/program.ts'
 import { runLoad } from '../method/load.ts'
@@ -59,7 +59,7 @@ export const oldCached = besideOldRecords('old-cached', 'the page cache')
 export const oldOnDisk = besideOldRecords('old-on-disk', 'the disk')
 
 async function prepare(target: Target, size: Size): Promise<void> {
-  // Each load waits for the exit of this process, to end with it.
+  // Each load generator adds an exit listener, so that it is killed when this process exits.
   process.setMaxListeners(4 * CONSUMERS)
   const topics = Array.from({ length: 1 + CONSUMERS }, () => target.topic())
   await createTopics(target.warm.bootstrap, topics, { partitions: 1, settings: TOPIC_SETTINGS })

@@ -1,5 +1,6 @@
-// Bulk produce by librdkafka: warm, plain and compressed, and into a broker that has just started. CPU per GB
-// is the figure to trust; megabytes a second depend on what else the machine does.
+// Measures bulk produce with librdkafka: uncompressed and compressed on a warmed-up broker, and on
+// a broker that has just started. CPU per GB is the reliable metric, because throughput depends on
+// the machine's other load.
 import { countLoad, figuresOf, type Load } from '../method/load.ts'
 import { createTopics } from '../method/raw.ts'
 import { TOPIC_SETTINGS } from '../servers/settings.ts'

@@ -1,5 +1,5 @@
-// Writes with acks=all into three nodes on this machine: what they cost when everybody keeps up, and how
-// much goes in at most. CPU is that of all three nodes.
+// Measures writes with acks=all to three local brokers: the cost at a steady rate, and the maximum
+// throughput. CPU time is the total of all three.
 import { countLoad, figuresOf, type Load, runLoad } from '../method/load.ts'
 import { createTopics } from '../method/raw.ts'
 import { TOPIC_SETTINGS } from '../servers/settings.ts'

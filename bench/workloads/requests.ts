@@ -1,4 +1,5 @@
-// Small produce requests without a client library, so that the broker is the limit: many, and one at a time.
+// Measures small produce requests, both concurrent and one at a time. The load generator uses no
+// client library, so that the broker is the bottleneck.
 import type { PeerName, Row, Workload } from '../workload.ts'
 import { producing } from './shapes.ts'
 

@@ -1,5 +1,6 @@
-// kill -9 and start again on the same directory: how long until every partition is served and the next
-// record is acknowledged. Both brokers keep their own session times here.
+// Kills the broker with SIGKILL and restarts it on the same directory. Measures the time until
+// every partition has a leader and accepts a record. Both brokers use their default session
+// timeouts here.
 import type { Cluster } from '../../test/apache/cluster.ts'
 import { answer, list } from '../../test/interop/ask.ts'
 import { RawClient } from '../../test/oracle/raw-client.ts'
@@ -101,7 +102,7 @@ async function killed(
   return { figures: { ms }, steal: unknownSteal }
 }
 
-/** One record into each partition. */
+/** Produces one record to each partition. */
 async function produceAll(
   { bootstrap }: Cluster,
   names: readonly string[],
@@ -118,7 +119,7 @@ async function produceAll(
   })
 }
 
-/** From the start of the process until all have a leader and each takes a record. */
+/** Measures the time from process start until every partition has a leader and accepts a record. */
 async function startAgain(
   place: Place,
   names: readonly string[],
@@ -131,7 +132,8 @@ async function startAgain(
   const ms = await untilDone(from, START_MS, async () => {
     const client = await RawClient.open(endpoint)
     try {
-      // The last one by itself: to ask for thousands again and again would delay what is measured.
+      // Poll only the last topic first, because repeatedly requesting thousands of partitions would
+      // slow down the restart.
       await expectServed(client, names.slice(-1), partitions)
       await expectServed(client, names, partitions)
       await produceInto(client, pending)

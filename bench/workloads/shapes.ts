@@ -1,19 +1,24 @@
-// What several workloads share: a load on the servers that stay up, each run with a topic of its own.
+// Helpers for workloads that run a load against the long-lived servers, with a new topic for each
+// run.
 import { countLoad, figuresOf, runLoad, type Load, type LoadResult } from '../method/load.ts'
 import { createTopics, removeTopics } from '../method/raw.ts'
 import { TOPIC_SETTINGS } from '../servers/settings.ts'
 import type { PeerName, Size, Target, Workload } from '../workload.ts'
 
-/** The whole of the run is watched instead. */
+/** Makes the runner use the steal share of the whole run instead. */
 export const unknownSteal = Number.NaN
 
-/** Those that keep topics as a broker does; the sink and the mock take any name. */
+/**
+ * Whether the peer manages topics like a real broker. The sink and the mock accept any topic name.
+ */
 export function keepsTopics(peer: PeerName): boolean {
   return peer !== 'sink' && peer !== 'mock'
 }
 
-/** `measure` and `warmUp` of a workload that produces into a new topic each time; `options` are those of the
- * load, the topic aside. */
+/**
+ * Returns `measure` and `warmUp` for a workload that produces to a new topic in each run. `options`
+ * returns the load generator's options, except for the topic.
+ */
 export function producing(
   program: Load['program'],
   options: (size: Size) => { readonly bytes: number } & Load['options'],
@@ -24,7 +29,7 @@ export function producing(
     options: { ...options(size), topic },
   })
   return {
-    /** The counted run again and again, each into a topic of its own, so that logs stay small. */
+    /** Repeats the measured load, with a new topic each time so that logs stay small. */
     async warmUp(target, size, seconds) {
       const until = performance.now() + seconds * 1000
       let moved = 0

@@ -1,4 +1,4 @@
-// From the start of the process to the first acknowledged record: what a developer waits for.
+// Measures the time from process start to the first acknowledged record.
 import { untilProduced } from '../method/raw.ts'
 import type { Workload } from '../workload.ts'
 import { unknownSteal } from './shapes.ts'

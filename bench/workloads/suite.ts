@@ -1,5 +1,6 @@
-// What a suite of small tests pays for its broker: the same program on each, and for Samsa also what only its
-// fixture has. A test makes a topic, sends ten records, and a new consumer group reads them.
+// Measures the broker's cost for a suite of small tests. Every peer runs the same program, and
+// Samsa's test fixture gets additional measurements. Each test creates a topic, sends ten records,
+// and reads them in a new consumer group.
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { Kafka, logLevel, type KafkaConfig } from 'kafkajs'
@@ -66,7 +67,7 @@ async function millisecondsOfATest(broker: string, tests: number): Promise<numbe
   const producer = kafka.producer()
   await Promise.all([admin.connect(), producer.connect()])
   const values = Array.from({ length: RECORDS }, (_, i) => ({ value: String(i) }))
-  // The first makes connections and internal topics.
+  // The first test is not timed, because it opens connections and creates internal topics.
   let from = 0
   for (let i = 0; i <= tests; i++) {
     if (i === 1) from = performance.now()

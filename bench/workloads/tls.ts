@@ -1,5 +1,6 @@
-// What TLS takes of the speed: each run sends or reads the same records twice, plain and encrypted, on a broker
-// that listens for both. The share that is left is compared, not the speed.
+// Measures the overhead of TLS. Each run produces or consumes the same records twice, in plaintext
+// and over TLS, on a broker with both listeners. The goal applies to the ratio of the two
+// throughputs, not to their absolute values.
 import { writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -15,9 +16,9 @@ import { unknownSteal } from './shapes.ts'
 
 interface Server {
   readonly cluster: Cluster
-  /** The same broker by its other port. */
+  /** The same broker, addressed through its TLS port. */
   readonly encrypted: Cluster
-  /** Of librdkafka. */
+  /** The librdkafka properties for TLS. */
   readonly properties: Readonly<Record<string, string>>
 }
 
@@ -29,7 +30,7 @@ function comparing(mode: Mode): Workload {
     const options = { topic, records: size['records']!, ...(how === 'produce' && { bytes: 1000 }) }
     return { program: 'clients', mode: how, options }
   }
-  /** Both ways, one after the other; the records to read are written before. */
+  /** Runs the load in plaintext and then over TLS. For consuming, the records are written first. */
   const both = async (target: Target, size: Size) => {
     const { cluster, encrypted, properties } = servers.get(target.peer)!
     const topics = [target.topic(), target.topic()] as const
@@ -59,7 +60,7 @@ function comparing(mode: Mode): Workload {
         encrypted: { ...cluster, bootstrap: { host: 'localhost', port: listener.port } },
         properties: { 'security.protocol': 'ssl', 'ssl.ca.location': authority },
       })
-      // Compiled code of both sides; the first runs of a broker measure its compiler.
+      // Warm up both code paths, because a broker's first runs mostly measure its JIT compiler.
       await both(target, size)
       await both(target, size)
     },

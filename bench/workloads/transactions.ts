@@ -1,5 +1,5 @@
-// One Java producer that commits one small transaction after another. What it waits for is the coordinator and
-// the markers, not the bytes.
+// Measures one Java producer that commits small transactions in sequence. The time goes to the
+// coordinator and the transaction markers, not to the data.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -15,13 +15,16 @@ import type { Measurement, Size, Target, Workload } from '../workload.ts'
 import { unknownSteal } from './shapes.ts'
 
 const FEATURE = 'transaction.version'
-/** The classic protocol on both sides. With the newer one (KIP-890) the Java client 4.4.0 now and then ends a
- * transaction before its records are sent, and gets INVALID_TXN_STATE from Apache Kafka too. */
+/**
+ * Both brokers use the classic transaction protocol. With the newer one (KIP-890), the Java client
+ * 4.4.0 occasionally ends a transaction before its records are sent, and gets INVALID_TXN_STATE
+ * even from Apache Kafka.
+ */
 const LEVEL = 0
 const DOWNGRADE = 2
 const RECORDS = 10
 const BYTES = 100
-/** Seconds; each counted run begins with more of it. */
+/** The longest warm-up in seconds. Each measured run starts with a short warm-up of its own. */
 const MOST_WARM_UP = 20
 
 interface Result {
@@ -71,7 +74,10 @@ async function levelOf(at: Endpoint): Promise<unknown> {
   return features.find(({ name }) => name === FEATURE)?.['maxVersionLevel'] ?? 0
 }
 
-/** `warmUp` and `seconds` of the load; returns its result and the broker's CPU of the counted part. */
+/**
+ * Runs the load for `warmUp` seconds unmeasured and then for `seconds`. Returns its result and the
+ * broker's CPU time during the measured part.
+ */
 async function commit(
   { warm, topic: newTopic }: Target,
   warmUp: number,
