@@ -5,7 +5,7 @@ import { NodeNetwork, Wires } from '../../src/simulation/wires.ts'
 
 const [CLIENT, SERVER, PORT] = [100, 1, 9001]
 
-test('a destroyed connection closes locally before the peer learns of it', async () => {
+test('a destroyed socket closes even while the close from its peer is still in transit', async () => {
   const clock = new VirtualClock()
   const wires = new Wires(clock)
   const told: string[] = []

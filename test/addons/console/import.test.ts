@@ -45,7 +45,7 @@ const TABLE = 'key,value,timestamp\nä,"1,5",7\nb,2,8\n'
 test.each([
   ['one array', 'x.json', `[${A},${B}]`],
   ['one array over many lines', 'x.json', JSON.stringify(JSON.parse(`[${A},${B}]`), null, 2)],
-  ['one array, named as lines', 'x.jsonl', `[${A},${B}]\n`],
+  ['one array in a .jsonl file', 'x.jsonl', `[${A},${B}]\n`],
   [
     'objects as jq prints them',
     'x.json',
@@ -53,15 +53,19 @@ test.each([
   ],
   ['lines that end in CR', 'x.jsonl', `${A}\r${B}\r`],
   ['lines that end in commas', 'x.jsonl', `${A},\r\n${B},\r\n`],
-  ['joined files with their marks', 'x.jsonl', `\uFEFF${A}\n\uFEFF${B}`],
+  ['concatenated files with byte order marks', 'x.jsonl', `\uFEFF${A}\n\uFEFF${B}`],
   ['rows that end in CR', 'x.csv', TABLE.replaceAll('\n', '\r')],
   ['a line that names the separator', 'x.csv', 'sep=;\r\nkey;value;timestamp\r\nä;1,5;7\r\nb;2;8'],
   ['spaces after all commas', 'x.csv', 'key, value, timestamp\nä, "1,5", 7\nb , 2 , 8'],
-  ['spaces after those of the rows', 'x.csv', 'key,value,timestamp\nä, "1,5", 7\nb, 2, 8'],
+  [
+    'spaces after the commas of data rows only',
+    'x.csv',
+    'key,value,timestamp\nä, "1,5", 7\nb, 2, 8',
+  ],
   ['a title and empty rows', 'x.csv', `Orders, May\n,,\n${TABLE},,\n \n`],
-  ['joined tables', 'x.csv', TABLE.replace('b,', 'key,value,timestamp\nb,')],
+  ['concatenated tables', 'x.csv', TABLE.replace('b,', 'key,value,timestamp\nb,')],
   ['a table saved as text', 'x.txt', 'key\tvalue\ttimestamp\nä\t1,5\t7\nb\t2\t8'],
-  ['bars', 'x.csv', 'key|value|timestamp\nä|1,5|7\nb|2|8'],
+  ['pipes as separators', 'x.csv', 'key|value|timestamp\nä|1,5|7\nb|2|8'],
 ])('%s', async (_, name, text) => {
   for (const pieceBytes of [1, Infinity]) {
     const drafts = await read(fileOf(name, text, pieceBytes))

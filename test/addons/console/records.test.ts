@@ -176,9 +176,9 @@ function run(from: number, length: number): number[] {
 }
 
 test.each([
-  ['one record of 1970 behind the new ones', (now) => [...run(now, 50), 5]],
-  ['one record of 1970 among them', (now) => [...run(now - 50, 25), 5, ...run(now, 25)]],
-  ['many records of 1970 behind them', (now) => [...run(now, 50), ...run(500, 200)]],
+  ['one record from 1970 after the new ones', (now) => [...run(now, 50), 5]],
+  ['one record from 1970 among the new ones', (now) => [...run(now - 50, 25), 5, ...run(now, 25)]],
+  ['many records from 1970 after the new ones', (now) => [...run(now, 50), ...run(500, 200)]],
 ])('newest-first order lists every record despite %s', async (_, times) => {
   const bench = await withWrongClock(times)
   for (const count of [7, 1000]) {

@@ -208,11 +208,11 @@ test('an administrator cannot end a source transaction in a mirrored topic', asy
 })
 
 test.each([
-  ['fewer', 3, 0],
-  ['one less', 19, 0],
-  ['as many others', 13, 7],
-  ['more others', 13, 20],
-  ['only others', 0, 30],
+  ['fewer records', 3, 0],
+  ['one record fewer', 19, 0],
+  ['as many records as before', 13, 7],
+  ['more records than before', 13, 20],
+  ['only new records', 0, 30],
 ])('recovers when the source has lost records and now has %s', async (_, kept, added) => {
   const { bench, source, there } = await MirrorHarness.withSource()
   createTopic(there, 't')
@@ -293,7 +293,7 @@ describe('tombstones that the source has removed', () => {
   test.each<[string, [string, string | null][]]>([
     ['alone in its batch', [['deleted', null]]],
     [
-      'beside another record',
+      'batched with another record',
       [
         ['deleted', null],
         ['other', 'x'],

@@ -75,7 +75,7 @@ const NOT_OURS =
 /** Statements that hold by design and that no client can observe. */
 const BUILT_SO: Record<string, string> = {
   '3.1.3-2': 'sessions are found by the client id alone',
-  '3.2.2-9 3.2.2-12 3.2.2-13': 'every QoS and retained messages are taken',
+  '3.2.2-9 3.2.2-12 3.2.2-13': 'every QoS level and retained messages are supported',
   '3.3.4-5': 'a subscriber gets one copy of a message, and one for each shared subscription',
   '3.1.2-29 3.4.2-2 3.4.2-3 3.5.2-2 3.5.2-3 3.7.2-2 3.7.2-3 3.9.2-1 3.9.2-2 3.11.2-1 3.11.2-2':
     'these packets are sent without properties',
@@ -86,8 +86,8 @@ const BUILT_SO: Record<string, string> = {
   '4.2.0-1': 'TCP',
   '4.3.3-1 4.3.3-2 4.3.3-3 4.3.3-4 4.3.3-5 4.3.3-6 4.3.3-7 4.8.2-4 4.8.2-5':
     'exactly-once.test.ts shows them for both versions',
-  '4.7.3-3': 'a length of two bytes cannot say more',
-  '3.4.2-1 3.5.2-1 4.3.3-9': 'a refusal keeps no identifier; five.test.ts has the codes',
+  '4.7.3-3': 'a two-byte length cannot exceed the limit',
+  '3.4.2-1 3.5.2-1 4.3.3-9': 'a rejection frees the identifier; five.test.ts checks the codes',
   '6.0.0-1 6.0.0-2 6.0.0-3 6.0.0-4': 'web-socket.test.ts shows them for both versions',
 }
 
@@ -509,7 +509,7 @@ const SHOWN: [statements: string, what: string, show: Show][] = [
   ],
   [
     '2.1.3-1 3.3.1-4 3.6.1-1 3.8.1-1 3.8.3-5 3.10.1-1 3.14.1-1 3.15.1-1 4.13.1-1 4.13.2-1 3.14.2-1',
-    'reserved bits are as the standard says',
+    'rejects invalid reserved bits',
     closes(
       0x81,
       packet(0x36, ...text('a'), 0, 1, 0),
@@ -523,7 +523,7 @@ const SHOWN: [statements: string, what: string, show: Show][] = [
   ],
   [
     '2.2.2-1 3.3.4-6',
-    'a packet has its own properties, once each',
+    'rejects misplaced and duplicate properties',
     all(
       closes(0x81, packet(0x30, ...text('a')), publish('a', 0x11, 0, 0, 0, 1), publish('a', 2, 0)),
       closes(
@@ -538,7 +538,7 @@ const SHOWN: [statements: string, what: string, show: Show][] = [
   ],
   [
     '2.2.1-3 3.1.0-2 3.2.0-2 3.3.1-2 3.8.3-2 3.8.3-4 3.10.3-2 4.12.0-6 4.12.0-7',
-    'what a client may not send',
+    'rejects packets that a client may not send',
     closes(
       0x82,
       packet(0x32, ...text('a'), 0, 0, 0),
@@ -552,13 +552,13 @@ const SHOWN: [statements: string, what: string, show: Show][] = [
   ],
   [
     '3.3.2-2 3.3.2-14 4.7.0-1 4.7.3-1',
-    'topics have characters, and no wildcards',
+    'topic names are not empty and have no wildcards',
     closes(0x82, publish('a/+'), publish(''), publish('a', 8, ...text('#'))),
   ],
   [
     '3.1.0-1 3.1.2-1 3.1.2-3 3.1.2-9 3.1.2-11 3.1.2-12 3.1.2-13 3.1.2-16 3.1.2-17 3.1.2-18 ' +
       '3.1.2-19 3.1.3-1 3.1.3-3 3.1.4-1 3.14.0-1',
-    'CONNECT comes first, and its flags and fields fit each other',
+    'CONNECT comes first, with consistent flags and fields',
     refuses(
       packet(0xc0),
       packet(0x10, ...text('MQIsdp'), 5, 2, 0, 0, 0, ...text('c')),
@@ -571,7 +571,7 @@ const SHOWN: [statements: string, what: string, show: Show][] = [
   ],
   [
     '3.1.2-2',
-    'a later MQTT is refused',
+    'rejects a newer protocol level',
     async ({ bench, device }) => {
       const one = device()
       one.link.sendBytes(packet(0x10, ...text('MQTT'), 6, 2, 0, 0, 0, ...text('c')))
@@ -583,10 +583,14 @@ const SHOWN: [statements: string, what: string, show: Show][] = [
   ['3.1.3-6 3.1.3-7 3.2.2-16', 'a client without an id gets one', assignsIds],
   [
     '3.1.3-8 3.1.4-2 3.1.4-6 3.2.2-6 3.2.2-7 3.2.2-19 4.12.0-1',
-    'what follows a refusal',
+    'ignores packets after a rejected CONNECT',
     refusesMethods,
   ],
-  ['3.1.4-3 3.14.2-3 3.14.4-1 3.14.4-2', 'a second connection ends the first', takesOver],
+  [
+    '3.1.4-3 3.14.2-3 3.14.4-1 3.14.4-2',
+    'a second connection takes over from the first',
+    takesOver,
+  ],
   ['3.1.2-4 3.1.2-5 3.1.2-6 3.1.2-23 3.1.4-4 3.2.2-2 3.2.2-3 4.1.0-2', 'sessions expire', sessions],
   ['3.1.2-7 3.1.2-10 3.1.2-14 3.1.2-15 3.1.3-10 3.14.4-3', 'wills', wills],
   ['3.1.3-9', 'a will waits for its delay, or the end of its session', delaysWills],
@@ -612,7 +616,7 @@ const SHOWN: [statements: string, what: string, show: Show][] = [
   ['3.8.3-3', 'No Local', leavesOwnOut],
   [
     '2.2.1-4 3.3.1-1 3.3.1-3 3.3.4-9 3.3.4-10 4.3.2-1 4.3.2-2 4.3.2-3 4.4.0-2 4.6.0-5 4.9.0-1 4.9.0-2 4.9.0-3',
-    'Receive Maximum holds, also for what is sent again',
+    'Receive Maximum also applies to resent messages',
     keepsQuota,
   ],
   [
@@ -627,11 +631,11 @@ const SHOWN: [statements: string, what: string, show: Show][] = [
   ],
   [
     '3.8.4-3 3.10.4-1 3.10.4-2 3.10.4-3 3.10.4-4 3.10.4-5 3.10.4-6 3.11.3-1 3.11.3-2',
-    'subscriptions are replaced and ended',
+    'subscriptions are replaced and removed',
     unsubscribes,
   ],
-  ['1.5.4-3 3.3.2-3 4.7.2-1 4.7.3-4', 'filters match what they say', matches],
-  ['4.8.2-3 4.8.2-6', 'a member of a shared subscription has its QoS, and may refuse', shares],
+  ['1.5.4-3 3.3.2-3 4.7.2-1 4.7.3-4', 'topic filters match correctly', matches],
+  ['4.8.2-3 4.8.2-6', 'shared subscribers get their own QoS and may reject', shares],
 ]
 
 for (const [statements, what, show] of SHOWN) {

@@ -60,12 +60,12 @@ const BUILT_SO: Record<string, string> = {
   '2.3.1-5': 'mqtt-packet writes no identifier with QoS 0',
   '3.1.2-1': 'another protocol name ends the connection',
   '3.1.3-2': 'sessions are found by the client id alone',
-  '3.2.2-6': 'what has no return code closes the connection without one',
-  '3.3.5-2': 'there are no rights: every publication is accepted',
+  '3.2.2-6': 'if no return code applies, the connection closes without CONNACK',
+  '3.3.5-2': 'without ACLs, every publication is accepted',
   '4.1.0-1': 'a session is dropped when its client or its connection ends it',
   '4.1.0-2': 'only sessions without a connection are dropped over the limit',
-  '4.7.3-3': 'a length of two bytes cannot say more',
-  '4.8.0-2': 'what Kafka refuses for a moment is tried again; nothing else is transient',
+  '4.7.3-3': 'a two-byte length cannot exceed the limit',
+  '4.8.0-2': 'retriable Kafka errors are retried, and no other error is transient',
   '6.0.0-1': 'web-socket.test.ts: a frame of text ends the connection',
   '6.0.0-2': 'web-socket.test.ts: packets and frames are cut anywhere',
   '6.0.0-4': 'web-socket.test.ts: the subprotocol is mqtt',
@@ -329,10 +329,10 @@ const SHOWN: [statements: string, what: string, show: Show][] = [
     },
   ],
   ['1.5.3-2 4.7.3-2', 'text has no U+0000', closes(publish('a\0'), subscribe('a\0'))],
-  ['1.5.3-3 4.7.2-1 4.7.3-4 3.3.2-3 3.8.3-2', 'filters match what they say', matches],
+  ['1.5.3-3 4.7.2-1 4.7.3-4 3.3.2-3 3.8.3-2', 'topic filters match correctly', matches],
   [
     '2.2.2-1 2.2.2-2 3.6.1-1 3.8.1-1 3.10.1-1 3.14.1-1',
-    'reserved flags are as the standard says',
+    'rejects invalid reserved flags',
     closes(
       packet(0x60, 0, 1),
       packet(0x80, 0, 7, ...text('a'), 1),
@@ -352,15 +352,15 @@ const SHOWN: [statements: string, what: string, show: Show][] = [
   ],
   [
     '2.3.1-6 2.3.1-7 3.3.4-1 3.8.4-1 3.8.4-2 3.10.4-4 3.10.4-5 3.10.4-6 4.3.2-2',
-    'answers have the identifier of their question',
+    'a response has the packet identifier of its request',
     answersWithTheId,
   ],
   ['3.1.0-1', 'the first packet is CONNECT', refuses(packet(0xc0), publish('a'))],
-  ['3.1.0-2', 'there is one CONNECT', closes(connect(2))],
+  ['3.1.0-2', 'rejects a second CONNECT', closes(connect(2))],
   [
     '3.1.2-3 3.1.2-9 3.1.2-11 3.1.2-13 3.1.2-14 3.1.2-15 3.1.2-18 3.1.2-19 3.1.2-20 3.1.2-21 ' +
       '3.1.2-22 3.1.3-1 3.1.3-3 3.1.4-1',
-    'flags and fields of CONNECT fit each other',
+    'CONNECT has consistent flags and fields',
     refuses(
       connect(0x03),
       connect(0x06),
@@ -376,22 +376,26 @@ const SHOWN: [statements: string, what: string, show: Show][] = [
   ],
   [
     '3.1.2-4 3.1.2-5 3.1.2-6 3.1.4-3 3.1.4-4 3.2.2-1 3.2.2-2 3.2.2-3',
-    'sessions are kept or not',
+    'clean and persistent sessions',
     sessions,
   ],
   ['3.1.2-7 3.3.1-5 3.3.1-6 3.3.1-7 3.3.1-8', 'retained messages', retained],
-  ['3.3.1-10 3.3.1-11 3.3.1-12', 'what does not replace a retained message', retained],
+  [
+    '3.3.1-10 3.3.1-11 3.3.1-12',
+    'empty and non-retained messages are not stored as retained',
+    retained,
+  ],
   ['3.1.2-10 3.1.2-12 3.1.2-16 3.14.4-3', 'a will that is not retained', withWill(1, false)],
   ['3.1.2-17', 'a will that is retained', withWill(0, true)],
   ['3.1.2-24 3.12.4-1', 'silent clients are disconnected', staysAlive],
   [
     '3.1.3-5 3.1.3-6 3.1.3-8 3.1.3-9 3.1.4-2 3.1.4-5 3.2.0-1 3.2.2-4 3.2.2-5',
-    'client ids, and what follows a refusal',
+    'client ids, and packets after a rejected CONNECT',
     names,
   ],
   [
     '3.3.1-1 3.3.1-3 2.3.1-4 4.3.2-1 4.3.3-1 4.4.0-1 4.6.0-1',
-    'what has no acknowledgement is sent again',
+    'resends unacknowledged messages',
     sendsAgain,
   ],
   ['3.3.1-2', 'a duplicate has a QoS above 0', closes(publish('a', 0x38))],
@@ -406,7 +410,7 @@ const SHOWN: [statements: string, what: string, show: Show][] = [
   ],
   [
     '3.3.2-2 4.7.1-1 4.7.3-1',
-    'topics have characters, and no wildcards',
+    'topic names are not empty and have no wildcards',
     closes(publish('a/+'), publish('')),
   ],
   ['3.3.5-1 4.5.0-1', 'the lower QoS of message and subscription', minimumOfBoth],
@@ -415,10 +419,10 @@ const SHOWN: [statements: string, what: string, show: Show][] = [
   ['3.8.4-3', 'a second subscription replaces the first', replaces],
   ['3.8.4-4 3.8.4-5 3.9.3-1 3.9.3-2', 'each filter has its return code', granted],
   ['3.10.3-2', 'UNSUBSCRIBE names a filter', closes(packet(0xa2, 0, 7))],
-  ['3.10.4-1 3.10.4-2 3.10.4-3', 'filters end that are the same, letter by letter', unsubscribes],
-  ['4.3.3-2', 'QoS 2 is taken once', takesQos2Once],
+  ['3.10.4-1 3.10.4-2 3.10.4-3', 'UNSUBSCRIBE removes only identical filters', unsubscribes],
+  ['4.3.3-2', 'a QoS 2 message is accepted once', takesQos2Once],
   ['4.6.0-5', 'every topic keeps its order', sendsAgain],
-  ['3.1.2-2', 'a later MQTT is told that it is not served', level6],
+  ['3.1.2-2', 'rejects a newer protocol level with a return code', level6],
 ]
 
 for (const [statements, what, show] of SHOWN) {

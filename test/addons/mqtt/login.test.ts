@@ -36,7 +36,7 @@ test('serves an authenticated device, including messages sent right after its CO
 test.each([
   ['a wrong password', login('ann', 'wrong'), 4],
   ['an unknown user', login('eve', 'secret'), 4],
-  ['no login', {}, 5],
+  ['missing credentials', {}, 5],
 ])('rejects %s with the matching return code after a delay', async (_what, more, returnCode) => {
   const { bench, device, port, said } = await startGuarded()
   const one = device()

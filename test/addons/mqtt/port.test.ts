@@ -251,11 +251,8 @@ test('writes a QoS 2 message once, even if the device resends it before PUBREL',
 })
 
 test.each([
-  ['a first packet that is no CONNECT', (one: TestDevice) => one.link.send({ cmd: 'pingreq' })],
-  [
-    'bytes that are no MQTT',
-    (one: TestDevice) => one.link.sendBytes(Buffer.from('GET / HTTP/1.1')),
-  ],
+  ['a first packet that is not CONNECT', (one: TestDevice) => one.link.send({ cmd: 'pingreq' })],
+  ['data that is not MQTT', (one: TestDevice) => one.link.sendBytes(Buffer.from('GET / HTTP/1.1'))],
   ['no packet at all', () => undefined],
 ])("%s closes only that client's connection", async (_what, send) => {
   const { bench, device } = await start()

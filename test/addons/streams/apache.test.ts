@@ -30,7 +30,7 @@ test('opens no sliding window after a record that was too late for its own windo
   expect(lines.slice(-3, -1)).toEqual([input.at(-1), '< out\t45\tk@20..45\t2'])
 })
 
-test('an outer join counts two buffered records with the same key and timestamp separately', () => {
+test('an outer join counts two buffered records with one key and timestamp separately', () => {
   const records = ['a\t142\tx\tl', 'a\t144\tl\tz', 'b\t145\tk\tl', 'b\t145\tk\tx', 'a\t153\ty\ty']
   const input = [...records, 'a\t154\tl\tk', 'a\t159\tl\tk'].map((record) => `> ${record}`)
   const lines = transcriptFor('stream-outer-join', input)
