@@ -16,20 +16,20 @@ export interface AbortedTransaction {
  * Returns a function that checks whether an offset in the fetched `bytes` belongs to an aborted
  * transaction.
  */
-export function abortedAmong(
+export function createAbortedFilter(
   bytes: Uint8Array,
   aborted: readonly AbortedTransaction[],
 ): (offset: number) => boolean {
   if (aborted.length === 0) return () => false
-  const toCome = aborted.toSorted((one, other) => other.firstOffset - one.firstOffset)
+  const pending = aborted.toSorted((one, other) => other.firstOffset - one.firstOffset)
   const open = new Set<number>()
   const ranges: (readonly [first: number, last: number])[] = []
   const batch = new BatchView(bytes)
   for (let at = 0, size = nextBatch(bytes, 0, bytes.length); size > 0;) {
     batch.at(bytes, at)
     const { producerId, baseOffset, lastOffset } = batch
-    while (toCome.length > 0 && toCome.at(-1)!.firstOffset <= lastOffset) {
-      open.add(toCome.pop()!.producerId)
+    while (pending.length > 0 && pending.at(-1)!.firstOffset <= lastOffset) {
+      open.add(pending.pop()!.producerId)
     }
     if (batch.isControl) {
       if (controlRecords(batch)?.[0]?.type === CONTROL_TYPES.abort) open.delete(producerId)

@@ -21,13 +21,13 @@ import { ClientError, KafkaError } from './errors.ts'
 /** FindCoordinator's key types. The key of share state is `group:topicId:partition`. */
 const KEY_TYPES = { group: 0, transaction: 1, share: 2 } as const
 /** The first version of FindCoordinator that accepts a list of keys. */
-const MANY_KEYS = 4
+const FIRST_BATCHED_VERSION = 4
 /** The first version of CreateTopics that accepts -1 for the broker's defaults. */
 const FIRST_WITH_DEFAULTS = 4
 const RETRY_MS = 100
 
 /** Errors that mean the coordinator has moved, is unavailable or is still loading its partition. */
-const MOVING: ReadonlySet<number> = new Set([
+const COORDINATOR_ERRORS: ReadonlySet<number> = new Set([
   errors.COORDINATOR_LOAD_IN_PROGRESS,
   errors.COORDINATOR_NOT_AVAILABLE,
   errors.NOT_COORDINATOR,
@@ -46,7 +46,7 @@ export interface CoordinatorOptions {
   readonly waitsForBrokers?: boolean
 }
 
-export interface Question<Reply> {
+export interface CoordinatorRequest<Reply> {
   /** Sends the request to the given broker. It is called again for each attempt. */
   readonly send: (to: number) => Promise<Reply>
   /** Extracts the error code that determines whether the request is retried. */
@@ -99,18 +99,19 @@ export class Coordinator {
    * elapsed, returns the last response or throws the last error. The caller must check the response
    * for other error codes.
    */
-  async ask<Reply>({ send, errorOf, retries = [] }: Question<Reply>): Promise<Reply> {
+  async ask<Reply>({ send, errorOf, retries = [] }: CoordinatorRequest<Reply>): Promise<Reply> {
     const deadline = this.#deadline()
     for (;;) {
       const to = await this.#find(deadline)
       try {
         const reply = await send(to)
         const code = errorOf(reply) ?? errors.NONE
-        if (MOVING.has(code)) this.forget()
-        if (!(MOVING.has(code) || retries.includes(code)) || this.#isPast(deadline)) return reply
+        if (COORDINATOR_ERRORS.has(code)) this.forget()
+        if (!(COORDINATOR_ERRORS.has(code) || retries.includes(code)) || this.#isPast(deadline))
+          return reply
       } catch (error) {
         this.forget()
-        if (!this.#isPassing(error, 'coordinator') || this.#isPast(deadline)) throw error
+        if (!this.#isRetriableFailure(error, 'coordinator') || this.#isPast(deadline)) throw error
       }
       await this.#client.sleep(RETRY_MS)
     }
@@ -122,7 +123,8 @@ export class Coordinator {
         return this.#nodeId ?? (this.#nodeId = await this.#lookUp())
       } catch (error) {
         const isRetriable = error instanceof KafkaError && error.isRetriable
-        if (!(isRetriable || this.#isPassing(error, 'any')) || this.#isPast(deadline)) throw error
+        if (!(isRetriable || this.#isRetriableFailure(error, 'any')) || this.#isPast(deadline))
+          throw error
       }
       await this.#client.sleep(RETRY_MS)
     }
@@ -131,7 +133,7 @@ export class Coordinator {
   async #lookUp(): Promise<number> {
     const [key, keyType] = [this.#key, KEY_TYPES[this.#kind]]
     const link = await this.#client.link()
-    const takesMany = (link.version(FindCoordinator) ?? 0) >= MANY_KEYS
+    const takesMany = (link.version(FindCoordinator) ?? 0) >= FIRST_BATCHED_VERSION
     const draft = takesMany ? { keyType, coordinatorKeys: [key] } : { keyType, key }
     const reply = await link.call({ api: FindCoordinator, draft })
     const { errorCode, nodeId, host, port } = reply.coordinators[0] ?? reply
@@ -147,8 +149,8 @@ export class Coordinator {
   }
 
   /** Returns whether `error` is a connection failure to `node` that is worth retrying. */
-  #isPassing(error: unknown, node: 'coordinator' | 'any'): boolean {
-    if (error instanceof PeerError) return LOST.has(error.code)
+  #isRetriableFailure(error: unknown, node: 'coordinator' | 'any'): boolean {
+    if (error instanceof PeerError) return CONNECTION_ERRORS.has(error.code)
     if (!(error instanceof ClientError)) return false
     if (error.code === 'NO_BROKER' && node === 'coordinator') return true
     const isAbsent = error.code === 'NO_BROKER' || error.code === 'UNREACHABLE'
@@ -165,7 +167,7 @@ export class Coordinator {
   }
 }
 
-const LOST: ReadonlySet<PeerError['code']> = new Set([
+const CONNECTION_ERRORS: ReadonlySet<PeerError['code']> = new Set([
   'CONNECT_FAILED',
   'CONNECTION_LOST',
   // The connection closed during this tick, and the client has not been notified yet.
@@ -185,7 +187,7 @@ export function coordinatorOf(client: Client, groupId: string): Promise<number> 
 export function askGroupCoordinator<Reply>(
   client: Client,
   groupId: string,
-  question: Question<Reply>,
+  question: CoordinatorRequest<Reply>,
 ): Promise<Reply> {
   return new Coordinator(client, 'group', groupId).ask(question)
 }
@@ -240,7 +242,8 @@ async function askAllNodes<Reply extends { readonly errorCode: number }>(
     for (;;) {
       const reply = await send(node)
       if (reply.errorCode === errors.NONE) return reply
-      const isOver = !MOVING.has(reply.errorCode) || client.clock.monotonic() >= deadline
+      const isOver =
+        !COORDINATOR_ERRORS.has(reply.errorCode) || client.clock.monotonic() >= deadline
       if (isOver) throw new KafkaError(reply.errorCode, what)
       await client.sleep(RETRY_MS)
     }
@@ -254,12 +257,12 @@ async function askAllNodes<Reply extends { readonly errorCode: number }>(
 }
 
 /** The result of an admin request for one topic or group. */
-export interface Outcome {
+export interface AdminResult {
   readonly errorCode: number
   readonly errorMessage: string | null
 }
 
-export async function deleteGroup(client: Client, groupId: string): Promise<Outcome> {
+export async function deleteGroup(client: Client, groupId: string): Promise<AdminResult> {
   const { results } = await askGroupCoordinator(client, groupId, {
     send: (to) => client.send(DeleteGroups, { groupsNames: [groupId] }, { to }),
     errorOf: (reply) => reply.results[0]?.errorCode,
@@ -282,7 +285,7 @@ export interface NewTopic {
   readonly configs?: readonly { readonly name: string; readonly value: string }[]
 }
 
-export interface TopicOutcome extends Outcome {
+export interface TopicResult extends AdminResult {
   readonly name: string
 }
 
@@ -293,9 +296,9 @@ export interface TopicOutcome extends Outcome {
 export function createTopics(
   client: Client,
   wanted: readonly NewTopic[],
-): Promise<readonly (TopicOutcome & { readonly numPartitions: number })[]> {
-  const usual = { numPartitions: -1, replicationFactor: -1, assignments: [], configs: [] }
-  const topics = wanted.map((topic) => ({ ...usual, ...topic }))
+): Promise<readonly (TopicResult & { readonly numPartitions: number })[]> {
+  const defaults = { numPartitions: -1, replicationFactor: -1, assignments: [], configs: [] }
+  const topics = wanted.map((topic) => ({ ...defaults, ...topic }))
   const draft = { topics, timeoutMs: client.requestTimeoutMs, validateOnly: false }
   return askController(client, async (to) => {
     const link = await client.link(to)
@@ -317,7 +320,7 @@ export function createTopics(
 export function deleteTopics(
   client: Client,
   names: readonly string[],
-): Promise<readonly TopicOutcome[]> {
+): Promise<readonly TopicResult[]> {
   const topics = names.map((name) => ({ name, topicId: ZERO_UUID }))
   const draft = { topics, topicNames: names, timeoutMs: client.requestTimeoutMs }
   return askController(client, async (to) => {
@@ -327,11 +330,11 @@ export function deleteTopics(
 }
 
 /** Increases the number of partitions of each topic to `count`. */
-export function growTopics(
+export function increasePartitions(
   client: Client,
   names: readonly string[],
   count: number,
-): Promise<readonly TopicOutcome[]> {
+): Promise<readonly TopicResult[]> {
   const topics = names.map((name) => ({ name, count, assignments: null }))
   const draft = { topics, timeoutMs: client.requestTimeoutMs, validateOnly: false }
   return askController(client, async (to) => {
@@ -343,7 +346,7 @@ export function growTopics(
  * Sends a request that the controller must handle. In KRaft mode any broker forwards it. In
  * ZooKeeper mode the broker returns NOT_CONTROLLER, and the request is resent to the controller.
  */
-async function askController<Result extends TopicOutcome>(
+async function askController<Result extends TopicResult>(
   client: Client,
   send: (to: 'any' | 'controller') => Promise<readonly Result[]>,
 ): Promise<readonly Result[]> {
@@ -360,7 +363,7 @@ export type DescribedTransaction = ResponseOf<
   typeof DescribeTransactions
 >['transactionStates'][number]
 
-const OPEN = ['Ongoing', 'PrepareCommit', 'PrepareAbort']
+const OPEN_STATES = ['Ongoing', 'PrepareCommit', 'PrepareAbort']
 
 /**
  * Describes the open transactions on all brokers. With 'all', also includes transactional ids that
@@ -371,7 +374,7 @@ export async function listTransactions(
   which: 'open' | 'all',
   completeness: Completeness = 'whole',
 ): Promise<DescribedTransaction[]> {
-  const draft = { stateFilters: which === 'all' ? [] : OPEN, producerIdFilters: [] }
+  const draft = { stateFilters: which === 'all' ? [] : OPEN_STATES, producerIdFilters: [] }
   const what = 'Failed to list transactions'
   const replies = await askAllNodes(client, completeness, what, async (to) => {
     const { errorCode, transactionStates } = await client.send(ListTransactions, draft, { to })

@@ -1,15 +1,15 @@
 // Exponential backoff between the retries of one consumer or producer operation.
 import type { Client } from './client.ts'
 
-const FIRST_MS = 50
-const LONGEST_MS = 1000
+const INITIAL_BACKOFF_MS = 50
+const MAX_BACKOFF_MS = 1000
 /** Shorter outages are not reported, because leader changes and topic creation are routine. */
 const REPORT_AFTER_MS = 750
 
 export class Backoff {
   readonly #client: Client
   readonly #trouble: ((error: Error) => void) | undefined
-  #ms = FIRST_MS
+  #ms = INITIAL_BACKOFF_MS
   /** Monotonic time of the first failure since the last success. */
   #failingSince: number | undefined
   #isReported = false
@@ -23,14 +23,14 @@ export class Backoff {
   /** Records a failure and returns the delay before the next attempt, in milliseconds. */
   failed(error: Error): number {
     const ms = this.#ms
-    this.#ms = Math.min(2 * ms, LONGEST_MS)
-    if (ms > FIRST_MS) this.#client.askAnother()
+    this.#ms = Math.min(2 * ms, MAX_BACKOFF_MS)
+    if (ms > INITIAL_BACKOFF_MS) this.#client.rotateBroker()
     const now = this.#client.clock.monotonic()
     this.#failingSince ??= now
     // The outage is measured in time, because a single attempt can take a whole request timeout.
     if (
       !this.#isReported &&
-      (now - this.#failingSince >= REPORT_AFTER_MS || this.#ms === LONGEST_MS)
+      (now - this.#failingSince >= REPORT_AFTER_MS || this.#ms === MAX_BACKOFF_MS)
     ) {
       this.#isReported = true
       this.#trouble?.(error)
@@ -39,7 +39,7 @@ export class Backoff {
   }
 
   succeeded(): void {
-    this.#ms = FIRST_MS
+    this.#ms = INITIAL_BACKOFF_MS
     this.#failingSince = undefined
     this.#isReported = false
   }

@@ -53,7 +53,7 @@ export type TopicMetadata = ResponseOf<typeof Metadata>['topics'][number]
 export type ClusterMetadata = ResponseOf<typeof Metadata>
 
 /** Cached cluster state, shared between a client and its forks. */
-interface Known {
+interface ClusterCache {
   brokers: Map<number, Address>
   controllerId: number
   /** The first address at which the client reached the cluster. */
@@ -99,7 +99,7 @@ export class Client {
   readonly #peers = new Set<Peer>()
   readonly #forks = new Set<Client>()
   #parent: Client | undefined
-  #known: Known = {
+  #cache: ClusterCache = {
     brokers: new Map(),
     controllerId: -1,
     answered: undefined,
@@ -123,7 +123,7 @@ export class Client {
    */
   fork(): Client {
     const fork = new Client(this.#options)
-    fork.#known = this.#known
+    fork.#cache = this.#cache
     fork.#parent = this
     fork.#isClosed = this.#isClosed
     this.#forks.add(fork)
@@ -133,21 +133,21 @@ export class Client {
   async bootstrap(): Promise<Link> {
     if (this.#isClosed) throw new ClientError('CLOSED', 'The client is closed')
     const failures: string[] = []
-    let turnedAway: unknown
+    let closedByServer: unknown
     let refusal: ClientError | undefined
     for (const address of this.#addresses()) {
       try {
         const link = await this.#link(address)
-        this.#known.answered ??= address
+        this.#cache.answered ??= address
         return link
       } catch (error) {
         if (error instanceof ClientError) throw error
         if (error instanceof PeerError && error.cause instanceof LoginRefused) {
-          const what = `Authentication with ${textOf(address)} failed: ${error.cause.message}`
+          const what = `Authentication with ${formatAddress(address)} failed: ${error.cause.message}`
           refusal = new ClientError('LOGIN_REFUSED', what, error)
           if (!(error.cause instanceof LoginUnanswered)) break
         }
-        if (isTurnedAway(error)) turnedAway ??= error
+        if (isClosedByServer(error)) closedByServer ??= error
         failures.push(isError(error) ? error.message : String(error))
       }
     }
@@ -155,7 +155,7 @@ export class Client {
     throw new ClientError(
       'NO_BROKER',
       `No broker is reachable (${failures.join('; ')})`,
-      turnedAway,
+      closedByServer,
     )
   }
 
@@ -165,10 +165,10 @@ export class Client {
    */
   #addresses(): Address[] {
     const { bootstrap, prefersBootstrap = false } = this.#options
-    const brokers = this.#known.brokers.values()
+    const brokers = this.#cache.brokers.values()
     const known = prefersBootstrap ? [...bootstrap, ...brokers] : [...brokers, ...bootstrap]
-    const failed = [...this.#known.failed]
-    const rank = (address: Address): number => failed.indexOf(textOf(address))
+    const failed = [...this.#cache.failed]
+    const rank = (address: Address): number => failed.indexOf(formatAddress(address))
     return known.toSorted((one, other) => rank(one) - rank(other))
   }
 
@@ -176,15 +176,15 @@ export class Client {
    * Switches to a different broker for requests that any broker can handle. This helps when a
    * broker is cut off from the controller and keeps returning stale leaders and coordinators.
    */
-  askAnother(): void {
-    if (this.#known.brokers.size < 2 || this.#options.prefersBootstrap === true) return
-    this.#putLast(textOf(this.#addresses()[0]!))
+  rotateBroker(): void {
+    if (this.#cache.brokers.size < 2 || this.#options.prefersBootstrap === true) return
+    this.#markFailed(formatAddress(this.#addresses()[0]!))
   }
 
-  #putLast(address: string): void {
+  #markFailed(address: string): void {
     if (this.#isClosed) return
-    this.#known.failed.delete(address)
-    this.#known.failed.add(address)
+    this.#cache.failed.delete(address)
+    this.#cache.failed.add(address)
   }
 
   /**
@@ -210,10 +210,10 @@ export class Client {
   /** Returns the connection to a node, opening it if necessary. */
   async link(to: SendOptions['to'] = 'any'): Promise<Link> {
     if (to === 'any') return this.bootstrap()
-    if (!this.#known.brokers.has(to === 'controller' ? this.#known.controllerId : to))
+    if (!this.#cache.brokers.has(to === 'controller' ? this.#cache.controllerId : to))
       await this.#findNodes()
-    const nodeId = to === 'controller' ? this.#known.controllerId : to
-    const address = this.#known.brokers.get(nodeId)
+    const nodeId = to === 'controller' ? this.#cache.controllerId : to
+    const address = this.#cache.brokers.get(nodeId)
     if (address === undefined) {
       this.#forgetLeader(nodeId)
       const isLeaderless = to === -1
@@ -235,13 +235,13 @@ export class Client {
    * change its address without triggering a metadata refresh.
    */
   relocate(nodeId: number, address: Address): void {
-    if (this.#known.brokers.has(nodeId)) this.#known.brokers.set(nodeId, address)
+    if (this.#cache.brokers.has(nodeId)) this.#cache.brokers.set(nodeId, address)
   }
 
   /** Whether at least one broker has been reached at its advertised address. */
   get hasReachedAdvertised(): boolean {
-    const { brokers, reached } = this.#known
-    return [...brokers.values()].some((address) => reached.has(textOf(address)))
+    const { brokers, reached } = this.#cache
+    return [...brokers.values()].some((address) => reached.has(formatAddress(address)))
   }
 
   /**
@@ -257,10 +257,10 @@ export class Client {
     const draft = { includeClusterAuthorizedOperations: false, endpointType: CONTROLLERS }
     const { errorCode, brokers, controllerId } = await this.send(DescribeCluster, draft)
     if (errorCode !== errors.NONE) throw new KafkaError(errorCode, 'DescribeCluster')
-    this.#known.brokers = new Map(
+    this.#cache.brokers = new Map(
       brokers.map(({ brokerId, host, port }) => [brokerId, { host, port }]),
     )
-    this.#known.controllerId = controllerId
+    this.#cache.controllerId = controllerId
   }
 
   /**
@@ -268,7 +268,7 @@ export class Client {
    * is down cannot trigger a refresh by returning NOT_LEADER_OR_FOLLOWER.
    */
   #forgetLeader(nodeId: number): void {
-    for (const [name, { partitions }] of this.#known.topics) {
+    for (const [name, { partitions }] of this.#cache.topics) {
       if (partitions.some(({ leaderId }) => leaderId === nodeId)) this.forget(name)
     }
   }
@@ -278,12 +278,12 @@ export class Client {
    * advertised address never was. Returns other errors unchanged.
    */
   #unreachable(address: Address, error: unknown): unknown {
-    const answered = this.#known.answered
+    const answered = this.#cache.answered
     const isConnecting = error instanceof PeerError && error.code === 'CONNECT_FAILED'
-    if (answered === undefined || !isConnecting || this.#known.reached.has(textOf(address)))
+    if (answered === undefined || !isConnecting || this.#cache.reached.has(formatAddress(address)))
       return error
     const message =
-      `Connected to ${textOf(answered)}, but the cluster advertises ${textOf(address)}, ` +
+      `Connected to ${formatAddress(answered)}, but the cluster advertises ${formatAddress(address)}, ` +
       'which is unreachable. Check advertised.listeners on the broker'
     return new ClientError('UNREACHABLE', message, error)
   }
@@ -298,14 +298,14 @@ export class Client {
   ): Promise<ClusterMetadata> {
     const named = topics?.map((name) => ({ name })) ?? null
     const reply = await this.send(Metadata, { topics: named, allowAutoTopicCreation })
-    this.#known.brokers = new Map(
+    this.#cache.brokers = new Map(
       reply.brokers.map(({ nodeId, host, port }) => [nodeId, { host, port }]),
     )
-    this.#known.controllerId = reply.controllerId
+    this.#cache.controllerId = reply.controllerId
     for (const topic of reply.topics) {
       if (topic.name === null) continue
-      if (topic.errorCode === errors.NONE) this.#known.topics.set(topic.name, topic)
-      else this.#known.topics.delete(topic.name)
+      if (topic.errorCode === errors.NONE) this.#cache.topics.set(topic.name, topic)
+      else this.#cache.topics.delete(topic.name)
     }
     return reply
   }
@@ -322,35 +322,39 @@ export class Client {
    * Like `topic`, but requires only one partition to have a leader. Use it if the caller can
    * proceed with the available partitions.
    */
-  topicInService(name: string, allowAutoTopicCreation = false): Promise<TopicMetadata> {
+  availableTopic(name: string, allowAutoTopicCreation = false): Promise<TopicMetadata> {
     return this.#topic(name, allowAutoTopicCreation, 'some')
   }
 
-  async #topic(name: string, allowAutoTopicCreation: boolean, led: Led): Promise<TopicMetadata> {
-    const known = this.#known.topics.get(name)
+  async #topic(
+    name: string,
+    allowAutoTopicCreation: boolean,
+    led: LeaderRequirement,
+  ): Promise<TopicMetadata> {
+    const known = this.#cache.topics.get(name)
     if (known !== undefined) return known
     const deadline = this.clock.monotonic() + this.requestTimeoutMs
     for (;;) {
       const reply = await this.metadata([name], allowAutoTopicCreation)
       const found = reply.topics.find((topic) => topic.name === name)
-      const code = found === undefined ? errors.UNKNOWN_TOPIC_OR_PARTITION : problemOf(found, led)
+      const code = found === undefined ? errors.UNKNOWN_TOPIC_OR_PARTITION : errorCodeOf(found, led)
       if (found !== undefined && code === errors.NONE) return found
       this.forget(name)
       const error = new KafkaError(code, `topic ${name}`)
-      const isHopeless = !error.isRetriable || (isUnknown(code) && !allowAutoTopicCreation)
-      if (isHopeless || this.clock.monotonic() > deadline) throw error
+      const isFatal = !error.isRetriable || (isUnknown(code) && !allowAutoTopicCreation)
+      if (isFatal || this.clock.monotonic() > deadline) throw error
       await this.sleep(RETRY_MS)
     }
   }
 
   /** Returns the cached metadata of a topic without sending a request. */
   cachedTopic(name: string): TopicMetadata | undefined {
-    return this.#known.topics.get(name)
+    return this.#cache.topics.get(name)
   }
 
   /** Drops a topic's cached metadata, so that the next use fetches it again. */
   forget(topic: string): void {
-    this.#known.topics.delete(topic)
+    this.#cache.topics.delete(topic)
   }
 
   /** Yields to the event loop. Call it during long computations so that other work can run. */
@@ -375,7 +379,7 @@ export class Client {
 
   #link(address: Address): Promise<Link> {
     if (this.#isClosed) return Promise.reject(new ClientError('CLOSED', 'The client is closed'))
-    const key = textOf(address)
+    const key = formatAddress(address)
     const known = this.#links.get(key)
     if (known !== undefined) return known
     const options = {
@@ -397,23 +401,23 @@ export class Client {
     this.#links.set(key, opened)
     opened.then(
       (link) => {
-        this.#known.reached.add(key)
-        this.#known.failed.delete(key)
+        this.#cache.reached.add(key)
+        this.#cache.failed.delete(key)
         link.peer.whenClosed(() => {
           this.#links.delete(key)
-          this.#putLast(key)
+          this.#markFailed(key)
         })
       },
       () => {
         this.#links.delete(key)
-        this.#putLast(key)
+        this.#markFailed(key)
       },
     )
     return opened
   }
 }
 
-function textOf({ host, port }: Address): string {
+function formatAddress({ host, port }: Address): string {
   return `${host.includes(':') ? `[${host}]` : host}:${port}`
 }
 
@@ -421,16 +425,16 @@ function textOf({ host, port }: Address): string {
  * Returns whether a server accepted the connection but then closed it or sent an invalid response.
  * For example, a plaintext listener resets the connection during a TLS handshake.
  */
-function isTurnedAway(error: unknown): boolean {
+function isClosedByServer(error: unknown): boolean {
   if (!(error instanceof PeerError)) return false
   const { code } = (error.cause ?? {}) as { readonly code?: string }
   return ['CONNECTION_LOST', 'MALFORMED_REPLY'].includes(error.code) || code === 'ECONNRESET'
 }
 
 /** Whether all partitions of a topic must have a leader, or only at least one. */
-type Led = 'every' | 'some'
+type LeaderRequirement = 'every' | 'some'
 
-function problemOf(topic: TopicMetadata, led: Led): number {
+function errorCodeOf(topic: TopicMetadata, led: LeaderRequirement): number {
   if (topic.errorCode !== errors.NONE) return topic.errorCode
   const isLed = topic.partitions[led](({ leaderId }) => leaderId >= 0)
   return isLed && topic.partitions.length > 0 ? errors.NONE : errors.LEADER_NOT_AVAILABLE

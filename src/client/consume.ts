@@ -6,10 +6,10 @@ import { errors } from '../../protocol/errors.ts'
 import { type DecodedPart, decodeParts } from '../../protocol/records/decode-parts.ts'
 import type { Codecs, DecodedRecord } from '../../protocol/records/index.ts'
 import type { Client, TopicMetadata } from './client.ts'
-import { abortedAmong } from './aborted.ts'
-import { asError, ClientError, isPassing, KafkaError, readError } from './errors.ts'
+import { createAbortedFilter } from './aborted.ts'
+import { asError, ClientError, isRetriableError, KafkaError, readError } from './errors.ts'
 import { type FetchedBatches, fetchBatches } from './fetch-batches.ts'
-import { type CommittedPlace, NO_EPOCH } from './group-offsets.ts'
+import { type OffsetAndMetadata, NO_EPOCH } from './group-offsets.ts'
 import { hasOlderEpoch } from './leader-epochs.ts'
 
 export const LATEST = -1
@@ -53,7 +53,7 @@ export interface ConsumeOptions {
    * position also moves past transaction markers and aborted records, and changes on an offset
    * reset.
    */
-  readonly moved?: (partition: number, place: CommittedPlace) => void
+  readonly moved?: (partition: number, place: OffsetAndMetadata) => void
   /** The partitions to read. Default: all. */
   readonly partitions?: readonly number[]
   /**
@@ -102,8 +102,8 @@ export async function listOffsets(
     try {
       return await askLeaders(client, topic, partitions, place)
     } catch (error) {
-      const isPassing = error instanceof KafkaError && LEADER_CHANGES.has(error.errorCode)
-      if (!isPassing || client.clock.monotonic() > deadline) throw error
+      const isLeaderChange = error instanceof KafkaError && LEADER_CHANGES.has(error.errorCode)
+      if (!isLeaderChange || client.clock.monotonic() > deadline) throw error
       await client.sleep(RETRY_MS)
     }
   }
@@ -208,7 +208,7 @@ export function byLeader(
 }
 
 /** The outcome of one Fetch. */
-interface Fetched {
+interface FetchResult {
   readonly leader: number
   readonly topicId: string
   readonly wanted: ReadonlyMap<number, number>
@@ -218,7 +218,7 @@ interface Fetched {
 }
 
 /** Signals that the retry backoff of these failed partitions is over. */
-interface PauseEnded {
+interface BackoffEnded {
   readonly paused: readonly number[]
 }
 
@@ -244,7 +244,7 @@ class TopicReader {
   /**
    * In-flight fetches, keyed by leader, and running backoffs, keyed by their list of partitions.
    */
-  readonly #running = new Map<number | readonly number[], Promise<Fetched | PauseEnded>>()
+  readonly #running = new Map<number | readonly number[], Promise<FetchResult | BackoffEnded>>()
   /** Partitions that are in an in-flight Fetch or are backing off. */
   readonly #busy = new Set<number>()
   /** The monotonic time at which each failing partition started to fail. */
@@ -310,7 +310,7 @@ class TopicReader {
   }
 
   /** Resets offsets that are out of range, and pauses the partitions that failed. */
-  async #recover({ wanted, answers, error }: Fetched): Promise<void> {
+  async #recover({ wanted, answers, error }: FetchResult): Promise<void> {
     const failures = new Map<number, Error>()
     if (error !== undefined) for (const partition of wanted.keys()) failures.set(partition, error)
     for (const answer of answers) {
@@ -328,7 +328,7 @@ class TopicReader {
       failingMs = Math.max(failingMs, this.#failed(partition, failure))
       this.#busy.add(partition)
     }
-    if (failingMs > 0) this.#client.askAnother()
+    if (failingMs > 0) this.#client.rotateBroker()
     const paused = [...failures.keys()]
     const pause = this.#client.sleep(Math.min(RETRY_MS + failingMs / 2, MAX_RETRY_MS))
     this.#running.set(
@@ -364,7 +364,7 @@ class TopicReader {
     this.#failingSince.set(partition, since)
     const hasErrorCode = 'errorCode' in error
     const isWithinTimeout = hasErrorCode && now - since < this.#client.requestTimeoutMs
-    if (!isPassing(error) || (trouble === undefined && !isWithinTimeout)) {
+    if (!isRetriableError(error) || (trouble === undefined && !isWithinTimeout)) {
       this.#client.forget(this.#name)
       throw error
     }
@@ -393,7 +393,7 @@ class TopicReader {
     const lacksPartitions = !isRecreated && found.partitions.length < this.#topic.partitions.length
     if (found.topicId === this.#formerId || lacksPartitions || hasOlderEpoch(found, this.#topic)) {
       this.#client.forget(this.#name)
-      return this.#client.askAnother()
+      return this.#client.rotateBroker()
     }
     if (isRecreated) this.#formerId = this.#topic.topicId
     this.#topic = found
@@ -434,14 +434,14 @@ class TopicReader {
  */
 async function* recordsOf(
   client: Client,
-  { answers, wanted }: Pick<Fetched, 'answers' | 'wanted'>,
+  { answers, wanted }: Pick<FetchResult, 'answers' | 'wanted'>,
   { positions, ends }: { positions: Map<number, number>; ends: ReadonlyMap<number, number> | null },
   { codecs, moved }: ConsumeOptions,
 ): AsyncGenerator<ConsumedRecord[], void, void> {
-  const reached = new Map<number, CommittedPlace>()
+  const reached = new Map<number, OffsetAndMetadata>()
   let records: ConsumedRecord[] = []
   for (const { partition, bytes, aborted } of answers) {
-    const isAborted = abortedAmong(bytes, aborted)
+    const isAborted = createAbortedFilter(bytes, aborted)
     const from = wanted.get(partition)!
     const end = ends === null ? Infinity : (ends.get(partition) ?? 0)
     for (const part of decodedParts(bytes, codecs)) {

@@ -9,8 +9,8 @@ import { coordinatorOf } from './admin.ts'
 import type { Assignment } from './assignor.ts'
 import type { Client } from './client.ts'
 import { KafkaError } from './errors.ts'
-import type { Committer } from './group-offsets.ts'
-import { isForgotten, JOINING, LEAVING, LEAVING_FOR_A_WHILE } from './member-epochs.ts'
+import type { ConsumerGroupMetadata } from './group-offsets.ts'
+import { isMembershipLost, JOINING, LEAVING, LEAVING_TEMPORARILY } from './member-epochs.ts'
 
 const REBALANCE_TIMEOUT_MS = 300_000
 const RETRY_MS = 100
@@ -47,9 +47,9 @@ export class ConsumerProtocolMember {
   #epoch = JOINING
   #owned: readonly OwnedTopic[] = []
   /** The assignment received from the coordinator, if the member has not applied it yet. */
-  #wanted: readonly OwnedTopic[] | undefined
+  #target: readonly OwnedTopic[] | undefined
   /** Whether the next heartbeat must include the subscription and the owned partitions. */
-  #hasToTell = true
+  #needsFullHeartbeat = true
   #intervalMs = 0
 
   constructor(client: Client, groupId: string, options: ConsumerProtocolOptions) {
@@ -64,7 +64,7 @@ export class ConsumerProtocolMember {
   }
 
   /** Returns the member id and epoch to send with offset commits. */
-  committer(): Committer {
+  committer(): ConsumerGroupMetadata {
     const { memberId } = this.#options
     return { memberId, generationId: this.#epoch, isOfConsumerProtocol: true }
   }
@@ -77,7 +77,7 @@ export class ConsumerProtocolMember {
   /** Changes the subscription. The next heartbeat sends it to the coordinator. */
   subscribe(topics: readonly string[]): void {
     this.#options = { ...this.#options, topics }
-    this.#hasToTell = true
+    this.#needsFullHeartbeat = true
   }
 
   /**
@@ -87,16 +87,16 @@ export class ConsumerProtocolMember {
    */
   async join(keeps: Assignment = new Map()): Promise<Assignment> {
     do {
-      if (this.#wanted !== undefined) {
+      if (this.#target !== undefined) {
         // The caller must release more partitions first. The next heartbeat reports this by
         // returning false.
-        if (!this.#covers(this.#wanted, keeps)) break
-        this.#owned = this.#wanted
-        this.#wanted = undefined
-        this.#hasToTell = true
+        if (!this.#covers(this.#target, keeps)) break
+        this.#owned = this.#target
+        this.#target = undefined
+        this.#needsFullHeartbeat = true
       }
-      await this.#beat()
-    } while (this.#epoch === JOINING || this.#wanted !== undefined)
+      await this.#sendHeartbeat()
+    } while (this.#epoch === JOINING || this.#target !== undefined)
     return this.#named()
   }
 
@@ -112,8 +112,8 @@ export class ConsumerProtocolMember {
    * again. Rejects with KafkaError.
    */
   async heartbeat(): Promise<boolean> {
-    await this.#beat()
-    if (this.#epoch === JOINING || this.#wanted !== undefined) return false
+    await this.#sendHeartbeat()
+    if (this.#epoch === JOINING || this.#target !== undefined) return false
     return !(await this.#learnNames())
   }
 
@@ -123,7 +123,7 @@ export class ConsumerProtocolMember {
    */
   kept(): Assignment {
     const kept: Assignment = new Map()
-    const next = this.#wanted ?? this.#owned
+    const next = this.#target ?? this.#owned
     for (const { topicId, partitions } of this.#owned) {
       const wanted = next.find((one) => one.topicId === topicId)?.partitions ?? []
       const both = partitions.filter((partition) => wanted.includes(partition))
@@ -135,7 +135,7 @@ export class ConsumerProtocolMember {
 
   /** Resolves when a coordinator has accepted a heartbeat. Rejects with the last retriable error
    * after the request timeout. */
-  async #beat(): Promise<void> {
+  async #sendHeartbeat(): Promise<void> {
     const { clock, requestTimeoutMs } = this.#client
     const deadline = clock.monotonic() + requestTimeoutMs
     for (let error = await this.#ask(); error !== null; error = await this.#ask()) {
@@ -147,21 +147,21 @@ export class ConsumerProtocolMember {
   /** Returns the error if the heartbeat has to be repeated. */
   async #ask(): Promise<KafkaError | null> {
     if (this.#coordinator < 0) this.#coordinator = await coordinatorOf(this.#client, this.#groupId)
-    const tells = this.#hasToTell
-    this.#hasToTell = false
+    const isFull = this.#needsFullHeartbeat
+    this.#needsFullHeartbeat = false
     let reply: ResponseOf<typeof ConsumerGroupHeartbeat>
     try {
-      reply = await this.#send(this.#epoch, tells)
+      reply = await this.#send(this.#epoch, isFull)
     } catch (error) {
       this.#coordinator = -1
-      this.#hasToTell = true
+      this.#needsFullHeartbeat = true
       throw error
     }
-    if (reply.errorCode !== errors.NONE) return this.#refused(reply)
+    if (reply.errorCode !== errors.NONE) return this.#handleError(reply)
     this.#epoch = reply.memberEpoch
     this.#intervalMs = reply.heartbeatIntervalMs
     const wanted = reply.assignment?.topicPartitions
-    if (wanted !== undefined) this.#wanted = isSame(wanted, this.#owned) ? undefined : wanted
+    if (wanted !== undefined) this.#target = isSame(wanted, this.#owned) ? undefined : wanted
     return null
   }
 
@@ -174,31 +174,31 @@ export class ConsumerProtocolMember {
     // it.
     if (this.#coordinator < 0) return
     const { memberId, instanceId = null } = this.#options
-    const memberEpoch = comesBack ? LEAVING_FOR_A_WHILE : LEAVING
+    const memberEpoch = comesBack ? LEAVING_TEMPORARILY : LEAVING
     const draft = { groupId: this.#groupId, memberId, memberEpoch, instanceId }
-    this.#beginAgain()
+    this.#resetState()
     await client.send(ConsumerGroupHeartbeat, draft, { to: this.#coordinator })
   }
 
-  #beginAgain(): void {
+  #resetState(): void {
     this.#epoch = JOINING
     this.#owned = []
-    this.#wanted = undefined
-    this.#hasToTell = true
+    this.#target = undefined
+    this.#needsFullHeartbeat = true
   }
 
-  #send(memberEpoch: number, tells: boolean): Promise<ResponseOf<typeof ConsumerGroupHeartbeat>> {
+  #send(memberEpoch: number, isFull: boolean): Promise<ResponseOf<typeof ConsumerGroupHeartbeat>> {
     const { memberId, topics, instanceId = null, assignor = null } = this.#options
     const { rebalanceTimeoutMs = REBALANCE_TIMEOUT_MS } = this.#options
     const about = { groupId: this.#groupId, memberId, memberEpoch, instanceId }
-    const wish =
+    const subscription =
       'pattern' in topics
         ? { subscribedTopicRegex: topics.pattern }
         : { subscribedTopicNames: topics }
-    const draft = tells
+    const draft = isFull
       ? {
           ...about,
-          ...wish,
+          ...subscription,
           rebalanceTimeoutMs,
           serverAssignor: assignor,
           topicPartitions: this.#owned,
@@ -207,20 +207,20 @@ export class ConsumerProtocolMember {
     return this.#client.send(ConsumerGroupHeartbeat, draft, { to: this.#coordinator })
   }
 
-  #refused(reply: ResponseOf<typeof ConsumerGroupHeartbeat>): KafkaError | null {
+  #handleError(reply: ResponseOf<typeof ConsumerGroupHeartbeat>): KafkaError | null {
     const { errorCode, errorMessage } = reply
-    this.#hasToTell = true
+    this.#needsFullHeartbeat = true
     // A member that is rejected while joining takes the retry path below, which waits between
     // attempts.
-    if (isForgotten(errorCode) && this.#epoch !== JOINING) {
+    if (isMembershipLost(errorCode) && this.#epoch !== JOINING) {
       // The member has lost its partitions, so it rejoins as a new member.
-      this.#beginAgain()
+      this.#resetState()
       return null
     }
     const error = new KafkaError(errorCode, errorMessage ?? `group ${this.#groupId}`)
-    if (!error.isRetriable && !isForgotten(errorCode)) throw error
+    if (!error.isRetriable && !isMembershipLost(errorCode)) throw error
     this.#coordinator = -1
-    this.#client.askAnother()
+    this.#client.rotateBroker()
     return error
   }
 

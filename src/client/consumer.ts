@@ -4,19 +4,24 @@
 import { errors } from '../../protocol/errors.ts'
 import { Coordinator } from './admin.ts'
 import type { Assignment } from './assignor.ts'
-import { Bell } from './bell.ts'
+import { Notifier } from './notifier.ts'
 import type { Client } from './client.ts'
 import type { StartingPoint } from './consume.ts'
 import { asError, ClientError, hasCode, KafkaError } from './errors.ts'
 import { Fetcher, type FetcherOptions, type Polled, type Position } from './fetcher.ts'
 import {
-  commitPlaces,
-  type Committer,
-  type KnownGroup,
+  commitOffsetsAndMetadata,
+  type ConsumerGroupMetadata,
+  type GroupWithCoordinator,
   NO_EPOCH,
-  stablePlaces,
+  fetchStableOffsets,
 } from './group-offsets.ts'
-import { type GroupNews, Membership, type MembershipOptions, type Topics } from './membership.ts'
+import {
+  type MembershipEvent,
+  Membership,
+  type MembershipOptions,
+  type Topics,
+} from './membership.ts'
 import { byTopic, nameOf, numbersByTopic, type TopicPartition } from './topic-partition.ts'
 
 export interface ConsumerOptions extends FetcherOptions, MembershipOptions {
@@ -82,15 +87,15 @@ const POLL_BYTES = 8 * 1024 * 1024
  * How many times a commit is attempted while the member waits for its new epoch
  * (STALE_MEMBER_EPOCH).
  */
-const STALE_COMMITS = 10
+const MAX_STALE_COMMIT_ATTEMPTS = 10
 const STALE_COMMIT_MS = 50
 
 export class Consumer {
   readonly #client: Client
   readonly #options: ConsumerOptions
-  readonly #group: KnownGroup | undefined
+  readonly #group: GroupWithCoordinator | undefined
   readonly #fetcher: Fetcher
-  readonly #bell: Bell
+  readonly #notifier: Notifier
   #membership: Membership | undefined
   #listener: RebalanceListener = {}
   /**
@@ -116,25 +121,27 @@ export class Consumer {
     if (groupId !== undefined) {
       this.#group = { groupId, coordinator: new Coordinator(client, 'group', groupId) }
     }
-    this.#bell = new Bell(client.clock)
+    this.#notifier = new Notifier(client.clock)
     this.#commitAt = client.clock.monotonic() + (options.autoCommitIntervalMs ?? Infinity)
     const owner = {
       committed: async (partitions: readonly TopicPartition[]) =>
-        this.#group ? stablePlaces(client, this.#group, numbersByTopic(partitions)) : new Map(),
-      changed: () => this.#bell.ring(),
+        this.#group
+          ? fetchStableOffsets(client, this.#group, numbersByTopic(partitions))
+          : new Map(),
+      changed: () => this.#notifier.notify(),
     }
     this.#fetcher = new Fetcher(client, owner, options)
   }
 
   /** Replaces the subscription. The consumer joins its group with the next poll. */
   subscribe(topics: Topics, listener: RebalanceListener = {}): void {
-    const { groupId } = this.#needGroup()
-    if (this.#membership === undefined && this.assignment().length > 0) throw exclusive()
+    const { groupId } = this.#requireGroup()
+    if (this.#membership === undefined && this.assignment().length > 0) throw mixedAssignmentError()
     this.#listener = listener
     this.#membership?.rejoin(topics)
-    const wish = { groupId, topics, changed: () => this.#bell.ring() }
-    this.#membership ??= new Membership(this.#client, wish, this.#options)
-    this.#bell.ring()
+    const subscription = { groupId, topics, changed: () => this.#notifier.notify() }
+    this.#membership ??= new Membership(this.#client, subscription, this.#options)
+    this.#notifier.notify()
   }
 
   /**
@@ -142,10 +149,10 @@ export class Consumer {
    * assigned keep their positions.
    */
   assign(partitions: readonly TopicPartition[]): void {
-    this.#needOpen()
-    if (this.#membership !== undefined) throw exclusive()
+    this.#ensureOpen()
+    if (this.#membership !== undefined) throw mixedAssignmentError()
     this.#own(partitions)
-    this.#bell.ring()
+    this.#notifier.notify()
   }
 
   /** Releases all partitions, including manually assigned ones, and leaves the group. */
@@ -188,7 +195,7 @@ export class Consumer {
    * Returns the member id and generation for committing offsets in a transaction, like
    * `groupMetadata()` in Java.
    */
-  committer(): Committer {
+  committer(): ConsumerGroupMetadata {
     return this.#membership?.committer() ?? { memberId: '', generationId: -1 }
   }
 
@@ -199,7 +206,7 @@ export class Consumer {
    * the next poll tries again.
    */
   async poll(options: PollOptions): Promise<Polled[]> {
-    this.#needOpen()
+    this.#ensureOpen()
     if (this.#state === 'polling')
       throw new RangeError('Another poll is already in progress on this consumer')
     this.#state = 'polling'
@@ -217,9 +224,9 @@ export class Consumer {
     const deadline = clock.monotonic() + timeoutMs
     while (this.#state === 'polling' && options.signal?.aborted !== true) {
       this.#membership?.polling(true)
-      const news = this.#membership?.news()
-      if (news !== undefined) {
-        await this.#follow(this.#membership!, news)
+      const event = this.#membership?.nextEvent()
+      if (event !== undefined) {
+        await this.#handleEvent(this.#membership!, event)
         continue
       }
       this.#fetcher.check()
@@ -230,21 +237,21 @@ export class Consumer {
       // Prefetch the next records while the caller processes these.
       this.#fetcher.fetch()
       if (polled.length > 0 || clock.monotonic() >= deadline) return polled
-      await this.#bell.wait(Math.min(deadline, this.#commitAt), options.signal)
+      await this.#notifier.wait(Math.min(deadline, this.#commitAt), options.signal)
     }
     return []
   }
 
-  async #follow(membership: Membership, news: GroupNews): Promise<void> {
-    if (news.kind === 'fail') throw news.error
-    if (news.kind === 'assign') {
-      const added = this.#own(listOf(news.assignment))
+  async #handleEvent(membership: Membership, event: MembershipEvent): Promise<void> {
+    if (event.kind === 'fail') throw event.error
+    if (event.kind === 'assign') {
+      const added = this.#own(listOf(event.assignment))
       this.#earlier.clear()
       await this.#listener.assigned?.(added)
       return
     }
     const isKept = ({ topic, partition }: TopicPartition): boolean =>
-      news.keeps.get(topic)?.includes(partition) === true
+      event.keeps.get(topic)?.includes(partition) === true
     const revoked = this.assignment().filter((one) => !isKept(one))
     try {
       if (revoked.length > 0) await this.#autoCommit()
@@ -279,7 +286,7 @@ export class Consumer {
       throw new RangeError(`Invalid offset ${to}: expected a non-negative integer`)
     }
     this.#fetcher.seek(partition, to)
-    this.#bell.ring()
+    this.#notifier.notify()
   }
 
   /**
@@ -291,7 +298,7 @@ export class Consumer {
     const { clock, requestTimeoutMs } = this.#client
     const deadline = clock.monotonic() + requestTimeoutMs
     for (;;) {
-      this.#needOpen()
+      this.#ensureOpen()
       const place = this.#fetcher.place(partition)
       if (place !== undefined) return place.offset
       this.#fetcher.check()
@@ -302,7 +309,7 @@ export class Consumer {
         )
       }
       this.#fetcher.locate()
-      await this.#bell.wait(deadline)
+      await this.#notifier.wait(deadline)
     }
   }
 
@@ -313,7 +320,7 @@ export class Consumer {
 
   resume(partition: TopicPartition): void {
     this.#fetcher.pause(partition, false)
-    this.#bell.ring()
+    this.#notifier.notify()
   }
 
   /**
@@ -321,7 +328,7 @@ export class Consumer {
    * Rejects with KafkaError, PeerError or ClientError.
    */
   async commit(offsets: readonly TopicPartitionOffset[] = this.#positions()): Promise<void> {
-    const group = this.#needGroup()
+    const group = this.#requireGroup()
     if (offsets.length > 0) await this.#commit(group, offsets)
   }
 
@@ -330,7 +337,11 @@ export class Consumer {
    * same errors as `commit`.
    */
   async committed(partitions: readonly TopicPartition[]): Promise<TopicPartitionOffset[]> {
-    const places = await stablePlaces(this.#client, this.#needGroup(), numbersByTopic(partitions))
+    const places = await fetchStableOffsets(
+      this.#client,
+      this.#requireGroup(),
+      numbersByTopic(partitions),
+    )
     return partitions.flatMap(({ topic, partition }) => {
       const place = places.get(topic)?.get(partition)
       return place === undefined ? [] : [{ topic, partition, ...place }]
@@ -344,7 +355,7 @@ export class Consumer {
   async close(): Promise<void> {
     if (this.#state === 'closed') return
     this.#state = 'closed'
-    this.#bell.ring()
+    this.#notifier.notify()
     await Promise.all([this.unsubscribe(), this.#fetcher.close()])
   }
 
@@ -357,7 +368,7 @@ export class Consumer {
     })
   }
 
-  #commit(group: KnownGroup, offsets: readonly TopicPartitionOffset[]): Promise<void> {
+  #commit(group: GroupWithCoordinator, offsets: readonly TopicPartitionOffset[]): Promise<void> {
     const places = new Map(
       Array.from(byTopic(offsets), ([topic, all]) => [
         topic,
@@ -373,9 +384,15 @@ export class Consumer {
     const commit = this.#commits.then(async () => {
       for (let attempt = 1; ; attempt++) {
         try {
-          return await commitPlaces(this.#client, { ...group, topicIds }, places, committer)
+          return await commitOffsetsAndMetadata(
+            this.#client,
+            { ...group, topicIds },
+            places,
+            committer,
+          )
         } catch (error) {
-          if (!hasCode(error, errors.STALE_MEMBER_EPOCH) || attempt === STALE_COMMITS) throw error
+          if (!hasCode(error, errors.STALE_MEMBER_EPOCH) || attempt === MAX_STALE_COMMIT_ATTEMPTS)
+            throw error
           await this.#client.sleep(STALE_COMMIT_MS)
           const isOwner =
             membership === this.#membership && offsets.every((one) => this.#fetcher.has(one))
@@ -399,7 +416,7 @@ export class Consumer {
     this.#commitAt = Infinity
     void this.#autoCommit().then(() => {
       this.#commitAt = clock.monotonic() + autoCommitIntervalMs
-      this.#bell.ring()
+      this.#notifier.notify()
     })
   }
 
@@ -414,12 +431,12 @@ export class Consumer {
     )
   }
 
-  #needOpen(): void {
+  #ensureOpen(): void {
     if (this.#state === 'closed') throw new ClientError('CLOSED', 'The consumer is closed')
   }
 
-  #needGroup(): KnownGroup {
-    this.#needOpen()
+  #requireGroup(): GroupWithCoordinator {
+    this.#ensureOpen()
     if (this.#group === undefined)
       throw new RangeError('The consumer needs a groupId to subscribe or to use committed offsets')
     return this.#group
@@ -430,7 +447,7 @@ function listOf(assignment: Assignment): TopicPartition[] {
   return [...assignment].flatMap(([topic, all]) => all.map((partition) => ({ topic, partition })))
 }
 
-function exclusive(): RangeError {
+function mixedAssignmentError(): RangeError {
   return new RangeError(
     'A consumer cannot use both subscribe() and assign(). Call unsubscribe() first',
   )

@@ -105,7 +105,7 @@ export async function describeGroups(
 
 /**
  * Describes a consumer group that uses either protocol. Like Java's admin client, it tries the
- * consumer protocol first and falls back to the classic one. Rejects with GroupRefusal.
+ * consumer protocol first and falls back to the classic one. Rejects with DescribeGroupError.
  */
 export async function describeConsumerGroup(
   client: Client,
@@ -123,7 +123,7 @@ export async function describeConsumerGroup(
   // For a group of another type, the first response has a more informative message than the classic
   // one.
   const message = first.group?.errorMessage ?? group?.errorMessage ?? null
-  throw new GroupRefusal(group?.errorCode ?? errors.UNSUPPORTED_VERSION, groupId, message)
+  throw new DescribeGroupError(group?.errorCode ?? errors.UNSUPPORTED_VERSION, groupId, message)
 }
 
 /** Describes a group of any type, or returns undefined if the group does not exist. */
@@ -158,7 +158,7 @@ const OTHER_PROTOCOL: ReadonlySet<number> = new Set([
 ])
 
 /** The coordinator returned an error when asked to describe the group. */
-export class GroupRefusal extends KafkaError {
+export class DescribeGroupError extends KafkaError {
   /** The broker's error message, if it sent one. */
   readonly reason: string | null
 

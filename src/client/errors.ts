@@ -65,10 +65,10 @@ export class NoOffset extends Error {
 }
 
 /** Returns whether the error is transient, so that a retry may succeed. */
-export function isPassing(error: unknown): error is KafkaError | ClientError | PeerError {
+export function isRetriableError(error: unknown): error is KafkaError | ClientError | PeerError {
   if (error instanceof KafkaError) return error.isRetriable
   if (error instanceof ClientError) {
-    if (error.code === 'LOGIN_REFUSED') return isPassing(error.cause)
+    if (error.code === 'LOGIN_REFUSED') return isRetriableError(error.cause)
     return ['NO_BROKER', 'UNREACHABLE'].includes(error.code)
   }
   if (!(error instanceof PeerError)) return false

@@ -15,9 +15,9 @@ import {
   LATEST,
   type StartingPoint,
 } from './consume.ts'
-import { asError, isPassing, KafkaError, NoOffset, readError } from './errors.ts'
-import { Fetched, type Room } from './fetched.ts'
-import { type CommittedPlace, NO_EPOCH } from './group-offsets.ts'
+import { asError, isRetriableError, KafkaError, NoOffset, readError } from './errors.ts'
+import { CompletedFetch, type PollBudget } from './completed-fetch.ts'
+import { type OffsetAndMetadata, NO_EPOCH } from './group-offsets.ts'
 import { METADATA_MAX_AGE_MS } from './membership.ts'
 import { byTopic, nameOf, runsByTopic, type TopicPartition } from './topic-partition.ts'
 import { topicOffsets } from './topic-offsets.ts'
@@ -63,7 +63,7 @@ export interface FetcherOwner {
   /** Returns the group's committed offsets by topic and partition. */
   committed(
     partitions: readonly TopicPartition[],
-  ): Promise<Map<string, Map<number, CommittedPlace>>>
+  ): Promise<Map<string, Map<number, OffsetAndMetadata>>>
   /**
    * Called when records, positions or an error have arrived, or when a request can be sent again.
    */
@@ -86,8 +86,8 @@ interface Leader {
  * The fetch state of one partition. A seek replaces the whole object, so that responses to earlier
  * requests are recognized as stale.
  */
-interface Reading extends TopicPartition {
-  place: CommittedPlace | undefined
+interface PartitionState extends TopicPartition {
+  place: OffsetAndMetadata | undefined
   /** How to look up the position while it is unknown. */
   start: StartingPoint | 'committed'
   /**
@@ -97,14 +97,14 @@ interface Reading extends TopicPartition {
   readonly earlier: Position | undefined
   leader: Leader | undefined
   /** False if the leader needs to be looked up. */
-  isLed: boolean
+  hasLeader: boolean
   isPaused: boolean
   /** Whether the position was reset or moved back and no poll has reported that yet. */
   hasJumped: boolean
-  fetched: Fetched | undefined
+  fetched: CompletedFetch | undefined
 }
 
-type Answer = ResponseOf<typeof Fetch>['responses'][number]['partitions'][number]
+type PartitionResponse = ResponseOf<typeof Fetch>['responses'][number]['partitions'][number]
 
 const FETCH_WAIT_MS = 500
 const FETCH_BYTES = 50 * 1024 * 1024
@@ -125,7 +125,7 @@ export class Fetcher {
    * The assigned partitions, keyed by name. A partition moves to the end after it returns records,
    * so that no partition starves.
    */
-  readonly #readings = new Map<string, Reading>()
+  readonly #states = new Map<string, PartitionState>()
   /**
    * Background jobs. The keys are 'leaders', 'committed', 'starts' and, for fetches, the leader's
    * node id.
@@ -143,11 +143,11 @@ export class Fetcher {
   }
 
   partitions(): TopicPartition[] {
-    return Array.from(this.#readings.values(), ({ topic, partition }) => ({ topic, partition }))
+    return Array.from(this.#states.values(), ({ topic, partition }) => ({ topic, partition }))
   }
 
   has(partition: TopicPartition): boolean {
-    return this.#readings.has(nameOf(partition))
+    return this.#states.has(nameOf(partition))
   }
 
   /**
@@ -155,19 +155,19 @@ export class Fetcher {
    * further ahead.
    */
   add({ topic, partition }: TopicPartition, earlier?: Position): void {
-    const flags = { isLed: false, isPaused: false, hasJumped: false }
+    const flags = { hasLeader: false, isPaused: false, hasJumped: false }
     const unknown = { place: undefined, leader: undefined, fetched: undefined }
-    const reading = { topic, partition, start: 'committed', earlier, ...flags, ...unknown } as const
-    this.#readings.set(nameOf(reading), reading)
+    const state = { topic, partition, start: 'committed', earlier, ...flags, ...unknown } as const
+    this.#states.set(nameOf(state), state)
   }
 
   remove(partition: TopicPartition): void {
-    this.#readings.delete(nameOf(partition))
+    this.#states.delete(nameOf(partition))
   }
 
   /** Returns the partition's position, or undefined while it is being looked up. */
-  place(partition: TopicPartition): CommittedPlace | undefined {
-    return this.#reading(partition).place
+  place(partition: TopicPartition): OffsetAndMetadata | undefined {
+    return this.#stateOf(partition).place
   }
 
   /**
@@ -175,33 +175,33 @@ export class Fetcher {
    * the position from the earlier assignment.
    */
   position(partition: TopicPartition): Position | undefined {
-    const { place, leader, start, earlier } = this.#reading(partition)
+    const { place, leader, start, earlier } = this.#stateOf(partition)
     if (place !== undefined) return { offset: place.offset, topicId: leader?.topicId }
     return start === 'committed' ? earlier : undefined
   }
 
   seek(partition: TopicPartition, to: number | StartingPoint): void {
-    const reading = this.#reading(partition)
-    if (to === reading.place?.offset) return
+    const state = this.#stateOf(partition)
+    if (to === state.place?.offset) return
     const where =
       typeof to === 'number'
         ? { place: { offset: to, leaderEpoch: NO_EPOCH } }
         : { place: undefined, start: to }
-    this.#readings.set(nameOf(partition), { ...reading, ...where, fetched: undefined })
+    this.#states.set(nameOf(partition), { ...state, ...where, fetched: undefined })
   }
 
   pause(partition: TopicPartition, isPaused: boolean): void {
-    this.#reading(partition).isPaused = isPaused
+    this.#stateOf(partition).isPaused = isPaused
   }
 
-  #reading(partition: TopicPartition): Reading {
-    const reading = this.#readings.get(nameOf(partition))
-    if (reading !== undefined) return reading
+  #stateOf(partition: TopicPartition): PartitionState {
+    const state = this.#states.get(nameOf(partition))
+    if (state !== undefined) return state
     throw new RangeError(`${nameOf(partition)} is not assigned to this consumer`)
   }
 
-  #isCurrent(reading: Reading): boolean {
-    return this.#readings.get(nameOf(reading)) === reading
+  #isCurrent(state: PartitionState): boolean {
+    return this.#states.get(nameOf(state)) === state
   }
 
   /** Throws the pending non-retriable error, if there is one, and clears it. */
@@ -212,59 +212,60 @@ export class Fetcher {
   }
 
   /** Returns buffered records and advances the positions. */
-  take(room: Room): Polled[] {
+  take(room: PollBudget): Polled[] {
     const polled: Polled[] = []
-    const waiting = [...this.#readings].filter(([, one]) => one.fetched && !one.isPaused)
-    for (const [name, reading] of waiting) {
+    const waiting = [...this.#states].filter(([, one]) => one.fetched && !one.isPaused)
+    for (const [name, state] of waiting) {
       if (!room.isEmpty && (room.records <= 0 || room.bytes <= 0)) break
-      const { topic, partition, hasJumped } = reading
-      const fetched = reading.fetched!
-      const fromOffset = fetched.place.offset
+      const { topic, partition, hasJumped } = state
+      const fetched = state.fetched!
+      const fromOffset = fetched.position.offset
       const records: ConsumedRecord[] = []
       try {
         fetched.take(room, records)
-        if (fetched.isDrained) reading.fetched = undefined
+        if (fetched.isDrained) state.fetched = undefined
       } catch (error) {
         this.#failure ??= asError(error)
-        reading.fetched = undefined
+        state.fetched = undefined
       }
-      const { place, highWatermark } = fetched
+      const { position: place, highWatermark } = fetched
       if (place.offset === fromOffset && !hasJumped) continue
-      reading.place = place
-      reading.hasJumped = false
+      state.place = place
+      state.hasJumped = false
       polled.push({
         topic,
-        topicId: reading.leader!.topicId,
+        topicId: state.leader!.topicId,
         partition,
         records,
         fromOffset,
         nextOffset: place.offset,
         highWatermark,
       })
-      this.#readings.delete(name)
-      this.#readings.set(name, reading)
+      this.#states.delete(name)
+      this.#states.set(name, state)
     }
     return polled
   }
 
   /** Starts looking up any leaders and positions that are unknown. */
   locate(): void {
-    const all = [...this.#readings.values()]
+    const all = [...this.#states.values()]
     const now = this.#client.clock.monotonic()
     const isOld = now - this.#leadersAt > (this.#options.metadataMaxAgeMs ?? METADATA_MAX_AGE_MS)
-    const unled = isOld ? all : all.filter(({ isLed }) => !isLed)
-    this.#run('leaders', unled, () => {
+    const leaderless = isOld ? all : all.filter(({ hasLeader }) => !hasLeader)
+    this.#run('leaders', leaderless, () => {
       if (isOld) this.#leadersAt = now
-      if (isOld) this.#client.askAnother()
-      return this.#findLeaders(unled)
+      if (isOld) this.#client.rotateBroker()
+      return this.#findLeaders(leaderless)
     })
     const unplaced = all.filter(({ place }) => place === undefined)
     // An earlier position can be validated only after the topic's current id is known.
     const committed = unplaced.filter(
-      ({ start, earlier, isLed }) => start === 'committed' && (isLed || earlier === undefined),
+      ({ start, earlier, hasLeader }) =>
+        start === 'committed' && (hasLeader || earlier === undefined),
     )
     this.#run('committed', committed, () => this.#findCommitted(committed))
-    const others = unplaced.filter(({ start, isLed }) => start !== 'committed' && isLed)
+    const others = unplaced.filter(({ start, hasLeader }) => start !== 'committed' && hasLeader)
     this.#run('starts', others, () => this.#findStarts(others))
   }
 
@@ -273,22 +274,22 @@ export class Fetcher {
    * only the idle partitions and wait for them while the busy partitions run out of records.
    */
   fetch(): void {
-    const byLeader = new Map<number, Reading[]>()
-    for (const reading of this.#readings.values()) {
-      if (!reading.isLed || reading.isPaused || reading.place === undefined) continue
-      const { nodeId } = reading.leader!
+    const byLeader = new Map<number, PartitionState[]>()
+    for (const state of this.#states.values()) {
+      if (!state.hasLeader || state.isPaused || state.place === undefined) continue
+      const { nodeId } = state.leader!
       const others = byLeader.get(nodeId)
-      if (others === undefined) byLeader.set(nodeId, [reading])
-      else others.push(reading)
+      if (others === undefined) byLeader.set(nodeId, [state])
+      else others.push(state)
     }
-    for (const [nodeId, readings] of byLeader) {
-      if (readings.some(({ fetched }) => fetched !== undefined)) continue
-      this.#run(nodeId, readings, () => this.#fetchFrom(nodeId, readings))
+    for (const [nodeId, states] of byLeader) {
+      if (states.some(({ fetched }) => fetched !== undefined)) continue
+      this.#run(nodeId, states, () => this.#fetchFrom(nodeId, states))
     }
   }
 
   close(): Promise<void> {
-    this.#readings.clear()
+    this.#states.clear()
     return this.#own.close()
   }
 
@@ -296,8 +297,8 @@ export class Fetcher {
    * Starts the job unless it has no partitions, is already running or is backing off after a
    * failure.
    */
-  #run(name: string | number, readings: readonly Reading[], work: () => Promise<void>): void {
-    if (readings.length === 0) return
+  #run(name: string | number, states: readonly PartitionState[], work: () => Promise<void>): void {
+    if (states.length === 0) return
     const job = this.#jobs.get(name) ?? { isBusy: false, backoff: this.#backoff() }
     this.#jobs.set(name, job)
     if (job.isBusy) return
@@ -307,8 +308,8 @@ export class Fetcher {
       this.#owner.changed()
     }
     const failed = (error: unknown): void => {
-      if (!readings.some((reading) => this.#isCurrent(reading))) return end()
-      if (!isPassing(error)) {
+      if (!states.some((state) => this.#isCurrent(state))) return end()
+      if (!isRetriableError(error)) {
         this.#failure ??= asError(error)
         return end()
       }
@@ -326,50 +327,50 @@ export class Fetcher {
     return new Backoff(this.#client, this.#options.trouble)
   }
 
-  async #findLeaders(readings: readonly Reading[]): Promise<void> {
-    const { topics } = await this.#client.metadata([...byTopic(readings).keys()])
+  async #findLeaders(states: readonly PartitionState[]): Promise<void> {
+    const { topics } = await this.#client.metadata([...byTopic(states).keys()])
     const byName = new Map(topics.map((topic) => [topic.name, topic]))
-    const problems = new Problems()
-    for (const reading of readings) {
-      const leader = leaderOf(reading, byName.get(reading.topic))
-      reading.isLed = typeof leader !== 'number'
-      if (typeof leader !== 'number') this.#follow(reading, leader)
-      else problems.add(leader, `Failed to find the leader of ${nameOf(reading)}`)
+    const partitionErrors = new PartitionErrors()
+    for (const state of states) {
+      const leader = leaderOf(state, byName.get(state.topic))
+      state.hasLeader = typeof leader !== 'number'
+      if (typeof leader !== 'number') this.#follow(state, leader)
+      else partitionErrors.add(leader, `Failed to find the leader of ${nameOf(state)}`)
     }
-    problems.check()
+    partitionErrors.check()
   }
 
-  #follow(reading: Reading, leader: Leader): void {
-    const { place, leader: known = leader } = reading
-    reading.leader = leader
+  #follow(state: PartitionState, leader: Leader): void {
+    const { place, leader: known = leader } = state
+    state.leader = leader
     if (known.topicId === leader.topicId || place === undefined) return
     // The topic was recreated, so the old offsets and leader epochs do not apply to its log.
-    reading.fetched = undefined
-    if (this.#reset(reading)) reading.hasJumped = true
-    else reading.place = { offset: place.offset, leaderEpoch: NO_EPOCH }
+    state.fetched = undefined
+    if (this.#reset(state)) state.hasJumped = true
+    else state.place = { offset: place.offset, leaderEpoch: NO_EPOCH }
   }
 
-  async #findCommitted(readings: readonly Reading[]): Promise<void> {
-    const committed = await this.#owner.committed(readings)
-    const undefinedOnes: string[] = []
-    for (const reading of readings.filter((one) => this.#isCurrent(one))) {
-      const { earlier, leader } = reading
+  async #findCommitted(states: readonly PartitionState[]): Promise<void> {
+    const committed = await this.#owner.committed(states)
+    const withoutOffset: string[] = []
+    for (const state of states.filter((one) => this.#isCurrent(one))) {
+      const { earlier, leader } = state
       const isSameTopic = earlier?.topicId === undefined || earlier.topicId === leader?.topicId
       const offset = earlier !== undefined && isSameTopic ? earlier.offset : -1
-      const place = committed.get(reading.topic)?.get(reading.partition)
-      if (offset > (place?.offset ?? -1)) reading.place = { offset, leaderEpoch: NO_EPOCH }
-      else if (place !== undefined) reading.place = place
-      else if (!this.#reset(reading)) undefinedOnes.push(nameOf(reading))
+      const place = committed.get(state.topic)?.get(state.partition)
+      if (offset > (place?.offset ?? -1)) state.place = { offset, leaderEpoch: NO_EPOCH }
+      else if (place !== undefined) state.place = place
+      else if (!this.#reset(state)) withoutOffset.push(nameOf(state))
     }
-    if (undefinedOnes.length > 0) throw new NoOffset(undefinedOnes)
+    if (withoutOffset.length > 0) throw new NoOffset(withoutOffset)
   }
 
   /** Applies the auto.offset.reset policy. Returns false if the policy is `none`. */
-  #reset(reading: Reading): boolean {
-    const start = this.#resetOf(reading)
+  #reset(state: PartitionState): boolean {
+    const start = this.#resetOf(state)
     if (start === undefined) return false
-    reading.start = start
-    reading.place = undefined
+    state.start = start
+    state.place = undefined
     return true
   }
 
@@ -382,10 +383,10 @@ export class Fetcher {
    * Looks up the start offsets of the partitions that have the same starting point as the first
    * one.
    */
-  async #findStarts(all: readonly Reading[]): Promise<void> {
+  async #findStarts(all: readonly PartitionState[]): Promise<void> {
     const start = all[0]!.start as StartingPoint
-    const readings = all.filter((one) => timeOf(one.start) === timeOf(start))
-    const topics = Array.from(byTopic(readings), ([name, group]) => {
+    const states = all.filter((one) => timeOf(one.start) === timeOf(start))
+    const topics = Array.from(byTopic(states), ([name, group]) => {
       const partitions = group.map((one) => ({
         partitionIndex: one.partition,
         leaderId: one.leader!.nodeId,
@@ -402,25 +403,25 @@ export class Fetcher {
         typeof start === 'string'
           ? edges
           : await topicOffsets(this.#client, topics, start.timestamp)
-      for (const reading of readings) {
-        const found = byTime.get(reading.topic)?.get(reading.partition)
-        const offset = found === -1 ? edges.get(reading.topic)?.get(reading.partition) : found
-        if (offset !== undefined) reading.place = { offset, leaderEpoch: NO_EPOCH }
+      for (const state of states) {
+        const found = byTime.get(state.topic)?.get(state.partition)
+        const offset = found === -1 ? edges.get(state.topic)?.get(state.partition) : found
+        if (offset !== undefined) state.place = { offset, leaderEpoch: NO_EPOCH }
       }
     } finally {
-      for (const reading of readings) if (reading.place === undefined) reading.isLed = false
+      for (const state of states) if (state.place === undefined) state.hasLeader = false
     }
-    const missed = readings.find(({ place }) => place === undefined)
+    const missed = states.find(({ place }) => place === undefined)
     if (missed === undefined) return
     throw new KafkaError(errors.OFFSET_NOT_AVAILABLE, `Failed to list offsets of ${nameOf(missed)}`)
   }
 
-  async #fetchFrom(to: number, readings: readonly Reading[]): Promise<void> {
+  async #fetchFrom(to: number, states: readonly PartitionState[]): Promise<void> {
     const { fetchMaxWaitMs: maxWaitMs = FETCH_WAIT_MS, onlyCommitted = false } = this.#options
     const { fetchMinBytes: minBytes = 1, fetchMaxBytes: maxBytes = FETCH_BYTES } = this.#options
-    const asked = new Map(readings.map((one) => [nameOf(one), { reading: one, from: one.place }]))
+    const asked = new Map(states.map((one) => [nameOf(one), { state: one, from: one.place }]))
     // The broker fills its response in the order of the request, so the order must be kept.
-    const topics = runsByTopic(readings).map(([topic, group]) => ({
+    const topics = runsByTopic(states).map(([topic, group]) => ({
       topic,
       topicId: group[0]!.leader!.topicId,
       partitions: group.map(({ partition, place, leader }) => ({
@@ -447,44 +448,47 @@ export class Fetcher {
         return link.call({ api: Fetch, draft, timeoutMs })
       })
       .catch((error: unknown) => {
-        for (const reading of readings) reading.isLed = false
+        for (const state of states) state.hasLeader = false
         throw error
       })
     if (reply.errorCode !== errors.NONE) throw new KafkaError(reply.errorCode, 'Failed to fetch')
-    const problems = new Problems()
+    const partitionErrors = new PartitionErrors()
     for (const { topic: named, topicId, partitions } of reply.responses) {
       // The response identifies topics by name up to version 12, and by id from version 13.
       const topic = named || (topics.find((each) => each.topicId === topicId)?.topic ?? '')
       for (const answer of partitions) {
-        const { reading, from } =
-          asked.get(nameOf({ topic, partition: answer.partitionIndex })) ?? {}
+        const { state, from } = asked.get(nameOf({ topic, partition: answer.partitionIndex })) ?? {}
         // The partition may have moved to a new leader that responded first.
-        if (reading === undefined || reading.place !== from || reading.fetched) continue
-        if (this.#isCurrent(reading)) this.#answered(reading, answer, problems)
+        if (state === undefined || state.place !== from || state.fetched) continue
+        if (this.#isCurrent(state)) this.#handlePartitionResponse(state, answer, partitionErrors)
       }
     }
-    problems.check()
+    partitionErrors.check()
   }
 
-  #answered(reading: Reading, answer: Answer, problems: Problems): void {
+  #handlePartitionResponse(
+    state: PartitionState,
+    answer: PartitionResponse,
+    partitionErrors: PartitionErrors,
+  ): void {
     const { errorCode, records, highWatermark, divergingEpoch } = answer
     if (errorCode === errors.NONE && divergingEpoch.endOffset >= 0) {
-      this.#diverged(reading, divergingEpoch, problems)
+      this.#handleTruncation(state, divergingEpoch, partitionErrors)
     } else if (errorCode === errors.NONE) {
       const bytes = records ?? new Uint8Array(0)
-      if (bytes.length === 0 && !reading.hasJumped) return
+      if (bytes.length === 0 && !state.hasJumped) return
       const aborted = answer.abortedTransactions ?? []
-      const found = { partition: reading.partition, bytes, aborted, highWatermark }
-      reading.fetched = new Fetched(found, reading.place!, this.#options.codecs)
-    } else if (errorCode === errors.OFFSET_OUT_OF_RANGE && this.#reset(reading)) {
-      reading.hasJumped = true
+      const found = { partition: state.partition, bytes, aborted, highWatermark }
+      state.fetched = new CompletedFetch(found, state.place!, this.#options.codecs)
+    } else if (errorCode === errors.OFFSET_OUT_OF_RANGE && this.#reset(state)) {
+      state.hasJumped = true
     } else {
-      reading.isLed = false
-      const what = `Failed to fetch ${nameOf(reading)}`
+      state.hasLeader = false
+      const what = `Failed to fetch ${nameOf(state)}`
       // Java's consumer also retries after UNKNOWN_SERVER_ERROR, although it is not marked as
       // retriable.
-      if (errorCode !== errors.UNKNOWN_SERVER_ERROR) problems.add(errorCode, what)
-      else problems.add(errors.LEADER_NOT_AVAILABLE, `${what} (UNKNOWN_SERVER_ERROR)`)
+      if (errorCode !== errors.UNKNOWN_SERVER_ERROR) partitionErrors.add(errorCode, what)
+      else partitionErrors.add(errors.LEADER_NOT_AVAILABLE, `${what} (UNKNOWN_SERVER_ERROR)`)
     }
   }
 
@@ -492,16 +496,20 @@ export class Fetcher {
    * Handles log truncation. The leader has lost records that were already read, and may have
    * different records at those offsets.
    */
-  #diverged(reading: Reading, end: Answer['divergingEpoch'], problems: Problems): void {
-    const offset = Math.min(end.endOffset, reading.place!.offset)
-    if (offset < reading.place!.offset) {
-      if (this.#resetOf(reading) === undefined) {
-        const what = `Failed to fetch ${nameOf(reading)}, which was truncated to offset ${offset}`
-        return problems.add(errors.OFFSET_OUT_OF_RANGE, what)
+  #handleTruncation(
+    state: PartitionState,
+    end: PartitionResponse['divergingEpoch'],
+    partitionErrors: PartitionErrors,
+  ): void {
+    const offset = Math.min(end.endOffset, state.place!.offset)
+    if (offset < state.place!.offset) {
+      if (this.#resetOf(state) === undefined) {
+        const what = `Failed to fetch ${nameOf(state)}, which was truncated to offset ${offset}`
+        return partitionErrors.add(errors.OFFSET_OUT_OF_RANGE, what)
       }
-      reading.hasJumped = true
+      state.hasJumped = true
     }
-    reading.place = { offset, leaderEpoch: end.epoch }
+    state.place = { offset, leaderEpoch: end.epoch }
   }
 }
 
@@ -509,7 +517,7 @@ export class Fetcher {
  * Collects the partition errors of one response, and keeps the first non-retriable error or else
  * the last error.
  */
-class Problems {
+class PartitionErrors {
   #worst: KafkaError | undefined
 
   add(errorCode: number, what: string): void {
@@ -522,12 +530,12 @@ class Problems {
 }
 
 /** Returns the partition's leader, or an error code if no usable leader is known. */
-function leaderOf(reading: Reading, topic: TopicMetadata | undefined): Leader | number {
+function leaderOf(state: PartitionState, topic: TopicMetadata | undefined): Leader | number {
   if (topic !== undefined && topic.errorCode !== errors.NONE) return topic.errorCode
-  const found = topic?.partitions.find((each) => each.partitionIndex === reading.partition)
+  const found = topic?.partitions.find((each) => each.partitionIndex === state.partition)
   if (topic === undefined || found === undefined) return errors.UNKNOWN_TOPIC_OR_PARTITION
   const { leaderId: nodeId, leaderEpoch: epoch } = found
-  const known = reading.leader
+  const known = state.leader
   // A lower epoch means that this broker's metadata is older than what the consumer has already
   // seen.
   const isStale = known?.topicId === topic.topicId && epoch < known.epoch
@@ -535,6 +543,6 @@ function leaderOf(reading: Reading, topic: TopicMetadata | undefined): Leader | 
   return { nodeId, epoch, topicId: topic.topicId }
 }
 
-function timeOf(start: Reading['start']): string | number {
+function timeOf(start: PartitionState['start']): string | number {
   return typeof start === 'string' ? start : start.timestamp
 }

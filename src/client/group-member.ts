@@ -21,7 +21,7 @@ import {
 } from './assignor.ts'
 import type { Client } from './client.ts'
 import { KafkaError } from './errors.ts'
-import type { Committer } from './group-offsets.ts'
+import type { ConsumerGroupMetadata } from './group-offsets.ts'
 
 const SESSION_TIMEOUT_MS = 45_000
 const REBALANCE_TIMEOUT_MS = 300_000
@@ -35,7 +35,7 @@ const RETRY_MS = 100
 const FIRST_MANY_MEMBERS = 3
 
 /** Error codes that mean the group is rebalancing or has rebalanced, so the member must rejoin. */
-export const OF_A_REBALANCE: readonly number[] = [
+export const REBALANCE_ERRORS: readonly number[] = [
   errors.REBALANCE_IN_PROGRESS,
   errors.ILLEGAL_GENERATION,
   errors.UNKNOWN_MEMBER_ID,
@@ -66,7 +66,9 @@ export class GroupMember {
    * Set only on the group leader. It holds the topics of all members and their partition counts at
    * the time of the assignment.
    */
-  #shared: { readonly topics: string[]; readonly counts: ReadonlyMap<string, number> } | undefined
+  #assignedFrom:
+    | { readonly topics: string[]; readonly counts: ReadonlyMap<string, number> }
+    | undefined
 
   constructor(
     client: Client,
@@ -91,7 +93,7 @@ export class GroupMember {
   }
 
   /** Returns the member id and generation to send with offset commits. */
-  committer(): Committer {
+  committer(): ConsumerGroupMetadata {
     return { memberId: this.#memberId, generationId: this.#generationId }
   }
 
@@ -109,7 +111,7 @@ export class GroupMember {
     const { clock, requestTimeoutMs } = this.#client
     let deadline: number | undefined
     for (;;) {
-      const joined = await this.#ask()
+      const joined = await this.#sendJoin()
       const assignment = joined === undefined ? undefined : await this.#sync(joined)
       if (assignment !== undefined) return assignment
       deadline ??= clock.monotonic() + requestTimeoutMs
@@ -121,7 +123,7 @@ export class GroupMember {
     }
   }
 
-  async #ask(): Promise<ResponseOf<typeof JoinGroup> | undefined> {
+  async #sendJoin(): Promise<ResponseOf<typeof JoinGroup> | undefined> {
     const metadata = subscriptionBytes(this.#assignor, this.#topics)
     const draft = {
       groupId: this.#groupId,
@@ -136,7 +138,7 @@ export class GroupMember {
     // The first response only provides the member id to join with.
     if (reply.errorCode === errors.MEMBER_ID_REQUIRED) {
       this.#memberId = reply.memberId
-      return this.#ask()
+      return this.#sendJoin()
     }
     if (this.#hasToRejoin(reply.errorCode)) return undefined
     this.#memberId = reply.memberId
@@ -146,14 +148,14 @@ export class GroupMember {
 
   async #sync(joined: ResponseOf<typeof JoinGroup>): Promise<Assignment | undefined> {
     const leads = joined.leader === this.#memberId && !joined.skipAssignment
-    this.#shared = undefined
+    this.#assignedFrom = undefined
     const draft = {
       groupId: this.#groupId,
       memberId: this.#memberId,
       generationId: this.#generationId,
       protocolType: 'consumer',
       protocolName: joined.protocolName,
-      assignments: leads ? await this.#share(joined.members) : [],
+      assignments: leads ? await this.#assign(joined.members) : [],
     }
     const reply = await this.#send((to) => this.#client.send(SyncGroup, draft, { to }))
     if (this.#hasToRejoin(reply.errorCode)) return undefined
@@ -161,13 +163,13 @@ export class GroupMember {
     return assignmentOf(reply.assignment)
   }
 
-  async #share(
+  async #assign(
     joined: ResponseOf<typeof JoinGroup>['members'],
   ): Promise<{ memberId: string; assignment: Uint8Array }[]> {
     const members = joined.map(({ memberId, metadata }) => subscriberOf(memberId, metadata))
     const topics = [...new Set(members.flatMap((member) => member.topics))]
     const counts = await this.#count(topics)
-    this.#shared = { topics, counts }
+    this.#assignedFrom = { topics, counts }
     const shares = await this.#assignor.assign(members, counts)
     return Array.from(shares, ([memberId, share]) => {
       const userData = this.#assignor.userDataFor?.(memberId)
@@ -186,7 +188,10 @@ export class GroupMember {
    * the assignment.
    */
   missesTopics(): boolean {
-    return this.#shared !== undefined && this.#shared.counts.size < this.#shared.topics.length
+    return (
+      this.#assignedFrom !== undefined &&
+      this.#assignedFrom.counts.size < this.#assignedFrom.topics.length
+    )
   }
 
   /**
@@ -194,8 +199,8 @@ export class GroupMember {
    * assignment. It must then rejoin.
    */
   async isOutdated(): Promise<boolean> {
-    if (this.#shared === undefined) return false
-    const { topics, counts } = this.#shared
+    if (this.#assignedFrom === undefined) return false
+    const { topics, counts } = this.#assignedFrom
     const now = await this.#count(topics)
     return topics.some((topic) => now.get(topic) !== counts.get(topic))
   }
@@ -240,17 +245,17 @@ export class GroupMember {
     try {
       this.#nodeId = await this.#coordinator.find()
       const reply = await send(this.#nodeId)
-      if (isRetriable(reply.errorCode)) this.#lookAgain()
+      if (isRetriable(reply.errorCode)) this.#resetCoordinator()
       return reply
     } catch (error) {
-      this.#lookAgain()
+      this.#resetCoordinator()
       throw error
     }
   }
 
-  #lookAgain(): void {
+  #resetCoordinator(): void {
     this.#coordinator.forget()
-    this.#client.askAnother()
+    this.#client.rotateBroker()
   }
 
   /**
@@ -263,7 +268,7 @@ export class GroupMember {
     // The member id is kept after ILLEGAL_GENERATION, because the group would otherwise wait for
     // the abandoned id to rejoin.
     if (errorCode === errors.UNKNOWN_MEMBER_ID) this.#memberId = ''
-    if (OF_A_REBALANCE.includes(errorCode) || isRetriable(errorCode)) return true
+    if (REBALANCE_ERRORS.includes(errorCode) || isRetriable(errorCode)) return true
     throw new KafkaError(errorCode, `group ${this.#groupId}`)
   }
 }

@@ -23,7 +23,7 @@ export type GroupOffsets = Map<string, Map<number, number>>
 export const NO_EPOCH = -1
 
 /** An offset with its leader epoch and metadata, like OffsetAndMetadata in the Java client. */
-export interface CommittedPlace {
+export interface OffsetAndMetadata {
   readonly offset: number
   /** The leader epoch of the last record before the offset, or -1 if it is unknown. */
   readonly leaderEpoch: number
@@ -32,14 +32,14 @@ export interface CommittedPlace {
 }
 
 /** A group id with its cached coordinator. */
-export interface KnownGroup {
+export interface GroupWithCoordinator {
   readonly groupId: string
   readonly coordinator: Coordinator
 }
 
 /** Returns the group's committed offsets for all topics. Rejects with KafkaError. */
 export async function committedOffsets(client: Client, groupId: string): Promise<GroupOffsets> {
-  const places = await committedPlaces(client, groupId)
+  const places = await committedOffsetsAndMetadata(client, groupId)
   return new Map(
     Array.from(places, ([topic, partitions]) => [
       topic,
@@ -49,10 +49,10 @@ export async function committedOffsets(client: Client, groupId: string): Promise
 }
 
 /** Like `committedOffsets`, but also returns the leader epoch of each offset. */
-export async function committedPlaces(
+export async function committedOffsetsAndMetadata(
   client: Client,
   groupId: string,
-): Promise<Map<string, Map<number, CommittedPlace>>> {
+): Promise<Map<string, Map<number, OffsetAndMetadata>>> {
   const found = await askGroupCoordinator(client, groupId, {
     send: (to) => fetchOffsets(client, to, { groupId, topics: null }),
     errorOf: ({ errorCode }) => errorCode,
@@ -78,11 +78,11 @@ export async function committedPlaces(
  * none. Rejects with UNSTABLE_OFFSET_COMMIT while an open transaction has a pending commit for one
  * of them.
  */
-export async function stablePlaces(
+export async function fetchStableOffsets(
   client: Client,
-  { groupId, coordinator }: KnownGroup,
+  { groupId, coordinator }: GroupWithCoordinator,
   wanted: ReadonlyMap<string, readonly number[]>,
-): Promise<Map<string, Map<number, CommittedPlace>>> {
+): Promise<Map<string, Map<number, OffsetAndMetadata>>> {
   const topics = Array.from(wanted, ([name, partitionIndexes]) => ({ name, partitionIndexes }))
   const group = await coordinator.ask({
     send: (to) => fetchOffsets(client, to, { groupId, topics, requireStable: true }),
@@ -93,9 +93,9 @@ export async function stablePlaces(
       throw new KafkaError(errorCode, `Failed to fetch the offsets of group ${groupId}`)
   }
   check(group.errorCode)
-  const found = new Map<string, Map<number, CommittedPlace>>()
+  const found = new Map<string, Map<number, OffsetAndMetadata>>()
   for (const { name, partitions } of group.topics) {
-    const places = new Map<number, CommittedPlace>()
+    const places = new Map<number, OffsetAndMetadata>()
     found.set(name, places)
     for (const one of partitions) {
       check(one.errorCode)
@@ -137,7 +137,7 @@ export async function fetchOffsets(
   return reply.groups[0] ?? reply
 }
 
-export interface Committer {
+export interface ConsumerGroupMetadata {
   readonly memberId: string
   /** The group generation, or the member epoch in the consumer protocol. */
   readonly generationId: number
@@ -152,7 +152,7 @@ export function commitOffsets(
   client: Client,
   groupId: string,
   offsets: GroupOffsets,
-  committer: Committer = { memberId: '', generationId: -1 },
+  committer: ConsumerGroupMetadata = { memberId: '', generationId: -1 },
 ): Promise<void> {
   const places = new Map(
     Array.from(offsets, ([topic, partitions]) => [
@@ -161,18 +161,22 @@ export function commitOffsets(
     ]),
   )
   const coordinator = new Coordinator(client, 'group', groupId)
-  return commitPlaces(client, { groupId, coordinator }, places, committer)
+  return commitOffsetsAndMetadata(client, { groupId, coordinator }, places, committer)
 }
 
 /**
  * Like `commitOffsets`, but also commits leader epochs. If `topicIds` has the ids of all topics,
  * brokers from Apache Kafka 4.2 on reject the offsets of a topic that has been recreated.
  */
-export async function commitPlaces(
+export async function commitOffsetsAndMetadata(
   client: Client,
-  { groupId, coordinator, topicIds }: KnownGroup & { readonly topicIds?: Map<string, string> },
-  places: ReadonlyMap<string, ReadonlyMap<number, CommittedPlace>>,
-  committer: Committer,
+  {
+    groupId,
+    coordinator,
+    topicIds,
+  }: GroupWithCoordinator & { readonly topicIds?: Map<string, string> },
+  places: ReadonlyMap<string, ReadonlyMap<number, OffsetAndMetadata>>,
+  committer: ConsumerGroupMetadata,
 ): Promise<void> {
   const topics = Array.from(places, ([name, partitions]) => ({
     name,

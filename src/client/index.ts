@@ -1,5 +1,5 @@
 // The entry point of Samsa's internal Kafka client, which the commands and add-ons use.
-export { abortedAmong } from './aborted.ts'
+export { createAbortedFilter } from './aborted.ts'
 export { Coordinator, coordinatorOf } from './admin.ts'
 export type { Assignment, Assignor, Subscriber } from './assignor.ts'
 export { Client, connectClient } from './client.ts'
@@ -19,7 +19,7 @@ export {
   describeConsumerGroup,
   describeGroup,
   describeGroups,
-  GroupRefusal,
+  DescribeGroupError,
   groupTypeOf,
 } from './describe-groups.ts'
 export type {
@@ -28,25 +28,25 @@ export type {
   GroupType,
   TopicPartitions,
 } from './describe-groups.ts'
-export { ClientError, hasCode, isPassing, KafkaError, NoOffset } from './errors.ts'
+export { ClientError, hasCode, isRetriableError, KafkaError, NoOffset } from './errors.ts'
 export { fetchBatches } from './fetch-batches.ts'
 export type { FetchedBatches } from './fetch-batches.ts'
 export type { Polled } from './fetcher.ts'
-export { Follower } from './follower.ts'
-export type { FollowerOptions } from './follower.ts'
-export { GroupMember, OF_A_REBALANCE } from './group-member.ts'
-export { commitOffsets, committedOffsets, committedPlaces } from './group-offsets.ts'
-export type { CommittedPlace, Committer, GroupOffsets } from './group-offsets.ts'
+export { TopicFollower } from './topic-follower.ts'
+export type { TopicFollowerOptions } from './topic-follower.ts'
+export { GroupMember, REBALANCE_ERRORS } from './group-member.ts'
+export { commitOffsets, committedOffsets, committedOffsetsAndMetadata } from './group-offsets.ts'
+export type { OffsetAndMetadata, ConsumerGroupMetadata, GroupOffsets } from './group-offsets.ts'
 export { Link } from './link.ts'
 export type { GroupProtocol, Topics } from './membership.ts'
 export { readMerged } from './merged.ts'
 export type { Merged, MergeOptions, PlacedRecord } from './merged.ts'
 export { partitionOfKey } from './partitioner.ts'
 export { produce } from './produce.ts'
-export { isOfOneRecord, Producer } from './producer.ts'
+export { isRecordError, Producer } from './producer.ts'
 export type { Delivered, ProducerOptions, ProducerRecord } from './producer.ts'
-export { moveShareGroup, sharePlaces } from './share-offsets.ts'
-export type { SharePlace } from './share-offsets.ts'
+export { alterShareGroupOffsets, listShareGroupOffsets } from './share-offsets.ts'
+export type { SharePartitionOffset } from './share-offsets.ts'
 export type { StreamsTask, StreamsTopology } from './streams-group-member.ts'
 export type { ResetTarget } from './reset-target.ts'
 export { targetOffsets } from './target-offsets.ts'

@@ -18,7 +18,7 @@ import { ClientError, KafkaError } from './errors.ts'
  */
 const FIRST_CLIENT_THROTTLED: Readonly<Record<number, number>> = { 0: 6, 1: 8 }
 
-type Served = Pick<Api, 'key' | 'name' | 'versions'>
+type ApiDescriptor = Pick<Api, 'key' | 'name' | 'versions'>
 
 export interface LinkCall<Q extends Shape, R extends Shape> extends Omit<Call<Q, R>, 'version'> {
   /**
@@ -55,14 +55,14 @@ export class Link {
    * callback receives the connection before it is established, so that the caller can close it
    * early.
    */
-  static async open(options: LinkOptions, begun?: (peer: Peer) => void): Promise<Link> {
+  static async open(options: LinkOptions, onCreated?: (peer: Peer) => void): Promise<Link> {
     const link = new Link(options)
-    begun?.(link.peer)
+    onCreated?.(link.peer)
     const { clock, address, setupTimeoutMs: ms } = options
-    let late: PeerError | undefined
+    let timeoutError: PeerError | undefined
     const giveUp = (): void => {
       const what = `${address.host}:${address.port}: no response within ${ms} ms`
-      late = new PeerError('REQUEST_TIMED_OUT', what)
+      timeoutError = new PeerError('REQUEST_TIMED_OUT', what)
       link.peer.close()
     }
     const alarm = ms === undefined ? undefined : clock.at(clock.monotonic() + ms, giveUp)
@@ -70,7 +70,7 @@ export class Link {
       await link.#negotiate()
     } catch (error) {
       link.peer.close()
-      throw late ?? error
+      throw timeoutError ?? error
     } finally {
       alarm?.cancel()
     }
@@ -101,7 +101,7 @@ export class Link {
    * Returns the highest version up to `maxVersion` that both sides support, or undefined if there
    * is none.
    */
-  version(api: Served, maxVersion = Infinity): number | undefined {
+  version(api: ApiDescriptor, maxVersion = Infinity): number | undefined {
     const theirs = this.range(api)
     if (theirs === undefined) return undefined
     const highest = Math.min(theirs.max, api.versions.max, maxVersion)
@@ -144,7 +144,7 @@ export class Link {
     this.peer.send(api, this.#versionOrThrow(api), draft)
   }
 
-  #versionOrThrow(api: Served, maxVersion?: number): number {
+  #versionOrThrow(api: ApiDescriptor, maxVersion?: number): number {
     const version = this.version(api, maxVersion)
     if (version !== undefined) return version
     throw new ClientError(

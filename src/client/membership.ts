@@ -4,12 +4,12 @@
 import { errors } from '../../protocol/errors.ts'
 import type { Assignment, Assignor } from './assignor.ts'
 import { Backoff } from './backoff.ts'
-import { Bell } from './bell.ts'
+import { Notifier } from './notifier.ts'
 import type { Client } from './client.ts'
 import { ConsumerProtocolMember } from './consumer-protocol-member.ts'
-import { asError, isPassing, KafkaError } from './errors.ts'
+import { asError, isRetriableError, KafkaError } from './errors.ts'
 import { GroupMember } from './group-member.ts'
-import type { Committer } from './group-offsets.ts'
+import type { ConsumerGroupMetadata } from './group-offsets.ts'
 import { StreamsGroupMember, type StreamsProtocolOptions } from './streams-group-member.ts'
 
 /**
@@ -79,7 +79,7 @@ export interface MembershipOptions {
 }
 
 /** A membership event that the consumer must handle in its next poll. */
-export type GroupNews =
+export type MembershipEvent =
   /** The consumer must release all partitions except `keeps` and then call `join`. */
   | { readonly kind: 'revoke'; readonly keeps: Assignment }
   | { readonly kind: 'assign'; readonly assignment: Assignment }
@@ -105,7 +105,7 @@ export class Membership {
   readonly #options: MembershipOptions
   readonly #member: GroupMember | ConsumerProtocolMember | StreamsGroupMember
   readonly #changed: () => void
-  readonly #bell: Bell
+  readonly #notifier: Notifier
   readonly #backoff: Backoff
   #topics: Topics
   #names: readonly string[] = []
@@ -120,37 +120,41 @@ export class Membership {
    * Whether all partitions must be revoked before the next join, even if the protocol allows
    * keeping some.
    */
-  #givesUpAll = false
-  #news: GroupNews | undefined
-  #lookAt = 0
+  #revokesAll = false
+  #event: MembershipEvent | undefined
+  #metadataCheckAt = 0
   /** When the last poll ended (monotonic time), or Infinity while a poll is running. */
   #polledAt = Infinity
 
   /** The `changed` callback is called when there is a new event for the consumer. */
   constructor(
     client: Client,
-    wish: { readonly groupId: string; readonly topics: Topics; readonly changed: () => void },
+    subscription: {
+      readonly groupId: string
+      readonly topics: Topics
+      readonly changed: () => void
+    },
     options: MembershipOptions,
   ) {
     const { protocol = { name: 'classic' }, rebalanceTimeoutMs, trouble } = options
     this.#client = client
     this.#own = client.fork()
     this.#options = options
-    this.#topics = wish.topics
-    this.#changed = wish.changed
-    this.#bell = new Bell(client.clock)
+    this.#topics = subscription.topics
+    this.#changed = subscription.changed
+    this.#notifier = new Notifier(client.clock)
     this.#backoff = new Backoff(client, trouble)
     const timed = { ...protocol, rebalanceTimeoutMs, topics: [] }
     this.#member =
       timed.name === 'classic'
-        ? new GroupMember(this.#own, wish.groupId, [], timed)
+        ? new GroupMember(this.#own, subscription.groupId, [], timed)
         : timed.name === 'consumer'
-          ? new ConsumerProtocolMember(this.#own, wish.groupId, timed)
-          : new StreamsGroupMember(this.#own, wish.groupId, timed)
-    void this.#live()
+          ? new ConsumerProtocolMember(this.#own, subscription.groupId, timed)
+          : new StreamsGroupMember(this.#own, subscription.groupId, timed)
+    void this.#run()
   }
 
-  committer(): Committer {
+  committer(): ConsumerGroupMetadata {
     return this.#member.committer()
   }
 
@@ -159,23 +163,24 @@ export class Membership {
    * assignment.
    */
   isSettled(): boolean {
-    return this.#state === 'stable' && this.#news === undefined && !this.#givesUpAll
+    return this.#state === 'stable' && this.#event === undefined && !this.#revokesAll
   }
 
   /**
    * Returns the next event, if any. 'revoke' is repeated until the consumer calls `join`, and other
    * events are returned once.
    */
-  news(): GroupNews | undefined {
-    const news = this.#news
-    this.#news = undefined
-    if (news?.kind === 'fail') return news
+  nextEvent(): MembershipEvent | undefined {
+    const event = this.#event
+    this.#event = undefined
+    if (event?.kind === 'fail') return event
     const state = this.#state
-    const isDue = state === 'due' || state === 'outside' || (state === 'stable' && this.#givesUpAll)
+    const needsRejoin =
+      state === 'due' || state === 'outside' || (state === 'stable' && this.#revokesAll)
     // If another rebalance is already due, the pending assignment is outdated and is skipped.
-    if (!isDue) return news
+    if (!needsRejoin) return event
     const member = this.#member
-    const keepsSome = 'kept' in member && state === 'due' && !this.#givesUpAll
+    const keepsSome = 'kept' in member && state === 'due' && !this.#revokesAll
     return { kind: 'revoke', keeps: keepsSome ? member.kept() : new Map() }
   }
 
@@ -183,9 +188,9 @@ export class Membership {
   join(keeps: Assignment): void {
     if (this.#state === 'closed') return
     this.#keeps = keeps
-    if (keeps.size === 0) this.#givesUpAll = false
+    if (keeps.size === 0) this.#revokesAll = false
     this.#state = 'joining'
-    this.#bell.ring()
+    this.#notifier.notify()
   }
 
   /**
@@ -193,7 +198,7 @@ export class Membership {
    */
   rejoin(topics = this.#topics): void {
     this.#topics = topics
-    this.#givesUpAll = true
+    this.#revokesAll = true
     this.#changed()
   }
 
@@ -203,14 +208,14 @@ export class Membership {
 
   /** Leaves the group until the consumer calls `join` again. */
   stepOut(): Promise<void> {
-    this.#tell('outside')
+    this.#transitionTo('outside')
     return this.#leave()
   }
 
   /** Stops the heartbeats and leaves the group if the coordinator is reachable. */
   async close(): Promise<void> {
     this.#state = 'closed'
-    this.#bell.ring()
+    this.#notifier.notify()
     await Promise.all([this.#own.close(), this.#leave()])
   }
 
@@ -220,24 +225,24 @@ export class Membership {
   }
 
   /** The background loop that sends joins and heartbeats, one request at a time. Never rejects. */
-  async #live(): Promise<void> {
+  async #run(): Promise<void> {
     const { clock } = this.#client
     let dueAt = Infinity
     for (;;) {
-      if (this.#state !== 'joining' && !this.#is('closed')) await this.#bell.wait(dueAt)
+      if (this.#state !== 'joining' && !this.#is('closed')) await this.#notifier.wait(dueAt)
       if (this.#is('closed')) return
       try {
-        await (this.#is('joining') ? this.#join() : this.#beat())
+        await (this.#is('joining') ? this.#join() : this.#sendHeartbeat())
         this.#backoff.succeeded()
         dueAt = this.#is('outside') ? Infinity : clock.monotonic() + this.#intervalMs()
       } catch (error) {
         if (this.#is('closed')) return
-        if (isPassing(error)) {
-          await this.#bell.wait(clock.monotonic() + this.#backoff.failed(error))
+        if (isRetriableError(error)) {
+          await this.#notifier.wait(clock.monotonic() + this.#backoff.failed(error))
           dueAt = 0
         } else {
           // The next poll throws this error, and the poll after that tries to join again.
-          this.#tell('outside', { kind: 'fail', error: asError(error) })
+          this.#transitionTo('outside', { kind: 'fail', error: asError(error) })
           dueAt = Infinity
         }
       }
@@ -248,10 +253,10 @@ export class Membership {
     return this.#state === state
   }
 
-  #tell(state: 'outside' | 'stable' | 'due', news?: GroupNews): void {
+  #transitionTo(state: 'outside' | 'stable' | 'due', event?: MembershipEvent): void {
     if (this.#is('closed')) return
     this.#state = state
-    this.#news = news ?? this.#news
+    this.#event = event ?? this.#event
     this.#changed()
   }
 
@@ -271,11 +276,11 @@ export class Membership {
     // In the consumer protocol, topics of an earlier subscription are revoked a heartbeat later.
     const assignment = new Map([...given].filter(([topic]) => names.includes(topic)))
     this.#options.heard?.(sentAt, this.#member.coordinator)
-    this.#lookAt = sentAt + (this.#options.metadataMaxAgeMs ?? METADATA_MAX_AGE_MS)
-    this.#tell('stable', { kind: 'assign', assignment })
+    this.#metadataCheckAt = sentAt + (this.#options.metadataMaxAgeMs ?? METADATA_MAX_AGE_MS)
+    this.#transitionTo('stable', { kind: 'assign', assignment })
   }
 
-  async #beat(): Promise<void> {
+  async #sendHeartbeat(): Promise<void> {
     if (this.#is('outside')) return
     const sentAt = this.#client.clock.monotonic()
     if (sentAt - this.#polledAt > (this.#options.maxPollIntervalMs ?? MAX_POLL_INTERVAL_MS)) {
@@ -286,18 +291,18 @@ export class Membership {
     const isCurrent = await this.#member.heartbeat()
     if (isCurrent) this.#options.heard?.(sentAt, this.#member.coordinator)
     if (!this.#is('stable')) return
-    const isDue = !isCurrent || (await this.#haveTopicsChanged(sentAt))
-    if (isDue && this.#is('stable')) this.#tell('due')
+    const needsRejoin = !isCurrent || (await this.#haveTopicsChanged(sentAt))
+    if (needsRejoin && this.#is('stable')) this.#transitionTo('due')
   }
 
   async #haveTopicsChanged(now: number): Promise<boolean> {
     const leader = this.#member instanceof GroupMember ? this.#member : undefined
-    if (now < this.#lookAt && leader?.missesTopics() !== true) return false
-    this.#lookAt = now + (this.#options.metadataMaxAgeMs ?? METADATA_MAX_AGE_MS)
+    if (now < this.#metadataCheckAt && leader?.missesTopics() !== true) return false
+    this.#metadataCheckAt = now + (this.#options.metadataMaxAgeMs ?? METADATA_MAX_AGE_MS)
     if ('isOutdated' in this.#member && (await this.#member.isOutdated())) return true
     if (typeof this.#topics !== 'function') return false
     if ((await this.#findNames()).join() === this.#names.join()) return false
-    this.#givesUpAll = true
+    this.#revokesAll = true
     return true
   }
 

@@ -6,13 +6,13 @@ import { errors } from '../../protocol/errors.ts'
 import type { Client } from './client.ts'
 import { byLeader } from './consume.ts'
 
-export interface Stamped {
+export interface OffsetAndTimestamp {
   readonly offset: number
   readonly timestamp: number
 }
 
 /** How many neighboring records are examined to detect a skewed timestamp. */
-export const NEIGHBOURS = 8
+export const NEIGHBORS = 8
 /** Timestamps that are out of order by no more than this are not treated as skewed. */
 const SKEW_MS = 60_000
 
@@ -21,10 +21,10 @@ const SKEW_MS = 60_000
  * nearest first. `latest` is the record with the partition's largest timestamp, which can correct
  * any number of records written after it.
  */
-export function turnTowardsOlder(
-  record: Stamped,
-  older: readonly Stamped[],
-  latest: Stamped | undefined,
+export function backwardSortTimestamp(
+  record: OffsetAndTimestamp,
+  older: readonly OffsetAndTimestamp[],
+  latest: OffsetAndTimestamp | undefined,
   now: number,
 ): number {
   const before = latest !== undefined && latest.offset < record.offset ? [latest, ...older] : older
@@ -38,7 +38,10 @@ export function turnTowardsOlder(
  * Returns a record's sort timestamp when reading forwards. `newer` holds the following records,
  * nearest first.
  */
-export function turnTowardsNewer(record: Stamped, newer: readonly Stamped[]): number {
+export function forwardSortTimestamp(
+  record: OffsetAndTimestamp,
+  newer: readonly OffsetAndTimestamp[],
+): number {
   return (newer.find(({ timestamp }) => timestamp < record.timestamp - SKEW_MS) ?? record).timestamp
 }
 
@@ -54,8 +57,8 @@ export async function latestRecords(
   client: Client,
   topic: string,
   partitions: readonly number[],
-): Promise<Map<number, Stamped>> {
-  const latest = new Map<number, Stamped>()
+): Promise<Map<number, OffsetAndTimestamp>> {
+  const latest = new Map<number, OffsetAndTimestamp>()
   for (const [to, group] of byLeader(await client.topic(topic), partitions)) {
     const link = await client.link(to)
     if ((link.version(ListOffsets) ?? 0) < WITH_MAX_TIMESTAMP) continue

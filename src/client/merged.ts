@@ -4,24 +4,24 @@
 // so reading backwards fetches small windows of offsets.
 import { errors } from '../../protocol/errors.ts'
 import type { Codecs, DecodedRecord } from '../../protocol/records/index.ts'
-import { abortedAmong } from './aborted.ts'
+import { createAbortedFilter } from './aborted.ts'
 import type { Client } from './client.ts'
 import { byLeader, decodedParts, EARLIEST, listOffsets } from './consume.ts'
 import { KafkaError } from './errors.ts'
 import { type FetchedBatches, fetchBatches } from './fetch-batches.ts'
 import {
   latestRecords,
-  NEIGHBOURS,
-  type Stamped,
-  turnTowardsNewer,
-  turnTowardsOlder,
+  NEIGHBORS,
+  type OffsetAndTimestamp,
+  forwardSortTimestamp,
+  backwardSortTimestamp,
 } from './merge-times.ts'
 
 /**
  * The outcome of a record's transaction. 'undecided' means that read_committed consumers cannot see
  * the record yet.
  */
-export type Outcome = 'committed' | 'aborted' | 'undecided'
+export type TransactionOutcome = 'committed' | 'aborted' | 'undecided'
 
 /** A record with its partition and the producer information from its batch. */
 export interface PlacedRecord extends DecodedRecord {
@@ -29,7 +29,7 @@ export interface PlacedRecord extends DecodedRecord {
   /** The producer id, or -1 if the producer is not idempotent. */
   readonly producerId: number
   /** The outcome of the record's transaction, or null if the record is not transactional. */
-  readonly transaction: Outcome | null
+  readonly transaction: TransactionOutcome | null
 }
 
 export interface MergeOptions<Row> {
@@ -61,12 +61,12 @@ export interface Merged<Row> {
   readonly isAll: boolean
 }
 
-interface Kept<Row> extends Stamped {
+interface BufferedRecord<Row> extends OffsetAndTimestamp {
   readonly row: () => Row
 }
 
 /** The read state of one partition: its buffered records and the range that remains to be read. */
-interface Lane<Row> {
+interface PartitionCursor<Row> {
   readonly partition: number
   /**
    * When reading backwards, the lowest offset fetched so far. When reading forwards, the next
@@ -75,21 +75,21 @@ interface Lane<Row> {
   at: number
   until: number
   /** The buffered records, in offset order. */
-  kept: Kept<Row>[]
+  kept: BufferedRecord<Row>[]
   /** How many of the buffered records have been returned. Used only when reading forwards. */
   given: number
   /** The number of offsets in the next window. */
   span: number
   /** The sort timestamp of the partition's next record, once it has been computed. */
-  turn: number | undefined
+  sortTimestamp: number | undefined
 }
 
 const SMALL_SPAN = 16
 const GROWTH = 4
-const MOST_SPAN = 100_000
+const MAX_SPAN = 100_000
 const MAX_BYTES = 32 * 1024 * 1024
-const LEAST_PARTITION_BYTES = 64 * 1024
-const MOST_PARTITION_BYTES = 4 * 1024 * 1024
+const MIN_PARTITION_BYTES = 64 * 1024
+const MAX_PARTITION_BYTES = 4 * 1024 * 1024
 const LARGE_BYTES = 64 * 1024
 
 /**
@@ -102,50 +102,67 @@ export async function readMerged<Row>(
   options: MergeOptions<Row>,
 ): Promise<Merged<Row>> {
   const isOlder = options.towards === 'older'
-  const most = Math.min(MOST_SPAN, 2 * options.count)
-  const span = Math.max(SMALL_SPAN, Math.ceil(most / options.from.size))
-  const lanes = Array.from(options.from, ([partition, at]): Lane<Row> => {
+  const maxSpan = Math.min(MAX_SPAN, 2 * options.count)
+  const span = Math.max(SMALL_SPAN, Math.ceil(maxSpan / options.from.size))
+  const cursors = Array.from(options.from, ([partition, at]): PartitionCursor<Row> => {
     const until = options.until.get(partition) ?? at
-    return { partition, at, until, kept: [], given: 0, span: Math.min(span, most), turn: undefined }
+    return {
+      partition,
+      at,
+      until,
+      kept: [],
+      given: 0,
+      span: Math.min(span, maxSpan),
+      sortTimestamp: undefined,
+    }
   })
   const next = new Map(options.from)
   const rows: Row[] = []
-  const open = lanes.filter((lane) => !isAtEnd(lane, isOlder)).map(({ partition }) => partition)
+  const open = cursors
+    .filter((cursor) => !isAtEnd(cursor, isOlder))
+    .map(({ partition }) => partition)
   const isMerge = open.length > 1
   const latest = isMerge && isOlder ? await latestRecords(client, topic, open) : undefined
   const now = client.clock.now()
-  const turnOf = ({ partition, kept, given }: Lane<Row>): number => {
+  const sortTimestampOf = ({ partition, kept, given }: PartitionCursor<Row>): number => {
     if (!isOlder)
-      return turnTowardsNewer(kept[given]!, kept.slice(given + 1, given + 1 + NEIGHBOURS))
-    const older = kept.slice(-1 - NEIGHBOURS, -1).toReversed()
-    return turnTowardsOlder(kept.at(-1)!, older, latest?.get(partition), now)
+      return forwardSortTimestamp(kept[given]!, kept.slice(given + 1, given + 1 + NEIGHBORS))
+    const older = kept.slice(-1 - NEIGHBORS, -1).toReversed()
+    return backwardSortTimestamp(kept.at(-1)!, older, latest?.get(partition), now)
   }
-  const isLow = (lane: Lane<Row>): boolean => {
-    return lane.kept.length - lane.given <= (isMerge ? NEIGHBOURS : 0) && !isAtEnd(lane, isOlder)
+  const isLow = (cursor: PartitionCursor<Row>): boolean => {
+    return (
+      cursor.kept.length - cursor.given <= (isMerge ? NEIGHBORS : 0) && !isAtEnd(cursor, isOlder)
+    )
   }
   while (rows.length < options.count && options.signal?.aborted !== true) {
-    const low = lanes.filter(isLow)
+    const low = cursors.filter(isLow)
     if (low.length > 0) {
       await fill(client, topic, low, options)
       continue
     }
-    for (const lane of lanes) if (!isDry(lane)) lane.turn ??= turnOf(lane)
-    const lane = nextLane(lanes, isOlder)
-    if (lane === undefined) break
-    lane.turn = undefined
-    const { row, offset } = isOlder ? lane.kept.pop()! : lane.kept[lane.given++]!
+    for (const cursor of cursors)
+      if (!isDrained(cursor)) cursor.sortTimestamp ??= sortTimestampOf(cursor)
+    const cursor = nextCursor(cursors, isOlder)
+    if (cursor === undefined) break
+    cursor.sortTimestamp = undefined
+    const { row, offset } = isOlder ? cursor.kept.pop()! : cursor.kept[cursor.given++]!
     rows.push(row())
-    next.set(lane.partition, isOlder ? offset : offset + 1)
+    next.set(cursor.partition, isOlder ? offset : offset + 1)
   }
-  for (const lane of lanes) if (isDry(lane)) next.set(lane.partition, lane.at)
-  return { rows, next, isAll: lanes.every((lane) => isDry(lane) && isAtEnd(lane, isOlder)) }
+  for (const cursor of cursors) if (isDrained(cursor)) next.set(cursor.partition, cursor.at)
+  return {
+    rows,
+    next,
+    isAll: cursors.every((cursor) => isDrained(cursor) && isAtEnd(cursor, isOlder)),
+  }
 }
 
-function isDry({ kept, given }: Lane<unknown>): boolean {
+function isDrained({ kept, given }: PartitionCursor<unknown>): boolean {
   return kept.length === given
 }
 
-function isAtEnd({ at, until }: Lane<unknown>, isOlder: boolean): boolean {
+function isAtEnd({ at, until }: PartitionCursor<unknown>, isOlder: boolean): boolean {
   return isOlder ? at <= until : at >= until
 }
 
@@ -153,15 +170,18 @@ function isAtEnd({ at, until }: Lane<unknown>, isOlder: boolean): boolean {
  * Returns the partition whose next record comes first in the read direction. On a tie, the first
  * partition in the list wins.
  */
-function nextLane<Row>(lanes: readonly Lane<Row>[], isOlder: boolean): Lane<Row> | undefined {
-  let best: Lane<Row> | undefined
+function nextCursor<Row>(
+  cursors: readonly PartitionCursor<Row>[],
+  isOlder: boolean,
+): PartitionCursor<Row> | undefined {
+  let best: PartitionCursor<Row> | undefined
   let time = 0
-  for (const lane of lanes) {
-    const { turn } = lane
-    if (turn === undefined) continue
-    if (best === undefined || (isOlder ? turn > time : turn < time)) {
-      best = lane
-      time = turn
+  for (const cursor of cursors) {
+    const { sortTimestamp } = cursor
+    if (sortTimestamp === undefined) continue
+    if (best === undefined || (isOlder ? sortTimestamp > time : sortTimestamp < time)) {
+      best = cursor
+      time = sortTimestamp
     }
   }
   return best
@@ -169,7 +189,7 @@ function nextLane<Row>(lanes: readonly Lane<Row>[], isOlder: boolean): Lane<Row>
 
 /** Offsets [at, to) of a partition that are still to be read. */
 interface Window<Row> {
-  readonly lane: Lane<Row>
+  readonly cursor: PartitionCursor<Row>
   at: number
   to: number
   /**
@@ -184,34 +204,34 @@ interface Window<Row> {
 async function fill<Row>(
   client: Client,
   topic: string,
-  lanes: readonly Lane<Row>[],
+  cursors: readonly PartitionCursor<Row>[],
   options: MergeOptions<Row>,
 ): Promise<void> {
   const isOlder = options.towards === 'older'
-  const rests = lanes.map(({ kept, given }) => kept.slice(given))
-  const open = lanes.map((lane): Window<Row> => {
-    const at = isOlder ? Math.max(lane.until, lane.at - lane.span) : lane.at
-    const to = isOlder ? lane.at : lane.until
-    lane.kept = []
-    lane.given = 0
-    lane.span = Math.min(MOST_SPAN, lane.span * GROWTH)
-    if (isOlder) lane.at = at
-    return { lane, at, to, isUndecided: false }
+  const rests = cursors.map(({ kept, given }) => kept.slice(given))
+  const open = cursors.map((cursor): Window<Row> => {
+    const at = isOlder ? Math.max(cursor.until, cursor.at - cursor.span) : cursor.at
+    const to = isOlder ? cursor.at : cursor.until
+    cursor.kept = []
+    cursor.given = 0
+    cursor.span = Math.min(MAX_SPAN, cursor.span * GROWTH)
+    if (isOlder) cursor.at = at
+    return { cursor, at, to, isUndecided: false }
   })
-  let partitionMaxBytes = LEAST_PARTITION_BYTES
-  const isOpen = ({ lane, at, to }: Window<Row>): boolean => {
-    return at < to && (isOlder || lane.kept.length === 0)
+  let partitionMaxBytes = MIN_PARTITION_BYTES
+  const isOpen = ({ cursor, at, to }: Window<Row>): boolean => {
+    return at < to && (isOlder || cursor.kept.length === 0)
   }
   for (let left = open; left.length > 0; left = left.filter(isOpen)) {
     if (options.signal?.aborted === true) break
     const { isUndecided } = left[0]!
     const group = left.filter((window) => window.isUndecided === isUndecided)
     await readWindows(client, topic, group, { options, partitionMaxBytes })
-    partitionMaxBytes = Math.min(MOST_PARTITION_BYTES, 2 * partitionMaxBytes)
-    if (!isOlder) for (const { lane, at } of group) lane.at = at
+    partitionMaxBytes = Math.min(MAX_PARTITION_BYTES, 2 * partitionMaxBytes)
+    if (!isOlder) for (const { cursor, at } of group) cursor.at = at
   }
-  for (const [i, lane] of lanes.entries()) {
-    lane.kept = isOlder ? [...lane.kept, ...rests[i]!] : [...rests[i]!, ...lane.kept]
+  for (const [i, cursor] of cursors.entries()) {
+    cursor.kept = isOlder ? [...cursor.kept, ...rests[i]!] : [...rests[i]!, ...cursor.kept]
   }
 }
 
@@ -222,7 +242,7 @@ async function readWindows<Row>(
   how: { readonly options: MergeOptions<Row>; readonly partitionMaxBytes: number },
 ): Promise<void> {
   const found = await client.topic(topic)
-  const byPartition = new Map(windows.map((window) => [window.lane.partition, window]))
+  const byPartition = new Map(windows.map((window) => [window.cursor.partition, window]))
   const committed = !windows[0]!.isUndecided
   const { partitionMaxBytes, options } = how
   const limits = { maxWaitMs: 0, maxBytes: MAX_BYTES, partitionMaxBytes, committed }
@@ -246,9 +266,9 @@ async function take<Row>(
   options: MergeOptions<Row>,
 ): Promise<void> {
   const { bytes, aborted, highWatermark, lastStableOffset } = answer
-  const { lane, isUndecided } = window
+  const { cursor, isUndecided } = window
   window.failingSince = undefined
-  const isAborted = abortedAmong(bytes, aborted)
+  const isAborted = createAbortedFilter(bytes, aborted)
   let first: number | undefined
   let isEmpty = true
   for (const { batch, records, hasMore: goesOn } of decodedParts(bytes, options.codecs)) {
@@ -256,14 +276,14 @@ async function take<Row>(
     const { producerId, isTransactional, nextOffset } = batch
     if (!batch.isControl) first ??= firstWanted(window, batch.baseOffset, options)
     const decided = isAborted(batch.baseOffset) ? 'aborted' : 'committed'
-    const outcome: Outcome = isUndecided ? 'undecided' : decided
+    const outcome: TransactionOutcome = isUndecided ? 'undecided' : decided
     const transaction = isTransactional ? outcome : null
-    const facts = { partition: lane.partition, producerId }
+    const facts = { partition: cursor.partition, producerId }
     for (const record of records) {
       const { offset, timestamp } = record
       if (offset < first! || offset >= window.to) continue
       const placed = { ...record, ...facts, transaction }
-      lane.kept.push({ offset, timestamp, row: rowOf(placed, options.row) })
+      cursor.kept.push({ offset, timestamp, row: rowOf(placed, options.row) })
     }
     if (goesOn) {
       await client.pause()
@@ -276,7 +296,7 @@ async function take<Row>(
   if (!isEmpty) return
   if (window.at >= highWatermark) {
     window.to = window.at
-    if (options.towards === 'newer') lane.until = window.at
+    if (options.towards === 'newer') cursor.until = window.at
   } else if (!isUndecided && window.at >= lastStableOffset) window.isUndecided = true
 }
 
@@ -295,13 +315,13 @@ function rowOf<Row>(record: PlacedRecord, row: (record: PlacedRecord) => Row): (
  * its first batch, because those records are decoded anyway.
  */
 function firstWanted<Row>(
-  { lane, at }: Window<Row>,
+  { cursor, at }: Window<Row>,
   baseOffset: number,
   { towards }: MergeOptions<Row>,
 ): number {
-  if (towards === 'newer' || lane.kept.length > 0 || baseOffset >= lane.at) return at
-  lane.at = Math.max(lane.until, baseOffset)
-  return lane.at
+  if (towards === 'newer' || cursor.kept.length > 0 || baseOffset >= cursor.at) return at
+  cursor.at = Math.max(cursor.until, baseOffset)
+  return cursor.at
 }
 
 /**
@@ -318,7 +338,7 @@ async function recover<Row>(
     const start = (await listOffsets(client, topic, [partition], EARLIEST)).get(partition)!
     if (start > window.at) {
       window.at = start
-      window.lane.until = Math.max(window.lane.until, start)
+      window.cursor.until = Math.max(window.cursor.until, start)
       return
     }
   }

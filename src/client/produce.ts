@@ -79,13 +79,13 @@ function split(
   now: number,
 ): Map<number, NewRecord[]> {
   const queues = new Map<number, NewRecord[]>()
-  let turn = now % partitionCount
+  let roundRobin = now % partitionCount
   for (const { partition: wanted, timestamp = now, ...rest } of records) {
     let partition = wanted ?? undefined
     if (partition === undefined && rest.key !== null) {
       partition = partitionOfKey(rest.key, partitionCount)
     }
-    partition ??= turn++ % partitionCount
+    partition ??= roundRobin++ % partitionCount
     let queue = queues.get(partition)
     if (queue === undefined) queues.set(partition, (queue = []))
     queue.push({ ...rest, timestamp })

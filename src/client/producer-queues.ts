@@ -24,13 +24,13 @@ export interface ProducerRecord extends NewRecord {
   readonly mayCreate?: ((topic: string) => boolean | Promise<boolean>) | undefined
 }
 
-export interface Queued {
+export interface QueuedRecord {
   readonly record: ProducerRecord
   readonly delivered: Delivered
 }
 
 /** The id and epoch by which brokers track the sequence numbers of an idempotent producer. */
-export interface Identity {
+export interface ProducerIdAndEpoch {
   readonly producerId: number
   readonly producerEpoch: number
 }
@@ -39,11 +39,11 @@ export interface Identity {
  * The producer id and epoch of a non-idempotent producer, whose records the broker does not
  * deduplicate.
  */
-export const ANONYMOUS: Identity = { producerId: -1, producerEpoch: -1 }
+export const NO_PRODUCER_ID: ProducerIdAndEpoch = { producerId: -1, producerEpoch: -1 }
 
 export interface Batch {
   readonly bytes: Buffer
-  readonly records: readonly Queued[]
+  readonly records: readonly QueuedRecord[]
   /**
    * Whether an earlier attempt may have been appended. If so, the broker recognizes a retry only if
    * the batch is unchanged.
@@ -61,17 +61,17 @@ export interface Batch {
 /**
  * The state of one partition: its queued records and the batch that has not been acknowledged yet.
  */
-export interface Lane {
-  readonly topic: Topic
+export interface PartitionQueue {
+  readonly topic: TopicState
   readonly partition: number
-  queue: Queued[]
+  queue: QueuedRecord[]
   batch: Batch | null
   /**
    * Whether a request for this partition is in flight. No other batch may be sent until it
    * completes.
    */
   isSent: boolean
-  identity: Identity | null
+  identity: ProducerIdAndEpoch | null
   sequence: number
   /**
    * The maximum number of records in the next batch. It is halved after an error that a single
@@ -81,7 +81,7 @@ export interface Lane {
   failures: number
 }
 
-export interface Topic {
+export interface TopicState {
   readonly name: string
   /** The topic's metadata, or null if it needs to be fetched. */
   found: TopicMetadata | null
@@ -93,45 +93,45 @@ export interface Topic {
   foundAt: number
   isAsked: boolean
   /** The round-robin counter for records without a key. */
-  turn: number
+  roundRobin: number
   /** Records whose partition is not known yet. */
-  unplaced: Queued[]
-  readonly lanes: Map<number, Lane>
+  unplaced: QueuedRecord[]
+  readonly partitionQueues: Map<number, PartitionQueue>
 }
 
 /**
  * Returns the next partition in round-robin order for a record without a key. Partitions without a
  * leader are skipped, unless none has a leader.
  */
-export function inTurn(topic: Topic, { partitions }: TopicMetadata): number {
+export function nextRoundRobinPartition(topic: TopicState, { partitions }: TopicMetadata): number {
   for (let left = partitions.length; ; left--) {
-    const { partitionIndex, leaderId } = partitions[topic.turn++ % partitions.length]!
+    const { partitionIndex, leaderId } = partitions[topic.roundRobin++ % partitions.length]!
     if (leaderId >= 0 || left === 1) return partitionIndex
   }
 }
 
 export function nextBatch(
-  lane: Lane,
-  identity: Identity,
+  partitionQueue: PartitionQueue,
+  identity: ProducerIdAndEpoch,
   { compression = 'none', codecs }: { compression?: CompressionType; codecs?: Codecs },
   transactional: boolean,
 ): Batch {
-  if (lane.identity !== identity) {
-    lane.identity = identity
-    lane.sequence = 0
+  if (partitionQueue.identity !== identity) {
+    partitionQueue.identity = identity
+    partitionQueue.sequence = 0
   }
-  const { queue } = lane
+  const { queue } = partitionQueue
   let bytes = 0
   let count = 0
-  while (count < queue.length && count < lane.most) {
+  while (count < queue.length && count < partitionQueue.most) {
     bytes += sizeOf(queue[count]!.record)
     if (count > 0 && bytes > BATCH_BYTES) break
     count++
   }
   const records = count === queue.length ? queue : queue.splice(0, count)
-  if (records === queue) lane.queue = []
+  if (records === queue) partitionQueue.queue = []
   const { producerId, producerEpoch } = identity
-  const baseSequence = identity === ANONYMOUS ? -1 : lane.sequence
+  const baseSequence = identity === NO_PRODUCER_ID ? -1 : partitionQueue.sequence
   const codec = COMPRESSION_TYPES.indexOf(compression)
   const fields = { producerId, producerEpoch, baseSequence, codec, transactional }
   return {
@@ -148,9 +148,9 @@ export function nextBatch(
 }
 
 /** Moves the records of a batch that was not appended back to the front of the queue. */
-export function unbatch(lane: Lane): void {
-  lane.queue = [...lane.batch!.records, ...lane.queue]
-  lane.batch = null
+export function unbatch(partitionQueue: PartitionQueue): void {
+  partitionQueue.queue = [...partitionQueue.batch!.records, ...partitionQueue.queue]
+  partitionQueue.batch = null
 }
 
 function sizeOf({ key, value, headers }: NewRecord): number {
@@ -160,12 +160,18 @@ function sizeOf({ key, value, headers }: NewRecord): number {
 }
 
 /** Returns the distinct `mayCreate` callbacks of the topic's pending records. */
-export function creatorsOf({ unplaced, lanes }: Topic): Set<ProducerRecord['mayCreate']> {
-  const placed = [...lanes.values()].flatMap(({ queue, batch }) => [queue, batch?.records ?? []])
+export function creatorsOf({
+  unplaced,
+  partitionQueues,
+}: TopicState): Set<ProducerRecord['mayCreate']> {
+  const placed = [...partitionQueues.values()].flatMap(({ queue, batch }) => [
+    queue,
+    batch?.records ?? [],
+  ])
   return new Set([unplaced, ...placed].flat().map(({ record }) => record.mayCreate))
 }
 
-export async function mayBeCreated(topic: Topic): Promise<boolean> {
+export async function mayBeCreated(topic: TopicState): Promise<boolean> {
   const refusing = new Set<ProducerRecord['mayCreate']>()
   // Loop, because records with other callbacks may arrive while a callback is being awaited.
   for (;;) {

@@ -11,16 +11,29 @@ import { errors } from '../../protocol/errors.ts'
 import { addSequence } from '../../protocol/records/index.ts'
 import type { Codecs, CompressionType } from '../../protocol/records/index.ts'
 import type { Client, TopicMetadata } from './client.ts'
-import { asError, ClientError, hasCode, isPassing, KafkaError } from './errors.ts'
+import { asError, ClientError, hasCode, isRetriableError, KafkaError } from './errors.ts'
 import type { Link } from './link.ts'
 import { partitionOfKey } from './partitioner.ts'
-import { ANONYMOUS, BATCH_BYTES, creatorsOf, inTurn, mayBeCreated } from './producer-queues.ts'
+import {
+  NO_PRODUCER_ID,
+  BATCH_BYTES,
+  creatorsOf,
+  nextRoundRobinPartition,
+  mayBeCreated,
+} from './producer-queues.ts'
 import { nextBatch, unbatch } from './producer-queues.ts'
-import type { Delivered, Identity, Lane, ProducerRecord, Queued, Topic } from './producer-queues.ts'
+import type {
+  Delivered,
+  ProducerIdAndEpoch,
+  PartitionQueue,
+  ProducerRecord,
+  QueuedRecord,
+  TopicState,
+} from './producer-queues.ts'
 import { splitIntoRequests } from './request-size.ts'
 import type { TopicPartition } from './topic-partition.ts'
 
-export type { Delivered, Identity, ProducerRecord }
+export type { Delivered, ProducerIdAndEpoch, ProducerRecord }
 
 export interface ProducerOptions {
   readonly client: Client
@@ -56,7 +69,7 @@ export interface Transactions {
    * Returns the current producer id and epoch. Returning a different object resets the sequence
    * numbers.
    */
-  identity(): Identity
+  identity(): ProducerIdAndEpoch
   /**
    * Adds the partitions to the transaction and resolves when they can be written to. If it rejects,
    * their batches fail.
@@ -79,24 +92,24 @@ const MAX_DROPS = 10
 const FIRST_RETRY_MS = 20
 const LAST_RETRY_MS = 1000
 /** The delay between attempts to fetch a topic's metadata or a producer id. */
-const ASK_AGAIN_MS = 100
+const LOOKUP_RETRY_MS = 100
 
 /** The result for one partition in a Produce response. */
-interface Answer {
+interface PartitionResponse {
   readonly errorCode: number
   readonly errorMessage?: string | null
   readonly baseOffset?: number
 }
 
 /** Errors that may be caused by a single record in a batch. */
-const OF_ONE_RECORD: readonly number[] = [
+const RECORD_ERRORS: readonly number[] = [
   errors.MESSAGE_TOO_LARGE,
   errors.RECORD_LIST_TOO_LARGE,
   errors.INVALID_RECORD,
 ]
 /** Errors that a broker only returns before it appends the batch. */
-const BEFORE_APPEND: readonly number[] = [
-  ...OF_ONE_RECORD,
+const PRE_APPEND_ERRORS: readonly number[] = [
+  ...RECORD_ERRORS,
   errors.INVALID_TIMESTAMP,
   errors.INVALID_TOPIC_EXCEPTION,
   errors.TOPIC_AUTHORIZATION_FAILED,
@@ -105,15 +118,15 @@ const BEFORE_APPEND: readonly number[] = [
  * Returns whether the error is specific to one record (too large or invalid), so that other records
  * may still succeed.
  */
-export function isOfOneRecord(error: Error): boolean {
-  return error instanceof KafkaError && OF_ONE_RECORD.includes(error.errorCode)
+export function isRecordError(error: Error): boolean {
+  return error instanceof KafkaError && RECORD_ERRORS.includes(error.errorCode)
 }
 
 /**
  * Errors that mean the broker has lost the producer's state or some of its records. The producer
  * recovers by getting a new producer id and restarting its sequence numbers.
  */
-const OF_THE_IDENTITY: readonly number[] = [
+const PRODUCER_STATE_ERRORS: readonly number[] = [
   errors.OUT_OF_ORDER_SEQUENCE_NUMBER,
   errors.UNKNOWN_PRODUCER_ID,
   errors.INVALID_PRODUCER_EPOCH,
@@ -125,12 +138,12 @@ export class Producer {
   readonly #options: ProducerOptions
   readonly #transactions: Transactions | undefined
   readonly #acks: -1 | 0 | 1
-  readonly #topics = new Map<string, Topic>()
+  readonly #topics = new Map<string, TopicState>()
   /** Partitions that have records to send and no request in flight. */
-  readonly #ready = new Set<Lane>()
+  readonly #ready = new Set<PartitionQueue>()
   /** Partitions whose last attempt failed, and topics whose last lookup failed. */
-  readonly #failing = new Set<Lane | Topic>()
-  #identity: Identity | null
+  readonly #failing = new Set<PartitionQueue | TopicState>()
+  #identity: ProducerIdAndEpoch | null
   #isIdentityAsked = false
   #isScheduled = false
   #isClosed = false
@@ -141,7 +154,7 @@ export class Producer {
     this.#client = options.client
     this.#options = options
     this.#acks = options.acks ?? -1
-    this.#identity = this.#acks === -1 ? null : ANONYMOUS
+    this.#identity = this.#acks === -1 ? null : NO_PRODUCER_ID
   }
 
   /**
@@ -157,8 +170,8 @@ export class Producer {
     if (known.found !== null && this.#isOutdated(known, record)) this.#forget(known)
     if (known.found === null) {
       known.unplaced.push({ record, delivered })
-      void this.#find(known)
-    } else this.#place(known, known.found, { record, delivered })
+      void this.#fetchMetadata(known)
+    } else this.#enqueue(known, known.found, { record, delivered })
   }
 
   /**
@@ -171,29 +184,35 @@ export class Producer {
       'CLOSED',
       'The producer was closed before the record was acknowledged',
     )
-    for (const topic of this.#topics.values()) this.#giveUp(topic, error)
+    for (const topic of this.#topics.values()) this.#failTopic(topic, error)
     this.#ready.clear()
   }
 
-  #isOutdated({ found, foundAt }: Topic, { partition }: ProducerRecord): boolean {
+  #isOutdated({ found, foundAt }: TopicState, { partition }: ProducerRecord): boolean {
     if ((partition ?? 0) >= found!.partitions.length) return true
     const { metadataMaxAgeMs = METADATA_MAX_AGE_MS } = this.#options
     return this.#client.clock.monotonic() - foundAt >= metadataMaxAgeMs
   }
 
-  #forget(topic: Topic): void {
+  #forget(topic: TopicState): void {
     topic.found = null
     this.#client.forget(topic.name)
   }
 
-  #addTopic(name: string): Topic {
+  #addTopic(name: string): TopicState {
     const unknown = { found: null, placedBy: null, formerId: null, foundAt: 0, isAsked: false }
-    const topic: Topic = { name, ...unknown, turn: 0, unplaced: [], lanes: new Map() }
+    const topic: TopicState = {
+      name,
+      ...unknown,
+      roundRobin: 0,
+      unplaced: [],
+      partitionQueues: new Map(),
+    }
     this.#topics.set(name, topic)
     return topic
   }
 
-  #place(topic: Topic, found: TopicMetadata, queued: Queued): void {
+  #enqueue(topic: TopicState, found: TopicMetadata, queued: QueuedRecord): void {
     const count = found.partitions.length
     const { key, partition: wanted } = queued.record
     if ((wanted ?? 0) >= count) {
@@ -201,20 +220,25 @@ export class Producer {
       queued.delivered(new KafkaError(errors.UNKNOWN_TOPIC_OR_PARTITION, what))
       return
     }
-    const partition = wanted ?? (key === null ? inTurn(topic, found) : partitionOfKey(key, count))
-    let lane = topic.lanes.get(partition)
-    if (lane === undefined) {
+    const partition =
+      wanted ?? (key === null ? nextRoundRobinPartition(topic, found) : partitionOfKey(key, count))
+    let partitionQueue = topic.partitionQueues.get(partition)
+    if (partitionQueue === undefined) {
       const start = { queue: [], batch: null, isSent: false, identity: null }
-      lane = { topic, partition, ...start, sequence: 0, failures: 0, most: Infinity }
-      topic.lanes.set(partition, lane)
+      partitionQueue = { topic, partition, ...start, sequence: 0, failures: 0, most: Infinity }
+      topic.partitionQueues.set(partition, partitionQueue)
     }
-    lane.queue.push(queued)
-    if (lane.batch === null) this.#wake(lane)
+    partitionQueue.queue.push(queued)
+    if (partitionQueue.batch === null) this.#wake(partitionQueue)
   }
 
-  #wake(lane: Lane): void {
-    if (lane.isSent || (lane.batch === null && lane.queue.length === 0)) return
-    this.#ready.add(lane)
+  #wake(partitionQueue: PartitionQueue): void {
+    if (
+      partitionQueue.isSent ||
+      (partitionQueue.batch === null && partitionQueue.queue.length === 0)
+    )
+      return
+    this.#ready.add(partitionQueue)
     this.#flushLater()
   }
 
@@ -234,32 +258,39 @@ export class Producer {
   #flush(): void {
     const identity = this.#transactions?.identity() ?? this.#identity
     if (identity === null) {
-      if (this.#ready.size > 0) void this.#identify()
+      if (this.#ready.size > 0) void this.#initProducerId()
       return
     }
-    const groups = new Map<number, Lane[]>()
-    for (const lane of this.#ready) {
-      const { found } = lane.topic
+    const groups = new Map<number, PartitionQueue[]>()
+    for (const partitionQueue of this.#ready) {
+      const { found } = partitionQueue.topic
       if (found === null) {
-        void this.#find(lane.topic)
+        void this.#fetchMetadata(partitionQueue.topic)
         continue
       }
-      this.#ready.delete(lane)
-      lane.batch ??= nextBatch(lane, identity, this.#options, this.#transactions !== undefined)
-      lane.isSent = true
-      const leader = found.partitions.find((each) => each.partitionIndex === lane.partition)
+      this.#ready.delete(partitionQueue)
+      partitionQueue.batch ??= nextBatch(
+        partitionQueue,
+        identity,
+        this.#options,
+        this.#transactions !== undefined,
+      )
+      partitionQueue.isSent = true
+      const leader = found.partitions.find(
+        (each) => each.partitionIndex === partitionQueue.partition,
+      )
       const leaderId = leader?.leaderId ?? -1
       const group = groups.get(leaderId)
-      if (group === undefined) groups.set(leaderId, [lane])
-      else group.push(lane)
+      if (group === undefined) groups.set(leaderId, [partitionQueue])
+      else group.push(partitionQueue)
     }
-    const sizeOf = ({ batch, topic }: Lane): number =>
+    const sizeOf = ({ batch, topic }: PartitionQueue): number =>
       batch!.drops >= SUSPECT_DROPS ? Infinity : batch!.bytes.length + topic.name.length
-    const requests = Array.from(groups, ([leaderId, lanes]) => {
-      return { leaderId, parts: splitIntoRequests(lanes, sizeOf) }
+    const requests = Array.from(groups, ([leaderId, partitionQueues]) => {
+      return { leaderId, parts: splitIntoRequests(partitionQueues, sizeOf) }
     })
     for (const { leaderId, parts } of requests) {
-      for (const lanes of parts) void this.#sendTo(leaderId, lanes)
+      for (const partitionQueues of parts) void this.#sendTo(leaderId, partitionQueues)
     }
   }
 
@@ -267,23 +298,25 @@ export class Producer {
    * Sends one Produce request. Never rejects, because each batch is either completed or scheduled
    * for a retry.
    */
-  async #sendTo(leaderId: number, all: readonly Lane[]): Promise<void> {
+  async #sendTo(leaderId: number, all: readonly PartitionQueue[]): Promise<void> {
     // A batch that may exceed the broker's request limit must not break the shared connection.
     const { drops, bytes } = all[0]!.batch!
     const isIsolated = drops >= SUSPECT_DROPS && bytes.length > BATCH_BYTES
     if (this.#transactions !== undefined && !(await this.#enlist(this.#transactions, all))) return
     const client = isIsolated ? this.#client.fork() : this.#client
-    let lanes = all
+    let partitionQueues = all
     let link: Link | undefined
     try {
       link = await client.link(leaderId)
       if (this.#isThrottled(link)) await this.#waitForThrottle(link)
       // Some batches may have been failed while this request was waiting.
-      lanes = all.filter(({ batch }) => batch !== null)
-      for (const lane of all) if (lane.batch === null) this.#release(lane)
-      if (lanes.length > 0) await this.#request(link, lanes)
+      partitionQueues = all.filter(({ batch }) => batch !== null)
+      for (const partitionQueue of all)
+        if (partitionQueue.batch === null) this.#release(partitionQueue)
+      if (partitionQueues.length > 0) await this.#request(link, partitionQueues)
     } catch (error) {
-      for (const lane of lanes) this.#unanswered(lane, asError(error), link !== undefined)
+      for (const partitionQueue of partitionQueues)
+        this.#handleNoResponse(partitionQueue, asError(error), link !== undefined)
     } finally {
       if (isIsolated) void client.close()
     }
@@ -298,7 +331,7 @@ export class Producer {
     const ms = Math.ceil(link.throttledMs())
     if (ms >= LONG_THROTTLE_MS) {
       const what = `The broker is throttling this client for ${Math.ceil(ms / 1000)} s`
-      this.#troubled(new KafkaError(errors.THROTTLING_QUOTA_EXCEEDED, what))
+      this.#reportError(new KafkaError(errors.THROTTLING_QUOTA_EXCEEDED, what))
     }
     // Sleeps in steps, because the throttle ends early if the connection is closed.
     while (this.#isThrottled(link)) {
@@ -306,12 +339,12 @@ export class Producer {
     }
   }
 
-  async #request(link: Link, lanes: readonly Lane[]): Promise<void> {
-    const asked = new Map<Topic, Lane[]>()
-    for (const lane of lanes) {
-      const group = asked.get(lane.topic)
-      if (group === undefined) asked.set(lane.topic, [lane])
-      else group.push(lane)
+  async #request(link: Link, partitionQueues: readonly PartitionQueue[]): Promise<void> {
+    const asked = new Map<TopicState, PartitionQueue[]>()
+    for (const partitionQueue of partitionQueues) {
+      const group = asked.get(partitionQueue.topic)
+      if (group === undefined) asked.set(partitionQueue.topic, [partitionQueue])
+      else group.push(partitionQueue)
     }
     const topicData = Array.from(asked, ([{ name, placedBy }, group]) => ({
       name,
@@ -326,104 +359,113 @@ export class Producer {
     const draft = { transactionalId, acks: this.#acks, timeoutMs, topicData }
     if (this.#acks === 0) {
       link.send(Produce, draft)
-      for (const lane of lanes) this.#answered(lane, { errorCode: errors.NONE })
+      for (const partitionQueue of partitionQueues)
+        this.#handleResponse(partitionQueue, { errorCode: errors.NONE })
       return
     }
     const isByName = (link.version(Produce, produceVersion) ?? 0) < FIRST_BY_ID
-    for (const { batch } of lanes) batch!.wasSentByName ||= isByName
+    for (const { batch } of partitionQueues) batch!.wasSentByName ||= isByName
     const { responses } = await link.call({ api: Produce, draft, maxVersion: produceVersion })
     for (const [{ name, placedBy }, group] of asked) {
       // Up to version 12 a topic is answered by its name, from 13 on by its id.
       const answers = responses.find((each) =>
         each.name === '' ? each.topicId === placedBy!.topicId : each.name === name,
       )
-      for (const lane of group) {
-        const answer = answers?.partitionResponses.find(({ index }) => index === lane.partition)
-        this.#answered(lane, answer ?? { errorCode: errors.UNKNOWN_SERVER_ERROR })
+      for (const partitionQueue of group) {
+        const answer = answers?.partitionResponses.find(
+          ({ index }) => index === partitionQueue.partition,
+        )
+        this.#handleResponse(partitionQueue, answer ?? { errorCode: errors.UNKNOWN_SERVER_ERROR })
       }
     }
   }
 
   /** Ends an attempt whose batch has already been failed. */
-  #release(lane: Lane): void {
-    lane.isSent = false
-    this.#wake(lane)
+  #release(partitionQueue: PartitionQueue): void {
+    partitionQueue.isSent = false
+    this.#wake(partitionQueue)
   }
 
   /** Handles an attempt without a response. `wasSent` is false if there was no connection. */
-  #unanswered(lane: Lane, error: Error, wasSent: boolean): void {
-    const { batch } = lane
-    if (batch === null) return this.#release(lane)
-    lane.isSent = false
+  #handleNoResponse(partitionQueue: PartitionQueue, error: Error, wasSent: boolean): void {
+    const { batch } = partitionQueue
+    if (batch === null) return this.#release(partitionQueue)
+    partitionQueue.isSent = false
     batch.isInDoubt ||= wasSent
     const isDropped = wasSent && (error as { code?: unknown }).code === 'CONNECTION_LOST'
     batch.drops = isDropped ? batch.drops + 1 : 0
-    if (isClientUnusable(error)) return this.#giveUp(lane.topic, error)
-    if (batch.drops <= SUSPECT_DROPS) return this.#again(lane, error)
+    if (isClientUnusable(error)) return this.#failTopic(partitionQueue.topic, error)
+    if (batch.drops <= SUSPECT_DROPS) return this.#scheduleRetry(partitionQueue, error)
     const what =
       `The broker closed the connection ${batch.drops} times on a batch of ` +
-      `${batch.bytes.length} bytes for ${lane.topic.name}-${lane.partition}. Check ` +
+      `${batch.bytes.length} bytes for ${partitionQueue.topic.name}-${partitionQueue.partition}. Check ` +
       'socket.request.max.bytes on the broker'
     // A batch of several records is not split: if it was appended once, that would duplicate them.
     if (batch.drops < MAX_DROPS || batch.records.length > 1 || batch.bytes.length <= BATCH_BYTES) {
-      return this.#again(lane, new KafkaError(errors.NETWORK_EXCEPTION, what))
+      return this.#scheduleRetry(partitionQueue, new KafkaError(errors.NETWORK_EXCEPTION, what))
     }
-    this.#renew(lane)
-    this.#finish(lane, new KafkaError(errors.MESSAGE_TOO_LARGE, what))
+    this.#resetProducerId(partitionQueue)
+    this.#finish(partitionQueue, new KafkaError(errors.MESSAGE_TOO_LARGE, what))
   }
 
   /** Adds the partitions to the transaction. Returns false if the batches must not be sent. */
-  async #enlist(transactions: Transactions, lanes: readonly Lane[]): Promise<boolean> {
+  async #enlist(
+    transactions: Transactions,
+    partitionQueues: readonly PartitionQueue[],
+  ): Promise<boolean> {
     try {
       await transactions.enlist(
-        lanes.map(({ topic, partition }) => ({ topic: topic.name, partition })),
+        partitionQueues.map(({ topic, partition }) => ({ topic: topic.name, partition })),
       )
       return !this.#isClosed
     } catch (error) {
-      for (const lane of lanes) {
-        lane.isSent = false
-        if (lane.batch !== null) this.#finish(lane, asError(error))
+      for (const partitionQueue of partitionQueues) {
+        partitionQueue.isSent = false
+        if (partitionQueue.batch !== null) this.#finish(partitionQueue, asError(error))
       }
       return false
     }
   }
 
-  #answered(lane: Lane, { errorCode, errorMessage, baseOffset = -1 }: Answer): void {
-    if (lane.batch === null) return this.#release(lane)
-    lane.isSent = false
-    lane.batch.drops = 0
+  #handleResponse(
+    partitionQueue: PartitionQueue,
+    { errorCode, errorMessage, baseOffset = -1 }: PartitionResponse,
+  ): void {
+    if (partitionQueue.batch === null) return this.#release(partitionQueue)
+    partitionQueue.isSent = false
+    partitionQueue.batch.drops = 0
     // Most retriable errors can also come after the append, while the leader waits for replicas.
-    lane.batch.isInDoubt ||= errorCode !== errors.UNKNOWN_TOPIC_ID
-    const { records } = lane.batch
+    partitionQueue.batch.isInDoubt ||= errorCode !== errors.UNKNOWN_TOPIC_ID
+    const { records } = partitionQueue.batch
     // DUPLICATE_SEQUENCE_NUMBER means that an earlier attempt was appended but its response was
     // lost.
     if (errorCode === errors.NONE || errorCode === errors.DUPLICATE_SEQUENCE_NUMBER) {
-      lane.sequence = addSequence(lane.sequence, records.length)
-      lane.failures = 0
-      lane.most = Infinity
-      this.#finish(lane, null, baseOffset)
+      partitionQueue.sequence = addSequence(partitionQueue.sequence, records.length)
+      partitionQueue.failures = 0
+      partitionQueue.most = Infinity
+      this.#finish(partitionQueue, null, baseOffset)
       return
     }
-    const what = `Failed to produce to ${lane.topic.name}-${lane.partition}`
+    const what = `Failed to produce to ${partitionQueue.topic.name}-${partitionQueue.partition}`
     const error = new KafkaError(errorCode, errorMessage ? `${what} (${errorMessage})` : what)
     // A transaction cannot change its producer id, so it must be aborted after such an error.
-    if (OF_THE_IDENTITY.includes(errorCode) && this.#transactions === undefined) {
-      this.#renew(lane)
-      unbatch(lane)
-      this.#again(lane, error)
+    if (PRODUCER_STATE_ERRORS.includes(errorCode) && this.#transactions === undefined) {
+      this.#resetProducerId(partitionQueue)
+      unbatch(partitionQueue)
+      this.#scheduleRetry(partitionQueue, error)
       return
     }
     if (error.isRetriable) {
-      this.#again(lane, error)
+      this.#scheduleRetry(partitionQueue, error)
       return
     }
-    const isNeverAppended = lane.failures === 0 && BEFORE_APPEND.includes(errorCode)
-    if (!isNeverAppended) this.#renew(lane)
-    if (OF_ONE_RECORD.includes(errorCode) && records.length > 1) {
-      lane.most = Math.ceil(records.length / 2)
-      unbatch(lane)
-      this.#wake(lane)
-    } else this.#finish(lane, error)
+    const isNeverAppended = partitionQueue.failures === 0 && PRE_APPEND_ERRORS.includes(errorCode)
+    if (!isNeverAppended) this.#resetProducerId(partitionQueue)
+    if (RECORD_ERRORS.includes(errorCode) && records.length > 1) {
+      partitionQueue.most = Math.ceil(records.length / 2)
+      unbatch(partitionQueue)
+      this.#wake(partitionQueue)
+    } else this.#finish(partitionQueue, error)
   }
 
   /**
@@ -431,46 +473,49 @@ export class Producer {
    * been appended without a response, and the broker would drop different records with the same
    * sequence numbers as duplicates.
    */
-  #renew(lane: Lane): void {
-    if (lane.identity === this.#identity && lane.identity !== ANONYMOUS) this.#identity = null
+  #resetProducerId(partitionQueue: PartitionQueue): void {
+    if (partitionQueue.identity === this.#identity && partitionQueue.identity !== NO_PRODUCER_ID)
+      this.#identity = null
   }
 
-  #finish(lane: Lane, error: Error | null, baseOffset = -1): void {
-    const { records } = lane.batch!
-    lane.batch = null
-    this.#failing.delete(lane)
-    const isAnswer = error === null || isOfOneRecord(error)
+  #finish(partitionQueue: PartitionQueue, error: Error | null, baseOffset = -1): void {
+    const { records } = partitionQueue.batch!
+    partitionQueue.batch = null
+    this.#failing.delete(partitionQueue)
+    const isAnswer = error === null || isRecordError(error)
     if (isAnswer && this.#failing.size === 0) this.#recovered()
-    if (lane.queue.length > 0) this.#wake(lane)
+    if (partitionQueue.queue.length > 0) this.#wake(partitionQueue)
     let offset = baseOffset
     for (const { delivered } of records) {
-      delivered(error, baseOffset < 0 ? -1 : offset++, lane.partition)
+      delivered(error, baseOffset < 0 ? -1 : offset++, partitionQueue.partition)
     }
   }
 
   /** Schedules a retry after a backoff, to whichever broker leads the partition by then. */
-  #again(lane: Lane, error: Error): void {
-    if (this.#isClosed || (lane.batch === null && lane.queue.length === 0)) return
-    this.#failing.add(lane)
-    this.#troubled(error)
-    this.#forget(lane.topic)
-    const delay = Math.min(FIRST_RETRY_MS * 2 ** lane.failures++, LAST_RETRY_MS)
+  #scheduleRetry(partitionQueue: PartitionQueue, error: Error): void {
+    if (this.#isClosed || (partitionQueue.batch === null && partitionQueue.queue.length === 0))
+      return
+    this.#failing.add(partitionQueue)
+    this.#reportError(error)
+    this.#forget(partitionQueue.topic)
+    const delay = Math.min(FIRST_RETRY_MS * 2 ** partitionQueue.failures++, LAST_RETRY_MS)
     const { clock } = this.#client
-    clock.at(clock.monotonic() + delay, () => this.#wake(lane))
+    clock.at(clock.monotonic() + delay, () => this.#wake(partitionQueue))
   }
 
   /** Fetches the topic's metadata, retrying until it succeeds or fails permanently. */
-  async #find(topic: Topic): Promise<void> {
+  async #fetchMetadata(topic: TopicState): Promise<void> {
     if (topic.isAsked) return
     topic.isAsked = true
     // A broker that keeps returning the same failing leader may be cut off from the controller.
-    if ([...topic.lanes.values()].some(({ failures }) => failures > 1)) this.#client.askAnother()
+    if ([...topic.partitionQueues.values()].some(({ failures }) => failures > 1))
+      this.#client.rotateBroker()
     const { clock, requestTimeoutMs } = this.#client
     let outdatedSince: number | undefined
     while (topic.found === null && !this.#isClosed) {
       try {
         const found = await (creatorsOf(topic).has(undefined)
-          ? this.#client.topicInService(topic.name, true)
+          ? this.#client.availableTopic(topic.name, true)
           : this.#findOrCreate(topic))
         // A lagging broker still lists the deleted topic. If no broker lists a different topic id
         // within the request timeout, the cluster has really been restored to its earlier data.
@@ -486,21 +531,22 @@ export class Producer {
         }
         // Records are repartitioned only when none is in flight, which preserves the order for each
         // key.
-        const isInFlight = (): boolean => [...topic.lanes.values()].some(({ isSent }) => isSent)
+        const isInFlight = (): boolean =>
+          [...topic.partitionQueues.values()].some(({ isSent }) => isSent)
         if (!this.#isRecreated(topic, found) || !isInFlight()) topic.found = found
         else await this.#client.sleep(FIRST_RETRY_MS)
       } catch (error) {
         if (isFinal(error)) {
-          this.#giveUp(topic, asError(error))
+          this.#failTopic(topic, asError(error))
           // The callbacks of the failed records may have sent new ones.
           if (topic.unplaced.length === 0) break
-          await this.#client.sleep(ASK_AGAIN_MS)
+          await this.#client.sleep(LOOKUP_RETRY_MS)
           continue
         }
         this.#failing.add(topic)
-        this.#troubled(asError(error))
-        this.#client.askAnother()
-        await this.#client.sleep(ASK_AGAIN_MS)
+        this.#reportError(asError(error))
+        this.#client.rotateBroker()
+        await this.#client.sleep(LOOKUP_RETRY_MS)
       }
     }
     topic.isAsked = false
@@ -508,14 +554,16 @@ export class Producer {
     const { found } = topic
     if (found === null || this.#isClosed) return
     topic.foundAt = clock.monotonic()
-    const displaced = this.#isRecreated(topic, found) ? this.#takeBack(topic, found) : []
+    const displaced = this.#isRecreated(topic, found)
+      ? this.#takeForRepartitioning(topic, found)
+      : []
     topic.placedBy = { topicId: found.topicId, count: found.partitions.length }
     for (const queued of displaced.concat(topic.unplaced.splice(0)))
-      this.#place(topic, found, queued)
+      this.#enqueue(topic, found, queued)
     this.#flushLater()
   }
 
-  #isRecreated({ placedBy }: Topic, { topicId, partitions }: TopicMetadata): boolean {
+  #isRecreated({ placedBy }: TopicState, { topicId, partitions }: TopicMetadata): boolean {
     if (placedBy === null) return false
     // Before Apache Kafka 2.8 topics have no ids. With the same id, fewer partitions only mean that
     // the broker is behind, and the next attempts ask another one.
@@ -524,24 +572,27 @@ export class Producer {
   }
 
   /** Removes and returns the records that have to be partitioned again for a recreated topic. */
-  #takeBack(topic: Topic, { topicId, partitions }: TopicMetadata): Queued[] {
+  #takeForRepartitioning(
+    topic: TopicState,
+    { topicId, partitions }: TopicMetadata,
+  ): QueuedRecord[] {
     const isFormer = topicId === topic.formerId
     if (topic.placedBy!.topicId !== ZERO_UUID) topic.formerId = topic.placedBy!.topicId
-    const records: Queued[] = []
-    for (const lane of topic.lanes.values()) {
-      const { batch } = lane
+    const records: QueuedRecord[] = []
+    for (const partitionQueue of topic.partitionQueues.values()) {
+      const { batch } = partitionQueue
       // A batch that this topic may have already is resent unchanged, so that it is deduplicated.
       const mayBeThere = batch !== null && batch.isInDoubt && (batch.wasSentByName || isFormer)
-      const isKept = mayBeThere && lane.partition < partitions.length
+      const isKept = mayBeThere && partitionQueue.partition < partitions.length
       if (batch !== null && !isKept) {
-        if (batch.isInDoubt) this.#renew(lane)
-        unbatch(lane)
+        if (batch.isInDoubt) this.#resetProducerId(partitionQueue)
+        unbatch(partitionQueue)
       }
-      pushAll(records, lane.queue.splice(0))
+      pushAll(records, partitionQueue.queue.splice(0))
       if (isKept) continue
-      lane.failures = 0
-      this.#ready.delete(lane)
-      this.#failing.delete(lane)
+      partitionQueue.failures = 0
+      this.#ready.delete(partitionQueue)
+      this.#failing.delete(partitionQueue)
     }
     return records
   }
@@ -550,18 +601,18 @@ export class Producer {
    * Fetches a topic's metadata. A missing topic is created only if one of its pending records
    * allows that.
    */
-  async #findOrCreate(topic: Topic): Promise<TopicMetadata> {
+  async #findOrCreate(topic: TopicState): Promise<TopicMetadata> {
     const { name } = topic
     try {
-      return await this.#client.topicInService(name)
+      return await this.#client.availableTopic(name)
     } catch (error) {
       if (!isMissing(error)) throw error
     }
-    if (await mayBeCreated(topic)) return this.#client.topicInService(name, true)
+    if (await mayBeCreated(topic)) return this.#client.availableTopic(name, true)
     throw new KafkaError(errors.TOPIC_AUTHORIZATION_FAILED, `Not allowed to create topic ${name}`)
   }
 
-  async #identify(): Promise<void> {
+  async #initProducerId(): Promise<void> {
     if (this.#isIdentityAsked) return
     this.#isIdentityAsked = true
     const draft = { transactionalId: null, transactionTimeoutMs: this.#client.requestTimeoutMs }
@@ -575,11 +626,11 @@ export class Producer {
         // If the client may not get a producer id, continue without idempotence. The Produce
         // responses then show which topics it may write to.
         if (isClientUnusable(error) || hasCode(error, errors.CLUSTER_AUTHORIZATION_FAILED)) {
-          this.#identity = ANONYMOUS
+          this.#identity = NO_PRODUCER_ID
           break
         }
-        this.#troubled(asError(error))
-        await this.#client.sleep(ASK_AGAIN_MS)
+        this.#reportError(asError(error))
+        await this.#client.sleep(LOOKUP_RETRY_MS)
       }
     }
     this.#isIdentityAsked = false
@@ -587,20 +638,20 @@ export class Producer {
   }
 
   /** Fails all pending records of a topic. */
-  #giveUp(topic: Topic, error: Error): void {
+  #failTopic(topic: TopicState, error: Error): void {
     const lost = topic.unplaced.splice(0)
-    for (const lane of topic.lanes.values()) {
-      if (lane.batch !== null) this.#renew(lane)
-      pushAll(lost, [...(lane.batch?.records ?? []), ...lane.queue])
-      lane.batch = null
-      lane.queue = []
-      this.#ready.delete(lane)
-      this.#failing.delete(lane)
+    for (const partitionQueue of topic.partitionQueues.values()) {
+      if (partitionQueue.batch !== null) this.#resetProducerId(partitionQueue)
+      pushAll(lost, [...(partitionQueue.batch?.records ?? []), ...partitionQueue.queue])
+      partitionQueue.batch = null
+      partitionQueue.queue = []
+      this.#ready.delete(partitionQueue)
+      this.#failing.delete(partitionQueue)
     }
     for (const { delivered } of lost) delivered(error)
   }
 
-  #troubled(error: Error): void {
+  #reportError(error: Error): void {
     if (this.#isClosed) return
     this.#isTroubled = true
     this.#options.trouble?.(error)
@@ -628,7 +679,7 @@ function isFinal(error: unknown): boolean {
 /** Whether the broker is too old or the client was closed. */
 function isClientUnusable(error: unknown): boolean {
   const { code } = error as Partial<ClientError>
-  return code === 'UNSUPPORTED_VERSION' || (code === 'CLOSED' && !isPassing(error))
+  return code === 'UNSUPPORTED_VERSION' || (code === 'CLOSED' && !isRetriableError(error))
 }
 
 function isMissing(error: unknown): boolean {

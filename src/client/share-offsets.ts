@@ -9,7 +9,7 @@ import type { Client } from './client.ts'
 import { KafkaError } from './errors.ts'
 import type { GroupOffsets } from './group-offsets.ts'
 
-export interface SharePlace {
+export interface SharePartitionOffset {
   readonly start: number
   /**
    * The number of records that are not yet acknowledged or archived, or null if the broker does not
@@ -22,11 +22,11 @@ export interface SharePlace {
  * Returns the start offset and lag by group, topic and partition. `to` must be the coordinator of
  * the groups. Partitions that the group has not read yet have no start offset and are omitted.
  */
-export async function sharePlaces(
+export async function listShareGroupOffsets(
   client: Client,
   groupIds: readonly string[],
   to: number,
-): Promise<Map<string, Map<string, Map<number, SharePlace>>>> {
+): Promise<Map<string, Map<string, Map<number, SharePartitionOffset>>>> {
   const asked = groupIds.map((groupId) => ({ groupId, topics: null }))
   const { groups } = await client.send(DescribeShareGroupOffsets, { groups: asked }, { to })
   return new Map(
@@ -34,7 +34,7 @@ export async function sharePlaces(
       .filter(({ errorCode }) => errorCode === errors.NONE)
       .map(({ groupId, topics }) => [
         groupId,
-        new Map(topics.map(({ topicName, partitions }) => [topicName, placesIn(partitions)])),
+        new Map(topics.map(({ topicName, partitions }) => [topicName, offsetsIn(partitions)])),
       ]),
   )
 }
@@ -46,7 +46,7 @@ interface DescribedPartition {
   readonly lag: number
 }
 
-function placesIn(partitions: readonly DescribedPartition[]): Map<number, SharePlace> {
+function offsetsIn(partitions: readonly DescribedPartition[]): Map<number, SharePartitionOffset> {
   const known = partitions.filter(({ errorCode, startOffset }) => {
     return errorCode === errors.NONE && startOffset >= 0
   })
@@ -58,7 +58,7 @@ function placesIn(partitions: readonly DescribedPartition[]): Map<number, ShareP
 }
 
 /** Sets the start offsets of a share group, which must have no members. Rejects with KafkaError. */
-export async function moveShareGroup(
+export async function alterShareGroupOffsets(
   client: Client,
   groupId: string,
   offsets: GroupOffsets,

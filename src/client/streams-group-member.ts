@@ -9,8 +9,8 @@ import { Coordinator } from './admin.ts'
 import type { Assignment } from './assignor.ts'
 import type { Client } from './client.ts'
 import { KafkaError } from './errors.ts'
-import type { Committer } from './group-offsets.ts'
-import { isForgotten, JOINING, LEAVING } from './member-epochs.ts'
+import type { ConsumerGroupMetadata } from './group-offsets.ts'
+import { isMembershipLost, JOINING, LEAVING } from './member-epochs.ts'
 import { numbersByTopic } from './topic-partition.ts'
 
 export type StreamsTopology = NonNullable<RequestOf<typeof StreamsGroupHeartbeat>['topology']>
@@ -50,7 +50,7 @@ const RETRY_MS = 100
 const MISSING_INTERNAL_TOPICS = 3
 const ASSIGNMENT_DELAYED = 5
 /** Temporary statuses that mean the first assignment is not ready yet. */
-const PASSING_STATUS: readonly number[] = [MISSING_INTERNAL_TOPICS, ASSIGNMENT_DELAYED]
+const TRANSIENT_STATUSES: readonly number[] = [MISSING_INTERNAL_TOPICS, ASSIGNMENT_DELAYED]
 
 export class StreamsGroupMember {
   readonly #client: Client
@@ -61,7 +61,7 @@ export class StreamsGroupMember {
   #epoch = JOINING
   #owned = NONE
   /** The latest assignment received from the coordinator. */
-  #wanted = NONE
+  #target = NONE
   /** The active tasks of the last join, with their topics. */
   #read: readonly (StreamsTask & { readonly topics: readonly string[] })[] = []
   #status: NonNullable<Reply['status']> = []
@@ -86,7 +86,7 @@ export class StreamsGroupMember {
     return this.#intervalMs
   }
 
-  committer(): Committer {
+  committer(): ConsumerGroupMetadata {
     const { memberId } = this.#options
     return { memberId, generationId: this.#epoch, isOfConsumerProtocol: true }
   }
@@ -104,10 +104,10 @@ export class StreamsGroupMember {
       // The caller must release more partitions first. The next heartbeat reports this by returning
       // false.
       if (!isGivenUp) break
-      this.#owned = this.#wanted
-      await this.#beat()
+      this.#owned = this.#target
+      await this.#sendHeartbeat()
       if (!this.#isCurrent()) continue
-      const isEarly = this.#status.some(({ statusCode }) => PASSING_STATUS.includes(statusCode))
+      const isEarly = this.#status.some(({ statusCode }) => TRANSIENT_STATUSES.includes(statusCode))
       if (!isEarly || this.#owned.activeTasks.length > 0) break
       await this.#client.sleep(RETRY_MS)
     }
@@ -124,7 +124,7 @@ export class StreamsGroupMember {
    * again. Rejects with KafkaError.
    */
   async heartbeat(): Promise<boolean> {
-    await this.#beat()
+    await this.#sendHeartbeat()
     return this.#isCurrent()
   }
 
@@ -133,7 +133,7 @@ export class StreamsGroupMember {
    * `heartbeat` has returned false.
    */
   kept(): Assignment {
-    return this.#partitionsOf(this.#wanted.activeTasks)
+    return this.#partitionsOf(this.#target.activeTasks)
   }
 
   /**
@@ -148,18 +148,18 @@ export class StreamsGroupMember {
 
   async leave({ client = this.#client } = {}): Promise<void> {
     if (this.#nodeId < 0) return
-    const draft = this.#about(LEAVING)
-    this.#beginAgain()
+    const draft = this.#baseRequest(LEAVING)
+    this.#resetState()
     await client.send(StreamsGroupHeartbeat, draft, { to: this.#nodeId })
   }
 
-  #about(memberEpoch: number) {
+  #baseRequest(memberEpoch: number) {
     const { memberId } = this.#options
     return { groupId: this.#groupId, memberId, memberEpoch, endpointInformationEpoch: 0 }
   }
 
   #isCurrent(): boolean {
-    return this.#epoch !== JOINING && textOf(this.#wanted) === textOf(this.#owned)
+    return this.#epoch !== JOINING && textOf(this.#target) === textOf(this.#owned)
   }
 
   /** Returns the partitions that the member currently reads for the given tasks. */
@@ -172,9 +172,9 @@ export class StreamsGroupMember {
     )
   }
 
-  #beginAgain(): void {
+  #resetState(): void {
     this.#epoch = JOINING
-    this.#owned = this.#wanted = NONE
+    this.#owned = this.#target = NONE
     this.#read = []
   }
 
@@ -182,23 +182,23 @@ export class StreamsGroupMember {
    * Sends one heartbeat. Every heartbeat lists the member's tasks, so the next one recovers from a
    * lost response.
    */
-  async #beat(): Promise<void> {
+  async #sendHeartbeat(): Promise<void> {
     const { processId, topology } = this.#options
     const { rebalanceTimeoutMs = REBALANCE_TIMEOUT_MS } = this.#options
-    const about = { ...this.#about(this.#epoch), ...this.#owned }
+    const about = { ...this.#baseRequest(this.#epoch), ...this.#owned }
     const first = { rebalanceTimeoutMs, topology, processId, clientTags: [] }
     const draft = this.#epoch === JOINING ? { ...about, ...first } : about
     let reply: Reply
     try {
       this.#nodeId = await this.#coordinator.find()
       reply = await this.#client.send(StreamsGroupHeartbeat, draft, { to: this.#nodeId })
-      if (isForgotten(reply.errorCode) && this.#epoch !== JOINING) return this.#beginAgain()
+      if (isMembershipLost(reply.errorCode) && this.#epoch !== JOINING) return this.#resetState()
       if (reply.errorCode !== errors.NONE) {
         throw new KafkaError(reply.errorCode, reply.errorMessage ?? `group ${this.#groupId}`)
       }
     } catch (error) {
       this.#coordinator.forget()
-      this.#client.askAnother()
+      this.#client.rotateBroker()
       throw error
     }
     this.#take(reply)
@@ -209,7 +209,7 @@ export class StreamsGroupMember {
     this.#intervalMs = heartbeatIntervalMs
     const { activeTasks, standbyTasks, warmupTasks } = tasks
     if (activeTasks !== null) {
-      this.#wanted = {
+      this.#target = {
         activeTasks,
         standbyTasks: standbyTasks ?? [],
         warmupTasks: warmupTasks ?? [],

@@ -13,11 +13,11 @@ import { Coordinator } from './admin.ts'
 import { Backoff } from './backoff.ts'
 import type { Client } from './client.ts'
 import type { TopicPartitionOffset } from './consumer.ts'
-import { asError, ClientError, hasCode, isPassing, KafkaError } from './errors.ts'
-import { type Committer, NO_EPOCH } from './group-offsets.ts'
+import { asError, ClientError, hasCode, isRetriableError, KafkaError } from './errors.ts'
+import { type ConsumerGroupMetadata, NO_EPOCH } from './group-offsets.ts'
 import {
   type Delivered,
-  type Identity,
+  type ProducerIdAndEpoch,
   Producer,
   type ProducerOptions,
   type ProducerRecord,
@@ -51,11 +51,11 @@ const TIMEOUT_MS = 60_000
  * written.
  */
 const CONCURRENT_MS = 20
-const NOBODY: Identity = { producerId: -1, producerEpoch: -1 }
+const NO_PRODUCER_ID: ProducerIdAndEpoch = { producerId: -1, producerEpoch: -1 }
 
 interface Request<Q extends Shape, R extends Shape> {
   readonly api: Api<Q, R>
-  readonly mostVersion: number
+  readonly maxVersion: number
   readonly draft: DraftOf<Q>
   readonly codesOf: (reply: Read<R>) => readonly number[]
 }
@@ -70,7 +70,7 @@ export class TransactionalProducer {
   readonly #coordinator: Coordinator
   readonly #groups = new Map<string, Coordinator>()
   #protocol: 1 | 2 = 1
-  #identity = NOBODY
+  #identity = NO_PRODUCER_ID
   #producer: Producer | undefined
   /** The state stays 'ending' if EndTxn fails, because the transaction's outcome may be unknown. */
   #state: 'ready' | 'open' | 'ending' | 'closed' = 'ready'
@@ -98,7 +98,7 @@ export class TransactionalProducer {
   static async open(options: TransactionalProducerOptions): Promise<TransactionalProducer> {
     const producer = new TransactionalProducer(options)
     try {
-      await producer.#identify()
+      await producer.#initProducerId()
       return producer
     } catch (error) {
       await producer.close()
@@ -129,7 +129,7 @@ export class TransactionalProducer {
   async sendOffsets(
     groupId: string,
     offsets: readonly TopicPartitionOffset[],
-    committer: Committer,
+    committer: ConsumerGroupMetadata,
   ): Promise<void> {
     this.#begin()
     // Flush first, because concurrent additions to the transaction would be rejected and need a
@@ -146,7 +146,7 @@ export class TransactionalProducer {
 
   /**
    * Commits the transaction. If this rejects, call `abort` or `close`. After a retriable error (see
-   * `isPassing`), it is unknown whether the transaction was committed.
+   * `isRetriableError`), it is unknown whether the transaction was committed.
    */
   async commit(): Promise<void> {
     if (this.#state === 'ready') return
@@ -166,7 +166,7 @@ export class TransactionalProducer {
     await this.#end(false)
     // Writes may still be in flight and the sequence numbers are unknown. A new epoch fences those
     // writes and resets the sequences. In version 2, EndTxn has already bumped the epoch.
-    if (isInDoubt && this.#protocol === 1) await this.#identify()
+    if (isInDoubt && this.#protocol === 1) await this.#initProducerId()
     this.#failure = undefined
   }
 
@@ -216,16 +216,16 @@ export class TransactionalProducer {
     )
   }
 
-  #who(): Identity & { readonly transactionalId: string } {
+  #producerFields(): ProducerIdAndEpoch & { readonly transactionalId: string } {
     return { transactionalId: this.#options.transactionalId, ...this.#identity }
   }
 
-  async #identify(): Promise<void> {
+  async #initProducerId(): Promise<void> {
     const { transactionTimeoutMs = TIMEOUT_MS } = this.#options
     const { producerId, producerEpoch } = await this.#ask(this.#coordinator, {
       api: InitProducerId,
-      mostVersion: INIT_VERSION,
-      draft: { ...this.#who(), transactionTimeoutMs },
+      maxVersion: INIT_VERSION,
+      draft: { ...this.#producerFields(), transactionTimeoutMs },
       codesOf: ({ errorCode }) => [errorCode],
     })
     this.#identity = { producerId, producerEpoch }
@@ -237,10 +237,10 @@ export class TransactionalProducer {
     if (this.#protocol === 2 || this.#failure !== undefined) return
     const fresh = partitions.filter((one) => !this.#enlisted.has(nameOf(one)))
     if (fresh.length === 0) return
-    const { transactionalId, producerId, producerEpoch } = this.#who()
+    const { transactionalId, producerId, producerEpoch } = this.#producerFields()
     await this.#ask(this.#coordinator, {
       api: AddPartitionsToTxn,
-      mostVersion: ADD_PARTITIONS_VERSION,
+      maxVersion: ADD_PARTITIONS_VERSION,
       draft: {
         v3AndBelowTransactionalId: transactionalId,
         v3AndBelowProducerId: producerId,
@@ -261,8 +261,8 @@ export class TransactionalProducer {
   async #addGroup(groupId: string): Promise<void> {
     await this.#ask(this.#coordinator, {
       api: AddOffsetsToTxn,
-      mostVersion: Infinity,
-      draft: { ...this.#who(), groupId },
+      maxVersion: Infinity,
+      draft: { ...this.#producerFields(), groupId },
       codesOf: ({ errorCode }) => [errorCode],
     })
     this.#enlisted.add(`group ${groupId}`)
@@ -271,7 +271,7 @@ export class TransactionalProducer {
   async #commitOffsets(
     groupId: string,
     offsets: readonly TopicPartitionOffset[],
-    { memberId, generationId }: Committer,
+    { memberId, generationId }: ConsumerGroupMetadata,
   ): Promise<void> {
     const coordinator = this.#groups.get(groupId) ?? this.#coordinatorOf('group', groupId)
     this.#groups.set(groupId, coordinator)
@@ -286,8 +286,14 @@ export class TransactionalProducer {
     }))
     await this.#ask(coordinator, {
       api: TxnOffsetCommit,
-      mostVersion: VERSIONS[this.#protocol].offsets,
-      draft: { ...this.#who(), groupId, memberId, generationIdOrMemberEpoch: generationId, topics },
+      maxVersion: VERSIONS[this.#protocol].offsets,
+      draft: {
+        ...this.#producerFields(),
+        groupId,
+        memberId,
+        generationIdOrMemberEpoch: generationId,
+        topics,
+      },
       codesOf: (reply) =>
         reply.topics.flatMap((topic) => topic.partitions.map((one) => one.errorCode)),
     })
@@ -300,8 +306,8 @@ export class TransactionalProducer {
     if (this.#protocol === 2 || this.#enlisted.size > 0) {
       const { producerId, producerEpoch } = await this.#ask(this.#coordinator, {
         api: EndTxn,
-        mostVersion: VERSIONS[this.#protocol].end,
-        draft: { ...this.#who(), committed },
+        maxVersion: VERSIONS[this.#protocol].end,
+        draft: { ...this.#producerFields(), committed },
         codesOf: ({ errorCode }) => [errorCode],
       })
       if (producerId >= 0) this.#identity = { producerId, producerEpoch }
@@ -321,7 +327,7 @@ export class TransactionalProducer {
    */
   async #ask<Q extends Shape, R extends Shape>(
     coordinator: Coordinator,
-    { api, mostVersion, draft, codesOf }: Request<Q, R>,
+    { api, maxVersion, draft, codesOf }: Request<Q, R>,
   ): Promise<Read<R>> {
     const { transactionalId, transactionTimeoutMs = TIMEOUT_MS, trouble } = this.#options
     const client = this.#client
@@ -329,8 +335,7 @@ export class TransactionalProducer {
     const backoff = new Backoff(client, trouble)
     const errorOf = (reply: Read<R>): number | undefined =>
       codesOf(reply).find((code) => code !== errors.NONE)
-    const send = (to: number): Promise<Read<R>> =>
-      client.send(api, draft, { to, maxVersion: mostVersion })
+    const send = (to: number): Promise<Read<R>> => client.send(api, draft, { to, maxVersion })
     for (;;) {
       try {
         const reply = await coordinator.ask({ send, errorOf })
@@ -341,7 +346,7 @@ export class TransactionalProducer {
           `${api.name} failed for transactional id ${transactionalId}`,
         )
       } catch (error) {
-        if (!isPassing(error) || client.clock.monotonic() >= deadline) throw error
+        if (!isRetriableError(error) || client.clock.monotonic() >= deadline) throw error
         const isConcurrent = hasCode(error, errors.CONCURRENT_TRANSACTIONS)
         if (!isConcurrent) coordinator.forget()
         await client.sleep(isConcurrent ? CONCURRENT_MS : backoff.failed(error))

@@ -18,15 +18,15 @@ import { METADATA_DIRECTORY } from '../broker/controller/format.ts'
 import type { MetadataImage, PartitionImage } from '../broker/controller/image.ts'
 import { createLogger } from '../../base/logger.ts'
 import { NodeClock } from './node-clock.ts'
-import { NodeNetwork, Wires } from './wires.ts'
+import { NodeNetwork, SimulatedNetwork } from './wires.ts'
 
 /**
  * The cluster is considered idle after this many consecutive microtasks have scheduled no new tick.
  */
 const IDLE_MICROTASKS = 30
-const MOST_TURNS = 100_000
+const MAX_TICKS = 100_000
 /** More events than this at the same virtual time indicate a loop of zero-length waits. */
-const MOST_EVENTS_AT_ONCE = 50_000
+const MAX_EVENTS_AT_ONCE = 50_000
 
 export interface SimulatedNode {
   readonly clock: NodeClock
@@ -50,7 +50,7 @@ export interface ClusterOptions {
   readonly set?: readonly string[]
   /** Returns settings for one node, which override all other settings. */
   readonly setOf?: (id: number) => readonly string[]
-  /** If true, no cluster id is configured and the nodes format their directories by themselves. */
+  /** If true, the nodes format their own directories without a configured cluster id. */
   readonly findsClusterId?: boolean
   /** The security implementation, for nodes whose listeners require authentication. */
   readonly security?: NonNullable<HostInterfaces['security']>
@@ -81,7 +81,7 @@ export class Cluster {
   /** Called just before a node is killed, so that a checker can observe its final state. */
   beforeKill: (() => void) | undefined
   #options: Settings
-  readonly wires: Wires
+  readonly wires: SimulatedNetwork
   readonly #disks = new Map<number, MemoryFileSystem>()
   readonly #nodes = new Map<number, SimulatedNode>()
   /** How many times each node has been started. */
@@ -100,7 +100,7 @@ export class Cluster {
     const settings = { nodes, voters, set, setOf, findsClusterId, prepare, syncMs, seed, said }
     this.#options = security === undefined ? settings : { ...settings, security }
     this.clock = new VirtualClock(options.epoch)
-    this.wires = new Wires(this.clock)
+    this.wires = new SimulatedNetwork(this.clock)
   }
 
   /** Changes the number of voters. Each node uses the new number from its next start. */
@@ -173,7 +173,7 @@ export class Cluster {
     const node = this.#nodes.get(id)!
     node.clock.resume()
     if (node.state === 'running') node.wellSince = this.clock.monotonic()
-    this.wires.mend(id, id)
+    this.wires.restore(id, id)
   }
 
   /**
@@ -185,7 +185,7 @@ export class Cluster {
     const { clock, network } = this.#nodes.get(id)!
     clock.kill()
     network.kill()
-    this.wires.mend(id, id)
+    this.wires.restore(id, id)
     const disk = this.#disks.get(id)!
     if (survives === undefined) disk.kill()
     else disk.crash(survives)
@@ -292,7 +292,7 @@ export class Cluster {
     const before = this.clock.monotonic()
     this.clock.fireNext()
     this.#eventsNow = this.clock.monotonic() > before ? 0 : this.#eventsNow + 1
-    if (this.#eventsNow > MOST_EVENTS_AT_ONCE)
+    if (this.#eventsNow > MAX_EVENTS_AT_ONCE)
       throw new Error('virtual time is not advancing: too many events at the same instant')
     await this.settle()
   }
@@ -309,7 +309,7 @@ export class Cluster {
   async settle(): Promise<void> {
     let idle = 0
     for (let turns = 0; idle < IDLE_MICROTASKS; turns++) {
-      if (turns >= MOST_TURNS)
+      if (turns >= MAX_TICKS)
         throw new Error('the cluster keeps scheduling ticks and never becomes idle')
       idle = this.clock.runTurn() ? 0 : idle + 1
       await Promise.resolve()

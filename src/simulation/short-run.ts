@@ -10,7 +10,7 @@ import { Cluster } from './cluster.ts'
 import { durationOf, Outages } from './faults/outages.ts'
 import { Preparation } from './preparation.ts'
 import { describeNodes } from './checks/replicas.ts'
-import type { Cast, Scene } from './scenes/scene.ts'
+import type { SceneWorkload, Scene } from './scenes/scene.ts'
 import { sceneOf } from './scenes/scenes.ts'
 import { shortSettingsOf } from './simulation-settings.ts'
 
@@ -21,12 +21,12 @@ export interface ShortOutcome {
 }
 
 const ROUNDS = 5
-const MOST_ACTS = 6
-const MOST_PAUSE_MS = 4000
+const MAX_ACTS = 6
+const MAX_PAUSE_MS = 4000
 /** The interval at which a wait condition is checked. */
 const POLL_MS = 200
 /** The time allowed for recovery after the last fault of a round. */
-const MOST_HEALING_MS = 120_000
+const MAX_RECOVERY_MS = 120_000
 const ADMINISTRATOR = 99
 
 export async function playShortRun(seed: number, scene = sceneOf(seed)): Promise<ShortOutcome> {
@@ -93,7 +93,7 @@ class ShortRun {
     for (const line of describeNodes(this.#cluster, this.#nodes)) this.#note(line)
   }
 
-  async #prepare(): Promise<Cast> {
+  async #prepare(): Promise<SceneWorkload> {
     const [cluster, nodes, seed] = [this.#cluster, this.#nodes, this.#seed]
     const until = (isTrue: () => boolean): Promise<void> =>
       this.#until(() => (isTrue() ? undefined : 'the cluster is not ready'), 0)
@@ -117,17 +117,17 @@ class ShortRun {
    * Runs one round of actions and faults. A fault often closely follows an action, before the other
    * clients have noticed the action.
    */
-  async #trouble(cast: Cast, random: Random): Promise<void> {
-    for (let left = 1 + below(random, MOST_ACTS); left > 0; left--) {
+  async #trouble(cast: SceneWorkload, random: Random): Promise<void> {
+    for (let left = 1 + below(random, MAX_ACTS); left > 0; left--) {
       cast.act()
-      await this.#pass(durationOf(random, MOST_PAUSE_MS))
+      await this.#pass(durationOf(random, MAX_PAUSE_MS))
       if (below(random, left === 1 ? 2 : 6) > 0) continue
       this.#fault(cast, random)
-      await this.#pass(durationOf(random, 3 * MOST_PAUSE_MS))
+      await this.#pass(durationOf(random, 3 * MAX_PAUSE_MS))
     }
   }
 
-  #fault(cast: Cast, random: Random): void {
+  #fault(cast: SceneWorkload, random: Random): void {
     const nodes = this.#nodes
     const any = nodes[below(random, nodes.length)]!
     const node = below(random, 4) === 0 ? any : (cast.needed() ?? any)
@@ -142,14 +142,14 @@ class ShortRun {
   /** Advances time until `missing` has returned undefined for `steadyMs`. */
   async #until(missing: () => string | undefined, steadyMs: number): Promise<void> {
     const { clock } = this.#cluster
-    const end = clock.monotonic() + MOST_HEALING_MS
+    const end = clock.monotonic() + MAX_RECOVERY_MS
     let wholeSince = Infinity
     while (clock.monotonic() - wholeSince < steadyMs) {
       await this.#pass(POLL_MS)
       const what = missing()
       wholeSince = what === undefined ? Math.min(wholeSince, clock.monotonic()) : Infinity
       if (what === undefined || clock.monotonic() < end) continue
-      throw new Error(`${what}, ${MOST_HEALING_MS / 1000} s after the last fault`)
+      throw new Error(`${what}, ${MAX_RECOVERY_MS / 1000} s after the last fault`)
     }
   }
 

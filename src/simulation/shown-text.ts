@@ -1,6 +1,6 @@
 // Formats record keys and values for display. Binary data is shown as its size in bytes.
 
-const MOST_TEXT = 200
+const MAX_TEXT_LENGTH = 200
 // Matches characters that indicate binary data: control characters other than tabs and line breaks,
 // and the replacement character for invalid UTF-8.
 const NO_TEXT = /[^\P{Cc}\t\n\r]|\uFFFD/u
@@ -14,7 +14,7 @@ export function textIn(bytes: Uint8Array): string | undefined {
   // Use TextDecoder, because Buffer decodes invalid UTF-8 differently in browsers and in Node.
   const text = new TextDecoder().decode(bytes)
   if (NO_TEXT.test(text)) return undefined
-  return text.length > MOST_TEXT ? `${text.slice(0, MOST_TEXT)}…` : text
+  return text.length > MAX_TEXT_LENGTH ? `${text.slice(0, MAX_TEXT_LENGTH)}…` : text
 }
 
 export function isNumber(text: string): boolean {

@@ -1,6 +1,6 @@
 // Creates the groups that consume the simulation's main topic, one for each group protocol.
 import { randomOf } from '../../base/random.ts'
-import type { GroupSurroundings } from './clients/crowd.ts'
+import type { GroupEnvironment } from './clients/member-pool.ts'
 import type { StoredRecord } from './checks/log-check.ts'
 import { SimulatedReaders } from './clients/readers.ts'
 import { SimulatedShareGroup } from './simulated-share-group.ts'
@@ -25,7 +25,7 @@ export interface SimulatedGroup {
   missing(partitions: readonly (readonly StoredRecord[])[]): string | undefined
 }
 
-export interface SimulatedGroupsOptions extends Omit<GroupSurroundings, 'random' | 'firstId'> {
+export interface SimulatedGroupsOptions extends Omit<GroupEnvironment, 'random' | 'firstId'> {
   readonly seed: number
   readonly topic: string
   readonly partitions: number
@@ -33,17 +33,17 @@ export interface SimulatedGroupsOptions extends Omit<GroupSurroundings, 'random'
 
 export function simulatedGroups(options: SimulatedGroupsOptions): readonly SimulatedGroup[] {
   const { seed } = options
-  const around = (group: string, firstId: number) => {
+  const environment = (group: string, firstId: number) => {
     return { ...options, group, firstId, random: randomOf(seed, group) }
   }
   const sessionTimeoutMs = SESSION_TIMEOUT_MS
   return [
-    new SimulatedReaders({ ...around('readers', 1000), protocol: 'classic' }),
+    new SimulatedReaders({ ...environment('readers', 1000), protocol: 'classic' }),
     new SimulatedReaders({
-      ...around('readers-of-the-consumer-protocol', 2000),
+      ...environment('readers-of-the-consumer-protocol', 2000),
       protocol: 'consumer',
     }),
-    new SimulatedShareGroup({ ...around(SHARE_GROUP, 3000), rules: shareRulesOf(seed) }),
-    new SimulatedStreamsGroup({ ...around('streams', 4000), sessionTimeoutMs }),
+    new SimulatedShareGroup({ ...environment(SHARE_GROUP, 3000), rules: shareRulesOf(seed) }),
+    new SimulatedStreamsGroup({ ...environment('streams', 4000), sessionTimeoutMs }),
   ]
 }

@@ -5,15 +5,15 @@ import { randomOf, shuffled } from '../../base/random.ts'
 import type { SimulatedClient } from './clients/client.ts'
 import type { Cluster } from './cluster.ts'
 import { VoterAdministrator } from './clients/voter-administrator.ts'
-import { VoterWatch } from './checks/voter-watch.ts'
+import { QuorumChecker } from './checks/quorum-checker.ts'
 import type { VotingNodes } from './voting-nodes.ts'
 
 /**
  * The time allowed for the remaining voters to notice that the others are gone and to commit that.
  */
-const MOST_DECIDING_MS = 30_000
+const MAX_COMMIT_MS = 30_000
 /** The time allowed for a leader without a majority to resign. */
-const MOST_LEADING_MS = 10_000
+const MAX_RESIGN_MS = 10_000
 
 export interface SimulatedQuorumOptions {
   readonly cluster: Cluster
@@ -25,7 +25,7 @@ export interface SimulatedQuorumOptions {
 
 export class SimulatedQuorum {
   readonly #options: SimulatedQuorumOptions
-  readonly #watch: VoterWatch
+  readonly #watch: QuorumChecker
   #administrator: VoterAdministrator | undefined
   /** A violation that was detected just before a node was killed. */
   #broken: unknown
@@ -33,11 +33,11 @@ export class SimulatedQuorum {
   constructor(options: SimulatedQuorumOptions) {
     const { cluster, nodes, voting } = options
     this.#options = options
-    this.#watch = new VoterWatch(cluster, nodes, voting)
+    this.#watch = new QuorumChecker(cluster, nodes, voting)
     voting.mayMove = (id) => this.#mayMiss(id)
     cluster.beforeKill = () => {
       try {
-        this.#watch.look()
+        this.#watch.check()
       } catch (error) {
         this.#broken ??= error
       }
@@ -71,9 +71,9 @@ export class SimulatedQuorum {
   }
 
   /** Checks the invariants and throws on a violation. Call it after each event. */
-  look(): void {
+  check(): void {
     if (this.#broken !== undefined) throw this.#broken
-    this.#watch.look()
+    this.#watch.check()
   }
 
   /**
@@ -91,7 +91,7 @@ export class SimulatedQuorum {
    * Kills nodes until a bare majority of the voters is left, and then one more. Checks that the
    * quorum commits in the first case and not in the second.
    */
-  async takeAway(until: (isTrue: () => boolean, mostMs: number) => Promise<void>): Promise<void> {
+  async takeAway(until: (isTrue: () => boolean, maxMs: number) => Promise<void>): Promise<void> {
     const { cluster, seed, nodes, note } = this.#options
     const voters = this.#watch.voters.map(({ voterId }) => voterId)
     const order = shuffled(randomOf(seed, 'taken away'), voters)
@@ -100,15 +100,15 @@ export class SimulatedQuorum {
     note(`only nodes ${staying.join(',')} of the voters ${voters.join(',')} keep running`)
     const before = this.#highWatermark(staying)
     for (const id of gone) cluster.killNow(id)
-    if (gone.length > 0) await until(() => this.#highWatermark(staying) > before, MOST_DECIDING_MS)
+    if (gone.length > 0) await until(() => this.#highWatermark(staying) > before, MAX_COMMIT_MS)
     const [last, ...few] = staying
     note(`node ${last} is killed too`)
     cluster.killNow(last!)
     const isLed = (): boolean => few.some((id) => cluster.node(id)!.parts!.quorum.raft.isLeader())
-    await until(() => !isLed(), MOST_LEADING_MS)
+    await until(() => !isLed(), MAX_RESIGN_MS)
     const end = this.#highWatermark(few)
     const { clock } = cluster
-    const later = clock.monotonic() + MOST_LEADING_MS
+    const later = clock.monotonic() + MAX_RESIGN_MS
     await until(() => clock.monotonic() >= later, Infinity)
     if (!isLed() && this.#highWatermark(few) === end) return
     throw new Error(

@@ -3,22 +3,22 @@
 import { below } from '../../base/random.ts'
 import { randomUuid } from '../../base/uuid.ts'
 import { type ClientProcess, startClient } from './clients/client-process.ts'
-import { Crowd, type GroupSurroundings } from './clients/crowd.ts'
+import { MemberPool, type GroupEnvironment } from './clients/member-pool.ts'
 import type { StoredRecord } from './checks/log-check.ts'
-import { ShareClerk } from './clients/share-clerk.ts'
+import { ShareStatePoller } from './clients/share-state-poller.ts'
 import { ShareConsumer } from './clients/share-consumer.ts'
 import { ShareLedger, type ShareRules } from './checks/share-ledger.ts'
 
-const MOST_WORK_MS = 6000
+const MAX_WORK_MS = 6000
 /**
  * Members that use the Java client's 30-second timeout wait long enough to see a leader give up on
  * a state write.
  */
 const TIMEOUTS_MS = [4000, 30_000, 30_000]
 /** The id offset of the client that polls the group's lag. */
-const CLERK = 900
+const POLLER_ID_OFFSET = 900
 
-export interface SimulatedShareGroupOptions extends GroupSurroundings {
+export interface SimulatedShareGroupOptions extends GroupEnvironment {
   readonly group: string
   readonly topic: string
   readonly rules: ShareRules
@@ -28,8 +28,8 @@ export class SimulatedShareGroup {
   readonly group: string
   readonly #options: SimulatedShareGroupOptions
   readonly #ledger: ShareLedger
-  readonly #crowd: Crowd<ShareConsumer>
-  readonly #clerk: ShareClerk
+  readonly #pool: MemberPool<ShareConsumer>
+  readonly #poller: ShareStatePoller
 
   constructor(options: SimulatedShareGroupOptions) {
     const { group, topic, cluster, nodes, random, rules, broken, firstId } = options
@@ -38,38 +38,38 @@ export class SimulatedShareGroup {
     const ledger = new ShareLedger({ cluster, topic, broken, ...rules })
     this.#ledger = ledger
     // Processing sometimes takes longer than a short record lock lasts.
-    const mostWorkMs = Math.min(1.2 * rules.lockMs, MOST_WORK_MS)
+    const maxWorkMs = Math.min(1.2 * rules.lockMs, MAX_WORK_MS)
     const join = (_name: string, { client }: ClientProcess): ShareConsumer => {
       const memberId = randomUuid(random)
       const timeoutMs = TIMEOUTS_MS[below(random, TIMEOUTS_MS.length)]!
       const member = { client, nodes, groupId: group, memberId, topic, random, ledger }
-      return new ShareConsumer({ ...member, mostWorkMs, timeoutMs })
+      return new ShareConsumer({ ...member, maxWorkMs, timeoutMs })
     }
-    this.#crowd = new Crowd({ ...options, kind: 'share consumer', join })
+    this.#pool = new MemberPool({ ...options, kind: 'share consumer', join })
     const name = `clerk of ${group}`
-    const { client } = startClient(cluster, { id: firstId + CLERK, name, nodes })
-    this.#clerk = new ShareClerk({ client, group, topic, ledger })
+    const { client } = startClient(cluster, { id: firstId + POLLER_ID_OFFSET, name, nodes })
+    this.#poller = new ShareStatePoller({ client, group, topic, ledger })
   }
 
   act(): void {
-    this.#crowd.act()
+    this.#pool.act()
   }
 
   hurry(): void {
-    for (const member of this.#crowd.members) member.hurry(true)
+    for (const member of this.#pool.members) member.hurry(true)
   }
 
   /** Makes the members accept all remaining records. */
   finish(): void {
-    this.#crowd.finish()
+    this.#pool.finish()
     this.hurry()
-    this.#clerk.isThorough = true
+    this.#poller.isThorough = true
   }
 
   /** Reverses `finish`, so that members use processing delays again and faults can resume. */
   linger(): void {
-    for (const member of this.#crowd.members) member.hurry(false)
-    this.#clerk.isThorough = false
+    for (const member of this.#pool.members) member.hurry(false)
+    this.#poller.isThorough = false
   }
 
   /**
@@ -77,7 +77,7 @@ export class SimulatedShareGroup {
    * none.
    */
   missing(partitions: readonly (readonly StoredRecord[])[]): string | undefined {
-    const { places } = this.#clerk
+    const { places } = this.#poller
     const open = partitions.findIndex((records, index) => {
       return this.#ledger.due(index, records).length > 0 && places.get(index)?.lag !== 0
     })

@@ -2,15 +2,15 @@
 // internal topics exactly once and assign its tasks. No task may run on two threads at once, and at
 // the end every task must be running.
 import { randomUuid } from '../../base/uuid.ts'
-import { Claims, coordinatorIn } from './checks/claims.ts'
+import { OwnershipTracker, coordinatorIn } from './checks/ownership-tracker.ts'
 import type { ClientProcess } from './clients/client-process.ts'
-import { Crowd, type GroupSurroundings } from './clients/crowd.ts'
+import { MemberPool, type GroupEnvironment } from './clients/member-pool.ts'
 import { StreamsMember, type Topology } from './clients/streams-member.ts'
 
 const REPARTITION = 'app-words-repartition'
 const CHANGELOG = 'app-counts-changelog'
 
-export interface SimulatedStreamsGroupOptions extends GroupSurroundings {
+export interface SimulatedStreamsGroupOptions extends GroupEnvironment {
   readonly group: string
   readonly topic: string
   /** The topic's partition count. */
@@ -21,9 +21,9 @@ export interface SimulatedStreamsGroupOptions extends GroupSurroundings {
 export class SimulatedStreamsGroup {
   readonly group: string
   readonly #options: SimulatedStreamsGroupOptions
-  readonly #crowd: Crowd<StreamsMember>
+  readonly #pool: MemberPool<StreamsMember>
   readonly #threads = new Map<string, StreamsMember>()
-  readonly #claims = new Claims((name) => this.#threads.get(name)?.ownsUntil ?? 0)
+  readonly #ownership = new OwnershipTracker((name) => this.#threads.get(name)?.ownsUntil ?? 0)
   /** The active tasks of each thread. */
   readonly #running = new Map<string, readonly string[]>()
   /** The ids of the internal topics, by name. */
@@ -33,15 +33,15 @@ export class SimulatedStreamsGroup {
     this.group = options.group
     this.#options = options
     const join = (name: string, process: ClientProcess): StreamsMember => this.#join(name, process)
-    this.#crowd = new Crowd({ ...options, kind: 'stream thread', join })
+    this.#pool = new MemberPool({ ...options, kind: 'stream thread', join })
   }
 
   act(): void {
-    this.#crowd.act()
+    this.#pool.act()
   }
 
   finish(): void {
-    this.#crowd.finish()
+    this.#pool.finish()
   }
 
   /**
@@ -54,7 +54,7 @@ export class SimulatedStreamsGroup {
       const count = cluster.metadata?.topicsByName.get(name)?.partitions.length ?? 0
       if (count !== partitions) return `${name} has ${count} partitions, expected ${partitions}`
     }
-    const present = new Set(this.#crowd.members)
+    const present = new Set(this.#pool.members)
     const running = [...this.#threads].flatMap(([name, thread]) =>
       present.has(thread) ? (this.#running.get(name) ?? []) : [],
     )
@@ -76,8 +76,8 @@ export class SimulatedStreamsGroup {
       coordinator: () => coordinatorIn(cluster, group),
       changed: (active) => {
         this.#running.set(name, active)
-        const complaint = this.#claims.change(name, active, cluster.clock.monotonic())
-        if (complaint !== undefined) broken(complaint)
+        const violation = this.#ownership.change(name, active, cluster.clock.monotonic())
+        if (violation !== undefined) broken(violation)
         this.#lookAtTopics()
       },
     })

@@ -6,7 +6,7 @@ import { below, randomOf } from '../../base/random.ts'
 import { ElectLeaders } from '../../protocol/api/43-elect-leaders.ts'
 import { TRANSACTION_VERSION } from '../broker/controller/features.ts'
 import { SimulatedAdministrator } from './clients/administrator.ts'
-import { Checker } from './checks/checker.ts'
+import { SafetyChecker } from './checks/safety-checker.ts'
 import { SimulatedClient } from './clients/client.ts'
 import { Cluster } from './cluster.ts'
 import { SimulatedCommitter } from './clients/committer.ts'
@@ -21,8 +21,8 @@ import {
 } from './checks/log-check.ts'
 import { Preparation } from './preparation.ts'
 import { SimulatedProducer } from './clients/producer.ts'
-import { Progress } from './checks/progress.ts'
-import { areInStep, describeNodes, logOf } from './checks/replicas.ts'
+import { LivenessChecker } from './checks/liveness-checker.ts'
+import { areReplicasInSync, describeNodes, logOf } from './checks/replicas.ts'
 import { SHARE_GROUP, type SimulatedGroup, simulatedGroups } from './simulated-groups.ts'
 import { SimulatedQuorum } from './simulated-quorum.ts'
 import { settingsOf, shareGroupSettings } from './simulation-settings.ts'
@@ -53,7 +53,7 @@ export interface SimulationOptions {
   readonly played?: (cluster: Cluster) => Promise<void> | void
 }
 
-export interface Outcome {
+export interface SimulationResult {
   /** The violated guarantee or other error, or undefined if the run passed. */
   readonly failure: Error | undefined
   readonly records: number
@@ -69,9 +69,9 @@ const POLL_MS = 50
  * The time allowed after the last fault for all sent records to be stored and all replicas to be in
  * sync.
  */
-const MOST_HEALING_MS = 90_000
+const MAX_RECOVERY_MS = 90_000
 
-export async function simulate(options: SimulationOptions): Promise<Outcome> {
+export async function simulate(options: SimulationOptions): Promise<SimulationResult> {
   const run = new Simulation(options)
   try {
     await run.play()
@@ -90,8 +90,8 @@ class Simulation {
   readonly #played: SimulationOptions['played']
   readonly #nodes: readonly number[]
   readonly #cluster: Cluster
-  readonly #checker: Checker
-  readonly #progress: Progress
+  readonly #checker: SafetyChecker
+  readonly #progress: LivenessChecker
   readonly #quorum: SimulatedQuorum | undefined
   #broken: Error | undefined
   #lookAt = 0
@@ -127,8 +127,8 @@ class Simulation {
       const random = randomOf(seed, `lost from ${from} to ${to} before ${now}`)
       return below(random, 2) === 0 ? 0 : below(random, outageMs)
     }
-    this.#progress = new Progress(this.#cluster, this.#nodes)
-    this.#checker = new Checker(this.#cluster, this.#nodes, (line) => this.#note(line))
+    this.#progress = new LivenessChecker(this.#cluster, this.#nodes)
+    this.#checker = new SafetyChecker(this.#cluster, this.#nodes, (line) => this.#note(line))
   }
 
   async play(): Promise<void> {
@@ -150,18 +150,18 @@ class Simulation {
     const administrator = moves ? this.#administrator(faults) : undefined
     const mover = this.#mover()
     const end = clock.monotonic() + minutes * 60_000
-    const mostPauseMs = 100 + below(randomOf(seed, 'pace'), 700)
+    const maxPauseMs = 100 + below(randomOf(seed, 'pace'), 700)
     for (const producer of producers) {
-      this.#repeat(`producer ${producer.id}`, { mostPauseMs: 2 * mostPauseMs, end }, () => {
+      this.#repeat(`producer ${producer.id}`, { maxPauseMs: 2 * maxPauseMs, end }, () => {
         if (producer.open < 50) producer.produce()
       })
     }
-    this.#repeat('transactor', { mostPauseMs: 10 * mostPauseMs, end }, () => transactor.act())
+    this.#repeat('transactor', { maxPauseMs: 10 * maxPauseMs, end }, () => transactor.act())
     for (const group of groups) {
-      this.#repeat(group.group, { mostPauseMs: 20 * mostPauseMs, end }, () => group.act())
+      this.#repeat(group.group, { maxPauseMs: 20 * maxPauseMs, end }, () => group.act())
     }
     for (const committer of committers) {
-      const pace = { mostPauseMs: 10 * mostPauseMs, end }
+      const pace = { maxPauseMs: 10 * maxPauseMs, end }
       this.#repeat(committer.group, pace, () => committer.commit())
     }
     await this.#until(() => clock.monotonic() >= end, Infinity)
@@ -185,19 +185,19 @@ class Simulation {
       owners.every(({ isDone }) => isDone) &&
       transactor.isDone &&
       this.#quorum?.isDone !== false &&
-      areInStep(this.#cluster)
-    await this.#until(isWhole, MOST_HEALING_MS)
+      areReplicasInSync(this.#cluster)
+    await this.#until(isWhole, MAX_RECOVERY_MS)
     // Read the offsets only now. As in Apache Kafka, a former coordinator that does not know it was
     // replaced could have responded earlier.
     for (const committer of committers) committer.finish()
     const isRead = (): boolean => committers.every(({ found }) => found !== undefined)
-    await this.#until(() => isRead() && isWhole(), MOST_HEALING_MS)
+    await this.#until(() => isRead() && isWhole(), MAX_RECOVERY_MS)
     this.#waitsFor = () => mover?.unsettled ?? ''
-    if (mover) await this.#until(() => mover.unsettled === undefined, MOST_HEALING_MS)
+    if (mover) await this.#until(() => mover.unsettled === undefined, MAX_RECOVERY_MS)
     const stored = this.#checkEnd(producers, committers, transactor)
     await this.#readAll(groups, stored)
     for (const owner of owners) this.#checkOwned(owner)
-    await this.#quorum?.takeAway((isTrue, mostMs) => this.#until(isTrue, mostMs))
+    await this.#quorum?.takeAway((isTrue, maxMs) => this.#until(isTrue, maxMs))
   }
 
   async #readAll(
@@ -207,7 +207,7 @@ class Simulation {
     for (const group of groups) {
       group.finish()
       this.#waitsFor = () => `group ${group.group}: ${group.missing(stored)}`
-      await this.#until(() => group.missing(stored) === undefined, MOST_HEALING_MS)
+      await this.#until(() => group.missing(stored) === undefined, MAX_RECOVERY_MS)
     }
   }
 
@@ -218,8 +218,8 @@ class Simulation {
     transactor: SimulatedTransactor,
   ): StoredRecord[][] {
     for (const committer of committers) {
-      const complaint = committer.complaint()
-      if (complaint !== undefined) throw new Error(complaint)
+      const violation = committer.complaint()
+      if (violation !== undefined) throw new Error(violation)
     }
     const stored = Array.from({ length: PARTITIONS }, (_, index) => {
       const name = `${TOPIC}-${index}`
@@ -299,13 +299,13 @@ class Simulation {
   /** Calls `act` repeatedly until `end`, at random intervals from the actor's own generator. */
   #repeat(
     actor: string,
-    { mostPauseMs, end }: { readonly mostPauseMs: number; readonly end: number },
+    { maxPauseMs, end }: { readonly maxPauseMs: number; readonly end: number },
     act: () => void,
   ): void {
     const { clock } = this.#cluster
     const random = randomOf(this.#options.seed, `pauses of ${actor}`)
     const next = (): void => {
-      clock.at(clock.monotonic() + below(random, mostPauseMs), () => {
+      clock.at(clock.monotonic() + below(random, maxPauseMs), () => {
         if (clock.monotonic() >= end) return
         act()
         next()
@@ -393,14 +393,14 @@ class Simulation {
   }
 
   /** Advances time until `isTrue` returns true. Throws on timeout. */
-  async #until(isTrue: () => boolean, mostMs = 60_000): Promise<void> {
+  async #until(isTrue: () => boolean, maxMs = 60_000): Promise<void> {
     const { clock } = this.#cluster
-    const end = clock.monotonic() + mostMs
+    const end = clock.monotonic() + maxMs
     for (;;) {
       await this.#playTo(clock.monotonic() + POLL_MS)
       if (isTrue()) return
       if (clock.monotonic() < end) continue
-      throw new Error(`the cluster did not recover within ${mostMs / 1000} s`)
+      throw new Error(`the cluster did not recover within ${maxMs / 1000} s`)
     }
   }
 
@@ -410,11 +410,11 @@ class Simulation {
     await this.#cluster.settle()
     while ((clock.nextAlarm() ?? Infinity) <= time) {
       await this.#cluster.step()
-      this.#quorum?.look()
+      this.#quorum?.check()
       if (clock.monotonic() >= this.#lookAt) {
         this.#lookAt = clock.monotonic() + this.#options.lookMs
-        this.#checker.look()
-        this.#progress.look()
+        this.#checker.check()
+        this.#progress.check()
       }
       if (this.#broken !== undefined) throw this.#broken
       if (this.#played !== undefined) {

@@ -9,12 +9,12 @@ import type { Address, Listening, Network, Socket, SocketEvents } from '../net/n
 import type { Part } from '../../protocol/wire/part.ts'
 
 /** The id of a node or a client. */
-type End = number
+type HostId = number
 
 /** A chunk of bytes in transit between two hosts. */
-export interface Parcel {
-  readonly from: End
-  readonly to: End
+export interface Packet {
+  readonly from: HostId
+  readonly to: HostId
   /** The connecting side's port, which identifies the connection. */
   readonly connection: number
   /** The listening side's port. */
@@ -27,30 +27,30 @@ export interface Parcel {
 }
 
 /** An observer that is notified when delayed bytes are sent, arrive or are lost. */
-export interface WireWatch {
-  left(parcel: Parcel): void
-  arrived(parcel: Parcel): void
+export interface NetworkObserver {
+  left(parcel: Packet): void
+  arrived(parcel: Packet): void
   /** Called if the connection closed before the bytes arrived. */
-  lost(parcel: Parcel): void
+  lost(parcel: Packet): void
 }
 
-export class Wires {
+export class SimulatedNetwork {
   readonly clock: Clock
-  watch: WireWatch | undefined
+  watch: NetworkObserver | undefined
   readonly shared: Network
   /** Returns the latency from one host to another, in milliseconds. */
-  delayMs: (from: End, to: End) => number = () => 0
+  delayMs: (from: HostId, to: HostId) => number = () => 0
   /** Returns how long after the end of an outage the lost bytes are retransmitted. */
-  resentAfterMs: (from: End, to: End, outageMs: number) => number = () => 0
+  resentAfterMs: (from: HostId, to: HostId, outageMs: number) => number = () => 0
   /** Maps each listening or connecting port to its host. */
-  readonly owners = new Map<number, End>()
+  readonly owners = new Map<number, HostId>()
   /** All ports that have been used for listening. */
   readonly listening = new Set<number>()
   /** The time at which each currently cut link was cut. */
   readonly #cut = new Map<string, number>()
-  readonly #mended = new Map<string, { readonly at: number; readonly outageMs: number }>()
+  readonly #restored = new Map<string, { readonly at: number; readonly outageMs: number }>()
   readonly #waiting = new Map<string, (() => void)[]>()
-  readonly #breaks = new Map<Parcel, () => void>()
+  readonly #breaks = new Map<Packet, () => void>()
 
   constructor(clock: Clock) {
     this.clock = clock
@@ -61,24 +61,24 @@ export class Wires {
    * Blocks traffic from `from` to `to` until the link is restored. Cutting a host off from itself
    * marks it as paused, so that it accepts no connections.
    */
-  cut(from: End, to: End): void {
+  cut(from: HostId, to: HostId): void {
     const link = `${from}>${to}`
     if (!this.#cut.has(link)) this.#cut.set(link, this.clock.monotonic())
   }
 
-  mend(from: End, to: End): void {
+  restore(from: HostId, to: HostId): void {
     const link = `${from}>${to}`
     const cutAt = this.#cut.get(link)
     if (cutAt === undefined) return
     this.#cut.delete(link)
     const at = this.clock.monotonic()
-    this.#mended.set(link, { at, outageMs: at - cutAt })
+    this.#restored.set(link, { at, outageMs: at - cutAt })
     const waiting = this.#waiting.get(link) ?? []
     this.#waiting.delete(link)
     for (const run of waiting) run()
   }
 
-  isCut(from: End, to: End): boolean {
+  isCut(from: HostId, to: HostId): boolean {
     return this.#cut.size > 0 && this.#cut.has(`${from}>${to}`)
   }
 
@@ -86,34 +86,34 @@ export class Wires {
    * Simulates the permanent loss of these bytes by breaking their connection, as TCP does when it
    * gives up retransmitting.
    */
-  lose(parcel: Parcel): void {
+  lose(parcel: Packet): void {
     this.#breaks.get(parcel)?.()
   }
 
   /** Registers bytes in transit, so that `lose` can drop them until `settled` is called. */
-  track(parcel: Parcel, breakConnection: () => void): void {
+  track(parcel: Packet, breakConnection: () => void): void {
     this.#breaks.set(parcel, breakConnection)
     this.watch?.left(parcel)
   }
 
-  settled(parcel: Parcel, outcome: 'arrived' | 'lost'): void {
+  settled(parcel: Packet, outcome: 'arrived' | 'lost'): void {
     if (this.#breaks.delete(parcel)) this.watch?.[outcome](parcel)
   }
 
   /** Returns the time since which the link has been up, or Infinity while it is cut. */
-  wholeSince(from: End, to: End): number {
+  wholeSince(from: HostId, to: HostId): number {
     const link = `${from}>${to}`
-    return this.#cut.has(link) ? Infinity : (this.#mended.get(link)?.at ?? 0)
+    return this.#cut.has(link) ? Infinity : (this.#restored.get(link)?.at ?? 0)
   }
 
   /** Returns when the bytes that were lost in the link's last outage arrive. */
-  resentAt(from: End, to: End): number {
-    const outage = this.#mended.get(`${from}>${to}`)
+  resentAt(from: HostId, to: HostId): number {
+    const outage = this.#restored.get(`${from}>${to}`)
     return outage === undefined ? 0 : outage.at + this.resentAfterMs(from, to, outage.outageMs)
   }
 
   /** Runs `run` as soon as the link is up. */
-  whenWhole(from: End, to: End, run: () => void): void {
+  whenWhole(from: HostId, to: HostId, run: () => void): void {
     const link = `${from}>${to}`
     if (!this.#cut.has(link)) return run()
     const waiting = this.#waiting.get(link) ?? []
@@ -124,15 +124,15 @@ export class Wires {
 
 /** The network as seen by one simulated process. */
 export class NodeNetwork implements Network {
-  readonly #wires: Wires
-  readonly #own: End
+  readonly #wires: SimulatedNetwork
+  readonly #own: HostId
   readonly #clock: Clock
   readonly #sockets = new Set<NodeSocket>()
   readonly #listeners: Listening[] = []
   #isKilled = false
 
   /** `clock` must not fire timers while the process is paused. */
-  constructor(wires: Wires, own: End, clock: Clock) {
+  constructor(wires: SimulatedNetwork, own: HostId, clock: Clock) {
     this.#wires = wires
     this.#own = own
     this.#clock = clock
@@ -201,15 +201,15 @@ export class NodeNetwork implements Network {
 class NodeSocket implements Socket, SocketEvents {
   gone: () => void = () => undefined
   readonly #clock: Clock
-  readonly #wires: Wires
-  readonly #own: End
+  readonly #wires: SimulatedNetwork
+  readonly #own: HostId
   #socket: Socket | undefined
   #events: SocketEvents | undefined
   /** Events from the other side that have not been delivered yet. */
   readonly #late: {
     readonly at: number
     readonly tell: () => void
-    readonly parcel?: Parcel | undefined
+    readonly parcel?: Packet | undefined
   }[] = []
   #isWaiting = false
   #isPaused = false
@@ -217,7 +217,7 @@ class NodeSocket implements Socket, SocketEvents {
   /** Delivers the pending close event after the connection has ended. */
   #close: (() => void) | undefined
 
-  constructor(clock: Clock, wires: Wires, own: End) {
+  constructor(clock: Clock, wires: SimulatedNetwork, own: HostId) {
     this.#clock = clock
     this.#wires = wires
     this.#own = own
@@ -257,7 +257,7 @@ class NodeSocket implements Socket, SocketEvents {
   resume(): void {
     this.#isPaused = false
     this.#socket!.resume()
-    this.#tellLate()
+    this.#deliverPending()
   }
 
   end(): void {
@@ -276,11 +276,11 @@ class NodeSocket implements Socket, SocketEvents {
     const delay = this.#delay()
     if (delay === 0 && this.#late.length === 0) return this.#events!.bytes(chunk)
     const copy = Buffer.from(chunk)
-    this.#tell(delay, () => this.#events!.bytes(copy), this.#parcel(delay, copy))
+    this.#deliver(delay, () => this.#events!.bytes(copy), this.#parcel(delay, copy))
   }
 
   /** Starts tracking bytes in transit. Returns undefined if no observer is set. */
-  #parcel(delay: number, bytes: Buffer): Parcel | undefined {
+  #parcel(delay: number, bytes: Buffer): Packet | undefined {
     const wires = this.#wires
     if (wires.watch === undefined) return undefined
     const { local, remote } = this.#socket!
@@ -306,7 +306,7 @@ class NodeSocket implements Socket, SocketEvents {
   }
 
   ended(): void {
-    this.#tell(this.#delay(), () => {
+    this.#deliver(this.#delay(), () => {
       const events = this.#events!
       if (events.ended === undefined) this.#socket!.end()
       else events.ended()
@@ -327,10 +327,10 @@ class NodeSocket implements Socket, SocketEvents {
     // with its delay.
     if (error === null) return close()
     this.#close = close
-    this.#tell(this.#delay(), close)
+    this.#deliver(this.#delay(), close)
   }
 
-  #other(): End {
+  #other(): HostId {
     return this.#wires.owners.get(this.#socket!.remote.port) ?? -1
   }
 
@@ -342,13 +342,13 @@ class NodeSocket implements Socket, SocketEvents {
     return this.#wires.delayMs(other, own)
   }
 
-  #tell(delay: number, tell: () => void, parcel?: Parcel): void {
+  #deliver(delay: number, tell: () => void, parcel?: Packet): void {
     if (delay === 0 && this.#late.length === 0) return tell()
     this.#late.push({ at: this.#clock.monotonic() + Math.max(0, delay), tell, parcel })
-    this.#tellLate()
+    this.#deliverPending()
   }
 
-  #tellLate(): void {
+  #deliverPending(): void {
     if (this.#isWaiting) return
     const next = this.#late[0]
     if (next === undefined || this.#isPaused || this.#isClosed) return
@@ -367,7 +367,7 @@ class NodeSocket implements Socket, SocketEvents {
           if (next.parcel !== undefined) this.#wires.settled(next.parcel, 'arrived')
           next.tell()
         }
-        this.#tellLate()
+        this.#deliverPending()
       })
     })
   }

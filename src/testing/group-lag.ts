@@ -7,7 +7,7 @@ import type { Client, TopicMetadata } from '../client/client.ts'
 import { consume, EARLIEST, LATEST, listOffsets } from '../client/consume.ts'
 import { type DescribedGroup, describeGroup, describeGroups } from '../client/describe-groups.ts'
 import { committedOffsets } from '../client/group-offsets.ts'
-import { sharePlaces } from '../client/share-offsets.ts'
+import { listShareGroupOffsets } from '../client/share-offsets.ts'
 import { countReadable, type UnreadRange } from '../addons/console/readable-records.ts'
 import type { GroupMembers } from './group-members.ts'
 import { readerKey, type ConsumerPositions } from './consumer-positions.ts'
@@ -228,7 +228,7 @@ async function progressOfShareGroup(
   const seen = source.seen.shares
   const { groupId, members } = found
   const coordinator = await coordinatorOf(client, groupId)
-  const written = (await sharePlaces(client, [groupId], coordinator)).get(groupId)
+  const written = (await listShareGroupOffsets(client, [groupId], coordinator)).get(groupId)
   const assigned = assignedTo(found)
   const topics = new Set([...(written?.keys() ?? []), ...assigned.map(({ topic }) => topic)])
   const ids = new Map<string, Uuid>()

@@ -7,7 +7,7 @@ import {
   createTopics,
   deleteGroup,
   deleteTopics,
-  growTopics,
+  increasePartitions,
   listGroups,
 } from '../../src/client/admin.ts'
 import { type Client, connectClient } from '../../src/client/client.ts'
@@ -55,8 +55,8 @@ test('topic operations return a separate result for each topic', async () => {
     { name: 'new', errorCode: errors.NONE, numPartitions: 2 },
     { name: 't', errorCode: errors.TOPIC_ALREADY_EXISTS },
   ])
-  expect(await codes(growTopics(client, ['new'], 1))).toEqual([errors.INVALID_PARTITIONS])
-  expect(await codes(growTopics(client, ['new'], 3))).toEqual([errors.NONE])
+  expect(await codes(increasePartitions(client, ['new'], 1))).toEqual([errors.INVALID_PARTITIONS])
+  expect(await codes(increasePartitions(client, ['new'], 3))).toEqual([errors.NONE])
   expect(await codes(deleteTopics(client, ['new']))).toEqual([errors.NONE])
   expect(await codes(deleteTopics(client, ['new']))).toEqual([errors.UNKNOWN_TOPIC_OR_PARTITION])
 })

@@ -120,6 +120,6 @@ test("a member reads an assigned topic that was missing from its broker's metada
   await send('a')
   reader.subscribe(['t'])
   await pass(reader.poll({ timeoutMs: 2000 }))
-  wires.mend(1, 2)
+  wires.restore(1, 2)
   expect(await poll(reader)).toBe('a')
 })

@@ -7,7 +7,7 @@ import {
   committedOffsets,
   Consumer,
   describeGroup,
-  isPassing,
+  isRetriableError,
   produce,
 } from '../../src/client/index.ts'
 import { clientPort } from '../../src/simulation/cluster.ts'
@@ -242,9 +242,12 @@ test('a request on a lost connection is retriable, but not after the client is c
   const link = await pass(client.link())
   link.peer.close()
   const lost = await ask()
-  expect([lost, isPassing(lost)]).toMatchObject([{ name: 'PeerError', code: 'CLOSED' }, true])
+  expect([lost, isRetriableError(lost)]).toMatchObject([
+    { name: 'PeerError', code: 'CLOSED' },
+    true,
+  ])
   await pass(client.close())
-  expect(isPassing(await ask())).toBe(false)
+  expect(isRetriableError(await ask())).toBe(false)
 })
 
 test('a leaderless partition does not block the others, and is read once it has a leader', async () => {

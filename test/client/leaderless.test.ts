@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { Codecs } from '../../protocol/records/index.ts'
 import { connectClient, Producer } from '../../src/client/index.ts'
-import { Follower } from '../../src/client/follower.ts'
+import { TopicFollower } from '../../src/client/topic-follower.ts'
 import { FakeCluster } from './fake-cluster.ts'
 
 async function start() {
@@ -50,7 +50,7 @@ test("records without a key avoid the leaderless partition, as in Java's produce
 test('Follower reads the other partitions, and resumes this one when its leader returns', async () => {
   const { cluster, partitions, client, send, within } = await start()
   const taken = []
-  const follower = new Follower({
+  const follower = new TopicFollower({
     client: client.fork(),
     asking: client,
     codecs: new Codecs(),

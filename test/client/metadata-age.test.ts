@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { growTopics } from '../../src/client/admin.ts'
+import { increasePartitions } from '../../src/client/admin.ts'
 import { Producer } from '../../src/client/index.ts'
 import { BrokerHarness } from '../support/broker-harness.ts'
 import { clientOf, passing } from '../support/broker-client.ts'
@@ -15,7 +15,7 @@ test('by default, keys reach the new partitions of a topic within a minute', asy
   const partitionsUsed = async () =>
     new Set(await passing(bench, Promise.all(Array.from({ length: 60 }, (_, i) => send(i))))).size
   expect(await partitionsUsed()).toBe(1)
-  await passing(bench, growTopics(await clientOf(bench), ['t'], 6))
+  await passing(bench, increasePartitions(await clientOf(bench), ['t'], 6))
   bench.advance(60_000)
   expect(await partitionsUsed()).toBe(6)
 })

@@ -3,7 +3,7 @@
 import { afterEach, expect, test, vi } from 'vitest'
 import { errors } from '../../protocol/errors.ts'
 import { Codecs } from '../../protocol/records/index.ts'
-import { type Client, consume, Follower, Link } from '../../src/client/index.ts'
+import { type Client, consume, TopicFollower, Link } from '../../src/client/index.ts'
 import { clientPort } from '../../src/simulation/cluster.ts'
 import { moveLeader } from '../../src/testing/move-leader.ts'
 import { startHarness } from './cluster-harness.ts'
@@ -16,7 +16,7 @@ const READERS = {
   },
   async Follower(client: Client, take) {
     const options = { client, asking: client.fork(), codecs, gone: () => undefined }
-    new Follower({ ...options, take: (_from, records) => take(records) }).add('t', new Map())
+    new TopicFollower({ ...options, take: (_from, records) => take(records) }).add('t', new Map())
   },
 }
 

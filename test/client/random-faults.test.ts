@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { test } from 'vitest'
 import { below, randomOf } from '../../base/random.ts'
 import { Codecs } from '../../protocol/records/index.ts'
-import { growTopics } from '../../src/client/admin.ts'
+import { increasePartitions } from '../../src/client/admin.ts'
 import { Consumer, Producer } from '../../src/client/index.ts'
 import { moveLeader } from '../../src/testing/move-leader.ts'
 import { recordsOf } from '../support/broker-client.ts'
@@ -67,7 +67,7 @@ async function start(seed: number) {
     },
     async grow(topic) {
       const count = (await describe(topic)).partitions.length + 1 + below(random, 2)
-      await pass(growTopics(admin, [topic], count))
+      await pass(increasePartitions(admin, [topic], count))
     },
     async moveLeader(topic) {
       const { partitions } = await describe(topic)

@@ -1,8 +1,8 @@
 // Consumer, consume() and Follower against topics that are recreated and leaders that change.
 import { expect, test } from 'vitest'
 import { Codecs } from '../../protocol/records/index.ts'
-import { growTopics } from '../../src/client/admin.ts'
-import { Client, consume, Consumer, Follower, produce } from '../../src/client/index.ts'
+import { increasePartitions } from '../../src/client/admin.ts'
+import { Client, consume, Consumer, TopicFollower, produce } from '../../src/client/index.ts'
 import type { ConsumedRecord, ConsumeOptions } from '../../src/client/index.ts'
 import { moveLeader } from '../../src/testing/move-leader.ts'
 import { startHarness } from './cluster-harness.ts'
@@ -26,7 +26,7 @@ function follow(client: Client, options: Partial<ConsumeOptions> = {}) {
 
 function newFollower(client: Client) {
   const seen = { values: [] as string[], gone: [] as string[], troubles: [] as string[] }
-  const follower = new Follower({
+  const follower = new TopicFollower({
     client: client.fork(),
     asking: client,
     codecs,
@@ -127,7 +127,7 @@ test('consume follows a recreated topic from its start, and partitions that are 
   await create('t', 1)
   await write('t', '123')
   expect(await next()).toBe('123')
-  await pass(growTopics(admin, ['t'], 2))
+  await pass(increasePartitions(admin, ['t'], 2))
   await write('t', 'z', 1)
   await cluster.pass(60_000)
   expect(await next()).toBe('z')
@@ -205,7 +205,10 @@ test('Follower keeps the order when a leader changes while records are being tak
     if (release === undefined) await new Promise<void>((resolve) => (release = resolve))
     for (const { value } of records) values.push(`${value}`)
   }
-  new Follower({ client, asking: admin, codecs, take, gone: () => undefined }).add('t', new Map())
+  new TopicFollower({ client, asking: admin, codecs, take, gone: () => undefined }).add(
+    't',
+    new Map(),
+  )
   await cluster.until(() => release !== undefined)
   await pass(moveLeader(admin, { topic: 't', partition: 0, to: 2 }))
   await write('t', 'b')

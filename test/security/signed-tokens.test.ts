@@ -5,7 +5,7 @@ import { setImmediate } from 'node:timers/promises'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { seededRandom } from '../../base/random.ts'
 import { VirtualClock } from '../../base/virtual-clock.ts'
-import { connectClient, isPassing } from '../../src/client/index.ts'
+import { connectClient, isRetriableError } from '../../src/client/index.ts'
 import { clientSecurity } from '../../src/security/client-security.ts'
 import { Jwks } from '../../src/security/jwks.ts'
 import { securedNetwork } from '../../src/security/secured-network.ts'
@@ -185,7 +185,7 @@ test('uses a token until it expires while the token endpoint is failing', async 
   expect(error.message).toContain(
     'the token endpoint at http://localhost:8443 responded with HTTP status 503',
   )
-  expect(isPassing(error)).toBe(true)
+  expect(isRetriableError(error)).toBe(true)
   server.answer = answer
   await (await settled(way.connect())).close()
 })
@@ -221,7 +221,7 @@ test('closes the connection if no new token is available, and the next one authe
   const { answer } = server
   server.answer = () => [503, 'later']
   bench.advance(101_000)
-  expect(isPassing(await settled(client.metadata([])).catch((error) => error))).toBe(true)
+  expect(isRetriableError(await settled(client.metadata([])).catch((error) => error))).toBe(true)
   server.answer = answer
   expect((await settled(client.metadata([]))).brokers).toHaveLength(1)
   await client.close()
@@ -240,7 +240,7 @@ test.each([
     const error = await settled((await wayWith({})).connect()).catch((failure) => failure)
     expect(error.code).toBe('LOGIN_REFUSED')
     expect(error.message.endsWith(words)).toBe(true)
-    expect(isPassing(error)).toBe(false)
+    expect(isRetriableError(error)).toBe(false)
   },
 )
 

@@ -1,13 +1,13 @@
 // Tests that the simulated network behaves like operating system sockets.
 import { expect, test } from 'vitest'
 import { VirtualClock } from '../../base/virtual-clock.ts'
-import { NodeNetwork, Wires } from '../../src/simulation/wires.ts'
+import { NodeNetwork, SimulatedNetwork } from '../../src/simulation/wires.ts'
 
 const [CLIENT, SERVER, PORT] = [100, 1, 9001]
 
 test('a destroyed socket closes even while the close from its peer is still in transit', async () => {
   const clock = new VirtualClock()
-  const wires = new Wires(clock)
+  const wires = new SimulatedNetwork(clock)
   const told: string[] = []
   const events = (who) => ({
     bytes: () => told.push(`${who} hears something`),

@@ -7,7 +7,7 @@ import { errors } from '../../protocol/errors.ts'
 import type { Client } from '../../src/client/client.ts'
 import { KafkaError } from '../../src/client/errors.ts'
 import { coordinatorOf } from '../../src/client/admin.ts'
-import { isForgotten, JOINING, LEAVING } from '../../src/client/member-epochs.ts'
+import { isMembershipLost, JOINING, LEAVING } from '../../src/client/member-epochs.ts'
 import { ACKNOWLEDGE } from '../../src/broker/share/share-partition.ts'
 import { recordsIn } from './batches.ts'
 
@@ -73,7 +73,7 @@ export class ShareWorker {
     const to = await coordinatorOf(this.#client, this.#member.groupId)
     const reply = await this.#client.send(ShareGroupHeartbeat, draft, { to })
     const { errorCode, errorMessage, assignment } = reply
-    if (isForgotten(errorCode)) {
+    if (isMembershipLost(errorCode)) {
       this.#epoch = JOINING
       this.#assign([])
     } else if (errorCode === errors.NONE) {

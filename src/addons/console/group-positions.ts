@@ -2,7 +2,7 @@
 // start offset for a share group, whose members acknowledge records in any order.
 import { OffsetFetch } from '../../../protocol/api/09-offset-fetch.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { type Client, type GroupType, sharePlaces } from '../../client/index.ts'
+import { type Client, type GroupType, listShareGroupOffsets } from '../../client/index.ts'
 
 export interface GroupPosition {
   readonly offset: number
@@ -48,7 +48,7 @@ async function starts(
   groups: readonly string[],
   to: number,
 ): Promise<[string, GroupPositions][]> {
-  const found = await sharePlaces(client, groups, to)
+  const found = await listShareGroupOffsets(client, groups, to)
   return Array.from(found, ([group, topics]) => [
     group,
     new Map(

@@ -4,7 +4,7 @@
 import { errors } from '../../../protocol/errors.ts'
 import { BatchView, nextBatch } from '../../../protocol/records/index.ts'
 import {
-  abortedAmong,
+  createAbortedFilter,
   type Client,
   EARLIEST,
   type FetchedBatches,
@@ -160,7 +160,14 @@ function advance(scan: PartitionScan, answer: FetchedBatches): BatchChunk | unde
   if (isOver || next >= to) finish(scan, step)
   if (end === 0) return undefined
   const whole = bytes.subarray(0, end)
-  return { partition, bytes: whole, from, to, isUndecided, isAborted: abortedAmong(whole, aborted) }
+  return {
+    partition,
+    bytes: whole,
+    from,
+    to,
+    isUndecided,
+    isAborted: createAbortedFilter(whole, aborted),
+  }
 }
 
 function finish(scan: PartitionScan, { from, to, bytes }: Step): void {

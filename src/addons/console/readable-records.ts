@@ -3,7 +3,7 @@
 // transaction markers, aborted records and the gaps that compaction leaves.
 import { errors } from '../../../protocol/errors.ts'
 import { BatchView, type Codecs, nextBatch } from '../../../protocol/records/index.ts'
-import { abortedAmong } from '../../client/aborted.ts'
+import { createAbortedFilter } from '../../client/aborted.ts'
 import type { Client, TopicMetadata } from '../../client/client.ts'
 import { byLeader, decodedParts } from '../../client/consume.ts'
 import { type FetchedBatches, fetchBatches } from '../../client/fetch-batches.ts'
@@ -92,7 +92,7 @@ function advance(
   }
   const { bytes } = answer
   const from = scan.next
-  const isAborted = abortedAmong(bytes, answer.aborted)
+  const isAborted = createAbortedFilter(bytes, answer.aborted)
   const batch = new BatchView(bytes)
   for (let at = 0, size = nextBatch(bytes, 0, bytes.length); size > 0;) {
     batch.at(bytes, at)

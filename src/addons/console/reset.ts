@@ -3,7 +3,12 @@
 // matches the preview.
 import { errors } from '../../../protocol/errors.ts'
 import { deleteGroup } from '../../client/admin.ts'
-import { type Client, commitOffsets, moveShareGroup, targetOffsets } from '../../client/index.ts'
+import {
+  type Client,
+  commitOffsets,
+  alterShareGroupOffsets,
+  targetOffsets,
+} from '../../client/index.ts'
 import type { ClusterSession } from './cluster-session.ts'
 import type { OffsetChange, CommitResetRequest, ResetPlan, ResetRequest } from './contract.ts'
 import { fetchPositions } from './group-positions.ts'
@@ -61,7 +66,7 @@ export async function reset(
   const client = await session.client()
   const { type } = await idleGroup(client, group)
   const places = new Map([[topic, mapOf(offsets)]])
-  await (type === 'share' ? moveShareGroup : commitOffsets)(client, group, places)
+  await (type === 'share' ? alterShareGroupOffsets : commitOffsets)(client, group, places)
 }
 
 async function idleGroup(client: Client, name: string): Promise<ListedGroup> {

@@ -5,7 +5,7 @@ import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
 import { DescribeLogDirs } from '../../../protocol/api/35-describe-log-dirs.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { createTopics, deleteTopics, growTopics } from '../../client/admin.ts'
+import { createTopics, deleteTopics, increasePartitions } from '../../client/admin.ts'
 import {
   type Client,
   EARLIEST,
@@ -191,7 +191,7 @@ export async function addPartitions(
     )
   }
   const client = await session.client()
-  const { errorCode, errorMessage } = (await growTopics(client, [name], partitions))[0]!
+  const { errorCode, errorMessage } = (await increasePartitions(client, [name], partitions))[0]!
   if (errorCode !== errors.NONE)
     throw kafkaFailure('No partitions were added', errorCode, errorMessage)
   await waitForLeaders(client, name, partitions)

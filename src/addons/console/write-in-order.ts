@@ -4,7 +4,7 @@
 import { errors } from '../../../protocol/errors.ts'
 import {
   type Client,
-  isOfOneRecord,
+  isRecordError,
   KafkaError,
   type OutgoingRecord,
   partitionOfKey,
@@ -120,7 +120,7 @@ function stopped(
 
 function isAboutRecord(error: unknown): boolean {
   if (!(error instanceof KafkaError)) return false
-  return isOfOneRecord(error) || error.errorCode === errors.INVALID_TIMESTAMP
+  return isRecordError(error) || error.errorCode === errors.INVALID_TIMESTAMP
 }
 
 /** Errors that a leader can also return after it has appended the batch. */

@@ -66,7 +66,7 @@ export class Application {
       commits: 'never',
       workMs: 0,
       polls: {
-        mostRecords: () => this.#settings.pollRecords,
+        maxRecords: () => this.#settings.pollRecords,
         take: (records) => this.#take(records),
         beforeJoin: () => this.#commitPolled(),
       },

@@ -230,7 +230,7 @@ export class Lab {
         return this.#endConsumer(act.name, act.do)
       case 'cut':
       case 'mend':
-        this.#cluster.wires[act.do](act.from, act.to)
+        this.#cluster.wires[act.do === 'cut' ? 'cut' : 'restore'](act.from, act.to)
         this.#book.set('cuts', `${act.from}>${act.to}`, act.do === 'cut' ? true : undefined)
         return
       case 'lose': {

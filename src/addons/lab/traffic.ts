@@ -14,7 +14,7 @@ import { recordsIn } from '../../simulation/clients/batches.ts'
 import { summaryOf } from './message-summary.ts'
 import { shownText, textIn } from '../../simulation/shown-text.ts'
 import type { Message } from './tables.ts'
-import type { Parcel, Wires, WireWatch } from '../../simulation/wires.ts'
+import type { Packet, SimulatedNetwork, NetworkObserver } from '../../simulation/wires.ts'
 
 export interface TrafficWatch {
   /** Returns whether the port belongs to the metadata quorum. */
@@ -24,7 +24,7 @@ export interface TrafficWatch {
 }
 
 interface Kept {
-  readonly parcel: Parcel
+  readonly parcel: Packet
   readonly bytes: Buffer
   readonly apiKey: number
   readonly version: number
@@ -33,8 +33,8 @@ interface Kept {
 /** The number of recent messages whose bytes are kept for decoding. */
 const MAX_KEPT = 20_000
 
-export class Traffic implements WireWatch {
-  readonly #wires: Wires
+export class Traffic implements NetworkObserver {
+  readonly #wires: SimulatedNetwork
   readonly #watch: TrafficWatch
   #nextId = 1
   /** The requests that await a response, by connection and correlation ID. */
@@ -42,7 +42,7 @@ export class Traffic implements WireWatch {
     string,
     { readonly apiKey: number; readonly version: number }
   >()
-  readonly #byParcel = new Map<Parcel, number[]>()
+  readonly #byParcel = new Map<Packet, number[]>()
   /**
    * The messages in flight before begin() is called. They are decoded only when they are reported.
    */
@@ -51,13 +51,13 @@ export class Traffic implements WireWatch {
   /** Incomplete frames, by connection and direction. */
   readonly #rest = new Map<string, Buffer>()
 
-  constructor(wires: Wires, watch: TrafficWatch) {
+  constructor(wires: SimulatedNetwork, watch: TrafficWatch) {
     this.#wires = wires
     this.#watch = watch
     wires.watch = this
   }
 
-  left(parcel: Parcel): void {
+  left(parcel: Packet): void {
     const ids: number[] = []
     for (const frame of this.#frames(parcel)) {
       const head = parcel.isRequest ? this.#request(parcel, frame) : this.#reply(parcel, frame)
@@ -80,11 +80,11 @@ export class Traffic implements WireWatch {
     for (const describe of unreported.values()) this.#watch.sent(describe())
   }
 
-  arrived(parcel: Parcel): void {
+  arrived(parcel: Packet): void {
     this.#ended(parcel, 'arrived')
   }
 
-  lost(parcel: Parcel): void {
+  lost(parcel: Packet): void {
     this.#ended(parcel, 'lost')
   }
 
@@ -111,7 +111,7 @@ export class Traffic implements WireWatch {
     if (this.#kept.size > MAX_KEPT) this.#kept.delete(id - MAX_KEPT)
   }
 
-  #ended(parcel: Parcel, outcome: 'arrived' | 'lost'): void {
+  #ended(parcel: Packet, outcome: 'arrived' | 'lost'): void {
     for (const id of this.#byParcel.get(parcel) ?? []) {
       if (this.#unreported === undefined) this.#watch.ended(id, outcome)
       else this.#unreported.delete(id)
@@ -119,7 +119,7 @@ export class Traffic implements WireWatch {
     this.#byParcel.delete(parcel)
   }
 
-  #frames(parcel: Parcel): Buffer[] {
+  #frames(parcel: Packet): Buffer[] {
     const way = `${parcel.connection} ${parcel.isRequest}`
     const before = this.#rest.get(way)
     let bytes = before === undefined ? parcel.bytes : Buffer.concat([before, parcel.bytes])
@@ -134,7 +134,7 @@ export class Traffic implements WireWatch {
     return frames
   }
 
-  #request(parcel: Parcel, frame: Buffer): Head {
+  #request(parcel: Packet, frame: Buffer): Head {
     const head = { apiKey: 0, apiVersion: 0, correlationId: 0, clientId: null }
     readRequestHeaderInto(head, new Reader(frame))
     const { apiKey, apiVersion: version, correlationId } = head
@@ -142,7 +142,7 @@ export class Traffic implements WireWatch {
     return { apiKey, version }
   }
 
-  #reply(parcel: Parcel, frame: Buffer): Head | undefined {
+  #reply(parcel: Packet, frame: Buffer): Head | undefined {
     const key = `${parcel.connection} ${frame.readInt32BE(0)}`
     const asked = this.#pendingRequests.get(key)
     this.#pendingRequests.delete(key)
@@ -151,7 +151,7 @@ export class Traffic implements WireWatch {
 
   #describe(
     { id, sentAt }: Pick<Message, 'id' | 'sentAt'>,
-    parcel: Parcel,
+    parcel: Packet,
     frame: Buffer,
     { apiKey, version }: Head,
   ): Message {

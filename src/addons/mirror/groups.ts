@@ -4,7 +4,7 @@ import { errorName, errors } from '../../../protocol/errors.ts'
 import { Coordinator, deleteGroup } from '../../client/admin.ts'
 import type { Client } from '../../client/client.ts'
 import { KafkaError } from '../../client/errors.ts'
-import { commitPlaces, committedOffsets, NO_EPOCH } from '../../client/group-offsets.ts'
+import { commitOffsetsAndMetadata, committedOffsets, NO_EPOCH } from '../../client/group-offsets.ts'
 import { byTopic, nameOf } from '../../client/topic-partition.ts'
 import type { MirrorState } from './state.ts'
 import type { Selection } from './selection.ts'
@@ -148,7 +148,7 @@ export class MirroredGroups {
     )
     const coordinator = new Coordinator(local, 'group', groupId)
     try {
-      await commitPlaces(local, { groupId, coordinator }, places, WITHOUT_MEMBER)
+      await commitOffsetsAndMetadata(local, { groupId, coordinator }, places, WITHOUT_MEMBER)
       return true
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error

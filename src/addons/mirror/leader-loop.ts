@@ -6,7 +6,7 @@ import { errors } from '../../../protocol/errors.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import type { MirroredLog } from '../../broker/assembly/mirror-target.ts'
 import { EARLIEST, LATEST } from '../../client/consume.ts'
-import { isPassing } from '../../client/errors.ts'
+import { isRetriableError } from '../../client/errors.ts'
 import type { PartitionCopy } from './partition-copy.ts'
 import type { Source } from './source.ts'
 
@@ -71,7 +71,7 @@ export class LeaderLoop {
       await this.#place(due.filter(({ needsPlace }) => needsPlace))
       await this.#fetch(due.filter(({ needsPlace }) => !needsPlace))
     } catch (error) {
-      if (!isPassing(error)) throw error
+      if (!isRetriableError(error)) throw error
       for (const copy of due) copy.failed({ text: error.message, isPermanent: false })
     } finally {
       for (const copy of due) copy.isBusy = false

@@ -4,9 +4,9 @@
 import type { Clock } from '../../../base/clock.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import type { MirrorTarget } from '../../broker/assembly/mirror-target.ts'
-import { Bell } from '../../client/bell.ts'
+import { Notifier } from '../../client/notifier.ts'
 import type { Client, ClusterMetadata } from '../../client/client.ts'
-import { isPassing } from '../../client/errors.ts'
+import { isRetriableError } from '../../client/errors.ts'
 import { StartFailure } from '../../config/start-failure.ts'
 import type { Logger } from '../../../base/logger.ts'
 import { MirroredGroups, type GroupOffsetsSnapshot } from './groups.ts'
@@ -83,8 +83,8 @@ export class Mirror {
   readonly #copied = { records: 0, bytes: 0 }
   readonly #stopped = new AbortController()
   /** Notified on each response and on stop. `#stopNotifier` is notified only on stop. */
-  readonly #responseNotifier: Bell
-  readonly #stopNotifier: Bell
+  readonly #responseNotifier: Notifier
+  readonly #stopNotifier: Notifier
   /** The running fetch loops, by leader ID. */
   readonly #loops = new Map<number, Promise<void>>()
   readonly #warned = new Set<string>()
@@ -97,8 +97,8 @@ export class Mirror {
 
   constructor(options: MirrorOptions) {
     this.#options = options
-    this.#responseNotifier = new Bell(options.clock)
-    this.#stopNotifier = new Bell(options.clock)
+    this.#responseNotifier = new Notifier(options.clock)
+    this.#stopNotifier = new Notifier(options.clock)
     const shared = {
       ...options,
       confirm: (clusterId: string) => this.#verifyClusterId(clusterId),
@@ -141,8 +141,8 @@ export class Mirror {
 
   stop(): void {
     this.#stopped.abort()
-    this.#responseNotifier.ring()
-    this.#stopNotifier.ring()
+    this.#responseNotifier.notify()
+    this.#stopNotifier.notify()
   }
 
   get #isStopped(): boolean {
@@ -279,7 +279,7 @@ export class Mirror {
       this.#refreshErrors.delete(about)
       return true
     } catch (error) {
-      if (!isPassing(error) && !(error instanceof LogFailure)) throw error
+      if (!isRetriableError(error) && !(error instanceof LogFailure)) throw error
       this.#refreshErrors.set(about, error.message)
       return false
     }
@@ -300,7 +300,7 @@ export class Mirror {
         sleep: (ms) => this.#sleep(ms),
         onRoundComplete: (needsMetadata) => {
           this.#needsLeaders ||= needsMetadata
-          this.#responseNotifier.ring()
+          this.#responseNotifier.notify()
         },
       })
       const ended = this.#guarded(loop.run()).then(() => {

@@ -74,7 +74,7 @@ export class Source {
    * keeps reporting stale leaders.
    */
   askAnother(): void {
-    this.#client.askAnother()
+    this.#client.rotateBroker()
   }
 
   /** Returns the metadata of the given topics, or of all topics for null. */

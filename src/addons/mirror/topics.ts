@@ -5,7 +5,12 @@ import { type Uuid, ZERO_UUID } from '../../../base/uuid.ts'
 import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import type { LocalTopic, MirroredLog, MirrorTarget } from '../../broker/assembly/mirror-target.ts'
-import { createTopics, deleteTopics, growTopics, type Outcome } from '../../client/admin.ts'
+import {
+  createTopics,
+  deleteTopics,
+  increasePartitions,
+  type AdminResult,
+} from '../../client/admin.ts'
 import type { Client, ClusterMetadata, TopicMetadata } from '../../client/client.ts'
 import type { MirrorState, TopicState } from './state.ts'
 import { type CopiedTopic, type CopyContext, PartitionCopy } from './partition-copy.ts'
@@ -259,7 +264,7 @@ export class MirroredTopics {
     const { name, copies, remembered } = followed
     const { target, local } = this.#options
     const present = target.topic(name)?.partitions ?? count
-    if (present < count) check(await growTopics(local, [name], count))
+    if (present < count) check(await increasePartitions(local, [name], count))
     for (let index = copies.length; index < count; index++) {
       remembered.epochs[index] = followed.log(index)?.leaderEpoch ?? -1
       copies.push(new PartitionCopy(followed, index, this.#options))
@@ -334,12 +339,12 @@ function isSameTopic({ sourceId, epochs }: TopicState, topic: Listed): boolean {
   return epochs.length <= topic.partitions.length
 }
 
-function check(outcomes: readonly Outcome[]): void {
+function check(outcomes: readonly AdminResult[]): void {
   const failure = firstErrorMessage(outcomes)
   if (failure !== undefined) throw new LocalTopicError(failure)
 }
 
-function firstErrorMessage(outcomes: readonly Outcome[]): string | undefined {
+function firstErrorMessage(outcomes: readonly AdminResult[]): string | undefined {
   const refused = outcomes.find(({ errorCode }) => errorCode !== errors.NONE)
   return refused && (refused.errorMessage?.replace(/\.$/, '') ?? errorName(refused.errorCode))
 }

@@ -7,7 +7,7 @@ import { Codecs } from '../../../protocol/records/index.ts'
 import { Backoff } from '../../client/backoff.ts'
 import { byLeader } from '../../client/consume.ts'
 import { asError } from '../../client/errors.ts'
-import { Fetched } from '../../client/fetched.ts'
+import { CompletedFetch } from '../../client/completed-fetch.ts'
 import { NO_EPOCH } from '../../client/group-offsets.ts'
 import type { Client, ConsumedRecord } from '../../client/index.ts'
 import { EARLIEST, fetchBatches, KafkaError, listOffsets } from '../../client/index.ts'
@@ -101,7 +101,7 @@ export class CatchUp {
     // The feed has not yet checked whether this is still the same topic as before the restart.
     if (!source.isGone && source.liveFrom === Infinity) return null
     if (source.isGone || from >= source.next) return { from, to: Infinity, records: [] }
-    const topic = await client.topicInService(source.topic)
+    const topic = await client.availableTopic(source.topic)
     const [leader] = byLeader(topic, [partition]).keys()
     const asked = { leader: leader!, topic, wanted: new Map([[partition, from]]) }
     const [answer] = await fetchBatches(client, asked, { ...LIMITS, committed: true })
@@ -114,10 +114,14 @@ export class CatchUp {
     if (answer?.errorCode !== errors.NONE) {
       throw new KafkaError(answer?.errorCode ?? errors.UNKNOWN_SERVER_ERROR, 'fetch')
     }
-    const fetched = new Fetched(answer, { offset: from, leaderEpoch: NO_EPOCH }, this.#codecs)
+    const fetched = new CompletedFetch(
+      answer,
+      { offset: from, leaderEpoch: NO_EPOCH },
+      this.#codecs,
+    )
     const records: ConsumedRecord[] = []
     fetched.take({ records: Infinity, bytes: DECODED_BYTES, isEmpty: true }, records)
-    return fetched.place.offset > from ? { from, to: fetched.place.offset, records } : null
+    return fetched.position.offset > from ? { from, to: fetched.position.offset, records } : null
   }
 
   /**

@@ -7,7 +7,7 @@ import { errors } from '../../../protocol/errors.ts'
 import { Codecs, type DecodedRecord } from '../../../protocol/records/index.ts'
 import { Backoff } from '../../client/backoff.ts'
 import { asError } from '../../client/errors.ts'
-import { type Client, Follower, LAST_STABLE, listOffsets } from '../../client/index.ts'
+import { type Client, TopicFollower, LAST_STABLE, listOffsets } from '../../client/index.ts'
 import type { TopicMetadata, TopicPartition } from '../../client/index.ts'
 import { headersOf, propertiesOf } from './headers.ts'
 import type { Source, Subscriber } from './inbox.ts'
@@ -50,7 +50,7 @@ const LOOK_AGAIN_MS = 1000
 
 export class Feed {
   readonly #options: FeedOptions
-  readonly #follower: Follower
+  readonly #follower: TopicFollower
   /** Reports topic lookups that keep failing. They are repeated at a fixed interval. */
   readonly #backoff: Backoff
   /** Topics with a retaining route. They are read even if they have no subscribers. */
@@ -77,7 +77,7 @@ export class Feed {
     this.#options = options
     this.#retainedTopics = options.appearances.retainedTopics()
     this.#backoff = new Backoff(options.asking, options.trouble)
-    this.#follower = new Follower({
+    this.#follower = new TopicFollower({
       client: options.reading,
       asking: options.asking,
       codecs: new Codecs(),

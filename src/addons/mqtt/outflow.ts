@@ -5,7 +5,7 @@
 import type { Alarm } from '../../../base/clock.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
-import { Bell } from '../../client/bell.ts'
+import { Notifier } from '../../client/notifier.ts'
 import { asError } from '../../client/errors.ts'
 import { type Client, type ConsumedRecord, Consumer, type Polled } from '../../client/index.ts'
 import type { TopicPartition, TopicPartitionOffset } from '../../client/index.ts'
@@ -59,7 +59,7 @@ export class Outflow {
   sentCount = 0
   readonly #options: OutflowOptions
   readonly #consumer: Consumer
-  readonly #bell: Bell
+  readonly #bell: Notifier
   /**
    * Records that were read but are not yet acknowledged or dead-lettered, in the order of reading.
    */
@@ -82,7 +82,7 @@ export class Outflow {
   constructor(options: OutflowOptions) {
     this.#options = options
     const { client, groupId } = options
-    this.#bell = new Bell(client.clock)
+    this.#bell = new Notifier(client.clock)
     const reading = { onlyCommitted: true, reset: () => 'earliest' as const, codecs: new Codecs() }
     // The consumer does not join the group. Only one bridge uses the client ID, and a restart after
     // a crash should not wait for the old member's session to time out.
@@ -120,7 +120,7 @@ export class Outflow {
       this.#bury(oldest[1], 'the MQTT broker closes the connection for it')
     }
     this.#link = null
-    this.#bell.ring()
+    this.#bell.notify()
   }
 
   acknowledged(messageId: number, reasonCode = 0, reasonString?: string): void {
@@ -150,10 +150,10 @@ export class Outflow {
     while (this.#link && this.#window.items.size > 0 && clock.monotonic() < deadline) {
       await this.#bell.wait(deadline)
     }
-    const late = new Bell(clock)
+    const late = new Notifier(clock)
     const commit = this.#commit().catch((error: unknown) => this.#troubled(error))
     await Promise.race([commit, late.wait(clock.monotonic() + patienceMs)])
-    late.ring()
+    late.notify()
     await this.#consumer.close()
   }
 
@@ -281,7 +281,7 @@ export class Outflow {
   #finish(outgoing: Outgoing): void {
     this.#open.delete(outgoing)
     this.#openBytes -= sizeOf(outgoing.record)
-    if (this.#hasRoom() || this.#isStopping) this.#bell.ring()
+    if (this.#hasRoom() || this.#isStopping) this.#bell.notify()
   }
 
   async #commit(): Promise<void> {

@@ -3,7 +3,7 @@
 import type { Alarm } from '../../../base/clock.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { asError } from '../../client/errors.ts'
-import { type Client, hasCode, isOfOneRecord, type Producer } from '../../client/index.ts'
+import { type Client, hasCode, isRecordError, type Producer } from '../../client/index.ts'
 import { createCompacted, readCompacted, untilKnown } from './compacted-topic.ts'
 import { SESSIONS_TOPIC } from './routes.ts'
 import { textOf } from './topic-filter.ts'
@@ -175,7 +175,7 @@ export class StateTopic {
     }
     return new Promise((resolve, reject) => {
       producer.send(SESSIONS_TOPIC, record, (error) => {
-        if (error !== null && !isOfOneRecord(error)) return reject(error)
+        if (error !== null && !isRecordError(error)) return reject(error)
         if (error !== null) warn(`${key} is kept until the next start only: ${error.message}`)
         if (text === undefined) this.#saved.delete(key)
         else this.#saved.set(key, text)

@@ -3,7 +3,7 @@
 // responds.
 import { errors } from '../../../protocol/errors.ts'
 import type { ClientOptions } from '../../client/client.ts'
-import { isPassing, type KafkaError } from '../../client/errors.ts'
+import { isRetriableError, type KafkaError } from '../../client/errors.ts'
 import type { Network } from '../../net/network.ts'
 import type { ClientTls } from '../../net/tls-network.ts'
 import { callRest } from '../../net/rest/call.ts'
@@ -180,7 +180,7 @@ export class KafkaStore implements Store {
         if (failure.message !== this.#failure?.error.message) {
           this.#options.log.error('Cannot read the schemas topic', { why: failure.message })
         }
-        this.#failure = { error: failure, isRetriable: isPassing(error) }
+        this.#failure = { error: failure, isRetriable: isRetriableError(error) }
         this.#conditions.changed()
         await this.#pause(4 * RETRY_MS)
       }
@@ -219,7 +219,7 @@ export class KafkaStore implements Store {
     } catch (error) {
       // After the decision its records may have reached the topic, so it must not be repeated.
       const mayRetry = !isDecided && this.#state !== 'closed' && this.#after(RETRY_MS) < deadline
-      if (!mayRetry || !isPassing((error as Error).cause)) throw error
+      if (!mayRetry || !isRetriableError((error as Error).cause)) throw error
       await this.#pause(RETRY_MS)
       return toRestError(error)
     }

@@ -9,9 +9,9 @@ import {
   Client,
   Consumer,
   hasCode,
-  isPassing,
+  isRetriableError,
   KafkaError,
-  OF_A_REBALANCE,
+  REBALANCE_ERRORS,
   Producer,
 } from '../../client/index.ts'
 import { tcpNetwork } from '../../net/tcp-network.ts'
@@ -541,8 +541,8 @@ export class KafkaStreams {
         if (needsAssignment(error)) {
           running.consumer.rejoin()
           this.#warn('the group is joined again', error)
-          if (!hasCode(error, ...OF_A_REBALANCE)) await this.#pause()
-        } else if (isPassing(error)) {
+          if (!hasCode(error, ...REBALANCE_ERRORS)) await this.#pause()
+        } else if (isRetriableError(error)) {
           this.#warn('processing is tried again', error)
           await this.#pause()
         } else this.#fail(error)
@@ -570,7 +570,7 @@ export class KafkaStreams {
     if (error instanceof StreamsError) return this.#giveUp(error)
     if (error === null) this.#recoveries++
     if (error === null || this.#stopped.signal.aborted) return
-    if (error instanceof KafkaError || isPassing(error)) {
+    if (error instanceof KafkaError || isRetriableError(error)) {
       const recoveries = this.#recoveries
       if (isLeaderPending(error)) {
         const message = `producing is tried again: ${error.message}`

@@ -6,9 +6,9 @@ import { askGroupCoordinator, deleteGroup, type ListedGroup } from '../../client
 import {
   type Client,
   type GroupOffsets,
-  GroupRefusal,
+  DescribeGroupError,
   KafkaError,
-  moveShareGroup,
+  alterShareGroupOffsets,
 } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
 import { describeShareGroup, shareOffsets } from './describe-share-groups.ts'
@@ -132,7 +132,7 @@ async function stateOf(client: Client, groupId: string): Promise<string> {
   try {
     return (await describeShareGroup(client, groupId)).state
   } catch (error) {
-    if (error instanceof GroupRefusal && error.errorCode === errors.GROUP_ID_NOT_FOUND) {
+    if (error instanceof DescribeGroupError && error.errorCode === errors.GROUP_ID_NOT_FOUND) {
       return 'Empty'
     }
     throw error
@@ -141,9 +141,9 @@ async function stateOf(client: Client, groupId: string): Promise<string> {
 
 async function move(client: Client, groupId: string, offsets: GroupOffsets): Promise<void> {
   try {
-    await moveShareGroup(client, groupId, offsets)
+    await alterShareGroupOffsets(client, groupId, offsets)
   } catch (error) {
     if (!(error instanceof KafkaError)) throw error
-    throw new GroupRefusal(error.errorCode, groupId, null)
+    throw new DescribeGroupError(error.errorCode, groupId, null)
   }
 }

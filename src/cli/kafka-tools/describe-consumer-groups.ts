@@ -3,8 +3,8 @@
 import { maxOf } from '../../../base/arrays.ts'
 import {
   type Client,
-  committedPlaces,
-  type CommittedPlace,
+  committedOffsetsAndMetadata,
+  type OffsetAndMetadata,
   describeConsumerGroup,
   type DescribedMember,
   LATEST,
@@ -80,7 +80,7 @@ const CONSUMER_ID = { name: 'CONSUMER-ID', width: 15, grows: true }
 const HOST = { name: 'HOST', width: 15, grows: true }
 
 async function offsetsText(client: Client, group: Group, isVerbose: boolean): Promise<string> {
-  const committed = await committedPlaces(client, group.groupId)
+  const committed = await committedOffsetsAndMetadata(client, group.groupId)
   const readers = group.members
     .map(({ assigned, memberId, clientHost, clientId }) => {
       return { assigned, owner: [memberId, clientHost, clientId] }
@@ -125,7 +125,7 @@ async function offsetsText(client: Client, group: Group, isVerbose: boolean): Pr
   return `${tableText(columns, rows)}\n`
 }
 
-function numbersOf(at: CommittedPlace | undefined, end: number | undefined): string[] {
+function numbersOf(at: OffsetAndMetadata | undefined, end: number | undefined): string[] {
   const offset = at === undefined || at.offset < 0 ? undefined : at.offset
   const lag = offset === undefined || end === undefined ? undefined : end - offset
   return [offset, end, lag].map((number) => String(number ?? NOTHING))

@@ -9,7 +9,7 @@ import {
   coordinatorOf,
   type DescribedGroup,
   describeGroups,
-  GroupRefusal,
+  DescribeGroupError,
 } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
 import type { ToolOptions } from './options.ts'
@@ -48,7 +48,7 @@ export async function describeShareGroup(client: Client, groupId: string): Promi
     errorOf: ([one]) => one?.errorCode,
   })
   const { errorCode, errorMessage } = group!
-  if (errorCode !== errors.NONE) throw new GroupRefusal(errorCode, groupId, errorMessage)
+  if (errorCode !== errors.NONE) throw new DescribeGroupError(errorCode, groupId, errorMessage)
   return group!
 }
 
@@ -73,7 +73,7 @@ export async function shareOffsets(client: Client, groupId: string): Promise<Sha
     errorOf: (reply) => reply.groups[0]?.errorCode,
   })
   const { errorCode, errorMessage, topics } = groups[0]!
-  if (errorCode !== errors.NONE) throw new GroupRefusal(errorCode, groupId, errorMessage)
+  if (errorCode !== errors.NONE) throw new DescribeGroupError(errorCode, groupId, errorMessage)
   return topics
     .toSorted((one, other) => (one.topicName < other.topicName ? -1 : 1))
     .flatMap(({ topicName: topic, partitions }) =>

@@ -8,7 +8,7 @@ import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import { askGroupCoordinator } from '../../client/admin.ts'
 import {
   type Client,
-  committedPlaces,
+  committedOffsetsAndMetadata,
   coordinatorOf,
   EARLIEST,
   LATEST,
@@ -169,7 +169,7 @@ async function offsetsText(
   isVerbose: boolean,
 ): Promise<string> {
   const { groupId } = group
-  const committed = await committedPlaces(client, groupId)
+  const committed = await committedOffsetsAndMetadata(client, groupId)
   const read = partitionsReadBy(group)
   const topics = await Promise.all([...read.keys()].map((topic) => client.topic(topic)))
   const starts = await topicOffsets(client, topics, EARLIEST)

@@ -1,5 +1,5 @@
 // Formats the errors of the group tools in the same way as Apache Kafka's tools.
-import { GroupRefusal } from '../../client/index.ts'
+import { DescribeGroupError } from '../../client/index.ts'
 import { javaError, JavaFailure } from './java-error.ts'
 
 /**
@@ -7,6 +7,6 @@ import { javaError, JavaFailure } from './java-error.ts'
  * connection failure.
  */
 export function failureOf(error: unknown): string | undefined {
-  if (error instanceof GroupRefusal) return javaError(error.errorCode, error.reason)
+  if (error instanceof DescribeGroupError) return javaError(error.errorCode, error.reason)
   return error instanceof JavaFailure ? error.message : undefined
 }

@@ -9,7 +9,7 @@ import {
   committedOffsets,
   describeConsumerGroup,
   type GroupOffsets,
-  GroupRefusal,
+  DescribeGroupError,
 } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions } from './options.ts'
@@ -154,7 +154,7 @@ async function stateOf(client: Client, id: string): Promise<string> {
   try {
     return (await describeConsumerGroup(client, id)).state
   } catch (error) {
-    if (error instanceof GroupRefusal && error.errorCode === errors.GROUP_ID_NOT_FOUND) {
+    if (error instanceof DescribeGroupError && error.errorCode === errors.GROUP_ID_NOT_FOUND) {
       return 'Dead'
     }
     throw error

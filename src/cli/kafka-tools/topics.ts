@@ -4,7 +4,7 @@ import { JavaPattern, MatchTooCostly, PatternError } from '../../../base/java-pa
 import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
 import { DescribeTopicPartitions } from '../../../protocol/api/75-describe-topic-partitions.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
-import { createTopics, deleteTopics, growTopics } from '../../client/admin.ts'
+import { createTopics, deleteTopics, increasePartitions } from '../../client/admin.ts'
 import { type Client, ClientError, type TopicMetadata } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
 import { inHashMapOrder, stringHash } from '../../../base/java-map.ts'
@@ -175,7 +175,7 @@ async function alter(client: Client, options: ToolOptions): Promise<void> {
   const found = await existing(client, options)
   const count = countOf(options, 'partitions')
   if (found.length === 0 || count < 0) return
-  const outcomes = await growTopics(
+  const outcomes = await increasePartitions(
     client,
     found.map(({ name }) => name!),
     count,

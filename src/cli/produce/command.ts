@@ -11,7 +11,7 @@ import {
   type Client,
   ClientError,
   hasCode,
-  isOfOneRecord,
+  isRecordError,
   Producer,
   type ProducerOptions,
   type ProducerRecord,
@@ -161,7 +161,7 @@ class Sender {
 
   #onResult(line: number, error: Error | null): void {
     if (error === null) this.#sent++
-    else if (!isOfOneRecord(error)) {
+    else if (!isRecordError(error)) {
       this.#failure ??= error
       this.#lostFrom = Math.min(this.#lostFrom, line)
     } else this.#refuse(line, error)

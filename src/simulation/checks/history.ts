@@ -14,7 +14,7 @@ interface Batch {
 }
 
 /** One replica's copy of the log. */
-export interface Copy {
+export interface ReplicaLog {
   readonly node: number
   readonly startOffset: number
   readonly highWatermark: number
@@ -29,7 +29,7 @@ export interface CommittedLog {
    * Compares a replica with the history from offset `from` up to its high watermark, and returns
    * the offset reached. Throws on a mismatch.
    */
-  compare(copy: Copy, from: number): number
+  compare(copy: ReplicaLog, from: number): number
 }
 
 export class History implements CommittedLog {
@@ -44,7 +44,7 @@ export class History implements CommittedLog {
     return this.#batches.at(-1)?.nextOffset ?? 0
   }
 
-  compare(copy: Copy, from: number): number {
+  compare(copy: ReplicaLog, from: number): number {
     let next = Math.max(from, copy.startOffset)
     while (next < copy.highWatermark) {
       const bytes = bytesOf(copy.read(next))
@@ -53,14 +53,14 @@ export class History implements CommittedLog {
       let at = this.#indexOf(next)
       for (const { baseOffset, nextOffset, partitionLeaderEpoch: epoch, crc } of batchesIn(bytes)) {
         if (baseOffset >= copy.highWatermark) return next
-        this.#meet({ baseOffset, nextOffset, epoch, crc }, at++, copy.node)
+        this.#recordOrCompare({ baseOffset, nextOffset, epoch, crc }, at++, copy.node)
         next = nextOffset
       }
     }
     return next
   }
 
-  #meet(batch: Batch, at: number, node: number): void {
+  #recordOrCompare(batch: Batch, at: number, node: number): void {
     const known = this.#batches[at]
     // Later batches may be recorded first if a replica's log starts at a snapshot, so earlier ones
     // are inserted.
@@ -101,7 +101,7 @@ export class CompactedHistory implements CommittedLog {
     this.#name = name
   }
 
-  compare(copy: Copy, from: number): number {
+  compare(copy: ReplicaLog, from: number): number {
     let next = Math.max(from, copy.startOffset)
     while (next < copy.highWatermark) {
       const bytes = bytesOf(copy.read(next))
@@ -110,7 +110,7 @@ export class CompactedHistory implements CommittedLog {
       for (const batch of batchesIn(bytes)) {
         if (batch.baseOffset >= copy.highWatermark) return this.#seen(next)
         for (const { offset, key, value } of recordsIn(bytesOfBatch(batch))) {
-          this.#meet(offset, `${String(key)}=${String(value)}`, copy.node)
+          this.#recordOrCompare(offset, `${String(key)}=${String(value)}`, copy.node)
         }
         next = batch.nextOffset
       }
@@ -123,7 +123,7 @@ export class CompactedHistory implements CommittedLog {
     return end
   }
 
-  #meet(offset: number, record: string, node: number): void {
+  #recordOrCompare(offset: number, record: string, node: number): void {
     const known = this.#records.get(offset) ?? record
     this.#records.set(offset, known)
     if (known === record) return

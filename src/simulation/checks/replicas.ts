@@ -12,14 +12,14 @@ const READ_BYTES = 1 << 20
  * Returns whether every partition has a full ISR, no open transaction, and the same log end offset
  * and high watermark on all replicas.
  */
-export function areInStep(cluster: Cluster): boolean {
+export function areReplicasInSync(cluster: Cluster): boolean {
   const topics = [...(cluster.metadata?.topicsById.values() ?? [])]
   return topics.every(({ name, partitions }) =>
-    partitions.every((partition) => isInStep(cluster, name, partition)),
+    partitions.every((partition) => isPartitionInSync(cluster, name, partition)),
   )
 }
 
-function isInStep(
+function isPartitionInSync(
   cluster: Cluster,
   topic: string,
   { topicId, index, isr, replicas, leader }: PartitionImage,

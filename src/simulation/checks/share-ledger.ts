@@ -11,7 +11,7 @@ import type { Partition } from '../../broker/partition/partition.ts'
 import type { Cluster, SimulatedNode } from '../cluster.ts'
 import type { StoredRecord } from './log-check.ts'
 import { leaderOf } from './replicas.ts'
-import type { Delivery, Fate } from '../clients/share-session.ts'
+import type { Delivery, Acknowledgement } from '../clients/share-session.ts'
 
 export interface ShareRules {
   readonly lockMs: number
@@ -35,23 +35,23 @@ export interface ShareLedgerOptions extends ShareRules {
  * A member's share session with one broker. The member holds its acquired records at most until the
  * session ends.
  */
-export interface ShareStay {
+export interface TrackedSession {
   readonly node: number
   state: 'beginning' | 'heard' | 'over'
 }
 
-export interface ShareQuestion {
-  readonly stay: ShareStay
+export interface TrackedFetch {
+  readonly stay: TrackedSession
   readonly sentAt: number
   /** The leadership of each partition at the time the request was sent. */
-  readonly reigns: ReadonlyMap<number, Reign | undefined>
+  readonly reigns: ReadonlyMap<number, Leadership | undefined>
 }
 
 /**
  * The offset range in which a fetch without a response may have used up one delivery of each
  * record.
  */
-interface Reach {
+interface UnansweredRange {
   /** The persisted start offset of each partition when the request was sent. */
   readonly from: ReadonlyMap<number, number>
   /**
@@ -83,18 +83,18 @@ const NOTICED_MS = 10_000
  * One period of leadership of a partition. It also ends when the leader's last share session
  * closes, because the leader then drops its in-memory share state.
  */
-interface Reign {
+interface Leadership {
   readonly held: Partition
   readonly leaderEpoch: number
   readonly life: number
 }
 
-interface Hold {
-  readonly stay: ShareStay
+interface RecordLock {
+  readonly stay: TrackedSession
   readonly until: number
 }
 
-interface Seen {
+interface RecordState {
   deliveries: number
   /** Whether a member has sent an accept or reject, even if it was not confirmed. */
   isDecided: boolean
@@ -102,24 +102,24 @@ interface Seen {
   isWritten: boolean
   /** When an accept or reject was confirmed. The record must not be redelivered after that. */
   settledAt: number
-  reign: Reign | undefined
+  reign: Leadership | undefined
   /** The delivery counts seen during the current leadership. */
   counts: number[]
-  hold: Hold | undefined
+  hold: RecordLock | undefined
 }
 
 export class ShareLedger {
   readonly #options: ShareLedgerOptions
   /** The state of each record, keyed by partition and offset. */
-  readonly #seen = new Map<string, Seen>()
-  readonly #unanswered = new Map<ShareQuestion, Reach>()
+  readonly #seen = new Map<string, RecordState>()
+  readonly #unanswered = new Map<TrackedFetch, UnansweredRange>()
   /**
    * The highest persisted start offset of each partition. The next map holds the lowest delivered
    * offset.
    */
   readonly #starts = new Map<number, number>()
   readonly #firsts = new Map<number, number>()
-  readonly #stays = new Set<ShareStay>()
+  readonly #stays = new Set<TrackedSession>()
   /** How many times each broker's last share session has closed. */
   readonly #lives = new Map<number, number>()
 
@@ -127,14 +127,14 @@ export class ShareLedger {
     this.#options = options
   }
 
-  begin(node: number): ShareStay {
-    const stay: ShareStay = { node, state: 'beginning' }
+  begin(node: number): TrackedSession {
+    const stay: TrackedSession = { node, state: 'beginning' }
     this.#stays.add(stay)
     return stay
   }
 
   /** Ends a session, after which its records may be delivered to other members. */
-  end(stay: ShareStay): void {
+  end(stay: TrackedSession): void {
     const { node, state } = stay
     stay.state = 'over'
     this.#stays.delete(stay)
@@ -146,9 +146,9 @@ export class ShareLedger {
     this.#lives.set(node, (this.#lives.get(node) ?? 0) + 1)
   }
 
-  asks(stay: ShareStay, partitions: readonly number[]): ShareQuestion {
-    this.#boundReaches()
-    const reigns = new Map(partitions.map((index) => [index, this.#reign(stay.node, index)]))
+  asks(stay: TrackedSession, partitions: readonly number[]): TrackedFetch {
+    this.#boundUnansweredRanges()
+    const reigns = new Map(partitions.map((index) => [index, this.#leadership(stay.node, index)]))
     const question = { stay, sentAt: this.#now(), reigns }
     const from = new Map(partitions.map((index) => [index, this.#starts.get(index) ?? 0]))
     const process = this.#options.cluster.node(stay.node)
@@ -156,19 +156,19 @@ export class ShareLedger {
     return question
   }
 
-  delivered(question: ShareQuestion, deliveries: readonly Delivery[]): void {
+  delivered(question: TrackedFetch, deliveries: readonly Delivery[]): void {
     const { stay, sentAt, reigns } = question
     if (stay.state === 'beginning') stay.state = 'heard'
     this.#unanswered.delete(question)
     for (const delivery of deliveries) {
       const { partition, offset } = delivery
       this.#firsts.set(partition, Math.min(offset, this.#firsts.get(partition) ?? Infinity))
-      const now = this.#reign(stay.node, partition)
+      const now = this.#leadership(stay.node, partition)
       const reign = isSame(reigns.get(partition), now) ? now : undefined
-      const complaint = this.#take(delivery, { stay, until: sentAt + this.#options.lockMs }, reign)
-      if (complaint === undefined) continue
+      const violation = this.#take(delivery, { stay, until: sentAt + this.#options.lockMs }, reign)
+      if (violation === undefined) continue
       const place = `${this.#options.topic}-${partition}`
-      this.#options.broken(`${place}: record ${offset} ${complaint}`)
+      this.#options.broken(`${place}: record ${offset} ${violation}`)
     }
   }
 
@@ -176,19 +176,19 @@ export class ShareLedger {
    * Records that these acknowledgements are being sent. From now on the member no longer holds
    * their records.
    */
-  speaks(stay: ShareStay, fates: readonly Fate[]): void {
-    for (const fate of fates) {
-      const seen = this.#recordOf(fate)
+  speaks(stay: TrackedSession, acknowledgements: readonly Acknowledgement[]): void {
+    for (const acknowledgement of acknowledgements) {
+      const seen = this.#recordOf(acknowledgement)
       if (seen.hold?.stay === stay) seen.hold = undefined
-      if (fate.said !== 'release') seen.isDecided = true
+      if (acknowledgement.said !== 'release') seen.isDecided = true
     }
   }
 
   /** Records that the broker has confirmed the acknowledgements for these partitions. */
-  settled(fates: readonly Fate[], partitions: ReadonlySet<number>): void {
-    for (const fate of fates) {
-      if (!partitions.has(fate.partition) || fate.said === 'release') continue
-      const seen = this.#recordOf(fate)
+  settled(acknowledgements: readonly Acknowledgement[], partitions: ReadonlySet<number>): void {
+    for (const acknowledgement of acknowledgements) {
+      if (!partitions.has(acknowledgement.partition) || acknowledgement.said === 'release') continue
+      const seen = this.#recordOf(acknowledgement)
       seen.settledAt = Math.min(seen.settledAt, this.#now())
     }
   }
@@ -244,7 +244,7 @@ export class ShareLedger {
     }).length
   }
 
-  #boundReaches(): void {
+  #boundUnansweredRanges(): void {
     const { cluster } = this.#options
     for (const [{ stay }, reach] of this.#unanswered) {
       if (reach.until !== undefined) continue
@@ -262,7 +262,7 @@ export class ShareLedger {
    */
   #endOf(index: number): number {
     const leader = leaderOf(this.#options.cluster, this.#options.topic, index)
-    const reign = leader === undefined ? undefined : this.#reign(leader, index)
+    const reign = leader === undefined ? undefined : this.#leadership(leader, index)
     return reign?.held.log.logEndOffset ?? Infinity
   }
 
@@ -270,7 +270,7 @@ export class ShareLedger {
    * Records a delivery and returns the violation, if any. During a leader change, both leaders may
    * deliver the same record.
    */
-  #take(delivery: Delivery, hold: Hold, reign: Reign | undefined): string | undefined {
+  #take(delivery: Delivery, hold: RecordLock, reign: Leadership | undefined): string | undefined {
     const { count } = delivery
     const { deliveryCountLimit, lockMs } = this.#options
     const seen = this.#recordOf(delivery)
@@ -293,11 +293,11 @@ export class ShareLedger {
     return counts.includes(count) ? `was delivered twice with delivery count ${count}` : undefined
   }
 
-  #recordOf({ partition, offset }: Pick<Delivery, 'partition' | 'offset'>): Seen {
+  #recordOf({ partition, offset }: Pick<Delivery, 'partition' | 'offset'>): RecordState {
     const key = `${partition}:${offset}`
     const known = this.#seen.get(key)
     if (known !== undefined) return known
-    const seen: Seen = {
+    const seen: RecordState = {
       deliveries: 0,
       isDecided: false,
       isWritten: false,
@@ -314,7 +314,7 @@ export class ShareLedger {
    * Returns the node's leadership of the partition, or undefined if the node and the latest
    * metadata do not agree that it leads.
    */
-  #reign(node: number, index: number): Reign | undefined {
+  #leadership(node: number, index: number): Leadership | undefined {
     const { cluster, topic } = this.#options
     const held = cluster.node(node)?.parts?.partitions.held(topic, index)
     const known = cluster.metadata?.topicsByName.get(topic)?.partitions[index]
@@ -329,7 +329,7 @@ export class ShareLedger {
   }
 }
 
-function isSame(one: Reign | undefined, other: Reign | undefined): boolean {
+function isSame(one: Leadership | undefined, other: Leadership | undefined): boolean {
   return (
     one?.held === other?.held &&
     one?.leaderEpoch === other?.leaderEpoch &&

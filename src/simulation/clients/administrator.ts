@@ -8,7 +8,7 @@ import type { SimulatedClient } from './client.ts'
 
 /** A short timeout, so that the controller cannot apply a request long after it was sent. */
 const TIMEOUT_MS = 1000
-const LONGEST_PAUSE_MS = 6000
+const MAX_PAUSE_MS = 6000
 
 export interface AdministratorOptions {
   readonly seed: number
@@ -47,14 +47,14 @@ export class SimulatedAdministrator {
 
   #later(): void {
     const random = randomOf(this.#options.seed, `move ${++this.#count}`)
-    const ms = this.#isLast ? 500 : below(random, LONGEST_PAUSE_MS)
+    const ms = this.#isLast ? 500 : below(random, MAX_PAUSE_MS)
     this.#client.later(() => this.#act(random), ms)
   }
 
   #act(random: Random): void {
     this.#later()
     const { nodes, partition, mayMove } = this.#options
-    if (this.#isLast) return this.#mend()
+    if (this.#isLast) return this.#restoreReplicas()
     const topic = TOPICS[below(random, TOPICS.length)]!
     const index = below(random, PARTITIONS)
     const kind = below(random, 10)
@@ -64,7 +64,7 @@ export class SimulatedAdministrator {
     else this.#move(topic, index, kind < 4 ? null : replicas)
   }
 
-  #mend(): void {
+  #restoreReplicas(): void {
     const { partition, nodes } = this.#options
     for (const topic of TOPICS) {
       for (let index = 0; index < PARTITIONS; index++) {

@@ -13,7 +13,7 @@ import {
   ConsumerProtocolSubscription,
 } from '../../../protocol/state/blobs.ts'
 import { decodeForward, encodeVersioned } from '../../../protocol/state/prefixed.ts'
-import { REBALANCE_TIMEOUT_MS, type Seat } from './seat.ts'
+import { REBALANCE_TIMEOUT_MS, type MemberSession } from './member-session.ts'
 import { HEARTBEAT_MS, SESSION_TIMEOUT_MS } from '../simulation-settings.ts'
 
 export interface ClassicMemberOptions {
@@ -34,7 +34,7 @@ const EMBEDDED_VERSION = 1
 const BACKOFF_MS = 100
 
 export class ClassicMember {
-  readonly seat: Seat
+  readonly seat: MemberSession
   readonly #options: ClassicMemberOptions
   #memberId = ''
   #generationId = -1
@@ -45,10 +45,10 @@ export class ClassicMember {
    */
   #sharedCount: number | undefined
 
-  constructor(seat: Seat, options: ClassicMemberOptions) {
+  constructor(seat: MemberSession, options: ClassicMemberOptions) {
     this.seat = seat
     this.#options = options
-    void seat.live(() => (this.#hasToJoin ? this.#join() : this.#beat()))
+    void seat.live(() => (this.#hasToJoin ? this.#join() : this.#sendHeartbeat()))
   }
 
   /**
@@ -62,7 +62,7 @@ export class ClassicMember {
     return this.seat.leave((link) => link.call({ api: LeaveGroup, draft }))
   }
 
-  async #beat(): Promise<void> {
+  async #sendHeartbeat(): Promise<void> {
     const { errorCode } = await this.seat.ask(Heartbeat, this.#self())
     if (errorCode !== errors.NONE) return this.#failed(errorCode)
     this.seat.heard()

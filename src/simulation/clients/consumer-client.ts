@@ -21,7 +21,7 @@ export interface Work {
  */
 export interface Polls {
   /** Returns the current value of max.poll.records. */
-  mostRecords(): number
+  maxRecords(): number
   /**
    * Processes the records of one poll. Until it resolves, the consumer sends heartbeats but does
    * not rejoin. If it rejects, the consumer rejoins and resumes from the committed offsets.
@@ -73,7 +73,7 @@ export interface ConsumerState {
   readonly seen: readonly string[]
 }
 
-const MOST_SEEN = 50
+const MAX_SEEN = 50
 const RETRY_MS = 200
 
 export class LabConsumer {
@@ -109,7 +109,7 @@ export class LabConsumer {
       revoked: (partitions) => this.#giveUp(partitions),
       assigned: (partitions) => this.#begin(partitions),
     })
-    void this.#live()
+    void this.#run()
   }
 
   /**
@@ -153,7 +153,7 @@ export class LabConsumer {
     )
   }
 
-  async #live(): Promise<void> {
+  async #run(): Promise<void> {
     while (!this.#isLeaving) {
       try {
         await this.#poll()
@@ -192,7 +192,7 @@ export class LabConsumer {
 
   async #poll(): Promise<void> {
     const { commits, polls } = this.#options
-    const maxRecords = polls?.mostRecords() ?? (commits === 'after each batch' ? Infinity : 1)
+    const maxRecords = polls?.maxRecords() ?? (commits === 'after each batch' ? Infinity : 1)
     // Use a short timeout, because max.poll.records may change while no records arrive.
     const timeoutMs = polls === undefined ? Infinity : RETRY_MS
     const polled = await this.#consumer.poll({ timeoutMs, maxRecords })
@@ -200,7 +200,7 @@ export class LabConsumer {
     if (records.length === 0) return
     if (polls !== undefined) {
       await polls.take(records)
-      this.#change({ reads: this.#readsBehind(records) })
+      this.#change({ reads: this.#positionsAfter(records) })
       return
     }
     for (const record of records) await this.#take(record)
@@ -216,11 +216,11 @@ export class LabConsumer {
     const seen = [
       ...this.#now.seen,
       record.value === null ? 'a deletion' : shownText(record.value),
-    ].slice(-MOST_SEEN)
-    this.#change({ state: 'reading', reads: this.#readsBehind([record]), seen })
+    ].slice(-MAX_SEEN)
+    this.#change({ state: 'reading', reads: this.#positionsAfter([record]), seen })
   }
 
-  #readsBehind(records: readonly ConsumedRecord[]): Record<string, number> {
+  #positionsAfter(records: readonly ConsumedRecord[]): Record<string, number> {
     const reads = { ...this.#now.reads }
     for (const { partition, offset } of records) {
       const name = nameOf({ topic: this.#options.topic, partition })

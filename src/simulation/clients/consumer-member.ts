@@ -3,8 +3,8 @@
 // last report may have been lost.
 import { ConsumerGroupHeartbeat } from '../../../protocol/api/68-consumer-group-heartbeat.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { JOINING, LEAVING, LEAVING_FOR_A_WHILE } from '../../client/member-epochs.ts'
-import { REBALANCE_TIMEOUT_MS, type Seat } from './seat.ts'
+import { JOINING, LEAVING, LEAVING_TEMPORARILY } from '../../client/member-epochs.ts'
+import { REBALANCE_TIMEOUT_MS, type MemberSession } from './member-session.ts'
 import { HEARTBEAT_MS } from '../simulation-settings.ts'
 
 export interface ConsumerMemberOptions {
@@ -18,32 +18,32 @@ export interface ConsumerMemberOptions {
 }
 
 export class ConsumerMember {
-  readonly seat: Seat
+  readonly seat: MemberSession
   readonly #options: ConsumerMemberOptions
   #epoch = JOINING
-  #hasToTell = true
+  #needsFullHeartbeat = true
 
-  constructor(seat: Seat, options: ConsumerMemberOptions) {
+  constructor(seat: MemberSession, options: ConsumerMemberOptions) {
     this.seat = seat
     this.#options = options
-    void seat.live(() => this.#beat())
+    void seat.live(() => this.#sendHeartbeat())
   }
 
   /** Leaves the group. A static member indicates that it will return. */
   leave(): Promise<void> {
     const { groupId, memberId, instanceId } = this.#options
-    const memberEpoch = instanceId === null ? LEAVING : LEAVING_FOR_A_WHILE
+    const memberEpoch = instanceId === null ? LEAVING : LEAVING_TEMPORARILY
     const draft = { groupId, memberId, instanceId, memberEpoch }
     return this.seat.leave((link) => link.call({ api: ConsumerGroupHeartbeat, draft }))
   }
 
-  async #beat(): Promise<void> {
+  async #sendHeartbeat(): Promise<void> {
     const { groupId, memberId, instanceId, revokeMs } = this.#options
     const { seat } = this
-    const told = this.#hasToTell ? this.#everything() : {}
+    const told = this.#needsFullHeartbeat ? this.#everything() : {}
     const draft = { groupId, memberId, instanceId, memberEpoch: this.#epoch, ...told }
     // If no response arrives, the flag stays set and the next heartbeat sends the full state.
-    this.#hasToTell = true
+    this.#needsFullHeartbeat = true
     const { errorCode, memberEpoch, assignment } = await seat.ask(ConsumerGroupHeartbeat, draft)
     if (errorCode !== errors.NONE) {
       seat.refused(errorCode)
@@ -53,10 +53,10 @@ export class ConsumerMember {
     this.#epoch = memberEpoch
     const given = assignment?.topicPartitions.flatMap(({ partitions }) => partitions)
     const wanted = given?.sort((a, b) => a - b) ?? seat.owned
-    this.#hasToTell = wanted.join() !== seat.owned.join()
+    this.#needsFullHeartbeat = wanted.join() !== seat.owned.join()
     if (seat.owned.some((partition) => !wanted.includes(partition))) await seat.rest(revokeMs)
     seat.heard(wanted)
-    if (!this.#hasToTell) await seat.rest(HEARTBEAT_MS)
+    if (!this.#needsFullHeartbeat) await seat.rest(HEARTBEAT_MS)
   }
 
   #everything() {

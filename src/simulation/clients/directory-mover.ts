@@ -9,7 +9,7 @@ import type { Cluster } from '../cluster.ts'
 /** The first directory holds the metadata log. Directory failures are injected into the second. */
 export const LOG_DIRECTORIES = ['/data', '/second'] as const
 
-const LONGEST_PAUSE_MS = 3000
+const MAX_PAUSE_MS = 3000
 
 export function directorySettings(seed: number): string[] {
   // The logs are small, so a low throttle is needed to make a move last long enough for a fault to
@@ -28,16 +28,16 @@ export class DirectoryMover {
 
   constructor(
     client: SimulatedClient,
-    around: {
+    environment: {
       readonly cluster: Cluster
       readonly seed: number
       note(this: void, line: string): void
     },
   ) {
     this.#client = client
-    this.#cluster = around.cluster
-    this.#seed = around.seed
-    this.#note = around.note
+    this.#cluster = environment.cluster
+    this.#seed = environment.seed
+    this.#note = environment.note
     this.#next()
   }
 
@@ -68,7 +68,7 @@ export class DirectoryMover {
         })
         this.#client.call(node, { api: AlterReplicaLogDirs, draft }, () => undefined)
       },
-      below(random, LONGEST_PAUSE_MS),
+      below(random, MAX_PAUSE_MS),
     )
   }
 }

@@ -4,7 +4,7 @@ import { errors } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/client.ts'
 import { KafkaError } from '../../client/errors.ts'
 import { coordinatorOf } from '../../client/admin.ts'
-import { isForgotten, JOINING, LEAVING } from '../../client/member-epochs.ts'
+import { isMembershipLost, JOINING, LEAVING } from '../../client/member-epochs.ts'
 
 const RETRY_MS = 300
 
@@ -38,7 +38,7 @@ export class Membership<Reply extends Answer> {
 
   constructor(options: MembershipOptions<Reply>) {
     this.#options = options
-    void this.#goOn()
+    void this.#proceed()
   }
 
   get hasLeft(): boolean {
@@ -58,10 +58,10 @@ export class Membership<Reply extends Answer> {
     await client.close()
   }
 
-  async #goOn(): Promise<void> {
+  async #proceed(): Promise<void> {
     const { client, intervalMs, lost } = this.#options
     while (!this.#hasLeft) {
-      const isHeard = await this.#beat().then(
+      const isHeard = await this.#sendHeartbeat().then(
         () => true,
         () => false,
       )
@@ -70,13 +70,13 @@ export class Membership<Reply extends Answer> {
     }
   }
 
-  async #beat(): Promise<void> {
+  async #sendHeartbeat(): Promise<void> {
     const { client, groupId, send, accepted, forgotten } = this.#options
     const to = await coordinatorOf(client, groupId)
     const sentAt = client.clock.monotonic()
     const reply = await send(this.#epoch, to)
     if (this.#hasLeft) return
-    if (isForgotten(reply.errorCode)) {
+    if (isMembershipLost(reply.errorCode)) {
       this.#epoch = JOINING
       forgotten?.()
     }

@@ -17,7 +17,7 @@ interface Batch {
   isRetried: boolean
 }
 
-interface Lane {
+interface PartitionQueue {
   readonly partition: number
   /** The batches waiting to be sent, oldest first. */
   queue: Batch[]
@@ -45,7 +45,7 @@ export class SimulatedProducer {
   readonly #client: SimulatedClient
   readonly #events: ProducerEvents
   readonly #random: Random
-  readonly #lanes: Lane[]
+  readonly #partitionQueues: PartitionQueue[]
   #producerId = -1
   /** The last error for each partition. */
   readonly refusals = new Map<number, string>()
@@ -61,7 +61,7 @@ export class SimulatedProducer {
     this.#client = client
     this.#events = options.events
     this.#random = options.random
-    this.#lanes = Array.from({ length: options.partitions }, (_, partition) => ({
+    this.#partitionQueues = Array.from({ length: options.partitions }, (_, partition) => ({
       partition,
       queue: [],
       inFlight: [],
@@ -78,26 +78,29 @@ export class SimulatedProducer {
 
   /** The number of batches that are queued or in flight. */
   get open(): number {
-    return this.#lanes.reduce((sum, { queue, inFlight }) => sum + queue.length + inFlight.length, 0)
+    return this.#partitionQueues.reduce(
+      (sum, { queue, inFlight }) => sum + queue.length + inFlight.length,
+      0,
+    )
   }
 
   get sent(): readonly number[] {
-    return this.#lanes.map(({ nextSequence }) => nextSequence)
+    return this.#partitionQueues.map(({ nextSequence }) => nextSequence)
   }
 
   /** Produces a batch to a random partition. */
   produce(): void {
-    this.produceTo(below(this.#random, this.#lanes.length))
+    this.produceTo(below(this.#random, this.#partitionQueues.length))
   }
 
   produceTo(partition: number): void {
-    const lane = this.#lanes[partition]!
+    const partitionQueue = this.#partitionQueues[partition]!
     const count = 1 + below(this.#random, 3)
-    const sequence = lane.nextSequence
+    const sequence = partitionQueue.nextSequence
     const values = Array.from({ length: count }, (_, i) => `${this.#client.id}:${sequence + i}`)
-    lane.nextSequence += count
-    lane.queue.push({ sequence, values, isRetried: false })
-    this.#pump(lane)
+    partitionQueue.nextSequence += count
+    partitionQueue.queue.push({ sequence, values, isRetried: false })
+    this.#pump(partitionQueue)
   }
 
   #init(): void {
@@ -110,24 +113,25 @@ export class SimulatedProducer {
   }
 
   #pumpAll(): void {
-    for (const lane of this.#lanes) this.#pump(lane)
+    for (const partitionQueue of this.#partitionQueues) this.#pump(partitionQueue)
   }
 
-  #pump(lane: Lane): void {
-    if (this.#producerId < 0 || lane.isWaiting) return
-    while (lane.queue.length > 0 && lane.inFlight.length < MAX_IN_FLIGHT) {
+  #pump(partitionQueue: PartitionQueue): void {
+    if (this.#producerId < 0 || partitionQueue.isWaiting) return
+    while (partitionQueue.queue.length > 0 && partitionQueue.inFlight.length < MAX_IN_FLIGHT) {
       // A retried batch is sent alone, so that no later batch overtakes it.
-      const isRetrying = lane.queue[0]!.isRetried || lane.inFlight.some((one) => one.isRetried)
-      if ((isRetrying || !lane.isKnown) && lane.inFlight.length > 0) return
-      const leader = this.#client.leaderOf(lane.partition)
-      if (leader < 0) return this.#retryLater(lane)
-      this.#send(lane, lane.queue.shift()!, leader)
+      const isRetrying =
+        partitionQueue.queue[0]!.isRetried || partitionQueue.inFlight.some((one) => one.isRetried)
+      if ((isRetrying || !partitionQueue.isKnown) && partitionQueue.inFlight.length > 0) return
+      const leader = this.#client.leaderOf(partitionQueue.partition)
+      if (leader < 0) return this.#retryLater(partitionQueue)
+      this.#send(partitionQueue, partitionQueue.queue.shift()!, leader)
     }
   }
 
-  #send(lane: Lane, batch: Batch, leader: number): void {
-    lane.inFlight.push(batch)
-    const { partition } = lane
+  #send(partitionQueue: PartitionQueue, batch: Batch, leader: number): void {
+    partitionQueue.inFlight.push(batch)
+    const { partition } = partitionQueue
     const producer = {
       producerId: this.#producerId,
       producerEpoch: 0,
@@ -141,43 +145,47 @@ export class SimulatedProducer {
       return { acks: -1, timeoutMs: REQUEST_MS, topicData }
     }
     this.#client.call(leader, { api: Produce, draft }, (reply) =>
-      this.#answered(lane, batch, reply?.responses[0]?.partitionResponses[0]),
+      this.#answered(partitionQueue, batch, reply?.responses[0]?.partitionResponses[0]),
     )
   }
 
-  #answered(lane: Lane, batch: Batch, answer: Answer | undefined): void {
-    lane.inFlight.splice(lane.inFlight.indexOf(batch), 1)
+  #answered(
+    partitionQueue: PartitionQueue,
+    batch: Batch,
+    answer: PartitionResponse | undefined,
+  ): void {
+    partitionQueue.inFlight.splice(partitionQueue.inFlight.indexOf(batch), 1)
     const errorCode = answer?.errorCode ?? errors.NETWORK_EXCEPTION
     if (errorCode === errors.NONE || errorCode === errors.DUPLICATE_SEQUENCE_NUMBER) {
-      lane.isKnown = true
-      this.#events.stored(lane.partition, batch.values, answer!.baseOffset)
-      return this.#pump(lane)
+      partitionQueue.isKnown = true
+      this.#events.stored(partitionQueue.partition, batch.values, answer!.baseOffset)
+      return this.#pump(partitionQueue)
     }
     const why = `sequence ${batch.sequence}: ${errorName(errorCode)}`
-    this.refusals.set(lane.partition, why)
+    this.refusals.set(partitionQueue.partition, why)
     if (!RETRIED.has(errorCode)) {
-      const what = `${this.#client.topic}-${lane.partition} rejected sequence ${batch.sequence}`
+      const what = `${this.#client.topic}-${partitionQueue.partition} rejected sequence ${batch.sequence}`
       this.#events.broken(`${what} of producer ${this.#client.id}: ${errorName(errorCode)}`)
     }
     batch.isRetried = true
-    lane.queue.push(batch)
-    lane.queue.sort((a, b) => a.sequence - b.sequence)
-    this.#retryLater(lane)
+    partitionQueue.queue.push(batch)
+    partitionQueue.queue.sort((a, b) => a.sequence - b.sequence)
+    this.#retryLater(partitionQueue)
   }
 
-  #retryLater(lane: Lane): void {
-    if (lane.isWaiting) return
-    lane.isWaiting = true
+  #retryLater(partitionQueue: PartitionQueue): void {
+    if (partitionQueue.isWaiting) return
+    partitionQueue.isWaiting = true
     this.#client.later(() =>
       this.#client.findLeaders(() => {
-        lane.isWaiting = false
-        this.#pump(lane)
+        partitionQueue.isWaiting = false
+        this.#pump(partitionQueue)
       }),
     )
   }
 }
 
-interface Answer {
+interface PartitionResponse {
   readonly errorCode: number
   readonly baseOffset: number
 }

@@ -2,14 +2,14 @@
 // what they have read. Two members must never own a partition at the same time, and every committed
 // record must eventually be read.
 import { randomUuid } from '../../../base/uuid.ts'
-import { Claims, coordinatorIn } from '../checks/claims.ts'
+import { OwnershipTracker, coordinatorIn } from '../checks/ownership-tracker.ts'
 import type { ClientProcess } from './client-process.ts'
 import { LabConsumer, type Work } from './consumer-client.ts'
-import { Crowd, type GroupSurroundings } from './crowd.ts'
+import { MemberPool, type GroupEnvironment } from './member-pool.ts'
 import type { StoredRecord } from '../checks/log-check.ts'
 import { SESSION_TIMEOUT_MS } from '../simulation-settings.ts'
 
-export interface ReadersOptions extends GroupSurroundings {
+export interface ReadersOptions extends GroupEnvironment {
   readonly group: string
   readonly protocol: 'classic' | 'consumer'
   readonly topic: string
@@ -18,9 +18,9 @@ export interface ReadersOptions extends GroupSurroundings {
 export class SimulatedReaders {
   readonly group: string
   readonly #options: ReadersOptions
-  readonly #crowd: Crowd<LabConsumer>
+  readonly #pool: MemberPool<LabConsumer>
   readonly #consumers = new Map<string, LabConsumer>()
-  readonly #claims = new Claims((name) => this.#consumers.get(name)?.ownsUntil ?? 0)
+  readonly #ownership = new OwnershipTracker((name) => this.#consumers.get(name)?.ownsUntil ?? 0)
   /** The values that have been read, by partition. */
   readonly #seen = new Map<number, Set<string>>()
 
@@ -28,16 +28,16 @@ export class SimulatedReaders {
     this.#options = options
     this.group = options.group
     const join = (name: string, process: ClientProcess): LabConsumer => this.#join(name, process)
-    this.#crowd = new Crowd({ ...options, kind: 'reader', join })
+    this.#pool = new MemberPool({ ...options, kind: 'reader', join })
   }
 
   act(): void {
-    this.#crowd.act()
+    this.#pool.act()
   }
 
   /** Ensures that the group has a member to read the remaining records. */
   finish(): void {
-    this.#crowd.finish()
+    this.#pool.finish()
   }
 
   /**
@@ -74,8 +74,8 @@ export class SimulatedReaders {
       work,
       changed: ({ reads }) => {
         const now = cluster.clock.monotonic()
-        const complaint = this.#claims.change(name, Object.keys(reads), now)
-        if (complaint !== undefined) broken(complaint)
+        const violation = this.#ownership.change(name, Object.keys(reads), now)
+        if (violation !== undefined) broken(violation)
       },
     })
     this.#consumers.set(name, consumer)

@@ -5,12 +5,17 @@ import { ShareGroupHeartbeat } from '../../../protocol/api/76-share-group-heartb
 import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import type { Client } from '../../client/client.ts'
 import { Membership } from './membership.ts'
-import type { ShareLedger, ShareStay } from '../checks/share-ledger.ts'
-import { type Delivery, type Fate, type Said, ShareSession } from './share-session.ts'
+import type { ShareLedger, TrackedSession } from '../checks/share-ledger.ts'
+import {
+  type Delivery,
+  type Acknowledgement,
+  type AcknowledgeType,
+  ShareSession,
+} from './share-session.ts'
 
 const HEARTBEAT_MS = 2000
 const RETRY_MS = 300
-const MOST_RECORDS = 30
+const MAX_RECORDS = 30
 
 export interface ShareConsumerOptions {
   readonly client: Client
@@ -21,24 +26,24 @@ export interface ShareConsumerOptions {
   readonly random: Random
   readonly ledger: ShareLedger
   /** The maximum processing time for the records of one response. */
-  readonly mostWorkMs: number
+  readonly maxWorkMs: number
   /** How long the member waits for a response from a leader. */
   readonly timeoutMs: number
 }
 
-type Heard = ResponseOf<typeof ShareGroupHeartbeat>
+type HeartbeatResponse = ResponseOf<typeof ShareGroupHeartbeat>
 
 export class ShareConsumer {
   readonly #options: ShareConsumerOptions
-  readonly #membership: Membership<Heard>
+  readonly #membership: Membership<HeartbeatResponse>
   /**
    * Whether the next heartbeat must include the subscription, because the member and the
    * coordinator may be out of sync.
    */
-  #hasToTell = true
+  #needsFullHeartbeat = true
   #assigned: readonly number[] = []
-  #isDiligent = false
-  readonly #stays = new Set<ShareStay>()
+  #isFast = false
+  readonly #stays = new Set<TrackedSession>()
 
   constructor(options: ShareConsumerOptions) {
     this.#options = options
@@ -49,15 +54,15 @@ export class ShareConsumer {
       send: (memberEpoch, to) => this.#send(memberEpoch, to),
       accepted: ({ assignment }) => this.#heard(assignment),
       lost: () => {
-        this.#hasToTell = true
+        this.#needsFullHeartbeat = true
       },
     })
     for (const node of options.nodes) void this.#read(node)
   }
 
   /** Turns fast mode on or off. In fast mode the member accepts every record immediately. */
-  hurry(isDiligent: boolean): void {
-    this.#isDiligent = isDiligent
+  hurry(isFast: boolean): void {
+    this.#isFast = isFast
   }
 
   /** Called after the member's process has been killed. */
@@ -69,15 +74,15 @@ export class ShareConsumer {
     return this.#membership.leave()
   }
 
-  #send(memberEpoch: number, to: number): Promise<Heard> {
+  #send(memberEpoch: number, to: number): Promise<HeartbeatResponse> {
     const { client, groupId, memberId, topic } = this.#options
-    const subscribedTopicNames = this.#hasToTell ? [topic] : null
+    const subscribedTopicNames = this.#needsFullHeartbeat ? [topic] : null
     const draft = { groupId, memberId, memberEpoch, subscribedTopicNames }
     return client.send(ShareGroupHeartbeat, draft, { to })
   }
 
-  #heard(assignment: Heard['assignment']): void {
-    this.#hasToTell = false
+  #heard(assignment: HeartbeatResponse['assignment']): void {
+    this.#needsFullHeartbeat = false
     if (assignment === null) return
     this.#assigned = assignment.topicPartitions.flatMap(({ partitions }) => partitions)
   }
@@ -89,7 +94,7 @@ export class ShareConsumer {
       this.#stays.add(stay)
       // If the broker is unavailable or the session has ended, the next iteration starts a new
       // session.
-      await this.#talk(node, stay).catch(() => client.forget(topic))
+      await this.#runSession(node, stay).catch(() => client.forget(topic))
       ledger.end(stay)
       this.#stays.delete(stay)
       await client.sleep(RETRY_MS)
@@ -100,32 +105,34 @@ export class ShareConsumer {
    * Runs one share session with a broker. Returns when the broker leads none of this member's
    * partitions.
    */
-  async #talk(node: number, stay: ShareStay): Promise<void> {
-    const { client, groupId, memberId, topic, ledger, random, mostWorkMs, timeoutMs } =
-      this.#options
+  async #runSession(node: number, stay: TrackedSession): Promise<void> {
+    const { client, groupId, memberId, topic, ledger, random, maxWorkMs, timeoutMs } = this.#options
     if ((await this.#ledBy(node)).length === 0) return
     const link = await client.link(node)
     link.peer.whenClosed(() => ledger.end(stay))
     const { topicId } = await client.topic(topic)
     const session = new ShareSession({ link, groupId, memberId, topicId, timeoutMs })
-    let fates: readonly Fate[] = []
+    let acknowledgements: readonly Acknowledgement[] = []
     while (!this.#membership.hasLeft) {
       const partitions = await this.#ledBy(node)
-      if (partitions.length === 0 && fates.length === 0) return
-      const wish = { maxRecords: 1 + below(random, MOST_RECORDS), isStrict: below(random, 3) === 0 }
-      ledger.speaks(stay, fates)
+      if (partitions.length === 0 && acknowledgements.length === 0) return
+      const limits = {
+        maxRecords: 1 + below(random, MAX_RECORDS),
+        isStrict: below(random, 3) === 0,
+      }
+      ledger.speaks(stay, acknowledgements)
       const question = ledger.asks(stay, partitions)
-      const reply = await session.fetch(partitions, fates, wish)
-      ledger.settled(fates, reply.settled)
+      const reply = await session.fetch(partitions, acknowledgements, limits)
+      ledger.settled(acknowledgements, reply.settled)
       ledger.delivered(question, reply.deliveries)
       if (reply.isRefused) client.forget(topic)
-      if (!this.#isDiligent) await client.sleep(below(random, mostWorkMs))
+      if (!this.#isFast) await client.sleep(below(random, maxWorkMs))
       else if (reply.isRefused) await client.sleep(RETRY_MS)
-      fates = reply.deliveries.flatMap((one) => this.#judge(one))
-      if (fates.length === 0 || below(random, 2) === 0) continue
-      ledger.speaks(stay, fates)
-      ledger.settled(fates, await session.acknowledge(fates))
-      fates = []
+      acknowledgements = reply.deliveries.flatMap((one) => this.#chooseAcknowledgement(one))
+      if (acknowledgements.length === 0 || below(random, 2) === 0) continue
+      ledger.speaks(stay, acknowledgements)
+      ledger.settled(acknowledgements, await session.acknowledge(acknowledgements))
+      acknowledgements = []
     }
   }
 
@@ -141,11 +148,11 @@ export class ShareConsumer {
    * Chooses an acknowledgement for a record. An empty result leaves the record unacknowledged, so
    * that its lock expires.
    */
-  #judge({ partition, offset, isRecord }: Delivery): Fate[] {
+  #chooseAcknowledgement({ partition, offset, isRecord }: Delivery): Acknowledgement[] {
     if (!isRecord) return [{ partition, offset, said: 'gap' }]
-    const chance = this.#isDiligent ? 0 : below(this.#options.random, 100)
+    const chance = this.#isFast ? 0 : below(this.#options.random, 100)
     if (chance >= 95) return []
-    const said: Said = chance < 65 ? 'accept' : chance < 85 ? 'release' : 'reject'
+    const said: AcknowledgeType = chance < 65 ? 'accept' : chance < 85 ? 'release' : 'reject'
     return [{ partition, offset, said }]
   }
 }

@@ -9,14 +9,14 @@ import type { Link } from '../../client/link.ts'
 import { batchesIn } from './batches.ts'
 
 /** Kafka's acknowledgement type codes. `gap` means that there was no record at the offset. */
-export const SAID = { gap: 0, accept: 1, release: 2, reject: 3 } as const
-export type Said = keyof typeof SAID
+export const ACKNOWLEDGE_TYPES = { gap: 0, accept: 1, release: 2, reject: 3 } as const
+export type AcknowledgeType = keyof typeof ACKNOWLEDGE_TYPES
 
 /** The acknowledgement of one record. */
-export interface Fate {
+export interface Acknowledgement {
   readonly partition: number
   readonly offset: number
-  readonly said: Said
+  readonly said: AcknowledgeType
 }
 
 export interface Delivery {
@@ -47,7 +47,7 @@ export interface ShareSessionOptions {
 /**
  * How many records to fetch, and whether the broker must not exceed that limit to complete a batch.
  */
-export interface ShareWish {
+export interface ShareFetchLimits {
   readonly maxRecords: number
   readonly isStrict: boolean
 }
@@ -72,14 +72,14 @@ export class ShareSession {
    */
   async fetch(
     partitions: readonly number[],
-    fates: readonly Fate[],
-    { maxRecords, isStrict }: ShareWish,
+    acknowledgements: readonly Acknowledgement[],
+    { maxRecords, isStrict }: ShareFetchLimits,
   ): Promise<ShareReply> {
     const { link, groupId, memberId, topicId, timeoutMs } = this.#options
-    const spoken = fates.map(({ partition }) => partition)
+    const acknowledged = acknowledgements.map(({ partition }) => partition)
     const added = partitions.filter((index) => !this.#partitions.has(index))
     const dropped = [...this.#partitions].filter((index) => !partitions.includes(index))
-    const named = [...new Set([...added, ...spoken])]
+    const named = [...new Set([...added, ...acknowledged])]
     const draft = {
       groupId,
       memberId,
@@ -90,11 +90,11 @@ export class ShareSession {
       maxRecords,
       batchSize: maxRecords,
       shareAcquireMode: isStrict ? 1 : 0,
-      topics: topicsOf(topicId, named, fates),
+      topics: topicsOf(topicId, named, acknowledgements),
       forgottenTopicsData: dropped.length === 0 ? [] : [{ topicId, partitions: dropped }],
     }
     const reply = await link.call({ api: ShareFetch, draft, timeoutMs })
-    this.#goOn(reply.errorCode)
+    this.#proceed(reply.errorCode)
     // The broker removes forgotten partitions last, even if the same request also lists them.
     const known = [...this.#partitions, ...named].filter((index) => !dropped.includes(index))
     this.#partitions = new Set(known)
@@ -102,7 +102,7 @@ export class ShareSession {
     return {
       deliveries: found.flatMap(deliveriesIn),
       settled: settledIn(
-        spoken,
+        acknowledged,
         found.map(({ partitionIndex, acknowledgeErrorCode: errorCode }) => {
           return { partitionIndex, errorCode }
         }),
@@ -115,54 +115,67 @@ export class ShareSession {
    * Sends acknowledgements and returns the partitions for which they were confirmed. Rejects if the
    * session has ended.
    */
-  async acknowledge(fates: readonly Fate[]): Promise<ReadonlySet<number>> {
+  async acknowledge(acknowledgements: readonly Acknowledgement[]): Promise<ReadonlySet<number>> {
     const { link, groupId, memberId, topicId, timeoutMs } = this.#options
-    const spoken = fates.map(({ partition }) => partition)
-    const topics = topicsOf(topicId, [...new Set(spoken)], fates)
+    const acknowledged = acknowledgements.map(({ partition }) => partition)
+    const topics = topicsOf(topicId, [...new Set(acknowledged)], acknowledgements)
     const draft = { groupId, memberId, shareSessionEpoch: this.#epoch, topics }
     const reply = await link.call({ api: ShareAcknowledge, draft, timeoutMs })
-    this.#goOn(reply.errorCode)
+    this.#proceed(reply.errorCode)
     return settledIn(
-      spoken,
+      acknowledged,
       reply.responses.flatMap((topic) => topic.partitions),
     )
   }
 
-  #goOn(errorCode: number): void {
+  #proceed(errorCode: number): void {
     if (errorCode !== errors.NONE) throw new KafkaError(errorCode, 'share session')
     this.#epoch++
   }
 }
 
-function topicsOf(topicId: string, partitions: readonly number[], fates: readonly Fate[]) {
+function topicsOf(
+  topicId: string,
+  partitions: readonly number[],
+  acknowledgements: readonly Acknowledgement[],
+) {
   if (partitions.length === 0) return []
   const asked = partitions.map((partitionIndex) => {
-    const own = fates.filter(({ partition }) => partition === partitionIndex)
+    const own = acknowledgements.filter(({ partition }) => partition === partitionIndex)
     return { partitionIndex, acknowledgementBatches: spansOf(own) }
   })
   return [{ topicId, partitions: asked }]
 }
 
 /** Combines the acknowledgements of consecutive offsets into acknowledgement batches. */
-function spansOf(fates: readonly Fate[]) {
+function spansOf(acknowledgements: readonly Acknowledgement[]) {
   const spans: { firstOffset: number; lastOffset: number; acknowledgeTypes: number[] }[] = []
-  for (const { offset, said } of fates.toSorted((one, other) => one.offset - other.offset)) {
+  for (const { offset, said } of acknowledgements.toSorted(
+    (one, other) => one.offset - other.offset,
+  )) {
     const last = spans.at(-1)
     if (last?.lastOffset === offset - 1) {
       last.lastOffset = offset
-      last.acknowledgeTypes.push(SAID[said])
-    } else spans.push({ firstOffset: offset, lastOffset: offset, acknowledgeTypes: [SAID[said]] })
+      last.acknowledgeTypes.push(ACKNOWLEDGE_TYPES[said])
+    } else
+      spans.push({
+        firstOffset: offset,
+        lastOffset: offset,
+        acknowledgeTypes: [ACKNOWLEDGE_TYPES[said]],
+      })
   }
   return spans
 }
 
 function settledIn(
-  spoken: readonly number[],
+  acknowledged: readonly number[],
   answers: readonly { readonly partitionIndex: number; readonly errorCode: number }[],
 ): ReadonlySet<number> {
   const well = answers.filter(({ errorCode }) => errorCode === errors.NONE)
   return new Set(
-    well.map(({ partitionIndex }) => partitionIndex).filter((index) => spoken.includes(index)),
+    well
+      .map(({ partitionIndex }) => partitionIndex)
+      .filter((index) => acknowledged.includes(index)),
   )
 }
 

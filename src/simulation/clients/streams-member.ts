@@ -11,7 +11,7 @@ type Heartbeat = RequestOf<typeof StreamsGroupHeartbeat>
 export type Topology = NonNullable<Heartbeat['topology']>
 type Tasks = NonNullable<Heartbeat['activeTasks']>
 type OwnTasks = Pick<Heartbeat, 'activeTasks' | 'standbyTasks' | 'warmupTasks'>
-type Heard = ResponseOf<typeof StreamsGroupHeartbeat>
+type HeartbeatResponse = ResponseOf<typeof StreamsGroupHeartbeat>
 
 const HEARTBEAT_MS = 1000
 const REBALANCE_TIMEOUT_MS = 60_000
@@ -31,7 +31,7 @@ export interface StreamsMemberOptions {
 
 export class StreamsMember {
   readonly #options: StreamsMemberOptions
-  readonly #membership: Membership<Heard>
+  readonly #membership: Membership<HeartbeatResponse>
   #tasks: OwnTasks = NOTHING
   /** When the member sent the last heartbeat that the coordinator accepted. */
   #heardAt = 0
@@ -62,7 +62,7 @@ export class StreamsMember {
     return this.#membership.leave()
   }
 
-  #send(memberEpoch: number, to: number): Promise<Heard> {
+  #send(memberEpoch: number, to: number): Promise<HeartbeatResponse> {
     const { client, groupId, memberId, topology } = this.#options
     const about = { groupId, memberId, memberEpoch, endpointInformationEpoch: -1 }
     // Send the full state every time, because the coordinator may have changed or a response may

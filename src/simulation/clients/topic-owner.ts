@@ -12,8 +12,8 @@ import { batchOf, valuesIn } from './batches.ts'
 import { keyedBatchOf, keyOf } from './keyed-values.ts'
 import type { SimulatedClient } from './client.ts'
 
-const LONGEST_PAUSE_MS = 5000
-const MOST_PARTITIONS = 6
+const MAX_PAUSE_MS = 5000
+const MAX_PARTITIONS = 6
 
 export interface OwnedTopic {
   readonly replicationFactor: number
@@ -22,7 +22,7 @@ export interface OwnedTopic {
    * On average, one in this many actions deletes the topic. The other actions write values to it.
    */
   readonly actsPerChange: number
-  readonly mostValues: number
+  readonly maxValues: number
   /** Whether the topic is compacted, so that only the latest value of each key must remain. */
   readonly isCompacted?: boolean
 }
@@ -35,13 +35,13 @@ export const PAIR: OwnedTopic = {
   replicationFactor: 2,
   configs: { 'min.insync.replicas': '1' },
   actsPerChange: 5,
-  mostValues: 4,
+  maxValues: 4,
 }
 export const SYNCED: OwnedTopic = {
   replicationFactor: 3,
   configs: { 'min.insync.replicas': '2', 'flush.messages': '1' },
   actsPerChange: 5,
-  mostValues: 4,
+  maxValues: 4,
 }
 
 /** A compacted topic that is cleaned frequently, on both the leader and the followers. */
@@ -54,7 +54,7 @@ export const KEYED: OwnedTopic = {
     'min.cleanable.dirty.ratio': '0.01',
   },
   actsPerChange: 20,
-  mostValues: 30,
+  maxValues: 30,
 }
 
 export interface TopicOwnerOptions {
@@ -154,7 +154,7 @@ export class TopicOwner {
         if (this.#state === 'absent' || kind === 0) this.#change(random)
         else this.#write(random)
       },
-      below(random, LONGEST_PAUSE_MS),
+      below(random, MAX_PAUSE_MS),
     )
   }
 
@@ -162,7 +162,7 @@ export class TopicOwner {
     if (this.#isHeld || this.#isLast || this.#state === 'changing') return
     const before = this.#state
     this.#state = 'changing'
-    const create = (): void => this.#create(1 + below(random, MOST_PARTITIONS))
+    const create = (): void => this.#create(1 + below(random, MAX_PARTITIONS))
     if (before === 'absent') return create()
     const isWanted = below(random, 4) > 0
     this.#options.note(`${this.#name} is deleted${isWanted ? ' and recreated' : ''}`)
@@ -217,9 +217,9 @@ export class TopicOwner {
   /** Writes a few values to each partition, one request at a time. */
   #write(random: Random): void {
     if (this.#isHeld || this.#state !== 'there') return
-    const { mostValues } = this.#options.kind
+    const { maxValues } = this.#options.kind
     for (let index = 0; index < this.#partitions; index++) {
-      if (!this.#writing.has(index)) this.#writeTo(index, 1 + below(random, mostValues))
+      if (!this.#writing.has(index)) this.#writeTo(index, 1 + below(random, maxValues))
     }
   }
 

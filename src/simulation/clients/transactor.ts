@@ -19,13 +19,13 @@ import type { SimulatedClient } from './client.ts'
 
 const TIMEOUT_MS = 10_000
 /** How many times a request is sent before the transaction is abandoned. */
-const MOST_TRIES = 30
+const MAX_TRIES = 30
 /**
  * Some transactions use a short random write timeout. It is this minimum plus up to the value
  * below.
  */
-const LEAST_PATIENCE_MS = 200
-const MOST_PATIENCE_MS = 2000
+const MIN_WRITE_TIMEOUT_MS = 200
+const WRITE_TIMEOUT_RANGE_MS = 2000
 
 /** With `unknown`, the transaction must be either fully committed or not at all. */
 export type TxnOutcome = 'committed' | 'aborted' | 'unknown'
@@ -54,18 +54,18 @@ const ADD_VERSION = 3
 /**
  * The recipient of a request: a coordinator, identified by its key type, or a partition's leader.
  */
-type Addressee = typeof GROUP | typeof TRANSACTION | { readonly partition: number }
+type Recipient = typeof GROUP | typeof TRANSACTION | { readonly partition: number }
 const GROUP = 0
 const TRANSACTION = 1
 
-interface Question<Q extends Shape, R extends Shape> extends LinkCall<Q, R> {
-  readonly to: Addressee
+interface RetriedRequest<Q extends Shape, R extends Shape> extends LinkCall<Q, R> {
+  readonly to: Recipient
   readonly errorOf: (reply: Read<R>) => number | undefined
   readonly tries?: number
 }
 
 /** The attempt limit and timeout for each write of a transaction. */
-type Patience = { readonly tries?: number; readonly timeoutMs?: number }
+type RetryLimits = { readonly tries?: number; readonly timeoutMs?: number }
 
 export class SimulatedTransactor {
   readonly id: string
@@ -137,7 +137,7 @@ export class SimulatedTransactor {
     const { random, raisesEpochs, note } = this.#options
     const value = `${this.id}:${this.outcomes.size}`
     this.outcomes.set(value, 'aborted')
-    const timeoutMs = LEAST_PATIENCE_MS + below(random, MOST_PATIENCE_MS)
+    const timeoutMs = MIN_WRITE_TIMEOUT_MS + below(random, WRITE_TIMEOUT_RANGE_MS)
     const patience = below(random, 3) === 0 ? {} : { tries: 2, timeoutMs }
     const writes = this.#partitions.map((index) => () => this.#write(value, index, patience))
     if (below(random, 2) === 0) {
@@ -176,7 +176,7 @@ export class SimulatedTransactor {
     return reply !== undefined
   }
 
-  async #write(value: string, index: number, patience: Patience): Promise<boolean> {
+  async #write(value: string, index: number, patience: RetryLimits): Promise<boolean> {
     const baseSequence = this.#sequences[index]!
     const fields = { ...this.#producer!, baseSequence, transactional: true }
     const reply = await this.#ask({
@@ -196,7 +196,7 @@ export class SimulatedTransactor {
     return reply !== undefined
   }
 
-  async #commitOffset(patience: Patience): Promise<boolean> {
+  async #commitOffset(patience: RetryLimits): Promise<boolean> {
     const about = { transactionalId: this.id, groupId: this.id, ...this.#producer! }
     if (!this.#options.raisesEpochs) {
       const add = { to: TRANSACTION, api: AddOffsetsToTxn, draft: () => about, errorOf } as const
@@ -229,9 +229,9 @@ export class SimulatedTransactor {
    * used up. A timeout closes the connection.
    */
   async #ask<Q extends Shape, R extends Shape>(
-    question: Question<Q, R>,
+    question: RetriedRequest<Q, R>,
   ): Promise<Read<R> | undefined> {
-    const { to, tries = MOST_TRIES } = question
+    const { to, tries = MAX_TRIES } = question
     for (let left = tries; left > 0; left--) {
       const node = await this.#find(to)
       const reply = node < 0 ? undefined : await this.#call(node, question)
@@ -246,7 +246,7 @@ export class SimulatedTransactor {
   }
 
   /** Returns the node id of the recipient, or -1 if it is unknown. */
-  async #find(to: Addressee): Promise<number> {
+  async #find(to: Recipient): Promise<number> {
     if (typeof to !== 'number') return this.#client.leaderOf(to.partition)
     const known = this.#coordinators.get(to)
     if (known !== undefined) return known

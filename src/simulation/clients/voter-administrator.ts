@@ -6,14 +6,14 @@ import { RemoveRaftVoter } from '../../../protocol/api/81-remove-raft-voter.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { Voter } from '../../broker/raft/control-records.ts'
 import type { SimulatedClient } from './client.ts'
-import type { VoterWatch } from '../checks/voter-watch.ts'
+import type { QuorumChecker } from '../checks/quorum-checker.ts'
 import type { VotingNodes } from '../voting-nodes.ts'
 
 const TIMEOUT_MS = 1000
-const LONGEST_PAUSE_MS = 3000
+const MAX_PAUSE_MS = 3000
 const LAST_PAUSE_MS = 300
 /** A request that got no response may still be applied up to this long after it was sent. */
-const MOST_LATE_MS = 45_000
+const MAX_REQUEST_DELAY_MS = 45_000
 /**
  * The start of the error message with which the leader rejects a request that it will not apply
  * later.
@@ -24,7 +24,7 @@ export interface VoterAdministratorOptions {
   readonly seed: number
   readonly nodes: readonly number[]
   readonly voting: VotingNodes
-  readonly watch: VoterWatch
+  readonly watch: QuorumChecker
   readonly now: () => number
   readonly note: (line: string) => void
 }
@@ -73,7 +73,7 @@ export class VoterAdministrator {
 
   #later(): void {
     const random = randomOf(this.#options.seed, `change of voters ${++this.#count}`)
-    const ms = this.#isLast ? LAST_PAUSE_MS : below(random, LONGEST_PAUSE_MS)
+    const ms = this.#isLast ? LAST_PAUSE_MS : below(random, MAX_PAUSE_MS)
     this.#client.later(() => this.#act(random), ms)
   }
 
@@ -103,7 +103,7 @@ export class VoterAdministrator {
       listeners: [...endpoints],
       ...(version >= 1 && { ackWhenCommitted }),
     })
-    const until = this.#options.now() + MOST_LATE_MS
+    const until = this.#options.now() + MAX_REQUEST_DELAY_MS
     this.#asked.set(voter.voterDirectoryId, { voter: { ...voter, endpoints } as Voter, until })
     this.#options.note(`adding node ${id} as a voter is requested`)
     this.#client.call(this.#client.anyNode(), { api: AddRaftVoter, draft }, () => undefined)
@@ -129,7 +129,7 @@ export class VoterAdministrator {
     const staying = [...watch.voters.filter((one) => one !== voter), ...this.#lostOnTheirWay()]
     const able = staying.filter((one) => voting.isThere(one))
     if (able.length <= staying.length / 2 || (!isLost && !this.isIdle)) return
-    if (!isLost) this.#isTakenUntil = now() + MOST_LATE_MS
+    if (!isLost) this.#isTakenUntil = now() + MAX_REQUEST_DELAY_MS
     note(
       `removing ${isLost ? 'the lost directory of ' : ''}node ${voterId} from the voters is ` +
         'requested',

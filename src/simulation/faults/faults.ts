@@ -19,17 +19,17 @@ import { below, type Random, randomOf } from '../../../base/random.ts'
 import type { Survival } from '../../../storage/fs/memory-fs.ts'
 import { RESOURCE_TOPIC } from '../../broker/controller/image.ts'
 import type { Cluster } from '../cluster.ts'
-import { findPair, loseDirectory, type Pair } from './lost-directory.ts'
+import { findPair, loseDirectory, type ReplicaPair } from './lost-directory.ts'
 import { durationOf, type Fault, Outages } from './outages.ts'
-import { findPlace, type Place, replaceDisk } from './replaced-disk.ts'
+import { findReplacementTarget, type DiskReplacementTarget, replaceDisk } from './replaced-disk.ts'
 
 const QUIET_MS = 3000
 /**
  * A step of a multi-step fault waits at most this long for its condition and then continues anyway.
  */
-const MOST_STEP_MS = 2000
+const MAX_STEP_MS = 2000
 /** A longer limit, for steps that must complete for the following steps to be safe. */
-const MOST_SAFE_STEP_MS = 30_000
+const MAX_SAFE_STEP_MS = 30_000
 const RESCUE_MS = 1000
 const STEP_LOOK_MS = 10
 const SURVIVALS: readonly Survival[] = ['synced', 'torn', 'written']
@@ -58,11 +58,11 @@ export interface FaultsOptions {
   readonly replaceDisk?: (node: number) => boolean
 }
 
-interface Played {
+interface MultiStepFault {
   readonly steps: Generator<() => boolean, void>
   readonly nodes: readonly number[]
   /** The timeout for each step. */
-  readonly mostMs: number
+  readonly maxMs: number
 }
 
 export class Faults {
@@ -73,7 +73,7 @@ export class Faults {
    * The node that has lost unsynced records. Until the metadata reflects that, only the other
    * replicas have those records.
    */
-  #forgetful: { readonly node: number; readonly brokerEpoch: number } | undefined
+  #nodeWithDataLoss: { readonly node: number; readonly brokerEpoch: number } | undefined
   /** Whether a multi-step fault is running. No other fault starts until it ends. */
   #isPlaying = false
   #isRescuing = false
@@ -106,7 +106,7 @@ export class Faults {
    * an election could choose a replica that is still being added.
    */
   mayMove(): boolean {
-    return !this.#isRescuing && this.#isBearable()
+    return !this.#isRescuing && this.#mayInjectFault()
   }
 
   /** Restarts the quiet period, so that no node loses records for a while. */
@@ -126,7 +126,7 @@ export class Faults {
     clock.at(clock.monotonic() + waitMs, () => {
       if (this.#isOver) return
       this.#random = random
-      if (this.#isBearable()) this.#begin()
+      if (this.#mayInjectFault()) this.#begin()
       this.#schedule()
     })
   }
@@ -142,14 +142,14 @@ export class Faults {
     })
   }
 
-  #isBearable(): boolean {
+  #mayInjectFault(): boolean {
     if (this.#isPlaying) return false
-    if (this.#forgetful === undefined) return true
-    const { node, brokerEpoch } = this.#forgetful
+    if (this.#nodeWithDataLoss === undefined) return true
+    const { node, brokerEpoch } = this.#nodeWithDataLoss
     const { cluster } = this.#options
     const isOut = cluster.partitions().every(({ isr }) => !isr.includes(node))
     if (!isOut && cluster.brokerEpoch(node) === brokerEpoch) return false
-    this.#forgetful = undefined
+    this.#nodeWithDataLoss = undefined
     return true
   }
 
@@ -174,7 +174,7 @@ export class Faults {
     if (this.#isCalm() && played < 3) {
       const pair = played > 0 ? findPair(cluster, random) : undefined
       if (pair !== undefined) return this.#loseDirectory(pair)
-      const place = findPlace(cluster, random, nodes)
+      const place = findReplacementTarget(cluster, random, nodes)
       if (place !== undefined) return this.#replaceDisk(place)
     }
     const node = nodes[below(random, nodes.length)]!
@@ -201,7 +201,7 @@ export class Faults {
     const random = this.#random
     afterWrite(() =>
       cluster.clock.at(cluster.clock.monotonic(), () => {
-        if (this.#isOver || !this.#isBearable()) return
+        if (this.#isOver || !this.#mayInjectFault()) return
         this.#random = random
         for (const node of nodes) this.#losePower(node, false)
       }),
@@ -213,7 +213,7 @@ export class Faults {
     const { cluster } = this.#options
     const random = this.#random
     const isCalm = mayForget && this.#hit.size === 1 && this.#isCalm()
-    if (isCalm) this.#forgets(node)
+    if (isCalm) this.#recordDataLoss(node)
     const choices = new Map<string, Survival>()
     const choose = (key: string): Survival => {
       const chosen = choices.get(key) ?? SURVIVALS[below(random, SURVIVALS.length)]!
@@ -246,7 +246,7 @@ export class Faults {
     return configs?.get('flush.messages') === '1'
   }
 
-  #loseDirectory(pair: Pair): void {
+  #loseDirectory(pair: ReplicaPair): void {
     const { cluster, note, hold } = this.#options
     const { first, last, partition } = pair
     note(
@@ -257,17 +257,17 @@ export class Faults {
       const { replaceDisk: ofVoter } = this.#options
       if (ofVoter === undefined) cluster.replaceDisk(node)
       if (ofVoter === undefined || ofVoter(node)) {
-        this.#forgets(node)
+        this.#recordDataLoss(node)
         note(`node ${node} has a new disk`)
       }
-      this.#rescue()
+      this.#electUncleanLeaders()
     }
     const boot = (node: number): void => this.#outages.start(node)
     const steps = loseDirectory(pair, { cluster, hold, boot, replaceDisk })
     this.#playAll('directory replacement', {
       steps,
       nodes: [first, last],
-      mostMs: MOST_SAFE_STEP_MS,
+      maxMs: MAX_SAFE_STEP_MS,
     })
   }
 
@@ -275,7 +275,7 @@ export class Faults {
    * Triggers unclean elections until every partition has a leader. A partition that has lost its
    * last in-sync replica does not get one automatically.
    */
-  #rescue(): void {
+  #electUncleanLeaders(): void {
     const { cluster, nodes, electAny, release } = this.#options
     const { clock } = cluster
     this.#isRescuing = true
@@ -295,7 +295,7 @@ export class Faults {
           for (const id of nodes) this.#hit.delete(id)
         })
       }
-      this.#rescue()
+      this.#electUncleanLeaders()
     })
   }
 
@@ -309,7 +309,7 @@ export class Faults {
     return !this.#hit.has(id) && (secondDirectory === undefined || directories === 2)
   }
 
-  #replaceDisk(place: Place): void {
+  #replaceDisk(place: DiskReplacementTarget): void {
     const { cluster, note } = this.#options
     const random = this.#random
     const { topic, index, leader, controller, replica } = place
@@ -319,10 +319,10 @@ export class Faults {
     const boot = (node: number): void => this.#outages.start(node)
     const emptyDisk = (node: number): void => this.#emptyDisk(node)
     const steps = replaceDisk(place, { cluster, random, boot, emptyDisk })
-    this.#playAll('disk replacement', { steps, nodes: [replica], mostMs: MOST_STEP_MS })
+    this.#playAll('disk replacement', { steps, nodes: [replica], maxMs: MAX_STEP_MS })
   }
 
-  #playAll(what: string, played: Played): void {
+  #playAll(what: string, played: MultiStepFault): void {
     const { note } = this.#options
     const { steps, nodes } = played
     this.#isPlaying = true
@@ -337,19 +337,19 @@ export class Faults {
   }
 
   #emptyDisk(node: number): void {
-    this.#forgets(node)
+    this.#recordDataLoss(node)
     if (this.#options.replaceDisk?.(node) !== true) this.#options.cluster.emptyDisk(node)
   }
 
-  #forgets(node: number): void {
-    this.#forgetful = { node, brokerEpoch: this.#options.cluster.brokerEpoch(node) }
+  #recordDataLoss(node: number): void {
+    this.#nodeWithDataLoss = { node, brokerEpoch: this.#options.cluster.brokerEpoch(node) }
   }
 
-  #play(fault: Fault, played: Played): void {
+  #play(fault: Fault, played: MultiStepFault): void {
     const { clock } = this.#options.cluster
     const step = played.steps.next()
     if (step.done === true) return fault.end()
-    const until = clock.monotonic() + played.mostMs
+    const until = clock.monotonic() + played.maxMs
     const look = (): void => {
       if (fault.isOver()) return
       if (step.value() || clock.monotonic() >= until) this.#play(fault, played)

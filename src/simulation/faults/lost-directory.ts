@@ -6,7 +6,7 @@
 import { below, type Random } from '../../../base/random.ts'
 import type { Cluster } from '../cluster.ts'
 
-export interface Pair {
+export interface ReplicaPair {
   readonly partition: string
   readonly first: number
   readonly last: number
@@ -16,7 +16,7 @@ export interface Pair {
  * Picks a non-empty partition that has two replicas, both in sync. Returns undefined if there is
  * none.
  */
-export function findPair(cluster: Cluster, random: Random): Pair | undefined {
+export function findPair(cluster: Cluster, random: Random): ReplicaPair | undefined {
   const pairs = [...(cluster.metadata?.topicsById.values() ?? [])].flatMap(({ name, partitions }) =>
     partitions.flatMap(({ index, leader, replicas, isr }) => {
       const last = replicas.find((id) => id !== leader)
@@ -38,8 +38,8 @@ export function findPair(cluster: Cluster, random: Random): Pair | undefined {
  * brokers are started.
  */
 export function* loseDirectory(
-  { first, last }: Pair,
-  around: {
+  { first, last }: ReplicaPair,
+  environment: {
     readonly cluster: Cluster
     /** Suspends writes. Returns true if no write is in flight. */
     readonly hold: () => boolean
@@ -47,7 +47,7 @@ export function* loseDirectory(
     readonly replaceDisk: (node: number) => void
   },
 ): Generator<() => boolean, void> {
-  const { cluster, hold, boot, replaceDisk } = around
+  const { cluster, hold, boot, replaceDisk } = environment
   const isRunning = (id: number) => (): boolean => cluster.node(id)?.state === 'running'
   const isFenced = (id: number) => (): boolean => cluster.metadata?.brokers.get(id)?.fenced === true
   try {

@@ -78,7 +78,7 @@ export class Outages {
     for (const [from, to] of ways) wires.cut(from, to)
     const which = ways.map(([from, to]) => `${from}>${to}`).join(' ')
     this.until(`traffic is blocked on ${which}`, durationOf(random, 12_000), () => {
-      for (const [from, to] of ways) wires.mend(from, to)
+      for (const [from, to] of ways) wires.restore(from, to)
     })
   }
 
@@ -94,7 +94,7 @@ export class Outages {
 
   delay(node: number, random: Random): void {
     const { wires } = this.#options.cluster
-    const mostMs = 10 + below(random, 400)
+    const maxMs = 10 + below(random, 400)
     const before = wires.delayMs
     const seed = random.uint32()
     // Each direction has its own generator, so that an extra message does not change the delays on
@@ -104,11 +104,11 @@ export class Outages {
       const link = `${from}>${to}`
       const ofLink = links.get(link) ?? randomOf(seed, link)
       links.set(link, ofLink)
-      return below(ofLink, mostMs)
+      return below(ofLink, maxMs)
     }
     wires.delayMs = (from, to) => (from === node || to === node ? late(from, to) : before(from, to))
     this.until(
-      `node ${node} has a latency of up to ${mostMs} ms`,
+      `node ${node} has a latency of up to ${maxMs} ms`,
       durationOf(random, 10_000),
       () => {
         wires.delayMs = this.#usualDelay
@@ -172,6 +172,6 @@ export class Outages {
 }
 
 /** Returns a random duration below the maximum, biased towards short durations. */
-export function durationOf(random: Random, mostMs: number): number {
-  return below(random, 2) === 0 ? below(random, mostMs / 10) : below(random, mostMs)
+export function durationOf(random: Random, maxMs: number): number {
+  return below(random, 2) === 0 ? below(random, maxMs / 10) : below(random, maxMs)
 }

@@ -8,7 +8,7 @@ import type { Cluster } from '../cluster.ts'
 /**
  * The partition and the nodes involved in the fault. The controller may or may not have a replica.
  */
-export interface Place {
+export interface DiskReplacementTarget {
   readonly topic: string
   readonly index: number
   readonly leader: number
@@ -20,11 +20,11 @@ export interface Place {
  * Picks a non-empty partition whose leader is not the active controller. Returns undefined if there
  * is none.
  */
-export function findPlace(
+export function findReplacementTarget(
   cluster: Cluster,
   random: Random,
   nodes: readonly number[],
-): Place | undefined {
+): DiskReplacementTarget | undefined {
   const places = nodes.flatMap((leader) => {
     const { quorum, partitions } = cluster.node(leader)!.parts!
     const controller = quorum.raft.quorum.leaderId
@@ -43,8 +43,8 @@ export function findPlace(
  * links are restored and the broker is started.
  */
 export function* replaceDisk(
-  { topic, index, leader, controller, replica }: Place,
-  around: {
+  { topic, index, leader, controller, replica }: DiskReplacementTarget,
+  environment: {
     readonly cluster: Cluster
     readonly random: Random
     readonly boot: (node: number) => void
@@ -52,7 +52,7 @@ export function* replaceDisk(
     readonly emptyDisk: (node: number) => void
   },
 ): Generator<() => boolean, void> {
-  const { cluster, random, boot, emptyDisk } = around
+  const { cluster, random, boot, emptyDisk } = environment
   const { clock } = cluster
   const partsOf = (id: number) => {
     const node = cluster.node(id)
@@ -77,7 +77,7 @@ export function* replaceDisk(
     yield () => isServing(leader, first)
     // Cutting this link holds back the leader's ISR change request while the replica restarts.
     cut(cluster, leader, controller)
-    mend(cluster, leader, replica)
+    restore(cluster, leader, replica)
     yield () => endOf(replica) === endOf(leader)
     yield after(below(random, 50))
     const second = epochAt(controller)
@@ -86,11 +86,11 @@ export function* replaceDisk(
     emptyDisk(replica)
     boot(replica)
     yield () => isServing(controller, second)
-    mend(cluster, leader, controller)
+    restore(cluster, leader, controller)
     yield after(below(random, 3000))
   } finally {
-    mend(cluster, leader, controller)
-    mend(cluster, leader, replica)
+    restore(cluster, leader, controller)
+    restore(cluster, leader, replica)
     if (cluster.node(replica) === undefined) boot(replica)
   }
 }
@@ -100,7 +100,7 @@ function cut({ wires }: Cluster, a: number, b: number): void {
   wires.cut(b, a)
 }
 
-function mend({ wires }: Cluster, a: number, b: number): void {
-  wires.mend(a, b)
-  wires.mend(b, a)
+function restore({ wires }: Cluster, a: number, b: number): void {
+  wires.restore(a, b)
+  wires.restore(b, a)
 }

@@ -7,20 +7,20 @@ import { below, type Random, randomOf } from '../../../base/random.ts'
 import { randomUuid } from '../../../base/uuid.ts'
 import { CreatePartitions } from '../../../protocol/api/37-create-partitions.ts'
 import type { TopicImage } from '../../broker/controller/image.ts'
-import { Claims, coordinatorIn } from '../checks/claims.ts'
+import { OwnershipTracker, coordinatorIn } from '../checks/ownership-tracker.ts'
 import { ClassicMember } from '../clients/classic-member.ts'
 import { SimulatedClient } from '../clients/client.ts'
 import { type ClientProcess, startClient } from '../clients/client-process.ts'
 import { ConsumerMember } from '../clients/consumer-member.ts'
 import { durationOf } from '../faults/outages.ts'
-import type { Cast, Scene, Stage } from './scene.ts'
-import { Seat } from '../clients/seat.ts'
+import type { SceneWorkload, Scene, SceneContext } from './scene.ts'
+import { MemberSession } from '../clients/member-session.ts'
 import { HEARTBEAT_MS, SESSION_TIMEOUT_MS } from '../simulation-settings.ts'
 
 const GROUP = 'mixed'
 const TOPIC = 'orders'
 const PARTITIONS = 4
-const MOST_MEMBERS = 4
+const MAX_MEMBERS = 4
 const ADMINISTRATOR = 100
 const FIRST_MEMBER = 101
 /** How long the development profile keeps a member that has no connection. */
@@ -75,18 +75,18 @@ interface Present {
   readonly process: ClientProcess
 }
 
-class MixedGroup implements Cast {
+class MixedGroup implements SceneWorkload {
   /**
    * Wait for a full session timeout, because a crashed member without partitions still changes the
    * group when its session expires.
    */
   readonly steadyMs = SESSION_TIMEOUT_MS + 2 * HEARTBEAT_MS
-  readonly #stage: Stage
+  readonly #stage: SceneContext
   readonly #random: Random
   readonly #administrator: SimulatedClient
   readonly #present: Present[] = []
-  readonly #seats = new Map<string, Seat>()
-  readonly #claims = new Claims((name) => this.#seats.get(name)!.ownsUntil)
+  readonly #seats = new Map<string, MemberSession>()
+  readonly #ownership = new OwnershipTracker((name) => this.#seats.get(name)!.ownsUntil)
   /** On average, this many out of four members are static. */
   readonly #statics: number
   /**
@@ -95,7 +95,7 @@ class MixedGroup implements Cast {
    */
   readonly #rarity: number
 
-  constructor(stage: Stage) {
+  constructor(stage: SceneContext) {
     this.#stage = stage
     this.#random = randomOf(stage.seed, 'mixed group')
     this.#administrator = new SimulatedClient(stage.cluster, ADMINISTRATOR, TOPIC, stage.nodes)
@@ -109,7 +109,7 @@ class MixedGroup implements Cast {
     const present = this.#present
     const kind = below(random, 16)
     const chosen = present[below(random, present.length)]
-    if (chosen === undefined || (kind < 6 && present.length < MOST_MEMBERS)) this.#come()
+    if (chosen === undefined || (kind < 6 && present.length < MAX_MEMBERS)) this.#come()
     else if (kind < 9 && this.#isMixed()) this.#rollBack()
     else if (kind < 10) this.#go(chosen)
     else if (kind < 12) this.#restart(chosen)
@@ -164,13 +164,13 @@ class MixedGroup implements Cast {
    */
   #instanceId(): string | null {
     if (below(this.#random, 4) >= this.#statics) return null
-    const names = Array.from({ length: MOST_MEMBERS }, (_, i) => `instance-${i}`)
+    const names = Array.from({ length: MAX_MEMBERS }, (_, i) => `instance-${i}`)
     return names.find((name) => this.#present.every(({ instanceId }) => instanceId !== name))!
   }
 
-  #seat(name: string, { client }: ClientProcess): Seat {
+  #seat(name: string, { client }: ClientProcess): MemberSession {
     const { cluster, nodes, seed, note, broken } = this.#stage
-    const seat: Seat = new Seat({
+    const seat: MemberSession = new MemberSession({
       name,
       client,
       groupId: GROUP,
@@ -180,11 +180,11 @@ class MixedGroup implements Cast {
         const now = cluster.clock.monotonic()
         // After a session renewal, check all partitions again, because other members may have
         // received them in the meantime.
-        this.#claims.change(name, [], now)
+        this.#ownership.change(name, [], now)
         if (seat.ownsUntil <= now) return
         const places = seat.owned.map((partition) => `${TOPIC}-${partition}`)
-        const complaint = this.#claims.change(name, places, now)
-        if (complaint !== undefined) broken(complaint)
+        const violation = this.#ownership.change(name, places, now)
+        if (violation !== undefined) broken(violation)
       },
       note,
       broken,

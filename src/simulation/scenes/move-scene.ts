@@ -9,8 +9,8 @@ import { codecs, START_TIME } from '../clients/batches.ts'
 import { SimulatedClient } from '../clients/client.ts'
 import { LOG_DIRECTORIES, unsettledReplica } from '../clients/directory-mover.ts'
 import { checkTransactions, committedValues } from '../checks/log-check.ts'
-import { areInStep, storedIn } from '../checks/replicas.ts'
-import type { Cast, Scene, Stage } from './scene.ts'
+import { areReplicasInSync, storedIn } from '../checks/replicas.ts'
+import type { SceneWorkload, Scene, SceneContext } from './scene.ts'
 import { SimulatedTransactor } from '../clients/transactor.ts'
 import { writeBatch } from '../clients/write-batch.ts'
 
@@ -50,9 +50,9 @@ export const moveScene: Scene = {
   },
 }
 
-class Moves implements Cast {
+class Moves implements SceneWorkload {
   readonly steadyMs = 0
-  readonly #stage: Stage
+  readonly #stage: SceneContext
   readonly #random: Random
   readonly #writer: SimulatedClient
   readonly #mover: SimulatedClient
@@ -62,7 +62,7 @@ class Moves implements Cast {
   #isWriting = false
   #sequence = 0
 
-  constructor(stage: Stage) {
+  constructor(stage: SceneContext) {
     const { cluster, nodes, seed, note } = stage
     const clientOf = (id: number): SimulatedClient => new SimulatedClient(cluster, id, TOPIC, nodes)
     this.#stage = stage
@@ -96,7 +96,7 @@ class Moves implements Cast {
   missing(): string | undefined {
     const { cluster, nodes } = this.#stage
     if (this.#isWriting || !this.#transactor.isDone) return 'a producer gets no response'
-    if (!areInStep(cluster)) return 'a transaction is open'
+    if (!areReplicasInSync(cluster)) return 'a transaction is open'
     const unsettled = unsettledReplica(cluster)
     if (unsettled !== undefined) return unsettled
     const records = storedIn(cluster, TOPIC, nodes)[0]!

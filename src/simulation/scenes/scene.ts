@@ -18,10 +18,10 @@ export interface Scene {
    * Creates the scene's topics and clients. Called after all nodes are running and before the first
    * fault.
    */
-  cast(stage: Stage): Promise<Cast>
+  cast(stage: SceneContext): Promise<SceneWorkload>
 }
 
-export interface Stage {
+export interface SceneContext {
   readonly cluster: Cluster
   readonly nodes: readonly number[]
   readonly seed: number
@@ -33,7 +33,7 @@ export interface Stage {
   readonly broken: (what: string) => void
 }
 
-export interface Cast {
+export interface SceneWorkload {
   /** Performs one random action, such as a client joining, leaving, crashing or writing. */
   act(): void
   /**

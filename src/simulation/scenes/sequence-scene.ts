@@ -5,8 +5,8 @@ import { below, type Random, randomOf } from '../../../base/random.ts'
 import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { batchOf } from '../clients/batches.ts'
 import { SimulatedClient } from '../clients/client.ts'
-import { areInStep, leaderOf, storedIn } from '../checks/replicas.ts'
-import type { Cast, Scene, Stage } from './scene.ts'
+import { areReplicasInSync, leaderOf, storedIn } from '../checks/replicas.ts'
+import type { SceneWorkload, Scene, SceneContext } from './scene.ts'
 import { writeBatch } from '../clients/write-batch.ts'
 
 const TOPIC = 'orders'
@@ -27,16 +27,16 @@ export const sequenceScene: Scene = {
   },
 }
 
-class Sequences implements Cast {
+class Sequences implements SceneWorkload {
   readonly steadyMs = 0
-  readonly #stage: Stage
+  readonly #stage: SceneContext
   readonly #random: Random
   readonly #administrator: SimulatedClient
   readonly #producers: readonly CarelessProducer[]
   /** Acknowledged values by offset. */
   readonly #acknowledged = new Map<number, string>()
 
-  constructor(stage: Stage) {
+  constructor(stage: SceneContext) {
     const { cluster, nodes, seed } = stage
     this.#stage = stage
     this.#random = randomOf(seed, 'sequences')
@@ -61,7 +61,7 @@ class Sequences implements Cast {
   missing(): string | undefined {
     const { cluster, nodes, broken } = this.#stage
     if (this.#producers.some(({ isBusy }) => isBusy)) return 'a producer gets no response'
-    if (!areInStep(cluster)) return 'a replica is behind'
+    if (!areReplicasInSync(cluster)) return 'a replica is behind'
     const stored = new Map(
       storedIn(cluster, TOPIC, nodes)[0]!.map((one) => [one.offset, one.value]),
     )
@@ -101,7 +101,7 @@ class Sequences implements Cast {
 
 class CarelessProducer {
   isBusy = false
-  readonly #stage: Stage
+  readonly #stage: SceneContext
   readonly #client: SimulatedClient
   readonly #random: Random
   readonly #acknowledged: (value: string, offset: number) => void
@@ -111,7 +111,11 @@ class CarelessProducer {
   readonly #sent = new Map<number, string>()
   #count = 0
 
-  constructor(stage: Stage, id: number, acknowledged: (value: string, offset: number) => void) {
+  constructor(
+    stage: SceneContext,
+    id: number,
+    acknowledged: (value: string, offset: number) => void,
+  ) {
     this.#stage = stage
     this.#client = new SimulatedClient(stage.cluster, id, TOPIC, stage.nodes)
     this.#random = randomOf(stage.seed, `producer ${id}`)

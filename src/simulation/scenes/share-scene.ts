@@ -6,8 +6,8 @@ import { below, type Random, randomOf } from '../../../base/random.ts'
 import { SimulatedClient } from '../clients/client.ts'
 import type { StoredRecord } from '../checks/log-check.ts'
 import { SimulatedProducer } from '../clients/producer.ts'
-import { areInStep, leaderOf, storedIn } from '../checks/replicas.ts'
-import type { Cast, Scene, Stage } from './scene.ts'
+import { areReplicasInSync, leaderOf, storedIn } from '../checks/replicas.ts'
+import type { SceneWorkload, Scene, SceneContext } from './scene.ts'
 import type { ShareRules } from '../checks/share-ledger.ts'
 import { SimulatedShareGroup } from '../simulated-share-group.ts'
 import { shareGroupSettings, shareRulesOf } from '../simulation-settings.ts'
@@ -18,9 +18,9 @@ const STATES = '__share_group_state'
 const PARTITIONS = 2
 const PRODUCER = 100
 const FIRST_MEMBER = 1000
-const MOST_BATCHES = 6
+const MAX_BATCHES = 6
 /** Leaders stop retrying after 26 to 30 seconds. */
-const LEAST_ABSENCE_MS = 25_000
+const MIN_OUTAGE_MS = 25_000
 const LONG_LOCK_MS = 30_000
 const SPREAD_MS = 10_000
 
@@ -51,9 +51,9 @@ function rulesOf(seed: number): ShareRules {
     : { ...rules, lockMs: LONG_LOCK_MS + below(random, SPREAD_MS) }
 }
 
-class Sharers implements Cast {
+class Sharers implements SceneWorkload {
   readonly steadyMs = 0
-  readonly #stage: Stage
+  readonly #stage: SceneContext
   readonly #random: Random
   readonly #producer: SimulatedProducer
   readonly #group: SimulatedShareGroup
@@ -61,7 +61,7 @@ class Sharers implements Cast {
   /** The topic's records, cached once all records of the round have been replicated. */
   #stored: readonly (readonly StoredRecord[])[] | undefined
 
-  constructor(stage: Stage) {
+  constructor(stage: SceneContext) {
     const { cluster, nodes, seed, broken } = stage
     this.#stage = stage
     this.#random = randomOf(seed, 'share scene')
@@ -88,7 +88,7 @@ class Sharers implements Cast {
     this.#group.linger()
     if (kind < 3) return this.#group.act()
     if (kind < 4) this.#takeCoordinatorAway()
-    for (let left = 1 + below(random, MOST_BATCHES); left > 0; left--) this.#producer.produce()
+    for (let left = 1 + below(random, MAX_BATCHES); left > 0; left--) this.#producer.produce()
   }
 
   needed(): number | undefined {
@@ -105,7 +105,7 @@ class Sharers implements Cast {
   missing(): string | undefined {
     const { cluster, nodes } = this.#stage
     if (this.#isAway) return 'the share coordinator is unavailable'
-    if (this.#producer.open > 0 || !areInStep(cluster)) return 'records are not replicated'
+    if (this.#producer.open > 0 || !areReplicasInSync(cluster)) return 'records are not replicated'
     this.#stored ??= storedIn(cluster, TOPIC, nodes)
     return this.#group.missing(this.#stored)
   }
@@ -120,7 +120,7 @@ class Sharers implements Cast {
     const node = id === undefined ? undefined : cluster.node(id)
     if (this.#isAway || id === undefined || node === undefined || !outages.hits(id)) return
     const isKilled = nodes.length > 1 && below(this.#random, 2) === 0
-    const ms = LEAST_ABSENCE_MS + below(this.#random, SPREAD_MS)
+    const ms = MIN_OUTAGE_MS + below(this.#random, SPREAD_MS)
     note(`node ${id} ${isKilled ? 'is killed' : `has no disk space for ${STATES}`} for ${ms} ms`)
     this.#isAway = true
     if (isKilled) cluster.killNow(id)

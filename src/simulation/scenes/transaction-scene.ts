@@ -5,14 +5,14 @@
 import { below, type Random, randomOf } from '../../../base/random.ts'
 import { SimulatedClient } from '../clients/client.ts'
 import { checkTransactions, committedValues } from '../checks/log-check.ts'
-import { areInStep, leaderOf, storedIn } from '../checks/replicas.ts'
-import type { Cast, Scene, Stage } from './scene.ts'
+import { areReplicasInSync, leaderOf, storedIn } from '../checks/replicas.ts'
+import type { SceneWorkload, Scene, SceneContext } from './scene.ts'
 import { SimulatedTransactor } from '../clients/transactor.ts'
 
 const TOPIC = 'orders'
 const PARTITIONS = 2
 const PRODUCER = 100
-const MOST_CUT_MS = 12_000
+const MAX_CUT_MS = 12_000
 
 export const transactionScene: Scene = {
   name: 'transactions',
@@ -29,14 +29,14 @@ export const transactionScene: Scene = {
   },
 }
 
-class Transactions implements Cast {
+class Transactions implements SceneWorkload {
   readonly steadyMs = 0
-  readonly #stage: Stage
+  readonly #stage: SceneContext
   readonly #random: Random
   readonly #transactor: SimulatedTransactor
   #isCut = false
 
-  constructor(stage: Stage) {
+  constructor(stage: SceneContext) {
     const { cluster, nodes, seed, note } = stage
     const random = randomOf(seed, 'transactions')
     const client = new SimulatedClient(cluster, PRODUCER, TOPIC, nodes)
@@ -65,7 +65,7 @@ class Transactions implements Cast {
     const { isDone, id, outcomes } = this.#transactor
     if (this.#isCut) return 'a link is cut'
     if (!isDone) return `${id} has not committed a transaction`
-    if (!areInStep(cluster)) return 'a transaction is open or a replica is behind'
+    if (!areReplicasInSync(cluster)) return 'a transaction is open or a replica is behind'
     checkTransactions(storedIn(cluster, TOPIC, nodes).map(committedValues), outcomes)
     return undefined
   }
@@ -80,14 +80,14 @@ class Transactions implements Cast {
     const leader = leaderOf(cluster, TOPIC, below(random, PARTITIONS))
     const coordinator = this.needed()
     if (leader === undefined || coordinator === undefined || leader === coordinator) return
-    const ms = below(random, MOST_CUT_MS)
+    const ms = below(random, MAX_CUT_MS)
     note(`traffic is blocked on ${leader}>${coordinator} for ${ms} ms`)
     this.#isCut = true
     cluster.wires.cut(leader, coordinator)
     cluster.clock.at(cluster.clock.monotonic() + ms, () => {
       note(`fault ended: traffic is blocked on ${leader}>${coordinator}`)
       this.#isCut = false
-      cluster.wires.mend(leader, coordinator)
+      cluster.wires.restore(leader, coordinator)
     })
   }
 }

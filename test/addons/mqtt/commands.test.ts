@@ -3,7 +3,7 @@
 import { describe, expect, test } from 'vitest'
 import { below, seededRandom } from '../../../base/random.ts'
 import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
-import { createTopics, deleteTopics, growTopics } from '../../../src/client/admin.ts'
+import { createTopics, deleteTopics, increasePartitions } from '../../../src/client/admin.ts'
 import { produce, TransactionalProducer } from '../../../src/client/index.ts'
 import { MAX_QUEUED_BYTES } from '../../../src/addons/mqtt/limits.ts'
 import { passing, until } from '../../support/broker-client.ts'
@@ -175,7 +175,7 @@ describe('an offline device', () => {
     })
     const a = await wake()
     await pass(1500)
-    await passing(bench, growTopics(client, ['commands'], 2))
+    await passing(bench, increasePartitions(client, ['commands'], 2))
     client.forget('commands')
     const [record] = recordsFrom(['a 5'])
     await passing(bench, produce(client, 'commands', [{ ...record!, partition: 1 }]))

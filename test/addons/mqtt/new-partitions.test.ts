@@ -1,6 +1,6 @@
 // Tests the built-in MQTT port when partitions are added to a routed Kafka topic.
 import { expect, test } from 'vitest'
-import { createTopics, growTopics } from '../../../src/client/admin.ts'
+import { createTopics, increasePartitions } from '../../../src/client/admin.ts'
 import { produce } from '../../../src/client/index.ts'
 import { passing, recordsOf, until } from '../../support/broker-client.ts'
 import { recordsFrom, start } from './own-port.ts'
@@ -20,7 +20,7 @@ test('messages use the new partitions after a minute, and all subscribers get th
   asleep.link.destroy(null)
   live.publish('cars/0', 'before')
   await until(bench, () => live.messages.length === 1)
-  await passing(bench, growTopics(client, ['obd'], 6))
+  await passing(bench, increasePartitions(client, ['obd'], 6))
   bench.advance(61_000)
   for (const car of CARS) live.publish(car, 'after')
   await pass(2000)
@@ -36,7 +36,7 @@ test('subscribers read a partition that was added while the port was stopped', a
   const { bench, client, device, pass, port, restart } = await startWithOnePartition()
   await (await device().connect('asleep', KEPT)).subscribe('kafka/obd')
   await restart(port, 'stop', async () => {
-    await passing(bench, growTopics(client, ['obd'], 2))
+    await passing(bench, increasePartitions(client, ['obd'], 2))
     await passing(bench, produce(client, 'obd', [{ ...recordsFrom(['k new'])[0]!, partition: 1 }]))
   })
   const back = await device().connect('asleep', KEPT)

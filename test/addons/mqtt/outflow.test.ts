@@ -1,6 +1,6 @@
 // Tests publishing Kafka records to an external MQTT broker.
 import { describe, expect, test } from 'vitest'
-import { growTopics } from '../../../src/client/admin.ts'
+import { increasePartitions } from '../../../src/client/admin.ts'
 import { committedOffsets, produce } from '../../../src/client/index.ts'
 import { startBridge } from '../../../src/addons/mqtt/bridge.ts'
 import { parseAnyRoute } from '../../../src/addons/mqtt/routes.ts'
@@ -246,7 +246,7 @@ test('records of a partition that is added later are published', async () => {
   await write(['a before'])
   run()
   await until(bench, () => mqtt.published.length === 1)
-  await passing(bench, growTopics(client, ['commands'], 3))
+  await passing(bench, increasePartitions(client, ['commands'], 3))
   const record = { ...recordsFrom(['a after'])[0]!, partition: 2 }
   await passing(bench, produce(client, 'commands', [record]))
   await pass(3000)

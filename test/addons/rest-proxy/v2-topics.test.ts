@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { growTopics } from '../../../src/client/admin.ts'
+import { increasePartitions } from '../../../src/client/admin.ts'
 import { base64, proxied, typeOf } from './harness.ts'
 
 const as = (format) => ({ 'content-type': typeOf(format) })
@@ -95,7 +95,7 @@ describe('producing', () => {
     expect(await send('t', 0, 'a')).toBe(40401)
     await ask('POST ~/topics', { topic_name: 't' })
     expect([await send('t', 2, 'a'), await send('a%20b', 0, 'a')]).toEqual([40402, 40401])
-    await play(growTopics(client, ['t'], 3))
+    await play(increasePartitions(client, ['t'], 3))
     expect((await send('t', 2, 'a')).offsets[0].offset).toBe(0)
   })
 

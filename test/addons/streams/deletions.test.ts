@@ -98,7 +98,7 @@ describe('with several brokers', () => {
     const client = {
       topic: async () => THERE,
       metadata: async () => ({ brokers: [1, 2], topics: [{ name: 't', ...answers[0] }] }),
-      askAnother: () => answers.length > 1 && answers.shift(),
+      rotateBroker: () => answers.length > 1 && answers.shift(),
       sleep: async () => {},
     }
     return (await TopicWatch.open(client as never, ['t'])).check()

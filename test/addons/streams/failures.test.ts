@@ -1,20 +1,22 @@
 import { spawnSync } from 'node:child_process'
 import { expect, test } from 'vitest'
 import { errors } from '../../../protocol/errors.ts'
-import { ClientError, isPassing, KafkaError } from '../../../src/client/index.ts'
+import { ClientError, isRetriableError, KafkaError } from '../../../src/client/index.ts'
 import { PeerError } from '../../../src/net/peer.ts'
 import { LoginRefused } from '../../../src/net/session.ts'
 
 test('losing the only broker during coordinator lookup is retriable', () => {
-  expect(isPassing(new PeerError('CONNECTION_LOST', 'why'))).toBe(true)
-  expect(isPassing(new ClientError('NO_BROKER', 'why'))).toBe(true)
-  expect(isPassing(new KafkaError(errors.COORDINATOR_NOT_AVAILABLE, 'why'))).toBe(true)
+  expect(isRetriableError(new PeerError('CONNECTION_LOST', 'why'))).toBe(true)
+  expect(isRetriableError(new ClientError('NO_BROKER', 'why'))).toBe(true)
+  expect(isRetriableError(new KafkaError(errors.COORDINATOR_NOT_AVAILABLE, 'why'))).toBe(true)
 })
 
 test('authentication, authorization and unknown errors are not retriable', () => {
-  expect(isPassing(new PeerError('CONNECT_FAILED', 'why', new LoginRefused('why')))).toBe(false)
-  expect(isPassing(new KafkaError(errors.GROUP_AUTHORIZATION_FAILED, 'why'))).toBe(false)
-  expect(isPassing(new Error('why'))).toBe(false)
+  expect(isRetriableError(new PeerError('CONNECT_FAILED', 'why', new LoginRefused('why')))).toBe(
+    false,
+  )
+  expect(isRetriableError(new KafkaError(errors.GROUP_AUTHORIZATION_FAILED, 'why'))).toBe(false)
+  expect(isRetriableError(new Error('why'))).toBe(false)
 })
 
 test('a pending retry keeps a process without connections alive', () => {

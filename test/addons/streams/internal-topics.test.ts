@@ -2,7 +2,7 @@
 import { expect, test, vi } from 'vitest'
 import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { growTopics } from '../../../src/client/admin.ts'
+import { increasePartitions } from '../../../src/client/admin.ts'
 import {
   type KStream,
   Serdes,
@@ -37,7 +37,7 @@ test.each([
     await results(4)
     await kafka.waitForNoLag('app', PATIENT)
     await first.close()
-    await growTopics(client, ['in'], 4)
+    await increasePartitions(client, ['in'], 4)
 
     const as = `KSTREAM-AGGREGATE-STATE-STORE-${number}`
     const error = await run(counting()).catch((thrown) => thrown)
@@ -61,7 +61,7 @@ test('a start that is rejected creates no topic with the new number of partition
     return builder
   }
   await (await run(counting('old'))).close()
-  await growTopics(client, ['in'], 4)
+  await increasePartitions(client, ['in'], 4)
   await expect(run(counting('old', 'new'))).rejects.toMatchObject({ code: 'NOT_COPARTITIONED' })
   const { topics } = await client.metadata(null)
   expect(topics.map(({ name }) => name)).not.toContain('app-new-changelog')

@@ -14,7 +14,7 @@ test('a reconnected broker is not fenced when its old connection closes', async 
   ] as const
   for (const [from, to] of between) bench.wires.cut(from, to)
   await bench.until(isFenced, 15_000)
-  for (const [from, to] of between) bench.wires.mend(from, to)
+  for (const [from, to] of between) bench.wires.restore(from, to)
   await bench.until(() => !isFenced(), 5000)
   const healedAt = bench.clock.monotonic()
   await bench.until(() => isFenced() || bench.clock.monotonic() > healedAt + 20_000)

@@ -13,7 +13,7 @@ test('a broker starts from a snapshot that already includes its own registration
   for (const id of [1, 2]) bench.wires.cut(id, 3)
   bench.boot(3)
   await bench.pass(800)
-  for (const id of [1, 2]) bench.wires.mend(id, 3)
+  for (const id of [1, 2]) bench.wires.restore(id, 3)
   await bench.until(() => bench.node(3)!.state === 'running', 20_000)
   expect(bench.failures).toEqual([])
 })

@@ -83,7 +83,7 @@ describe.each(Object.entries(WRITES))('%s', (_name, write) => {
     await bench.pass(50)
     const refused = 'INVALID_PRODUCER_EPOCH'
     expect([before(), newer(), behind()]).toEqual([refused, undefined, refused])
-    bench.wires.mend(leader, coordinator)
+    bench.wires.restore(leader, coordinator)
     await bench.pass(1000)
     expect(newer()).toBe('NONE')
     expect(asked).toHaveLength(2)
@@ -110,7 +110,7 @@ test('asks an unreachable coordinator only once per write, even if a marker arri
   const { partitions, verifications } = bench.node(leader).parts as Node
   verifications.end(partitions.get('t', 0), producer.producerId)
   await bench.kill(coordinator)
-  bench.wires.mend(leader, coordinator)
+  bench.wires.restore(leader, coordinator)
   await bench.pass(200)
   expect(answer()).toBe('NOT_ENOUGH_REPLICAS')
   expect(asked).toHaveLength(1)
@@ -159,7 +159,7 @@ describe('a write with the older transaction protocol, which keeps its epoch', (
     const late = write({ index: 0 })
     await bench.pass(50)
     await abortInPartition0()
-    bench.wires.mend(leader, coordinator)
+    bench.wires.restore(leader, coordinator)
     await bench.pass(1000)
     expect([late(), bench.valuesOnDisk(leader, 't-0').includes('one')]).toEqual([
       ['INVALID_TXN_STATE'],
@@ -176,7 +176,7 @@ describe('a write with the older transaction protocol, which keeps its epoch', (
     const late = write({ index: 0, baseSequence: 1 }, { index: 1 })
     await bench.pass(50)
     await abortInPartition0()
-    bench.wires.mend(leader, coordinator)
+    bench.wires.restore(leader, coordinator)
     await bench.pass(1000)
     expect(late()).toEqual(['INVALID_TXN_STATE', 'NONE'])
   })
@@ -186,7 +186,7 @@ describe('a write with the older transaction protocol, which keeps its epoch', (
     bench.wires.cut(leader, coordinator)
     const attempts = [write({ index: 0 }), write({ index: 0 })]
     await bench.pass(50)
-    bench.wires.mend(leader, coordinator)
+    bench.wires.restore(leader, coordinator)
     await bench.pass(1000)
     expect(attempts.flatMap((errors) => errors())).toEqual(['NONE', 'NONE'])
     expect(bench.valuesOnDisk(leader, 't-0')).toEqual(['one'])
@@ -203,7 +203,7 @@ test('a partition that gets its leader while a write waits does not skip verific
   const written = produceTo(bench.link(leader), 12, transactionalId, batches)
   await bench.pass(50)
   partition.reopened(partition.log)
-  bench.wires.mend(leader, coordinator)
+  bench.wires.restore(leader, coordinator)
   await bench.pass(1000)
   // The coordinator does not know of t-0, so no marker would ever end the transaction there.
   expect(written()).toEqual(['NOT_LEADER_OR_FOLLOWER', 'NONE'])

@@ -70,7 +70,7 @@ async function produce(call: Call, topic: string, id?: string): Promise<ServedRe
     reject(NO_PARTITION, `Invalid partition '${id}': expected a partition number.`)
   if (
     id !== undefined &&
-    Number(id) >= (await client.topicInService(topic, true)).partitions.length
+    Number(id) >= (await client.availableTopic(topic, true)).partitions.length
   ) {
     requirePartition(await requireTopic(client, topic, NO_TOPIC), id, NO_PARTITION)
   }

@@ -3,7 +3,7 @@ import { Metadata } from '../../../../protocol/api/03-metadata.ts'
 import { CreateTopics } from '../../../../protocol/api/19-create-topics.ts'
 import { ListPartitionReassignments } from '../../../../protocol/api/46-list-partition-reassignments.ts'
 import { OPERATIONS } from '../../../../protocol/acls.ts'
-import { deleteTopics, growTopics } from '../../../client/admin.ts'
+import { deleteTopics, increasePartitions } from '../../../client/admin.ts'
 import type { Client, TopicMetadata } from '../../../client/client.ts'
 import { flagOf, json, type ServedReply } from '../../../net/rest/exchange.ts'
 import { byText, findTopic, isTopicName, requirePartition, requireTopic } from '../call.ts'
@@ -40,7 +40,7 @@ export const TOPIC_ROUTES: ClusterRoutes = {
   'PATCH /topics/{topic}': async ({ request, client, cluster }, name) => {
     const count = Fields.of(request.body).requireInteger('partitions_count')
     await requireTopic(client, name, NO_TOPIC)
-    check((await growTopics(client, [name], count))[0]!, `topic ${name}`)
+    check((await increasePartitions(client, [name], count))[0]!, `topic ${name}`)
     await awaitMetadata(client, name, (topic) => (topic?.partitions.length ?? 0) >= count)
     return json(topicOf(cluster, await requireTopic(client, name, NO_TOPIC)))
   },

@@ -136,7 +136,7 @@ export class ActiveTask {
   async #topicIds(): Promise<Map<string, string>> {
     const ids = new Map<string, string>()
     for (const topic of this.topics) {
-      ids.set(topic, (await this.#options.client.topicInService(topic)).topicId)
+      ids.set(topic, (await this.#options.client.availableTopic(topic)).topicId)
     }
     return ids
   }

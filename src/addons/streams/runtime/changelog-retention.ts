@@ -3,7 +3,7 @@
 import { DescribeConfigs } from '../../../../protocol/api/32-describe-configs.ts'
 import { IncrementalAlterConfigs } from '../../../../protocol/api/44-incremental-alter-configs.ts'
 import { errors } from '../../../../protocol/errors.ts'
-import { type Client, isPassing, KafkaError } from '../../../client/index.ts'
+import { type Client, isRetriableError, KafkaError } from '../../../client/index.ts'
 import type { InternalTopic } from './plan.ts'
 
 const TOPIC_RESOURCE = 2
@@ -26,7 +26,7 @@ export async function raiseRetention(
       if (presentMs !== UNLIMITED && presentMs < neededMs)
         await setRetention(client, name, neededMs)
     } catch (error) {
-      if (isPassing(error)) throw error
+      if (isRetriableError(error)) throw error
       warn(
         `${KEY} of ${name} must be at least ${neededMs}, but the application cannot check or set it`,
         error,

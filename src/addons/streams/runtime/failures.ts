@@ -1,7 +1,7 @@
 // Classifies the errors that an application can recover from, and provides the retry loop.
 import { keepProcessAlive } from '../../../../base/clock.ts'
 import { errors } from '../../../../protocol/errors.ts'
-import { hasCode, isPassing, OF_A_REBALANCE } from '../../../client/index.ts'
+import { hasCode, isRetriableError, REBALANCE_ERRORS } from '../../../client/index.ts'
 
 /**
  * Errors after which a task's transaction cannot continue: another instance owns the task, the
@@ -24,7 +24,7 @@ const OF_AN_OLD_EPOCH: readonly number[] = [errors.STALE_MEMBER_EPOCH, errors.FE
  * before that would fence its new owner.
  */
 export function needsAssignment(error: unknown): boolean {
-  return hasCode(error, ...OF_A_REBALANCE, ...OF_AN_OLD_EPOCH, ...OF_A_LOST_TRANSACTION)
+  return hasCode(error, ...REBALANCE_ERRORS, ...OF_AN_OLD_EPOCH, ...OF_A_LOST_TRANSACTION)
 }
 
 /**
@@ -41,7 +41,7 @@ export function persist<T>(
       try {
         return await work()
       } catch (error) {
-        if (!isPassing(error)) throw error
+        if (!isRetriableError(error)) throw error
         await again(error)
       }
     }

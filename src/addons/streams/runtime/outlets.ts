@@ -5,7 +5,7 @@
 import {
   type Consumer,
   type Delivered,
-  isPassing,
+  isRetriableError,
   type Producer,
   type ProducerOptions,
   type TopicPartitionOffset,
@@ -69,7 +69,7 @@ export function exactlyOnce(
         } catch (error) {
           // Abort, because read_committed consumers are blocked until the transaction ends. If the
           // cluster is unreachable or rejects the abort, the task's next producer ends it.
-          if (!isPassing(error)) await producer.abort().catch(() => undefined)
+          if (!isRetriableError(error)) await producer.abort().catch(() => undefined)
           throw error
         }
       },

@@ -2,7 +2,7 @@
 // that this instance can take them over without a full restore. It runs alongside the worker, with
 // its own consumer.
 import type { Codecs } from '../../../../protocol/records/index.ts'
-import { type Client, Consumer, isPassing, type Polled } from '../../../client/index.ts'
+import { type Client, Consumer, isRetriableError, type Polled } from '../../../client/index.ts'
 import type { StoreBuilder } from '../state/state-store.ts'
 import type { Names, PlannedTask } from './plan.ts'
 import { extentOf, type Replicas } from './replicas.ts'
@@ -94,7 +94,7 @@ export class Standbys {
         for (const one of polled) await this.#receive(one)
       } catch (error) {
         if (this.#isClosed) return
-        if (!isPassing(error)) return fail(error)
+        if (!isRetriableError(error)) return fail(error)
         warn('reading for a standby is tried again', error)
         await client.sleep(RETRY_MS).catch(() => undefined)
       }

@@ -58,7 +58,7 @@ export class TopicWatch {
       )
       if (gone.length === 0) return
       if (brokers.length === 1 || look === LOOKS) throw deleted(gone.map(({ name }) => name!))
-      this.#client.askAnother()
+      this.#client.rotateBroker()
       await this.#client.sleep(LOOK_AGAIN_MS)
     }
   }

@@ -7,7 +7,7 @@ import type { Codecs } from '../../../../protocol/records/index.ts'
 import {
   type Client,
   type Consumer,
-  isPassing,
+  isRetriableError,
   type Polled,
   type TopicPartition,
 } from '../../../client/index.ts'
@@ -404,5 +404,5 @@ export class Worker {
 }
 
 function isFinal(error: unknown): boolean {
-  return !isPassing(error) && !needsAssignment(error)
+  return !isRetriableError(error) && !needsAssignment(error)
 }

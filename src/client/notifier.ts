@@ -1,7 +1,7 @@
 // Lets a loop sleep until it is notified of new work, like a condition variable.
 import type { Clock } from '../../base/clock.ts'
 
-export class Bell {
+export class Notifier {
   readonly #clock: Clock
   readonly #waiting = new Set<() => void>()
 
@@ -28,7 +28,7 @@ export class Bell {
     })
   }
 
-  ring(): void {
+  notify(): void {
     for (const wake of this.#waiting) wake()
   }
 }

@@ -21,9 +21,9 @@ import type { VotingNodes } from '../voting-nodes.ts'
  * The time allowed for electing a leader. It exceeds a full-disk fault or a fetch timeout plus
  * several elections.
  */
-const MOST_MS = 20_000
+const MAX_RECOVERY_MS = 20_000
 
-interface Seen {
+interface VoterObservation {
   readonly id: number
   readonly directoryId: Uuid
   readonly quorum: Quorum
@@ -31,20 +31,20 @@ interface Seen {
 }
 
 interface Change {
-  readonly before: Seen | undefined
-  readonly now: Seen
+  readonly before: VoterObservation | undefined
+  readonly now: VoterObservation
   /** Whether the node may have done things that the checker did not observe. */
   readonly wasUnclear: boolean
 }
 
-export class VoterWatch {
+export class QuorumChecker {
   /** How many changes to the voter set have been committed. */
   changes = 0
   readonly #cluster: Cluster
   readonly #nodes: readonly number[]
   readonly #voting: VotingNodes
   /** The last observed state, keyed by node id and directory id. */
-  readonly #seen = new Map<string, Seen>()
+  readonly #seen = new Map<string, VoterObservation>()
   /**
    * Nodes that may have made unobserved changes, because they are starting or stopping, or died
    * while doing so.
@@ -66,13 +66,13 @@ export class VoterWatch {
   }
 
   /** Checks the invariants. Call it after each event. */
-  look(): void {
-    const changed = this.#nodes.flatMap((id) => this.#lookAt(id) ?? [])
+  check(): void {
+    const changed = this.#nodes.flatMap((id) => this.#observe(id) ?? [])
     for (const change of changed) {
       const { now } = change
-      if (now.quorum.role.name === 'leader') this.#lookAtLeader(change)
+      if (now.quorum.role.name === 'leader') this.#checkLeader(change)
     }
-    this.#lookForLeader()
+    this.#checkLiveness()
   }
 
   /**
@@ -113,12 +113,12 @@ export class VoterWatch {
     )
   }
 
-  #seenOf(id: number): Seen | undefined {
+  #seenOf(id: number): VoterObservation | undefined {
     return this.#seen.get(`${id}/${this.#voting.voter(id).voterDirectoryId}`)
   }
 
   /** Returns the change in a node's quorum state, or undefined if nothing has changed. */
-  #lookAt(id: number): Change | undefined {
+  #observe(id: number): Change | undefined {
     const driver = this.#driverOf(id)
     if (driver === undefined) {
       const hadTime = this.#cluster.node(id) !== undefined || this.#cluster.hasStopped(id)
@@ -144,17 +144,17 @@ export class VoterWatch {
     return driver.log.isOpen ? driver : undefined
   }
 
-  #lookAtLeader({ before, now, wasUnclear }: Change): void {
+  #checkLeader({ before, now, wasUnclear }: Change): void {
     const { quorum, voters } = now
     const startOffset = startOf(quorum)
     const isSame = before?.quorum.role.name === 'leader' && before.quorum.epoch === quorum.epoch
-    if (!isSame) this.#lookAtElection(before?.voters ?? voters, now, wasUnclear)
-    else if (before.voters !== voters) this.#lookAtChange(before.voters, now)
+    if (!isSame) this.#checkElection(before?.voters ?? voters, now, wasUnclear)
+    else if (before.voters !== voters) this.#checkVoterChange(before.voters, now)
     const { highWatermark } = quorum
     // A leader is not checked for records that earlier leaders committed.
     const committed = isSame ? before.quorum.highWatermark : -1
     if (highWatermark <= Math.max(committed, startOffset)) return
-    this.#lookAtMajority(isSame ? before.voters : voters, now)
+    this.#checkMajority(isSame ? before.voters : voters, now)
     if (voters.voters === undefined || highWatermark <= voters.offset) return
     if (voters.offset > (this.#committed?.offset ?? -Infinity)) {
       if (!isSameSet(this.#committed?.voters, voters.voters)) this.changes++
@@ -171,7 +171,7 @@ export class VoterWatch {
    * Checks that a majority elected the new leader. If `wasUnclear` is set, a voter set later than
    * `before` may have elected it.
    */
-  #lookAtElection(before: VotersAt, now: Seen, wasUnclear: boolean): void {
+  #checkElection(before: VotersAt, now: VoterObservation, wasUnclear: boolean): void {
     const { id, quorum } = now
     const { history } = this.#driverOf(id)!.voters
     // A power loss may have removed the record of `before`, in which case the previous voter set
@@ -187,7 +187,7 @@ export class VoterWatch {
     throw new Error(`metadata quorum: node ${id} ${what}`)
   }
 
-  #isElected({ id, quorum: { epoch } }: Seen, voters: readonly Voter[]): boolean {
+  #isElected({ id, quorum: { epoch } }: VoterObservation, voters: readonly Voter[]): boolean {
     const given = voters.filter(({ voterId, voterDirectoryId }) => {
       const quorum = this.#seen.get(`${voterId}/${voterDirectoryId}`)?.quorum
       // A voter in a later epoch no longer remembers its vote in this one, so assume that it was
@@ -198,13 +198,13 @@ export class VoterWatch {
     return given.length > voters.length / 2
   }
 
-  #lookAtChange(before: VotersAt, { id, quorum }: Seen): void {
+  #checkVoterChange(before: VotersAt, { id, quorum }: VoterObservation): void {
     // Without network delays, several changes can happen at the same instant.
     const history = this.#driverOf(id)!.voters.history
     for (const [i, next] of history.entries()) {
       const last = history[i - 1]
       if (last === undefined || next.offset <= before.offset) continue
-      const why = faultOf(last, next, quorum)
+      const why = violationOf(last, next, quorum)
       if (why !== undefined)
         throw new Error(`metadata quorum: node ${id} changed the voter set ${why}`)
     }
@@ -214,7 +214,10 @@ export class VoterWatch {
    * Checks that a majority has the committed records. Any voter set since `before` is accepted,
    * because a change may have been appended at the same instant.
    */
-  #lookAtMajority(before: VotersAt, { id, quorum: { highWatermark }, voters }: Seen): void {
+  #checkMajority(
+    before: VotersAt,
+    { id, quorum: { highWatermark }, voters }: VoterObservation,
+  ): void {
     const later = this.#driverOf(id)!.voters.history.filter(({ offset }) => offset > before.offset)
     const isHeld = [before, ...later].some((set) => {
       if (set.voters === undefined) return true
@@ -239,7 +242,7 @@ export class VoterWatch {
    * Checks that the quorum has a leader that commits while a majority is healthy, regardless of the
    * other nodes.
    */
-  #lookForLeader(): void {
+  #checkLiveness(): void {
     const { clock, wires } = this.#cluster
     const now = clock.monotonic()
     const isServed = this.#nodes.some((id) => {
@@ -257,10 +260,10 @@ export class VoterWatch {
       voters.filter((voter) => well.includes(voter.voterId) && this.#voting.isThere(voter)).length >
       voters.length / 2
     if (sets.length === 0 || !sets.every(isMajority)) this.#isServedAt = now
-    if (now - this.#isServedAt <= MOST_MS) return
+    if (now - this.#isServedAt <= MAX_RECOVERY_MS) return
     throw new Error(
       'metadata quorum: a healthy majority of the voters elected no leader within ' +
-        `${MOST_MS / 1000} s`,
+        `${MAX_RECOVERY_MS / 1000} s`,
     )
   }
 }
@@ -269,15 +272,16 @@ export class VoterWatch {
  * Describes the rule that the change from `last` to `next` violates, or returns undefined if the
  * change is valid.
  */
-function faultOf(last: VotersAt, next: VotersAt, quorum: Quorum): string | undefined {
+function violationOf(last: VotersAt, next: VotersAt, quorum: Quorum): string | undefined {
   const [former, voters] = [last.voters, next.voters ?? []]
   // Endpoints may change at any time, and a static quorum may write its first voter set at any
   // time.
   if (former === undefined || isSameSet(former, voters)) return undefined
   if (quorum.highWatermark <= startOf(quorum)) return 'before a record of its epoch was committed'
   if (quorum.highWatermark <= last.offset) return 'before the previous change was committed'
-  const [most, least] = former.length > voters.length ? [former, voters] : [voters, former]
-  const isOneApart = most.length - least.length === 1 && least.every((one) => isAmong(most, one))
+  const [larger, smaller] = former.length > voters.length ? [former, voters] : [voters, former]
+  const isOneApart =
+    larger.length - smaller.length === 1 && smaller.every((one) => isAmong(larger, one))
   return isOneApart ? undefined : 'by more than one voter'
 }
 
@@ -288,7 +292,10 @@ function startOf({ role }: Quorum): number {
   return role.name === 'leader' ? role.startOffset : Infinity
 }
 
-function isOf({ voterId, voterDirectoryId }: Voter, { id, directoryId }: Seen): boolean {
+function isOf(
+  { voterId, voterDirectoryId }: Voter,
+  { id, directoryId }: VoterObservation,
+): boolean {
   return voterId === id && voterDirectoryId === directoryId
 }
 

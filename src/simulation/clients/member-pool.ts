@@ -4,10 +4,10 @@ import { below, type Random } from '../../../base/random.ts'
 import { type ClientProcess, startClient } from './client-process.ts'
 import type { Cluster } from '../cluster.ts'
 
-const MOST_MEMBERS = 3
+const MAX_MEMBERS = 3
 
 /** The options that all simulated groups share. */
-export interface GroupSurroundings {
+export interface GroupEnvironment {
   readonly cluster: Cluster
   readonly nodes: readonly number[]
   readonly random: Random
@@ -21,13 +21,13 @@ export interface GroupSurroundings {
   readonly broken: (what: string) => void
 }
 
-export interface CrowdMember {
+export interface PoolMember {
   leave(): Promise<void>
   /** Called after the member's process has been killed. */
   crashed?(): void
 }
 
-export interface CrowdOptions<Member extends CrowdMember> extends GroupSurroundings {
+export interface MemberPoolOptions<Member extends PoolMember> extends GroupEnvironment {
   /** The prefix of the members' names, such as `reader`. */
   readonly kind: string
   readonly join: (name: string, process: ClientProcess) => Member
@@ -39,12 +39,12 @@ interface Present<Member> {
   readonly process: ClientProcess
 }
 
-export class Crowd<Member extends CrowdMember> {
-  readonly #options: CrowdOptions<Member>
+export class MemberPool<Member extends PoolMember> {
+  readonly #options: MemberPoolOptions<Member>
   #present: Present<Member>[] = []
   #count = 0
 
-  constructor(options: CrowdOptions<Member>) {
+  constructor(options: MemberPoolOptions<Member>) {
     this.#options = options
   }
 
@@ -55,7 +55,7 @@ export class Crowd<Member extends CrowdMember> {
   /** Makes one member join, leave or crash. */
   act(): void {
     const { random, note } = this.#options
-    const isFull = this.#present.length === MOST_MEMBERS
+    const isFull = this.#present.length === MAX_MEMBERS
     if (this.#present.length === 0 || (!isFull && below(random, 2) === 0)) return this.#join()
     const [gone] = this.#present.splice(below(random, this.#present.length), 1)
     const { name, member, process } = gone!

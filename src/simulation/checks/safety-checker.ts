@@ -18,17 +18,17 @@ import type { Quorum } from '../../broker/raft/quorum.ts'
 import { readQuorumState } from '../../broker/raft/quorum-state.ts'
 import type { SnapshotId } from '../../broker/raft/snapshot.ts'
 import type { Cluster } from '../cluster.ts'
-import { type CommittedLog, CompactedHistory, type Copy, History } from './history.ts'
+import { type CommittedLog, CompactedHistory, type ReplicaLog, History } from './history.ts'
 
 const METADATA_PATH = '/data/__cluster_metadata-0'
 
-interface Seen {
+interface ReplicaObservation {
   highWatermark: number
   comparedUpTo: number
   isDamaged: boolean
 }
 
-interface NamedCopy extends Copy {
+interface NamedCopy extends ReplicaLog {
   readonly key: string
   readonly name: string
   /** Whether this is a compacted user topic, which each replica compacts independently. */
@@ -41,7 +41,7 @@ interface SeenSnapshot {
   readonly newest: SnapshotId
 }
 
-export class Checker {
+export class SafetyChecker {
   readonly #cluster: Cluster
   readonly #nodes: readonly number[]
   readonly #note: (line: string) => void
@@ -55,7 +55,7 @@ export class Checker {
    * The last observed state of each replica. The key is the in-memory object, so a restart starts
    * afresh.
    */
-  readonly #seen = new WeakMap<object, Seen>()
+  readonly #seen = new WeakMap<object, ReplicaObservation>()
   readonly #snapshots = new WeakMap<object, SeenSnapshot>()
 
   constructor(cluster: Cluster, nodes: readonly number[], note: (line: string) => void) {
@@ -77,34 +77,34 @@ export class Checker {
     }
   }
 
-  look(): void {
+  check(): void {
     for (const id of this.#nodes) {
       const node = this.#cluster.node(id)
       if (node?.parts === undefined || node.state === 'failed') continue
       const { quorum, partitions } = node.parts
-      this.#lookAtQuorum(id, quorum)
+      this.#checkQuorum(id, quorum)
       for (const partition of partitions.opened()) {
         try {
-          this.#lookAt(id, partition)
+          this.#checkReplica(id, partition)
         } catch (error) {
           // Ignore EIO from a failed log directory that the broker has not noticed yet.
           if (!(error instanceof LogFailure && codeOf(error.cause) === 'EIO')) throw error
         }
         // Until this process has registered, an ISR may still refer to the node's previous process.
-        if (node.state === 'running') this.#lookAtMember(id, partition)
+        if (node.state === 'running') this.#checkIsrMember(id, partition)
       }
     }
   }
 
-  #lookAtQuorum(id: number, { raft: driver }: BrokerInternals['quorum']): void {
+  #checkQuorum(id: number, { raft: driver }: BrokerInternals['quorum']): void {
     const { log: copy, quorum } = driver
     if (!copy.isOpen) return
     const { epoch, role, highWatermark, votedId, leaderId } = quorum
     // Votes no longer matter once the epoch has a leader.
-    if (votedId >= 0 && leaderId < 0) this.#lookAtVote(id, quorum)
+    if (votedId >= 0 && leaderId < 0) this.#checkVote(id, quorum)
     if (role.name === 'leader') {
-      this.#leads('the metadata log', epoch, id)
-      this.#lookAtSnapshots(id, driver)
+      this.#recordLeader('the metadata log', epoch, id)
+      this.#checkSnapshots(id, driver)
     }
     this.#compare(driver, {
       key: METADATA_PATH,
@@ -116,7 +116,7 @@ export class Checker {
     })
   }
 
-  #lookAtVote(id: number, { epoch, votedId }: Quorum): void {
+  #checkVote(id: number, { epoch, votedId }: Quorum): void {
     const stored = readQuorumState(this.#cluster.node(id)!.files, METADATA_PATH)
     const isStored = typeof stored === 'object' && stored.leaderEpoch === epoch
     if (isStored && stored.votedId === votedId) return
@@ -124,7 +124,7 @@ export class Checker {
     throw new Error(`metadata quorum: node ${id} ${vote}, but has not stored the vote on disk`)
   }
 
-  #lookAtSnapshots(id: number, driver: BrokerInternals['quorum']['raft']): void {
+  #checkSnapshots(id: number, driver: BrokerInternals['quorum']['raft']): void {
     const { log: copy, quorum } = driver
     const newest = copy.newestSnapshot
     const seen = this.#snapshots.get(driver)
@@ -141,7 +141,7 @@ export class Checker {
     throw new Error(`metadata quorum: node ${id} ${what}`)
   }
 
-  #lookAtMember(id: number, partition: Partition): void {
+  #checkIsrMember(id: number, partition: Partition): void {
     const { name, topicId, index, log } = partition
     const committed = this.#histories.get(keyOf(partition))?.end ?? 0
     const image = this.#cluster.metadata?.topicsById.get(topicId)?.partitions[index]
@@ -163,14 +163,14 @@ export class Checker {
     )
   }
 
-  #lookAt(id: number, partition: Partition): void {
+  #checkReplica(id: number, partition: Partition): void {
     const { name, state, log, highWatermark, leaderEpoch } = partition
     if (state === 'deleted') return
     const seen = this.#seenOf(partition)
     if (state === 'failed' || log.state !== 'open') return
     if (seen.isDamaged)
       throw new Error(`${name}: node ${id} still serves the partition after a failed write or sync`)
-    if (state === 'leader') this.#leads(`${name} (${partition.topicId})`, leaderEpoch, id)
+    if (state === 'leader') this.#recordLeader(`${name} (${partition.topicId})`, leaderEpoch, id)
     this.#compare(partition, {
       isCompacted: partition.settings.compacted && !name.startsWith('__'),
       key: keyOf(partition),
@@ -203,7 +203,7 @@ export class Checker {
     seen.comparedUpTo = history.compare(copy, seen.comparedUpTo)
   }
 
-  #seenOf(of: object): Seen {
+  #seenOf(of: object): ReplicaObservation {
     let seen = this.#seen.get(of)
     if (seen === undefined) {
       seen = { highWatermark: 0, comparedUpTo: 0, isDamaged: false }
@@ -212,7 +212,7 @@ export class Checker {
     return seen
   }
 
-  #leads(what: string, epoch: number, id: number): void {
+  #recordLeader(what: string, epoch: number, id: number): void {
     const key = `${what} in epoch ${epoch}`
     const before = this.#leaders.get(key)
     if (before === id) return

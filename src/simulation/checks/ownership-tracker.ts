@@ -14,7 +14,7 @@ export function coordinatorIn({ metadata }: Cluster, group: string): number | un
   return leader < 0 ? undefined : leader
 }
 
-export class Claims {
+export class OwnershipTracker {
   readonly #ownsUntil: (name: string) => number
   /** The assignment of each member, including members that have crashed. */
   readonly #places = new Map<string, readonly string[]>()

@@ -16,14 +16,14 @@ const ALONE_MS = 1000
  * The time allowed for recovery. It exceeds the simulation's replica.lag.time.max.ms,
  * broker.session.timeout.ms and election time.
  */
-const MOST_MS = 20_000
+const MAX_RECOVERY_MS = 20_000
 
 interface Serving {
   readonly controller: number
   readonly since: number
 }
 
-export class Progress {
+export class LivenessChecker {
   readonly #cluster: Cluster
   readonly #nodes: readonly number[]
   /** The time at which each unmet expectation was first observed. */
@@ -39,19 +39,24 @@ export class Progress {
     this.#nodes = nodes
   }
 
-  look(): void {
+  check(): void {
     const controller = this.#controller()
-    const isQuorate = controller !== undefined && this.#areWell(this.#nodes)
-    for (const id of this.#nodes) this.#lookAtBroker(id, controller)
+    const isQuorate = controller !== undefined && this.#areHealthy(this.#nodes)
+    for (const id of this.#nodes) this.#checkBroker(id, controller)
     for (const topic of this.#cluster.metadata?.topicsById.values() ?? []) {
       for (const partition of topic.partitions) {
         const name = `${topic.name}-${partition.index}`
-        this.#lookAtLeader(name, partition)
+        this.#checkLeader(name, partition)
         const { replicas, isr, leader } = partition
         const isWhole = leader >= 0 && isr.length === replicas.length
         const state = `leader ${leader}, ISR ${isr.join(',')}, replicas ${replicas.join(',')}`
         const key = `${partition.topicId}-${partition.index}`
-        this.#expect(isWhole || !isQuorate, key, MOST_MS, `${name} did not recover: ${state}`)
+        this.#expect(
+          isWhole || !isQuorate,
+          key,
+          MAX_RECOVERY_MS,
+          `${name} did not recover: ${state}`,
+        )
       }
     }
   }
@@ -75,7 +80,7 @@ export class Progress {
   }
 
   /** Returns whether all these nodes are healthy and no link between them is cut. */
-  #areWell(nodes: readonly number[]): boolean {
+  #areHealthy(nodes: readonly number[]): boolean {
     return nodes.every(
       (id) =>
         this.#cluster.wellSince(id) < Infinity &&
@@ -97,7 +102,7 @@ export class Progress {
    * Checks that an unfenced broker is not fenced while the controller stays the same and the
    * cluster is healthy.
    */
-  #lookAtBroker(id: number, controller: number | undefined): void {
+  #checkBroker(id: number, controller: number | undefined): void {
     const before = this.#serving.get(id)
     const isServing = this.#cluster.metadata?.brokers.get(id)?.fenced === false
     if (isServing && controller !== undefined) {
@@ -123,7 +128,7 @@ export class Progress {
    * Checks that a leader that is the only in-sync replica advances its high watermark. It uses the
    * leader's own metadata, because updates from the controller may not reach it.
    */
-  #lookAtLeader(name: string, { topicId, index, leader }: PartitionImage): void {
+  #checkLeader(name: string, { topicId, index, leader }: PartitionImage): void {
     const parts = this.#cluster.node(leader)?.parts
     const image = parts?.metadata.image()
     const known = image?.topicsById.get(topicId)?.partitions[index]
@@ -143,7 +148,7 @@ export class Progress {
     this.#expect(isLevel, `high watermark of ${topicId}-${index}`, ALONE_MS, what)
   }
 
-  #expect(isFine: boolean, key: string, mostMs: number, complaint: string): void {
+  #expect(isFine: boolean, key: string, maxMs: number, violation: string): void {
     if (isFine) {
       this.#stuck.delete(key)
       return
@@ -151,7 +156,7 @@ export class Progress {
     const now = this.#cluster.clock.monotonic()
     const since = this.#stuck.get(key) ?? now
     this.#stuck.set(key, since)
-    if (now - since > mostMs) throw new Error(`${complaint} (after ${mostMs / 1000} s)`)
+    if (now - since > maxMs) throw new Error(`${violation} (after ${maxMs / 1000} s)`)
   }
 }
 

@@ -5,7 +5,7 @@ import { Fetch } from '../../protocol/api/01-fetch.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { Codecs, DecodedRecord } from '../../protocol/records/index.ts'
 import type { ResponseOf } from '../../protocol/schema/message.ts'
-import { abortedAmong } from './aborted.ts'
+import { createAbortedFilter } from './aborted.ts'
 import { Backoff } from './backoff.ts'
 import type { Client, TopicMetadata } from './client.ts'
 import { decodedParts, EARLIEST, listOffsets } from './consume.ts'
@@ -13,7 +13,7 @@ import { asError, KafkaError } from './errors.ts'
 import { hasOlderEpoch } from './leader-epochs.ts'
 import { nameOf, runsByTopic, type TopicPartition } from './topic-partition.ts'
 
-export interface FollowerOptions {
+export interface TopicFollowerOptions {
   /**
    * A client used only for fetching, because a Fetch that waits for records blocks the requests
    * after it.
@@ -35,14 +35,14 @@ export interface FollowerOptions {
 const MAX_WAIT_MS = 200
 const MAX_BYTES = 8 * 1024 * 1024
 const PARTITION_BYTES = 256 * 1024
-const OF_A_DELETED_TOPIC: readonly number[] = [
+const DELETED_TOPIC_ERRORS: readonly number[] = [
   errors.UNKNOWN_TOPIC_OR_PARTITION,
   errors.UNKNOWN_TOPIC_ID,
   errors.INCONSISTENT_TOPIC_ID,
 ]
 
 /** One topic entry of a Fetch request. */
-interface Wanted {
+interface FetchTopic {
   readonly topic: string
   readonly topicId: string
   readonly partitions: readonly {
@@ -52,10 +52,10 @@ interface Wanted {
   }[]
 }
 
-type Answer = ResponseOf<typeof Fetch>['responses'][number]['partitions'][number]
+type PartitionResponse = ResponseOf<typeof Fetch>['responses'][number]['partitions'][number]
 
-export class Follower {
-  readonly #options: FollowerOptions
+export class TopicFollower {
+  readonly #options: TopicFollowerOptions
   /** The next offset of each partition, by topic. */
   readonly #topics = new Map<string, Map<number, number>>()
   /**
@@ -76,7 +76,7 @@ export class Follower {
   #isLookingUp = false
   #isClosed = false
 
-  constructor(options: FollowerOptions) {
+  constructor(options: TopicFollowerOptions) {
     this.#options = options
   }
 
@@ -88,7 +88,7 @@ export class Follower {
     if (this.#isClosed || this.#topics.has(topic)) return
     this.#topics.set(topic, new Map(from))
     this.#metadata.delete(topic)
-    this.#spread()
+    this.#startFetchLoops()
   }
 
   remove(topic: string): void {
@@ -102,7 +102,7 @@ export class Follower {
   }
 
   /** Starts a fetch loop for every leader that has none, and looks up unknown leaders. */
-  #spread(): void {
+  #startFetchLoops(): void {
     for (const name of this.#topics.keys()) {
       for (const { leaderId } of this.#metadataOf(name)?.partitions ?? []) {
         if (leaderId < 0 || this.#reading.has(leaderId)) continue
@@ -122,7 +122,7 @@ export class Follower {
     const found = client.cachedTopic(name)
     if (found === undefined) return undefined
     const known = this.#metadata.get(name) ?? found
-    if (found.topicId !== known.topicId) this.#lose(name)
+    if (found.topicId !== known.topicId) this.#dropTopic(name)
     else if (hasOlderEpoch(found, known)) client.forget(name)
     else {
       this.#metadata.set(name, found)
@@ -150,9 +150,9 @@ export class Follower {
       try {
         const { topics } = await client.metadata(names)
         for (const { name, errorCode } of topics) {
-          if (errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION) this.#lose(name!)
+          if (errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION) this.#dropTopic(name!)
         }
-        this.#spread()
+        this.#startFetchLoops()
         const left = new Set(this.#leaderless())
         const failed = topics.find(({ name }) => left.has(name!))
         if (failed === undefined) continue
@@ -164,7 +164,7 @@ export class Follower {
     }
     this.#isLookingUp = false
     // Another user of the client may have filled its cache during the pause.
-    this.#spread()
+    this.#startFetchLoops()
   }
 
   /**
@@ -176,7 +176,11 @@ export class Follower {
     this.#backoffs.set(leader, backoff)
     // Topics that are added in the same tick share the first request.
     await Promise.resolve()
-    for (let topics = this.#wanted(leader); topics.length > 0; topics = this.#wanted(leader)) {
+    for (
+      let topics = this.#fetchTopicsFor(leader);
+      topics.length > 0;
+      topics = this.#fetchTopicsFor(leader)
+    ) {
       try {
         await this.#read(leader, topics)
         backoff.succeeded()
@@ -186,17 +190,17 @@ export class Follower {
         await client.sleep(backoff.failed(asError(error)))
         break
       }
-      this.#spread()
+      this.#startFetchLoops()
     }
     this.#reading.delete(leader)
-    this.#spread()
+    this.#startFetchLoops()
   }
 
   /**
    * Returns the partitions to fetch from a leader. The most recently served partitions come last,
    * so that no partition starves.
    */
-  #wanted(leader: number): Wanted[] {
+  #fetchTopicsFor(leader: number): FetchTopic[] {
     const led = [...this.#topics].flatMap(([topic, positions]) => {
       const { topicId = '', partitions = [] } = this.#metadataOf(topic) ?? {}
       return partitions
@@ -218,7 +222,7 @@ export class Follower {
     }))
   }
 
-  async #read(leader: number, topics: readonly Wanted[]): Promise<void> {
+  async #read(leader: number, topics: readonly FetchTopic[]): Promise<void> {
     const { client } = this.#options
     const asked = new Map(topics.map(({ topic }) => [topic, this.#topics.get(topic)]))
     const limits = { maxWaitMs: MAX_WAIT_MS, minBytes: 1, maxBytes: MAX_BYTES, isolationLevel: 1 }
@@ -257,7 +261,7 @@ export class Follower {
   async #deliverInOrder(
     source: TopicPartition,
     positions: Map<number, number>,
-    answer: Answer,
+    answer: PartitionResponse,
   ): Promise<void> {
     const { records } = answer
     if (records === null || records.length === 0) return
@@ -275,13 +279,13 @@ export class Follower {
   async #deliver(
     source: TopicPartition,
     positions: Map<number, number>,
-    { records, abortedTransactions }: Answer & { readonly records: Uint8Array },
+    { records, abortedTransactions }: PartitionResponse & { readonly records: Uint8Array },
   ): Promise<void> {
     const { client, codecs, take } = this.#options
     const { partition } = source
     const servedAt = this.#servedAt.get(positions) ?? new Map<number, number>()
     this.#servedAt.set(positions, servedAt.set(partition, ++this.#served))
-    const isAborted = abortedAmong(records, abortedTransactions ?? [])
+    const isAborted = createAbortedFilter(records, abortedTransactions ?? [])
     let found: DecodedRecord[] = []
     try {
       for (const part of decodedParts(records, codecs)) {
@@ -311,11 +315,11 @@ export class Follower {
     if (errorCode === errors.OFFSET_OUT_OF_RANGE) {
       const start = await listOffsets(this.#options.asking, topic, [partition], EARLIEST)
       positions.set(partition, start.get(partition) ?? 0)
-    } else if (OF_A_DELETED_TOPIC.includes(errorCode)) this.#lose(topic)
+    } else if (DELETED_TOPIC_ERRORS.includes(errorCode)) this.#dropTopic(topic)
     else throw new KafkaError(errorCode, `Failed to fetch ${topic}-${partition}`)
   }
 
-  #lose(topic: string): void {
+  #dropTopic(topic: string): void {
     const { client, asking, gone } = this.#options
     client.forget(topic)
     asking.forget(topic)

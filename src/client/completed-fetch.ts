@@ -2,12 +2,12 @@
 // Batches are decoded lazily, so that a poll decodes little more than it returns.
 import type { DecodedPart } from '../../protocol/records/decode-parts.ts'
 import type { Codecs, DecodedRecord } from '../../protocol/records/index.ts'
-import { type AbortedTransaction, abortedAmong } from './aborted.ts'
+import { type AbortedTransaction, createAbortedFilter } from './aborted.ts'
 import { type ConsumedRecord, decodedParts } from './consume.ts'
-import type { CommittedPlace } from './group-offsets.ts'
+import type { OffsetAndMetadata } from './group-offsets.ts'
 
 /** The number of records and bytes that a poll may still return. */
-export interface Room {
+export interface PollBudget {
   records: number
   /** The remaining size of keys, values and headers. */
   bytes: number
@@ -22,13 +22,13 @@ export interface FetchedPartition {
   readonly highWatermark: number
 }
 
-export class Fetched {
+export class CompletedFetch {
   readonly highWatermark: number
   /**
    * The position after everything that was returned or skipped. Transaction markers, aborted
    * records and gaps from compaction are skipped.
    */
-  place: CommittedPlace
+  position: OffsetAndMetadata
   isDrained = false
   readonly #partition: number
   readonly #parts: Generator<DecodedPart, void>
@@ -36,12 +36,12 @@ export class Fetched {
   #part: DecodedPart | undefined
   #index = 0
 
-  constructor(answer: FetchedPartition, from: CommittedPlace, codecs: Codecs) {
+  constructor(answer: FetchedPartition, from: OffsetAndMetadata, codecs: Codecs) {
     this.highWatermark = answer.highWatermark
-    this.place = from
+    this.position = from
     this.#partition = answer.partition
     this.#parts = decodedParts(answer.bytes, codecs)
-    this.#isAborted = abortedAmong(answer.bytes, answer.aborted)
+    this.#isAborted = createAbortedFilter(answer.bytes, answer.aborted)
   }
 
   /**
@@ -49,7 +49,7 @@ export class Fetched {
    * batch cannot be decoded, and the position and `taken` then reflect the records before that
    * batch.
    */
-  take(room: Room, taken: ConsumedRecord[]): void {
+  take(budget: PollBudget, taken: ConsumedRecord[]): void {
     for (;;) {
       if (this.#part === undefined) {
         const next = this.#parts.next()
@@ -58,7 +58,7 @@ export class Fetched {
         this.#part = next.value
       }
       const { batch, hasMore } = this.#part
-      if (!this.#isAborted(batch.baseOffset) && !this.#takeOf(this.#part, room, taken)) return
+      if (!this.#isAborted(batch.baseOffset) && !this.#takeOf(this.#part, budget, taken)) return
       if (!hasMore) this.#moveTo(batch.nextOffset, batch.partitionLeaderEpoch)
       this.#part = undefined
       this.#index = 0
@@ -68,19 +68,19 @@ export class Fetched {
   /**
    * Takes records from one decoded part. Returns false if it stopped because a record did not fit.
    */
-  #takeOf({ records, batch }: DecodedPart, room: Room, taken: ConsumedRecord[]): boolean {
+  #takeOf({ records, batch }: DecodedPart, budget: PollBudget, taken: ConsumedRecord[]): boolean {
     const { producerId, isTransactional, isLogAppendTime } = batch
     const partition = this.#partition
-    let next = this.place.offset
+    let next = this.position.offset
     for (; this.#index < records.length; this.#index++) {
       const record = records[this.#index]!
       const { offset, timestamp, sequence, key, value, headers } = record
       if (offset < next) continue
       const size = sizeOf(record)
-      if (!room.isEmpty && (room.records <= 0 || size > room.bytes)) break
-      room.isEmpty = false
-      room.records--
-      room.bytes -= size
+      if (!budget.isEmpty && (budget.records <= 0 || size > budget.bytes)) break
+      budget.isEmpty = false
+      budget.records--
+      budget.bytes -= size
       const one = {
         partition,
         offset,
@@ -100,7 +100,7 @@ export class Fetched {
   }
 
   #moveTo(offset: number, leaderEpoch: number): void {
-    if (offset > this.place.offset) this.place = { offset, leaderEpoch }
+    if (offset > this.position.offset) this.position = { offset, leaderEpoch }
   }
 }
 

@@ -17,7 +17,7 @@ import { SESSION_TIMEOUT_MS } from '../simulation-settings.ts'
 export const REBALANCE_TIMEOUT_MS = 30_000
 const RETRY_MS = 300
 
-export interface SeatOptions {
+export interface MemberSessionOptions {
   readonly name: string
   readonly client: Client
   readonly groupId: string
@@ -34,11 +34,11 @@ export interface SeatOptions {
   readonly broken: (what: string) => void
 }
 
-export class Seat {
-  readonly #options: SeatOptions
+export class MemberSession {
+  readonly #options: MemberSessionOptions
   #owned: readonly number[] = []
   #ownsUntil = 0
-  #way: { readonly node: number; readonly link: Link } | undefined
+  #connection: { readonly node: number; readonly link: Link } | undefined
   /**
    * When the last request that got a response was sent, and whether the response came from the
    * current coordinator.
@@ -47,7 +47,7 @@ export class Seat {
   #wake: () => void = () => undefined
   #isGone = false
 
-  constructor(options: SeatOptions) {
+  constructor(options: MemberSessionOptions) {
     this.#options = options
   }
 
@@ -67,7 +67,7 @@ export class Seat {
       } catch {
         // There was no response or no coordinator, so the next request looks up the coordinator
         // again.
-        this.#way = undefined
+        this.#connection = undefined
         await this.#options.client.sleep(RETRY_MS)
       }
     }
@@ -83,7 +83,7 @@ export class Seat {
     timeoutMs = this.#options.client.requestTimeoutMs,
   ): Promise<Read<R> & { readonly errorCode: number }> {
     const { client, groupId, coordinator } = this.#options
-    const { node, link } = this.#way ?? (await this.#connect())
+    const { node, link } = this.#connection ?? (await this.#connect())
     const sentAt = client.clock.monotonic()
     const reply = (await link.call({ api, draft, timeoutMs })) as Read<R> & { errorCode: number }
     this.#stopIfGone()
@@ -136,8 +136,8 @@ export class Seat {
 
   /** Closes the connection to the coordinator and continues immediately on a new one. */
   reconnect(): void {
-    this.#way?.link.peer.close()
-    this.#way = undefined
+    this.#connection?.link.peer.close()
+    this.#connection = undefined
     this.#wake()
   }
 
@@ -145,10 +145,10 @@ export class Seat {
    * Releases all partitions and closes the client. The optional leave request is sent once, and its
    * response is ignored.
    */
-  async leave(farewell?: (link: Link) => Promise<unknown>): Promise<void> {
+  async leave(sendLeave?: (link: Link) => Promise<unknown>): Promise<void> {
     this.vacate()
-    const link = this.#way?.link
-    if (link !== undefined) await farewell?.(link).catch(() => undefined)
+    const link = this.#connection?.link
+    if (link !== undefined) await sendLeave?.(link).catch(() => undefined)
     await this.#options.client.close()
   }
 
@@ -171,8 +171,8 @@ export class Seat {
     link.peer.whenClosed(() => {
       this.#ownsUntil = Math.min(this.#ownsUntil, client.clock.monotonic() + unconnectedMs)
     })
-    this.#way = { node, link }
-    return this.#way
+    this.#connection = { node, link }
+    return this.#connection
   }
 }
 

@@ -5,45 +5,45 @@ import { ReadShareGroupState } from '../../../protocol/api/84-read-share-group-s
 import { errors } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/client.ts'
 import { coordinatorOf } from '../../client/admin.ts'
-import { type SharePlace, sharePlaces } from '../../client/share-offsets.ts'
+import { type SharePartitionOffset, listShareGroupOffsets } from '../../client/share-offsets.ts'
 import type { ShareLedger } from '../checks/share-ledger.ts'
 
-const LOOK_MS = 2000
+const POLL_MS = 2000
 const SHARE = 2
 
-export interface ShareClerkOptions {
+export interface ShareStatePollerOptions {
   readonly client: Client
   readonly group: string
   readonly topic: string
   readonly ledger: ShareLedger
 }
 
-export class ShareClerk {
+export class ShareStatePoller {
   /** The start offset and lag of each partition. Partitions without a start offset are absent. */
-  places: ReadonlyMap<number, SharePlace> = new Map()
+  places: ReadonlyMap<number, SharePartitionOffset> = new Map()
   /**
    * Whether to also read the full share state. This is disabled during faults, because a read
    * fences former leaders.
    */
   isThorough = false
-  readonly #options: ShareClerkOptions
+  readonly #options: ShareStatePollerOptions
 
-  constructor(options: ShareClerkOptions) {
+  constructor(options: ShareStatePollerOptions) {
     this.#options = options
-    void this.#goOn()
+    void this.#proceed()
   }
 
-  async #goOn(): Promise<void> {
+  async #proceed(): Promise<void> {
     for (;;) {
-      await this.#options.client.sleep(LOOK_MS)
+      await this.#options.client.sleep(POLL_MS)
       // If a broker is unavailable, the next poll tries again.
-      await this.#look().catch(() => undefined)
+      await this.#poll().catch(() => undefined)
     }
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     const { client, group, topic, ledger } = this.#options
-    const found = await sharePlaces(client, [group], await coordinatorOf(client, group))
+    const found = await listShareGroupOffsets(client, [group], await coordinatorOf(client, group))
     this.places = found.get(group)?.get(topic) ?? new Map()
     for (const [partition, { start, lag }] of this.places) {
       ledger.written(partition, { startOffset: start, stateBatches: [] })
