@@ -1,5 +1,7 @@
-// One Java producer, one transaction after another: Transactions BROKER TOPIC WARMSECONDS SECONDS RECORDS BYTES
-// Prints how many were committed in the counted time and how long each took, as JSON.
+// Commits transactions in sequence with one Java producer. Prints the number committed during the
+// measured time and their latencies as JSON.
+//
+// Usage: Transactions BROKER TOPIC WARMSECONDS SECONDS RECORDS BYTES
 import java.util.Arrays;
 import java.util.Properties;
 import org.apache.kafka.clients.producer.KafkaProducer;

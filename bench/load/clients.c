@@ -1,22 +1,23 @@
-// The load that users' programs make: one librdkafka producer, or consumers that each read everything. Every
-// delivery report is checked, every consumed offset follows the one before it, the counts must be right: any
-// error is a sentence on stderr and the exit code 1.
+// Generates application-like load with one librdkafka producer, or with consumers that each read
+// the whole topic. Checks every delivery report, that consumed offsets are consecutive, and the
+// record counts. On any error it prints a message to stderr and exits with code 1.
 //
 //   clients produce|consume --port P --records N [options]
 //
 //   --host H         127.0.0.1
 //   --topic T        clients
-//   --partitions P   1; produced to in turn, consumed all
+//   --partitions P   1; the producer uses them in turn, and consumers read all of them
 //   --bytes B        1000; the value of one record, half of it random (about 2:1 when compressed)
 //   --acks A         1; or all
-//   --rate R         records a second; 0: as many as the queue takes
+//   --rate R         records per second; 0: as fast as the queue accepts them
 //   --codec C        none; or gzip, snappy, lz4, zstd
-//   --consumers N    1; threads with a client each
-//   --timeout S      30; without any progress for so long the program ends with 1
+//   --consumers N    1; each is a thread with its own client
+//   --timeout S      30; exit with code 1 after S seconds without progress
 //   --conf K=V       a property of librdkafka, such as ssl.ca.location; may be repeated
 //
-// `bytes` in the output counts values; `requests` is 0, the library does not say. The latencies of produce are
-// the library's own, from its produce call to the delivery report, queue included.
+// In the output, `bytes` counts record values, and `requests` is 0 because librdkafka does not
+// report it. Produce latencies are librdkafka's own, from the produce call to the delivery report,
+// including queue time.
 #include <getopt.h>
 #include <librdkafka/rdkafka.h>
 #include <pthread.h>
@@ -41,7 +42,7 @@ static struct {
              .timeoutSeconds = 30,
              .topic = {.name = "clients", .partitions = 1}};
 
-/** Of all threads. */
+/** The combined result of all threads. */
 static Result result;
 static uint64_t firstNs, endNs;
 static pthread_mutex_t resultLock = PTHREAD_MUTEX_INITIALIZER;
@@ -105,7 +106,7 @@ static void openClient(rd_kafka_type_t type, rd_kafka_conf_t *conf) {
   if (topic == NULL) fail("%s", rd_kafka_err2str(rd_kafka_last_error()));
 }
 
-/** Connections, versions and leaders are known before the clock starts. */
+/** Starts timing, after connections, API versions and leaders have been established. */
 static void startClock(void) {
   const struct rd_kafka_metadata *metadata;
   rd_kafka_resp_err_t error = rd_kafka_metadata(client, 0, topic, &metadata, 20000);
@@ -119,7 +120,7 @@ static void startClock(void) {
   lastNs = firstNs;
 }
 
-/** Ends the clock of this thread. */
+/** Stops timing for this thread and adds its counts to the result. */
 static void addToResult(uint64_t records, uint64_t bytes) {
   pthread_mutex_lock(&resultLock);
   result.records += records;
@@ -160,7 +161,7 @@ static void hand(int64_t index, void *value) {
   }
 }
 
-/** Waits until that record is due. */
+/** Waits until the record with this index is due. */
 static void keepPace(int64_t index) {
   if (options.rate == 0) return;
   uint64_t due = firstNs + (uint64_t)((double)index / (double)options.rate * 1e9);
@@ -168,7 +169,7 @@ static void keepPace(int64_t index) {
 }
 
 static void produce(void) {
-  // Different values, many more than a codec's window holds.
+  // Use many more distinct values than fit in a codec's window.
   int64_t pool = POOL_BYTES / options.bytes > 4 ? POOL_BYTES / options.bytes : 4;
   uint8_t *values = malloc((size_t)(pool * options.bytes));
   uint64_t seed = 0x9e3779b97f4a7c15u;
@@ -191,7 +192,7 @@ static void produce(void) {
     if (i % RECORDS_BETWEEN_POLLS == 0) rd_kafka_poll(client, 0);
     if (i % RECORDS_BETWEEN_WAITS == 0) keepPace(i);
   }
-  // The last delivery reports.
+  // Wait for the remaining delivery reports.
   uint64_t lastProgress = monotonicNs();
   while (rd_kafka_outq_len(client) > 0) {
     if (rd_kafka_poll(client, 10) > 0) lastProgress = monotonicNs();
@@ -203,7 +204,7 @@ static void produce(void) {
   addToResult(0, 0);
 }
 
-/** Where each partition begins; ends the program when they hold other than the wanted records. */
+/** Returns each partition's start offset. Exits if the topic lacks the expected record count. */
 static int64_t *findPositions(void) {
   int64_t *positions = calloc((size_t)options.topic.partitions, sizeof(int64_t)), sum = 0;
   for (int i = 0; i < options.topic.partitions; i++) {
@@ -280,7 +281,7 @@ int main(int count, char **arguments) {
   bool isProducer = strcmp(mode, "produce") == 0;
   if (!isProducer && strcmp(mode, "consume") != 0) fail("usage: clients produce|consume [options]");
   readOptions(count, arguments);
-  // Over TLS librdkafka alone can ask.
+  // The handshake code has no TLS, so skip it when librdkafka properties are given.
   if (options.propertyCount == 0) {
     Handshake shake = startHandshake(options.host, options.port);
     awaitLeaders(&shake, &options.topic);
@@ -294,7 +295,7 @@ int main(int count, char **arguments) {
   if (result.errors > 0) {
     fail("%llu records were not delivered, see errorsByCode", (unsigned long long)result.errors);
   }
-  // The client ends with the process: closing it in order takes up to a second, for nothing.
+  // Exit without closing the client, because an orderly close takes up to a second.
   fflush(stdout);
   _exit(0);
 }

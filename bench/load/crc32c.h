@@ -1,4 +1,4 @@
-// CRC-32C of a range of bytes: the processor's instruction where there is one, a table otherwise.
+// Computes CRC-32C with the CPU instruction if it is available, and with a table otherwise.
 #ifndef BENCH_CRC32C_H
 #define BENCH_CRC32C_H
 

@@ -1,5 +1,6 @@
-// Produce requests as raw frames: one thread, epoll, no client library, so that the server is the limit. Every
-// answer is checked (correlation id, error code); any error is counted and makes the program end with 1.
+// Sends Produce requests as raw frames from one thread with epoll. It uses no client library, so
+// that the server is the bottleneck. Checks the correlation id and error code of every response.
+// Errors are counted and make the program exit with code 1.
 //
 //   frames produce --port P --requests N [options]
 //
@@ -7,12 +8,12 @@
 //   --topic T        frames
 //   --partitions P   1; request i goes to partition i modulo P
 //   --connections C  1
-//   --in-flight F    1; requests that a connection has open at once
+//   --in-flight F    1; the maximum number of requests in flight per connection
 //   --bytes B        100; the value of the one record in each request
-//   --rate R         0; requests a second on each connection, whether answered or not; 0: as fast as they are
-//   --timeout S      30; without any answer for so long the program ends with 1
+//   --rate R         0; requests per second per connection, regardless of responses; 0: no pacing
+//   --timeout S      30; exit with code 1 after S seconds without a response
 //
-// Speaks Produce 9 or 7. `bytes` in the output counts record batches with their headers as they travel.
+// Uses Produce v9 or v7. In the output, `bytes` counts record batches including their headers.
 #include <fcntl.h>
 #include <getopt.h>
 #include <signal.h>
@@ -22,7 +23,7 @@
 #include "handshake.h"
 
 enum { MOST_EVENTS = 256, MOST_FRAMES_PER_WRITE = 64 };
-/** For an answer that cannot be what was asked for: Kafka's own CORRUPT_MESSAGE. */
+/** The error code for a response that does not match its request: Kafka's CORRUPT_MESSAGE. */
 enum { CORRUPT_ANSWER = 2 };
 
 static struct {
@@ -38,7 +39,7 @@ static struct {
              .timeoutSeconds = 30,
              .topic = {.name = "frames", .partitions = 1}};
 
-/** One request on its way: its own head; the batch and the tags behind it are the same for all. */
+/** One in-flight request. It has its own head, while all requests share the batch and tags. */
 typedef struct {
   Bytes head;
   uint64_t startNs;
@@ -46,19 +47,19 @@ typedef struct {
 
 typedef struct {
   int fd;
-  /** Requests to make, made ready, handed to the kernel whole, answered. */
+  /** The numbers of requests to send, prepared, fully written to the socket, and responded to. */
   int64_t due, made, written, answered;
   size_t writtenBytes;
   bool wantsToWrite;
   Slot *slots;
   Bytes in;
-  /** Bytes of a begun answer that have not come. */
+  /** The bytes that are still missing from a partially received response. */
   size_t missing;
 } Connection;
 
 static Result result;
 static Bytes batch, trailer;
-/** Where the partition stands in the head of a request. */
+/** The position of the partition index in the head of a request. */
 static size_t partitionAt;
 static Connection *connections;
 static int events, living;
@@ -122,7 +123,7 @@ static void watch(Connection *connection, bool wantsToWrite) {
   epoll_ctl(events, EPOLL_CTL_MOD, connection->fd, &event);
 }
 
-/** The parts of the frames not yet written; returns how many. */
+/** Fills `parts` with the unwritten parts of the frames, and returns their number. */
 static int gather(const Connection *connection, struct iovec *parts) {
   int count = 0;
   size_t skip = connection->writtenBytes;
@@ -171,7 +172,7 @@ static void writeOut(Connection *connection) {
   watch(connection, false);
 }
 
-/** Makes and writes what may leave now. */
+/** Prepares and writes the requests that may be sent now. */
 static void pump(Connection *connection, uint64_t now) {
   int64_t due = connection->due, paced = 1 + (int64_t)((double)(now - firstNs) / 1e9 * (double)options.rate);
   if (options.rate > 0 && paced < due) due = paced;
@@ -205,7 +206,7 @@ static void takeAnswer(Connection *connection, Reader *reader, uint64_t now) {
   if (++connection->answered == connection->due) living--;
 }
 
-/** Takes the whole frames; returns how many bytes of the next one are left. */
+/** Processes the complete response frames, and returns the number of leftover bytes. */
 static size_t takeAnswers(Connection *connection, uint64_t now) {
   const uint8_t *at = connection->in.at, *end = at + connection->in.length;
   connection->missing = 0;

@@ -1,5 +1,5 @@
-// What comes before the load, on a blocking connection: connect, the versions both sides speak, and a
-// leader for each partition of the topic. Every failure ends the program.
+// Prepares for the load on a blocking connection: connects, negotiates API versions, and waits for
+// a leader for each partition of the topic. Any failure exits the program.
 #ifndef BENCH_HANDSHAKE_H
 #define BENCH_HANDSHAKE_H
 
@@ -19,7 +19,7 @@ enum { MOST_KEYS = 128 };
 typedef struct {
   int fd;
   int32_t correlationId;
-  /** The newest version of each key that the server speaks, -1 for none. */
+  /** The highest version that the server supports for each API key, or -1 for none. */
   int newest[MOST_KEYS];
   Bytes request, response;
 } Handshake;
@@ -52,7 +52,7 @@ static inline void receiveWhole(int fd, uint8_t *into, size_t length) {
   }
 }
 
-/** Sends the frame in `request` and returns a reader of the answer, past its classic header. */
+/** Sends the frame in `request`, and returns a reader positioned after the v0 response header. */
 static inline Reader ask(Handshake *shake) {
   endFrame(&shake->request);
   setBig32(shake->request.at + CORRELATION_AT, (uint32_t)++shake->correlationId);
@@ -93,7 +93,7 @@ static inline void askVersions(Handshake *shake) {
   if (reader.isShort) fail("the answer to ApiVersions ends too early");
 }
 
-/** The newest version of both; ends the program where there is none from `oldest` on. */
+/** Returns the highest version that both sides support. Exits if it is below `oldest`. */
 static inline int versionOf(const Handshake *shake, int key, int oldest, int newest) {
   int version = shake->newest[key] < newest ? shake->newest[key] : newest;
   if (version < oldest) fail("the server speaks no version from %d on of API %d", oldest, key);
@@ -105,7 +105,7 @@ typedef struct {
   int partitions;
 } Topic;
 
-/** How many partitions of the topic have a leader; creates it where the server does so by itself. */
+/** Counts the topic's partitions that have a leader. The server may auto-create the topic. */
 static inline int countLeaders(Handshake *shake, const char *topic, int version) {
   startFrame(&shake->request, METADATA, version, false);
   put32(&shake->request, 1);
@@ -137,7 +137,7 @@ static inline int countLeaders(Handshake *shake, const char *topic, int version)
   return error == 0 ? leaders : 0;
 }
 
-/** Waits, 20 s at most, until each partition can be written. */
+/** Waits up to 20 seconds until every partition has a leader. */
 static inline void awaitLeaders(Handshake *shake, const Topic *topic) {
   int version = versionOf(shake, METADATA, 1, 4);
   uint64_t deadline = monotonicNs() + 20000000000u;

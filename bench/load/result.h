@@ -1,5 +1,5 @@
-// What a load program prints, and how it fails: latencies in a histogram whose buckets grow with the
-// value (error below 1 %), one JSON object on stdout, one sentence on stderr.
+// The output of the load generators. Latencies go into a histogram with growing buckets (error
+// below 1%). The result is one JSON object on stdout, and a failure is one message on stderr.
 #ifndef BENCH_RESULT_H
 #define BENCH_RESULT_H
 
@@ -55,7 +55,7 @@ static inline void recordNs(Histogram *histogram, uint64_t ns) {
   if (ns > histogram->greatest) histogram->greatest = ns;
 }
 
-/** The upper end of the bucket in which that share of all values is reached, in microseconds. */
+/** Returns the upper bound, in microseconds, of the bucket that contains this quantile. */
 static inline double quantileUs(const Histogram *histogram, double share) {
   uint64_t wanted = (uint64_t)(share * (double)histogram->total + 0.999999);
   uint64_t seen = 0;
@@ -72,10 +72,10 @@ static inline double quantileUs(const Histogram *histogram, double share) {
 typedef struct {
   uint64_t requests, records, bytes, errors;
   double seconds;
-  /** The CPU that was spent before the clock started. */
+  /** The CPU time that was used before timing started. */
   double cpuBefore;
   Histogram latency;
-  /** By code, moved up by FIRST_CODE: Kafka has one negative code, librdkafka some sixty. */
+  /** Counts by code, offset by FIRST_CODE. Kafka has one negative code, librdkafka about 60. */
   uint64_t errorsByCode[512];
 } Result;
 
@@ -104,7 +104,7 @@ static inline void printResult(const Result *result) {
   printf("}}\n");
 }
 
-/** A whole number of an option, at least `least`. */
+/** Parses an option's value as an integer of at least `least`. */
 static inline int64_t numberOf(const char *option, const char *text, int64_t least) {
   char *end;
   long long value = strtoll(text, &end, 10);

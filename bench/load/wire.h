@@ -1,5 +1,5 @@
-// Bytes of Kafka's protocol in C: a growing writer, a reader that cannot run over, request headers,
-// and a batch of one record. Knows no sockets.
+// Encodes and decodes the Kafka protocol in C: a growable writer, a bounds-checked reader, request
+// headers, and a batch of one record. This file does no I/O.
 #ifndef BENCH_WIRE_H
 #define BENCH_WIRE_H
 
@@ -75,10 +75,10 @@ static inline void setBig32(uint8_t *at, uint32_t value) {
   memcpy(at, &value, 4);
 }
 
-/** Where the correlation id stands in a frame that starts with its length. */
+/** The position of the correlation id in a length-prefixed request frame. */
 enum { CORRELATION_AT = 8 };
 
-/** Starts a frame: a length to be set by `endFrame`, then the header. */
+/** Starts a frame with a placeholder length, which `endFrame` sets, and the request header. */
 static inline void startFrame(Bytes *bytes, int key, int version, bool isFlexible) {
   bytes->length = 0;
   put32(bytes, 0);
@@ -93,7 +93,7 @@ static inline void endFrame(Bytes *bytes) { setBig32(bytes->at, bytes->length - 
 
 typedef struct {
   const uint8_t *at, *end;
-  /** More was asked for than there is. */
+  /** Set when a read went past the end of the input. */
   bool isShort;
 } Reader;
 
@@ -124,7 +124,7 @@ static inline uint64_t getUvarint(Reader *reader) {
   return 0;
 }
 
-/** Steps over; false when that many bytes are not there. */
+/** Returns the next `length` bytes and advances. Sets `isShort` if there are not enough. */
 static inline const uint8_t *getRaw(Reader *reader, int64_t length) {
   if (length < 0) return reader->at;
   if (reader->end - reader->at < length) {
@@ -137,7 +137,7 @@ static inline const uint8_t *getRaw(Reader *reader, int64_t length) {
   return from;
 }
 
-/** A count or a length of bytes; -1 is null. */
+/** Reads an array count or a byte length. -1 means null. */
 static inline int64_t getCount(Reader *reader, bool isFlexible) {
   return isFlexible ? (int64_t)getUvarint(reader) - 1 : get32(reader);
 }
@@ -154,7 +154,7 @@ static inline void skipTags(Reader *reader, bool isFlexible) {
   }
 }
 
-/** The half that is random does not compress, the other half does: about 2 to 1. */
+/** Fills a value that is half random and half compressible, for a ratio of about 2:1. */
 static inline void fillHalfRandom(uint8_t *at, size_t length, uint64_t *seed) {
   for (size_t i = 0; i < length / 2; i++) {
     *seed ^= *seed << 13;

@@ -1,12 +1,13 @@
-// librdkafka's own mock broker as a server of its own: what its authors test with, and a ceiling of the
-// client. It keeps only the last few megabytes of a partition, so it cannot be read from the start.
+// Runs librdkafka's mock broker, which its authors test with, as a standalone server. It shows the
+// client's own limit. It keeps only the last few megabytes of a partition, so a topic cannot be
+// read from the beginning.
 //
 //   mock [TOPIC=PARTITIONS ...]
 //
-// Other topics appear, with 4 partitions, at the first Metadata that names them. Prints
+// Other topics are created with 4 partitions by the first Metadata request that names them. Prints
 // `listening PORT` and stops on SIGTERM.
 #include <librdkafka/rdkafka.h>
-// The library insists on this order.
+// librdkafka requires this include order.
 #include <librdkafka/rdkafka_mock.h>
 #include <signal.h>
 
@@ -26,11 +27,11 @@ int main(int count, char **arguments) {
   sigemptyset(&ending);
   sigaddset(&ending, SIGTERM);
   sigaddset(&ending, SIGINT);
-  // Before the library starts its threads, so that they inherit it and the signal waits for us.
+  // Block the signal before librdkafka starts its threads, so that they inherit the mask.
   sigprocmask(SIG_BLOCK, &ending, NULL);
   char why[512];
   rd_kafka_conf_t *conf = rd_kafka_conf_new();
-  // The client that the library wants as a host has no broker to connect to, and would warn of it.
+  // The mock needs a client handle, which would otherwise warn that it has no broker.
   rd_kafka_conf_set(conf, "log_level", "3", why, sizeof why);
   rd_kafka_t *host = rd_kafka_new(RD_KAFKA_PRODUCER, conf, why, sizeof why);
   if (host == NULL) fail("%s", why);

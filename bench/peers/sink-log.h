@@ -1,5 +1,5 @@
-// The partitions of the sink: a nameless file each, batches appended to it through a small buffer, and
-// an index of every batch in memory. Knows nothing of requests.
+// The sink's partitions. Each has an unnamed file, a small append buffer, and an in-memory index of
+// all batches. This file does not handle requests.
 #ifndef BENCH_SINK_LOG_H
 #define BENCH_SINK_LOG_H
 
@@ -20,7 +20,7 @@ typedef struct {
   int fd;
   bool isDirty;
   int64_t nextOffset, written;
-  /** Appended and not yet written. */
+  /** Bytes that were appended but not yet written to the file. */
   Bytes pending;
   Entry *entries;
   size_t entryCount, entryRoom;
@@ -53,7 +53,7 @@ static Topic *findTopic(const uint8_t *name, size_t length, bool mayMake) {
   return topic;
 }
 
-/** Opened at the first append; without a name it goes with the process, however that ends. */
+/** Opens the file on the first append. It has no name, so it disappears when the process ends. */
 static void openFile(Partition *partition) {
   char name[300];
   snprintf(name, sizeof name, "%s/sink-XXXXXX", directory);
@@ -78,7 +78,7 @@ static void writePending(Partition *partition) {
   partition->pending.length = 0;
 }
 
-/** Everything appended in this turn of the loop: one write for each partition. */
+/** Writes the batches appended in this event loop iteration, with one write per partition. */
 static void writeDirty(void) {
   for (size_t i = 0; i < dirtyCount; i++) {
     writePending(dirty[i]);
@@ -97,7 +97,7 @@ static void markDirty(Partition *partition) {
   dirty[dirtyCount++] = partition;
 }
 
-/** Checks one batch, gives it its offset and takes it; returns Kafka's error code. */
+/** Validates a batch, assigns its offset and appends it. Returns a Kafka error code. */
 static int16_t append(Partition *partition, uint8_t *batch, size_t length, int64_t *baseOffset) {
   Reader head = {batch, batch + length, false};
   get64(&head);
@@ -129,7 +129,7 @@ static int16_t append(Partition *partition, uint8_t *batch, size_t length, int64
   return 0;
 }
 
-/** Where whole batches from `offset` on stand, at most `most` bytes but one batch at least. */
+/** Locates whole batches from `offset`: at most `most` bytes, but at least one batch. */
 static int64_t findRange(const Partition *partition, int64_t offset, int64_t most, int64_t *from) {
   size_t low = 0, high = partition->entryCount;
   while (high - low > 1) {

@@ -1,12 +1,13 @@
-// The raw limit: one thread that receives produce requests, checks the CRC-32C of every batch, writes
-// it to a file and answers, and sends it back by sendfile. Enough of the protocol for bench/load, and
-// nothing else: no groups, no limits, no durability, one batch per partition and request.
+// A minimal server that shows the machine's limit. One thread receives Produce requests, checks
+// each batch's CRC-32C, writes it to a file and responds. Fetches use sendfile. It implements only
+// the protocol that bench/load needs: no groups, limits or durability, and one batch per partition
+// and request.
 //
 //   sink [options]
 //
-//   --port P         0, that is any
-//   --partitions N   12; of every topic, which appears at the first Metadata that names it
-//   --dir D          /tmp; where the nameless files are
+//   --port P         0 (any free port)
+//   --partitions N   12; for every topic, which the first Metadata request for it creates
+//   --dir D          /tmp; the directory for the unnamed log files
 //
 // Speaks ApiVersions 0, Metadata 0-4, Produce 7-9, Fetch 11, ListOffsets 1. Prints `listening PORT`
 // and stops on SIGTERM.
@@ -24,7 +25,7 @@
 enum { LIST_OFFSETS = 2, FIND_COORDINATOR = 10, MOST_EVENTS = 256, UNKNOWN_TOPIC = 3 };
 enum { OFFSET_OUT_OF_RANGE = 1, UNSUPPORTED_VERSION = 35 };
 
-/** A part of a file that goes out when `at` bytes of the output have. */
+/** A file range that is sent after the first `at` bytes of the output buffer. */
 typedef struct {
   size_t at;
   int fd;
@@ -38,7 +39,7 @@ typedef struct Connection {
   Bytes in, out;
   size_t missing, sent, regionCount, regionsSent, regionRoom;
   Region *regions;
-  /** A fetch that found nothing: its frame stays first in `in` until `waitsUntil`. */
+  /** The deadline of a fetch that found no data. Its frame stays first in `in` until then. */
   uint64_t waitsUntil;
   struct Connection *next, *previous;
 } Connection;
@@ -138,7 +139,7 @@ static void producePartition(Reader *request, Bytes *out, Topic *topic, int vers
   putTags(out, flexible);
 }
 
-/** Returns false where nothing may be answered. */
+/** Returns false if the request must not get a response. */
 static bool answerProduce(Reader *request, Bytes *out, int version) {
   bool flexible = version >= 9;
   skipString(request, flexible);
@@ -192,7 +193,7 @@ static void addRegion(Connection *connection, int fd, off_t from, int64_t length
       (Region){connection->out.length, fd, from, length};
 }
 
-/** Returns how many bytes of the partition's file belong into the answer after `out`. */
+/** Returns how many bytes of the partition's file follow `out` in the response. */
 static int64_t fetchPartition(Reader *request, Connection *connection, Topic *topic, int64_t room) {
   Bytes *out = &connection->out;
   int32_t index = get32(request);
@@ -219,7 +220,7 @@ static int64_t fetchPartition(Reader *request, Connection *connection, Topic *to
   return error != 0 ? -1 : length;
 }
 
-/** Returns the bytes of files in the answer, or -1 where it has to wait for more. */
+/** Returns the number of file bytes in the response, or -1 if the fetch must wait for data. */
 static int64_t answerFetch(Reader *request, Connection *connection) {
   writeDirty();
   Bytes *out = &connection->out;
@@ -254,7 +255,7 @@ static int64_t answerFetch(Reader *request, Connection *connection) {
   return -1;
 }
 
-/** Answers one frame; false where it has to wait. */
+/** Handles one request frame. Returns false if the request has to wait. */
 static bool takeFrame(Connection *connection, uint8_t *frame, size_t size) {
   Reader request = {frame, frame + size, false};
   int16_t key = get16(&request), version = get16(&request);
@@ -319,7 +320,7 @@ static void watch(Connection *connection, bool wantsToWrite) {
   epoll_ctl(events, EPOLL_CTL_MOD, connection->fd, &event);
 }
 
-/** Sends the next piece; what the system call returned. */
+/** Sends the next piece of output, and returns the result of the system call. */
 static ssize_t sendPiece(Connection *connection) {
   Bytes *out = &connection->out;
   Region *region = connection->regionsSent < connection->regionCount
@@ -338,7 +339,7 @@ static ssize_t sendPiece(Connection *connection) {
   return sent;
 }
 
-/** False where the peer is gone. */
+/** Sends pending output. Returns false if the peer has disconnected. */
 static bool sendOut(Connection *connection) {
   while (connection->sent < connection->out.length ||
          connection->regionsSent < connection->regionCount) {
@@ -369,7 +370,7 @@ static void acceptOne(void) {
   epoll_ctl(events, EPOLL_CTL_ADD, fd, &event);
 }
 
-/** Reads and takes what came; false where the peer is gone. */
+/** Reads and handles incoming requests. Returns false if the peer has disconnected. */
 static bool readIn(Connection *connection) {
   Bytes *in = &connection->in;
   makeRoom(in, connection->missing > 65536 ? connection->missing : 65536);
@@ -381,7 +382,7 @@ static bool readIn(Connection *connection) {
   return true;
 }
 
-/** Gives fetches that wait another try, after an append or when their time is over. */
+/** Retries waiting fetches after an append or when their wait time has expired. */
 static void wakeWaiting(void) {
   uint64_t now = monotonicNs();
   for (Connection *each = connections.next; each != &connections; each = each->next) {
@@ -390,7 +391,7 @@ static void wakeWaiting(void) {
   hasAppended = false;
 }
 
-/** What was received is on its way to the file before it is answered. */
+/** Runs one event loop iteration. Batches are written to their files before responses are sent. */
 static void turn(const struct epoll_event *happened, int count) {
   for (int i = 0; i < count; i++) {
     Connection *connection = happened[i].data.ptr;

@@ -1,5 +1,6 @@
-// Loaded into the broker before its program. Answers each byte on the socket that BENCH_PROBE names
-// with what was allocated since the last one: the growth of the heap between collections, summed.
+// Preloaded into the broker process. Responds to each byte on the socket that BENCH_PROBE names
+// with the bytes allocated since the previous one, summed from the heap's growth between garbage
+// collections.
 'use strict'
 const { connect } = require('node:net')
 const { GCProfiler, getHeapStatistics } = require('node:v8')

@@ -1,10 +1,10 @@
-// kfake, franz-go's in-memory Kafka, as a server of its own: what Go developers test with.
+// Runs kfake, franz-go's in-memory Kafka for Go tests, as a standalone server.
 //
 //	kfake [-port N] [-partitions N] [-topic NAME=PARTITIONS ...]
 //
-//	-port N                  0, that is any
-//	-partitions N            1; of topics that appear by themselves
-//	-topic NAME=PARTITIONS   made at the start; may be repeated
+//	-port N                  0 (any free port)
+//	-partitions N            1; for auto-created topics
+//	-topic NAME=PARTITIONS   created at startup; may be repeated
 //
 // Prints `listening PORT` and stops on SIGTERM.
 package main
