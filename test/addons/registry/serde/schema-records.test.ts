@@ -97,7 +97,9 @@ describe("a record in Confluent's wire format", () => {
     await expect(decode('00000000020202')).rejects.toThrow(
       'The record refers to a Protobuf message that its schema does not define.',
     )
-    await expect(encode(2, '{}', 'Lime')).rejects.toThrow('there are shop.Order, shop.Order.Line.')
+    await expect(encode(2, '{}', 'Lime')).rejects.toThrow(
+      'Choose one of: shop.Order, shop.Order.Line.',
+    )
   })
 
   test('may name its schema in a header', async () => {
@@ -171,7 +173,7 @@ describe('the registry client', () => {
       'Check that the URL points to a schema registry',
     )
     await expect(opened('ftp://ann:secret@host')).rejects.toThrow(
-      /is a URL such as http:\/\/localhost:8081\.$/,
+      /expected a URL such as http:\/\/localhost:8081\.$/,
     )
   })
 })
