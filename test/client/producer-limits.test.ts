@@ -69,7 +69,7 @@ test('a record above the request limit fails alone, and the error names the limi
     send(producer, 't', { value: 'x'.repeat(bytes), partition }),
   )
   expect((await pass(Promise.all(sent))).map(({ error }) => error?.message)).toEqual([
-    expect.stringMatching(/socket\.request\.max\.bytes: MESSAGE_TOO_LARGE/),
+    expect.stringMatching(/socket\.request\.max\.bytes on the broker: MESSAGE_TOO_LARGE/),
     undefined,
     undefined,
   ])
