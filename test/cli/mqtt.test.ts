@@ -9,9 +9,12 @@ test.each([
   [['-c', 'mqtt://ann:secret@host/path'], '--connect has an invalid host, port or path'],
   [['-r', 'a/+ => b key={2}'], "--route 'a/+ => b key={2}', character 14: there is no {2}"],
   [['--dead-letter-topic', 'a b'], "--dead-letter-topic: 'a b' is no name"],
-  [['--dead-letter-topic', 'mqtt-retained'], "'mqtt-retained' holds the retained messages"],
-  [['-r', 'a => mqtt-retained'], "character 6: 'mqtt-retained' holds the retained messages"],
-  [['-r', 'a => __x'], "character 6: '__x' is one of Kafka's own topics"],
+  [['--dead-letter-topic', 'mqtt-retained'], "'mqtt-retained' is reserved for retained messages"],
+  [['-r', 'a => mqtt-retained'], "character 6: 'mqtt-retained' is reserved for retained messages"],
+  [
+    ['-r', 'a => __x'],
+    "character 6: '__x' starts with '__', which is reserved for internal topics",
+  ],
   [['--mqtt-version', '4'], "Invalid value '4' for --mqtt-version: expected 3.1.1 or 5."],
   [['-b', 'a:b:c'], "Invalid value 'a:b:c' for --bootstrap-server"],
 ])('rejects %j without showing the password', async (words, text) => {

@@ -69,7 +69,7 @@ export function startBridge(options: BridgeOptions): RunningBridge {
       if (reason === null)
         say('info', `Connected to the MQTT broker at ${host}:${port}`, { version })
       else if (reason !== said)
-        say('warn', `No MQTT broker at ${host}:${port}, trying again: ${reason}`)
+        say('warn', `Cannot reach the MQTT broker at ${host}:${port}, retrying: ${reason}`)
       said = reason
     },
   }
@@ -107,7 +107,7 @@ function filtersOf(routes: readonly Route[], say: Say): string[] {
     if (twin === undefined) continue
     say(
       'warn',
-      `Messages that match both ${filter} and ${twin} may come twice from the MQTT broker`,
+      `The MQTT broker may deliver messages twice if they match both ${filter} and ${twin}`,
     )
   }
   return widest.map(({ share, filter }) => share + filter)

@@ -72,7 +72,7 @@ export class Destinations {
    */
   #refusesForged(topic: string, route: Route): string | undefined {
     const isNamed = route.topic.length === 1 && route.topic[0] === topic
-    return topic !== this.#deadLetterTopic || isNamed ? undefined : 'holds the refused messages'
+    return topic !== this.#deadLetterTopic || isNamed ? undefined : 'is reserved for dead letters'
   }
 }
 

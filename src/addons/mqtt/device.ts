@@ -148,7 +148,8 @@ export class Device implements CountedConnection {
 
   #awaitConnect(): void {
     const { clock, deadlines } = this.#around
-    const late = (): void => this.link.destroy(`no CONNECT within ${CONNECT_TIMEOUT_MS / 1000} s`)
+    const late = (): void =>
+      this.link.destroy(`no CONNECT packet was received within ${CONNECT_TIMEOUT_MS / 1000} s`)
     this.#deadline = deadlines.set(clock.monotonic() + CONNECT_TIMEOUT_MS, late)
   }
 
@@ -184,9 +185,12 @@ export class Device implements CountedConnection {
   #malformed({ reasonCode, message }: MalformedPacket): void {
     if (this.#state !== 'new') return this.#disconnect(reasonCode, message)
     if (reasonCode !== REASONS.UNSUPPORTED_PROTOCOL_VERSION) {
-      return this.#disconnect(reasonCode, `its first bytes are no CONNECT of MQTT (${message})`)
+      return this.#disconnect(
+        reasonCode,
+        `the connection did not start with an MQTT CONNECT packet (${message})`,
+      )
     }
-    this.#around.note(this, `was refused: ${message}`)
+    this.#around.note(this, `was rejected: ${message}`)
     this.#sendRefusal(reasonCode, message)
   }
 
@@ -198,7 +202,11 @@ export class Device implements CountedConnection {
     return new Promise((resolve) =>
       this.#intake.drain(() => {
         if (this.link.version === 5 && this.#state === 'connected') {
-          this.link.endWith('disconnect', REASONS.SERVER_SHUTTING_DOWN, 'the broker stops')
+          this.link.endWith(
+            'disconnect',
+            REASONS.SERVER_SHUTTING_DOWN,
+            'the broker is shutting down',
+          )
         } else this.link.end()
         this.#leave()
         resolve()
@@ -221,7 +229,7 @@ export class Device implements CountedConnection {
     }
     if (this.link.unsent() < MAX_UNSENT_BYTES) this.#untaken = 0
     else if (isAnswered(packet) && ++this.#untaken > MAX_UNTAKEN_ANSWERS) {
-      this.link.destroy('it does not take the answers to its packets')
+      this.link.destroy('the client keeps sending packets without reading the responses')
       return
     }
     this.#serve(packet, this.session)
@@ -255,12 +263,12 @@ export class Device implements CountedConnection {
         break
       case 'puback':
         if (!session.acknowledged(packet.messageId!)) {
-          this.#disconnect(REASONS.PROTOCOL_ERROR, 'it sent PUBACK for a QoS 2 message')
+          this.#disconnect(REASONS.PROTOCOL_ERROR, 'the client sent PUBACK for a QoS 2 message')
         }
         break
       case 'pubrec':
         if (!session.received(packet.messageId!, packet.reasonCode ?? REASONS.SUCCESS)) {
-          this.#disconnect(REASONS.PROTOCOL_ERROR, 'it sent PUBREC for a QoS 1 message')
+          this.#disconnect(REASONS.PROTOCOL_ERROR, 'the client sent PUBREC for a QoS 1 message')
         }
         break
       case 'pubcomp':
@@ -287,7 +295,7 @@ export class Device implements CountedConnection {
       default:
         this.#disconnect(
           REASONS.PROTOCOL_ERROR,
-          `a client does not send ${packet.cmd.toUpperCase()} here`,
+          `the client sent an unexpected ${packet.cmd.toUpperCase()} packet`,
         )
     }
   }
@@ -296,7 +304,7 @@ export class Device implements CountedConnection {
     if (session.expirySeconds === 0 && expirySeconds > 0) {
       return this.#disconnect(
         REASONS.PROTOCOL_ERROR,
-        'its CONNECT has not asked to keep the session',
+        'DISCONNECT cannot set a Session Expiry Interval if it was 0 in CONNECT',
       )
     }
     session.expirySeconds = expirySeconds
@@ -312,18 +320,18 @@ export class Device implements CountedConnection {
     this.clientId = clientId
     if (ofFive !== undefined) this.link.speakFive(ofFive)
     if (ofFive === undefined && clientId === '' && !isClean) {
-      this.#around.note(this, 'wants its session kept, but has no client id')
+      this.#around.note(this, 'was rejected: a persistent session requires a client id')
       return this.#sendRefusal(REASONS.CLIENT_IDENTIFIER_NOT_VALID, '')
     }
     if (ofFive?.authenticationMethod !== undefined) {
-      const why = 'it asks for an authentication method, where a name and a password are taken'
+      const why = 'enhanced authentication is not supported; use a user name and password'
       return this.#refuse(REASONS.BAD_AUTHENTICATION_METHOD, why)
     }
     if (!this.#logIn(packet)) return
     const expirySeconds = ofFive ? (ofFive.sessionExpirySeconds ?? 0) : isClean ? 0 : FOR_EVER
     const opened = this.#around.open(this, clientId, { isClean, expirySeconds })
     if (opened === undefined) {
-      this.#refuse(REASONS.CLIENT_IDENTIFIER_NOT_VALID, 'its client id belongs to another user')
+      this.#refuse(REASONS.CLIENT_IDENTIFIER_NOT_VALID, 'the client id belongs to another user')
     } else this.#accept(packet, opened)
   }
 
@@ -359,7 +367,12 @@ export class Device implements CountedConnection {
       const { publisher } = this.#intake
       const named = publisher ? { ...message, headers: [...message.headers, publisher] } : message
       if (missing === undefined) this.#around.forwarder.forward(named, () => undefined)
-      else this.#around.note(this, `left a will, but may not ${missing} the topic behind ${topic}`)
+      else
+        this.#around.note(
+          this,
+          `has a will message that was not published: not authorized to ${missing} the Kafka ` +
+            `topic for ${topic}`,
+        )
     }
     return { delaySeconds: ofWill.willDelaySeconds ?? 0, publish }
   }
@@ -390,8 +403,8 @@ export class Device implements CountedConnection {
       if (guard.loginMs !== undefined) this.#limitLogin(guard.loginMs)
       return true
     }
-    if (username === undefined) this.#refuse(REASONS.NOT_AUTHORIZED, 'it has to log in')
-    else this.#refuse(REASONS.BAD_USER_NAME_OR_PASSWORD, 'its user name or password is wrong')
+    if (username === undefined) this.#refuse(REASONS.NOT_AUTHORIZED, 'authentication is required')
+    else this.#refuse(REASONS.BAD_USER_NAME_OR_PASSWORD, 'the user name or password is wrong')
     return false
   }
 
@@ -400,7 +413,7 @@ export class Device implements CountedConnection {
     this.#loginEnd = deadlines.set(clock.monotonic() + ms, () =>
       this.#disconnect(
         REASONS.MAXIMUM_CONNECT_TIME,
-        `its login is older than ${ms} ms (connections.max.reauth.ms)`,
+        `the client authenticated more than ${ms} ms ago (connections.max.reauth.ms)`,
       ),
     )
   }
@@ -408,7 +421,7 @@ export class Device implements CountedConnection {
   #refuse(reasonCode: number, why: string): void {
     const { clock, deadlines, note } = this.#around
     this.#state = 'refused'
-    note(this, `was refused: ${why}`)
+    note(this, `was rejected: ${why}`)
     this.#cancelDeadline()
     const later = clock.monotonic() + REFUSAL_DELAY_MS
     this.#deadline = deadlines.set(later, () => this.#sendRefusal(reasonCode, why))
@@ -429,20 +442,19 @@ export class Device implements CountedConnection {
       // idle.
       if (this.#intake.isPaused()) this.lastActiveMs = clock.monotonic()
       if (clock.monotonic() - this.lastActiveMs < this.#keepAliveMs) this.#watch()
-      else
-        this.#disconnect(REASONS.KEEP_ALIVE_TIMEOUT, 'it was silent for longer than its keep-alive')
+      else this.#disconnect(REASONS.KEEP_ALIVE_TIMEOUT, 'the keep-alive timed out')
     })
   }
 
   #publish(packet: Publish, session: Session): void {
     const missing = this.#admit(packet, packet.ofFive)
     if (missing !== undefined) {
-      const why = `it may not ${missing} the topic behind ${packet.topic}`
+      const why = `not authorized to ${missing} the Kafka topic for ${packet.topic}`
       // Without a reason code, the only alternative to disconnecting is a false acknowledgement
       // [MQTT-3.3.5-2].
       if (this.link.version === 4 || packet.qos === 0)
         return this.#disconnect(REASONS.NOT_AUTHORIZED, why)
-      this.#around.note(this, `was refused a message: ${why}`)
+      this.#around.note(this, `published a message that was rejected: ${why}`)
       return this.#intake.pass(packet, REASONS.NOT_AUTHORIZED)
     }
     if (packet.qos === 2) this.#takeOnce(packet, session)
@@ -521,7 +533,7 @@ export class Device implements CountedConnection {
     const { granted, codes } = grantsOf(packet, session, {
       appearances,
       isBridge: this.#isBridge,
-      refused: (filter, why) => note(this, `was refused the subscription to ${filter}: ${why}`),
+      refused: (filter, why) => note(this, `could not subscribe to ${filter}: ${why}`),
     })
     const subscribed = sessions.subscribe(session, granted)
     this.#nameIfNoLocal(session)

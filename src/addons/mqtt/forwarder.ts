@@ -244,7 +244,10 @@ export class Forwarder {
           const cut = `${why}; the first ${KEPT_OF_LARGE_BYTES} of ${value.length} bytes are kept`
           send(value.subarray(0, KEPT_OF_LARGE_BYTES), cut)
         } else if (!isClosed(error)) {
-          refused(topic, `${deadLetterTopic} does not take it either: ${error.message}`)
+          refused(
+            topic,
+            `the write to ${deadLetterTopic} also failed and will be retried: ${error.message}`,
+          )
           clock.at(clock.monotonic() + DEAD_LETTER_RETRY_MS, () => send(value, why))
         }
       })

@@ -49,10 +49,13 @@ export function grantsOf(
     if (wrong !== undefined) return refuse(REASONS.TOPIC_FILTER_INVALID, wrong)
     const isKnown = session.subscriptions.has(filter) || granted.has(filter)
     if (!isKnown && session.subscriptions.size + granted.size >= MAX_SUBSCRIPTIONS) {
-      return refuse(REASONS.QUOTA_EXCEEDED, `it has ${MAX_SUBSCRIPTIONS} already`)
+      return refuse(
+        REASONS.QUOTA_EXCEEDED,
+        `the client already has the maximum of ${MAX_SUBSCRIPTIONS} subscriptions`,
+      )
     }
     if (!mayRead(withoutShare(filter), session.rights, appearances)) {
-      return refuse(REASONS.NOT_AUTHORIZED, 'it may not read it')
+      return refuse(REASONS.NOT_AUTHORIZED, 'not authorized to read the topic')
     }
     const noLocal = nl ?? (isBridge && !isShared(filter))
     const options = { noLocal, retainAsPublished: rap ?? isBridge }

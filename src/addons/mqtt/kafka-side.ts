@@ -70,7 +70,12 @@ export class KafkaSide {
       ...(retain === undefined ? {} : { retain }),
       ...(written === undefined ? {} : { written }),
       refused: (topic, reason) =>
-        letters.line('warn', deadLetterTopic, `${topic} goes to ${deadLetterTopic}: ${reason}`),
+        letters.line(
+          'warn',
+          deadLetterTopic,
+          `Sending a message from ${topic} to the dead-letter topic ${deadLetterTopic}: ` +
+            `${reason}`,
+        ),
     })
     for (const warning of routeWarnings(routes)) say('warn', warning)
     this.#reportLater()
@@ -108,8 +113,12 @@ export class KafkaSide {
     if ((error !== null) === this.#isTroubled) return
     this.#isTroubled = error !== null
     const { say } = this.#options
-    if (error === null) say('info', 'Kafka takes messages again')
-    else say('warn', `Kafka takes no messages, which wait until it does: ${error.message}`)
+    if (error === null) say('info', 'Kafka is accepting messages again')
+    else
+      say(
+        'warn',
+        `Kafka is not accepting messages, so they are held until it recovers: ${error.message}`,
+      )
   }
 
   #reportLater(): void {

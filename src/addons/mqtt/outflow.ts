@@ -117,7 +117,10 @@ export class Outflow {
     const ageMs = this.#options.client.clock.monotonic() - this.#sentAt
     if (oldest !== undefined && this.#breaks.isCausedBy(oldest[1], ageMs)) {
       this.#window.remove(oldest[0])
-      this.#bury(oldest[1], 'the MQTT broker closes the connection for it')
+      this.#bury(
+        oldest[1],
+        'the MQTT broker closes the connection whenever it receives this message',
+      )
     }
     this.#link = null
     this.#bell.notify()
@@ -127,7 +130,10 @@ export class Outflow {
     const outgoing = this.#window.remove(messageId)
     if (outgoing === undefined) return
     if (isFailure(reasonCode)) {
-      this.#bury(outgoing, `the MQTT broker refuses it: ${reasonText(reasonCode, reasonString)}`)
+      this.#bury(
+        outgoing,
+        `the MQTT broker rejected the message: ${reasonText(reasonCode, reasonString)}`,
+      )
     } else {
       this.sentCount++
       this.#finish(outgoing)
@@ -179,7 +185,7 @@ export class Outflow {
     const { message } = asError(error)
     if (message === this.#trouble) return
     this.#trouble = message
-    this.#options.say('warn', `Records for the MQTT broker wait in Kafka: ${message}`)
+    this.#options.say('warn', `Publishing from Kafka to the MQTT broker is delayed: ${message}`)
   }
 
   async #assign(): Promise<void> {
@@ -190,7 +196,7 @@ export class Outflow {
       const topic = name!
       if (errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION) return []
       if (errorCode === errors.TOPIC_AUTHORIZATION_FAILED)
-        this.#troubled(`${topic} may not be read`)
+        this.#troubled(`not authorized to read topic ${topic}`)
       if (errorCode !== errors.NONE) return assigned.filter((one) => one.topic === topic)
       return partitions.map(({ partitionIndex }) => ({ topic, partition: partitionIndex }))
     })
@@ -268,7 +274,7 @@ export class Outflow {
     this.#sentAt = client.clock.monotonic()
     if (this.#link!.publish({ topic, payload, qos: 1, retain, dup, messageId, ofFive })) return
     this.#window.remove(messageId)
-    this.#bury(outgoing, 'it is larger than the MQTT broker allows')
+    this.#bury(outgoing, "the message exceeds the MQTT broker's maximum packet size")
   }
 
   #bury(outgoing: Outgoing, reason: string): void {

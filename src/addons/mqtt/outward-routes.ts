@@ -49,7 +49,8 @@ export function parseOutwardRoute(
   const refusal = refuses(source.word)
   if (refusal !== undefined) fail(source.at, `'${source.word}' ${refusal}`)
   const wrong = options.find(({ word }, index) => word !== 'retain' || index > 0)
-  if (wrong !== undefined) fail(wrong.at, `'${wrong.word}' is not understood: allowed is retain`)
+  if (wrong !== undefined)
+    fail(wrong.at, `unknown or repeated option '${wrong.word}': the only option is 'retain'`)
   return {
     direction: 'out',
     text: text.trim(),
@@ -85,13 +86,19 @@ export function topicOfRecord(
     if (!bytes?.length) return { reason: `the record has no ${what}` }
     if (!isUtf8(bytes)) return { reason: `the ${what} is not UTF-8` }
     const text = textOf(bytes)
-    if (!isInLastLevel && text.includes('/')) return { reason: `the ${what} holds a '/'` }
-    if (topic === '' && text.startsWith('$')) return { reason: `the ${what} begins with '$'` }
+    if (!isInLastLevel && text.includes('/'))
+      return {
+        reason: `the ${what} contains '/', which is allowed only in the last level of the MQTT topic`,
+      }
+    if (topic === '' && text.startsWith('$'))
+      return {
+        reason: `the ${what} starts with '$', which is reserved at the start of an MQTT topic`,
+      }
     topic += text
   }
   if (Buffer.byteLength(topic) > MAX_TEXT_BYTES) return { reason: 'the MQTT topic is too long' }
   if (hasControlCharacter(topic)) {
-    return { reason: 'the MQTT topic would hold a control character' }
+    return { reason: 'the MQTT topic would contain a control character' }
   }
   const reason = invalidTopicName(topic)
   return reason === undefined ? topic : { reason }
@@ -102,13 +109,17 @@ function parseTemplate(name: string, fail: Fail): (string | Blank)[] {
   for (const { 0: piece, index } of name.matchAll(/\{[^{}]*\}?|[^{]+/g)) {
     if (!piece.startsWith('{')) {
       const wildcard = piece.search(/[+#\0]/)
-      if (wildcard >= 0) fail(index + wildcard, 'before <= stands {key} in place of a wildcard')
+      if (wildcard >= 0)
+        fail(
+          index + wildcard,
+          'the MQTT topic before <= cannot contain wildcards; use {key} or {header.NAME} instead',
+        )
       pieces.push(piece)
       continue
     }
     const header = piece === '{key}' ? null : /^\{header\.(.+)\}$/.exec(piece)?.[1]
     if (header === undefined) {
-      return fail(index, `'${piece}' is not understood: allowed is {key}, {header.NAME}`)
+      return fail(index, `invalid placeholder '${piece}': expected {key} or {header.NAME}`)
     }
     const rest = name.slice(index).replaceAll(/\{[^{}]*\}/g, '')
     pieces.push({ header, isInLastLevel: !rest.includes('/') })

@@ -92,7 +92,8 @@ function checkedConnect(packet: Mqtt.IConnectPacket, bytes: Buffer): ConnectPack
   }
   if (packet.username !== undefined) reader.text()
   if (packet.password !== undefined) reader.bytes()
-  if (!reader.isAtEnd()) throw new MalformedPacket('CONNECT has other fields than its flags say')
+  if (!reader.isAtEnd())
+    throw new MalformedPacket('the fields of the CONNECT packet do not match its flags')
   return Object.assign(packet, found)
 }
 
@@ -107,7 +108,7 @@ function refuseLevel(bytes: Buffer): void {
   if (name < 2 || name > 5 || level === undefined) return
   if (LEVELS.includes(level & ~BRIDGE_FLAG)) return
   throw new MalformedPacket(
-    `protocol level ${level} is not served`,
+    `protocol level ${level} is not supported`,
     REASONS.UNSUPPORTED_PROTOCOL_VERSION,
   )
 }
@@ -138,7 +139,7 @@ export class PacketCutter {
     while (!this.isHolding) {
       const size = packetSize(bytes, at)
       if (size > this.#maxBytes) {
-        const what = `a packet of ${size} bytes is over the limit of ${this.#maxBytes}`
+        const what = `the packet size of ${size} bytes exceeds the limit of ${this.#maxBytes}`
         throw new MalformedPacket(what, REASONS.PACKET_TOO_LARGE)
       }
       if (size === 0 || at + size > bytes.length) break
@@ -194,5 +195,5 @@ function packetSize(bytes: Buffer, at: number): number {
     length += (byte & 0x7f) * 128 ** (index - 1)
     if (byte < 0x80) return 1 + index + length
   }
-  throw new MalformedPacket('the length of a packet has more than four bytes')
+  throw new MalformedPacket('the Remaining Length field of a packet is longer than four bytes')
 }

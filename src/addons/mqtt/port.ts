@@ -165,7 +165,11 @@ class MqttPort implements RunningMqttPort {
 
   #missed({ topic, partition }: Source, from: number, to: number): void {
     const what = `Offsets ${from} to ${to - 1} of ${topic}-${partition}`
-    this.#peers.line('warn', topic, `${what} were deleted before a subscriber had got them`)
+    this.#peers.line(
+      'warn',
+      topic,
+      `${what} were deleted before they could be delivered to an MQTT subscriber`,
+    )
   }
 
   #statisticsOf(subscriptions: SubscriptionTree<Subscription>): Statistics {
@@ -185,7 +189,7 @@ class MqttPort implements RunningMqttPort {
       deadLetterTopic,
       topicOf: (topic) => this.#kafka.forwarder.topicOf(topic),
       unplaced: ({ text }, reason) =>
-        this.#peers.line('warn', text, `The route ${text} passes over a record: ${reason}`),
+        this.#peers.line('warn', text, `Route '${text}' skipped a record: ${reason}`),
     })
   }
 
@@ -215,7 +219,7 @@ class MqttPort implements RunningMqttPort {
       const device = new Device(socket, this.#around, left)
       this.#devices.add(device)
       this.#statistics.counts.sockets++
-      const refused = (why: string): void => this.#note(device, `was refused: ${why}`)
+      const refused = (why: string): void => this.#note(device, `was rejected: ${why}`)
       return new Doorway(socket, device.link, { origins, refused })
     }
     const limits = guard?.gate?.()
@@ -224,8 +228,10 @@ class MqttPort implements RunningMqttPort {
       address,
       (socket) => {
         if (this.#devices.size >= MAX_CONNECTIONS) {
-          const line = `A device was refused: ${MAX_CONNECTIONS} are connected already`
-          this.#peers.line('warn', 'the limit of devices', line)
+          const line =
+            `Rejected an MQTT connection: the limit of ${MAX_CONNECTIONS} connections has ` +
+            'been reached'
+          this.#peers.line('warn', 'the MQTT connection limit', line)
           return undefined
         }
         return gate === undefined ? serve(socket, () => undefined) : gate.accept(socket)

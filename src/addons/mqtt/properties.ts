@@ -129,7 +129,7 @@ export class FieldReader {
       }
       if (byte < 0x80) return value
     }
-    throw new MalformedPacket('a number has more than four bytes')
+    throw new MalformedPacket('a variable byte integer is longer than four bytes')
   }
 
   /** Reads length-prefixed binary data. The result is a view of the packet, not a copy. */
@@ -158,14 +158,14 @@ export class FieldReader {
       const id = reader.number(1)
       const property = BY_ID.get(id)
       if (property?.places.has(place) !== true) {
-        throw new MalformedPacket(`${place.toUpperCase()} has no property ${id}`)
+        throw new MalformedPacket(`property ${id} is not allowed in ${place.toUpperCase()}`)
       }
       const { name, kind } = property
       const value = reader.#value(kind)
       const mayRepeat = kind === 'pair' || (kind === 'varint' && place === 'publish')
-      if (name in found && !mayRepeat) throw protocolError(`the property ${id} comes twice`)
+      if (name in found && !mayRepeat) throw protocolError(`property ${id} appears more than once`)
       if (value === 0 ? NEVER_ZERO.includes(name) : kind === 'flag' && value !== 1) {
-        throw protocolError(`the property ${id} has a value that it may not have`)
+        throw protocolError(`property ${id} has an invalid value`)
       }
       if (kind === 'pair' || kind === 'varint') ((found[name] ??= []) as Value[]).push(value)
       else found[name] = value

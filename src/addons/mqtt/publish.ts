@@ -37,7 +37,7 @@ const NO_PROPERTY_BYTES = Buffer.of(0)
 export function readPublish(bytes: Buffer, version: Version): Publish {
   const head = bytes[0]!
   const qos = (head >>> 1) & 3
-  if (qos === 3) throw new MalformedPacket('there is no QoS 3')
+  if (qos === 3) throw new MalformedPacket('invalid QoS 3: expected 0, 1 or 2')
   const reader = new FieldReader(bytes, 1)
   reader.varint(version === 5)
   const topic = reader.text()

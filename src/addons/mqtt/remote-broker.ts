@@ -74,14 +74,14 @@ const UNKNOWN_VERSION: readonly number[] = [1, REASONS.UNSUPPORTED_PROTOCOL_VERS
 
 /** The CONNACK codes for which retrying does not help, with their messages. */
 const REFUSALS: Readonly<Record<number, string>> = {
-  2: 'it does not accept the client id',
-  4: 'user name or password are wrong',
-  5: 'this client is not allowed to connect',
-  [REASONS.CLIENT_IDENTIFIER_NOT_VALID]: 'it does not accept the client id',
-  [REASONS.BAD_USER_NAME_OR_PASSWORD]: 'user name or password are wrong',
-  [REASONS.NOT_AUTHORIZED]: 'this client is not allowed to connect',
+  2: 'the client id is not valid',
+  4: 'the user name or password is wrong',
+  5: 'this client is not authorized to connect',
+  [REASONS.CLIENT_IDENTIFIER_NOT_VALID]: 'the client id is not valid',
+  [REASONS.BAD_USER_NAME_OR_PASSWORD]: 'the user name or password is wrong',
+  [REASONS.NOT_AUTHORIZED]: 'this client is not authorized to connect',
   [REASONS.BANNED]: 'this client is banned',
-  [REASONS.BAD_AUTHENTICATION_METHOD]: 'it asks for another way to log in',
+  [REASONS.BAD_AUTHENTICATION_METHOD]: 'the broker requires a different authentication method',
 }
 
 export class RemoteBroker {
@@ -155,7 +155,7 @@ export class RemoteBroker {
     this.#old.connected()
     this.#intake = new Intake(link, forwarder)
     this.#alarm = clock.at(clock.monotonic() + CONNECT_TIMEOUT_MS, () =>
-      link.destroy(`no answer within ${CONNECT_TIMEOUT_MS / 1000} s`),
+      link.destroy(`no response within ${CONNECT_TIMEOUT_MS / 1000} s`),
     )
     const opened = (): void => {
       if (this.#state === 'connecting' && link === this.#link) this.#state = 'asking'
@@ -216,7 +216,8 @@ export class RemoteBroker {
         break
       case 'disconnect':
         link.destroy(
-          `the broker says ${reasonText(packet.reasonCode ?? 0, packet.ofFive?.reasonString)}`,
+          'the broker sent DISCONNECT with ' +
+            `${reasonText(packet.reasonCode ?? 0, packet.ofFive?.reasonString)}`,
         )
         break
       default:
@@ -229,10 +230,14 @@ export class RemoteBroker {
     if (UNKNOWN_VERSION.includes(code)) {
       if (this.#choice.refused()) this.#connectAnew()
       else
-        this.#fail(`refuses the connection: it does not speak MQTT ${VERSION_NAMES[link.version]}.`)
-    } else if (refusal !== undefined) this.#fail(`refuses the connection: ${refusal}.`)
+        this.#fail(
+          `rejected the connection: it does not support MQTT ${VERSION_NAMES[link.version]}.`,
+        )
+    } else if (refusal !== undefined) this.#fail(`rejected the connection: ${refusal}.`)
     else if (code !== 0)
-      link.destroy(`the broker says ${reasonText(code, properties.reasonString)}`)
+      link.destroy(
+        `the broker rejected the connection with ${reasonText(code, properties.reasonString)}`,
+      )
     else if (!this.#choice.accepted()) this.#connectAnew()
     else this.#accepted(sessionPresent, properties)
   }
@@ -250,8 +255,9 @@ export class RemoteBroker {
     if (link.version === 5) link.speakFive(properties)
     this.#keepAliveSeconds = properties.serverKeepAliveSeconds || KEEPALIVE_SECONDS
     if (outflow !== undefined && properties.maximumQos === 0)
-      this.#fail('takes no messages of QoS 1.')
-    else if (retains && properties.retainAvailable === 0) this.#fail('retains no messages.')
+      this.#fail('does not support QoS 1, which routes with <= require.')
+    else if (retains && properties.retainAvailable === 0)
+      this.#fail("does not support retained messages. Remove 'retain' from the routes.")
     // Avoid resubscribing: in MQTT 3.1.1 it makes the broker resend every retained message.
     else if (filters.length === 0 || (sessionPresent && this.#hasSubscribed)) this.#ready()
     else {
@@ -269,7 +275,7 @@ export class RemoteBroker {
 
   #subscribed(granted: readonly number[]): void {
     const refused = this.#options.filters.filter((_, index) => isFailure(granted[index] ?? 0))
-    if (refused.length > 0) this.#fail(`refuses the subscription to ${refused.join(', ')}.`)
+    if (refused.length > 0) this.#fail(`rejected the subscription to ${refused.join(', ')}.`)
     else this.#ready()
   }
 
@@ -277,8 +283,10 @@ export class RemoteBroker {
     const { echoes, say, changed, outflow } = this.#options
     const link = this.#link!
     for (const filter of this.#hasSubscribed || link.version === 5 ? [] : echoes.crossing) {
-      const why = 'MQTT 3.1.1 does not tell our own messages there from others'
-      say('warn', `Nothing is taken from ${filter}: ${why}`)
+      const why =
+        'the bridge also publishes there, and with MQTT 3.1.1 it cannot tell its own messages ' +
+        'from others'
+      say('warn', `Ignoring incoming messages on ${filter}: ${why}`)
     }
     this.#hasSubscribed = true
     this.#state = 'connected'
@@ -301,7 +309,7 @@ export class RemoteBroker {
     const next = clock.monotonic() + (this.#keepAliveSeconds / 2) * 1000
     this.#alarm = clock.at(next, () => {
       const isSilent = link.receivedCount === this.#receivedAtPing && !this.#intake!.isPaused()
-      if (isSilent) link.destroy('the broker is silent')
+      if (isSilent) link.destroy('the broker did not respond to PINGREQ')
       else this.#keepAlive()
     })
   }
@@ -322,7 +330,7 @@ export class RemoteBroker {
     this.#alarm?.cancel()
     if (this.#state === 'asking') this.#choice.unanswered()
     this.#state = 'waiting'
-    const hint = `; another client may have the id ${clientId} too`
+    const hint = `; another client may also be using the client id ${clientId}`
     this.#options.changed(hasRival ? reason + hint : reason, VERSION_NAMES[link.version])
     const wanted = hasRival ? Infinity : FIRST_RETRY_MS * 2 ** this.#failures++
     const delay = Math.min(wanted, LAST_RETRY_MS)

@@ -168,7 +168,11 @@ export class RetainedMessages {
     }
     if (kafkaTopic) record.headers.push({ key: SOURCE_HEADER, value: Buffer.from(kafkaTopic) })
     producer.send(RETAINED_TOPIC, record, (error) => {
-      if (error !== null) warn(`${topic} is retained until the next start only: ${error.message}`)
+      if (error !== null)
+        warn(
+          `Cannot store the retained message of ${topic}, so it will be lost on restart: ` +
+            `${error.message}`,
+        )
       done()
     })
   }
@@ -179,7 +183,7 @@ export class RetainedMessages {
    */
   readonly #makeAgain = async (): Promise<boolean> => {
     if (await createCompacted(this.#options.client, RETAINED_TOPIC)) {
-      this.#options.warn(`${RETAINED_TOPIC} was deleted, and is written anew`)
+      this.#options.warn(`Topic ${RETAINED_TOPIC} was deleted. Recreating it from memory`)
       for (const { message } of this.#messages.values()) this.#write(message, () => undefined)
     }
     return true
@@ -233,7 +237,10 @@ export class RetainedMessages {
     if (this.#hasWarned) return
     this.#hasWarned = true
     const limits = `${MAX_RETAINED_MESSAGES} messages or ${MAX_RETAINED_BYTES} bytes`
-    this.#options.warn(`${limits} are retained already: further topics are not`)
+    this.#options.warn(
+      `Reached the limit for retained messages (${limits}). Messages for additional topics ` +
+        'are not retained',
+    )
   }
 }
 

@@ -27,7 +27,7 @@ function checkFilter({ filter, levels }: Route): string | undefined {
   const placeholder = /\{[^{}/]+\}/.exec(filter)?.[0]
   if (placeholder !== undefined) {
     const advice = /^\{(key|header\..+)\}$/.test(placeholder)
-      ? 'A route to devices uses <='
+      ? 'To publish from Kafka to devices, use <='
       : 'Use + for one level, and {1} after => to refer to it'
     return `'${placeholder}' is matched literally. ${advice}`
   }

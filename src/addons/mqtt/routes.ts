@@ -97,7 +97,10 @@ export function parseRoute(text: string, where: string): Route {
   const fail = failing(text, where)
   const arrow = text.indexOf('=>')
   if (arrow < 0) {
-    return fail(text.length, "'=> TOPIC' is missing, as in 'vehicles/+/obd => obd key={1}'")
+    return fail(
+      text.length,
+      "'=> TOPIC' is missing. A route looks like 'vehicles/+/obd => obd key={1}'",
+    )
   }
   const whole = text.slice(0, arrow).trim()
   const filter = withoutShare(whole)
@@ -111,8 +114,8 @@ export function parseRoute(text: string, where: string): Route {
   const topic = parseTemplate(target, wildcards, fail)
   const refusal = refusesMessages(target.word.replaceAll(/\{[^}]*\}/g, 'x'))
   if (refusal !== undefined) {
-    const hint = refusal.startsWith('is no name')
-      ? ": those have letters, digits, '.', '_', '-'"
+    const hint = refusal.startsWith('is not a valid')
+      ? ": use only letters, digits, '.', '_' and '-'"
       : ''
     return fail(target.at, `'${target.word}' ${refusal}${hint}`)
   }
@@ -128,10 +131,13 @@ export function parseRoute(text: string, where: string): Route {
       key = isField ? [0] : parseTemplate({ word: word.slice(4), at: at + 4 }, wildcards, fail)
     } else if (word.startsWith('value=') && field === undefined) {
       field = parseField(word.slice(6), (why) => fail(at + 6, why))
-    } else fail(at, `'${word}' is not understood: allowed is ${OPTIONS}, once each`)
+    } else fail(at, `unknown or repeated option '${word}': the options are ${OPTIONS}`)
   }
   if (keyField !== null && flags.has('empty=null')) {
-    fail(text.lastIndexOf('empty=null'), 'an empty payload has no field for the key')
+    fail(
+      text.lastIndexOf('empty=null'),
+      'empty=null cannot be combined with key=$.FIELD, because an empty payload has no fields',
+    )
   }
   return {
     direction: 'in',
@@ -203,11 +209,11 @@ export function fillTemplate(
  * undefined if they can.
  */
 export function refusesMessages(name: string): string | undefined {
-  if (name === RETAINED_TOPIC) return 'holds the retained messages'
-  if (name.startsWith('__')) return "is one of Kafka's own topics"
+  if (name === RETAINED_TOPIC) return 'is reserved for retained messages'
+  if (name.startsWith('__')) return "starts with '__', which is reserved for internal topics"
   return /^(?!\.{1,2}$)[a-zA-Z0-9._-]{1,249}$/.test(name)
     ? undefined
-    : 'is no name of a Kafka topic'
+    : 'is not a valid Kafka topic name'
 }
 
 function parseTemplate(
@@ -224,11 +230,17 @@ function parseTemplate(
     end = match.index + match[0].length
     const number = name === 'topic' ? 0 : /^[1-9]\d?$/.test(name) ? Number(name) : undefined
     if (number === undefined || !match[0].endsWith('}')) {
-      return fail(at + match.index, `'${match[0]}' is not understood: allowed is {1}, {2}, {topic}`)
+      return fail(
+        at + match.index,
+        `invalid placeholder '${match[0]}': expected {topic} or a wildcard number such as {1}`,
+      )
     }
     if (number > wildcards) {
       const count = wildcards === 1 ? '1 wildcard' : `${wildcards} wildcards`
-      return fail(at + match.index, `there is no {${number}}: the filter has ${count}`)
+      return fail(
+        at + match.index,
+        `{${number}} does not refer to a wildcard: the filter has ${count}`,
+      )
     }
     pieces.push(number)
   }
@@ -240,7 +252,7 @@ function parseField(text: string, fail: (why: string) => never): readonly string
   if (text === '$') return []
   const names = text.slice(2).split('.')
   if (!text.startsWith('$.') || names.includes('')) {
-    return fail(`'${text}' is no field of a JSON payload, such as $.speed or $.position.lat`)
+    return fail(`invalid field path '${text}': expected a path such as $.speed or $.position.lat`)
   }
   return names
 }

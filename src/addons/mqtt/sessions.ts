@@ -116,7 +116,8 @@ export class Sessions {
       for (const [key, text] of texts) {
         if (!key.startsWith(prefix)) continue
         const stored = read(text)
-        if (stored === undefined) warn(`The record of ${key} cannot be read, and is dropped`)
+        if (stored === undefined)
+          warn(`Discarding the saved MQTT session state '${key}' because it cannot be parsed`)
         else take(key.slice(prefix.length), stored)
       }
     }
@@ -144,7 +145,7 @@ export class Sessions {
       (one) => !one.isConnected() && isRemoved(one.user),
     )
     for (const session of found.filter((one) => before.has(one))) {
-      warn(`The session of ${session.clientId} has ended: its user ${session.user} was removed`)
+      warn(`Ended the session of ${session.clientId} because its user ${session.user} was removed`)
       this.#end(session)
     }
     const again = (): void => this.#endOfRemovedUsers(new Set(found))

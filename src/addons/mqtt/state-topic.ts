@@ -95,7 +95,10 @@ export class StateTopic {
     this.#next = new Promise((resolve) => {
       const late = clock.at(clock.monotonic() + PATIENCE_MS, () => {
         if (!this.#isClosed)
-          warn(`Changes of sessions wait in memory until ${SESSIONS_TOPIC} takes them`)
+          warn(
+            `Saving MQTT sessions to ${SESSIONS_TOPIC} is delayed. Changes are kept in memory ` +
+              'until the write succeeds',
+          )
         resolve()
       })
       void saving.then(() => {
@@ -146,9 +149,9 @@ export class StateTopic {
         this.#isThere = false
         this.#saved.clear()
       }
-      if (isDeleted) warn(`${SESSIONS_TOPIC} was deleted, and is written anew`)
+      if (isDeleted) warn(`Topic ${SESSIONS_TOPIC} was deleted. Recreating it from memory`)
       else if (message !== this.#trouble && !this.#hasClosed()) {
-        warn(`Sessions are kept until the next start only: ${message}`)
+        warn(`Cannot save MQTT sessions, so they will be lost on restart: ${message}`)
       }
       this.#trouble = isDeleted ? null : message
     }
@@ -176,7 +179,8 @@ export class StateTopic {
     return new Promise((resolve, reject) => {
       producer.send(SESSIONS_TOPIC, record, (error) => {
         if (error !== null && !isRecordError(error)) return reject(error)
-        if (error !== null) warn(`${key} is kept until the next start only: ${error.message}`)
+        if (error !== null)
+          warn(`Cannot save '${key}', so it will be lost on restart: ${error.message}`)
         if (text === undefined) this.#saved.delete(key)
         else this.#saved.set(key, text)
         resolve()

@@ -23,7 +23,7 @@ export class TopicAliases {
    */
   resolve(packet: Publish, alias: number): void {
     if (alias === 0 || alias > MAX_TOPIC_ALIASES) {
-      const why = `a topic alias is from 1 to ${MAX_TOPIC_ALIASES}`
+      const why = `invalid topic alias ${alias}: expected a value from 1 to ${MAX_TOPIC_ALIASES}`
       throw new MalformedPacket(why, REASONS.TOPIC_ALIAS_INVALID)
     }
     const topic = packet.topic || this.#received.get(alias)

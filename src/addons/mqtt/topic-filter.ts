@@ -10,15 +10,16 @@ export function textOf({ buffer, byteOffset, length }: Uint8Array): string {
 /** Returns the reason why a topic filter is invalid, or undefined if it is valid. */
 export function invalidFilter(filter: string): string | undefined {
   const levels = filter.split('/')
-  if (filter === '') return 'a filter has at least one character'
+  if (filter === '') return 'a topic filter must not be empty'
   if (Buffer.byteLength(filter) > MAX_TEXT_BYTES)
-    return `a filter has at most ${MAX_TEXT_BYTES} bytes`
-  if (filter.includes('\0')) return 'a filter holds no null character'
+    return `a topic filter must not be longer than ${MAX_TEXT_BYTES} bytes`
+  if (filter.includes('\0')) return 'a topic filter must not contain a null character'
   for (const [index, level] of levels.entries()) {
     if (level.includes('#') && (level !== '#' || index < levels.length - 1)) {
-      return "'#' stands alone in the last level"
+      return "the wildcard '#' must be the entire last level of the filter, as in 'a/#'"
     }
-    if (level.includes('+') && level !== '+') return "'+' stands alone in its level"
+    if (level.includes('+') && level !== '+')
+      return "the wildcard '+' must be an entire level of the filter, as in 'a/+/b'"
   }
   return undefined
 }
@@ -37,7 +38,8 @@ export function withoutShare(filter: string): string {
 
 /** Like `invalidFilter`, but also accepts the filter of a shared subscription. */
 export function invalidSubscription(filter: string): string | undefined {
-  if (isShared(filter) && !SHARE.test(filter)) return 'a shared subscription is $share/NAME/FILTER'
+  if (isShared(filter) && !SHARE.test(filter))
+    return 'a shared subscription must have the form $share/NAME/FILTER'
   return invalidFilter(withoutShare(filter))
 }
 
@@ -51,8 +53,8 @@ export function hasControlCharacter(text: string): boolean {
 
 /** Returns the reason why a topic name cannot be published to, or undefined if it is valid. */
 export function invalidTopicName(topic: string): string | undefined {
-  if (topic === '') return 'a topic has at least one character'
-  if (/[+#\0]/.test(topic)) return "a topic holds no '+', '#' or null character"
+  if (topic === '') return 'a topic name must not be empty'
+  if (/[+#\0]/.test(topic)) return "a topic name must not contain '+', '#' or a null character"
   return undefined
 }
 

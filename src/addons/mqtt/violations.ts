@@ -11,12 +11,14 @@ export function violationOf(packet: ReceivedPacket): string | undefined {
     case 'connect':
       return violationOfConnect(packet)
     case 'publish':
-      if (packet.qos === 0 && packet.dup) return 'a message of QoS 0 is no duplicate [MQTT-3.3.1-2]'
-      if (packet.ofFive.subscriptionIds) return 'a client sends no subscription identifier'
+      if (packet.qos === 0 && packet.dup)
+        return 'a QoS 0 message must not have the DUP flag [MQTT-3.3.1-2]'
+      if (packet.ofFive.subscriptionIds)
+        return 'a PUBLISH from a client must not contain a Subscription Identifier'
       return violationOfMessage(packet.topic, packet.ofFive)
     case 'subscribe':
       if (packet.subscriptions.some(({ topic, nl }) => nl === true && isShared(topic))) {
-        return 'a shared subscription does not have No Local'
+        return 'a shared subscription must not set No Local'
       }
       return packet.subscriptions.length === 0 ? NO_FILTER : undefined
     case 'unsubscribe':
@@ -30,9 +32,9 @@ const NO_FILTER = 'the packet must contain at least one topic filter [MQTT-3.8.3
 
 function violationOfMessage(topic: string, properties: Properties = {}): string | undefined {
   const { responseTopic, payloadFormat = 0, user = [] } = properties
-  if (payloadFormat > 1) return 'the payload format is 0 or 1'
+  if (payloadFormat > 1) return 'the Payload Format Indicator must be 0 or 1'
   if (user.length > MAX_USER_PROPERTIES) {
-    return `a message has at most ${MAX_USER_PROPERTIES} user properties`
+    return `a message must not have more than ${MAX_USER_PROPERTIES} user properties`
   }
   const wrong = responseTopic === undefined ? undefined : invalidTopicName(responseTopic)
   return wrong ?? invalidTopicName(topic)
@@ -41,15 +43,15 @@ function violationOfMessage(topic: string, properties: Properties = {}): string 
 function violationOfConnect(packet: ConnectPacket): string | undefined {
   const { will, username, password, protocolVersion, protocolId, ofFive } = packet
   if (will?.qos !== undefined && (will.qos as number) === 3) {
-    return 'the QoS of a will is not 3 [MQTT-3.1.2-14]'
+    return 'the Will QoS must be 0, 1 or 2 [MQTT-3.1.2-14]'
   }
   if (protocolVersion === 5) {
-    if (protocolId !== 'MQTT') return 'the name of the protocol is MQTT [MQTT-3.1.2-1]'
+    if (protocolId !== 'MQTT') return 'the protocol name must be MQTT [MQTT-3.1.2-1]'
     if (ofFive?.authenticationData && ofFive.authenticationMethod === undefined) {
-      return 'authentication data need a method'
+      return 'Authentication Data requires an Authentication Method'
     }
   } else if (password !== undefined && username === undefined) {
-    return 'a password needs a user name [MQTT-3.1.2-22]'
+    return 'a password requires a user name [MQTT-3.1.2-22]'
   }
   return will === undefined ? undefined : violationOfMessage(will.topic, packet.ofWill)
 }

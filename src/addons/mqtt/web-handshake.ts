@@ -35,21 +35,24 @@ export function answerHandshake(head: string, origins: readonly string[]): Hands
   const isUpgrade =
     listOf('upgrade').includes('websocket') && listOf('connection').includes('upgrade')
   if (!/^GET \S+ HTTP\/1\.1$/.test(request) || !isUpgrade) {
-    return refuse('426 Upgrade Required', 'this port serves MQTT, over TCP or a WebSocket')
+    return refuse('426 Upgrade Required', 'this port only serves MQTT, over TCP or a WebSocket')
   }
   const key = headers.get('sec-websocket-key') ?? ''
   if (headers.get('sec-websocket-version') !== '13' || !/^[\w+/]{22}==$/.test(key)) {
-    return refuse('426 Upgrade Required', 'a WebSocket has version 13 and a key')
+    return refuse(
+      '426 Upgrade Required',
+      'the request must have Sec-WebSocket-Version 13 and a valid Sec-WebSocket-Key',
+    )
   }
   const stranger = strangerIn(headers, origins)
   if (stranger !== undefined) {
     const site = stranger.slice(0, MAX_QUOTED_CHARACTERS).replaceAll(/[^!-~]/g, '?')
-    const advice = 'samsa start --mqtt-origin names other sites'
-    return refuse('403 Forbidden', `pages of ${site} do not get in; ${advice}`)
+    const advice = 'allow it with samsa start --mqtt-origin'
+    return refuse('403 Forbidden', `the origin ${site} is not allowed; ${advice}`)
   }
   const subprotocol = SUBPROTOCOLS.find((name) => listOf('sec-websocket-protocol').includes(name))
   if (subprotocol === undefined) {
-    return refuse('400 Bad Request', 'the WebSocket has to offer the subprotocol mqtt')
+    return refuse('400 Bad Request', 'the WebSocket request must offer the subprotocol mqtt')
   }
   const response = [
     'HTTP/1.1 101 Switching Protocols',
@@ -83,10 +86,10 @@ export function refusalIn(head: string, key: string): string | undefined {
   const { first, headers } = readHead(head)
   if (!/^HTTP\/1\.1 101\b/.test(first)) {
     const status = first.slice(0, MAX_QUOTED_CHARACTERS).replaceAll(/[^ -~]/g, '?')
-    return `the request for a WebSocket is answered with ${status}`
+    return `the WebSocket handshake failed with ${status}`
   }
   if (headers.get('sec-websocket-accept') === acceptOf(key)) return undefined
-  return 'the request for a WebSocket is answered with a wrong Sec-WebSocket-Accept'
+  return 'the WebSocket handshake response has a wrong Sec-WebSocket-Accept header'
 }
 
 function acceptOf(key: string): string {

@@ -108,7 +108,7 @@ export class Call implements SocketEvents {
     const key = Buffer.from(random.bytes(KEY_BYTES)).toString('base64')
     socket.send([Buffer.from(askHandshake(this.#options, key), 'latin1')])
     const greeted = (head: string | undefined): boolean => {
-      const refusal = refusalIn(head ?? 'too many bytes', key)
+      const refusal = refusalIn(head ?? 'a response that is too long', key)
       if (refusal === undefined) opened()
       else this.#link.destroy(refusal)
       return refusal === undefined
@@ -259,16 +259,19 @@ class WebSocket implements Transport {
     const [opcode, isFinal, short] = [first & 0x7f, first >= FINAL, second & 0x7f]
     const maskBytes = this.#side.random === undefined ? MASK_BYTES : 0
     if (second >= MASKED !== maskBytes > 0) {
-      const rule = maskBytes > 0 ? 'a client has a mask' : 'a server has no mask'
-      return this.#fail(PROTOCOL_ERROR, `a frame of ${rule}`)
+      const rule = maskBytes > 0 ? 'a client must be masked' : 'a server must not be masked'
+      return this.#fail(PROTOCOL_ERROR, `a WebSocket frame from ${rule}`)
     }
     if (opcode === 1)
-      return this.#fail(UNSUPPORTED_DATA, 'MQTT comes in binary frames [MQTT-6.0.0-1]')
+      return this.#fail(
+        UNSUPPORTED_DATA,
+        'MQTT must be sent in binary WebSocket frames [MQTT-6.0.0-1]',
+      )
     const isControl = opcode === CLOSE || opcode === PING || opcode === PONG
     const isRight = isControl
       ? isFinal && short <= MAX_CONTROL_BYTES
       : opcode === (this.#isFragmented ? CONTINUATION : BINARY)
-    if (!isRight) return this.#fail(PROTOCOL_ERROR, 'a frame of the WebSocket is malformed')
+    if (!isRight) return this.#fail(PROTOCOL_ERROR, 'a WebSocket frame is malformed')
     const maskAt = short === 127 ? 10 : short === 126 ? 4 : 2
     if (bytes.length < maskAt + maskBytes) return 0
     let length = short === 126 ? bytes.readUInt16BE(2) : short

@@ -29,10 +29,16 @@ export function synchronous<F extends Work>(operator: string, work: F): F {
  */
 export function callable<F extends Work>(operator: string, work: F): F {
   if (typeof work === 'function') return work
-  throw invalid(`${operator} needs a function, not ${kindOf(work)}`)
+  throw invalid(`${operator} expects a function, but got ${kindOf(work)}`)
 }
 
 export { isPattern, isPromise }
+
+/** Checks a mapper's result before it is iterated, so that the error names the operator. */
+export function requireIterable<T extends Iterable<unknown>>(result: T, expectation: string): T {
+  if (typeof result?.[Symbol.iterator] === 'function') return result
+  throw new TypeError(`${expectation}, but got ${kindOf(result)}`)
+}
 
 /**
  * Creates an INVALID_TOPOLOGY error, which indicates a mistake in the topology and not in a record.
@@ -45,7 +51,7 @@ function refusedPromise(operator: string, result?: PromiseLike<unknown>): Stream
   // Ignore a later rejection of the promise, which would otherwise crash the process before this
   // error is reported.
   result?.then(undefined, () => undefined)
-  const hint = 'mapValuesAsync and foreachAsync of a stream can wait'
+  const hint = 'use mapValuesAsync or foreachAsync on a stream for asynchronous work'
   return invalid(`${operator} got an async function, but operators are synchronous: ${hint}`)
 }
 
@@ -54,8 +60,10 @@ export function topicNames(operator: string, topics: string | readonly string[])
   const list: readonly unknown[] = Array.isArray(topics) ? topics : [topics]
   return list.map((topic) => {
     if (typeof topic === 'string' && topic !== '') return topic
-    const hint = isPattern(topic) ? ': a pattern stands alone, in stream()' : ''
-    throw invalid(`${operator} needs the names of topics, not ${kindOf(topic)}${hint}`)
+    const hint = isPattern(topic)
+      ? '. A pattern is supported only by stream(), and not inside an array'
+      : ''
+    throw invalid(`${operator} expects topic names, but got ${kindOf(topic)}${hint}`)
   })
 }
 
@@ -68,7 +76,7 @@ export function requireSerdes(operator: string, given: unknown): void {
     const serde = (given as Record<string, unknown> | undefined)?.[side] as Partial<Serde<unknown>>
     if (typeof serde?.serialize === 'function' && typeof serde.deserialize === 'function') continue
     const example = '{ key: Serdes.string, value: Serdes.string }'
-    throw invalid(`${operator} needs serdes, such as ${example}: ${side} is ${kindOf(serde)}`)
+    throw invalid(`${operator} expects serdes such as ${example}, but ${side} is ${kindOf(serde)}`)
   }
 }
 
@@ -81,7 +89,12 @@ export function requirePolicies(options: {
     const policy = options[name] ?? 'fail'
     if (policy === 'fail' || policy === 'skip') continue
     if (typeof policy === 'object' && typeof policy.deadLetterTopic === 'string') continue
-    throw invalid(`${name} is 'fail', 'skip' or { deadLetterTopic }, not ${kindOf(policy)}`)
+    const found =
+      typeof policy === 'object' ? 'an object without a string deadLetterTopic' : kindOf(policy)
+    throw invalid(
+      `Invalid value for ${name}: expected 'fail', 'skip' or { deadLetterTopic: 'TOPIC' }, ` +
+        `but got ${found}`,
+    )
   }
 }
 
@@ -93,6 +106,8 @@ export function kindOf(value: unknown): string {
     case 'object':
       // The bundler prefixes some class names with an underscore.
       return value === null ? 'null' : (value.constructor?.name.replace(/^_/, '') ?? 'an object')
+    case 'number':
+      return `the number ${value}`
     case 'undefined':
       return 'undefined'
     default:

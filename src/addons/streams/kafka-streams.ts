@@ -219,13 +219,13 @@ export class KafkaStreams {
     this.#delayedWarnings = new DelayedWarnings(this.#clock, (message) => this.#warn(message, null))
     for (const name of Object.keys(options)) {
       if (Object.hasOwn(OPTION_NAMES, name)) continue
-      this.#warn(`there is no option ${name}: it has no effect`, null)
+      this.#warn(`Ignoring the unknown option ${name}`, null)
     }
     for (const policy of new Set([options.failedRecords, options.unreadableRecords])) {
       if (typeof policy !== 'object' || policy === null) continue
       const topic = policy.deadLetterTopic
       if (!topology.sources().some((source) => topology.reads(source, topic))) continue
-      const loop = 'a record that keeps failing is processed for ever'
+      const loop = 'a record that keeps failing will be reprocessed forever'
       this.#warn(`the dead letter topic ${topic} is also a source topic: ${loop}`, null)
     }
   }
@@ -241,7 +241,11 @@ export class KafkaStreams {
    */
   async start(): Promise<void> {
     if (this.#state !== 'CREATED') {
-      throw new StreamsError('CLOSED', 'an application starts once: make a new KafkaStreams')
+      throw new StreamsError(
+        'CLOSED',
+        'start() cannot be called on an instance that was already started or closed. Create a ' +
+          'new KafkaStreams',
+      )
     }
     this.#state = 'REBALANCING'
     try {
@@ -295,7 +299,8 @@ export class KafkaStreams {
       const alarm = this.#clock.at(this.#clock.monotonic() + timeoutMs, () => {
         resolve()
         this.#warn(
-          `closing took ${timeoutMs} ms (closeTimeoutMs): uncommitted work is given up`,
+          `Closing timed out after ${timeoutMs} ms (closeTimeoutMs). Uncommitted work is ` +
+            'discarded',
           null,
         )
       })
@@ -349,8 +354,8 @@ export class KafkaStreams {
     const global = this.#topology.globalTables.map(({ store }) => store)
     const known = [...this.#topology.stores(), ...global].map((store) => store.name)
     if (!known.includes(name)) {
-      const has = `the topology has ${known.join(', ') || 'none'}`
-      throw invalid(`there is no store named ${kindOf(name)}: ${has}`)
+      const has = `the stores of the topology are: ${known.join(', ') || 'none'}`
+      throw invalid(`there is no store named ${kindOf(name)}; ${has}`)
     }
     let parts = this.#stores(name)
     return () => (this.#stopped.signal.aborted ? parts : (parts = this.#stores(name)))
@@ -470,7 +475,11 @@ export class KafkaStreams {
       this.#stopped.signal.throwIfAborted()
       this.#directory = directory
       await dismiss(client, applicationId, directory.lastMember()).catch((error: unknown) =>
-        warn('the group waits for the session of the last instance that ran here', error),
+        warn(
+          'Cannot remove the previous instance from the group, so the group will wait for its ' +
+            'session to time out',
+          error,
+        ),
       )
     }
     this.#stopped.signal.throwIfAborted()
@@ -500,7 +509,7 @@ export class KafkaStreams {
       // A source's `reset` applies only to a new application. Applying it later could skip existing
       // records.
       reset: () => 'earliest',
-      trouble: (error) => this.#warn('reading is tried again', error),
+      trouble: (error) => this.#warn('Retrying consuming', error),
     })
     const producing = { client, metadataMaxAgeMs, trouble: this.#troubled.bind(this) }
     const producer = new Producer({ ...producing, client: client.fork() })
@@ -540,10 +549,10 @@ export class KafkaStreams {
         if (signal.aborted) return
         if (needsAssignment(error)) {
           running.consumer.rejoin()
-          this.#warn('the group is joined again', error)
+          this.#warn('Rejoining the group', error)
           if (!hasCode(error, ...REBALANCE_ERRORS)) await this.#pause()
         } else if (isRetriableError(error)) {
-          this.#warn('processing is tried again', error)
+          this.#warn('Retrying processing', error)
           await this.#pause()
         } else this.#fail(error)
       }
@@ -573,9 +582,9 @@ export class KafkaStreams {
     if (error instanceof KafkaError || isRetriableError(error)) {
       const recoveries = this.#recoveries
       if (isLeaderPending(error)) {
-        const message = `producing is tried again: ${error.message}`
+        const message = `Retrying producing: ${error.message}`
         this.#delayedWarnings.add(message, () => this.#recoveries > recoveries)
-      } else this.#warn('producing is tried again', error)
+      } else this.#warn('Retrying producing', error)
       this.#watchNow()
       return
     }
@@ -591,7 +600,7 @@ export class KafkaStreams {
     const deadline = this.#clock.monotonic() + START_MS
     return persist(work, async (error) => {
       if (this.#stopped.signal.aborted || this.#clock.monotonic() > deadline) throw error
-      this.#warn('starting is tried again', error)
+      this.#warn('Retrying startup', error)
       await this.#pause()
     })
   }
@@ -604,7 +613,7 @@ export class KafkaStreams {
   #persist<T>(what: string, work: () => Promise<T>): Promise<T> {
     return persist(work, async (error) => {
       if (this.#stopped.signal.aborted) throw error
-      this.#warn(`${what} is tried again`, error)
+      this.#warn(`Retrying ${what}`, error)
       await this.#pause()
     })
   }
@@ -612,7 +621,7 @@ export class KafkaStreams {
   #prepare(): Prepare {
     return preparation(async (error) => {
       if (this.#stopped.signal.aborted) throw error
-      this.#warn('a serde tries again', error)
+      this.#warn('Retrying the prepare() call of a serde', error)
       await this.#pause()
     })
   }
@@ -634,7 +643,7 @@ export class KafkaStreams {
         kept: { store, replica },
         prepare: this.#prepare(),
         fail: (error) => this.#fail(error),
-        warn: (error) => this.#warn(`reading ${source.topics[0]} is tried again`, error),
+        warn: (error) => this.#warn(`Retrying reading ${source.topics[0]}`, error),
       }
       // Use separate connections. Responses arrive in order, so a fetch that waits for records
       // would block other requests.
@@ -669,48 +678,67 @@ export class KafkaStreams {
  */
 function checkOptions(topology: Topology, options: KafkaStreamsOptions): void {
   if (!(topology instanceof Topology)) {
-    throw invalid(`KafkaStreams takes what builder.build() returns, not ${kindOf(topology)}`)
+    throw invalid(`KafkaStreams expects the result of builder.build(), but got ${kindOf(topology)}`)
   }
   for (const name of ['applicationId', 'bootstrapServers'] as const) {
     const value: unknown = options?.[name]
     if (typeof value === 'string' && value !== '') continue
-    throw invalid(`KafkaStreams needs the option ${name} as text, not ${kindOf(value)}`)
+    throw invalid(
+      `Invalid value for ${name}: expected a non-empty string, but got ${kindOf(value)}`,
+    )
   }
   const { security = {} }: { readonly security?: unknown } = options
   if (typeof security !== 'object' || security === null) {
-    throw invalid(`security has the properties of a Java client, and is not ${kindOf(security)}`)
+    throw invalid(
+      'Invalid value for security: expected an object of Java client properties, but got ' +
+        `${kindOf(security)}`,
+    )
   }
   const { closeTimeoutMs = 0 }: { readonly closeTimeoutMs?: unknown } = options
   if (typeof closeTimeoutMs !== 'number' || !(closeTimeoutMs >= 0)) {
-    throw invalid(`closeTimeoutMs is a number of milliseconds, not ${kindOf(closeTimeoutMs)}`)
+    throw invalid(
+      'Invalid value for closeTimeoutMs: expected 0 or more milliseconds, but got ' +
+        `${kindOf(closeTimeoutMs)}`,
+    )
   }
   requirePolicies(options)
   checkStateOptions(topology, options)
   const guarantee = options.processingGuarantee ?? 'at_least_once'
   if (!['at_least_once', 'exactly_once_v2'].includes(guarantee)) {
     const allowed = "'at_least_once' or 'exactly_once_v2'"
-    throw invalid(`processingGuarantee is ${allowed}, not ${kindOf(guarantee)}`)
+    throw invalid(
+      `Invalid value for processingGuarantee: expected ${allowed}, but got ${kindOf(guarantee)}`,
+    )
   }
 }
 
 function checkStateOptions(topology: Topology, options: KafkaStreamsOptions): void {
   const { stateDir = '.', standbyReplicas = 0, groupProtocol = 'classic' } = options
   if (typeof stateDir !== 'string' || stateDir === '') {
-    throw invalid(`stateDir is the path of a directory, not ${kindOf(stateDir)}`)
+    throw invalid(
+      `Invalid value for stateDir: expected the path of a directory, but got ${kindOf(stateDir)}`,
+    )
   }
   notNegative('standbyReplicas', standbyReplicas)
   if (groupProtocol === 'classic') return
   if (groupProtocol !== 'streams') {
-    throw invalid(`groupProtocol is 'classic' or 'streams', not ${kindOf(groupProtocol)}`)
+    throw invalid(
+      "Invalid value for groupProtocol: expected 'classic' or 'streams', but got " +
+        `${kindOf(groupProtocol)}`,
+    )
   }
-  if (topology.hasPatterns()) throw invalid("groupProtocol 'streams' takes no patterns of topics")
+  if (topology.hasPatterns())
+    throw invalid("groupProtocol 'streams' does not support topic patterns")
   if (standbyReplicas === 0) return
-  const setting = "the group's setting streams.num.standby.replicas"
-  throw invalid(`with groupProtocol 'streams', ${setting} takes the place of standbyReplicas`)
+  const setting = 'the group configuration streams.num.standby.replicas'
+  throw invalid(`groupProtocol 'streams' does not support standbyReplicas. Set ${setting} instead`)
 }
 
 function addressOf(text: string): { host: string; port: number } {
   const found = /^(?:\w+:\/\/)?\[?([^\]]+?)\]?:(\d+)$/.exec(text)
   if (found !== null) return { host: found[1]!, port: Number(found[2]) }
-  throw new StreamsError('INVALID_TOPOLOGY', `bootstrapServers: '${text}' is not host:port`)
+  throw new StreamsError(
+    'INVALID_TOPOLOGY',
+    `Invalid address '${text}' in bootstrapServers: expected host:port`,
+  )
 }

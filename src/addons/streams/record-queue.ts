@@ -84,6 +84,7 @@ function decode(source: SourceNode, raw: RawRecord): AnyRecord {
   const key = raw.key === null ? null : decoded(source.key, raw.key)
   const value = raw.value === null ? null : decoded(source.value, raw.value)
   const timestamp = source.timestamp?.(key, value, raw.timestamp) ?? raw.timestamp
-  if (!(timestamp >= 0)) throw new RangeError(`${timestamp} is no timestamp`)
+  if (!(timestamp >= 0))
+    throw new RangeError(`Invalid timestamp ${timestamp}: expected a number that is 0 or greater`)
   return { key, value, timestamp, headers: raw.headers }
 }

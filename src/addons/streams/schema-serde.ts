@@ -50,9 +50,9 @@ export async function schemaSerde<T = unknown>(
 ): Promise<SchemaSerde<T>> {
   const { url, subject, schema, schemaType = 'AVRO', references, ca, check } = options
   if (typeof url !== 'string' || typeof subject !== 'string')
-    throw invalid('schemaSerde needs a url and a subject')
+    throw invalid('schemaSerde requires the options url and subject, as strings')
   if (schema !== undefined && typeof schema !== 'string')
-    throw invalid('the schema of schemaSerde is a text')
+    throw invalid('the schema option of schemaSerde must be a string')
   const { openValueSerde, RegistryClient } = await import('../registry/bundled-formats.ts')
   const tls = { checksHost: true, trusted: ca === undefined ? undefined : [ca] }
   const registry = new RegistryClient({ url, tls, network: tcpNetwork(), clock: systemClock() })

@@ -41,7 +41,7 @@ function fixed(
     },
     deserialize(from) {
       if (from.length !== size) {
-        throw new RangeError(`${name} has ${size} bytes, the record has ${from.length}`)
+        throw new RangeError(`expected ${size} bytes for ${name}, but got ${from.length}`)
       }
       return read(asBuffer(from))
     },
@@ -84,7 +84,8 @@ function json<T>(check?: (value: unknown) => T): Serde<T> | (() => T) {
   return {
     serialize(value) {
       const text = JSON.stringify(value) as string | undefined
-      if (text === undefined) throw new TypeError(`${typeof value} has no form in JSON`)
+      if (text === undefined)
+        throw new TypeError(`a value of type ${typeof value} cannot be serialized as JSON`)
       return Buffer.from(text, 'utf8')
     },
     deserialize(from) {
@@ -201,7 +202,10 @@ export function decoded<T>(serde: Serde<T>, bytes: Uint8Array): T {
 }
 
 function refused(method: string, result: string): Error {
-  return invalid(`${method} of a serde returned ${result}: serdes are synchronous and make bytes`)
+  return invalid(
+    `${method}() of a serde returned ${result}: serdes must be synchronous, and serialize() ` +
+      'must return a Uint8Array',
+  )
 }
 
 /**
@@ -228,7 +232,8 @@ export function changeSerde<V>(of: Serde<V>): Serde<Change<V>> {
       const body = from.subarray(0, -1)
       if (kind === OLD) return { newValue: null, oldValue: of.deserialize(body) }
       if (kind === NEW) return { newValue: of.deserialize(body), oldValue: null }
-      if (kind !== BOTH) throw new RangeError(`there is no change of kind ${kind}`)
+      if (kind !== BOTH)
+        throw new RangeError(`unknown type byte ${kind} in a serialized table update`)
       const [length, at] = readVarint(body)
       const fresh = of.deserialize(body.subarray(at, at + length))
       return { newValue: fresh, oldValue: of.deserialize(body.subarray(at + length)) }
@@ -247,12 +252,12 @@ export function withTimes(key: Uint8Array, ...times: readonly number[]): Buffer 
 /** Splits off the last 64 bits as a time. Returns the preceding bytes and the time. */
 export function splitTime(from: Uint8Array): [Uint8Array, number] {
   const at = from.length - 8
-  if (at < 0) throw new RangeError('a windowed key ends with the time of its window')
+  if (at < 0) throw new RangeError('the windowed key is too short to contain a window timestamp')
   return [from.subarray(0, at), Number(asBuffer(from).readBigInt64BE(at))]
 }
 
 function safe(value: number): number {
-  if (!Number.isSafeInteger(value)) throw new RangeError(`${value} is no exact integer`)
+  if (!Number.isSafeInteger(value)) throw new RangeError(`${value} is not a safe integer`)
   return value
 }
 
@@ -270,7 +275,7 @@ function readVarint(from: Uint8Array): [value: number, next: number] {
     value += (from[at]! & 127) * 2 ** (7 * at)
     if (from[at]! < 128) return [value / 2, at + 1]
   }
-  throw new RangeError('a change begins with the length of its new value')
+  throw new RangeError('a serialized table update does not start with a valid length')
 }
 
 function asBuffer(from: Uint8Array): Buffer {

@@ -102,7 +102,8 @@ export class StreamsBuilder {
 
 /** Throws unless the argument is a single topic name, as a table requires. */
 function requireTopic(operator: string, topic: string): void {
-  if (Array.isArray(topic)) throw invalid(`${operator} takes one topic, not several`)
+  if (Array.isArray(topic))
+    throw invalid(`${operator} expects a single topic name, but got an array`)
   topicNames(operator, topic)
 }
 

@@ -249,7 +249,9 @@ export class Task {
     return (record, childName) => {
       if (this.#turn === null) {
         // The input record's offset may already be committed, and its transaction closed.
-        throw invalid(`${from} forwarded a record after its turn: processors are synchronous`)
+        throw invalid(
+          `${from} called forward() after it had returned: processors must be synchronous`,
+        )
       }
       // As in Kafka Streams, a failure ends only the call of the node that threw. Its parent may
       // have more results to forward, and its siblings still get this record.
@@ -320,7 +322,7 @@ export class Task {
     type: PunctuationType,
     punctuate: (timestamp: number) => void,
   ): Cancellable {
-    if (!(intervalMs >= 1)) throw invalid('a punctuator needs an interval of 1 ms or more')
+    if (!(intervalMs >= 1)) throw invalid('the interval of a punctuator must be at least 1 ms')
     const guarded = (timestamp: number): void => {
       try {
         punctuate(timestamp)
@@ -341,7 +343,7 @@ export class Task {
     const store = topology.mayUse(node, name) ? this.stores.get(name) : undefined
     const found = store ?? globalStores.get(name)
     if (found !== undefined) return found as S
-    const what = `${node} has no store ${name}: name it in the stores of process()`
+    const what = `store ${name} is not connected to ${node}: add it to the stores option of process()`
     throw new StreamsError('INVALID_TOPOLOGY', what)
   }
 

@@ -217,14 +217,17 @@ export class Topology {
 
   #checkTopics(node: SourceNode): void {
     if (node.topics.length === 0 && node.pattern === undefined) {
-      throw new StreamsError('INVALID_TOPOLOGY', 'a stream needs a topic')
+      throw new StreamsError('INVALID_TOPOLOGY', 'a stream requires at least one topic')
     }
     for (const other of this.sources()) {
       const isOfBoth = (topic: string) => this.reads(node, topic) && this.reads(other, topic)
       const shared = [...node.topics, ...other.topics].find(isOfBoth)
       if (shared === undefined || other.reset === node.reset) continue
-      const what = `topic ${shared} is read with reset '${other.reset}' and '${node.reset}'`
-      throw new StreamsError('INVALID_TOPOLOGY', `${what}: an application has one place in it`)
+      const what = `topic ${shared} is read with both reset '${other.reset}' and reset '${node.reset}'`
+      throw new StreamsError(
+        'INVALID_TOPOLOGY',
+        `${what}: use the same value, because an application has only one offset per partition`,
+      )
     }
   }
 }

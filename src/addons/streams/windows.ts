@@ -18,7 +18,7 @@ export class TimeWindows {
     }
     this.sizeMs = sizeMs
     this.advanceMs = advanceMs
-    this.graceMs = notNegative('the grace of a window', graceMs)
+    this.graceMs = notNegative('the grace period of a window', graceMs)
   }
 
   /**
@@ -66,7 +66,7 @@ export class SessionWindows {
 
   private constructor(gapMs: number, graceMs: number) {
     this.gapMs = positive('the inactivity gap of sessions', gapMs)
-    this.graceMs = notNegative('the grace of a session', graceMs)
+    this.graceMs = notNegative('the grace period of a session', graceMs)
   }
 
   /** Creates session windows without a grace period for late records. */
@@ -93,7 +93,7 @@ export class SlidingWindows {
 
   private constructor(timeDifferenceMs: number, graceMs: number) {
     this.timeDifferenceMs = notNegative('the time difference of a window', timeDifferenceMs)
-    this.graceMs = notNegative('the grace of a window', graceMs)
+    this.graceMs = notNegative('the grace period of a window', graceMs)
   }
 
   /** Creates sliding windows without a grace period for late records. */
@@ -125,7 +125,7 @@ export class JoinWindows {
     notNegative('the size of a join window', beforeMs + afterMs)
     this.beforeMs = beforeMs
     this.afterMs = afterMs
-    this.graceMs = notNegative('the grace of a join', graceMs)
+    this.graceMs = notNegative('the grace period of a join', graceMs)
   }
 
   static ofTimeDifferenceWithNoGrace(timeDifferenceMs: number): JoinWindows {
@@ -155,7 +155,7 @@ export function positive(what: string, value: number): number {
   if (Number.isSafeInteger(value) && value > 0) return value
   throw new StreamsError(
     'INVALID_TOPOLOGY',
-    `${what} is ${shown(value)}: it has to be whole and above 0`,
+    `Invalid value for ${what}: expected an integer greater than 0, but got ${shown(value)}`,
   )
 }
 
@@ -163,7 +163,7 @@ export function notNegative(what: string, value: number): number {
   if (Number.isSafeInteger(value) && value >= 0) return value
   throw new StreamsError(
     'INVALID_TOPOLOGY',
-    `${what} is ${shown(value)}: it has to be whole, 0 or more`,
+    `Invalid value for ${what}: expected an integer of 0 or more, but got ${shown(value)}`,
   )
 }
 
@@ -172,5 +172,5 @@ export function notNegative(what: string, value: number): number {
  * variable would look valid.
  */
 function shown(value: unknown): string {
-  return typeof value === 'string' ? `the text '${value}'` : String(value)
+  return typeof value === 'string' ? `the string '${value}'` : String(value)
 }

@@ -75,12 +75,14 @@ test('sends a message that a route cannot parse to the dead letter topic, with t
     headers.filter((header) => header.startsWith('mqtt.error')),
   )
   expect(reasons.toSorted()).toEqual([
-    "mqtt.error='t.ä' is no name of a Kafka topic",
+    "mqtt.error='t.ä' is not a valid Kafka topic name",
     'mqtt.error=the payload has no field $.a.b',
     expect.stringContaining('mqtt.error=the payload is not JSON'),
   ])
   expect(bridge.traffic()).toMatchObject({ delivered: 2, refused: 3, waiting: 0 })
-  expect(said).toContain('j/x goes to dead: the payload has no field $.a.b')
+  expect(said).toContain(
+    'Sending a message from j/x to the dead-letter topic dead: the payload has no field $.a.b',
+  )
 })
 
 test('the key of a record can be a field of the payload', async () => {
@@ -155,14 +157,16 @@ test('unacknowledged messages are redelivered in order after a lost connection',
   // The bridge subscribes only once, because subscribing again would redeliver all retained
   // messages.
   expect(mqtt.subscriptions()).toEqual(['a/+'])
-  expect(said.filter((line) => line.startsWith('No MQTT broker'))).toHaveLength(3)
+  expect(said.filter((line) => line.startsWith('Cannot reach the MQTT broker'))).toHaveLength(3)
 })
 
 test('does not subscribe to filters that others cover, and warns about partial overlaps', async () => {
   const { bench, mqtt, said } = await start(['a/b => x', 'a/+ => y', '+/c => z'])
   await until(bench, () => mqtt.subscriptions().length > 0)
   expect(mqtt.subscriptions()).toEqual(['a/+', '+/c'])
-  expect(said).toContain('Messages that match both a/+ and +/c may come twice from the MQTT broker')
+  expect(said).toContain(
+    'The MQTT broker may deliver messages twice if they match both a/+ and +/c',
+  )
 })
 
 test('unsubscribes from filters of earlier routes that remain in the MQTT session', async () => {
@@ -185,8 +189,8 @@ test('unsubscribes from filters of earlier routes that remain in the MQTT sessio
 })
 
 test.each([
-  [5, 1, 'refuses the connection: this client is not allowed to connect.'],
-  [0, 128, 'refuses the subscription to a.'],
+  [5, 1, 'rejected the connection: this client is not authorized to connect.'],
+  [0, 128, 'rejected the subscription to a.'],
 ])(
   'with return code %i and granted QoS %i, the bridge fails with the reason',
   async (code, granted, why) => {
@@ -208,7 +212,7 @@ test('backs off when connections keep closing immediately, and suspects a duplic
     mqtt.cut()
   }
   expect(bench.clock.monotonic() - began).toBeGreaterThan(10_000)
-  expect(said.join('\n')).toContain('another client may have the id bridge too')
+  expect(said.join('\n')).toContain('another client may also be using the client id bridge')
 })
 
 test('warns about a likely typo in a route', async () => {

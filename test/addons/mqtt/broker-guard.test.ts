@@ -129,7 +129,7 @@ describe('a topic that does not exist', () => {
     alice.publish('a2/x', 'new', 1, true)
     await until(bench, () => alice.isClosed)
     expect([hasTopic('a2'), hasTopic('a3'), port.traffic().received]).toEqual([false, false, 1])
-    expect(said.join()).toContain('it may not create the topic behind a2/x')
+    expect(said.join()).toContain('not authorized to create the Kafka topic for a2/x')
   })
 
   test.each([
@@ -358,6 +358,6 @@ describe('connections', () => {
     alice.link.sendBytes(Buffer.alloc(2 * (MAX_UNTAKEN_ANSWERS + 1), Buffer.of(0xc0, 0)))
     bench.settle()
     expect(port.connections()).toBe(1)
-    expect(said.join()).toContain('it does not take the answers')
+    expect(said.join()).toContain('without reading the responses')
   })
 })

@@ -39,7 +39,7 @@ test("publishes a record under its route's MQTT topic, and does not ingest it ag
   expect(a.messages).toEqual(['d/a/cmd open'])
   expect(wide.messages).toEqual(['d/a/cmd open', 'd/b/cmd close', 'kafka/commands nobody'])
   expect(port.traffic().received).toBe(0)
-  expect(said.join()).toContain('passes over a record: the record has no key')
+  expect(said.join()).toContain('skipped a record: the record has no key')
 })
 
 test('a topic that is routed in both directions delivers a message once', async () => {
@@ -222,7 +222,7 @@ describe('an offline device', () => {
     await pass(1500)
     expect(payloads(a)).toEqual(['3'])
     expect(said).toContain(
-      'Offsets 1 to 2 of commands-0 were deleted before a subscriber had got them',
+      'Offsets 1 to 2 of commands-0 were deleted before they could be delivered to an MQTT subscriber',
     )
   })
 })
@@ -247,11 +247,13 @@ test('sessions survive invalid records in their topic, and its deletion', async 
   const { bench, client, wake, write, pass, port, restart, said } = await startAsleep()
   const foreign = ['1/session/x {"user":1}', '1/topic/y [', '2/session/a']
   const second = await restart(port, 'stop', () => write('__mqtt_sessions', foreign))
-  expect(said).toContain('The record of session/x cannot be read, and is dropped')
+  expect(said).toContain(
+    "Discarding the saved MQTT session state 'session/x' because it cannot be parsed",
+  )
   await passing(bench, deleteTopics(client, ['__mqtt_sessions']))
   await write('commands', ['a 1'])
   await pass(4000)
-  expect(said).toContain('__mqtt_sessions was deleted, and is written anew')
+  expect(said).toContain('Topic __mqtt_sessions was deleted. Recreating it from memory')
   await restart(second, 'kill')
   const a = await wake()
   await pass(1500)
@@ -307,7 +309,7 @@ test('retained messages are rewritten to a compacted topic when theirs is delete
   await passing(bench, deleteTopics(client, ['mqtt-retained']))
   one.publish('b', 'new', 1, true)
   await until(bench, () => one.acknowledged().length === 2)
-  expect(said).toContain('mqtt-retained was deleted, and is written anew')
+  expect(said).toContain('Topic mqtt-retained was deleted. Recreating it from memory')
   await restart(port)
   const other = await device().connect('other')
   await other.subscribe('+')
@@ -321,6 +323,6 @@ test('logs a client that does not speak MQTT', async () => {
   one.link.sendBytes(Buffer.of(0, 0, 0, 20))
   await until(bench, () => one.isClosed && said.length > 0)
   expect(said[0]).toMatch(
-    /^A client \(.*\) was disconnected: its first bytes are no CONNECT of MQTT/,
+    /^A client \(.*\) was disconnected: the connection did not start with an MQTT CONNECT packet/,
   )
 })

@@ -47,7 +47,7 @@ test.each([
   expect(await one.packet('connack')).toMatchObject({ returnCode })
   await until(bench, () => one.isClosed)
   expect(port.traffic().received).toBe(0)
-  expect(said.join('\n')).toMatch(/one \(.*\) was refused: /)
+  expect(said.join('\n')).toMatch(/one \(.*\) was rejected: /)
   expect(said.join('\n')).not.toContain('secret')
 })
 
@@ -114,7 +114,7 @@ describe('permissions on Kafka topics', () => {
     other.publish('cars/a/obd', 'forbidden')
     await until(bench, () => other.isClosed)
     expect(other.acknowledged()).toEqual([])
-    expect(said.join('\n')).toContain('it may not write to the topic behind cars/a/obd')
+    expect(said.join('\n')).toContain('not authorized to write to the Kafka topic for cars/a/obd')
     expect(await values('phones')).toEqual(['fine'])
     await expect(values('obd')).rejects.toThrow('UNKNOWN_TOPIC_OR_PARTITION')
   })

@@ -97,7 +97,7 @@ test('a record without a valid MQTT topic becomes a dead letter and blocks no ot
   await pass(3000)
   expect([mqtt.published, await committed()]).toEqual([['d/a/cmd 2'], 2])
   expect(await records('dead')).toEqual([
-    "a/b 1 mqtt.error=the key holds a '/' (commands-0 at offset 0)",
+    "a/b 1 mqtt.error=the key contains '/', which is allowed only in the last level of the MQTT topic (commands-0 at offset 0)",
   ])
 })
 
@@ -110,7 +110,7 @@ test('does not ingest messages that it published, and logs the excluded filters'
   await pass(2000)
   expect(await records('all')).toEqual(['d/a/ack opened mqtt.topic=d/a/ack'])
   expect(mqtt.waiting).toEqual([])
-  expect(said.join()).toContain('Nothing is taken from d/+/cmd')
+  expect(said.join()).toContain('Ignoring incoming messages on d/+/cmd')
 })
 
 test('does not republish an ingested message under the same MQTT topic', async () => {
@@ -142,9 +142,13 @@ describe('MQTT 5', () => {
   )
 
   test.each([
-    ['refuses', {}, 'refuses the connection: it does not speak MQTT 5.'],
-    ['speaks', { retainAvailable: false }, 'retains no messages.'],
-    ['speaks', { maximumQoS: 0 }, 'takes no messages of QoS 1.'],
+    ['refuses', {}, 'rejected the connection: it does not support MQTT 5.'],
+    [
+      'speaks',
+      { retainAvailable: false },
+      "does not support retained messages. Remove 'retain' from the routes.",
+    ],
+    ['speaks', { maximumQoS: 0 }, 'does not support QoS 1, which routes with <= require.'],
   ] as const)(
     'the bridge fails if the broker %s it with the properties %j',
     async (five, properties, why) => {
@@ -190,8 +194,8 @@ describe('MQTT 5', () => {
       3,
     ])
     expect((await records('dead')).map((line) => line.split('=')[1])).toEqual([
-      'it is larger than the MQTT broker allows (commands-0 at offset 2)',
-      'the MQTT broker refuses it: not authorized (0x87) (commands-0 at offset 1)',
+      "the message exceeds the MQTT broker's maximum packet size (commands-0 at offset 2)",
+      'the MQTT broker rejected the message: not authorized (0x87) (commands-0 at offset 1)',
     ])
   })
 })
@@ -259,7 +263,7 @@ test('warns when fetches keep failing, and publishes the records afterwards', as
   const recover = failRequests('Fetch')
   run()
   await pass(3000)
-  expect(said).toContain('Records for the MQTT broker wait in Kafka: Fetch failed')
+  expect(said).toContain('Publishing from Kafka to the MQTT broker is delayed: Fetch failed')
   recover()
   await until(bench, () => mqtt.published.length > 0)
   expect(mqtt.published).toEqual(['d/a/cmd 1'])

@@ -34,7 +34,7 @@ test('reassembles packets from arbitrary chunks', () => {
 test('rejects an oversized packet from its length, before the body arrives', () => {
   const head = publish('t', 5000).subarray(0, 5)
   expect(() => new PacketCutter(1000).offer(head, () => true)).toThrow(
-    'a packet of 5006 bytes is over the limit of 1000',
+    'the packet size of 5006 bytes exceeds the limit of 1000',
   )
 })
 

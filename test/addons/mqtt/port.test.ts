@@ -100,16 +100,18 @@ test('a subscription made while Kafka is down gets new messages but no old ones'
 })
 
 test.each([
-  ['mqtt-retained', 'holds the retained messages'],
-  ['dead', 'holds the refused messages'],
-  ['__consumer_offsets', "is one of Kafka's own topics"],
+  ['mqtt-retained', 'is reserved for retained messages'],
+  ['dead', 'is reserved for dead letters'],
+  ['__consumer_offsets', "starts with '__', which is reserved for internal topics"],
 ])('a device cannot write to %s through a wildcard route', async (topic, why) => {
   const { bench, device, said, values, port } = await start(['site/+/# => {1}'])
   const one = await device().connect('one')
   one.publish(`site/${topic}/x`, 'forged')
   await until(bench, () => one.acknowledged().length === 1)
   expect(port.traffic()).toMatchObject({ delivered: 0, refused: 1 })
-  expect(said.at(-1)).toBe(`site/${topic}/x goes to dead: '${topic}' ${why}`)
+  expect(said.at(-1)).toBe(
+    `Sending a message from site/${topic}/x to the dead-letter topic dead: '${topic}' ${why}`,
+  )
   expect(await values('dead')).toEqual(['forged'])
   expect(await values('mqtt-retained')).toEqual([])
 })

@@ -185,7 +185,7 @@ test('a close frame or an invalid frame ends the connection and publishes the wi
     await until(on.bench, () => page.peer.isClosed)
   }
   expect(on.port.traffic().received).toBe(last.length)
-  expect(on.said.join()).toContain('MQTT comes in binary frames')
+  expect(on.said.join()).toContain('MQTT must be sent in binary WebSocket frames')
 })
 
 test('authentication, permissions and the CONNECT timeout also apply to WebSockets', async () => {
@@ -249,7 +249,7 @@ test('the bridge carries messages of various sizes in both directions over a Web
 })
 
 test.each([
-  ['HTTP/1.1 404 Not Found', 'is answered with HTTP/1.1 404 Not Found'],
+  ['HTTP/1.1 404 Not Found', 'failed with HTTP/1.1 404 Not Found'],
   ['HTTP/1.1 101 Yes\r\nSec-WebSocket-Accept: x', 'a wrong Sec-WebSocket-Accept'],
 ])('the bridge sends no MQTT packet to a server that responds with %j', async (answer, reason) => {
   const { bench } = await start()

@@ -85,20 +85,20 @@ for (const [place, build] of Object.entries(PLACES)) {
     const compiled = () => Promise.reject(new Error('later'))
     expect(() => run((stream, table) => build(stream, compiled as never, table))).toThrow(refused)
     const nothing = () => run((stream, table) => build(stream, { a: 1 } as never, table))
-    expect(nothing).toThrow(`${operator} needs a function, not Object`)
+    expect(nothing).toThrow(`${operator} expects a function, but got Object`)
   })
 }
 
 test('rejects a serde that returns promises, regardless of the error policy', () => {
   const late = { serialize: async () => Buffer.of(1), deserialize: async () => 'a' } as never
   expect(() => run((stream) => stream.to('out', { value: late }))).toThrow(
-    'serialize of a serde returned a promise',
+    'serialize() of a serde returned a promise',
   )
   const builder = new StreamsBuilder()
   builder.stream('in', { key: Serdes.string, value: late }).to('out', text)
   const driver = new TopologyTestDriver(builder.build(), { unreadableRecords: 'skip' })
   expect(() => driver.createInputTopic('in', text.key, text.value).pipeInput('a', 'b')).toThrow(
-    'deserialize of a serde returned a promise',
+    'deserialize() of a serde returned a promise',
   )
 })
 
@@ -118,7 +118,7 @@ test('a processor cannot forward a record after its call has returned', async ()
   )
   const record = { key: 'a', value: 'b', timestamp: 0, headers: [] }
   expect(() => context!.forward(record)).toThrow(
-    'KSTREAM-PROCESSOR-0000000003 forwarded a record after its turn',
+    'KSTREAM-PROCESSOR-0000000003 called forward() after it had returned',
   )
 })
 
@@ -130,25 +130,31 @@ const topology = () => new StreamsBuilder().build()
 
 /** Code that the compiler would reject, with the expected error message. */
 const REFUSED: [string, (stream: Stream, table: Table, builder: StreamsBuilder) => unknown][] = [
-  ['join of two streams needs JoinWindows, not undefined', (a) => a.join(a as never, byKey)],
-  ['leftJoin of two streams needs JoinWindows', (a) => a.leftJoin(a as never, byKey)],
+  ['join of two streams expects JoinWindows, but got undefined', (a) => a.join(a as never, byKey)],
+  ['leftJoin of two streams expects JoinWindows', (a) => a.leftJoin(a as never, byKey)],
   [
-    'outerJoin of a stream takes another KStream, not KTable',
+    'outerJoin on a stream expects another KStream, but got KTable',
     (a, b) => a.outerJoin(b as never, String, near),
   ],
-  ['the size of a join window is -1', () => near.before(-6)],
-  ['suppress takes Suppressed.untilWindowCloses()', (_a, table) => table.suppress(5 as never)],
   [
-    'untilWindowCloses needs the table of an aggregation after windowedBy()',
+    'the size of a join window: expected an integer of 0 or more, but got -1',
+    () => near.before(-6),
+  ],
+  ['suppress expects Suppressed.untilWindowCloses()', (_a, table) => table.suppress(5 as never)],
+  [
+    'untilWindowCloses requires a windowed table',
     (_a, table) => table.suppress(Suppressed.untilWindowCloses()),
   ],
   [
-    "whenFull is 'fail' for final results",
+    "whenFull: expected 'fail' with untilWindowCloses",
     () => Suppressed.untilWindowCloses({ whenFull: 'emit' }),
   ],
-  ['maxRecords of suppress is 0', () => Suppressed.untilTimeLimit(1, { maxRecords: 0 })],
   [
-    'cogroup takes what groupByKey() or groupBy() returns, not KStream',
+    'maxRecords of suppress: expected an integer greater than 0, but got 0',
+    () => Suppressed.untilTimeLimit(1, { maxRecords: 0 }),
+  ],
+  [
+    'cogroup expects the result of groupByKey() or groupBy(), but got KStream',
     (a) =>
       a
         .groupByKey()
@@ -156,51 +162,57 @@ const REFUSED: [string, (stream: Stream, table: Table, builder: StreamsBuilder) 
         .cogroup(a as never, byKey),
   ],
   [
-    "topic in is read with reset 'earliest' and 'latest'",
+    "topic in is read with both reset 'earliest' and reset 'latest'",
     (_a, _b, all) => all.stream(/i./, { ...text, reset: 'latest' }),
   ],
   [
-    'two streams go through one-repartition',
+    'two different streams use the repartition topic one-repartition',
     (a) => a.repartition({ name: 'one' }).repartition({ name: 'one' }),
   ],
-  ['join takes a table or a stream, not undefined', (a) => a.join(undefined as never, byKey)],
+  ['join expects a table or a stream, but got undefined', (a) => a.join(undefined as never, byKey)],
   [
-    'join with a GlobalKTable takes (table, select, joiner)',
+    'join with a GlobalKTable expects the arguments (table, select, joiner)',
     (a, _table, builder) => a.join(builder.globalTable('all', text) as never, byKey),
   ],
   [
-    'join with a KTable takes (table, joiner)',
+    'join with a KTable expects the arguments (table, joiner)',
     (a, table) => a.join(table as never, byKey, {} as never),
   ],
-  ['outerJoin takes no foreign key', (_a, table) => table.outerJoin(table, String, byKey as never)],
   [
-    'leftJoin of a table takes another KTable, not KStream',
+    'outerJoin does not support a foreign key',
+    (_a, table) => table.outerJoin(table, String, byKey as never),
+  ],
+  [
+    'leftJoin on a table expects another KTable, but got KStream',
     (a, b) => b.leftJoin(a as never, byKey),
   ],
-  ['merge takes a stream, not KTable', (a, table) => a.merge(table as never)],
+  ['merge expects a KStream, but got KTable', (a, table) => a.merge(table as never)],
   [
-    'windowedBy takes TimeWindows, SlidingWindows or Sess',
+    'windowedBy expects TimeWindows, SlidingWindows or Sess',
     (a) => a.groupByKey().windowedBy(windows),
   ],
-  ['not RegExp: a pattern stands alone', (_a, _b, all) => all.stream([/a.*/] as never, text)],
-  ['value: Serdes.string }: key is undefined', (_a, _b, all) => all.stream('x', {} as never)],
-  ['stream needs serdes', (_a, _b, all) => all.stream('x', undefined as never)],
-  ['table takes one topic, not several', (_a, _b, all) => all.table(['x', 'y'] as never, text)],
   [
-    'KafkaStreams takes what builder.build() returns, not StreamsBuilder',
+    'but got RegExp. A pattern is supported only by stream()',
+    (_a, _b, all) => all.stream([/a.*/] as never, text),
+  ],
+  ['value: Serdes.string }: key is undefined', (_a, _b, all) => all.stream('x', {} as never)],
+  ['stream expects serdes', (_a, _b, all) => all.stream('x', undefined as never)],
+  ['table expects a single topic name', (_a, _b, all) => all.table(['x', 'y'] as never, text)],
+  [
+    'KafkaStreams expects the result of builder.build(), but got StreamsBuilder',
     (_a, _b, builder) => new KafkaStreams(builder as never, options),
   ],
   [
-    'KafkaStreams needs the option bootstrapServers as text, not Array',
+    'bootstrapServers: expected a non-empty string, but got Array',
     () => new KafkaStreams(topology(), { ...options, bootstrapServers: ['a:1'] as never }),
   ],
   [
-    "processingGuarantee is 'at_least_once' or 'exactly_once_v2', not 'exactly_once'",
+    "processingGuarantee: expected 'at_least_once' or 'exactly_once_v2', but got 'exactly_once'",
     () =>
       new KafkaStreams(topology(), { ...options, processingGuarantee: 'exactly_once' as never }),
   ],
   [
-    "failedRecords is 'fail', 'skip' or { deadLetterTopic }, not 'ignore'",
+    "failedRecords: expected 'fail', 'skip' or { deadLetterTopic: 'TOPIC' }, but got 'ignore'",
     () => new TopologyTestDriver(topology(), { failedRecords: 'ignore' as never }),
   ],
 ]
@@ -209,4 +221,17 @@ test.each(REFUSED)('%s', (sentence, write) => {
   const builder = new StreamsBuilder()
   const [stream, table] = [builder.stream('in', text), builder.table('table', text)]
   expect(() => write(stream, table, builder)).toThrow(sentence)
+})
+
+test.each([
+  ['flatMap', undefined, 'flatMap expects its mapper to return an array, but got undefined'],
+  ['flatMap', [1], 'flatMap expects [key, value] pairs, but got the number 1'],
+  ['flatMapValues', null, 'flatMapValues expects its mapper to return an array, but got null'],
+] as const)('%s names itself when its mapper returns %j', (operator, result, message) => {
+  const builder = new StreamsBuilder()
+  const stream = builder.stream('in', text)
+  if (operator === 'flatMap') stream.flatMap(() => result as never)
+  else stream.flatMapValues(() => result as never)
+  const input = new TopologyTestDriver(builder.build()).createInputTopic('in', text.key, text.value)
+  expect(() => input.pipeInput('a', 'b')).toThrow(message)
 })

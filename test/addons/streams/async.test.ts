@@ -136,7 +136,7 @@ test('a rejected call and a timed-out call count as failed records', async () =>
   send('a1', 'b1', 'b2')
   calls.get('a1').reject(new Error('no such row'))
   driver.advanceWallClockTime(50)
-  expect(calls.get('b1').signal.reason.message).toBe('mapValuesAsync got no answer within 50 ms')
+  expect(calls.get('b1').signal.reason.message).toBe('mapValuesAsync timed out after 50 ms')
   const settled = driver.settled()
   await turn()
   calls.get('b2').resolve('B2')
@@ -162,9 +162,13 @@ test('after a failure that stops the application, its key gets no further calls'
 
 test('rejects invalid options', () => {
   const refused = (options) => () => drive((stream) => stream.mapValuesAsync(String, options))
-  expect(refused({ concurrency: 0 })).toThrow('concurrency of mapValuesAsync is 0')
-  expect(refused({ timeoutMs: '5s' })).toThrow("timeoutMs of mapValuesAsync is the text '5s'")
-  expect(refused(Serdes.string)).toThrow('takes its serde as { value: serde }')
+  expect(refused({ concurrency: 0 })).toThrow(
+    'concurrency of mapValuesAsync: expected an integer greater than 0, but got 0',
+  )
+  expect(refused({ timeoutMs: '5s' })).toThrow(
+    "timeoutMs of mapValuesAsync: expected an integer greater than 0, but got the string '5s'",
+  )
+  expect(refused(Serdes.string)).toThrow('expects its serde in an options object: { value: serde }')
 })
 
 test.each(GUARANTEES)(

@@ -205,7 +205,9 @@ test('truncates a fractional timestamp, and reports a header value that is not b
   await kafka.produce('in', 'good')
   expect(await kafka.waitFor('out', () => true, PATIENT)).toMatchObject({ timestamp: 1000 })
   await kafka.produce('in', 'bad')
-  expect(await stopped).toMatchObject({ message: expect.stringContaining('a header for out') })
+  expect(await stopped).toMatchObject({
+    message: expect.stringContaining('Invalid header in a record for topic out'),
+  })
 })
 
 test('a task is reopened while the former leader of its changelog is still down', async () => {

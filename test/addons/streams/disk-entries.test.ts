@@ -97,7 +97,7 @@ test.each([1, 2, 3])(
           sure = saved.length - 1
           for (let turns = below(random, 3); turns > 0; turns--) clock.runTurn()
         }
-      }).toThrow(`the state in ${DIRECTORY} failed`)
+      }).toThrow(`cannot read or write the state in ${DIRECTORY}`)
       clock.settle()
       memory.crash(() => (['synced', 'written', 'torn'] as const)[below(random, 3)]!)
       mostRuns = Math.max(mostRuns, memory.readdir(DIRECTORY).length)
@@ -150,7 +150,7 @@ test('corruption is an error rather than a missing entry, and the next start beg
   first.save(placeAt(1))
   first.close()
   memory.open(`${DIRECTORY}/1.run`, 'read-write').write(Buffer.from('b'), 0, 1, 16)
-  expect(() => open().get('a')).toThrow('is damaged: a page has the wrong checksum; the next start')
+  expect(() => open().get('a')).toThrow('is corrupt: a page has the wrong checksum; the next start')
   memory.kill()
   expect([open().place, memory.readdir(DIRECTORY)]).toEqual([null, []])
 })

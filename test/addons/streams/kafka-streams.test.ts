@@ -270,7 +270,9 @@ test('adding partitions stops a stateful application with an error that names th
   })
   expect(error).toMatchObject({
     code: 'NOT_COPARTITIONED',
-    message: expect.stringMatching(/^lines has 4 partitions, it had 2: app-counts-\w+ keeps 2/),
+    message: expect.stringMatching(
+      /^lines has 4 partitions \(previously 2\), but app-counts-\w+ still has 2/,
+    ),
   })
 })
 

@@ -100,5 +100,5 @@ test('an application without credentials gets a hint that authentication may be 
   const clock = { ...real, monotonic, at: (deadline, run) => real.at(deadline - skipped, run) }
   const options = { clock, warn: () => (skipped = 30_001) }
   const streams = application({ 'bootstrap.servers': kafka.bootstrapServers }, options)
-  await expect(streams.start()).rejects.toThrow('asks for a login')
+  await expect(streams.start()).rejects.toThrow('set the security option')
 })

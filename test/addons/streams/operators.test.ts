@@ -168,7 +168,7 @@ test('window and session stores of all partitions can be queried at runtime', as
   ])
   expect([...sessions.findSessions('a', T + 14, Infinity)]).toEqual([])
   expect(() => streams.getSessionStore('windows', Serdes.string, Serdes.long)).toThrow(
-    'another kind',
+    'a different kind of store',
   )
 })
 
@@ -241,5 +241,7 @@ test('a full buffer emits early, or stops the application regardless of failedRe
   for (const key of ['a', 'b']) early.input('in').pipeInput(key, large)
   expect(early.output()).toEqual([['a', large]])
   strict.input('in').pipeInput('a', large)
-  expect(() => strict.input('in').pipeInput('b', large)).toThrow('holds 2 records in 242 bytes')
+  expect(() => strict.input('in').pipeInput('b', large)).toThrow(
+    'is full with 2 records in 242 bytes',
+  )
 })

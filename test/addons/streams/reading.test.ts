@@ -69,7 +69,7 @@ test("a source with reset 'latest' skips only the records that retention has del
   const warn = vi.fn()
   await run(copying({ reset: 'latest' }), { warn })
   expect(await results()).toEqual(['kept'])
-  expect(warn).toHaveBeenCalledWith(expect.stringContaining('records 1 to 1 of in-0 are gone'))
+  expect(warn).toHaveBeenCalledWith(expect.stringContaining('Skipping offsets 1 to 1 of in-0'))
 })
 
 test('a global table continues when the log start offset moves past its last record', async () => {

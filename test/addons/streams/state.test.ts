@@ -105,12 +105,16 @@ test('state that is corrupt or belongs to another changelog is restored again', 
   const second = await run(counting(), { stateDir, warn })
   expect(countsOf(second)).toEqual({ a: 1, b: 1 })
   expect(warn.mock.calls).toEqual([
-    ['the state of counts-0 is read anew: it is damaged (a file is too short)'],
+    [
+      'Restoring store counts-0 from the beginning, because its local state cannot be reused: it is corrupt (a file is too short)',
+    ],
   ])
   await second.close()
   await deleteTopics(client, [CHANGELOG])
   expect(countsOf(await run(counting(), { stateDir, warn }))).toEqual({})
-  expect(warn).toHaveBeenCalledWith('the state of counts-1 is read anew: its topic was made anew')
+  expect(warn).toHaveBeenCalledWith(
+    'Restoring store counts-1 from the beginning, because its local state cannot be reused: its topic was recreated',
+  )
 })
 
 test('a store whose type has changed is rejected until its changelog is deleted', async () => {
@@ -136,11 +140,13 @@ test('a store whose type has changed is rejected until its changelog is deleted'
   // An empty changelog cannot be misread.
   await (await run(tumbling, { stateDir })).close()
   await countOnce(counting())
-  expect(await refusalOf(tumbling)).toContain('counts was a key-value store and is a window store')
+  expect(await refusalOf(tumbling)).toContain(
+    'store counts has changed its kind from key-value to window',
+  )
   await deleteTopics(client, [CHANGELOG])
   await countOnce(tumbling)
   const sessions = windowed(SessionWindows.ofInactivityGapAndGrace(1000, 0))
-  expect(await refusalOf(sessions)).toContain('was a window store and is a session store')
+  expect(await refusalOf(sessions)).toContain('has changed its kind from window to session')
 })
 
 test('the error for a changelog record that cannot be restored names the store', async () => {
@@ -151,7 +157,7 @@ test('the error for a changelog record that cannot be restored names the store',
   builder.stream('in', text).groupByKey().windowedBy(windows).count({ as: 'counts' })
   const failed = vi.fn()
   await run(builder, { failed })
-  await soon(() => expect(failed.mock.lastCall?.[0].message).toContain('changelog of counts'))
+  await soon(() => expect(failed.mock.lastCall?.[0].message).toContain('changelog of store counts'))
 })
 
 test('global tables are stored on disk too, and serdes are prepared for the stored entries', async () => {
@@ -364,14 +370,18 @@ test('rejects invalid options', async () => {
       new KafkaStreams(builder.build(), { applicationId: 'a', bootstrapServers: 'a:1', ...options })
   const patterned = new StreamsBuilder()
   patterned.stream(/in/, text)
-  expect(made({ groupProtocol: 'consumer' })).toThrow("'classic' or 'streams', not 'consumer'")
-  expect(made({ groupProtocol: 'streams' }, patterned)).toThrow('takes no patterns')
+  expect(made({ groupProtocol: 'consumer' })).toThrow("'classic' or 'streams', but got 'consumer'")
+  expect(made({ groupProtocol: 'streams' }, patterned)).toThrow('does not support topic patterns')
   expect(made({ groupProtocol: 'streams', standbyReplicas: 1 })).toThrow(
     'streams.num.standby.replicas',
   )
-  expect(made({ standbyReplicas: -1 })).toThrow('standbyReplicas is -1')
-  expect(made({ standbyReplicas: '1' })).toThrow("standbyReplicas is the text '1'")
-  expect(made({ stateDir: true })).toThrow('stateDir is the path of a directory')
+  expect(made({ standbyReplicas: -1 })).toThrow(
+    'standbyReplicas: expected an integer of 0 or more, but got -1',
+  )
+  expect(made({ standbyReplicas: '1' })).toThrow(
+    "standbyReplicas: expected an integer of 0 or more, but got the string '1'",
+  )
+  expect(made({ stateDir: true })).toThrow('stateDir: expected the path of a directory')
   const stateDir = path.join(directory(), 'file')
   writeFileSync(stateDir, '')
   await expect(run(counting(), { stateDir })).rejects.toThrow(`stateDir ${stateDir} cannot be used`)
@@ -381,7 +391,7 @@ test('reports a misspelled option, and a store that is not in the topology', () 
   const warn = vi.fn()
   const options = { applicationId: 'a', bootstrapServers: 'a:1', statedir: '/s', warn }
   const streams = new KafkaStreams(counting().build(), options)
-  expect(warn.mock.calls).toEqual([['there is no option statedir: it has no effect']])
+  expect(warn.mock.calls).toEqual([['Ignoring the unknown option statedir']])
   expect(countsOf(streams)).toEqual({})
   expect(() => streams.getKeyValueStore('count', Serdes.string, Serdes.long)).toThrow(
     "there is no store named 'count': the topology has counts",
@@ -410,7 +420,7 @@ test('discards state that may have missed records, and removes the state of move
     return take(start, end).offsets.get(0) ?? warn.mock.lastCall![0].split(': ')[1]
   }
   expect(offsetAfter(0, 5, 9)).toBe(5)
-  expect(offsetAfter(0, 6, 9)).toBe('records that it has not read are deleted')
+  expect(offsetAfter(0, 6, 9)).toBe('records that it had not read yet were deleted from its topic')
   expect(offsetAfter(0, 0, 3)).toBe('its topic was truncated')
   expect(offsetAfter(90_000_000, 0, 5)).toBe(5)
   expect(offsetAfter(90_000_000, 0, 6)).toBe('it is more than a day behind')

@@ -111,7 +111,7 @@ export function endingEarlier<S extends StateStore>(
 export function timeWindowsOf(windows: unknown): TimeWindows | SlidingWindows {
   if (windows instanceof TimeWindows || windows instanceof SlidingWindows) return windows
   const kinds = 'TimeWindows, SlidingWindows or SessionWindows'
-  throw invalid(`windowedBy takes ${kinds}, not ${kindOf(windows)}`)
+  throw invalid(`windowedBy expects ${kinds}, but got ${kindOf(windows)}`)
 }
 
 export function foldOf<K, V, VR>(

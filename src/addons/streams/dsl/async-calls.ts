@@ -59,7 +59,7 @@ export function asyncCalls<K, V, VR>(
   const rounds = () => [...tasks].reduce((sum, each) => sum + each.unanswered, 0) / concurrency
   const mostInARow = () => Math.max(RECORDS_PER_CALL, BACKLOG_MS / (slowestMs ?? Infinity))
   return (context) => {
-    const timed = timer(context, timeoutMs, `${operator} got no answer within ${timeoutMs} ms`)
+    const timed = timer(context, timeoutMs, `${operator} timed out after ${timeoutMs} ms`)
     const measured = (key: K, value: V) => {
       const began = context.currentSystemTimeMs()
       return timed((signal) => work(value, key, { signal })).finally(() => {

@@ -46,7 +46,9 @@ export class CogroupedKStream<K, VR> {
     aggregator: (key: K, value: V, aggregate: VR) => VR,
   ): this {
     if (typeof grouped?.cogroup !== 'function' || grouped.grouping === undefined) {
-      throw invalid(`cogroup takes what groupByKey() or groupBy() returns, not ${kindOf(grouped)}`)
+      throw invalid(
+        `cogroup expects the result of groupByKey() or groupBy(), but got ${kindOf(grouped)}`,
+      )
     }
     const add = synchronous('cogroup', aggregator) as Member<K, VR>['aggregator']
     this.#members.push({ ...grouped.grouping, aggregator: add })

@@ -1,6 +1,6 @@
 // KStream: a stream of records and its operators. An operator that can change keys marks the
 // stream; the next aggregation or join then sends the records through a repartition topic first.
-import { callable, invalid, kindOf, synchronous } from '../arguments.ts'
+import { callable, invalid, kindOf, requireIterable, synchronous } from '../arguments.ts'
 import type { OperatorSupplier, ProcessorContext, ProcessorSupplier } from '../processor.ts'
 import type { StreamRecord } from '../record.ts'
 import type { Serde } from '../serdes.ts'
@@ -106,7 +106,8 @@ export class KStream<K, V> {
     mapper: (value: V, key: K, call: AsyncCall) => VR | PromiseLike<VR>,
     options: AsyncOptions & { readonly value?: Serde<VR> } = {},
   ): KStream<K, VR> {
-    if ('serialize' in options) throw invalid('mapValuesAsync takes its serde as { value: serde }')
+    if ('serialize' in options)
+      throw invalid('mapValuesAsync expects its serde in an options object: { value: serde }')
     const calls = asyncCalls('mapValuesAsync', mapper, this.#stage.key, options)
     const name = this.#waitFor('KSTREAM-MAPVALUES-', calls)
     return new KStream({ ...this.#stage, name, value: options.value ?? null })
@@ -122,7 +123,9 @@ export class KStream<K, V> {
   ): KStream<KR, VR> {
     const map = synchronous('flatMap', mapper)
     return this.#follow('KSTREAM-FLATMAP-', anew(this.#stage, serdes), (record, context) => {
-      for (const [key, value] of map(record.key, record.value)) {
+      const pairs = map(record.key, record.value)
+      for (const pair of requireIterable(pairs, 'flatMap expects its mapper to return an array')) {
+        const [key, value] = requireIterable(pair, 'flatMap expects [key, value] pairs')
         context.forward({ ...record, key, value })
       }
     })
@@ -136,7 +139,9 @@ export class KStream<K, V> {
     const map = synchronous('flatMapValues', mapper)
     const to = { ...this.#stage, value: value ?? null }
     return this.#follow<K, VR>('KSTREAM-FLATMAPVALUES-', to, (record, context) => {
-      for (const each of map(record.value, record.key)) context.forward({ ...record, value: each })
+      const result = map(record.value, record.key)
+      const values = requireIterable(result, 'flatMapValues expects its mapper to return an array')
+      for (const each of values) context.forward({ ...record, value: each })
     })
   }
 
@@ -188,7 +193,8 @@ export class KStream<K, V> {
    * streams.
    */
   merge(other: KStream<K, V>): KStream<K, V> {
-    if (!(other instanceof KStream)) throw invalid(`merge takes a stream, not ${kindOf(other)}`)
+    if (!(other instanceof KStream))
+      throw invalid(`merge expects a KStream, but got ${kindOf(other)}`)
     const one = this.#stage
     const two = other.stage
     const name = one.graph.newName('KSTREAM-MERGE-')
@@ -314,7 +320,7 @@ export class KStream<K, V> {
   ): KStream<K, VR>
   outerJoin(...how: readonly unknown[]): KStream<K, unknown> {
     if (how[0] instanceof KStream) return this.#joinStream(how, 'outer')
-    throw invalid(`outerJoin of a stream takes another KStream, not ${kindOf(how[0])}`)
+    throw invalid(`outerJoin on a stream expects another KStream, but got ${kindOf(how[0])}`)
   }
 
   /** Runs a custom processor, which can use state stores and punctuators. See ProcessorContext. */
@@ -402,11 +408,13 @@ function tableOf(operator: string, how: readonly unknown[]): object {
   const [table] = how
   const isObject = typeof table === 'object' && table !== null
   if (!isObject || !('source' in table || 'getter' in table)) {
-    throw invalid(`${operator} takes a table or a stream, not ${kindOf(table)}`)
+    throw invalid(`${operator} expects a table or a stream, but got ${kindOf(table)}`)
   }
   const [count, form] = 'source' in table ? [2, 'joiner'] : [3, 'select, joiner']
   if (how.length === count) return table
-  throw invalid(`${operator} with a ${table.constructor.name} takes (table, ${form})`)
+  throw invalid(
+    `${operator} with a ${table.constructor.name} expects the arguments (table, ${form})`,
+  )
 }
 
 /** Returns the stage after an operator that may have changed both keys and values. */

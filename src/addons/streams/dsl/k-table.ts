@@ -200,10 +200,10 @@ export class KTable<K, V> {
   ): KTable<K, VR> {
     const operator = kind === 'inner' ? 'join' : `${kind}Join`
     if (!(other instanceof KTable)) {
-      throw invalid(`${operator} of a table takes another KTable, not ${kindOf(other)}`)
+      throw invalid(`${operator} on a table expects another KTable, but got ${kindOf(other)}`)
     }
     if (typeof value === 'function') {
-      throw invalid(`${operator} takes no foreign key, only join and leftJoin do`)
+      throw invalid(`${operator} does not support a foreign key. Use join or leftJoin`)
     }
     const { graph } = this.#stage
     const right = other.source

@@ -83,7 +83,7 @@ export function valueSerde<V>(stage: Stage<unknown, V>, given: Serde<V> | undefi
 
 function serdeOr<T>(what: 'key' | 'value', serde: Serde<T> | null, after: string): Serde<T> {
   if (serde !== null) return serde
-  const hint = `say it where it is needed, for example { ${what}: Serdes.string }`
+  const hint = `pass one to the operator that needs it, for example { ${what}: Serdes.string }`
   throw new StreamsError(
     'MISSING_SERDE',
     `no serde is known for the ${what}s after ${after}: ${hint}`,
@@ -145,7 +145,7 @@ function withKey(passage: {
 function nameTaken(topic: string): StreamsError {
   return new StreamsError(
     'INVALID_TOPOLOGY',
-    `two streams go through ${topic}: give one another name`,
+    `two different streams use the repartition topic ${topic}: give one of them another name`,
   )
 }
 

@@ -52,7 +52,7 @@ export function joinStreams<K, V, VO, VR>(
   const operator = kind === 'inner' ? 'join' : `${kind}Join`
   const join = synchronous(operator, joiner) as Parts<K>['joiner']
   if (!(windows instanceof JoinWindows)) {
-    throw invalid(`${operator} of two streams needs JoinWindows, not ${kindOf(windows)}`)
+    throw invalid(`${operator} of two streams expects JoinWindows, but got ${kindOf(windows)}`)
   }
   const { graph } = one
   const key = keySerde(one, joined.key ?? one.key ?? other.key ?? undefined)

@@ -39,8 +39,8 @@ export class Suppressed {
     positive('maxRecords of suppress', maxRecords)
     positive('maxBytes of suppress', maxBytes)
     if (whenFull !== 'fail' && (whenFull !== 'emit' || limitMs === null)) {
-      const allowed = limitMs === null ? "'fail' for final results" : "'emit' or 'fail'"
-      throw invalid(`whenFull is ${allowed}, not ${kindOf(whenFull)}`)
+      const allowed = limitMs === null ? "'fail' with untilWindowCloses" : "'emit' or 'fail'"
+      throw invalid(`Invalid value for whenFull: expected ${allowed}, but got ${kindOf(whenFull)}`)
     }
     this.limitMs = limitMs
     this.buffer = { ...buffer, whenFull }
@@ -60,7 +60,7 @@ export class Suppressed {
 export function suppress<K, V>({ stage, view }: TableParts<K, V>, how: Suppressed): KTable<K, V> {
   if (!(how instanceof Suppressed)) {
     const kinds = 'Suppressed.untilWindowCloses() or untilTimeLimit(ms)'
-    throw invalid(`suppress takes ${kinds}, not ${kindOf(how)}`)
+    throw invalid(`suppress expects ${kinds}, but got ${kindOf(how)}`)
   }
   const waitMs = how.limitMs ?? stage.closesAfterMs
   if (waitMs === undefined) throw withoutWindows()
@@ -114,7 +114,9 @@ function holdBack<K, V>(
         context.emitHeldResult(held, () => context.forward(due))
       }
       if (!isFull()) return
-      const what = `${store.name} holds ${buffer.records} records in ${buffer.bytes} bytes`
+      const what =
+        `the suppress buffer ${store.name} is full with ${buffer.records} records in ` +
+        `${buffer.bytes} bytes`
       throw new StreamsError('BUFFER_FULL', `${what}: raise maxRecords or maxBytes of suppress`)
     }
   }
@@ -149,5 +151,8 @@ function endOf(key: unknown): number {
 }
 
 function withoutWindows(): StreamsError {
-  return invalid('untilWindowCloses needs the table of an aggregation after windowedBy()')
+  return invalid(
+    'untilWindowCloses requires a windowed table, such as the result of an aggregation after ' +
+      'windowedBy()',
+  )
 }

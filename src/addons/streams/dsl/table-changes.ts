@@ -54,7 +54,7 @@ export function computeRow<V>(context: OperatorContext, compute: () => V): V {
     return compute()
   } catch (error) {
     context.ignoreFailure(error)
-    const what = 'the table row that this record joins with failed'
+    const what = 'the table row that this record joins with could not be computed'
     throw new StreamsError('PROCESSING_FAILED', `${what}: ${messageOf(error)}`, error)
   }
 }

@@ -63,7 +63,7 @@ export function groupOf(options: GroupOptions, instance: Instance): Group {
       },
       standby: (tasks) => (standbys = tasks.map(idOf)),
       status(detail) {
-        const message = `the group says: ${detail}`
+        const message = `The group coordinator reports: ${detail}`
         // This instance has created the internal topics, but the coordinator may not know about
         // them yet.
         if (!detail.startsWith('Internal topics are missing')) return warn(message, null)

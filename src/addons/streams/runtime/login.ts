@@ -37,6 +37,6 @@ export async function wayTo(
  */
 export function adviseLogin(error: unknown): never {
   if (!(error instanceof PeerError) || error.code !== 'CONNECTION_LOST') throw error
-  const advice = 'so does a broker that asks for a login, which the option security gives'
+  const advice = 'if the broker requires TLS or authentication, set the security option'
   throw new PeerError(error.code, `${error.message}; ${advice}`, error)
 }

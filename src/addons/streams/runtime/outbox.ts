@@ -60,13 +60,18 @@ function writable(
   const { partition, key, value, headers } = record
   const timestamp = Math.trunc(record.timestamp) || 0
   if (!Number.isSafeInteger(timestamp)) {
-    throw invalid(`a record for ${topic} has the timestamp ${timestamp}`)
+    throw invalid(
+      `Invalid timestamp ${timestamp} in a record for topic ${topic}: expected a safe integer`,
+    )
   }
   for (const header of headers) {
     const isBytes = header.value === null || ArrayBuffer.isView(header.value)
     if (typeof header.key === 'string' && isBytes) continue
     const found = `${kindOf(header.key)} and ${kindOf(header.value)}`
-    throw invalid(`a header for ${topic} is text and bytes or null, not ${found}`)
+    throw invalid(
+      `Invalid header in a record for topic ${topic}: expected a string key and a Uint8Array ` +
+        `or null value, but got ${found}`,
+    )
   }
   const mayCreate = watch.has(topic) ? watch.refuseCreation : undefined
   return { topic, partition, key, value, timestamp, headers, mayCreate }

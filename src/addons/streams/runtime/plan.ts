@@ -127,8 +127,11 @@ export function planOf(
   }
   const empty = internalTopics.find((topic) => topic.partitions === 0)
   if (empty === undefined) return { tasks, internalTopics }
-  const what = `no topic matches the pattern, and ${empty.name} needs its number of partitions`
-  throw new StreamsError('MISSING_TOPIC', `${what}; create one before the application starts`)
+  const what = `cannot determine the partition count of ${empty.name} because no topic matches the pattern`
+  throw new StreamsError(
+    'MISSING_TOPIC',
+    `${what}; create a matching topic before the application starts`,
+  )
 }
 
 /** Returns the topics on the cluster that the source nodes among `nodes` read. */
@@ -208,6 +211,6 @@ function checkEqual(
   if (new Set(topics.map((topic) => counts.get(topic))).size <= 1) return
   const found = topics.map((topic) => `${topic} has ${counts.get(topic)}`).join(', ')
   const hint = 'send one side through repartition({ partitions }) first'
-  const what = `${by} needs topics with equally many partitions: ${found}; ${hint}`
+  const what = `${by} requires topics with the same number of partitions: ${found}; ${hint}`
   throw new StreamsError('NOT_COPARTITIONED', what)
 }

@@ -60,13 +60,13 @@ export class Planner {
         .filter(([topic]) => !names.isOwn(topic))
         .map(([topic, count]) => {
           const before = this.#counts.get(topic)
-          return `${topic} has ${count} partitions, ${before ? `it had ${before}` : 'and is new'}`
+          return `${topic} has ${count} partitions (${before ? `previously ${before}` : 'new topic'})`
         })
-      const what = `${sources.join('; ')}: ${misfit.name} keeps ${made.get(misfit.name)}`
+      const what = `${sources.join('; ')}, but ${misfit.name} still has ${made.get(misfit.name)}`
       const hint = partitionAdvice(topology, made.get(misfit.name)!)
       throw new StreamsError(
         'NOT_COPARTITIONED',
-        `${what}, and keys would miss their state; ${hint}`,
+        `${what}, so keys would be separated from their state; ${hint}`,
       )
     }
     this.#counts = counts

@@ -103,12 +103,13 @@ export class Replica {
 
   /** Returns the reason why restoring cannot resume from this state, or null if it can. */
   misfit({ topicId, starts, ends }: Extent): string | null {
-    if (topicId !== this.#topicId) return 'its topic was made anew'
+    if (topicId !== this.#topicId) return 'its topic was recreated'
     for (const [partition, offset] of this.offsets) {
       const end = ends.get(partition) ?? -Infinity
       // Allow one extra offset, because the marker of the last transaction may not be written yet.
       if (offset > end + 1) return 'its topic was truncated'
-      if (offset < starts.get(partition)!) return 'records that it has not read are deleted'
+      if (offset < starts.get(partition)!)
+        return 'records that it had not read yet were deleted from its topic'
       const isOld = this.#clock.now() - this.#readAt > TOMBSTONE_MS
       if (isOld && offset < end) return 'it is more than a day behind'
     }
@@ -188,9 +189,13 @@ export class Replicas {
     } catch (error) {
       const cause = (error as Error).cause as Error | undefined
       if (!isError(cause, RangeError) && codeOf(cause) !== 'ENOENT') throw error
-      problem = `it is damaged (${cause!.message})`
+      problem = `it is corrupt (${cause!.message})`
     }
-    this.#options.warn(`the state of ${name} is read anew: ${problem}`, null)
+    this.#options.warn(
+      `Restoring store ${name} from the beginning, because its local state cannot be reused: ` +
+        `${problem}`,
+      null,
+    )
     this.#close(name)
     this.#remove(name)
     return this.#load(name, extent)
@@ -207,8 +212,9 @@ export class Replicas {
     const before = directory.kindOf(name, topicId)
     if (before === kind) return
     if (before !== undefined && ends.get(partition)! > starts.get(partition)!) {
-      const what = `${builder.name} was a ${before} store and is a ${kind} store now`
-      const hint = 'give it another name, or delete its changelog topic while no instance runs'
+      const what = `store ${builder.name} has changed its kind from ${before} to ${kind}`
+      const hint =
+        'give it another name, or delete its changelog topic while no instance is running'
       throw new StreamsError('STATE', `${what}; ${hint}`)
     }
     directory.noteKind(name, topicId, kind)
@@ -260,7 +266,7 @@ export class Replicas {
       try {
         replica.save()
       } catch (error) {
-        this.#options.warn(`the state of ${name} was not saved`, error)
+        this.#options.warn(`Cannot save the local state of store ${name}`, error)
       }
     }
   }

@@ -63,8 +63,10 @@ export function apply(
     }
   } catch (error) {
     if (!isError(error, RangeError)) throw error
-    const what = `the changelog of ${store.name} has a record that does not fit: ${error.message}`
-    const hint = 'a store that has changed its kind needs another name'
+    const what =
+      `the changelog of store ${store.name} has a record in an unexpected format: ` +
+      `${error.message}`
+    const hint = 'if you changed the kind of the store, give it another name'
     throw new StreamsError('CHANGELOG', `${what}; ${hint}`, error)
   }
   replica.advance(partition, next)

@@ -59,7 +59,8 @@ export class Standbys {
     )
     this.#interrupt.abort()
     if (this.#consumer !== null || this.#followed.length === 0 || this.#isClosed) return
-    const trouble = (error: Error) => warn('reading for a standby is tried again', error)
+    const trouble = (error: Error) =>
+      warn('Retrying reading the changelog of a standby task', error)
     const reset = () => 'earliest' as const
     this.#consumer = new Consumer({ client, codecs, onlyCommitted: true, reset, trouble })
     void this.#run(this.#consumer)
@@ -95,7 +96,7 @@ export class Standbys {
       } catch (error) {
         if (this.#isClosed) return
         if (!isRetriableError(error)) return fail(error)
-        warn('reading for a standby is tried again', error)
+        warn('Retrying reading the changelog of a standby task', error)
         await client.sleep(RETRY_MS).catch(() => undefined)
       }
     }

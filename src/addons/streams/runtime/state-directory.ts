@@ -39,7 +39,7 @@ export class StateDirectory {
         const lock = await fs.lock(path)
         if (lock !== undefined) return new StateDirectory(fs, path, lock)
       }
-      throw new Error(`${MOST_INSTANCES} instances use it`)
+      throw new Error(`it is already in use by ${MOST_INSTANCES} instances`)
     } catch (error) {
       throw unusable(root, error)
     }

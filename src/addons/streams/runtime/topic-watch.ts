@@ -65,7 +65,8 @@ export class TopicWatch {
 }
 
 function deleted(topics: readonly string[]): StreamsError {
-  const what = `topics were deleted under the application: ${topics.join(', ')}`
-  const hint = 'its state is outdated, and a new start goes on with what the cluster has'
+  const what = `these topics were deleted while the application was running: ${topics.join(', ')}`
+  const hint =
+    'its state is now outdated. Restart it to continue from the data that remains on the cluster'
   return new StreamsError('MISSING_TOPIC', `${what}; ${hint}`)
 }

@@ -67,7 +67,7 @@ export async function createInternalTopics(
   if (topics.length === 0) return []
   const requireCount = ({ name, partitions }: InternalTopic, found: number): void => {
     if (found === partitions) return
-    const what = `${name} has ${found} partitions, the topology needs ${partitions}`
+    const what = `${name} has ${found} partitions, but the topology needs ${partitions}`
     throw new StreamsError('NOT_COPARTITIONED', `${what}; ${partitionAdvice(topology, found)}`)
   }
   const { topics: listed } = await client.metadata(topics.map(({ name }) => name))

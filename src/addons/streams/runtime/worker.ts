@@ -207,11 +207,11 @@ export class Worker {
     const { topic, partition, fromOffset } = polled
     const expected = task.places.get(topic)!.next
     if (fromOffset > expected) {
-      const what = `records ${expected} to ${fromOffset - 1} of ${topic}-${partition} are gone`
-      this.#options.warn(`${what}: retention was quicker than the application`, null)
+      const what = `Skipping offsets ${expected} to ${fromOffset - 1} of ${topic}-${partition}`
+      this.#options.warn(`${what}: retention deleted them before the application read them`, null)
     } else if (fromOffset < expected) {
       const what = `${topic}-${partition} ends before offset ${expected}`
-      this.#options.warn(`${what}: it is read from offset ${fromOffset} on`, null)
+      this.#options.warn(`${what}. Resuming from offset ${fromOffset}`, null)
     }
     task.add(polled)
   }
@@ -396,7 +396,7 @@ export class Worker {
       for (const [topic, { committed }] of places) {
         if (!own.has(topic) || committed <= 0) continue
         await purge(client, topic, partition, committed).catch((error: unknown) =>
-          warn(`processed records of ${topic}-${partition} were not deleted`, error),
+          warn(`Cannot delete the processed records of ${topic}-${partition}`, error),
         )
       }
     }

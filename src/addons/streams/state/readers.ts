@@ -90,6 +90,8 @@ function merged<Reader>(stores: Parts, readerOf: (store: StateStore) => Reader) 
 
 function noSuch(kind: string, store: StateStore | undefined): StreamsError {
   const what =
-    store === undefined ? 'there is no store of that name' : `${store.name} is of another kind`
-  return new StreamsError('INVALID_TOPOLOGY', `no ${kind} store to read: ${what}`)
+    store === undefined
+      ? 'there is no store with that name'
+      : `${store.name} is a different kind of store`
+  return new StreamsError('INVALID_TOPOLOGY', `cannot read the ${kind} store: ${what}`)
 }

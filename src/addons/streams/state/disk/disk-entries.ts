@@ -193,7 +193,10 @@ export class DiskEntries implements Entries {
 
   /** Closes the files. Changes since the last `save` are lost, and running merges are abandoned. */
   close(): void {
-    this.#end ??= new StreamsError('CLOSED', 'the store has left this instance')
+    this.#end ??= new StreamsError(
+      'CLOSED',
+      'the store is closed and is no longer available on this instance',
+    )
     for (const file of [...this.#runs.map((run) => run.file), ...this.#outputs]) letGo(file)
     this.#runs = []
     this.#outputs.clear()
@@ -311,15 +314,19 @@ export class DiskEntries implements Entries {
     if (error instanceof StreamsError) return error
     const what = `the state in ${this.#directory}`
     if (!isError(error, RangeError)) {
-      return new StreamsError('STATE', `${what} failed: ${(error as Error).message}`, error)
+      return new StreamsError(
+        'STATE',
+        `cannot read or write ${what}: ${(error as Error).message}`,
+        error,
+      )
     }
-    let next = 'the next start makes it anew from the changelog'
+    let next = 'the next start will rebuild it from the changelog'
     try {
       removeFile(this.#disk.fs, join(this.#directory, CHECKPOINT))
     } catch {
-      next = 'remove the directory, and it is made anew from the changelog'
+      next = 'remove the directory to rebuild it from the changelog'
     }
-    return new StreamsError('STATE', `${what} is damaged: ${error.message}; ${next}`, error)
+    return new StreamsError('STATE', `${what} is corrupt: ${error.message}; ${next}`, error)
   }
 }
 
@@ -358,7 +365,8 @@ function readCheckpoint(fs: FileSystem, directory: string): Checkpoint {
   const bytes = readFile(fs, join(directory, CHECKPOINT))
   if (bytes === undefined) return { place: null, size: 0, runs: [] }
   const [head, text = ''] = bytes.toString().split('\n')
-  if (head !== headOf(text)) throw new RangeError('its checkpoint has another format or checksum')
+  if (head !== headOf(text))
+    throw new RangeError('its checkpoint file has an unknown format or a wrong checksum')
   return JSON.parse(text) as Checkpoint
 }
 
