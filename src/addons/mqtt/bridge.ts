@@ -1,10 +1,10 @@
 // The bridge between an existing MQTT broker and any Kafka cluster. Connects the MQTT side to the
 // Kafka side and stops them in the right order.
 import type { Address, Network } from '../../net/network.ts'
-import { Echoes } from './echoes.ts'
+import { EchoFilter } from './echo-filter.ts'
 import type { Traffic } from './forwarder.ts'
-import { KafkaSide, type KafkaSideOptions, type Say } from './kafka-side.ts'
-import { Outflow } from './outflow.ts'
+import { KafkaSide, type KafkaSideOptions, type Log } from './kafka-side.ts'
+import { OutboundPublisher } from './outbound-publisher.ts'
 import { loadPacketFormat } from './packets.ts'
 import type { Version } from './publish.ts'
 import { RemoteBroker, type RemoteBrokerOptions } from './remote-broker.ts'
@@ -23,7 +23,7 @@ export interface BridgeOptions extends KafkaSideOptions {
     readonly version?: Version | undefined
   }
   /** Called once if the MQTT broker rejects the bridge for a reason that retrying cannot fix. */
-  readonly failed: (sentence: string) => void
+  readonly failed: (message: string) => void
 }
 
 export interface RunningBridge {
@@ -35,7 +35,7 @@ export interface RunningBridge {
   stop(): Promise<void>
 }
 
-const STOP_PATIENCE_MS = 5000
+const STOP_TIMEOUT_MS = 5000
 
 /** Starts the bridge. It connects to the MQTT broker only after Kafka is reachable. */
 export function startBridge(options: BridgeOptions): RunningBridge {
@@ -45,22 +45,22 @@ export function startBridge(options: BridgeOptions): RunningBridge {
   let said: string | null = null
   let isStopped = false
   let remote: RemoteBroker | undefined
-  let outflow: Outflow | undefined
+  let outbound: OutboundPublisher | undefined
   const unrouted = (topic: string): void => remote?.unrouted(topic)
   const kafka = new KafkaSide({
     ...options,
     unrouted,
-    facts: () => (outflow === undefined ? {} : { sent: outflow.sentCount }),
+    facts: () => (outbound === undefined ? {} : { sent: outbound.sentCount }),
   })
   const { client, forwarder } = kafka
   const routesOut = outward(routes)
-  const echoes = new Echoes(mqtt.clientId, inward(routes), routesOut)
+  const echoFilter = new EchoFilter(mqtt.clientId, inward(routes), routesOut)
   const remoteOptions: RemoteBrokerOptions = {
     ...mqtt,
     clock,
     format,
     filters: filtersOf(inward(routes), say),
-    echoes,
+    echoFilter,
     retains: routesOut.some(({ retain }) => retain),
     forwarder,
     say,
@@ -76,18 +76,25 @@ export function startBridge(options: BridgeOptions): RunningBridge {
   void kafka.reachable().then((isReached) => {
     if (!isReached || isStopped) return
     if (routesOut.length > 0) {
-      const markOf = echoes.markOf.bind(echoes)
+      const markOf = echoFilter.markOf.bind(echoFilter)
       const groupId = mqtt.clientId
-      outflow = new Outflow({ client, groupId, routes: routesOut, forwarder, markOf, say })
+      outbound = new OutboundPublisher({
+        client,
+        groupId,
+        routes: routesOut,
+        forwarder,
+        markOf,
+        say,
+      })
     }
-    remote = new RemoteBroker({ ...remoteOptions, outflow })
+    remote = new RemoteBroker({ ...remoteOptions, outbound })
   })
   return {
     traffic: () => kafka.forwarder.traffic(),
     async stop() {
       isStopped = true
-      await outflow?.stop(STOP_PATIENCE_MS)
-      await remote?.close(STOP_PATIENCE_MS)
+      await outbound?.stop(STOP_TIMEOUT_MS)
+      await remote?.close(STOP_TIMEOUT_MS)
       await kafka.close()
     },
   }
@@ -97,7 +104,7 @@ export function startBridge(options: BridgeOptions): RunningBridge {
  * Returns the filters to subscribe to. Filters covered by a wider filter are omitted, because a
  * broker may send a message once for each matching subscription.
  */
-function filtersOf(routes: readonly Route[], say: Say): string[] {
+function filtersOf(routes: readonly Route[], say: Log): string[] {
   const all = [...new Map(routes.map((route) => [route.share + route.filter, route])).values()]
   const isInside = (one: Route, other: Route): boolean =>
     other !== one && other.share === one.share && covers(other.filter, one.filter)

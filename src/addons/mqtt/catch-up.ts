@@ -11,19 +11,19 @@ import { CompletedFetch } from '../../client/completed-fetch.ts'
 import { NO_EPOCH } from '../../client/group-offsets.ts'
 import type { Client, ConsumedRecord } from '../../client/index.ts'
 import { EARLIEST, fetchBatches, KafkaError, listOffsets } from '../../client/index.ts'
-import type { Source, Subscriber } from './inbox.ts'
-import { type Audience, offering } from './offers.ts'
+import type { FeedPartition, Subscriber } from './inbox.ts'
+import { type FanoutContext, offering } from './offers.ts'
 
-export interface CatchUpOptions extends Audience {
+export interface CatchUpOptions extends FanoutContext {
   readonly client: Client
   /** Called when reading from Kafka keeps failing. */
   readonly trouble?: (error: Error) => void
   /** Called when retention has deleted records before they were delivered to a subscriber. */
-  readonly missed: (source: Source, from: number, to: number) => void
+  readonly missed: (source: FeedPartition, from: number, to: number) => void
 }
 
 /** All records of a partition from offset `from` (inclusive) to offset `to` (exclusive). */
-interface Stretch {
+interface RecordRange {
   readonly from: number
   readonly to: number
   readonly records: readonly ConsumedRecord[]
@@ -39,7 +39,7 @@ export class CatchUp {
   readonly #options: CatchUpOptions
   readonly #codecs = new Codecs()
   /** The lagging subscribers of each partition that is being swept. */
-  readonly #sweeps = new Map<Source, Set<Subscriber>>()
+  readonly #sweeps = new Map<FeedPartition, Set<Subscriber>>()
   #isClosed = false
 
   constructor(options: CatchUpOptions) {
@@ -62,30 +62,30 @@ export class CatchUp {
   /**
    * Reads a partition until none of its lagging subscribers can take more records. Never rejects.
    */
-  async #sweep(source: Source, hungry: Set<Subscriber>): Promise<void> {
+  async #sweep(source: FeedPartition, lagging: Set<Subscriber>): Promise<void> {
     const { client } = this.#options
-    this.#sweeps.set(source, hungry)
+    this.#sweeps.set(source, lagging)
     const backoff = new Backoff(client, this.#options.trouble)
     await client.pause()
     for (let reached = 0; !this.#isClosed;) {
-      const places = [...placesOf(source, hungry).values()]
-      if (places.length === 0) break
-      const ahead = places.filter((offset) => offset >= reached)
-      const from = (ahead.length > 0 ? ahead : places).reduce((a, b) => Math.min(a, b))
+      const offsets = [...unreadOffsets(source, lagging).values()]
+      if (offsets.length === 0) break
+      const ahead = offsets.filter((offset) => offset >= reached)
+      const from = (ahead.length > 0 ? ahead : offsets).reduce((a, b) => Math.min(a, b))
       let delayMs = RETRY_MS
-      const stretch = await this.#read(source, from).catch((error: unknown) => {
+      const range = await this.#read(source, from).catch((error: unknown) => {
         delayMs = backoff.failed(asError(error))
         return null
       })
-      if (stretch === null) {
+      if (range === null) {
         // Refreshing the metadata and retrying recovers from both a lost connection and a leader
         // change.
         client.forget(source.topic)
         await client.sleep(delayMs)
       } else {
         backoff.succeeded()
-        this.#hand(source, stretch, placesOf(source, hungry))
-        reached = stretch.to
+        this.#deliver(source, range, unreadOffsets(source, lagging))
+        reached = range.to
       }
     }
     this.#sweeps.delete(source)
@@ -95,7 +95,7 @@ export class CatchUp {
    * Fetches records from offset `from`. Returns null if none are available yet. Rejects with
    * KafkaError, PeerError or ClientError.
    */
-  async #read(source: Source, from: number): Promise<Stretch | null> {
+  async #read(source: FeedPartition, from: number): Promise<RecordRange | null> {
     const { client, missed } = this.#options
     const { partition } = source
     // The feed has not yet checked whether this is still the same topic as before the restart.
@@ -128,14 +128,18 @@ export class CatchUp {
    * Delivers fetched records to the lagging subscribers. It is synchronous, so the live feed cannot
    * offer a record in between and each subscriber rejoins the feed without a gap.
    */
-  #hand(source: Source, stretch: Stretch, places: ReadonlyMap<Subscriber, number>): void {
-    const isInside = (offset: number): boolean => offset >= stretch.from && offset < stretch.to
-    const rereaders = new Map([...places].filter(([, offset]) => isInside(offset)))
-    const to = source.isGone ? Infinity : Math.min(stretch.to, source.next)
+  #deliver(
+    source: FeedPartition,
+    range: RecordRange,
+    offsets: ReadonlyMap<Subscriber, number>,
+  ): void {
+    const isInside = (offset: number): boolean => offset >= range.from && offset < range.to
+    const rereaders = new Map([...offsets].filter(([, offset]) => isInside(offset)))
+    const to = source.isGone ? Infinity : Math.min(range.to, source.next)
     // If an inbox fills up again, it records the offset at which it stopped.
     for (const { inbox } of rereaders.keys()) inbox.unread.delete(source)
     const offer = offering(this.#options, source, rereaders)
-    for (const record of stretch.records) if (record.offset < to) offer(record)
+    for (const record of range.records) if (record.offset < to) offer(record)
     for (const subscriber of rereaders.keys()) {
       const { unread } = subscriber.inbox
       if (to < source.next && !unread.has(source)) unread.set(source, to)
@@ -148,12 +152,12 @@ export class CatchUp {
  * Returns each subscriber's next unread offset in a partition. Removes from the set the subscribers
  * that cannot take records from it now.
  */
-function placesOf(source: Source, hungry: Set<Subscriber>): Map<Subscriber, number> {
-  const places = new Map<Subscriber, number>()
-  for (const subscriber of hungry) {
+function unreadOffsets(source: FeedPartition, lagging: Set<Subscriber>): Map<Subscriber, number> {
+  const offsets = new Map<Subscriber, number>()
+  for (const subscriber of lagging) {
     const offset = subscriber.inbox.unread.get(source)
-    if (offset !== undefined && subscriber.inbox.isHungry()) places.set(subscriber, offset)
-    else hungry.delete(subscriber)
+    if (offset !== undefined && subscriber.inbox.needsCatchUp()) offsets.set(subscriber, offset)
+    else lagging.delete(subscriber)
   }
-  return places
+  return offsets
 }

@@ -4,7 +4,7 @@ import { Codecs, type DecodedRecord } from '../../../protocol/records/index.ts'
 import { createTopics } from '../../client/admin.ts'
 import { type Client, consume, KafkaError } from '../../client/index.ts'
 
-const READ_AGAIN_MS = 200
+const RETRY_MS = 200
 
 /**
  * Creates a compacted topic with one partition. Returns false if it already exists.
@@ -40,7 +40,7 @@ export async function untilKnown(client: Client, name: string): Promise<void> {
   while (clock.monotonic() < deadline) {
     const { topics } = await client.metadata([name])
     if (topics[0]!.errorCode !== errors.UNKNOWN_TOPIC_OR_PARTITION) return
-    await client.sleep(READ_AGAIN_MS)
+    await client.sleep(RETRY_MS)
   }
 }
 
@@ -66,7 +66,7 @@ export async function readCompacted(
     } catch (error) {
       const isFinal = error instanceof KafkaError && !error.isRetriable
       if (isFinal || clock.monotonic() > deadline) throw error
-      await client.sleep(READ_AGAIN_MS)
+      await client.sleep(RETRY_MS)
     }
   }
 }

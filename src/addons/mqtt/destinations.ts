@@ -5,7 +5,13 @@ import type { RecordHeader } from '../../../protocol/records/index.ts'
 import { COPY, TOPIC_HEADER } from './headers.ts'
 import { fieldText } from './json-text.ts'
 import { MAX_REMEMBERED_TOPICS } from './limits.ts'
-import { fillTemplate, findRoutes, refusesMessages, type Route, type RouteMatch } from './routes.ts'
+import {
+  fillTemplate,
+  findRoutes,
+  invalidKafkaTopic,
+  type Route,
+  type RouteMatch,
+} from './routes.ts'
 
 /** The dead-letter reason for a message that matches no route. */
 export const NO_ROUTE = 'no route matches the MQTT topic'
@@ -59,7 +65,7 @@ export class Destinations {
     if (match === undefined) return { ...nowhere, reason: NO_ROUTE }
     const { route, found } = match
     const topic = fillTemplate(route.topic, mqttTopic, found).replaceAll('/', '.')
-    const refusal = refusesMessages(topic) ?? this.#refusesForged(topic, route)
+    const refusal = invalidKafkaTopic(topic) ?? this.#refusesForged(topic, route)
     if (refusal !== undefined) return { ...nowhere, reason: `'${topic}' ${refusal}` }
     const key = Buffer.from(fillTemplate(route.key, mqttTopic, found))
     const { keyField, field, isEmptyNull } = route

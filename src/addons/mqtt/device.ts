@@ -6,38 +6,38 @@ import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
 import type { CountedConnection } from '../../net/connection-limiter.ts'
 import type { Socket } from '../../net/network.ts'
 import { ANONYMOUS, type Principal } from '../../net/session.ts'
-import type { Appearances } from './appearances.ts'
+import type { TopicMapper } from './topic-mapper.ts'
 import type { Forwarder, MqttMessage } from './forwarder.ts'
 import { grantsOf } from './grants.ts'
-import { ALL_RIGHTS, type Guard, type Meter, type TopicRights } from './guard.ts'
+import { ALL_PERMISSIONS, type Guard, type QuotaMeter, type TopicPermissions } from './guard.ts'
 import { bytesOf, headersOf, PUBLISHER_HEADER } from './headers.ts'
 import { Intake } from './intake.ts'
 import {
   MAX_PACKET_BYTES,
   MAX_TOPIC_ALIASES,
   MAX_UNSENT_BYTES,
-  MAX_UNTAKEN_ANSWERS,
+  MAX_UNREAD_RESPONSES,
   MAX_WAITING_MESSAGES,
 } from './limits.ts'
 import { type LinkCounts, PacketLink } from './packet-link.ts'
 import type { ConnectPacket, PacketFormat, ReceivedPacket, SubscribePacket } from './packets.ts'
-import { FOR_EVER, NO_PROPERTIES, type Properties } from './properties.ts'
+import { NEVER_EXPIRES, NO_PROPERTIES, type Properties } from './properties.ts'
 import type { Publish } from './publish.ts'
 import { isFailure, type MalformedPacket, REASONS } from './reasons.ts'
 import type { RetainedMessages } from './retained.ts'
 import type { Session } from './session.ts'
-import type { Opened, Sessions, SessionWish, Will } from './sessions.ts'
+import type { Opened, Sessions, SessionRequest, Will } from './sessions.ts'
 import { violationOf } from './violations.ts'
 
 /** The services that all connections of an MQTT port share. */
-export interface Surroundings {
+export interface ConnectionContext {
   readonly clock: Clock
   readonly deadlines: Deadlines
   readonly format: PacketFormat
   readonly counts: LinkCounts
   readonly forwarder: Forwarder
   readonly sessions: Sessions
-  readonly appearances: Appearances
+  readonly topicMapper: TopicMapper
   readonly retained: RetainedMessages
   /** Authenticates and authorizes clients. If undefined, any client may connect. */
   readonly guard: Guard | undefined
@@ -45,7 +45,7 @@ export interface Surroundings {
    * Opens the client's session and disconnects any other connection with the same client ID.
    * Returns undefined if the client ID belongs to another user.
    */
-  readonly open: (device: Device, clientId: string, wish: SessionWish) => Opened | undefined
+  readonly open: (device: Device, clientId: string, request: SessionRequest) => Opened | undefined
   /** Called when the connection releases its client ID. */
   readonly left: (device: Device) => void
   readonly closed: (device: Device) => void
@@ -61,7 +61,7 @@ const CONNECT_TIMEOUT_MS = 10_000
  * The longest throttle time. A disconnect goes unnoticed while a device is throttled, so this
  * matches the time after which an idle Kafka client is disconnected.
  */
-const LONGEST_WAIT_MS = 600_000
+const MAX_THROTTLE_MS = 600_000
 /** Maps MQTT 5 reason codes to the CONNACK return codes of MQTT 3.1.1. */
 const RETURN_CODES: Readonly<Record<number, number>> = {
   [REASONS.UNSUPPORTED_PROTOCOL_VERSION]: 1,
@@ -85,11 +85,11 @@ export class Device implements CountedConnection {
   session: Session | null = null
   /** The authenticated user. */
   principal: Principal = ANONYMOUS
-  rights: TopicRights = ALL_RIGHTS
+  rights: TopicPermissions = ALL_PERMISSIONS
   /** The monotonic time at which the last packet was received. */
   lastActiveMs: number
   readonly link: PacketLink
-  readonly #around: Surroundings
+  readonly #context: ConnectionContext
   readonly #intake: Intake
   readonly #socket: Socket
   /**
@@ -105,7 +105,7 @@ export class Device implements CountedConnection {
    */
   #deadline: Deadline | undefined
   #loginEnd: Deadline | undefined
-  #meter: Meter | undefined
+  #meter: QuotaMeter | undefined
   /** Set while a quota is exceeded. */
   #throttle: { readonly untilMs: number; readonly end: Deadline } | undefined
   /**
@@ -116,19 +116,19 @@ export class Device implements CountedConnection {
    * The number of packets requiring a response that the client has sent since its send buffer
    * filled up.
    */
-  #untaken = 0
-  readonly #elapsedMs = (): number => this.#around.clock.monotonic() - this.lastActiveMs
+  #unreadResponses = 0
+  readonly #elapsedMs = (): number => this.#context.clock.monotonic() - this.lastActiveMs
 
   /** `left` is called when the connection has closed. */
-  constructor(socket: Socket, around: Surroundings, left: () => void) {
-    this.#around = around
+  constructor(socket: Socket, context: ConnectionContext, left: () => void) {
+    this.#context = context
     this.#socket = socket
     this.remote = `${socket.remote.host}:${socket.remote.port}`
     this.host = socket.remote.host
     this.link = new PacketLink({
-      clock: around.clock,
-      format: around.format,
-      counts: around.counts,
+      clock: context.clock,
+      format: context.format,
+      counts: context.counts,
       maxPacketBytes: MAX_PACKET_BYTES,
       received: (packet) => this.#received(packet),
       malformed: (error) => this.#malformed(error),
@@ -138,8 +138,8 @@ export class Device implements CountedConnection {
       },
       drained: () => this.session?.progress(),
     })
-    this.#intake = new Intake(this.link, around.forwarder, REASONS.NO_MATCHING_SUBSCRIBERS)
-    this.lastActiveMs = around.clock.monotonic()
+    this.#intake = new Intake(this.link, context.forwarder, REASONS.NO_MATCHING_SUBSCRIBERS)
+    this.lastActiveMs = context.clock.monotonic()
     // The TLS handshake has its own timeout, so the CONNECT timeout starts after it.
     if (socket.whenSecured === undefined) this.#awaitConnect()
     else socket.whenSecured(() => this.#awaitConnect())
@@ -147,14 +147,14 @@ export class Device implements CountedConnection {
   }
 
   #awaitConnect(): void {
-    const { clock, deadlines } = this.#around
+    const { clock, deadlines } = this.#context
     const late = (): void =>
       this.link.destroy(`no CONNECT packet was received within ${CONNECT_TIMEOUT_MS / 1000} s`)
     this.#deadline = deadlines.set(clock.monotonic() + CONNECT_TIMEOUT_MS, late)
   }
 
   #cancelDeadline(): void {
-    if (this.#deadline !== undefined) this.#around.deadlines.cancel(this.#deadline)
+    if (this.#deadline !== undefined) this.#context.deadlines.cancel(this.#deadline)
   }
 
   isServing(): boolean {
@@ -177,7 +177,7 @@ export class Device implements CountedConnection {
   #disconnect(reasonCode: number, reason: string): void {
     if (this.link.version === 5 && this.#state === 'connected' && !this.link.isClosed()) {
       this.link.endWith('disconnect', reasonCode, reason)
-      this.#around.note(this, `was disconnected: ${reason}`)
+      this.#context.note(this, `was disconnected: ${reason}`)
     } else this.link.destroy(reason)
     this.#leave()
   }
@@ -190,7 +190,7 @@ export class Device implements CountedConnection {
         `the connection did not start with an MQTT CONNECT packet (${message})`,
       )
     }
-    this.#around.note(this, `was rejected: ${message}`)
+    this.#context.note(this, `was rejected: ${message}`)
     this.#sendRefusal(reasonCode, message)
   }
 
@@ -216,7 +216,7 @@ export class Device implements CountedConnection {
 
   #received(packet: ReceivedPacket): void {
     if (this.#state === 'refused') return
-    this.lastActiveMs = this.#around.clock.monotonic()
+    this.lastActiveMs = this.#context.clock.monotonic()
     const violation = violationOf(packet)
     if (violation !== undefined) {
       this.#disconnect(REASONS.PROTOCOL_ERROR, violation)
@@ -227,20 +227,20 @@ export class Device implements CountedConnection {
       else this.link.destroy(`the first packet is ${packet.cmd.toUpperCase()}, not CONNECT`)
       return
     }
-    if (this.link.unsent() < MAX_UNSENT_BYTES) this.#untaken = 0
-    else if (isAnswered(packet) && ++this.#untaken > MAX_UNTAKEN_ANSWERS) {
+    if (this.link.unsent() < MAX_UNSENT_BYTES) this.#unreadResponses = 0
+    else if (needsResponse(packet) && ++this.#unreadResponses > MAX_UNREAD_RESPONSES) {
       this.link.destroy('the client keeps sending packets without reading the responses')
       return
     }
     this.#serve(packet, this.session)
-    this.#wait(this.#meter?.served(this.#elapsedMs))
+    this.#throttleFor(this.#meter?.served(this.#elapsedMs))
   }
 
   /** Stops reading from the connection for `ms`. MQTT has no other way to throttle a client. */
-  #wait(ms = 0): void {
+  #throttleFor(ms = 0): void {
     if (ms === 0 || this.link.isClosed()) return
-    const { clock, deadlines } = this.#around
-    const untilMs = clock.monotonic() + Math.min(ms, LONGEST_WAIT_MS)
+    const { clock, deadlines } = this.#context
+    const untilMs = clock.monotonic() + Math.min(ms, MAX_THROTTLE_MS)
     if (this.#throttle !== undefined) {
       if (untilMs <= this.#throttle.untilMs) return
       deadlines.cancel(this.#throttle.end)
@@ -290,7 +290,7 @@ export class Device implements CountedConnection {
         this.link.send({ cmd: 'pingresp' })
         break
       case 'disconnect':
-        this.#sayGoodbye(session, packet.reasonCode, packet.ofFive?.sessionExpirySeconds)
+        this.#handleDisconnect(session, packet.reasonCode, packet.ofFive?.sessionExpirySeconds)
         break
       default:
         this.#disconnect(
@@ -300,7 +300,7 @@ export class Device implements CountedConnection {
     }
   }
 
-  #sayGoodbye(session: Session, reasonCode = 0, expirySeconds = session.expirySeconds): void {
+  #handleDisconnect(session: Session, reasonCode = 0, expirySeconds = session.expirySeconds): void {
     if (session.expirySeconds === 0 && expirySeconds > 0) {
       return this.#disconnect(
         REASONS.PROTOCOL_ERROR,
@@ -318,18 +318,18 @@ export class Device implements CountedConnection {
     const { clientId, ofFive } = packet
     const isClean = packet.clean === true
     this.clientId = clientId
-    if (ofFive !== undefined) this.link.speakFive(ofFive)
+    if (ofFive !== undefined) this.link.useMqtt5(ofFive)
     if (ofFive === undefined && clientId === '' && !isClean) {
-      this.#around.note(this, 'was rejected: a persistent session requires a client id')
+      this.#context.note(this, 'was rejected: a persistent session requires a client id')
       return this.#sendRefusal(REASONS.CLIENT_IDENTIFIER_NOT_VALID, '')
     }
     if (ofFive?.authenticationMethod !== undefined) {
       const why = 'enhanced authentication is not supported; use a user name and password'
       return this.#refuse(REASONS.BAD_AUTHENTICATION_METHOD, why)
     }
-    if (!this.#logIn(packet)) return
-    const expirySeconds = ofFive ? (ofFive.sessionExpirySeconds ?? 0) : isClean ? 0 : FOR_EVER
-    const opened = this.#around.open(this, clientId, { isClean, expirySeconds })
+    if (!this.#authenticate(packet)) return
+    const expirySeconds = ofFive ? (ofFive.sessionExpirySeconds ?? 0) : isClean ? 0 : NEVER_EXPIRES
+    const opened = this.#context.open(this, clientId, { isClean, expirySeconds })
     if (opened === undefined) {
       this.#refuse(REASONS.CLIENT_IDENTIFIER_NOT_VALID, 'the client id belongs to another user')
     } else this.#accept(packet, opened)
@@ -343,38 +343,38 @@ export class Device implements CountedConnection {
     this.#isBridge = packet.bridgeMode === true
     this.#cancelDeadline()
     this.#keepAliveMs = (packet.keepalive ?? 0) * 1500
-    this.#watch()
+    this.#watchKeepAlive()
     this.#nameIfNoLocal(session)
     const assigned = clientId === '' && { assignedClientIdentifier: session.clientId }
     const codes = { returnCode: 0, reasonCode: REASONS.SUCCESS, sessionPresent: isPresent }
     this.link.send({ cmd: 'connack', ...codes, properties: { ...LIMITS, ...assigned } })
-    this.#meter = this.#around.guard?.meterOf?.(this.principal, clientId)
+    this.#meter = this.#context.guard?.meterOf?.(this.principal, clientId)
     session.connect(this.link, this.rights, this.#meter)
     // Apply any throttle left from earlier connections, so that reconnecting does not bypass the
     // quota.
-    this.#wait(this.#meter?.produced(0))
+    this.#throttleFor(this.#meter?.produced(0))
   }
 
-  #willOf({ will, ofWill = NO_PROPERTIES }: ConnectPacket): Will | undefined {
+  #willOf({ will, willProperties = NO_PROPERTIES }: ConnectPacket): Will | undefined {
     if (will === undefined) return undefined
     const { topic, qos = 0, retain = false } = will
     // Copy the payload, because it is a view of the receive buffer.
     const payload = Buffer.from(will.payload)
     const { mayCreate } = this.#intake
-    const message = { topic, payload, qos, retain, headers: headersOf(ofWill), mayCreate }
+    const message = { topic, payload, qos, retain, headers: headersOf(willProperties), mayCreate }
     const publish = (): void => {
-      const missing = this.#admit(message, ofWill)
+      const missing = this.#admit(message, willProperties)
       const { publisher } = this.#intake
       const named = publisher ? { ...message, headers: [...message.headers, publisher] } : message
-      if (missing === undefined) this.#around.forwarder.forward(named, () => undefined)
+      if (missing === undefined) this.#context.forwarder.forward(named, () => undefined)
       else
-        this.#around.note(
+        this.#context.note(
           this,
           `has a will message that was not published: not authorized to ${missing} the Kafka ` +
             `topic for ${topic}`,
         )
     }
-    return { delaySeconds: ofWill.willDelaySeconds ?? 0, publish }
+    return { delaySeconds: willProperties.willDelaySeconds ?? 0, publish }
   }
 
   /**
@@ -389,8 +389,8 @@ export class Device implements CountedConnection {
   }
 
   /** Authenticates the client. Returns false if it was rejected. */
-  #logIn({ username, password, clientId }: ConnectPacket): boolean {
-    const { guard } = this.#around
+  #authenticate({ username, password, clientId }: ConnectPacket): boolean {
+    const { guard } = this.#context
     if (guard === undefined) return true
     const { peerCertificate, remote } = this.#socket
     const login = { username, password: password?.toString(), peerCertificate }
@@ -409,7 +409,7 @@ export class Device implements CountedConnection {
   }
 
   #limitLogin(ms: number): void {
-    const { clock, deadlines } = this.#around
+    const { clock, deadlines } = this.#context
     this.#loginEnd = deadlines.set(clock.monotonic() + ms, () =>
       this.#disconnect(
         REASONS.MAXIMUM_CONNECT_TIME,
@@ -419,7 +419,7 @@ export class Device implements CountedConnection {
   }
 
   #refuse(reasonCode: number, why: string): void {
-    const { clock, deadlines, note } = this.#around
+    const { clock, deadlines, note } = this.#context
     this.#state = 'refused'
     note(this, `was rejected: ${why}`)
     this.#cancelDeadline()
@@ -434,14 +434,14 @@ export class Device implements CountedConnection {
   }
 
   /** Closes a silent connection after one and a half times its keep-alive [MQTT-3.1.2-24]. */
-  #watch(): void {
+  #watchKeepAlive(): void {
     if (this.#keepAliveMs === 0) return
-    const { clock, deadlines } = this.#around
+    const { clock, deadlines } = this.#context
     this.#deadline = deadlines.set(this.lastActiveMs + this.#keepAliveMs, () => {
       // While reading is paused, the client's packets wait in the socket, so it does not count as
       // idle.
       if (this.#intake.isPaused()) this.lastActiveMs = clock.monotonic()
-      if (clock.monotonic() - this.lastActiveMs < this.#keepAliveMs) this.#watch()
+      if (clock.monotonic() - this.lastActiveMs < this.#keepAliveMs) this.#watchKeepAlive()
       else this.#disconnect(REASONS.KEEP_ALIVE_TIMEOUT, 'the keep-alive timed out')
     })
   }
@@ -454,7 +454,7 @@ export class Device implements CountedConnection {
       // [MQTT-3.3.5-2].
       if (this.link.version === 4 || packet.qos === 0)
         return this.#disconnect(REASONS.NOT_AUTHORIZED, why)
-      this.#around.note(this, `published a message that was rejected: ${why}`)
+      this.#context.note(this, `published a message that was rejected: ${why}`)
       return this.#intake.pass(packet, REASONS.NOT_AUTHORIZED)
     }
     if (packet.qos === 2) this.#takeOnce(packet, session)
@@ -492,7 +492,7 @@ export class Device implements CountedConnection {
     message: Pick<MqttMessage, 'topic' | 'payload' | 'retain'>,
     properties: Properties,
   ): 'write to' | 'create' | undefined {
-    const { guard, forwarder, retained } = this.#around
+    const { guard, forwarder, retained } = this.#context
     if (guard === undefined) return undefined
     const topics = forwarder.topicsOf(message.topic)
     if (!topics.every((topic) => this.rights.mayWrite(topic))) return 'write to'
@@ -500,7 +500,7 @@ export class Device implements CountedConnection {
     if (replaced !== undefined && !this.rights.mayWrite(replaced)) return 'write to'
     if (!topics.every((topic) => this.#admitCreation(topic))) return 'create'
     const bytes = message.topic.length + message.payload.length + bytesOf(headersOf(properties))
-    this.#wait(this.#meter?.produced(bytes * topics.length))
+    this.#throttleFor(this.#meter?.produced(bytes * topics.length))
     return undefined
   }
 
@@ -509,9 +509,9 @@ export class Device implements CountedConnection {
    * create it.
    */
   #admitCreation(topic: string): boolean {
-    const { guard, forwarder } = this.#around
+    const { guard, forwarder } = this.#context
     // The dead-letter topic belongs to the port, so its creation is not charged to the client.
-    const partitions = forwarder.isOfDeadLetters(topic)
+    const partitions = forwarder.isDeadLetterTopic(topic)
       ? 0
       : (guard?.partitionsToCreate?.(topic) ?? 0)
     if (partitions === 0) this.#creating.delete(topic)
@@ -519,7 +519,7 @@ export class Device implements CountedConnection {
     else if (!this.#creating.has(topic)) {
       if (this.#creating.size >= MAX_WAITING_MESSAGES) this.#creating.clear()
       this.#creating.add(topic)
-      this.#wait(this.#meter?.created(partitions))
+      this.#throttleFor(this.#meter?.created(partitions))
     }
     return true
   }
@@ -529,9 +529,9 @@ export class Device implements CountedConnection {
    * follow it. Never rejects.
    */
   async #subscribe(packet: SubscribePacket, session: Session): Promise<void> {
-    const { appearances, sessions, note } = this.#around
+    const { topicMapper, sessions, note } = this.#context
     const { granted, codes } = grantsOf(packet, session, {
-      appearances,
+      topicMapper,
       isBridge: this.#isBridge,
       refused: (filter, why) => note(this, `could not subscribe to ${filter}: ${why}`),
     })
@@ -539,8 +539,10 @@ export class Device implements CountedConnection {
     this.#nameIfNoLocal(session)
     await subscribed
     // MQTT 3.1.1 has a single return code for all failures.
-    const told = codes.map((code) => (this.link.version === 4 && isFailure(code) ? 0x80 : code))
-    this.link.send({ cmd: 'suback', messageId: packet.messageId!, granted: told })
+    const returnCodes = codes.map((code) =>
+      this.link.version === 4 && isFailure(code) ? 0x80 : code,
+    )
+    this.link.send({ cmd: 'suback', messageId: packet.messageId!, granted: returnCodes })
     session.progress()
   }
 
@@ -552,7 +554,7 @@ export class Device implements CountedConnection {
       ended.add(filter)
       return isThere ? REASONS.SUCCESS : REASONS.NO_SUBSCRIPTION_EXISTED
     })
-    await this.#around.sessions.unsubscribe(session, filters)
+    await this.#context.sessions.unsubscribe(session, filters)
     this.#nameIfNoLocal(session)
     this.link.send({ cmd: 'unsuback', messageId, granted })
   }
@@ -567,12 +569,12 @@ export class Device implements CountedConnection {
     const session = this.session!
     this.#state = 'gone'
     this.session = null
-    this.#around.left(this)
-    this.#around.sessions.leave(session, this.#will)
+    this.#context.left(this)
+    this.#context.sessions.leave(session, this.#will)
   }
 
   #closed(reason: string | null): void {
-    const { deadlines, closed, note } = this.#around
+    const { deadlines, closed, note } = this.#context
     for (const deadline of [this.#deadline, this.#loginEnd, this.#throttle?.end]) {
       if (deadline !== undefined) deadlines.cancel(deadline)
     }
@@ -583,7 +585,7 @@ export class Device implements CountedConnection {
   }
 }
 
-function isAnswered(packet: ReceivedPacket): boolean {
+function needsResponse(packet: ReceivedPacket): boolean {
   if (packet.cmd === 'publish') return packet.qos !== 0
   return packet.cmd !== 'puback' && packet.cmd !== 'pubcomp'
 }

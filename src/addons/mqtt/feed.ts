@@ -10,12 +10,12 @@ import { asError } from '../../client/errors.ts'
 import { type Client, TopicFollower, LAST_STABLE, listOffsets } from '../../client/index.ts'
 import type { TopicMetadata, TopicPartition } from '../../client/index.ts'
 import { headersOf, propertiesOf } from './headers.ts'
-import type { Source, Subscriber } from './inbox.ts'
-import { type Audience, offering } from './offers.ts'
+import type { FeedPartition, Subscriber } from './inbox.ts'
+import { type FanoutContext, offering } from './offers.ts'
 import type { Qos } from './publish.ts'
 import type { RetainedMessages } from './retained.ts'
 
-export interface FeedOptions extends Audience {
+export interface FeedOptions extends FanoutContext {
   readonly clock: Clock
   readonly reading: Client
   readonly asking: Client
@@ -31,9 +31,9 @@ export interface Progress {
 }
 
 /** The state of a topic that the feed is reading or is about to read. */
-interface Reading {
+interface TopicState {
   readonly topicId: string
-  readonly sources: Map<number, Source>
+  readonly sources: Map<number, FeedPartition>
   /**
    * The partition count in the last metadata response. `sources` can have more entries, because
    * they are created on demand.
@@ -46,7 +46,7 @@ interface Reading {
   state: 'restored' | 'waiting' | 'followed'
 }
 
-const LOOK_AGAIN_MS = 1000
+const REFRESH_INTERVAL_MS = 1000
 
 export class Feed {
   readonly #options: FeedOptions
@@ -56,7 +56,7 @@ export class Feed {
   /** Topics with a retaining route. They are read even if they have no subscribers. */
   readonly #retainedTopics: ReadonlySet<string>
   /** The topics being read, by name. A topic stays here until no subscriptions remain at all. */
-  readonly #readings = new Map<string, Reading>()
+  readonly #topics = new Map<string, TopicState>()
   /**
    * The topics that existed at the last refresh. Any other topic is new and is read from its
    * beginning.
@@ -67,7 +67,7 @@ export class Feed {
   /** The filters of the restored sessions. Cleared after the first refresh. */
   #restoredFilters: readonly string[] = []
   /** The topic refresh in progress. It resolves to false if Kafka did not respond. */
-  #looking: Promise<boolean> | null = null
+  #refreshing: Promise<boolean> | null = null
   #alarm: Alarm | null = null
   readonly #full = new Set<Subscriber>()
   #whenFree: (() => void)[] = []
@@ -75,7 +75,7 @@ export class Feed {
 
   constructor(options: FeedOptions) {
     this.#options = options
-    this.#retainedTopics = options.appearances.retainedTopics()
+    this.#retainedTopics = options.topicMapper.retainedTopics()
     this.#backoff = new Backoff(options.asking, options.trouble)
     this.#follower = new TopicFollower({
       client: options.reading,
@@ -85,7 +85,7 @@ export class Feed {
       take: (partition, records) => this.#take(partition, records),
       gone: (topic) => {
         // The next refresh finds out whether the topic was deleted.
-        const reading = this.#readings.get(topic)
+        const reading = this.#topics.get(topic)
         if (reading !== undefined) reading.state = 'waiting'
       },
     })
@@ -93,7 +93,7 @@ export class Feed {
 
   /** Restores the position in a topic from before the restart. Must be called before `start`. */
   restore(topic: string, { topicId, offsets }: Progress): void {
-    this.#readings.set(topic, { topicId, sources: new Map(), state: 'restored' })
+    this.#topics.set(topic, { topicId, sources: new Map(), state: 'restored' })
     for (const [partition, next] of Object.entries(offsets)) {
       this.source({ topic, partition: Number(partition) })!.next = next
     }
@@ -102,12 +102,12 @@ export class Feed {
   /** Resumes reading for the restored subscriptions and for the retaining routes. */
   start(): void {
     this.#restoredFilters = [...this.#options.subscriptions.filters()]
-    void this.#look()
+    void this.#refresh()
   }
 
   /** Returns the state of a partition, or undefined if its topic is not being read. */
-  source({ topic, partition }: TopicPartition): Source | undefined {
-    const reading = this.#readings.get(topic)
+  source({ topic, partition }: TopicPartition): FeedPartition | undefined {
+    const reading = this.#topics.get(topic)
     if (reading === undefined) return undefined
     let source = reading.sources.get(partition)
     if (source === undefined) {
@@ -123,7 +123,7 @@ export class Feed {
    * includes all other topics being read as well.
    */
   progress(isForSessions: boolean): [string, Progress][] {
-    return [...this.#readings]
+    return [...this.#topics]
       .filter(([topic]) => isForSessions || this.#retainedTopics.has(topic))
       .map(([topic, { topicId, sources }]) => {
         const offsets = Object.fromEntries(Array.from(sources, ([at, { next }]) => [at, next]))
@@ -138,16 +138,16 @@ export class Feed {
   async subscribed(filters: readonly string[]): Promise<void> {
     pushAll(this.#newFilters, filters)
     // A refresh that has already started may not include the newest subscription.
-    await this.#looking
-    while (!(await this.#look()) && !this.#isClosed) {
-      await this.#options.asking.sleep(LOOK_AGAIN_MS)
+    await this.#refreshing
+    while (!(await this.#refresh()) && !this.#isClosed) {
+      await this.#options.asking.sleep(REFRESH_INTERVAL_MS)
     }
   }
 
   /** Called after messages are written to a topic. Triggers a refresh if the topic is new. */
   written(topic: string): void {
     if (this.#known === null || this.#known.has(topic)) return
-    void this.#look()
+    void this.#refresh()
   }
 
   /** Records whether a subscriber is full. The feed pauses while any subscriber is full. */
@@ -172,19 +172,19 @@ export class Feed {
    * Refreshes the topic list and matches it against the subscriptions. Concurrent callers share one
    * refresh. Never rejects.
    */
-  #look(): Promise<boolean> {
+  #refresh(): Promise<boolean> {
     // The field is cleared in a callback, because a refresh without subscribers finishes before its
     // promise is assigned.
-    this.#looking ??= this.#lookOnce().finally(() => (this.#looking = null))
-    return this.#looking
+    this.#refreshing ??= this.#refreshOnce().finally(() => (this.#refreshing = null))
+    return this.#refreshing
   }
 
-  async #lookOnce(): Promise<boolean> {
+  async #refreshOnce(): Promise<boolean> {
     this.#alarm?.cancel()
     const { asking, clock } = this.#options
     if (this.#isClosed) return true
     if (this.#isIdle()) {
-      for (const topic of this.#readings.keys()) this.#drop(topic)
+      for (const topic of this.#topics.keys()) this.#drop(topic)
       this.#known = null
       this.#restoredFilters = []
       return true
@@ -194,26 +194,26 @@ export class Feed {
       return null
     })
     if (reply !== null) await this.#followWanted(reply.topics)
-    this.#lookLater(clock)
+    this.#scheduleRefresh(clock)
     return reply !== null
   }
 
-  #lookLater(clock: Clock): void {
+  #scheduleRefresh(clock: Clock): void {
     if (this.#isClosed) return
-    this.#alarm = clock.at(clock.monotonic() + LOOK_AGAIN_MS, () => void this.#look())
+    this.#alarm = clock.at(clock.monotonic() + REFRESH_INTERVAL_MS, () => void this.#refresh())
   }
 
   async #followWanted(all: readonly TopicMetadata[]): Promise<void> {
-    const { appearances, subscriptions } = this.#options
+    const { topicMapper, subscriptions } = this.#options
     const listed = new Set(all.map(({ name }) => name))
-    for (const topic of this.#readings.keys()) if (!listed.has(topic)) this.#drop(topic)
+    for (const topic of this.#topics.keys()) if (!listed.has(topic)) this.#drop(topic)
     const topics = all.filter((one) => one.errorCode === errors.NONE && !one.isInternal)
     const newFilters = this.#newFilters.splice(0)
     const wanted = topics.filter((topic) => {
       const name = topic.name!
       const reading = this.#compare(topic)
       if (reading !== undefined) return reading.state !== 'followed'
-      return appearances.isWanted(name, this.#known === null ? subscriptions.filters() : newFilters)
+      return topicMapper.isWanted(name, this.#known === null ? subscriptions.filters() : newFilters)
     })
     this.#known = new Set(topics.map(({ name }) => name!))
     this.#restoredFilters = []
@@ -229,15 +229,15 @@ export class Feed {
    * Reconciles a topic's state with the cluster metadata and returns it, if the topic is being
    * read. A newly created topic is read from its first record.
    */
-  #compare({ name, topicId, partitions }: TopicMetadata): Reading | undefined {
-    const { appearances, subscriptions } = this.#options
+  #compare({ name, topicId, partitions }: TopicMetadata): TopicState | undefined {
+    const { topicMapper, subscriptions } = this.#options
     const topic = name!
-    const isFirstLook = this.#known === null
+    const isFirstRefresh = this.#known === null
     const isWanted = (): boolean =>
       this.#retainedTopics.has(topic) ||
-      appearances.isWanted(topic, isFirstLook ? this.#restoredFilters : subscriptions.filters())
-    const old = this.#readings.get(topic)
-    if (old?.topicId === topicId && (!isFirstLook || isWanted())) {
+      topicMapper.isWanted(topic, isFirstRefresh ? this.#restoredFilters : subscriptions.filters())
+    const old = this.#topics.get(topic)
+    if (old?.topicId === topicId && (!isFirstRefresh || isWanted())) {
       if (partitions.length !== old.partitionCount) this.#options.reading.forget(topic)
       old.partitionCount = partitions.length
       for (const { partitionIndex: partition } of partitions) this.source({ topic, partition })
@@ -246,9 +246,9 @@ export class Feed {
     if (old !== undefined) this.#drop(topic)
     else if (this.#known?.has(topic) === true) return undefined
     if (!isWanted()) return undefined
-    const state = isFirstLook ? 'restored' : 'waiting'
-    this.#readings.set(topic, { topicId, sources: new Map(), state })
-    return this.#readings.get(topic)
+    const state = isFirstRefresh ? 'restored' : 'waiting'
+    this.#topics.set(topic, { topicId, sources: new Map(), state })
+    return this.#topics.get(topic)
   }
 
   /** Starts reading a topic. Rejects with KafkaError, PeerError or ClientError. */
@@ -256,9 +256,9 @@ export class Feed {
     const topic = name!
     const numbers = partitions.map(({ partitionIndex }) => partitionIndex)
     const ends = await listOffsets(this.#options.asking, topic, numbers, LAST_STABLE)
-    const known = this.#readings.get(topic)
+    const known = this.#topics.get(topic)
     const reading = known ?? { topicId, sources: new Map(), state: 'waiting' }
-    this.#readings.set(topic, reading)
+    this.#topics.set(topic, reading)
     const positions = new Map<number, number>()
     for (const [partition, end] of ends) {
       const source = this.source({ topic, partition })!
@@ -273,8 +273,8 @@ export class Feed {
   }
 
   #drop(topic: string): void {
-    for (const source of this.#readings.get(topic)!.sources.values()) source.isGone = true
-    this.#readings.delete(topic)
+    for (const source of this.#topics.get(topic)!.sources.values()) source.isGone = true
+    this.#topics.delete(topic)
     this.#follower.remove(topic)
     this.#options.reading.forget(topic)
   }
@@ -294,13 +294,13 @@ export class Feed {
   }
 
   /** Retains the last record for each MQTT topic of the routes that have the `retain` option. */
-  async #retain(source: Source, records: readonly DecodedRecord[]): Promise<void> {
-    const { appearances, retained, clock } = this.#options
+  async #retain(source: FeedPartition, records: readonly DecodedRecord[]): Promise<void> {
+    const { topicMapper, retained, clock } = this.#options
     const { topic: kafkaTopic, partition } = source
-    const appearancesOf = appearances.of(kafkaTopic)
+    const mappedTopicsOf = topicMapper.of(kafkaTopic)
     const last = new Map<string, { record: DecodedRecord; qos: Qos }>()
     for (const record of records) {
-      for (const { topic, qos, route } of appearancesOf(record)) {
+      for (const { topic, qos, route } of mappedTopicsOf(record)) {
         if (route?.retain === true) last.set(topic, { record, qos })
       }
     }

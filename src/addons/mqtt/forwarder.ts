@@ -103,7 +103,7 @@ export class Forwarder {
       .map(({ topic }) => topic ?? this.#options.deadLetterTopic)
   }
 
-  isOfDeadLetters(topic: string): boolean {
+  isDeadLetterTopic(topic: string): boolean {
     return topic === this.#options.deadLetterTopic
   }
 
@@ -187,7 +187,9 @@ export class Forwarder {
     if (topic === null || typeof record === 'string') {
       const reason = typeof record === 'string' ? record : destination.reason
       if (reason === NO_ROUTE) this.#options.unrouted?.(mqttTopic)
-      this.#bury({ topic: mqttTopic, payload, headers }, reason, () => finish(null))
+      this.#sendToDeadLetterTopic({ topic: mqttTopic, payload, headers }, reason, () =>
+        finish(null),
+      )
       return
     }
     const timestamp = this.#options.clock.now()
@@ -198,7 +200,9 @@ export class Forwarder {
         this.#options.written?.(topic)
         finish({ topic, partition, offset, value: record.value, timestamp })
       } else if (!isClosed(error)) {
-        this.#bury({ topic: mqttTopic, payload, headers }, error.message, () => finish(null))
+        this.#sendToDeadLetterTopic({ topic: mqttTopic, payload, headers }, error.message, () =>
+          finish(null),
+        )
       }
     })
   }
@@ -207,24 +211,24 @@ export class Forwarder {
    * Writes a Kafka record that cannot be published over MQTT to the dead-letter topic, then calls
    * `done`.
    */
-  buryRecord(
+  deadLetterRecord(
     { kafkaTopic, place, record }: { kafkaTopic: string; place: string; record: DecodedRecord },
     reason: string,
     done: () => void,
   ): void {
     // The record is already a dead letter. Writing it to that topic again would loop forever.
-    if (this.isOfDeadLetters(kafkaTopic)) return done()
+    if (this.isDeadLetterTopic(kafkaTopic)) return done()
     this.#received++
     const { key, value, headers } = record
     const letter = { topic: place, key, payload: Buffer.from(value ?? []), headers }
-    this.#bury(letter, `${reason} (${place})`, done)
+    this.#sendToDeadLetterTopic(letter, `${reason} (${place})`, done)
   }
 
   /**
    * Writes a dead letter and retries until that succeeds, because a message is acknowledged only
    * after it is stored somewhere.
    */
-  #bury(from: DeadLetter, reason: string, finish: () => void): void {
+  #sendToDeadLetterTopic(from: DeadLetter, reason: string, finish: () => void): void {
     const { producer, deadLetterTopic, refused, clock } = this.#options
     const { topic, payload, key = Buffer.from(topic) } = from
     let { headers } = from

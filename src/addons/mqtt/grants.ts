@@ -1,13 +1,13 @@
 // Decides which subscriptions of a SUBSCRIBE packet are granted, and computes the reason codes for
 // SUBACK.
-import type { Appearances } from './appearances.ts'
-import type { TopicRights } from './guard.ts'
+import type { TopicMapper } from './topic-mapper.ts'
+import type { TopicPermissions } from './guard.ts'
 import type { SubscriptionOptions } from './inbox.ts'
 import { MAX_SUBSCRIPTIONS } from './limits.ts'
 import type { SubscribePacket } from './packets.ts'
 import { REASONS } from './reasons.ts'
 import type { Session } from './session.ts'
-import { invalidSubscription, isOfSystem, isShared, withoutShare } from './topic-filter.ts'
+import { invalidSubscription, isSystemTopic, isShared, withoutShare } from './topic-filter.ts'
 
 export interface Grant extends SubscriptionOptions {
   /**
@@ -25,7 +25,7 @@ export interface Grants {
 }
 
 export interface GrantOptions {
-  readonly appearances: Appearances
+  readonly topicMapper: TopicMapper
   /** The client has set the bridge flag in CONNECT, as Mosquitto does before MQTT 5. Its
    * subscriptions have No Local and Retain As Published. */
   readonly isBridge: boolean
@@ -36,7 +36,7 @@ export interface GrantOptions {
 export function grantsOf(
   packet: SubscribePacket,
   session: Session,
-  { appearances, isBridge, refused }: GrantOptions,
+  { topicMapper, isBridge, refused }: GrantOptions,
 ): Grants {
   const granted = new Map<string, Grant>()
   const id = packet.ofFive?.subscriptionIds?.[0] ?? 0
@@ -54,7 +54,7 @@ export function grantsOf(
         `the client already has the maximum of ${MAX_SUBSCRIPTIONS} subscriptions`,
       )
     }
-    if (!mayRead(withoutShare(filter), session.rights, appearances)) {
+    if (!mayRead(withoutShare(filter), session.rights, topicMapper)) {
       return refuse(REASONS.NOT_AUTHORIZED, 'not authorized to read the topic')
     }
     const noLocal = nl ?? (isBridge && !isShared(filter))
@@ -65,9 +65,9 @@ export function grantsOf(
   return { granted, codes }
 }
 
-function mayRead(filter: string, rights: TopicRights, appearances: Appearances): boolean {
-  if (isOfSystem(filter)) return rights.maySeeStatistics?.() ?? true
+function mayRead(filter: string, rights: TopicPermissions, topicMapper: TopicMapper): boolean {
+  if (isSystemTopic(filter)) return rights.maySeeStatistics?.() ?? true
   // For a wildcard filter, each record is authorized when it is delivered.
   if (/[+#]/.test(filter)) return true
-  return appearances.topicsBehind(filter).some((topic) => rights.mayRead(topic))
+  return topicMapper.kafkaTopicsFor(filter).some((topic) => rights.mayRead(topic))
 }

@@ -13,7 +13,7 @@ export interface DeviceLogin {
 }
 
 /** A user's permissions on Kafka topics. Each call checks the current ACLs. */
-export interface TopicRights {
+export interface TopicPermissions {
   mayWrite(topic: string): boolean
   mayRead(topic: string): boolean
   /** Whether the user may read the statistics under $SYS. If omitted, the user may. */
@@ -26,7 +26,7 @@ export interface TopicRights {
  * The quotas of one device. Each method records usage and returns the throttle time in
  * milliseconds.
  */
-export interface Meter {
+export interface QuotaMeter {
   produced(bytes: number): number
   fetched(bytes: number): number
   /** Records request time. `elapsedMs` returns how long the packet took to process. */
@@ -45,10 +45,10 @@ export interface Guard {
    */
   readonly knows?: (name: string) => boolean
   /** Returns the permissions of a user who connects from the address `host`. */
-  rightsOf(principal: Principal, host: string): TopicRights
+  rightsOf(principal: Principal, host: string): TopicPermissions
   /**
    * Returns the final authorization check for creating a topic on behalf of a device. The check may
-   * ask another node, and rejects with KafkaError. If omitted, `TopicRights.mayCreate` decides.
+   * ask another node, and rejects with KafkaError. If omitted, `TopicPermissions.mayCreate` decides.
    */
   creatorOf?(
     principal: Principal,
@@ -58,7 +58,7 @@ export interface Guard {
   /** How long an authentication stays valid. If omitted, it lasts as long as the connection. */
   readonly loginMs?: number
   /** Returns the quotas of a client. If omitted, there are no quotas. */
-  meterOf?(principal: Principal, clientId: string): Meter
+  meterOf?(principal: Principal, clientId: string): QuotaMeter
   /**
    * Returns how many partitions a message to this topic would create, which is 0 if the topic
    * exists.
@@ -69,7 +69,7 @@ export interface Guard {
 }
 
 /** The permissions of every client when authorization is disabled. */
-export const ALL_RIGHTS: TopicRights = {
+export const ALL_PERMISSIONS: TopicPermissions = {
   mayWrite: () => true,
   mayRead: () => true,
   mayCreate: () => true,

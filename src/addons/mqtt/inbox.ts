@@ -10,7 +10,7 @@ import type { RecordPosition } from './retained.ts'
 import type { Share } from './share.ts'
 
 /** A partition that is read for subscribers. */
-export interface Source extends TopicPartition {
+export interface FeedPartition extends TopicPartition {
   /** The offset of the next record that the feed offers to subscribers. */
   next: number
   /**
@@ -23,7 +23,7 @@ export interface Source extends TopicPartition {
 }
 
 /** Maps partitions to offsets. */
-export type Places = ReadonlyMap<Source, number>
+export type PartitionOffsets = ReadonlyMap<FeedPartition, number>
 
 export interface OutgoingMessage {
   readonly topic: string
@@ -49,7 +49,7 @@ export interface OutgoingMessage {
    * The partition of the message's record. Null for a retained message and for a message without a
    * record.
    */
-  readonly source: Source | null
+  readonly source: FeedPartition | null
   readonly offset: number
 }
 
@@ -81,7 +81,7 @@ export interface Subscription extends SubscriptionOptions {
    * The offsets at which the subscription started. Only lists partitions in which the subscriber
    * still had older records to receive at that time.
    */
-  readonly since: Places
+  readonly since: PartitionOffsets
   /** The retained messages that were sent before the feed reached their records, by MQTT topic. */
   readonly replayed: Map<string, RecordPosition>
   /** True if the subscription was restored after a restart. */
@@ -117,7 +117,7 @@ export class Inbox {
    * For each partition, the offset from which QoS 1 and QoS 2 messages have not been queued and
    * must be reread from Kafka.
    */
-  readonly unread = new Map<Source, number>()
+  readonly unread = new Map<FeedPartition, number>()
 
   constructor(memory: InboxMemory, isConnected: () => boolean) {
     this.#memory = memory
@@ -131,14 +131,14 @@ export class Inbox {
 
   isFull(): boolean {
     const isLarge = this.waiting.length >= MAX_QUEUED_MESSAGES || this.#bytes >= MAX_QUEUED_BYTES
-    return isLarge || this.#isCrowded()
+    return isLarge || this.#isMemoryLow()
   }
 
   /**
    * Returns true if the memory shared by all queues is too low for this one. A connected subscriber
    * can always queue one message, so other subscribers cannot block it.
    */
-  #isCrowded(): boolean {
+  #isMemoryLow(): boolean {
     const { bytes } = this.#memory
     if (bytes < MAX_INBOXES_BYTES / 2) return false
     return !this.#isConnected() || (bytes >= MAX_INBOXES_BYTES && this.waiting.length > 0)
@@ -149,8 +149,8 @@ export class Inbox {
    * disconnected subscriber. Otherwise, each device that reconnects after a restart would need its
    * own fetch.
    */
-  isHungry(): boolean {
-    if (this.unread.size === 0 || this.#isCrowded()) return false
+  needsCatchUp(): boolean {
+    if (this.unread.size === 0 || this.#isMemoryLow()) return false
     return this.waiting.length <= MAX_QUEUED_MESSAGES / 2 && this.#bytes <= MAX_QUEUED_BYTES / 2
   }
 
@@ -191,7 +191,7 @@ export class Inbox {
    * reread from Kafka, because the subscriber may never return.
    */
   spill(): void {
-    if (!this.#isCrowded()) return
+    if (!this.#isMemoryLow()) return
     for (const delivery of this.#waiting.splice(0)) {
       const { qos, message } = delivery
       const { source, offset } = message
@@ -217,14 +217,15 @@ export class Inbox {
   }
 
   /** Returns the first unacknowledged offset in each partition that has one. */
-  places(unacknowledged: Iterable<Delivery>): Places {
-    const places = new Map(this.unread)
+  unacknowledgedOffsets(unacknowledged: Iterable<Delivery>): PartitionOffsets {
+    const unacknowledgedOffsets = new Map(this.unread)
     for (const { qos, message } of [...unacknowledged, ...this.waiting]) {
       const { source, offset } = message
       if (qos === 0 || source === null) continue
-      if (offset < (places.get(source) ?? Infinity)) places.set(source, offset)
+      if (offset < (unacknowledgedOffsets.get(source) ?? Infinity))
+        unacknowledgedOffsets.set(source, offset)
     }
-    return places
+    return unacknowledgedOffsets
   }
 }
 

@@ -23,7 +23,7 @@ export class Intake {
   /** The header that identifies the sender. Set while the sender has a No Local subscription. */
   publisher: RecordHeader | undefined
   readonly #link: PacketLink
-  readonly #ofDeadLetters: number
+  readonly #deadLetterReasonCode: number
   readonly #forwarder: Forwarder
   /** The received messages, in the order of arrival. */
   #waiting: Waiting[] = []
@@ -40,8 +40,12 @@ export class Intake {
    * The third argument is the MQTT 5 reason code that acknowledges a message that became a dead
    * letter.
    */
-  constructor(link: PacketLink, forwarder: Forwarder, ofDeadLetters: number = REASONS.SUCCESS) {
-    this.#ofDeadLetters = ofDeadLetters
+  constructor(
+    link: PacketLink,
+    forwarder: Forwarder,
+    deadLetterReasonCode: number = REASONS.SUCCESS,
+  ) {
+    this.#deadLetterReasonCode = deadLetterReasonCode
     this.#link = link
     this.#forwarder = forwarder
   }
@@ -77,7 +81,7 @@ export class Intake {
     let headers = headersOf(packet.ofFive)
     if (publisher !== undefined) headers = [...headers, publisher]
     this.#forwarder.forward({ topic, payload, qos, retain, headers, mayCreate }, (isDeadLetter) => {
-      waiting.reasonCode = isDeadLetter ? this.#ofDeadLetters : REASONS.SUCCESS
+      waiting.reasonCode = isDeadLetter ? this.#deadLetterReasonCode : REASONS.SUCCESS
       this.#settle()
     })
     const mayRead = this.#count() < MAX_WAITING_MESSAGES && this.#forwarder.hasRoom()

@@ -11,7 +11,7 @@ import { type AnyRoute, inward } from './routes.ts'
 
 type Level = 'info' | 'warn' | 'error'
 /** Writes a log line with optional structured fields. */
-export type Say = (
+export type Log = (
   level: Level,
   message: string,
   facts?: Readonly<Record<string, string | number>>,
@@ -24,7 +24,7 @@ export interface KafkaSideOptions {
   readonly prefersBootstrap?: boolean
   readonly routes: readonly AnyRoute[]
   readonly deadLetterTopic: string
-  readonly say: Say
+  readonly say: Log
   /**
    * Returns additional fields for the traffic log line. A change in the `sent` field also triggers
    * that line.
@@ -36,7 +36,7 @@ export interface KafkaSideOptions {
 }
 
 const REPORT_MS = 10_000
-const ASK_AGAIN_MS = 1000
+const RETRY_MS = 1000
 
 export class KafkaSide {
   readonly client: Client
@@ -94,7 +94,7 @@ export class KafkaSide {
       } catch (error) {
         if (this.#isClosed) break
         this.#troubled(isError(error) ? error : new Error(String(error)))
-        await this.client.sleep(ASK_AGAIN_MS)
+        await this.client.sleep(RETRY_MS)
       }
     }
     return false

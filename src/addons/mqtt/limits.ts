@@ -72,4 +72,4 @@ export const MAX_RETAINED_BYTES = 64 * 1024 * 1024
  * The maximum number of packets requiring a response that a device may send while its send buffer
  * is full.
  */
-export const MAX_UNTAKEN_ANSWERS = 20_000
+export const MAX_UNREAD_RESPONSES = 20_000

@@ -1,13 +1,13 @@
 // Offers a record to each subscriber with a matching filter, once per subscriber. Used both for new
 // records and for records that are reread.
 import type { DecodedRecord } from '../../../protocol/records/index.ts'
-import type { Appearances } from './appearances.ts'
+import type { TopicMapper } from './topic-mapper.ts'
 import { headerText, propertiesOf, PUBLISHER_HEADER, RETAINED } from './headers.ts'
-import type { OutgoingMessage, Source, Subscriber, Subscription } from './inbox.ts'
+import type { OutgoingMessage, FeedPartition, Subscriber, Subscription } from './inbox.ts'
 import type { SubscriptionTree } from './subscription-tree.ts'
 
-export interface Audience {
-  readonly appearances: Appearances
+export interface FanoutContext {
+  readonly topicMapper: TopicMapper
   readonly subscriptions: SubscriptionTree<Subscription>
 }
 
@@ -18,16 +18,16 @@ const EMPTY = Buffer.alloc(0)
  * given, only those subscribers receive records, each starting at its own offset.
  */
 export function offering(
-  { appearances, subscriptions }: Audience,
-  source: Source,
+  { topicMapper, subscriptions }: FanoutContext,
+  source: FeedPartition,
   rereaders?: ReadonlyMap<Subscriber, number>,
 ): (record: DecodedRecord) => void {
   const kafkaTopic = source.topic
-  const appearancesOf = appearances.of(kafkaTopic)
+  const mappedTopicsOf = topicMapper.of(kafkaTopic)
   return (record) => {
     const { offset, timestamp, headers } = record
     const isOld = offset < source.liveFrom
-    for (const { topic, qos, route } of appearancesOf(record)) {
+    for (const { topic, qos, route } of mappedTopicsOf(record)) {
       const found = new Map<Subscriber, Subscription[]>()
       for (const subscription of subscriptions.match(topic).keys()) {
         const { subscriber, since, isRestored } = subscription
@@ -50,7 +50,7 @@ export function offering(
         timestamp,
         publisher: route === null ? headerText(headers, PUBLISHER_HEADER) : undefined,
         kafkaTopic,
-        isForged: route === null && appearances.topicBehind(topic) !== kafkaTopic,
+        isForged: route === null && topicMapper.kafkaTopicFor(topic) !== kafkaTopic,
         source,
         offset,
       }

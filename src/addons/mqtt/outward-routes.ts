@@ -10,7 +10,7 @@ import type { DecodedRecord } from '../../../protocol/records/index.ts'
 import { hasControlCharacter, invalidTopicName, MAX_TEXT_BYTES, textOf } from './topic-filter.ts'
 
 /** A placeholder in the MQTT topic, which is filled from each record. */
-interface Blank {
+interface Placeholder {
   /** The name of the header that supplies the value, or null for the record key. */
   readonly header: string | null
   readonly isInLastLevel: boolean
@@ -21,7 +21,7 @@ export interface OutwardRoute {
   /** The route as the user wrote it. */
   readonly text: string
   readonly kafkaTopic: string
-  readonly template: readonly (string | Blank)[]
+  readonly template: readonly (string | Placeholder)[]
   /** A filter that matches every MQTT topic that the route can publish to, and possibly others. */
   readonly filter: string
   readonly retain: boolean
@@ -104,8 +104,8 @@ export function topicOfRecord(
   return reason === undefined ? topic : { reason }
 }
 
-function parseTemplate(name: string, fail: Fail): (string | Blank)[] {
-  const pieces: (string | Blank)[] = []
+function parseTemplate(name: string, fail: Fail): (string | Placeholder)[] {
+  const pieces: (string | Placeholder)[] = []
   for (const { 0: piece, index } of name.matchAll(/\{[^{}]*\}?|[^{]+/g)) {
     if (!piece.startsWith('{')) {
       const wildcard = piece.search(/[+#\0]/)

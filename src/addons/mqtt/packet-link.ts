@@ -3,7 +3,7 @@
 // interprets the packets.
 import type { Alarm, Clock } from '../../../base/clock.ts'
 import type { Socket, SocketEvents } from '../../net/network.ts'
-import { type Packet, PacketCutter, type PacketFormat, type ReceivedPacket } from './packets.ts'
+import { type Packet, PacketSplitter, type PacketFormat, type ReceivedPacket } from './packets.ts'
 import type { Properties } from './properties.ts'
 import { type Publish, publishBytes, type Version } from './publish.ts'
 import { MalformedPacket, REASONS } from './reasons.ts'
@@ -62,14 +62,14 @@ const MAX_REASON_CHARACTERS = 500
 
 export class PacketLink implements SocketEvents {
   readonly #options: PacketLinkOptions
-  readonly #cutter: PacketCutter
+  readonly #splitter: PacketSplitter
   #socket: Transport | null = null
   #outgoing: Buffer[] = []
   #outgoingBytes = 0
   #isFlushing = false
   #isClosed = false
   #reason: string | null = null
-  #isTold = false
+  #hasReportedClose = false
   #isSilent = true
   #hasPeerEnded = false
   #linger: Alarm | null = null
@@ -83,7 +83,7 @@ export class PacketLink implements SocketEvents {
 
   constructor(options: PacketLinkOptions) {
     this.#options = options
-    this.#cutter = new PacketCutter(options.maxPacketBytes)
+    this.#splitter = new PacketSplitter(options.maxPacketBytes)
   }
 
   attach(socket: Transport): void {
@@ -93,7 +93,7 @@ export class PacketLink implements SocketEvents {
   }
 
   /** Switches to MQTT 5 and applies the limits from the peer's CONNECT or CONNACK. */
-  speakFive({ receiveMaximum, maximumPacketBytes, topicAliasMaximum }: Properties = {}): void {
+  useMqtt5({ receiveMaximum, maximumPacketBytes, topicAliasMaximum }: Properties = {}): void {
     this.version = 5
     this.receiveMaximum = receiveMaximum ?? Infinity
     this.#maxSentBytes = maximumPacketBytes ?? Infinity
@@ -183,12 +183,12 @@ export class PacketLink implements SocketEvents {
    * must also pause the connection to limit how much is held.
    */
   hold(): void {
-    this.#cutter.isHolding = true
+    this.#splitter.isHolding = true
   }
 
   /** Synchronously delivers the packets that were held back. */
   release(): void {
-    this.#cutter.isHolding = false
+    this.#splitter.isHolding = false
     this.bytes(NOTHING)
     if (this.#hasPeerEnded) this.ended()
   }
@@ -208,7 +208,7 @@ export class PacketLink implements SocketEvents {
     if (this.#isClosed) return
     this.#reason = reason
     this.#isClosed = true
-    this.#cutter.drop()
+    this.#splitter.drop()
     if (this.#socket === null) this.#options.clock.endOfTurn(() => this.closed(null))
     else this.#socket.destroy()
   }
@@ -219,7 +219,7 @@ export class PacketLink implements SocketEvents {
     if (this.#isClosed) return
     this.#isSilent = false
     try {
-      this.#cutter.offer(chunk, (bytes) => {
+      this.#splitter.offer(chunk, (bytes) => {
         this.receivedCount++
         const packet = this.#options.format.parse(bytes, this.version)
         if (packet.cmd === 'publish' && packet.ofFive.topicAlias !== undefined) {
@@ -243,15 +243,15 @@ export class PacketLink implements SocketEvents {
 
   ended(): void {
     this.#hasPeerEnded = true
-    if (!this.#cutter.isHolding) this.destroy(PEER_ENDED)
+    if (!this.#splitter.isHolding) this.destroy(PEER_ENDED)
   }
 
   closed(error: Error | null): void {
-    if (this.#isTold) return
-    this.#isTold = true
+    if (this.#hasReportedClose) return
+    this.#hasReportedClose = true
     this.#linger?.cancel()
     this.#isClosed = true
-    this.#cutter.drop()
+    this.#splitter.drop()
     this.#outgoing = []
     this.#options.closed(this.#reason ?? error?.message ?? null)
   }

@@ -13,7 +13,7 @@ export type { IConnectPacket, Packet } from 'mqtt-packet'
 interface WithProperties {
   /** The MQTT 5 properties. Use these instead of the properties that mqtt-packet has parsed. */
   readonly ofFive?: Readonly<Properties>
-  readonly ofWill?: Readonly<Properties>
+  readonly willProperties?: Readonly<Properties>
 }
 
 export type ReceivedPacket = Publish | (Exclude<Mqtt.Packet, Mqtt.IPublishPacket> & WithProperties)
@@ -78,7 +78,7 @@ function parsing(protocolVersion: Version): (bytes: Buffer) => Mqtt.Packet {
 function checkedConnect(packet: Mqtt.IConnectPacket, bytes: Buffer): ConnectPacket {
   const isFive = packet.protocolVersion === 5
   const reader = new FieldReader(bytes, 1)
-  const found: { ofFive?: Properties; ofWill?: Properties } = {}
+  const found: { ofFive?: Properties; willProperties?: Properties } = {}
   reader.varint(isFive)
   reader.text()
   // Skip the protocol level, the flags and the keep-alive.
@@ -86,7 +86,7 @@ function checkedConnect(packet: Mqtt.IConnectPacket, bytes: Buffer): ConnectPack
   if (isFive) found.ofFive = reader.properties('connect')
   reader.text()
   if (packet.will !== undefined) {
-    if (isFive) found.ofWill = reader.properties('will')
+    if (isFive) found.willProperties = reader.properties('will')
     reader.text()
     reader.bytes()
   }
@@ -114,7 +114,7 @@ function refuseLevel(bytes: Buffer): void {
 }
 
 /** Splits a byte stream into MQTT packets. */
-export class PacketCutter {
+export class PacketSplitter {
   readonly #maxBytes: number
   /**
    * While true, complete packets are buffered too. The first `offer` after it is cleared delivers

@@ -8,24 +8,24 @@ import { Gate, type Serve } from '../../net/gate.ts'
 import type { Address, Listening } from '../../net/network.ts'
 import { PeerLog } from '../../net/peer-log.ts'
 import { ANONYMOUS } from '../../net/session.ts'
-import { Appearances, KAFKA_PREFIX } from './appearances.ts'
+import { TopicMapper, KAFKA_PREFIX } from './topic-mapper.ts'
 import { CatchUp } from './catch-up.ts'
-import { Device, type Surroundings } from './device.ts'
+import { Device, type ConnectionContext } from './device.ts'
 import { Feed } from './feed.ts'
 import type { Traffic } from './forwarder.ts'
-import { ALL_RIGHTS, type Guard } from './guard.ts'
-import type { Source, Subscription } from './inbox.ts'
+import { ALL_PERMISSIONS, type Guard } from './guard.ts'
+import type { FeedPartition, Subscription } from './inbox.ts'
 import { KafkaSide, type KafkaSideOptions } from './kafka-side.ts'
 import { MAX_CONNECTIONS } from './limits.ts'
 import { loadPacketFormat } from './packets.ts'
 import type { ReplayRequest, RetainedReplay } from './replay.ts'
 import { RetainedMessages } from './retained.ts'
 import { RETAINED_TOPIC, SESSIONS_TOPIC } from './routes.ts'
-import { type Opened, Sessions, type SessionWish } from './sessions.ts'
-import { type Census, Statistics } from './statistics.ts'
+import { type Opened, Sessions, type SessionRequest } from './sessions.ts'
+import { type ClientCounts, Statistics } from './statistics.ts'
 import { SubscriptionTree } from './subscription-tree.ts'
-import { isOfSystem } from './topic-filter.ts'
-import { Doorway } from './web-socket.ts'
+import { isSystemTopic } from './topic-filter.ts'
+import { WebSocketSniffer } from './web-socket.ts'
 
 export interface MqttPortOptions extends KafkaSideOptions {
   readonly random: Random
@@ -50,7 +50,7 @@ export interface RunningMqttPort {
   stop(): Promise<void>
 }
 
-const STOP_PATIENCE_MS = 5000
+const STOP_TIMEOUT_MS = 5000
 
 /**
  * Opens the MQTT port and resolves when devices can connect. Rejects with KafkaError, or with a
@@ -75,7 +75,7 @@ class MqttPort implements RunningMqttPort {
   readonly #peers: PeerLog
   readonly #retained: RetainedMessages
   readonly #feed: Feed
-  readonly #around: Surroundings
+  readonly #connectionContext: ConnectionContext
   readonly #catchUp: CatchUp
   readonly #sessions: Sessions
   readonly #statistics: Statistics
@@ -95,16 +95,19 @@ class MqttPort implements RunningMqttPort {
     this.#kafka = new KafkaSide({
       ...options,
       facts: () => ({ devices: this.#devices.size, dropped: this.#statistics.counts.dropped }),
-      retain: (topic) => (isOfSystem(topic) ? undefined : this.#retained.begin(topic)),
+      retain: (topic) => (isSystemTopic(topic) ? undefined : this.#retained.begin(topic)),
       written: (topic) => this.#feed.written(topic),
     })
     const { client, producer, forwarder } = this.#kafka
     const clientId = 'samsa-mqtt-subscribers'
     const reading = new Client({ network, clock, bootstrap, prefersBootstrap, clientId })
     this.#reading = reading
-    const appearances = this.#appearances()
-    const audience = { appearances, subscriptions: new SubscriptionTree<Subscription>() }
-    const retained = (this.#retained = this.#retainedMessages(appearances))
+    const topicMapper = this.#createTopicMapper()
+    const audience = {
+      appearances: topicMapper,
+      subscriptions: new SubscriptionTree<Subscription>(),
+    }
+    const retained = (this.#retained = this.#retainedMessages(topicMapper))
     const trouble = ({ message }: Error): void =>
       say('warn', `Cannot read from Kafka for MQTT subscribers, retrying: ${message}`)
     const feeding = { clock, reading, asking: client, retained, trouble }
@@ -126,24 +129,25 @@ class MqttPort implements RunningMqttPort {
       feed,
       replay: (request) => this.#replay(request),
       nodeId: options.nodeId ?? 1,
-      hasRetainingRoutes: appearances.retainedTopics().size > 0,
-      rightsOf: (name, host) => options.guard?.rightsOf({ type: 'User', name }, host) ?? ALL_RIGHTS,
+      hasRetainingRoutes: topicMapper.retainedTopics().size > 0,
+      rightsOf: (name, host) =>
+        options.guard?.rightsOf({ type: 'User', name }, host) ?? ALL_PERMISSIONS,
       isRemoved: options.guard?.knows && ((user) => this.#isRemoved(user)),
-      hungry: (subscriber) => this.#catchUp.feed(subscriber),
+      onNeedsCatchUp: (subscriber) => this.#catchUp.feed(subscriber),
       dropped: () => this.#statistics.counts.dropped++,
       warn: (line) => peers.line('warn', SESSIONS_TOPIC, line),
     })
-    this.#around = {
+    this.#connectionContext = {
       clock,
       deadlines,
       format,
       counts: this.#statistics.counts,
       forwarder,
-      appearances,
+      topicMapper,
       retained,
       sessions: this.#sessions,
       guard: options.guard,
-      open: (device, clientId, wish) => this.#open(device, clientId, wish),
+      open: (device, clientId, request) => this.#open(device, clientId, request),
       left: ({ clientId }) => void this.#byClientId.delete(clientId!),
       closed: (device) => void this.#devices.delete(device),
       note: (device, line) => this.#note(device, line),
@@ -152,7 +156,7 @@ class MqttPort implements RunningMqttPort {
 
   #replay(request: ReplayRequest): RetainedReplay {
     const { filter } = request.subscription
-    return isOfSystem(filter) ? this.#statistics.replay(filter) : this.#retained.replay(request)
+    return isSystemTopic(filter) ? this.#statistics.replay(filter) : this.#retained.replay(request)
   }
 
   #note({ clientId, remote, host }: Device, line: string): void {
@@ -163,7 +167,7 @@ class MqttPort implements RunningMqttPort {
     return user !== ANONYMOUS.name && this.#options.guard?.knows?.(user) === false
   }
 
-  #missed({ topic, partition }: Source, from: number, to: number): void {
+  #missed({ topic, partition }: FeedPartition, from: number, to: number): void {
     const what = `Offsets ${from} to ${to - 1} of ${topic}-${partition}`
     this.#peers.line(
       'warn',
@@ -174,7 +178,7 @@ class MqttPort implements RunningMqttPort {
 
   #statisticsOf(subscriptions: SubscriptionTree<Subscription>): Statistics {
     const { clock, version = 'Samsa' } = this.#options
-    const census = (): Census => ({
+    const census = (): ClientCounts => ({
       ...this.#sessions.census(),
       connected: this.#byClientId.size,
       retained: this.#retained.count(),
@@ -182,18 +186,18 @@ class MqttPort implements RunningMqttPort {
     return new Statistics({ clock, version, subscriptions, census })
   }
 
-  #appearances(): Appearances {
+  #createTopicMapper(): TopicMapper {
     const { routes, deadLetterTopic } = this.#options
-    return new Appearances({
+    return new TopicMapper({
       routes,
       deadLetterTopic,
       topicOf: (topic) => this.#kafka.forwarder.topicOf(topic),
-      unplaced: ({ text }, reason) =>
+      onUnmappable: ({ text }, reason) =>
         this.#peers.line('warn', text, `Route '${text}' skipped a record: ${reason}`),
     })
   }
 
-  #retainedMessages(appearances: Appearances): RetainedMessages {
+  #retainedMessages(topicMapper: TopicMapper): RetainedMessages {
     const { client, producer } = this.#kafka
     return new RetainedMessages({
       clock: this.#options.clock,
@@ -202,7 +206,7 @@ class MqttPort implements RunningMqttPort {
       warn: (line) => this.#peers.line('warn', RETAINED_TOPIC, line),
       feedSource: (partition) => this.#feed.source(partition),
       originOf: (topic) => ({
-        kafkaTopic: appearances.topicBehind(topic),
+        kafkaTopic: topicMapper.kafkaTopicFor(topic),
         // The publisher was authorized for the Kafka topic of a route, not for the topic that
         // kafka/TOPIC names.
         isForged: topic.startsWith(KAFKA_PREFIX),
@@ -216,11 +220,11 @@ class MqttPort implements RunningMqttPort {
     await this.#retained.load()
     await this.#sessions.load()
     const serve: Serve = (socket, left) => {
-      const device = new Device(socket, this.#around, left)
+      const device = new Device(socket, this.#connectionContext, left)
       this.#devices.add(device)
       this.#statistics.counts.sockets++
       const refused = (why: string): void => this.#note(device, `was rejected: ${why}`)
-      return new Doorway(socket, device.link, { origins, refused })
+      return new WebSocketSniffer(socket, device.link, { origins, refused })
     }
     const limits = guard?.gate?.()
     const gate = (this.#gate = limits && new Gate(limits, this.#devices, serve))
@@ -254,11 +258,11 @@ class MqttPort implements RunningMqttPort {
     this.#gate?.close()
     const { clock } = this.#options
     const late = new Promise<void>((resolve) =>
-      clock.at(clock.monotonic() + STOP_PATIENCE_MS, resolve),
+      clock.at(clock.monotonic() + STOP_TIMEOUT_MS, resolve),
     )
     await Promise.race([late, Promise.all(Array.from(this.#devices, (device) => device.drain()))])
     for (const { link } of this.#devices) link.destroy(null)
-    this.#around.deadlines.stop()
+    this.#connectionContext.deadlines.stop()
     this.#statistics.close()
     this.#retained.close()
     this.#feed.close()
@@ -268,7 +272,7 @@ class MqttPort implements RunningMqttPort {
     await this.#reading.close()
   }
 
-  #open(device: Device, wanted: string, wish: SessionWish): Opened | undefined {
+  #open(device: Device, wanted: string, request: SessionRequest): Opened | undefined {
     const { random } = this.#options
     const clientId = wanted === '' ? `auto-${Buffer.from(random.bytes(8)).toString('hex')}` : wanted
     const user = device.principal.name
@@ -285,6 +289,6 @@ class MqttPort implements RunningMqttPort {
     other?.replace()
     this.#byClientId.set(clientId, device)
     this.#statistics.connected(this.#byClientId.size)
-    return this.#sessions.open(clientId, { user, host: device.host }, wish)
+    return this.#sessions.open(clientId, { user, host: device.host }, request)
   }
 }

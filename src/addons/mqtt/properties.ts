@@ -84,7 +84,7 @@ const BY_ID = new Map(
 const NEVER_ZERO: readonly string[] = ['subscriptionIds', 'receiveMaximum', 'maximumPacketBytes']
 
 /** The Session Expiry Interval that means that the session never expires. */
-export const FOR_EVER = 0xffff_ffff
+export const NEVER_EXPIRES = 0xffff_ffff
 export const NO_PROPERTIES: Readonly<Properties> = Object.freeze({})
 
 /** Reads the fields of a packet in sequence. The methods throw MalformedPacket on invalid input. */

@@ -4,21 +4,21 @@
 import { isError } from '../../../base/built-in-types.ts'
 import type { Alarm, Clock } from '../../../base/clock.ts'
 import type { Address, Network } from '../../net/network.ts'
-import type { Echoes } from './echoes.ts'
+import type { EchoFilter } from './echo-filter.ts'
 import type { Forwarder } from './forwarder.ts'
 import { Intake } from './intake.ts'
-import type { Say } from './kafka-side.ts'
+import type { Log } from './kafka-side.ts'
 import { MAX_TOPIC_ALIASES } from './limits.ts'
 import { OldSubscriptions } from './old-subscriptions.ts'
-import type { Outflow } from './outflow.ts'
+import type { OutboundPublisher } from './outbound-publisher.ts'
 import { PacketLink } from './packet-link.ts'
 import type { PacketFormat, ReceivedPacket } from './packets.ts'
-import { FOR_EVER, type Properties } from './properties.ts'
+import { NEVER_EXPIRES, type Properties } from './properties.ts'
 import type { Version } from './publish.ts'
 import { isFailure, REASONS, reasonText } from './reasons.ts'
 import { isShared } from './topic-filter.ts'
 import { VersionChoice } from './version-choice.ts'
-import { Call, type CallOptions } from './web-socket.ts'
+import { WebSocketClient, type WebSocketClientOptions } from './web-socket.ts'
 
 export interface RemoteBrokerOptions {
   readonly network: Network
@@ -26,25 +26,25 @@ export interface RemoteBrokerOptions {
   readonly format: PacketFormat
   readonly address: Address
   /** The WebSocket settings. If omitted, MQTT runs directly over the socket. */
-  readonly webSocket?: CallOptions | undefined
+  readonly webSocket?: WebSocketClientOptions | undefined
   readonly clientId: string
   readonly username?: string
   readonly password?: string
   readonly filters: readonly string[]
   readonly version?: Version | undefined
-  readonly echoes: Echoes
+  readonly echoFilter: EchoFilter
   /** True if any outbound route publishes retained messages. */
   readonly retains: boolean
   readonly forwarder: Forwarder
-  readonly outflow?: Outflow | undefined
-  readonly say: Say
+  readonly outbound?: OutboundPublisher | undefined
+  readonly say: Log
   /**
    * Called with null when the connection is established, and with the reason when it is lost and
    * will be retried.
    */
   readonly changed: (reason: string | null, version: string) => void
   /** Called once if the broker rejects the bridge for a reason that retrying cannot fix. */
-  readonly failed: (sentence: string) => void
+  readonly failed: (message: string) => void
 }
 
 /**
@@ -60,7 +60,7 @@ const LAST_RETRY_MS = 5000
  * Two clients with the same ID disconnect each other each time they connect. This many short-lived
  * connections in a row are treated as such a conflict.
  */
-const RIVALRY_CONNECTIONS = 5
+const ID_CONFLICT_CONNECTIONS = 5
 const SHORT_CONNECTION_MS = 2 * LAST_RETRY_MS
 const SUBSCRIBE_ID = 1
 /**
@@ -112,10 +112,10 @@ export class RemoteBroker {
   }
 
   /**
-   * Stops reading, and disconnects once the received messages are acknowledged or `patienceMs` has
+   * Stops reading, and disconnects once the received messages are acknowledged or `timeoutMs` has
    * passed.
    */
-  close(patienceMs: number): Promise<void> {
+  close(timeoutMs: number): Promise<void> {
     const { clock } = this.#options
     this.#alarm?.cancel()
     return new Promise((resolve) => {
@@ -127,7 +127,7 @@ export class RemoteBroker {
       }
       if (this.#state !== 'connected') finish()
       else {
-        const late = clock.at(clock.monotonic() + patienceMs, finish)
+        const late = clock.at(clock.monotonic() + timeoutMs, finish)
         this.#intake!.drain(() => {
           late.cancel()
           finish()
@@ -160,7 +160,7 @@ export class RemoteBroker {
     const opened = (): void => {
       if (this.#state === 'connecting' && link === this.#link) this.#state = 'asking'
     }
-    const call = webSocket && new Call(link, webSocket)
+    const call = webSocket && new WebSocketClient(link, webSocket)
     network.connect(address, call ?? link, (result) => {
       if (isError(result)) link.closed(result)
       else if (call !== undefined) call.begin(result, opened)
@@ -169,7 +169,7 @@ export class RemoteBroker {
         link.attach(result)
       }
     })
-    if (this.#choice.version === 5) link.speakFive()
+    if (this.#choice.version === 5) link.useMqtt5()
     const { clientId, username, password } = this.#options
     link.send({
       cmd: 'connect',
@@ -179,7 +179,7 @@ export class RemoteBroker {
       clean: false,
       keepalive: KEEPALIVE_SECONDS,
       properties: {
-        sessionExpiryInterval: FOR_EVER,
+        sessionExpiryInterval: NEVER_EXPIRES,
         receiveMaximum: RECEIVE_MAXIMUM,
         topicAliasMaximum: MAX_TOPIC_ALIASES,
       },
@@ -189,15 +189,15 @@ export class RemoteBroker {
   }
 
   #received(packet: ReceivedPacket): void {
-    const { echoes, outflow } = this.#options
+    const { echoFilter, outbound } = this.#options
     const link = this.#link!
     switch (packet.cmd) {
       case 'publish':
-        if (echoes.isEcho(packet, link.version)) this.#intake!.pass(packet)
+        if (echoFilter.isEcho(packet, link.version)) this.#intake!.pass(packet)
         else this.#intake!.take(packet)
         break
       case 'puback':
-        outflow?.acknowledged(packet.messageId!, packet.reasonCode, packet.ofFive?.reasonString)
+        outbound?.acknowledged(packet.messageId!, packet.reasonCode, packet.ofFive?.reasonString)
         break
       case 'connack':
         this.#state = 'subscribing'
@@ -228,7 +228,7 @@ export class RemoteBroker {
     const link = this.#link!
     const refusal = REFUSALS[code]
     if (UNKNOWN_VERSION.includes(code)) {
-      if (this.#choice.refused()) this.#connectAnew()
+      if (this.#choice.refused()) this.#reconnect()
       else
         this.#fail(
           `rejected the connection: it does not support MQTT ${VERSION_NAMES[link.version]}.`,
@@ -238,23 +238,23 @@ export class RemoteBroker {
       link.destroy(
         `the broker rejected the connection with ${reasonText(code, properties.reasonString)}`,
       )
-    else if (!this.#choice.accepted()) this.#connectAnew()
+    else if (!this.#choice.accepted()) this.#reconnect()
     else this.#accepted(sessionPresent, properties)
   }
 
   /** Reconnects with another protocol version, without reporting a lost connection. */
-  #connectAnew(): void {
+  #reconnect(): void {
     this.#alarm?.cancel()
     this.#link!.destroy(null)
     this.#connect()
   }
 
   #accepted(sessionPresent: boolean, properties: Properties): void {
-    const { filters, outflow, retains } = this.#options
+    const { filters, outbound, retains } = this.#options
     const link = this.#link!
-    if (link.version === 5) link.speakFive(properties)
+    if (link.version === 5) link.useMqtt5(properties)
     this.#keepAliveSeconds = properties.serverKeepAliveSeconds || KEEPALIVE_SECONDS
-    if (outflow !== undefined && properties.maximumQos === 0)
+    if (outbound !== undefined && properties.maximumQos === 0)
       this.#fail('does not support QoS 1, which routes with <= require.')
     else if (retains && properties.retainAvailable === 0)
       this.#fail("does not support retained messages. Remove 'retain' from the routes.")
@@ -280,9 +280,9 @@ export class RemoteBroker {
   }
 
   #ready(): void {
-    const { echoes, say, changed, outflow } = this.#options
+    const { echoFilter, say, changed, outbound } = this.#options
     const link = this.#link!
-    for (const filter of this.#hasSubscribed || link.version === 5 ? [] : echoes.crossing) {
+    for (const filter of this.#hasSubscribed || link.version === 5 ? [] : echoFilter.crossing) {
       const why =
         'the bridge also publishes there, and with MQTT 3.1.1 it cannot tell its own messages ' +
         'from others'
@@ -293,7 +293,7 @@ export class RemoteBroker {
     this.#failures = 0
     changed(null, VERSION_NAMES[link.version])
     this.#keepAlive()
-    outflow?.connect(link)
+    outbound?.connect(link)
   }
 
   /**
@@ -316,23 +316,23 @@ export class RemoteBroker {
 
   #lost(link: PacketLink, reason: string): void {
     if (link !== this.#link) return
-    const { clock, outflow, clientId } = this.#options
+    const { clock, outbound, clientId } = this.#options
     // With unacknowledged messages in flight, the cause may be a poison message, which the outbound
     // publisher detects.
     const isShort =
       this.#state === 'connected' &&
       clock.monotonic() - this.#acceptedAt < SHORT_CONNECTION_MS &&
-      outflow?.hasUnacknowledged() !== true
+      outbound?.hasUnacknowledged() !== true
     this.#shortConnections = isShort ? this.#shortConnections + 1 : 0
-    const hasRival = this.#shortConnections >= RIVALRY_CONNECTIONS
-    outflow?.disconnect()
+    const hasIdConflict = this.#shortConnections >= ID_CONFLICT_CONNECTIONS
+    outbound?.disconnect()
     if (this.#state === 'closed') return
     this.#alarm?.cancel()
     if (this.#state === 'asking') this.#choice.unanswered()
     this.#state = 'waiting'
     const hint = `; another client may also be using the client id ${clientId}`
-    this.#options.changed(hasRival ? reason + hint : reason, VERSION_NAMES[link.version])
-    const wanted = hasRival ? Infinity : FIRST_RETRY_MS * 2 ** this.#failures++
+    this.#options.changed(hasIdConflict ? reason + hint : reason, VERSION_NAMES[link.version])
+    const wanted = hasIdConflict ? Infinity : FIRST_RETRY_MS * 2 ** this.#failures++
     const delay = Math.min(wanted, LAST_RETRY_MS)
     this.#alarm = clock.at(clock.monotonic() + delay, () => this.#connect())
   }

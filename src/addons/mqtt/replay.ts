@@ -5,8 +5,8 @@
 // before or after it is retained. Its position in Kafka decides which copy the subscription gets.
 import type { TopicPartition } from '../../client/index.ts'
 import { propertiesOf } from './headers.ts'
-import type { OutgoingMessage, Source, Subscription } from './inbox.ts'
-import type { Kept, RecordPosition, RetainedWrites } from './retained.ts'
+import type { OutgoingMessage, FeedPartition, Subscription } from './inbox.ts'
+import type { RetainedEntry, RecordPosition, RetainedWrites } from './retained.ts'
 import { matchTopic } from './topic-filter.ts'
 
 /**
@@ -35,12 +35,12 @@ export interface ReplayRequest {
 }
 
 export interface ReplayStore {
-  readonly messages: ReadonlyMap<string, Kept>
+  readonly messages: ReadonlyMap<string, RetainedEntry>
   readonly writes: ReadonlyMap<string, RetainedWrites>
   /** The version of the newest retained message when the subscription was made. */
   readonly version: number
   readonly originOf: (topic: string) => Pick<OutgoingMessage, 'kafkaTopic' | 'isForged'>
-  readonly feedSource: (partition: TopicPartition) => Source | undefined
+  readonly feedSource: (partition: TopicPartition) => FeedPartition | undefined
 }
 
 export class Replay implements RetainedReplay {
@@ -48,7 +48,7 @@ export class Replay implements RetainedReplay {
   readonly #request: ReplayRequest
   readonly #levels: readonly string[]
   #topics: Iterator<string> | undefined
-  /** `Kept.number` of the last topic that `next` has visited. */
+  /** `RetainedEntry.number` of the last topic that `next` has visited. */
   #number = 0
   /** Topics that `next` must skip, because they were handled out of order. */
   readonly #taken = new Set<string>()

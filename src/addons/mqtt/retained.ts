@@ -7,7 +7,7 @@ import type { Client, Producer, TopicPartition } from '../../client/index.ts'
 import { createCompacted, readCompacted } from './compacted-topic.ts'
 import { headersOf, headerText, isExpired, propertiesOf } from './headers.ts'
 import { hasExpiry, qosOf, SOURCE_HEADER, weightOf, withQos } from './headers.ts'
-import type { Source } from './inbox.ts'
+import type { FeedPartition } from './inbox.ts'
 import { MAX_RETAINED_BYTES, MAX_RETAINED_MESSAGES } from './limits.ts'
 import { Replay, type ReplayRequest, type ReplayStore } from './replay.ts'
 import { RETAINED_TOPIC } from './routes.ts'
@@ -49,10 +49,10 @@ export interface RecordPosition extends TopicPartition {
    */
   readonly writtenAt: number
   /** Set if the feed was reading the partition. */
-  readonly source?: Source
+  readonly source?: FeedPartition
 }
 
-export interface Kept {
+export interface RetainedEntry {
   readonly message: RetainedMessage
   /** The version of the topic's first message. The map of messages is ordered by it. */
   readonly number: number
@@ -79,7 +79,7 @@ const SWEEP_MS = 60_000
 
 export class RetainedMessages {
   readonly #options: RetainedOptions
-  readonly #messages = new Map<string, Kept>()
+  readonly #messages = new Map<string, RetainedEntry>()
   readonly #writes = new Map<string, RetainedWrites>()
   #version = 0
   #bytes = 0
@@ -164,7 +164,7 @@ export class RetainedMessages {
       key,
       value: value.length === 0 ? null : value,
       headers: [...withQos(headers, qos)],
-      mayCreate: this.#makeAgain,
+      mayCreate: this.#recreateTopic,
     }
     if (kafkaTopic) record.headers.push({ key: SOURCE_HEADER, value: Buffer.from(kafkaTopic) })
     producer.send(RETAINED_TOPIC, record, (error) => {
@@ -181,7 +181,7 @@ export class RetainedMessages {
    * Recreates the compacted topic after it was deleted. An automatically created topic would not be
    * compacted, and retention would delete the messages.
    */
-  readonly #makeAgain = async (): Promise<boolean> => {
+  readonly #recreateTopic = async (): Promise<boolean> => {
     if (await createCompacted(this.#options.client, RETAINED_TOPIC)) {
       this.#options.warn(`Topic ${RETAINED_TOPIC} was deleted. Recreating it from memory`)
       for (const { message } of this.#messages.values()) this.#write(message, () => undefined)

@@ -79,7 +79,7 @@ const OPTIONS = 'key=KEY, value=$.FIELD, empty=null and continue'
 /** Parses an inbound or outbound route. A filter before `=>` may contain `<=`. Throws BadRoute. */
 export function parseAnyRoute(text: string, where: string): AnyRoute {
   if (text.includes('=>') || !text.includes('<=')) return parseRoute(text, where)
-  return parseOutwardRoute(text, refusesMessages, failing(text, where))
+  return parseOutwardRoute(text, invalidKafkaTopic, failing(text, where))
 }
 
 /**
@@ -112,7 +112,7 @@ export function parseRoute(text: string, where: string): Route {
     return fail(target?.at ?? text.length, 'a Kafka topic is missing after =>')
   }
   const topic = parseTemplate(target, wildcards, fail)
-  const refusal = refusesMessages(target.word.replaceAll(/\{[^}]*\}/g, 'x'))
+  const refusal = invalidKafkaTopic(target.word.replaceAll(/\{[^}]*\}/g, 'x'))
   if (refusal !== undefined) {
     const hint = refusal.startsWith('is not a valid')
       ? ": use only letters, digits, '.', '_' and '-'"
@@ -208,7 +208,7 @@ export function fillTemplate(
  * Returns the reason why routes cannot use a Kafka topic, phrased to follow the topic name. Returns
  * undefined if they can.
  */
-export function refusesMessages(name: string): string | undefined {
+export function invalidKafkaTopic(name: string): string | undefined {
   if (name === RETAINED_TOPIC) return 'is reserved for retained messages'
   if (name.startsWith('__')) return "starts with '__', which is reserved for internal topics"
   return /^(?!\.{1,2}$)[a-zA-Z0-9._-]{1,249}$/.test(name)

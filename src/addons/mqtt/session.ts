@@ -2,9 +2,9 @@
 // session is persistent. It holds the subscriptions and the unacknowledged QoS 1 and QoS 2
 // messages, and sends messages as fast as the client accepts them.
 import type { Alarm, Clock } from '../../../base/clock.ts'
-import { ALL_RIGHTS, type Meter, type TopicRights } from './guard.ts'
+import { ALL_PERMISSIONS, type QuotaMeter, type TopicPermissions } from './guard.ts'
 import { aged, isExpired } from './headers.ts'
-import { type Delivery, Inbox, type OutgoingMessage, type Places } from './inbox.ts'
+import { type Delivery, Inbox, type OutgoingMessage, type PartitionOffsets } from './inbox.ts'
 import type { InboxMemory, Subscriber, Subscription } from './inbox.ts'
 import { MAX_UNSENT_BYTES } from './limits.ts'
 import type { PacketLink } from './packet-link.ts'
@@ -21,7 +21,7 @@ export interface SessionOptions {
   /** Called when the session becomes full, and when it has room again. */
   readonly fullness: (session: Session, isFull: boolean) => void
   /** Called when the session has room for skipped records, which must be reread from Kafka. */
-  readonly hungry: (session: Session) => void
+  readonly onNeedsCatchUp: (session: Session) => void
   /**
    * Called when a message is dropped because the subscriber is too slow or the message exceeds its
    * Maximum Packet Size.
@@ -31,7 +31,7 @@ export interface SessionOptions {
 }
 
 /** How long a full subscriber may block the feed for all other subscribers. */
-const PATIENCE_MS = 2000
+const MAX_FEED_BLOCK_MS = 2000
 /** How often a replay checks on retained messages that are still being written to Kafka. */
 const REPLAY_RETRY_MS = 100
 
@@ -40,7 +40,7 @@ export class Session implements Subscriber {
   /** The name of the user who owns the session. */
   readonly user: string
   /** The permissions of the most recent connection. */
-  rights: TopicRights = ALL_RIGHTS
+  rights: TopicPermissions = ALL_PERMISSIONS
   /** The client address of the most recent connection. ACLs can depend on it. */
   host: string | undefined
   /** The session's subscriptions, by topic filter. */
@@ -88,7 +88,7 @@ export class Session implements Subscriber {
    */
   #isLate = false
   #alarm: Alarm | null = null
-  #meter: Meter | undefined
+  #meter: QuotaMeter | undefined
   /** Set while the quota is exceeded. Nothing is sent during that time. */
   #throttle: Alarm | null = null
   /** The number of QoS 0 messages in the queue. They are queued only because of throttling. */
@@ -107,19 +107,19 @@ export class Session implements Subscriber {
   }
 
   /** Returns the offset of the first unacknowledged message in each partition that has one. */
-  owed(): Places {
+  owed(): PartitionOffsets {
     const sent = [...this.#window.items.values()]
-    return this.inbox.places(sent.filter(({ share }) => share === undefined))
+    return this.inbox.unacknowledgedOffsets(sent.filter(({ share }) => share === undefined))
   }
 
   /** Returns true if the current permissions allow the session to receive the message. */
   mayGet({ kafkaTopic, isForged }: OutgoingMessage): boolean {
     if (kafkaTopic === null) return this.rights.maySeeStatistics?.() ?? true
-    return this.rights === ALL_RIGHTS || (!isForged && this.rights.mayRead(kafkaTopic))
+    return this.rights === ALL_PERMISSIONS || (!isForged && this.rights.mayRead(kafkaTopic))
   }
 
   /** Attaches the client's new connection and resends the unacknowledged messages. */
-  connect(link: PacketLink, rights: TopicRights, meter: Meter | undefined): void {
+  connect(link: PacketLink, rights: TopicPermissions, meter: QuotaMeter | undefined): void {
     this.#link = link
     this.rights = rights
     this.#meter = meter
@@ -146,7 +146,7 @@ export class Session implements Subscriber {
     }
     for (const share of new Set(shared.map(([, delivery]) => delivery.share!))) share.progress()
     this.inbox.spill()
-    this.#look()
+    this.#updateFullness()
   }
 
   /** Discards all messages. A QoS 2 message does not go to another member [MQTT-4.8.2-5]. */
@@ -226,7 +226,7 @@ export class Session implements Subscriber {
       this.stored = undefined
       this.#sendQueued()
     } else this.#options.dropped()
-    this.#look()
+    this.#updateFullness()
   }
 
   /** Handles PUBACK. Returns false if the message was sent with QoS 2. */
@@ -281,8 +281,8 @@ export class Session implements Subscriber {
   progress(): void {
     this.stored = undefined
     this.#sendQueued()
-    this.#look()
-    if (this.inbox.isHungry()) this.#options.hungry(this)
+    this.#updateFullness()
+    if (this.inbox.needsCatchUp()) this.#options.onNeedsCatchUp(this)
     for (const share of this.shares) share.progress()
   }
 
@@ -377,7 +377,7 @@ export class Session implements Subscriber {
    * Updates whether the session is full. A connected client that falls behind pauses the feed from
    * Kafka, but only for a limited time.
    */
-  #look(): void {
+  #updateFullness(): void {
     const { inbox } = this
     const isBehind = inbox.isFull() || (this.#link?.unsent() ?? 0) >= MAX_UNSENT_BYTES
     if (inbox.unread.size > 0) this.#isLate = true
@@ -389,9 +389,9 @@ export class Session implements Subscriber {
     this.#alarm = null
     if (isFull) {
       const { clock } = this.#options
-      this.#alarm = clock.at(clock.monotonic() + PATIENCE_MS, () => {
+      this.#alarm = clock.at(clock.monotonic() + MAX_FEED_BLOCK_MS, () => {
         this.#isLate = true
-        this.#look()
+        this.#updateFullness()
       })
     }
     this.#options.fullness(this, isFull)

@@ -5,21 +5,21 @@ import type { Clock } from '../../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
 import type { Feed } from './feed.ts'
 import type { Grant } from './grants.ts'
-import type { TopicRights } from './guard.ts'
-import type { Places, Subscriber, Subscription } from './inbox.ts'
+import type { TopicPermissions } from './guard.ts'
+import type { PartitionOffsets, Subscriber, Subscription } from './inbox.ts'
 import { MAX_KEPT_SESSIONS } from './limits.ts'
-import { FOR_EVER } from './properties.ts'
+import { NEVER_EXPIRES } from './properties.ts'
 import type { ReplayRequest, RetainedReplay } from './replay.ts'
 import { Session, type SessionOptions } from './session.ts'
 import { Share } from './share.ts'
 import { StateTopic, type StateTopicOptions } from './state-topic.ts'
-import type { Census } from './statistics.ts'
-import { readProgress, readSession, restoredPlaces, SESSION_KEY } from './stored-sessions.ts'
+import type { ClientCounts } from './statistics.ts'
+import { readProgress, readSession, fromStoredOffsets, SESSION_KEY } from './stored-sessions.ts'
 import {
   readShare,
   SHARE_KEY,
   type StoredSession,
-  storedPlaces,
+  toStoredOffsets,
   TOPIC_KEY,
 } from './stored-sessions.ts'
 import type { SubscriptionTree } from './subscription-tree.ts'
@@ -38,12 +38,12 @@ export interface SessionsOptions extends Omit<StateTopicOptions, 'snapshot'> {
    */
   readonly hasRetainingRoutes: boolean
   /** Returns the permissions of a restored session whose client has not reconnected yet. */
-  readonly rightsOf: (user: string, host: string) => TopicRights
+  readonly rightsOf: (user: string, host: string) => TopicPermissions
   /**
    * Returns true if the user is known to have been removed. Undefined if users cannot be listed.
    */
   readonly isRemoved: ((user: string) => boolean) | undefined
-  readonly hungry: (subscriber: Subscriber) => void
+  readonly onNeedsCatchUp: (subscriber: Subscriber) => void
   /** Called when a message is dropped because a subscriber cannot accept it. */
   readonly dropped: () => void
 }
@@ -55,7 +55,7 @@ export interface Opened {
 }
 
 /** The session settings that a CONNECT packet requests. */
-export interface SessionWish {
+export interface SessionRequest {
   /** The Clean Start flag: any existing session is discarded. */
   readonly isClean: boolean
   /** The Session Expiry Interval: how long to keep the session without a connection. */
@@ -73,14 +73,14 @@ export interface Will {
  * the configuration.
  */
 const REMOVED_USER_MS = 600_000
-const NOWHERE: Places = new Map()
+const NO_OFFSETS: PartitionOffsets = new Map()
 
 export class Sessions {
   readonly #options: SessionsOptions
-  readonly #around: SessionOptions
+  readonly #sessionOptions: SessionOptions
   readonly #state: StateTopic
   /** The persistent sessions by client ID, with the most recently used last. */
-  readonly #kept = new Map<string, Session>()
+  readonly #persistent = new Map<string, Session>()
   /** The shared subscriptions, by their full filter including `$share/NAME/`. */
   readonly #shares = new Map<string, Share>()
   readonly #expiries = new Map<Session, Deadline>()
@@ -95,9 +95,16 @@ export class Sessions {
 
   constructor(options: SessionsOptions) {
     this.#options = options
-    const { clock, feed, hungry, dropped, warn } = options
+    const { clock, feed, onNeedsCatchUp: hungry, dropped, warn } = options
     const fullness = (one: Session, isFull: boolean): void => feed.fullness(one, isFull)
-    this.#around = { clock, memory: { bytes: 0 }, hungry, dropped, warn, fullness }
+    this.#sessionOptions = {
+      clock,
+      memory: { bytes: 0 },
+      onNeedsCatchUp: hungry,
+      dropped,
+      warn,
+      fullness,
+    }
     this.#state = new StateTopic({ ...options, snapshot: () => this.#snapshot() })
   }
 
@@ -125,30 +132,30 @@ export class Sessions {
     restore(SESSION_KEY, readSession, (clientId, stored) => this.#restore(clientId, stored))
     restore(SHARE_KEY, readShare, (filter, owed) => {
       const unread = this.#shares.get(filter)?.inbox.unread
-      for (const [source, offset] of this.#placesOf(owed)) unread?.set(source, offset)
+      for (const [source, offset] of this.#restoreOffsets(owed)) unread?.set(source, offset)
     })
     feed.start()
-    for (const subscriber of [...this.#kept.values(), ...this.#shares.values()])
+    for (const subscriber of [...this.#persistent.values(), ...this.#shares.values()])
       subscriber.progress()
     if (texts.size > 0 || hasRetainingRoutes) void this.#state.save()
-    this.#endOfRemovedUsers(new Set())
+    this.#endSessionsOfRemovedUsers(new Set())
   }
 
   /**
    * Ends the disconnected sessions of removed users. `before` holds the sessions whose users were
    * missing at the previous check.
    */
-  #endOfRemovedUsers(before: ReadonlySet<Session>): void {
+  #endSessionsOfRemovedUsers(before: ReadonlySet<Session>): void {
     const { clock, deadlines, isRemoved, warn } = this.#options
     if (isRemoved === undefined) return
-    const found = [...this.#kept.values()].filter(
+    const found = [...this.#persistent.values()].filter(
       (one) => !one.isConnected() && isRemoved(one.user),
     )
     for (const session of found.filter((one) => before.has(one))) {
       warn(`Ended the session of ${session.clientId} because its user ${session.user} was removed`)
       this.#end(session)
     }
-    const again = (): void => this.#endOfRemovedUsers(new Set(found))
+    const again = (): void => this.#endSessionsOfRemovedUsers(new Set(found))
     deadlines.set(clock.monotonic() + REMOVED_USER_MS, again)
   }
 
@@ -160,15 +167,15 @@ export class Sessions {
     return this.#state.close()
   }
 
-  census(): Omit<Census, 'connected' | 'retained'> {
+  census(): Omit<ClientCounts, 'connected' | 'retained'> {
     let disconnected = 0
-    for (const session of this.#kept.values()) if (!session.isConnected()) disconnected++
+    for (const session of this.#persistent.values()) if (!session.isConnected()) disconnected++
     return { ...this.#counts, disconnected }
   }
 
   /** Returns the user who owns the persistent session with this client ID. */
   userOf(clientId: string): string | undefined {
-    return this.#kept.get(clientId)?.user
+    return this.#persistent.get(clientId)?.user
   }
 
   /**
@@ -178,30 +185,30 @@ export class Sessions {
   open(
     clientId: string,
     { user, host }: { user: string; host: string },
-    { isClean, expirySeconds }: SessionWish,
+    { isClean, expirySeconds }: SessionRequest,
   ): Opened {
-    const old = this.#kept.get(clientId)
+    const old = this.#persistent.get(clientId)
     const isPresent = old?.user === user && !isClean
     if (old !== undefined && !isPresent) this.#end(old)
-    const session = isPresent ? old : new Session(clientId, user, this.#around)
+    const session = isPresent ? old : new Session(clientId, user, this.#sessionOptions)
     // The client has reconnected in time, so cancel the expiry and any delayed will message
     // [MQTT-3.1.3-9].
     this.#stopWaiting(session)
-    const isChanged = isPresent ? old.expirySeconds !== FOR_EVER : old !== undefined
+    const isChanged = isPresent ? old.expirySeconds !== NEVER_EXPIRES : old !== undefined
     session.expirySeconds = expirySeconds
     session.host = host
     session.leftAt = null
     session.stored = undefined
-    this.#kept.delete(clientId)
+    this.#persistent.delete(clientId)
     if (expirySeconds > 0) this.#keep(session)
-    if (isChanged || isPresent !== this.#isKept(session)) void this.#state.save()
+    if (isChanged || isPresent !== this.#isPersistent(session)) void this.#state.save()
     return { session, isPresent }
   }
 
   /** Handles the end of a session's connection. */
   leave(session: Session, will: Will | undefined): void {
     const { clock, deadlines } = this.#options
-    if (!this.#isKept(session) || session.expirySeconds === 0) {
+    if (!this.#isPersistent(session) || session.expirySeconds === 0) {
       this.#end(session)
       will?.publish()
       return
@@ -221,7 +228,8 @@ export class Sessions {
     const { feed, replay } = this.#options
     const { clientId } = session
     const owed = [...session.owed().keys()]
-    const here = owed.length === 0 ? NOWHERE : new Map(owed.map((source) => [source, source.next]))
+    const here =
+      owed.length === 0 ? NO_OFFSETS : new Map(owed.map((source) => [source, source.next]))
     const replays: RetainedReplay[] = []
     const made = Array.from(grants, ([filter, { retainHandling, ...options }]) => {
       const old = session.subscriptions.get(filter)
@@ -254,17 +262,17 @@ export class Sessions {
 
   async #changed(session: Session): Promise<void> {
     session.stored = undefined
-    if (this.#isKept(session)) await this.#state.save()
+    if (this.#isPersistent(session)) await this.#state.save()
   }
 
-  #isKept(session: Session): boolean {
-    return this.#kept.get(session.clientId) === session
+  #isPersistent(session: Session): boolean {
+    return this.#persistent.get(session.clientId) === session
   }
 
   #keep(session: Session): void {
-    this.#kept.set(session.clientId, session)
-    if (this.#kept.size <= MAX_KEPT_SESSIONS) return
-    for (const other of this.#kept.values()) {
+    this.#persistent.set(session.clientId, session)
+    if (this.#persistent.size <= MAX_KEPT_SESSIONS) return
+    for (const other of this.#persistent.values()) {
       if (other.isConnected() || other === session) continue
       this.#end(other)
       return
@@ -272,7 +280,7 @@ export class Sessions {
   }
 
   #awaitExpiry(session: Session, leftAt: number): void {
-    if (session.expirySeconds === FOR_EVER) return
+    if (session.expirySeconds === NEVER_EXPIRES) return
     const { clock, deadlines } = this.#options
     session.leftAt = leftAt
     session.stored = undefined
@@ -300,7 +308,7 @@ export class Sessions {
   }
 
   #end(session: Session): void {
-    if (this.#isKept(session)) this.#kept.delete(session.clientId)
+    if (this.#isPersistent(session)) this.#persistent.delete(session.clientId)
     session.end()
     for (const filter of session.subscriptions.keys()) this.#remove(session, filter)
     this.#stopWaiting(session)?.publish()
@@ -318,7 +326,7 @@ export class Sessions {
       subscriptions.add(filter, subscription, qos)
       return
     }
-    const { memory } = this.#around
+    const { memory } = this.#sessionOptions
     const share =
       this.#shares.get(filter) ??
       new Share(withoutShare(filter), isRestored, { ...this.#options, memory })
@@ -349,39 +357,40 @@ export class Sessions {
     this.#counts[isShared(filter) ? 'sharedSubscriptions' : 'subscriptions'] += change
   }
 
-  #placesOf(stored: StoredSession['owed']): Places {
+  #restoreOffsets(stored: StoredSession['owed']): PartitionOffsets {
     const { feed } = this.#options
-    return stored.length === 0 ? NOWHERE : restoredPlaces(stored, (one) => feed.source(one))
+    return stored.length === 0 ? NO_OFFSETS : fromStoredOffsets(stored, (one) => feed.source(one))
   }
 
   #restore(clientId: string, stored: StoredSession): void {
     const now = this.#options.clock.now()
-    const { user, host, owed, expirySeconds = FOR_EVER, leftAt = now } = stored
+    const { user, host, owed, expirySeconds = NEVER_EXPIRES, leftAt = now } = stored
     if (leftAt + expirySeconds * 1000 <= now) return
-    const session = new Session(clientId, user, this.#around)
+    const session = new Session(clientId, user, this.#sessionOptions)
     session.mayHoldOldIds = true
     session.expirySeconds = expirySeconds
     session.host = host
     if (host !== undefined) session.rights = this.#options.rightsOf(user, host)
-    for (const [source, offset] of this.#placesOf(owed)) session.inbox.unread.set(source, offset)
+    for (const [source, offset] of this.#restoreOffsets(owed))
+      session.inbox.unread.set(source, offset)
     for (const one of stored.subscriptions) {
       const { filter, qos, noLocal = false, retainAsPublished = false, id = 0 } = one
       const options = { filter, qos, noLocal, retainAsPublished, id, replayed: new Map() }
-      const since = this.#placesOf(one.since)
+      const since = this.#restoreOffsets(one.since)
       this.#add(session, { ...options, subscriber: session, since, isRestored: true })
     }
-    this.#kept.set(clientId, session)
+    this.#persistent.set(clientId, session)
     this.#awaitExpiry(session, leftAt)
   }
 
   #snapshot(): Map<string, string> {
     const texts = new Map<string, string>()
-    for (const [clientId, session] of this.#kept) {
+    for (const [clientId, session] of this.#persistent) {
       texts.set(SESSION_KEY + clientId, (session.stored ??= JSON.stringify(this.#stored(session))))
     }
     for (const [filter, share] of this.#shares) {
-      if (![...share.members.keys()].some((member) => this.#isKept(member))) continue
-      texts.set(SHARE_KEY + filter, JSON.stringify({ owed: storedPlaces(share.owed()) }))
+      if (![...share.members.keys()].some((member) => this.#isPersistent(member))) continue
+      texts.set(SHARE_KEY + filter, JSON.stringify({ owed: toStoredOffsets(share.owed()) }))
     }
     for (const [topic, progress] of this.#options.feed.progress(texts.size > 0)) {
       texts.set(TOPIC_KEY + topic, JSON.stringify(progress))
@@ -396,7 +405,7 @@ export class Sessions {
       .map(({ filter, qos, noLocal, retainAsPublished, id, since }) => ({
         filter,
         qos,
-        since: storedPlaces(since),
+        since: toStoredOffsets(since),
         ...(noLocal && { noLocal }),
         ...(retainAsPublished && { retainAsPublished }),
         ...(id !== 0 && { id }),
@@ -405,8 +414,8 @@ export class Sessions {
       user,
       host,
       subscriptions,
-      owed: storedPlaces(session.owed()),
-      ...(expirySeconds !== FOR_EVER && { expirySeconds }),
+      owed: toStoredOffsets(session.owed()),
+      ...(expirySeconds !== NEVER_EXPIRES && { expirySeconds }),
       ...(leftAt !== null && { leftAt }),
     }
   }

@@ -1,7 +1,7 @@
 // A shared subscription ($share/NAME/FILTER). Each message goes to one member, round-robin among
 // the members that have room. Messages are queued here, not in the members' sessions. If a member
 // disconnects, its unacknowledged messages go to another member, unless they were sent with QoS 2.
-import { type Delivery, Inbox, type OutgoingMessage, type Places } from './inbox.ts'
+import { type Delivery, Inbox, type OutgoingMessage, type PartitionOffsets } from './inbox.ts'
 import type { InboxMemory, Subscriber, Subscription } from './inbox.ts'
 import { lowerQos } from './publish.ts'
 import type { Session } from './session.ts'
@@ -9,7 +9,7 @@ import type { Session } from './session.ts'
 export interface ShareOptions {
   readonly memory: InboxMemory
   /** Called when the queue has room for skipped records, which must be reread from Kafka. */
-  readonly hungry: (share: Share) => void
+  readonly onNeedsCatchUp: (share: Share) => void
   /** Called when a QoS 0 message is dropped because no member can accept it. */
   readonly dropped: () => void
 }
@@ -51,11 +51,11 @@ export class Share implements Subscriber {
 
   progress(): void {
     this.#handOut()
-    if (this.inbox.isHungry()) this.#options.hungry(this)
+    if (this.inbox.needsCatchUp()) this.#options.onNeedsCatchUp(this)
   }
 
-  owed(): Places {
-    return this.inbox.places(this.#handedOut)
+  owed(): PartitionOffsets {
+    return this.inbox.unacknowledgedOffsets(this.#handedOut)
   }
 
   /** Called when a member has acknowledged or discarded a message. */

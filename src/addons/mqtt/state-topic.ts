@@ -30,7 +30,7 @@ const SAVE_MS = 1000
  * The longest time that a device waits for a save. The topic's leader could be unavailable for
  * hours.
  */
-const PATIENCE_MS = 5000
+const SAVE_TIMEOUT_MS = 5000
 /**
  * The replication factor, if the cluster has that many brokers. It matters because no MQTT port can
  * start while the topic has no leader.
@@ -93,7 +93,7 @@ export class StateTopic {
       return this.#saveOnce()
     }))
     this.#next = new Promise((resolve) => {
-      const late = clock.at(clock.monotonic() + PATIENCE_MS, () => {
+      const late = clock.at(clock.monotonic() + SAVE_TIMEOUT_MS, () => {
         if (!this.#isClosed)
           warn(
             `Saving MQTT sessions to ${SESSIONS_TOPIC} is delayed. Changes are kept in memory ` +

@@ -10,7 +10,7 @@ import type { SubscriptionTree } from './subscription-tree.ts'
 import { matchTopic } from './topic-filter.ts'
 
 /** A snapshot of the numbers of clients, subscriptions and retained messages. */
-export interface Census {
+export interface ClientCounts {
   readonly connected: number
   /** The number of persistent sessions without a connection. */
   readonly disconnected: number
@@ -26,7 +26,7 @@ export interface StatisticsOptions {
   /** The product name and version. */
   readonly version: string
   readonly subscriptions: SubscriptionTree<Subscription>
-  readonly census: () => Census
+  readonly census: () => ClientCounts
 }
 
 /** The publishing interval, which corresponds to Mosquitto's sys_interval. */
@@ -57,7 +57,7 @@ export class Statistics {
    */
   readonly #loads = new Map<string, { count: number; readonly averages: number[] }>()
   #published: ReadonlyMap<string, string> = new Map()
-  #mostClients = 0
+  #maxClients = 0
   #alarm: Alarm
 
   constructor(options: StatisticsOptions) {
@@ -72,7 +72,7 @@ export class Statistics {
   /** Records a new connection. `clients` is the number of clients that are now connected. */
   connected(clients: number): void {
     this.counts.connections++
-    this.#mostClients = Math.max(this.#mostClients, clients)
+    this.#maxClients = Math.max(this.#maxClients, clients)
   }
 
   /** Returns the current values that match the filter of a new subscription. */
@@ -157,7 +157,7 @@ export class Statistics {
       'clients/disconnected': census.disconnected,
       'clients/inactive': census.disconnected,
       'clients/total': census.connected + census.disconnected,
-      'clients/maximum': this.#mostClients,
+      'clients/maximum': this.#maxClients,
       'clients/expired': census.expired,
       'subscriptions/count': census.subscriptions,
       'shared_subscriptions/count': census.sharedSubscriptions,

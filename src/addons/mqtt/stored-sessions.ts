@@ -9,19 +9,19 @@
 // The topic keys sort last, so a crash between two writes can repeat messages but cannot lose any.
 import type { TopicPartition } from '../../client/index.ts'
 import type { Progress } from './feed.ts'
-import type { Places, Source, SubscriptionOptions } from './inbox.ts'
+import type { PartitionOffsets, FeedPartition, SubscriptionOptions } from './inbox.ts'
 import type { Qos } from './publish.ts'
 
 export const SESSION_KEY = 'session/'
 export const SHARE_KEY = 'share/'
 export const TOPIC_KEY = 'topic/'
 
-export type StoredPlaces = readonly (readonly [topic: string, partition: number, offset: number])[]
+export type StoredOffsets = readonly (readonly [topic: string, partition: number, offset: number])[]
 
 export interface StoredSubscription extends Partial<SubscriptionOptions> {
   readonly filter: string
   readonly qos: Qos
-  readonly since: StoredPlaces
+  readonly since: StoredOffsets
 }
 
 export interface StoredSession {
@@ -29,7 +29,7 @@ export interface StoredSession {
   /** The client address of the last connection. */
   readonly host?: string | undefined
   readonly subscriptions: readonly StoredSubscription[]
-  readonly owed: StoredPlaces
+  readonly owed: StoredOffsets
   /** Omitted if the session never expires. */
   readonly expirySeconds?: number
   /**
@@ -38,17 +38,17 @@ export interface StoredSession {
   readonly leftAt?: number
 }
 
-export function storedPlaces(places: Places): StoredPlaces {
+export function toStoredOffsets(places: PartitionOffsets): StoredOffsets {
   return [...places]
     .filter(([source]) => !source.isGone)
     .map(([{ topic, partition }, offset]) => [topic, partition, offset])
 }
 
-export function restoredPlaces(
-  stored: StoredPlaces,
-  sourceOf: (partition: TopicPartition) => Source | undefined,
-): Map<Source, number> {
-  const places = new Map<Source, number>()
+export function fromStoredOffsets(
+  stored: StoredOffsets,
+  sourceOf: (partition: TopicPartition) => FeedPartition | undefined,
+): Map<FeedPartition, number> {
+  const places = new Map<FeedPartition, number>()
   for (const [topic, partition, offset] of stored) {
     const source = sourceOf({ topic, partition })
     // An offset ahead of the feed belongs to an earlier topic with the same name.
@@ -72,21 +72,21 @@ export function readSession(text: string): StoredSession | undefined {
   const { user, host = '', subscriptions, owed, expirySeconds = 0, leftAt = 0 } = found
   if (!isCount(expirySeconds) || typeof leftAt !== 'number' || typeof host !== 'string')
     return undefined
-  if (typeof user !== 'string' || !arePlaces(owed) || !Array.isArray(subscriptions)) {
+  if (typeof user !== 'string' || !isStoredOffsets(owed) || !Array.isArray(subscriptions)) {
     return undefined
   }
   const areWhole = subscriptions.every((one: Record<string, unknown> | null) => {
     const { filter, qos, since, id = 0 } = one ?? {}
     const isQos = qos === 0 || qos === 1 || qos === 2
-    return typeof filter === 'string' && isQos && arePlaces(since) && isCount(id)
+    return typeof filter === 'string' && isQos && isStoredOffsets(since) && isCount(id)
   })
   return areWhole ? (found as unknown as StoredSession) : undefined
 }
 
 /** Parses a `share/` value. Returns undefined if it does not have the expected format. */
-export function readShare(text: string): StoredPlaces | undefined {
+export function readShare(text: string): StoredOffsets | undefined {
   const { owed } = fieldsOf(text)
-  return arePlaces(owed) ? owed : undefined
+  return isStoredOffsets(owed) ? owed : undefined
 }
 
 function fieldsOf(text: string): Record<string, unknown> {
@@ -97,7 +97,7 @@ function fieldsOf(text: string): Record<string, unknown> {
   }
 }
 
-function arePlaces(value: unknown): value is StoredPlaces {
+function isStoredOffsets(value: unknown): value is StoredOffsets {
   const isPlace = (one: unknown): boolean =>
     Array.isArray(one) && typeof one[0] === 'string' && isCount(one[1]) && isCount(one[2])
   return Array.isArray(value) && value.every(isPlace)

@@ -88,7 +88,7 @@ export function matchTopic(
 }
 
 /** Returns true if a topic or filter is under $SYS/, where the broker publishes its statistics. */
-export function isOfSystem(name: string): boolean {
+export function isSystemTopic(name: string): boolean {
   return name.startsWith('$SYS/')
 }
 

@@ -53,5 +53,5 @@ function violationOfConnect(packet: ConnectPacket): string | undefined {
   } else if (password !== undefined && username === undefined) {
     return 'a password requires a user name [MQTT-3.1.2-22]'
   }
-  return will === undefined ? undefined : violationOfMessage(will.topic, packet.ofWill)
+  return will === undefined ? undefined : violationOfMessage(will.topic, packet.willProperties)
 }

@@ -12,7 +12,7 @@ export interface Handshake {
  * The target of a WebSocket request: the host and the path with its query, as they appear in the
  * URL.
  */
-export interface WebPlace {
+export interface WebSocketTarget {
   readonly host: string
   readonly path: string
 }
@@ -28,7 +28,7 @@ const MAX_QUOTED_CHARACTERS = 200
  * Builds the response to a handshake request. `head` is the request up to its empty line. `origins`
  * lists the allowed origins in addition to localhost.
  */
-export function answerHandshake(head: string, origins: readonly string[]): Handshake {
+export function respondToHandshake(head: string, origins: readonly string[]): Handshake {
   const { first: request, headers } = readHead(head)
   const listOf = (name: string): string[] =>
     (headers.get(name) ?? '').toLowerCase().split(/\s*,\s*/)
@@ -44,7 +44,7 @@ export function answerHandshake(head: string, origins: readonly string[]): Hands
       'the request must have Sec-WebSocket-Version 13 and a valid Sec-WebSocket-Key',
     )
   }
-  const stranger = strangerIn(headers, origins)
+  const stranger = disallowedOrigin(headers, origins)
   if (stranger !== undefined) {
     const site = stranger.slice(0, MAX_QUOTED_CHARACTERS).replaceAll(/[^!-~]/g, '?')
     const advice = 'allow it with samsa start --mqtt-origin'
@@ -65,7 +65,7 @@ export function answerHandshake(head: string, origins: readonly string[]): Hands
 }
 
 /** Builds a client's handshake request. `key` is 16 random bytes in base64. */
-export function askHandshake({ host, path }: WebPlace, key: string): string {
+export function handshakeRequest({ host, path }: WebSocketTarget, key: string): string {
   const request = [
     `GET ${path} HTTP/1.1`,
     `Host: ${host}`,
@@ -82,7 +82,7 @@ export function askHandshake({ host, path }: WebPlace, key: string): string {
  * Checks the server's handshake response. Returns the reason why it failed, or undefined if the
  * WebSocket is open.
  */
-export function refusalIn(head: string, key: string): string | undefined {
+export function handshakeFailure(head: string, key: string): string | undefined {
   const { first, headers } = readHead(head)
   if (!/^HTTP\/1\.1 101\b/.test(first)) {
     const status = first.slice(0, MAX_QUOTED_CHARACTERS).replaceAll(/[^ -~]/g, '?')
@@ -123,7 +123,7 @@ export function refuse(status: string, refusal: string): Handshake {
 }
 
 /** Returns the request's origin if it is not allowed, or undefined otherwise. */
-function strangerIn(
+function disallowedOrigin(
   headers: ReadonlyMap<string, string>,
   origins: readonly string[],
 ): string | undefined {

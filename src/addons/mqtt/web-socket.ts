@@ -7,15 +7,21 @@ import type { Random } from '../../../base/random.ts'
 import type { Socket, SocketEvents } from '../../net/network.ts'
 import { MAX_HANDSHAKE_BYTES, MAX_UNSENT_BYTES } from './limits.ts'
 import type { PacketLink, Transport } from './packet-link.ts'
-import { answerHandshake, askHandshake, refusalIn, refuse, type WebPlace } from './web-handshake.ts'
+import {
+  respondToHandshake,
+  handshakeRequest,
+  handshakeFailure,
+  refuse,
+  type WebSocketTarget,
+} from './web-handshake.ts'
 
-export interface DoorwayOptions {
+export interface WebSocketSnifferOptions {
   /** The allowed origins of web pages, in addition to localhost. */
   readonly origins: readonly string[]
   readonly refused: (why: string) => void
 }
 
-export interface CallOptions extends WebPlace {
+export interface WebSocketClientOptions extends WebSocketTarget {
   /** The source of the handshake key and the frame masks. */
   readonly random: Random
 }
@@ -39,13 +45,13 @@ const NO_MASK: Buffer = Buffer.alloc(MASK_BYTES)
  * Detects from the first byte whether a device uses plain MQTT or a WebSocket, and routes the
  * socket's events accordingly.
  */
-export class Doorway implements SocketEvents {
+export class WebSocketSniffer implements SocketEvents {
   readonly #socket: Socket
   readonly #link: PacketLink
-  readonly #options: DoorwayOptions
+  readonly #options: WebSocketSnifferOptions
   #reader: Pick<SocketEvents, 'bytes'> | undefined
 
-  constructor(socket: Socket, link: PacketLink, options: DoorwayOptions) {
+  constructor(socket: Socket, link: PacketLink, options: WebSocketSnifferOptions) {
     this.#socket = socket
     this.#link = link
     this.#options = options
@@ -59,18 +65,18 @@ export class Doorway implements SocketEvents {
   }
 
   #side(): Side {
-    const greeted = (head: string | undefined): boolean => {
+    const onHandshake = (head: string | undefined): boolean => {
       const { response, refusal } =
         head === undefined
           ? refuse('431 Request Header Fields Too Large', 'the request is too long')
-          : answerHandshake(head, this.#options.origins)
+          : respondToHandshake(head, this.#options.origins)
       this.#socket.send([Buffer.from(response, 'latin1')])
       if (refusal === undefined) return true
       this.#options.refused(refusal)
       this.#link.end()
       return false
     }
-    return { greeted }
+    return { onHandshake }
   }
 
   drained(): void {
@@ -89,12 +95,12 @@ export class Doorway implements SocketEvents {
 /**
  * The client side of a WebSocket connection. Sends the handshake and handles the socket's events.
  */
-export class Call implements SocketEvents {
+export class WebSocketClient implements SocketEvents {
   readonly #link: PacketLink
-  readonly #options: CallOptions
+  readonly #options: WebSocketClientOptions
   #webSocket: WebSocket | undefined
 
-  constructor(link: PacketLink, options: CallOptions) {
+  constructor(link: PacketLink, options: WebSocketClientOptions) {
     this.#link = link
     this.#options = options
   }
@@ -106,14 +112,14 @@ export class Call implements SocketEvents {
   begin(socket: Socket, opened: () => void): void {
     const { random } = this.#options
     const key = Buffer.from(random.bytes(KEY_BYTES)).toString('base64')
-    socket.send([Buffer.from(askHandshake(this.#options, key), 'latin1')])
-    const greeted = (head: string | undefined): boolean => {
-      const refusal = refusalIn(head ?? 'a response that is too long', key)
+    socket.send([Buffer.from(handshakeRequest(this.#options, key), 'latin1')])
+    const onHandshake = (head: string | undefined): boolean => {
+      const refusal = handshakeFailure(head ?? 'a response that is too long', key)
       if (refusal === undefined) opened()
       else this.#link.destroy(refusal)
       return refusal === undefined
     }
-    this.#webSocket = new WebSocket(socket, this.#link, { greeted, random })
+    this.#webSocket = new WebSocket(socket, this.#link, { onHandshake, random })
   }
 
   bytes(chunk: Buffer): void {
@@ -139,7 +145,7 @@ interface Side {
    * Handles the peer's HTTP head, which is undefined if it was too long. Returns false if it has
    * closed the connection.
    */
-  readonly greeted: (head: string | undefined) => boolean
+  readonly onHandshake: (head: string | undefined) => boolean
   /** Set only for a client, which must mask its frames. */
   readonly random?: Random
 }
@@ -222,7 +228,7 @@ class WebSocket implements Transport {
   #readHttp(bytes: Buffer): number {
     const end = bytes.subarray(0, MAX_HANDSHAKE_BYTES).indexOf('\r\n\r\n')
     if (end < 0 && bytes.length < MAX_HANDSHAKE_BYTES) return 0
-    if (this.#side.greeted(end < 0 ? undefined : bytes.toString('latin1', 0, end))) {
+    if (this.#side.onHandshake(end < 0 ? undefined : bytes.toString('latin1', 0, end))) {
       this.#state = 'open'
       if (this.#early.length > 0) this.send(this.#early.splice(0))
     }

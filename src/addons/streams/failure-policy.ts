@@ -39,7 +39,7 @@ export function punctuatorOrigin(timestamp: number): Origin {
 }
 
 export function unreadableError(raw: RawRecord, cause: unknown): StreamsError {
-  const what = `${placeOf(raw)} cannot be read: ${messageOf(cause)}`
+  const what = `${describeRecord(raw)} cannot be read: ${messageOf(cause)}`
   return new StreamsError('UNREADABLE_RECORD', what, cause)
 }
 
@@ -48,7 +48,7 @@ export function processingError(task: string, raw: RawRecord | null, cause: unkn
   const what =
     raw === null
       ? `a punctuator of task ${task}, or an operator after it, failed`
-      : `${placeOf(raw)} could not be processed`
+      : `${describeRecord(raw)} could not be processed`
   return new StreamsError('PROCESSING_FAILED', `${what}: ${messageOf(cause)}`, cause)
 }
 
@@ -88,6 +88,6 @@ function headersOf({ serializeKey, timestamp }: HeldResult): Headers {
   ]
 }
 
-function placeOf({ topic, partition, offset }: RawRecord): string {
+function describeRecord({ topic, partition, offset }: RawRecord): string {
   return `the record at offset ${offset} of ${topic}-${partition}`
 }

@@ -24,14 +24,14 @@ import {
   isCoordinatorPending,
   isLeaderPending,
 } from './runtime/delayed-warnings.ts'
-import { needsAssignment, persist } from './runtime/failures.ts'
-import { dismiss, type Group, groupOf } from './runtime/group.ts'
-import { adviseLogin, wayTo } from './runtime/login.ts'
-import { atLeastOnce, exactlyOnce } from './runtime/outlets.ts'
+import { needsAssignment, retryOnRetriableError } from './runtime/failures.ts'
+import { removeCrashedMember, type Group, groupOf } from './runtime/group.ts'
+import { addAuthenticationHint, secureNetwork } from './runtime/login.ts'
+import { atLeastOnce, exactlyOnce } from './runtime/output-writers.ts'
 import { Names } from './runtime/plan.ts'
 import { Planner } from './runtime/planner.ts'
 import { preparation, type Prepare } from './runtime/preparation.ts'
-import { extentOf, Replicas } from './runtime/replicas.ts'
+import { fetchTopicOffsets, Replicas } from './runtime/replicas.ts'
 import { follow, type GlobalUpdates } from './runtime/restore.ts'
 import { Standbys } from './runtime/standbys.ts'
 import { StateDirectory } from './runtime/state-directory.ts'
@@ -277,7 +277,7 @@ export class KafkaStreams {
     try {
       await this.#leaveInTime()
     } finally {
-      await this.#cut()
+      await this.#disconnect()
       this.#delayedWarnings.cancel()
       this.#replicas?.close()
       this.#directory?.close()
@@ -311,7 +311,7 @@ export class KafkaStreams {
   }
 
   /** Closes all connections. Pending requests to the cluster reject. */
-  async #cut(): Promise<void> {
+  async #disconnect(): Promise<void> {
     const closed = this.#client?.close()
     const { producer, worker, consumer, standbys } = this.#running ?? {}
     producer?.close()
@@ -395,7 +395,7 @@ export class KafkaStreams {
     const { applicationId, bootstrapServers, security } = this.#options
     const [clock, topology] = [this.#clock, this.#topology]
     const bootstrap = bootstrapServers.split(',').map((each) => addressOf(each.trim()))
-    const network = await wayTo(tcpNetwork(), security, clock)
+    const network = await secureNetwork(tcpNetwork(), security, clock)
     this.#stopped.signal.throwIfAborted()
     const client = new Client({
       network,
@@ -407,13 +407,14 @@ export class KafkaStreams {
     this.#client = client
     const names = new Names(topology, applicationId)
     const warn = this.#warn.bind(this)
-    const planning = () => Planner.open({ client, topology, names, warn }).catch(adviseLogin)
-    const planner = await this.#soon(planning)
+    const planning = () =>
+      Planner.open({ client, topology, names, warn }).catch(addAuthenticationHint)
+    const planner = await this.#retryDuringStartup(planning)
     const watched = [
       ...planner.plan().internalTopics.map(({ name }) => name),
       ...topology.globalTables.flatMap(({ source }) => source.topics),
     ]
-    const watch = await this.#soon(() => TopicWatch.open(client, watched))
+    const watch = await this.#retryDuringStartup(() => TopicWatch.open(client, watched))
     const replicas = await this.#openState(client)
     await this.#followGlobalTables(client, replicas)
     this.#stopped.signal.throwIfAborted()
@@ -451,8 +452,7 @@ export class KafkaStreams {
     this.#running.watch.check().then(
       () => this.#watchLater(),
       // An unreachable cluster is already reported by the consumer and the producer.
-      (error: unknown) =>
-        error instanceof StreamsError ? this.#giveUp(error) : this.#watchLater(),
+      (error: unknown) => (error instanceof StreamsError ? this.#abort(error) : this.#watchLater()),
     )
   }
 
@@ -460,7 +460,7 @@ export class KafkaStreams {
    * Stops the application and abandons the current batch, which might never be deliverable. The
    * instance still leaves the group.
    */
-  #giveUp(error: StreamsError): void {
+  #abort(error: StreamsError): void {
     this.#fail(error)
     this.#running?.producer.close()
     void this.#running?.worker.close()
@@ -474,12 +474,13 @@ export class KafkaStreams {
       if (this.#stopped.signal.aborted) directory.close()
       this.#stopped.signal.throwIfAborted()
       this.#directory = directory
-      await dismiss(client, applicationId, directory.lastMember()).catch((error: unknown) =>
-        warn(
-          'Cannot remove the previous instance from the group, so the group will wait for its ' +
-            'session to time out',
-          error,
-        ),
+      await removeCrashedMember(client, applicationId, directory.lastMember()).catch(
+        (error: unknown) =>
+          warn(
+            'Cannot remove the previous instance from the group, so the group will wait for its ' +
+              'session to time out',
+            error,
+          ),
       )
     }
     this.#stopped.signal.throwIfAborted()
@@ -511,7 +512,7 @@ export class KafkaStreams {
       reset: () => 'earliest',
       trouble: (error) => this.#warn('Retrying consuming', error),
     })
-    const producing = { client, metadataMaxAgeMs, trouble: this.#troubled.bind(this) }
+    const producing = { client, metadataMaxAgeMs, trouble: this.#onProducerError.bind(this) }
     const producer = new Producer({ ...producing, client: client.fork() })
     const worker: Worker = new Worker({
       topology,
@@ -528,12 +529,12 @@ export class KafkaStreams {
       globalStores: this.#globalStores,
       unreadable: this.#options.unreadableRecords ?? 'fail',
       failed: this.#options.failedRecords ?? 'fail',
-      openOutlet:
+      openWriter:
         this.#options.processingGuarantee === 'exactly_once_v2'
           ? exactlyOnce(producing, consumer, applicationId)
           : atLeastOnce(producer, consumer),
       prepare: this.#prepare(),
-      persist: this.#persist.bind(this),
+      persist: this.#retry.bind(this),
       warn,
     })
     return { consumer, producer, worker, standbys, group, watch }
@@ -575,8 +576,8 @@ export class KafkaStreams {
    * Handles a producer error, or its recovery if `error` is null. The producer retries every error,
    * so permanent ones such as an authentication failure must stop the application here.
    */
-  #troubled(error: Error | null): void {
-    if (error instanceof StreamsError) return this.#giveUp(error)
+  #onProducerError(error: Error | null): void {
+    if (error instanceof StreamsError) return this.#abort(error)
     if (error === null) this.#recoveries++
     if (error === null || this.#stopped.signal.aborted) return
     if (error instanceof KafkaError || isRetriableError(error)) {
@@ -589,16 +590,16 @@ export class KafkaStreams {
       return
     }
     this.#fail(error)
-    void this.#cut()
+    void this.#disconnect()
   }
 
   /**
    * Retries a startup step for up to START_MS, because a cluster that has just started briefly
    * returns retriable errors.
    */
-  #soon<T>(work: () => Promise<T>): Promise<T> {
+  #retryDuringStartup<T>(work: () => Promise<T>): Promise<T> {
     const deadline = this.#clock.monotonic() + START_MS
-    return persist(work, async (error) => {
+    return retryOnRetriableError(work, async (error) => {
       if (this.#stopped.signal.aborted || this.#clock.monotonic() > deadline) throw error
       this.#warn('Retrying startup', error)
       await this.#pause()
@@ -610,8 +611,8 @@ export class KafkaStreams {
   }
 
   /** Retries an operation on retriable errors until the application stops. */
-  #persist<T>(what: string, work: () => Promise<T>): Promise<T> {
-    return persist(work, async (error) => {
+  #retry<T>(what: string, work: () => Promise<T>): Promise<T> {
+    return retryOnRetriableError(work, async (error) => {
       if (this.#stopped.signal.aborted) throw error
       this.#warn(`Retrying ${what}`, error)
       await this.#pause()
@@ -632,7 +633,9 @@ export class KafkaStreams {
 
   async #followGlobalTables(client: Client, replicas: Replicas): Promise<void> {
     for (const { source, store: builder } of this.#topology.globalTables) {
-      const extent = await this.#soon(() => extentOf(client, source.topics[0]!, null))
+      const extent = await this.#retryDuringStartup(() =>
+        fetchTopicOffsets(client, source.topics[0]!, null),
+      )
       const replica = replicas.take(builder.name, null, extent)
       const store = replica.build(builder)
       this.#globalStores.set(store.name, store)
@@ -648,7 +651,7 @@ export class KafkaStreams {
       // Use separate connections. Responses arrive in order, so a fetch that waits for records
       // would block other requests.
       const own = client.fork()
-      await this.#soon(() => follow(own, source.topics[0]!, updates))
+      await this.#retryDuringStartup(() => follow(own, source.topics[0]!, updates))
     }
   }
 

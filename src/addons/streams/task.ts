@@ -24,10 +24,10 @@ import type {
 import type { AnyRecord, Headers, Receive } from './record.ts'
 import { encoded } from './serdes.ts'
 import { type QueuedRecord, type RawRecord, RecordQueue } from './record-queue.ts'
-import { lent } from './state/entries.ts'
+import { writableUntil } from './state/entries.ts'
 import type { StateStore, StoreBuilder, StoreContext } from './state/state-store.ts'
 import type { ProcessorNode, SinkNode, SubTopology, Topology } from './topology.ts'
-import { depthsOf, WaitingLines } from './waiting-lines.ts'
+import { depthsOf, AsyncQueues } from './async-queues.ts'
 
 export interface OutgoingRecord {
   readonly topic: string
@@ -57,7 +57,7 @@ export interface TaskOptions {
  * The context for processing one input record or punctuation, including all records derived from
  * it.
  */
-interface Turn {
+interface RecordContext {
   /** Null for a punctuator. */
   readonly queued: QueuedRecord | null
   readonly streamTime: number
@@ -89,8 +89,8 @@ export class Task {
   readonly #streamPunctuations = new Map<number, Punctuation>()
   readonly #wallPunctuation = new Punctuation()
   readonly #depths: ReadonlyMap<string, number>
-  readonly #lines = new WaitingLines<Turn>()
-  #turn: Turn | null = null
+  readonly #asyncQueues = new AsyncQueues<RecordContext>()
+  #recordContext: RecordContext | null = null
   #streamTime = -1
 
   constructor(options: TaskOptions) {
@@ -100,13 +100,13 @@ export class Task {
     this.#depths = depthsOf(options.topology, part)
     // A timer in the user's code can outlive the task, and by then the entries may belong to its
     // successor.
-    const { closed } = this.#lines
+    const { closed } = this.#asyncQueues
     const context: StoreContext = {
       log(store, key, value, timestamp) {
         if (!closed.aborted) log(store, key, value, timestamp)
       },
       timestamp: () => this.#timestamp(),
-      ...(entries && { entries: (store) => lent(entries(store), closed) }),
+      ...(entries && { entries: (store) => writableUntil(entries(store), closed) }),
     }
     for (const store of part.stores) this.stores.set(store.name, store.build(context))
     for (const topic of part.topics) this.queueOf(topic)
@@ -166,8 +166,10 @@ export class Task {
     })
     for (const [depth, punctuation] of this.#streamPunctuations) {
       if (punctuation.next() > streamTime) continue
-      const turn = this.#punctuatorTurn(streamTime)
-      this.#run(turn, () => this.#lines.pass(0, depth, turn, () => punctuation.run(streamTime)))
+      const recordContext = this.#punctuatorContext(streamTime)
+      this.#run(recordContext, () =>
+        this.#asyncQueues.pass(0, depth, recordContext, () => punctuation.run(streamTime)),
+      )
     }
     return taken.raw
   }
@@ -177,12 +179,12 @@ export class Task {
    * yet.
    */
   isWaiting(): boolean {
-    return this.#lines.isWaiting()
+    return this.#asyncQueues.isWaiting()
   }
 
   /** Returns true while so many records are waiting that the task should not take more. */
   isFull(): boolean {
-    return this.#lines.isFull()
+    return this.#asyncQueues.isFull()
   }
 
   /**
@@ -190,18 +192,18 @@ export class Task {
    * `process` throws, and after `close`.
    */
   release(): Promise<void> {
-    return this.#lines.release((turn, go) => this.#run(turn, go))
+    return this.#asyncQueues.release((recordContext, go) => this.#run(recordContext, go))
   }
 
   /** Aborts pending asynchronous calls. The task's stores ignore any further writes. */
   close(): void {
-    this.#lines.close()
+    this.#asyncQueues.close()
   }
 
   /** Runs the wall-clock punctuators that are due. */
   punctuate(): void {
     const now = this.#options.now()
-    this.#run(this.#punctuatorTurn(now), () => this.#wallPunctuation.run(now))
+    this.#run(this.#punctuatorContext(now), () => this.#wallPunctuation.run(now))
   }
 
   /** Returns the time at which the next wall-clock punctuator is due, or Infinity. */
@@ -209,30 +211,32 @@ export class Task {
     return this.#wallPunctuation.next()
   }
 
-  #punctuatorTurn(timestamp: number): Turn {
+  #punctuatorContext(timestamp: number): RecordContext {
     return { queued: null, streamTime: this.#streamTime, timestamp }
   }
 
-  #run(turn: Turn, work: () => void): void {
-    this.#turn = turn
+  #run(recordContext: RecordContext, work: () => void): void {
+    this.#recordContext = recordContext
     try {
       work()
     } catch (error) {
       if (this.#options.failed === 'fail' && !isFatal(error)) {
-        throw processingError(this.id, turn.queued?.raw ?? null, error)
+        throw processingError(this.id, recordContext.queued?.raw ?? null, error)
       }
       this.#reportFailure(error)
     } finally {
-      this.#turn = null
+      this.#recordContext = null
     }
   }
 
   #timestamp(): number {
-    return this.#turn?.queued?.records[0]!.timestamp ?? Math.max(0, this.#currentStreamTime())
+    return (
+      this.#recordContext?.queued?.records[0]!.timestamp ?? Math.max(0, this.#currentStreamTime())
+    )
   }
 
   #currentStreamTime(): number {
-    return this.#turn?.streamTime ?? this.#streamTime
+    return this.#recordContext?.streamTime ?? this.#streamTime
   }
 
   /**
@@ -244,10 +248,11 @@ export class Task {
     const children = names.map((name): Receive => {
       const [receive, to] = [this.#receivers.get(name)!, this.#depths.get(name)!]
       if (to === depth) return receive
-      return (record) => this.#lines.pass(depth, to, this.#turn!, () => receive(record))
+      return (record) =>
+        this.#asyncQueues.pass(depth, to, this.#recordContext!, () => receive(record))
     })
     return (record, childName) => {
-      if (this.#turn === null) {
+      if (this.#recordContext === null) {
         // The input record's offset may already be committed, and its transaction closed.
         throw invalid(
           `${from} called forward() after it had returned: processors must be synchronous`,
@@ -274,7 +279,7 @@ export class Task {
       taskId: this.id,
       partition: this.#options.partition,
       after,
-      closed: this.#lines.closed,
+      closed: this.#asyncQueues.closed,
       forwardLater: (later, isFull) => {
         const answer = later.then(
           (record) => () => forward(record),
@@ -282,7 +287,7 @@ export class Task {
             throw error
           },
         )
-        return this.#lines.hold(depth, this.#turn!, answer, isFull)
+        return this.#asyncQueues.hold(depth, this.#recordContext!, answer, isFull)
       },
       observedTime: (name) => {
         if (!this.observedTimes.has(name)) this.observedTimes.set(name, { ms: 0 })
@@ -293,7 +298,7 @@ export class Task {
       schedule: (intervalMs, type, punctuate) => this.#schedule(depth, intervalMs, type, punctuate),
       currentStreamTimeMs: () => this.#currentStreamTime(),
       currentSystemTimeMs: now,
-      recordMetadata: () => this.#turn?.queued?.raw ?? null,
+      recordMetadata: () => this.#recordContext?.queued?.raw ?? null,
       drop: (reason) => {
         this.dropped[reason]++
       },
@@ -305,14 +310,14 @@ export class Task {
   }
 
   #emitHeldResult(held: HeldResult, emit: () => void): void {
-    const turn = this.#turn!
-    this.#turn = { ...turn, held }
+    const recordContext = this.#recordContext!
+    this.#recordContext = { ...recordContext, held }
     try {
       emit()
     } catch (error) {
       this.#reportFailure(error)
     } finally {
-      this.#turn = turn
+      this.#recordContext = recordContext
     }
   }
 
@@ -350,7 +355,7 @@ export class Task {
   #sink(node: SinkNode): Receive {
     return ({ key, value, timestamp, headers }) => {
       const { topic } = node
-      const metadata = this.#turn?.queued?.raw ?? null
+      const metadata = this.#recordContext?.queued?.raw ?? null
       this.#options.send({
         topic: typeof topic === 'string' ? topic : topic(key, value, metadata),
         partition: node.partitionOf?.(value) ?? null,
@@ -376,7 +381,7 @@ export class Task {
     this.#throwUnlessTolerated(cause)
     const { failed: policy, send } = this.#options
     if (typeof policy === 'object') {
-      const { queued, timestamp, held } = this.#turn!
+      const { queued, timestamp, held } = this.#recordContext!
       const error = processingError(this.id, queued?.raw ?? null, cause)
       const origin = queued?.raw ?? punctuatorOrigin(timestamp)
       send(deadLetter(policy.deadLetterTopic, origin, error, held))

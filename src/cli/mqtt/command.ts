@@ -1,6 +1,6 @@
 // `samsa mqtt` bridges messages between an MQTT broker and Kafka until it is stopped.
 import { type BridgeOptions, startBridge } from '../../addons/mqtt/bridge.ts'
-import type { WebPlace } from '../../addons/mqtt/web-handshake.ts'
+import type { WebSocketTarget } from '../../addons/mqtt/web-handshake.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
 import type { Address } from '../../net/network.ts'
 import { tlsNetwork } from '../../net/tls-network.ts'
@@ -130,7 +130,7 @@ interface Remote {
   readonly address: Address
   readonly isSecure: boolean
   /** The host and path of a WebSocket URL. */
-  readonly place: WebPlace | undefined
+  readonly place: WebSocketTarget | undefined
   readonly username?: string
   readonly password?: string
 }

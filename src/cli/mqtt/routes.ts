@@ -7,7 +7,7 @@ import {
   parseAnyRoute,
   parseRoute,
   parseRouteFile,
-  refusesMessages,
+  invalidKafkaTopic,
 } from '../../addons/mqtt/routes.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import { type CommandContext, readText } from '../context.ts'
@@ -35,7 +35,7 @@ export function routesOf(context: CommandContext, options: RouteOptions): AnyRou
 
 export function deadLetterTopicOf(options: RouteOptions): string {
   const topic = options['dead-letter-topic'] ?? DEFAULT_DEAD_LETTER_TOPIC
-  const refusal = refusesMessages(topic)
+  const refusal = invalidKafkaTopic(topic)
   if (refusal === undefined) return topic
   throw usageFailure(`Invalid value for --dead-letter-topic: '${topic}' ${refusal}.`)
 }

@@ -2,7 +2,7 @@
 // rules of one listener, and the broker's ACLs, quotas and connection limits.
 import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { ALL_RIGHTS, type Guard } from '../../addons/mqtt/guard.ts'
+import { ALL_PERMISSIONS, type Guard } from '../../addons/mqtt/guard.ts'
 import type { BrokerInternals } from '../../broker/broker.ts'
 import { KafkaError } from '../../client/index.ts'
 import { staticLayers } from '../../config/layers.ts'
@@ -61,7 +61,7 @@ function loginTime({ name, protocol }: Listener, config: BrokerConfig): Pick<Gua
 function rightsBy({ parts }: GuardEnvironment): Guard['rightsOf'] {
   return (principal, host) => {
     const rights = parts()?.authorizer?.permissionsOf(principal, javaAddress(host))
-    if (rights === undefined) return ALL_RIGHTS
+    if (rights === undefined) return ALL_PERMISSIONS
     return {
       mayWrite: (topic) => rights.may('WRITE', 'TOPIC', topic),
       mayRead: (topic) => rights.may('READ', 'TOPIC', topic),

@@ -6,7 +6,7 @@ import { DeleteTopics } from '../../../protocol/api/20-delete-topics.ts'
 import { CreateAcls } from '../../../protocol/api/30-create-acls.ts'
 import { DeleteAcls } from '../../../protocol/api/31-delete-acls.ts'
 import { AlterClientQuotas } from '../../../protocol/api/49-alter-client-quotas.ts'
-import { MAX_UNTAKEN_ANSWERS } from '../../../src/addons/mqtt/limits.ts'
+import { MAX_UNREAD_RESPONSES } from '../../../src/addons/mqtt/limits.ts'
 import { openMqttPort } from '../../../src/addons/mqtt/port.ts'
 import { parseRoute } from '../../../src/addons/mqtt/routes.ts'
 import { guardingListener } from '../../../src/cli/start/entrance.ts'
@@ -355,7 +355,7 @@ describe('connections', () => {
 
   test('a device that sends requests and never reads the responses is closed', async () => {
     const { bench, port, said, alice } = await startWithDeafDevice()
-    alice.link.sendBytes(Buffer.alloc(2 * (MAX_UNTAKEN_ANSWERS + 1), Buffer.of(0xc0, 0)))
+    alice.link.sendBytes(Buffer.alloc(2 * (MAX_UNREAD_RESPONSES + 1), Buffer.of(0xc0, 0)))
     bench.settle()
     expect(port.connections()).toBe(1)
     expect(said.join()).toContain('without reading the responses')

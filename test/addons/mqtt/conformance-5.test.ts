@@ -162,7 +162,7 @@ const accepts: Show = async ({ device }) => {
   expect(one.received).toMatchObject([{ cmd: 'connack', reasonCode: 0, sessionPresent: false }])
   expect(one.received[0]).toHaveProperty('properties', limits)
   const onlyPassword = device()
-  onlyPassword.link.speakFive()
+  onlyPassword.link.useMqtt5()
   onlyPassword.link.sendBytes(connect(0x42, ...text('token')))
   expect(await onlyPassword.packet('connack')).toMatchObject({ reasonCode: 0 })
 }
@@ -171,7 +171,7 @@ const assignsIds: Show = async (on) => {
   const ids: string[] = []
   for (const flags of [2, 0]) {
     const one = on.device()
-    one.link.speakFive()
+    one.link.useMqtt5()
     one.link.sendBytes(packet(0x10, ...head(flags, 0x11, 0, 0, 0, 60), 0, 0))
     ids.push((await one.packet('connack'))['properties'].assignedClientIdentifier)
   }

@@ -96,7 +96,7 @@ export class FakeMqttBroker {
         link.send({ cmd: 'connack', returnCode: 1, sessionPresent: false })
         return link.end()
       }
-      if (isFive) link.speakFive()
+      if (isFive) link.useMqtt5()
     }
     this.received.push(packet)
     if (packet.cmd === 'connect') {

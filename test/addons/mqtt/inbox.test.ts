@@ -26,8 +26,8 @@ test('offline inboxes hold 64 MiB in total, and leave the rest in Kafka', () => 
   const memory = { bytes: 0 }
   const asleep = filled(100, memory, () => false)
   expect(held(asleep)).toBe(64)
-  expect(asleep.at(-1)!.places([]).get(source)).toBe(0)
-  expect(asleep.at(-1)!.isHungry()).toBe(false)
+  expect(asleep.at(-1)!.unacknowledgedOffsets([]).get(source)).toBe(0)
+  expect(asleep.at(-1)!.needsCatchUp()).toBe(false)
   expect(held(filled(1, memory, () => true))).toBe(8)
 })
 
@@ -36,9 +36,9 @@ test('above 128 MiB a connected inbox holds one message, and frees memory on dis
   let isConnected = true
   const inboxes = filled(17, memory, () => isConnected)
   const [first, last] = [inboxes[0]!, inboxes[16]!]
-  expect([held(inboxes), held([last]), last.isHungry()]).toEqual([129, 1, false])
+  expect([held(inboxes), held([last]), last.needsCatchUp()]).toEqual([129, 1, false])
   last.removeFirst(1)
-  expect(last.isHungry()).toBe(true)
+  expect(last.needsCatchUp()).toBe(true)
   isConnected = false
   first.spill()
   expect([held([first]), first.unread.get(source)]).toEqual([0, 0])

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { below, seededRandom } from '../../../base/random.ts'
-import { loadPacketFormat, PacketCutter } from '../../../src/addons/mqtt/packets.ts'
+import { loadPacketFormat, PacketSplitter } from '../../../src/addons/mqtt/packets.ts'
 
 const format = loadPacketFormat()
 
@@ -15,7 +15,7 @@ test('reassembles packets from arbitrary chunks', () => {
     below(random, below(random, 10) === 0 ? 40_000 : 300),
   )
   const stream = Buffer.concat(sizes.map((size, index) => publish(`t${index}`, size)))
-  const cutter = new PacketCutter(50_000)
+  const cutter = new PacketSplitter(50_000)
   const found: [string, number][] = []
   for (let at = 0; at < stream.length;) {
     const end = at + 1 + below(random, below(random, 5) === 0 ? 20_000 : 30)
@@ -33,7 +33,7 @@ test('reassembles packets from arbitrary chunks', () => {
 
 test('rejects an oversized packet from its length, before the body arrives', () => {
   const head = publish('t', 5000).subarray(0, 5)
-  expect(() => new PacketCutter(1000).offer(head, () => true)).toThrow(
+  expect(() => new PacketSplitter(1000).offer(head, () => true)).toThrow(
     'the packet size of 5006 bytes exceeds the limit of 1000',
   )
 })
@@ -45,7 +45,7 @@ test.each([
   ['packet type 0', [0x00, 0x00]],
 ])('%s is malformed', (_what, bytes) => {
   const offer = (): void =>
-    new PacketCutter(1000).offer(Buffer.from(bytes), (packet) => format.parse(packet) !== null)
+    new PacketSplitter(1000).offer(Buffer.from(bytes), (packet) => format.parse(packet) !== null)
   expect(offer).toThrow(expect.objectContaining({ name: 'MalformedPacket' }))
 })
 

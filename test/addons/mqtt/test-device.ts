@@ -54,7 +54,7 @@ export class TestDevice {
 
   /** Connects and waits for the answer. */
   async connect(clientId: string, more: Partial<IConnectPacket> = {}): Promise<this> {
-    if (more.protocolVersion === 5) this.link.speakFive()
+    if (more.protocolVersion === 5) this.link.useMqtt5()
     this.link.send({ cmd: 'connect', clientId, clean: true, keepalive: 0, ...more })
     await this.packet('connack')
     return this

@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest'
 import { below, seededRandom } from '../../../base/random.ts'
 import { startBridge } from '../../../src/addons/mqtt/bridge.ts'
-import { PacketCutter } from '../../../src/addons/mqtt/packets.ts'
+import { PacketSplitter } from '../../../src/addons/mqtt/packets.ts'
 import { parseAnyRoute } from '../../../src/addons/mqtt/routes.ts'
 import type { Socket } from '../../../src/net/network.ts'
 import { passing, until } from '../../support/broker-client.ts'
@@ -72,7 +72,7 @@ async function open({ bench }, head = request()) {
     const stream = Buffer.concat(
       frames().flatMap(([first, payload]) => (first === 0x82 ? [payload] : [])),
     )
-    new PacketCutter(1e6).offer(stream, (bytes) => found.push(format.parse(bytes, version)) > 0)
+    new PacketSplitter(1e6).offer(stream, (bytes) => found.push(format.parse(bytes, version)) > 0)
     return found
   }
   return { peer, send, frames, packets, status: () => Number(String(peer.bytes).split(' ')[1]) }

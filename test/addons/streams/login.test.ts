@@ -5,7 +5,7 @@ import { CreateDelegationToken } from '../../../protocol/api/38-create-delegatio
 import { connectClient } from '../../../src/client/index.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { KafkaStreams, Serdes, StreamsBuilder } from '../../../src/addons/streams/index.ts'
-import { wayTo } from '../../../src/addons/streams/runtime/login.ts'
+import { secureNetwork } from '../../../src/addons/streams/runtime/login.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 
 const text = { key: Serdes.string, value: Serdes.string }
@@ -57,7 +57,7 @@ test('authenticates with a delegation token', async () => {
   const { kafka, java, counted } = await withUser({ 'delegation.token.secret.key': 'a secret' })
   const [host, port] = java['bootstrap.servers'].split(':')
   const clock = systemClock()
-  const network = await wayTo(tcpNetwork(), java, clock)
+  const network = await secureNetwork(tcpNetwork(), java, clock)
   const client = await connectClient({ network, clock, bootstrap: [{ host, port: Number(port) }] })
   const { tokenId, hmac } = await client.send(CreateDelegationToken, {
     ownerPrincipalType: null,

@@ -20,7 +20,7 @@ import { connectClient } from '../../../src/client/index.ts'
 import { loadConfig } from '../../../src/config/load.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { clientOptions } from '../../../src/net/tls-network.ts'
-import { wayTo } from '../../../src/addons/streams/runtime/login.ts'
+import { secureNetwork } from '../../../src/addons/streams/runtime/login.ts'
 import { silentLogger } from '../../../base/logger.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import { issue } from '../../support/authority.ts'
@@ -192,7 +192,7 @@ test('samsa/streams connections pick up changed store files', async () => {
     'ssl.truststore.location': file('client-trust.pem', OLD.certificate),
     'ssl.keystore.location': file('client.pem', next.store),
   }
-  const network = await wayTo(tcpNetwork(), security, clock)
+  const network = await secureNetwork(tcpNetwork(), security, clock)
   expect(await visit(network, out)).toMatch('SELF_SIGNED_CERT_IN_CHAIN')
   file('client-trust.pem', NEW.certificate)
   expect(await visit(network, out)).toBe('served')
@@ -204,7 +204,7 @@ test("an empty trust store does not fall back to Node's built-in CAs", async () 
     const security = { 'security.protocol': 'SSL', ...more }
     let given
     const noting = { connect: (...words) => (given = words[3]) } as never
-    const network = await wayTo(noting, security, clock)
+    const network = await secureNetwork(noting, security, clock)
     network.connect({ host: 'localhost', port: 1 }, {} as never, () => undefined)
     return clientOptions(given).ca
   }

@@ -114,7 +114,7 @@ export function aggregateSessions<K, V, VR>(
       const merged = find()
       for (const [session, sum] of merged) {
         aggregate = merge(key, aggregate, sum)
-        window = around(window, session.window)
+        window = spanning(window, session.window)
       }
       if (window.end < time.ms - graceMs - gapMs) return context.drop('late')
       const send = (of: Windowed<K>, newValue: VR | null, oldValue: VR | null) =>
@@ -189,6 +189,6 @@ export function aggregateTable<K, V, VR>(
   }
 }
 
-function around(one: Window, other: Window): Window {
+function spanning(one: Window, other: Window): Window {
   return { start: Math.min(one.start, other.start), end: Math.max(one.end, other.end) }
 }

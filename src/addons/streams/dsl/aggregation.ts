@@ -62,7 +62,8 @@ export function inWindows<K, VR>(
     const retentionMs = Math.max(neededMs, wantedMs)
     // In the other cases, the extra millisecond changes no result and lets queries see the window
     // that has just closed.
-    const store = isSliding || isShared ? endingEarlier(retentionMs, build) : build(retentionMs)
+    const store =
+      isSliding || isShared ? withExclusiveRetention(retentionMs, build) : build(retentionMs)
     const view = new WindowView(store)
     return {
       store,
@@ -83,7 +84,7 @@ export function inSessions<K, VR>(
 ): AggregationKind<K, Windowed<K>, VR> {
   const closesAfterMs = windows.gapMs + windows.graceMs
   return ({ name, serdes, retentionMs }) => {
-    const store = endingEarlier(Math.max(closesAfterMs, retentionMs), (keptMs) =>
+    const store = withExclusiveRetention(Math.max(closesAfterMs, retentionMs), (keptMs) =>
       sessionStoreBuilder(name, serdes, keptMs),
     )
     const view = new SessionView(store)
@@ -101,7 +102,7 @@ export function inSessions<K, VR>(
  * Builds a store that hides an entry as soon as its age equals the retention, as the stores of
  * Kafka Streams do. The results for late records depend on this.
  */
-export function endingEarlier<S extends StateStore>(
+export function withExclusiveRetention<S extends StateStore>(
   retentionMs: number,
   build: (keptMs: number) => StoreBuilder<S>,
 ): StoreBuilder<S> {

@@ -22,7 +22,7 @@ export interface AsyncCall {
 }
 
 /** The unfinished calls for one key. */
-interface Row {
+interface KeyCalls {
   calls: number
   /** Resolves when the next call for the key may start. */
   free: Promise<unknown> | null
@@ -41,7 +41,7 @@ const RECORDS_PER_CALL = 4
  */
 const BACKLOG_MS = 1000
 /** The factor by which the remembered duration of a slow call decays with each later call. */
-const FADING = 0.9
+const DECAY_FACTOR = 0.9
 
 export function asyncCalls<K, V, VR>(
   operator: string,
@@ -57,23 +57,23 @@ export function asyncCalls<K, V, VR>(
   let slowestMs: number | null = null
   const tasks = new Set<{ unanswered: number }>()
   const rounds = () => [...tasks].reduce((sum, each) => sum + each.unanswered, 0) / concurrency
-  const mostInARow = () => Math.max(RECORDS_PER_CALL, BACKLOG_MS / (slowestMs ?? Infinity))
+  const maxSequentialCalls = () => Math.max(RECORDS_PER_CALL, BACKLOG_MS / (slowestMs ?? Infinity))
   return (context) => {
     const timed = timer(context, timeoutMs, `${operator} timed out after ${timeoutMs} ms`)
     const measured = (key: K, value: V) => {
       const began = context.currentSystemTimeMs()
       return timed((signal) => work(value, key, { signal })).finally(() => {
-        slowestMs = Math.max(context.currentSystemTimeMs() - began, FADING * (slowestMs ?? 0))
+        slowestMs = Math.max(context.currentSystemTimeMs() - began, DECAY_FACTOR * (slowestMs ?? 0))
       })
     }
-    const rows = new Map<string, Row>()
+    const rows = new Map<string, KeyCalls>()
     const own = { unanswered: 0 }
     tasks.add(own)
     context.closed.addEventListener('abort', () => tasks.delete(own))
     return (record) => {
       const { key, value } = record
       const id = key === null || key === undefined ? null : idOf(key)
-      const row: Row = (id === null ? undefined : rows.get(id)) ?? { calls: 0, free: null }
+      const row: KeyCalls = (id === null ? undefined : rows.get(id)) ?? { calls: 0, free: null }
       const call = () => limited(() => measured(key, value))
       own.unanswered++
       row.calls++
@@ -84,7 +84,8 @@ export function asyncCalls<K, V, VR>(
       const passed = context.forwardLater(
         next,
         (calls) =>
-          calls >= RECORDS_PER_CALL * concurrency || Math.max(row.calls, rounds()) >= mostInARow(),
+          calls >= RECORDS_PER_CALL * concurrency ||
+          Math.max(row.calls, rounds()) >= maxSequentialCalls(),
       )
       if (id === null) return
       // After a failure, the next call for the key waits until the error policy has been applied,
@@ -107,11 +108,11 @@ function textOf(key: unknown): string {
  * Returns a function that limits how many calls run concurrently. Waiting calls start in the order
  * of arrival.
  */
-function limiter(most: number): <T>(work: () => Promise<T>) => Promise<T> {
+function limiter(limit: number): <T>(work: () => Promise<T>) => Promise<T> {
   const waiting: (() => void)[] = []
   let running = 0
   return async (work) => {
-    if (running < most) running++
+    if (running < limit) running++
     else await new Promise<void>((resolve) => waiting.push(resolve))
     try {
       return await work()

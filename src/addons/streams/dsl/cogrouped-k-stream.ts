@@ -15,7 +15,7 @@ import {
 import type { KGroupedStream } from './k-grouped-stream.ts'
 import type { KTable } from './k-table.ts'
 import { type MaterializedAnew, storeSerdes } from './materialized.ts'
-import { copartition, forwardAll, placed, type Stage } from './stage.ts'
+import { copartition, forwardAll, repartitionIfNeeded, type Stage } from './stage.ts'
 
 /** A stream that is grouped by key. */
 export interface Grouping<K, V> {
@@ -110,7 +110,10 @@ function cogrouped<K, KR, VR>(
   const unnamed = members.filter(({ stage, topic }) => stage.isMisplaced && topic === null)
   const stages = members.map((member) => {
     const index = unnamed.indexOf(member)
-    return placed(member.stage, member.topic ?? (index > 0 ? `${storeName}-${index}` : storeName))
+    return repartitionIfNeeded(
+      member.stage,
+      member.topic ?? (index > 0 ? `${storeName}-${index}` : storeName),
+    )
   })
   const serdes = storeSerdes(stages[0]!, materialized ?? {}, null)
   const { retentionMs = 0 } = materialized

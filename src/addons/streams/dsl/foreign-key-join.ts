@@ -12,14 +12,14 @@ import { packed, type Serde, Serdes } from '../serdes.ts'
 import { type KeyValueStore, keyValueStoreBuilder } from '../state/key-value-store.ts'
 import type { StoreBuilder } from '../state/state-store.ts'
 import {
-  type Answer,
-  answerSerde,
+  type SubscriptionResponse,
+  responseSerde,
   hashOf,
   type Subscription,
   subscriptionSerde,
 } from './foreign-key-messages.ts'
 import type { KTable } from './k-table.ts'
-import { addPassage, copartition, keySerde, type Stage, valueSerde } from './stage.ts'
+import { addRepartitionNodes, copartition, keySerde, type Stage, valueSerde } from './stage.ts'
 import { tolerantGetter } from './table-changes.ts'
 import { TableSource } from './table-source.ts'
 import type { TableParts, TableView } from './table-view.ts'
@@ -49,7 +49,7 @@ export interface ForeignKeyJoin<K, V, KO, VO, VR> {
  * row.
  */
 type Subscriptions = StoreBuilder<KeyValueStore<Uint8Array, Subscription>>
-type Addressed<VO> = Answer<VO> & { readonly partition: number }
+type Addressed<VO> = SubscriptionResponse<VO> & { readonly partition: number }
 
 export function joinByForeignKey<K, V, KO, VO, VR>(
   rows: TableParts<K, V>,
@@ -68,7 +68,7 @@ export function joinByForeignKey<K, V, KO, VO, VR>(
 
   graph.process(names.subscriber, subscribe(join, { key, value, foreign }), [rows.stage.name])
   const outward = { ...names.outward, key: foreign, value: subscriptionSerde, partitions: null }
-  addPassage(rows.stage, outward, [names.subscriber])
+  addRepartitionNodes(rows.stage, outward, [names.subscriber])
   meets(others.stage, outward.source)
 
   const store = keyValueStoreBuilder(names.store, { key: Serdes.bytes, value: subscriptionSerde })
@@ -80,11 +80,11 @@ export function joinByForeignKey<K, V, KO, VO, VR>(
     ...names.back,
     key,
     writtenKey: Serdes.bytes,
-    value: answerSerde(valueSerde(others.stage, undefined)),
+    value: responseSerde(valueSerde(others.stage, undefined)),
     partitions: null,
     partitionOf: (answer: unknown) => (answer as Addressed<VO>).partition,
   }
-  addPassage(rows.stage, back, [names.receiver, names.notifier])
+  addRepartitionNodes(rows.stage, back, [names.receiver, names.notifier])
   const sources = meets(rows.stage, back.source)
   const resolver = resolve(join, rows.view, { key, value }, names)
   graph.process(names.resolver, resolver, [back.source], rows.view.stores())
@@ -166,8 +166,8 @@ function subscribe<K, V, KO>(
     }
     const row = { rowKey: serdes.key.serialize(record.key), partition: context.partition }
     let hash: Uint8Array | null = null
-    const send = (key: KO | null, wish: Subscription['wish']) =>
-      context.forward({ ...record, key, value: { ...row, hash, wish } })
+    const send = (key: KO | null, instruction: Subscription['instruction']) =>
+      context.forward({ ...record, key, value: { ...row, hash, instruction } })
     try {
       if (newValue !== null) {
         to = foreignKey(newValue, record.key) ?? null
@@ -202,15 +202,15 @@ function receive<KO, VO>(
     const get = tolerantGetter(context, others)
     return (record) => {
       const { key, value: subscription } = record
-      const { wish, rowKey, partition, hash } = subscription
-      const leaves = wish === 'leave' || wish === 'leave-and-answer'
-      if (key !== null && wish !== 'answer-if-missing') {
+      const { instruction, rowKey, partition, hash } = subscription
+      const leaves = instruction === 'leave' || instruction === 'leave-and-answer'
+      if (key !== null && instruction !== 'answer-if-missing') {
         const id = Buffer.concat([packed([foreign.serialize(key)]), rowKey])
         subscriptions.put(id, leaves ? null : subscription)
       }
-      if (wish === 'leave') return
+      if (instruction === 'leave') return
       const found = key === null ? null : get(key)
-      if (wish === (found === null ? 'answer-if-found' : 'answer-if-missing')) return
+      if (instruction === (found === null ? 'answer-if-found' : 'answer-if-missing')) return
       const other = leaves ? null : (found?.value ?? null)
       const timestamp = Math.max(record.timestamp, found?.timestamp ?? 0)
       context.forward({ ...record, key: rowKey, value: { hash, other, partition }, timestamp })
@@ -239,7 +239,7 @@ function resolve<K, V, KO, VO, VR>(
   rows: TableView<K, V>,
   serdes: { key: Serde<K>; value: Serde<V> },
   children: { result: string; recheck: string },
-): OperatorSupplier<K, Answer<VO>, K | KO, VR | Subscription | null> {
+): OperatorSupplier<K, SubscriptionResponse<VO>, K | KO, VR | Subscription | null> {
   return (context) => {
     const get = tolerantGetter(context, rows)
     /**
@@ -284,7 +284,12 @@ function resolve<K, V, KO, VO, VR>(
       // Forwarding the outdated tombstone could delete a newer result from another partition.
       const rowKey = serdes.key.serialize(record.key)
       const { partition } = context
-      const value: Subscription = { wish: 'answer-if-missing', rowKey, partition, hash: row.hash }
+      const value: Subscription = {
+        instruction: 'answer-if-missing',
+        rowKey,
+        partition,
+        hash: row.hash,
+      }
       const timestamp = Math.max(record.timestamp, row.timestamp)
       context.forward({ ...record, key: row.foreignKey, value, timestamp }, children.recheck)
     }

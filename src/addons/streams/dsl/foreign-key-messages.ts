@@ -6,7 +6,7 @@ import { keyOf } from '../state/state-store.ts'
 
 /** Instructions for the task that owns the foreign key. The index is sent, so add new ones at the
  * end. A release that does not know an instruction treats it as 'answer'. */
-export const WISHES = [
+export const INSTRUCTIONS = [
   'leave',
   'leave-and-answer',
   'answer',
@@ -17,7 +17,7 @@ export const WISHES = [
 
 /** A subscription message. Its record key is the foreign key. */
 export interface Subscription {
-  readonly wish: (typeof WISHES)[number]
+  readonly instruction: (typeof INSTRUCTIONS)[number]
   /** The key of the row that subscribes. */
   readonly rowKey: Uint8Array
   /**
@@ -30,7 +30,7 @@ export interface Subscription {
 }
 
 /** A response message. Its record key is the key of the subscribing row. */
-export interface Answer<VO> {
+export interface SubscriptionResponse<VO> {
   /** The hash from the subscription. It reveals whether the row has changed since. */
   readonly hash: Uint8Array | null
   readonly other: VO | null
@@ -45,16 +45,26 @@ export function hashOf(value: Uint8Array): Uint8Array {
 }
 
 export const subscriptionSerde: Serde<Subscription> = {
-  serialize: ({ wish, rowKey, partition, hash }) =>
-    packed([Buffer.of(WISHES.indexOf(wish)), rowKey, Serdes.integer.serialize(partition), hash]),
+  serialize: ({ instruction, rowKey, partition, hash }) =>
+    packed([
+      Buffer.of(INSTRUCTIONS.indexOf(instruction)),
+      rowKey,
+      Serdes.integer.serialize(partition),
+      hash,
+    ]),
   deserialize(bytes) {
-    const [wish, rowKey, partition, hash = null] = unpacked(bytes)
+    const [instruction, rowKey, partition, hash = null] = unpacked(bytes)
     const number = Serdes.integer.deserialize(partition!)
-    return { wish: WISHES[wish![0]!]!, rowKey: rowKey!, partition: number, hash }
+    return {
+      instruction: INSTRUCTIONS[instruction![0]!]!,
+      rowKey: rowKey!,
+      partition: number,
+      hash,
+    }
   },
 }
 
-export function answerSerde<VO>(value: Serde<VO>): Serde<Answer<VO>> {
+export function responseSerde<VO>(value: Serde<VO>): Serde<SubscriptionResponse<VO>> {
   return {
     ...preparedInParts([value], (bytes) => [[value, unpacked(bytes)[1] ?? null]]),
     serialize: ({ hash, other }) => packed([hash, other === null ? null : value.serialize(other)]),

@@ -17,7 +17,7 @@ import {
 import { CogroupedKStream, type Grouping } from './cogrouped-k-stream.ts'
 import type { KTable } from './k-table.ts'
 import { type Materialized, type MaterializedAnew, storeSerdes } from './materialized.ts'
-import { placed, valueSerde } from './stage.ts'
+import { repartitionIfNeeded, valueSerde } from './stage.ts'
 
 /** The aggregations that grouped and windowed streams share. */
 abstract class Aggregations<K, V, KR> {
@@ -60,7 +60,7 @@ abstract class Aggregations<K, V, KR> {
     const { graph } = stage
     const storeName = materialized.as ?? graph.newStoreName(prefix)
     const name = graph.newName(prefix)
-    const from = placed(stage, topic ?? storeName)
+    const from = repartitionIfNeeded(stage, topic ?? storeName)
     const serdes = storeSerdes(from, materialized, null)
     const { retentionMs = 0 } = materialized
     const made = kind({ name: storeName, serdes, retentionMs, isShared: false })

@@ -6,7 +6,7 @@ import { type Serde, Serdes } from '../serdes.ts'
 import { aggregateTable, type Fold } from './aggregate-processors.ts'
 import type { KTable } from './k-table.ts'
 import { type Materialized, type MaterializedAnew, tableStore } from './materialized.ts'
-import { addPassage, keySerde, type Stage, valueSerde } from './stage.ts'
+import { addRepartitionNodes, keySerde, type Stage, valueSerde } from './stage.ts'
 import { StoredView } from './table-view.ts'
 
 /** A grouped table, from KTable.groupBy(). */
@@ -79,7 +79,7 @@ export class KGroupedTable<K, V> {
     const topic = `${this.#name ?? storeName}-repartition`
     const key = keySerde(this.#stage, undefined)
     const value = valueSerde(this.#stage, undefined)
-    addPassage(this.#stage, { topic, sink, source, key, value, partitions: null })
+    addRepartitionNodes(this.#stage, { topic, sink, source, key, value, partitions: null })
     const store = tableStore(storeName, this.#stage, materialized, null)
     const view = new StoredView(store)
     graph.process(name, aggregateTable(store, add, subtract, view), [source], [store])

@@ -17,7 +17,7 @@ import {
   copartition,
   forwardAll,
   keySerde,
-  passThrough,
+  addRepartition,
   type SerdeOptions,
   type Stage,
   valueSerde,
@@ -83,10 +83,14 @@ export class KStream<K, V> {
     serdes: SerdeOptions<KR, VR> = {},
   ): KStream<KR, VR> {
     const map = synchronous('map', mapper)
-    return this.#follow('KSTREAM-MAP-', anew(this.#stage, serdes), (record, context) => {
-      const [key, value] = map(record.key, record.value)
-      context.forward({ ...record, key, value })
-    })
+    return this.#follow(
+      'KSTREAM-MAP-',
+      withNewKeysAndValues(this.#stage, serdes),
+      (record, context) => {
+        const [key, value] = map(record.key, record.value)
+        context.forward({ ...record, key, value })
+      },
+    )
   }
 
   /** Replaces the value of each record. The keys stay, so no repartition topic is needed. */
@@ -122,13 +126,20 @@ export class KStream<K, V> {
     serdes: SerdeOptions<KR, VR> = {},
   ): KStream<KR, VR> {
     const map = synchronous('flatMap', mapper)
-    return this.#follow('KSTREAM-FLATMAP-', anew(this.#stage, serdes), (record, context) => {
-      const pairs = map(record.key, record.value)
-      for (const pair of requireIterable(pairs, 'flatMap expects its mapper to return an array')) {
-        const [key, value] = requireIterable(pair, 'flatMap expects [key, value] pairs')
-        context.forward({ ...record, key, value })
-      }
-    })
+    return this.#follow(
+      'KSTREAM-FLATMAP-',
+      withNewKeysAndValues(this.#stage, serdes),
+      (record, context) => {
+        const pairs = map(record.key, record.value)
+        for (const pair of requireIterable(
+          pairs,
+          'flatMap expects its mapper to return an array',
+        )) {
+          const [key, value] = requireIterable(pair, 'flatMap expects [key, value] pairs')
+          context.forward({ ...record, key, value })
+        }
+      },
+    )
   }
 
   /**
@@ -331,7 +342,7 @@ export class KStream<K, V> {
     const { graph } = this.#stage
     const name = graph.newName('KSTREAM-PROCESSOR-')
     graph.process(name, synchronous('process', supplier), [this.#stage.name], options.stores)
-    return new KStream({ ...anew(this.#stage, options), name })
+    return new KStream({ ...withNewKeysAndValues(this.#stage, options), name })
   }
 
   #joinStream(how: readonly unknown[], kind: JoinKind): KStream<K, unknown> {
@@ -377,7 +388,7 @@ export class KStream<K, V> {
     const { partitions } = options
     const key = keySerde(this.#stage, options.key)
     const value = valueSerde(this.#stage, options.value)
-    return passThrough(this.#stage, { name, key, value, partitions, keepsNullKeys })
+    return addRepartition(this.#stage, { name, key, value, partitions, keepsNullKeys })
   }
 
   /** Adds an asynchronous processor and returns the name of its node. */
@@ -418,7 +429,10 @@ function tableOf(operator: string, how: readonly unknown[]): object {
 }
 
 /** Returns the stage after an operator that may have changed both keys and values. */
-function anew<KR, VR>(from: Stage<unknown, unknown>, serdes: SerdeOptions<KR, VR>): Stage<KR, VR> {
+function withNewKeysAndValues<KR, VR>(
+  from: Stage<unknown, unknown>,
+  serdes: SerdeOptions<KR, VR>,
+): Stage<KR, VR> {
   return { ...from, key: serdes.key ?? null, value: serdes.value ?? null, isMisplaced: true }
 }
 

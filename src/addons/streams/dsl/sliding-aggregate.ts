@@ -11,7 +11,7 @@ import type { SlidingWindows } from '../windows.ts'
 import { type Input, type SendsOldValues, windowUpdater } from './aggregate-processors.ts'
 
 /** The updates that one record can apply to the windows of its key. */
-interface Moves {
+interface WindowUpdates {
   readonly timestamp: number
   readonly sizeMs: number
   /**
@@ -40,7 +40,7 @@ export function aggregateSliding<K, V, VR>(
   return (context) => {
     const kept = context.getStateStore(store)
     const time = context.observedTime(name)
-    const movesOf = (record: StreamRecord<K, V>): Moves => {
+    const movesOf = (record: StreamRecord<K, V>): WindowUpdates => {
       const { key, value, timestamp } = record
       // Aggregates stay serialized so that each use gets its own copy, which the user's function
       // may modify.
@@ -93,12 +93,12 @@ export function aggregateSliding<K, V, VR>(
   }
 }
 
-function slide(moves: Moves): void {
+function slide(moves: WindowUpdates): void {
   const { timestamp, sizeMs, latest } = moves
   const own = timestamp - sizeMs
   const starts = [...latest.keys()]
-  const around = starts.filter((start) => start >= own && start <= timestamp)
-  for (const start of around.toReversed()) moves.add(start, start)
+  const containing = starts.filter((start) => start >= own && start <= timestamp)
+  for (const start of containing.toReversed()) moves.add(start, start)
   // An earlier record with the same timestamp has already created all the windows.
   if ((latest.get(own) ?? -1) >= timestamp) return
   // Kafka Streams prefers a window that has ended, even though it may lack a late record.
@@ -106,9 +106,9 @@ function slide(moves: Moves): void {
   const previous = neighbour === undefined ? -Infinity : latest.get(neighbour)!
   if (previous + 1 >= own && !latest.has(previous + 1)) moves.add(previous + 1, null)
   if (!latest.has(own)) moves.add(own, previous >= own ? neighbour! : null)
-  openBehind(
+  createRightWindow(
     moves,
-    around.findLast((start) => start > own),
+    containing.findLast((start) => start > own),
   )
 }
 
@@ -116,12 +116,12 @@ function slide(moves: Moves): void {
  * Handles a record whose timestamp is less than the window size. All such records share the window
  * that starts at 0.
  */
-function slideFromZero(moves: Moves): void {
+function slideFromZero(moves: WindowUpdates): void {
   const { timestamp, latest } = moves
-  const around = [...latest.keys()].filter((start) => start > 0 && start <= timestamp)
-  for (const start of around) moves.add(start, start)
+  const containing = [...latest.keys()].filter((start) => start > 0 && start <= timestamp)
+  for (const start of containing) moves.add(start, start)
   const first = latest.has(0) ? 0 : undefined
-  openBehind(moves, around.at(-1) ?? first)
+  createRightWindow(moves, containing.at(-1) ?? first)
   const previous = latest.get(0) ?? Infinity
   if (previous < timestamp && !latest.has(previous + 1)) moves.add(previous + 1, null)
   moves.add(0, first ?? null)
@@ -130,7 +130,7 @@ function slideFromZero(moves: Moves): void {
 /**
  * Creates the right window of an out-of-order record from the last window that contains the record.
  */
-function openBehind(moves: Moves, base: number | undefined): void {
+function createRightWindow(moves: WindowUpdates, base: number | undefined): void {
   const { timestamp, latest } = moves
   if (base === undefined || latest.has(timestamp + 1)) return
   if (latest.get(base)! > timestamp) moves.copy(timestamp + 1, base)

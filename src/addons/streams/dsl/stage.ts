@@ -90,7 +90,7 @@ function serdeOr<T>(what: 'key' | 'value', serde: Serde<T> | null, after: string
   )
 }
 
-export interface Passage<K, V> {
+export interface RepartitionSpec<K, V> {
   /** The topic is called '<application id>-<name>-repartition'. */
   readonly name: string
   readonly key: Serde<K>
@@ -109,7 +109,10 @@ const SUFFIX = '-repartition'
  * Writes the stage to a repartition topic and reads it back. Operators that repartition the same
  * stage under the same name share the topic.
  */
-export function passThrough<K, V>(stage: Stage<K, V>, passage: Passage<K, V>): Stage<K, V> {
+export function addRepartition<K, V>(
+  stage: Stage<K, V>,
+  passage: RepartitionSpec<K, V>,
+): Stage<K, V> {
   const { graph } = stage
   const { key, value } = passage
   const topic = passage.name.endsWith(SUFFIX) ? passage.name : passage.name + SUFFIX
@@ -126,7 +129,7 @@ export function passThrough<K, V>(stage: Stage<K, V>, passage: Passage<K, V>): S
     const filter = isGenerated ? numbered[1]! : `${topic}-filter`
     graph.process(filter, withKey(made), [stage.name])
     const partitions = passage.partitions ?? null
-    addPassage({ ...stage, name: filter }, { topic, sink, source, key, value, partitions })
+    addRepartitionNodes({ ...stage, name: filter }, { topic, sink, source, key, value, partitions })
   } else if (known.from === stage.name) known.keepsNullKeys ||= passage.keepsNullKeys
   else throw nameTaken(topic)
   const name = known?.source ?? source
@@ -150,10 +153,14 @@ function nameTaken(topic: string): StreamsError {
 }
 
 /** Repartitions the stage if its keys may have changed. Otherwise returns it unchanged. */
-export function placed<K, V>(stage: Stage<K, V>, name: string, keepsNullKeys = false): Stage<K, V> {
+export function repartitionIfNeeded<K, V>(
+  stage: Stage<K, V>,
+  name: string,
+  keepsNullKeys = false,
+): Stage<K, V> {
   if (!stage.isMisplaced) return stage
   const key = keySerde(stage, undefined)
-  return passThrough(stage, { name, key, value: valueSerde(stage, undefined), keepsNullKeys })
+  return addRepartition(stage, { name, key, value: valueSerde(stage, undefined), keepsNullKeys })
 }
 
 /** A processor that forwards every record unchanged. It merges the outputs of several nodes. */
@@ -161,7 +168,7 @@ export const forwardAll: ProcessorSupplier<unknown, unknown> = (context) => (rec
   context.forward(record)
 
 /** Adds the sink node and the source node of a repartition topic, with the given names. */
-export function addPassage(
+export function addRepartitionNodes(
   stage: Stage<unknown, unknown>,
   nodes: {
     topic: string

@@ -9,8 +9,15 @@ import { readStored, type StoreBuilder } from '../state/state-store.ts'
 import { type Sides, type UnmatchedStore, unmatchedStoreBuilder } from '../state/unmatched-store.ts'
 import { type WindowStore, windowStoreBuilder } from '../state/window-store.ts'
 import { JoinWindows } from '../windows.ts'
-import { endingEarlier } from './aggregation.ts'
-import { copartition, forwardAll, keySerde, placed, type Stage, valueSerde } from './stage.ts'
+import { withExclusiveRetention } from './aggregation.ts'
+import {
+  copartition,
+  forwardAll,
+  keySerde,
+  repartitionIfNeeded,
+  type Stage,
+  valueSerde,
+} from './stage.ts'
 import type { JoinKind } from './table-operators.ts'
 
 /** Options of a stream-stream join. */
@@ -62,13 +69,17 @@ export function joinStreams<K, V, VO, VR>(
   }
   const place = (stage: Stage<K, unknown>, side: keyof Sides<unknown>) => {
     const topic = joined.name === undefined ? stage.name : `${joined.name}-${side}`
-    return placed<K, unknown>({ ...stage, key, value: values[side] }, topic, kind !== 'inner')
+    return repartitionIfNeeded<K, unknown>(
+      { ...stage, key, value: values[side] },
+      topic,
+      kind !== 'inner',
+    )
   }
   const [left, right] = [place(one, 'left'), place(other, 'right')]
   const names = namesOf(one, kind, joined.name)
   const windowSizeMs = windows.beforeMs + windows.afterMs
   const storeOf = (name: string, value: Serde<unknown>) =>
-    endingEarlier(windowSizeMs + windows.graceMs, (retentionMs) =>
+    withExclusiveRetention(windowSizeMs + windows.graceMs, (retentionMs) =>
       windowStoreBuilder(
         name,
         { key, value },

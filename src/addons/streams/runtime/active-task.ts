@@ -21,7 +21,7 @@ import type { Replica } from './replicas.ts'
 import { type Changelog, endOf, restore } from './restore.ts'
 
 /** The task's position in one input partition. */
-interface Place {
+interface InputPosition {
   /** The topic name as the topology uses it, without the application ID. */
   readonly name: string
   readonly queue: RecordQueue
@@ -52,7 +52,7 @@ export interface ActiveTaskOptions {
 /**
  * Brokers reject offset metadata larger than offset.metadata.max.bytes, which defaults to 4,096.
  */
-const MOST_METADATA_BYTES = 4096
+const MAX_METADATA_BYTES = 4096
 
 export class ActiveTask {
   readonly task: Task
@@ -60,7 +60,7 @@ export class ActiveTask {
   readonly partition: number
   readonly topics: readonly string[]
   /** The position in each input topic, by the topic's name on the cluster. */
-  readonly places = new Map<string, Place>()
+  readonly positions = new Map<string, InputPosition>()
   readonly #options: ActiveTaskOptions
   /** The end of each changelog after the last write of this instance. */
   readonly #changelogEnds = new Map<string, number>()
@@ -99,7 +99,7 @@ export class ActiveTask {
       // start at a later end offset.
       const known = edge === EARLIEST || committed.has(topic) ? start : -1
       const offsets = { next: start, done: start, committed: known, end }
-      this.places.set(topic, { name, queue, topicId: ids.get(topic)!, ...offsets })
+      this.positions.set(topic, { name, queue, topicId: ids.get(topic)!, ...offsets })
     }
     task.start()
   }
@@ -111,14 +111,14 @@ export class ActiveTask {
    */
   async isCurrent(): Promise<boolean> {
     for (const [topic, topicId] of await this.#topicIds()) {
-      const place = this.places.get(topic)!
-      if (topicId === place.topicId) continue
-      if (place.queue.length > 0) return false
-      Object.assign(place, { topicId, next: 0, done: 0, committed: 0, end: 0 })
+      const position = this.positions.get(topic)!
+      if (topicId === position.topicId) continue
+      if (position.queue.length > 0) return false
+      Object.assign(position, { topicId, next: 0, done: 0, committed: 0, end: 0 })
     }
     try {
       for (const [topic, { offset }] of await this.#committedOffsets()) {
-        if (offset > this.places.get(topic)!.done) return false
+        if (offset > this.positions.get(topic)!.done) return false
       }
     } catch (error) {
       // Reopening the task ends the open transaction.
@@ -156,7 +156,7 @@ export class ActiveTask {
   observedTimes(): string {
     const times = Array.from(this.task.observedTimes, ([name, { ms }]) => [name, ms])
     const text = times.length === 0 ? '' : JSON.stringify({ times })
-    return Buffer.byteLength(text) > MOST_METADATA_BYTES ? '' : text
+    return Buffer.byteLength(text) > MAX_METADATA_BYTES ? '' : text
   }
 
   /**
@@ -193,7 +193,7 @@ export class ActiveTask {
 
   /** Lets the serdes of the topic fetch what they need to deserialize these records. */
   async prepare({ topic, records }: Polled): Promise<void> {
-    for (const source of this.places.get(topic)!.queue.sources) {
+    for (const source of this.positions.get(topic)!.queue.sources) {
       await this.#options.prepare(source, records)
     }
   }
@@ -203,51 +203,51 @@ export class ActiveTask {
    * recreated.
    */
   isContinuedBy({ topic, topicId, fromOffset }: Polled): boolean {
-    const place = this.places.get(topic)!
-    return topicId === place.topicId && fromOffset === place.next
+    const position = this.positions.get(topic)!
+    return topicId === position.topicId && fromOffset === position.next
   }
 
   /** Queues the next polled records of a topic. */
   add({ topic, topicId, records, fromOffset, nextOffset, highWatermark }: Polled): void {
-    const place = this.places.get(topic)!
-    if (fromOffset < place.next) {
+    const position = this.positions.get(topic)!
+    if (fromOffset < position.next) {
       // The partition was truncated or recreated, so lower offsets now count as progress.
-      place.done = fromOffset
-      place.committed = -1
+      position.done = fromOffset
+      position.committed = -1
     }
     for (const { partition, offset, timestamp, key, value, headers } of records) {
-      this.task.add({ topic: place.name, partition, offset, timestamp, key, value, headers })
+      this.task.add({ topic: position.name, partition, offset, timestamp, key, value, headers })
     }
-    place.topicId = topicId
-    place.next = nextOffset
-    place.end = Math.max(highWatermark, nextOffset)
+    position.topicId = topicId
+    position.next = nextOffset
+    position.end = Math.max(highWatermark, nextOffset)
   }
 
   /** Processes one record. Returns false if no record can be processed now. */
   process(): boolean {
-    for (const { queue, next, end } of this.places.values()) {
+    for (const { queue, next, end } of this.positions.values()) {
       if (queue.length === 0 && next < end) return false
     }
     const raw = this.task.process()
-    for (const place of this.places.values()) {
-      if (place.name === raw?.topic) place.done = raw.offset + 1
-      if (place.queue.length === 0) place.done = place.next
+    for (const position of this.positions.values()) {
+      if (position.name === raw?.topic) position.done = raw.offset + 1
+      if (position.queue.length === 0) position.done = position.next
     }
     return raw !== null
   }
 
   waiting(topic: string): number {
-    return this.places.get(topic)!.queue.length
+    return this.positions.get(topic)!.queue.length
   }
 
   /** Returns the offsets that need to be committed, by topic. */
   progress(): Map<string, number> {
-    const moved = [...this.places].filter(([, { done, committed }]) => done > committed)
+    const moved = [...this.positions].filter(([, { done, committed }]) => done > committed)
     return new Map(moved.map(([topic, { done }]) => [topic, done]))
   }
 
   committed(topic: string, offset: number): void {
-    this.places.get(topic)!.committed = offset
+    this.positions.get(topic)!.committed = offset
   }
 
   #changelog(store: string): Changelog {

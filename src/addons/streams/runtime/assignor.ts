@@ -89,11 +89,11 @@ export function assignStandbys(
     0,
   )
   const given = new Map(willing.map(({ id }) => [id, [] as string[]]))
-  const most = Math.ceil((tasks.length * copies) / willing.length)
+  const limit = Math.ceil((tasks.length * copies) / willing.length)
   for (const task of tasks) {
     const load = ({ id }: Member) => given.get(id)!.length
     const keeps = (member: Member) =>
-      Number(load(member) < most && [...member.has, ...(member.warm ?? [])].includes(task))
+      Number(load(member) < limit && [...member.has, ...(member.warm ?? [])].includes(task))
     const others = willing.filter(({ id }) => !active.get(id)!.includes(task))
     others.sort((a, b) => keeps(b) - keeps(a) || load(a) - load(b) || (a.id < b.id ? -1 : 1))
     for (const { id } of others.slice(0, copies)) given.get(id)!.push(task)
@@ -120,8 +120,8 @@ export function taskAssignor(
     version: 1,
     userData() {
       const warm = copies?.warm().map((task) => WARM + task) ?? []
-      const wish = copies?.standbys ? [STANDBYS + String(copies.standbys)] : []
-      return Buffer.from(JSON.stringify([...owned(), ...warm, ...wish]))
+      const instruction = copies?.standbys ? [STANDBYS + String(copies.standbys)] : []
+      return Buffer.from(JSON.stringify([...owned(), ...warm, ...instruction]))
     },
     userDataFor: (memberId) =>
       Buffer.from(standbys.has(memberId) ? JSON.stringify(standbys.get(memberId)) : ''),

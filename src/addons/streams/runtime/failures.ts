@@ -7,7 +7,7 @@ import { hasCode, isRetriableError, REBALANCE_ERRORS } from '../../../client/ind
  * Errors after which a task's transaction cannot continue: another instance owns the task, the
  * transaction timed out, or the cluster no longer knows its producer.
  */
-const OF_A_LOST_TRANSACTION: readonly number[] = [
+const LOST_TRANSACTION_ERRORS: readonly number[] = [
   errors.PRODUCER_FENCED,
   errors.INVALID_PRODUCER_EPOCH,
   errors.INVALID_PRODUCER_ID_MAPPING,
@@ -17,14 +17,17 @@ const OF_A_LOST_TRANSACTION: readonly number[] = [
   errors.UNKNOWN_PRODUCER_ID,
 ]
 
-const OF_AN_OLD_EPOCH: readonly number[] = [errors.STALE_MEMBER_EPOCH, errors.FENCED_MEMBER_EPOCH]
+const STALE_EPOCH_ERRORS: readonly number[] = [
+  errors.STALE_MEMBER_EPOCH,
+  errors.FENCED_MEMBER_EPOCH,
+]
 
 /**
  * Returns true if the instance must wait for a new assignment after this error. Reopening the task
  * before that would fence its new owner.
  */
 export function needsAssignment(error: unknown): boolean {
-  return hasCode(error, ...REBALANCE_ERRORS, ...OF_AN_OLD_EPOCH, ...OF_A_LOST_TRANSACTION)
+  return hasCode(error, ...REBALANCE_ERRORS, ...STALE_EPOCH_ERRORS, ...LOST_TRANSACTION_ERRORS)
 }
 
 /**
@@ -32,7 +35,7 @@ export function needsAssignment(error: unknown): boolean {
  * retriable error and waits before the next attempt. Keeps the process alive, because without a
  * connection nothing else would.
  */
-export function persist<T>(
+export function retryOnRetriableError<T>(
   work: () => Promise<T>,
   again: (error: unknown) => Promise<void>,
 ): Promise<T> {

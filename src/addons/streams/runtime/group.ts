@@ -118,7 +118,7 @@ function described({ topology, names }: Instance, plan: Plan): StreamsTopology {
  * Removes a crashed member from the group, so that the group does not wait for its session to time
  * out. It is not an error if the member has already left.
  */
-export async function dismiss(
+export async function removeCrashedMember(
   client: Client,
   groupId: string,
   member: Membership | null,

@@ -10,7 +10,7 @@ import { invalid } from '../arguments.ts'
  * Returns a network that applies the TLS and SASL settings in `properties`. Rejects with
  * StreamsError.
  */
-export async function wayTo(
+export async function secureNetwork(
   network: Network,
   properties: Readonly<Record<string, string>> | undefined,
   clock: Clock,
@@ -35,7 +35,7 @@ export async function wayTo(
  * Rethrows an error, and adds a hint about authentication if it is a lost connection. A broker
  * closes an unauthenticated connection without explanation.
  */
-export function adviseLogin(error: unknown): never {
+export function addAuthenticationHint(error: unknown): never {
   if (!(error instanceof PeerError) || error.code !== 'CONNECTION_LOST') throw error
   const advice = 'if the broker requires TLS or authentication, set the security option'
   throw new PeerError(error.code, `${error.message}; ${advice}`, error)

@@ -15,7 +15,7 @@ import type { PlannedTask } from './plan.ts'
 import type { StateDirectory } from './state-directory.ts'
 
 /** The ID of a topic, and the start and end offsets of its partitions. */
-export interface Extent {
+export interface TopicOffsets {
   readonly topicId: string
   readonly starts: ReadonlyMap<number, number>
   readonly ends: ReadonlyMap<number, number>
@@ -40,11 +40,11 @@ const UNUSED_MS = 600_000
  * Fetches the ID and the offset range of a topic, for one partition, or for all if `partition` is
  * null.
  */
-export async function extentOf(
+export async function fetchTopicOffsets(
   client: Client,
   topic: string,
   partition: number | null,
-): Promise<Extent> {
+): Promise<TopicOffsets> {
   client.forget(topic)
   const { topicId, partitions } = await client.topic(topic)
   const asked = partition === null ? partitions.map((one) => one.partitionIndex) : [partition]
@@ -102,7 +102,7 @@ export class Replica {
   }
 
   /** Returns the reason why restoring cannot resume from this state, or null if it can. */
-  misfit({ topicId, starts, ends }: Extent): string | null {
+  reasonNotResumable({ topicId, starts, ends }: TopicOffsets): string | null {
     if (topicId !== this.#topicId) return 'its topic was recreated'
     for (const [partition, offset] of this.offsets) {
       const end = ends.get(partition) ?? -Infinity
@@ -177,14 +177,14 @@ export class Replicas {
    * Returns the local state of a store partition, which only one task may use at a time.
    * `partition` is null for a global table.
    */
-  take(store: string, partition: number | null, extent: Extent): Replica {
+  take(store: string, partition: number | null, extent: TopicOffsets): Replica {
     if (this.#isClosed) throw new StreamsError('CLOSED', 'the application is closed')
     const name = nameOf(store, partition)
     if (this.#open.get(name)?.isReusable === false) this.#close(name)
     let problem: string | null
     try {
       const replica = this.#open.get(name) ?? this.#load(name, extent)
-      problem = replica.misfit(extent)
+      problem = replica.reasonNotResumable(extent)
       if (problem === null) return replica
     } catch (error) {
       const cause = (error as Error).cause as Error | undefined
@@ -205,7 +205,11 @@ export class Replicas {
    * Throws if a store's changelog was written by another kind of store, whose records and entries
    * it would misread. The kind is remembered only if there is a state directory.
    */
-  requireKind(builder: StoreBuilder, partition: number, { topicId, starts, ends }: Extent): void {
+  requireKind(
+    builder: StoreBuilder,
+    partition: number,
+    { topicId, starts, ends }: TopicOffsets,
+  ): void {
     const { directory } = this.#options
     const [name, kind] = [nameOf(builder.name, partition), storeKind(builder)]
     if (directory === null || kind === undefined || this.#isClosed) return
@@ -276,7 +280,7 @@ export class Replicas {
     for (const name of this.#open.keys()) this.#close(name)
   }
 
-  #load(name: string, { topicId }: Extent): Replica {
+  #load(name: string, { topicId }: TopicOffsets): Replica {
     const { directory, clock } = this.#options
     const disk = this.#disk && new DiskEntries(this.#disk, directory!.pathOf(name))
     const replica = new Replica(disk, topicId, clock)

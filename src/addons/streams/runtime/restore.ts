@@ -16,7 +16,7 @@ export interface Changelog {
 }
 
 /** A store together with its local state. */
-export interface Kept {
+export interface LocalStore {
   readonly store: StateStore
   readonly replica: Replica
 }
@@ -28,7 +28,7 @@ export interface Kept {
 export async function restore(
   { client, codecs, prepare }: { client: Client; codecs: Codecs; prepare: Prepare },
   { topic, partition }: Changelog,
-  kept: Kept,
+  kept: LocalStore,
 ): Promise<number> {
   const { store, replica } = kept
   await prepareKept(prepare, store)
@@ -52,7 +52,7 @@ export async function restore(
  * can accept more writes.
  */
 export function apply(
-  { store, replica }: Kept,
+  { store, replica }: LocalStore,
   records: readonly (Serialized & { readonly timestamp: number })[],
   partition: number,
   next: number,
@@ -95,7 +95,7 @@ export interface GlobalUpdates {
   readonly signal: AbortSignal
   /** The maximum time until new partitions are discovered. */
   readonly metadataMaxAgeMs: number
-  readonly kept: Kept
+  readonly kept: LocalStore
   readonly prepare: Prepare
   /** Called when the store fails, which stops the updates. */
   fail(error: unknown): void

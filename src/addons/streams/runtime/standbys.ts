@@ -5,8 +5,8 @@ import type { Codecs } from '../../../../protocol/records/index.ts'
 import { type Client, Consumer, isRetriableError, type Polled } from '../../../client/index.ts'
 import type { StoreBuilder } from '../state/state-store.ts'
 import type { Names, PlannedTask } from './plan.ts'
-import { extentOf, type Replicas } from './replicas.ts'
-import { apply, type Changelog, type Kept } from './restore.ts'
+import { fetchTopicOffsets, type Replicas } from './replicas.ts'
+import { apply, type Changelog, type LocalStore } from './restore.ts'
 
 export interface StandbysOptions {
   readonly client: Client
@@ -21,7 +21,7 @@ interface Followed extends Changelog {
   readonly task: string
   readonly builder: StoreBuilder
   /** Null until the changelog's offsets have been fetched and the store is open. */
-  kept: Kept | null
+  kept: LocalStore | null
   /** `end` is the last known end offset of the changelog, and `next` is the next offset to read. */
   end: number
   next: number
@@ -114,7 +114,7 @@ export class Standbys {
     assign()
     for (const one of this.#followed.filter(({ kept }) => kept === null)) {
       const { topic, partition, builder } = one
-      const extent = await extentOf(client, topic, partition)
+      const extent = await fetchTopicOffsets(client, topic, partition)
       if (!this.#followed.includes(one)) continue
       replicas.requireKind(builder, partition, extent)
       const replica = replicas.take(builder.name, partition, extent)

@@ -16,7 +16,7 @@ export interface Membership {
 
 const MEMBER = 'member'
 const KIND = 'kind'
-const MOST_INSTANCES = 256
+const MAX_INSTANCES = 256
 
 export class StateDirectory {
   readonly fs: FileSystem
@@ -33,13 +33,13 @@ export class StateDirectory {
   /** Locks and opens the first free instance directory. Rejects with StreamsError. */
   static async open(fs: FileSystem, root: string, applicationId: string): Promise<StateDirectory> {
     try {
-      for (let number = 0; number < MOST_INSTANCES; number++) {
+      for (let number = 0; number < MAX_INSTANCES; number++) {
         const path = join(join(root, encodeURIComponent(applicationId)), `${number}`)
         fs.mkdir(path)
         const lock = await fs.lock(path)
         if (lock !== undefined) return new StateDirectory(fs, path, lock)
       }
-      throw new Error(`it is already in use by ${MOST_INSTANCES} instances`)
+      throw new Error(`it is already in use by ${MAX_INSTANCES} instances`)
     } catch (error) {
       throw unusable(root, error)
     }

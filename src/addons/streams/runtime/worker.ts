@@ -19,11 +19,11 @@ import type { Topology } from '../topology.ts'
 import { ActiveTask } from './active-task.ts'
 import { needsAssignment } from './failures.ts'
 import { Outbox } from './outbox.ts'
-import type { OpenOutlet, Outlet } from './outlets.ts'
+import type { OpenOutputWriter, OutputWriter } from './output-writers.ts'
 import type { Names, PlannedTask } from './plan.ts'
 import type { Planner } from './planner.ts'
 import type { Prepare } from './preparation.ts'
-import { extentOf, type Replica, type Replicas } from './replicas.ts'
+import { fetchTopicOffsets, type Replica, type Replicas } from './replicas.ts'
 import type { Standbys } from './standbys.ts'
 import type { TopicWatch } from './topic-watch.ts'
 import { purge } from './topics.ts'
@@ -39,7 +39,7 @@ export interface WorkerOptions {
   readonly globalStores: ReadonlyMap<string, StateStore>
   readonly unreadable: ErrorPolicy
   readonly failed: ErrorPolicy
-  readonly openOutlet: OpenOutlet
+  readonly openWriter: OpenOutputWriter
   readonly prepare: Prepare
   readonly replicas: Replicas
   readonly standbys: Standbys
@@ -55,12 +55,12 @@ export interface WorkerOptions {
 interface Running {
   readonly active: ActiveTask
   readonly outbox: Outbox
-  readonly outlet: Outlet
+  readonly writer: OutputWriter
   /**
    * False after a rebalance, until the task has verified that no other instance ran it in the
    * meantime.
    */
-  isProven: boolean
+  isVerified: boolean
   /**
    * True if uncommitted offsets or queued records remain, after a failed commit or slow processing.
    */
@@ -72,7 +72,7 @@ const FLUSH_BYTES = 4 * 1024 * 1024
 /**
  * Fetching from a partition pauses while more than this many of its records wait for another topic.
  */
-const MOST_WAITING = 10_000
+const MAX_WAITING_RECORDS = 10_000
 /**
  * How long a task processes records before it commits and lets the group rebalance. No heartbeat
  * can be sent during synchronous processing, so all tasks share this budget for that part.
@@ -112,7 +112,7 @@ export class Worker {
    */
   suspend(): void {
     this.#assigned = undefined
-    for (const task of this.#tasks.values()) task.isProven = false
+    for (const task of this.#tasks.values()) task.isVerified = false
   }
 
   /**
@@ -122,22 +122,22 @@ export class Worker {
   async open(): Promise<boolean> {
     const { consumer, watch } = this.#options
     if (!consumer.isSettled()) return false
-    const isOpen = ({ id }: PlannedTask) => this.#tasks.get(id)?.isProven === true
+    const isOpen = ({ id }: PlannedTask) => this.#tasks.get(id)?.isVerified === true
     if (this.#assigned?.every(isOpen) === true) return true
     await watch.check()
     this.#assigned ??= await this.#takeAssignment()
     for (const planned of this.#assigned) {
       const known = this.#tasks.get(planned.id)
-      if (known?.isProven === true) continue
+      if (known?.isVerified === true) continue
       // Opening a task would fence its new owner.
       if (!consumer.isSettled()) return false
       // A task's input topics can change when a topic gets more partitions or a new topic matches a
       // pattern.
       const fits = known?.active.topics.join() === planned.topics.join()
       const task = fits && (await known.active.isCurrent()) ? known : await this.#open(planned)
-      const { partition, places } = task.active
+      const { partition, positions: places } = task.active
       for (const [topic, { next }] of places) consumer.seek({ topic, partition }, next)
-      task.isProven = true
+      task.isVerified = true
       this.#throttle(task)
       await this.#flush(task)
     }
@@ -171,7 +171,7 @@ export class Worker {
 
   #taskOf({ topic, partition }: TopicPartition): Running | undefined {
     for (const task of this.#tasks.values()) {
-      if (task.active.partition === partition && task.active.places.has(topic)) return task
+      if (task.active.partition === partition && task.active.positions.has(topic)) return task
     }
     return undefined
   }
@@ -188,13 +188,13 @@ export class Worker {
     for (const one of polled) {
       const task = this.#taskOf(one)
       await task?.active.prepare(one)
-      if (task?.isProven === true) this.#receive(task.active, one)
+      if (task?.isVerified === true) this.#receive(task.active, one)
     }
-    const proven = [...this.#tasks.values()].filter(({ isProven }) => isProven)
-    const shareMs = BATCH_MS / proven.length
+    const verified = [...this.#tasks.values()].filter(({ isVerified }) => isVerified)
+    const shareMs = BATCH_MS / verified.length
     // Tasks wait for the cluster concurrently. A failure is thrown only after all of them have
     // finished.
-    const ends = await Promise.allSettled(proven.map((task) => this.#run(task, shareMs)))
+    const ends = await Promise.allSettled(verified.map((task) => this.#run(task, shareMs)))
     const failures = ends.flatMap((end): unknown[] =>
       end.status === 'rejected' ? [end.reason] : [],
     )
@@ -205,7 +205,7 @@ export class Worker {
 
   #receive(task: ActiveTask, polled: Polled): void {
     const { topic, partition, fromOffset } = polled
-    const expected = task.places.get(topic)!.next
+    const expected = task.positions.get(topic)!.next
     if (fromOffset > expected) {
       const what = `Skipping offsets ${expected} to ${fromOffset - 1} of ${topic}-${partition}`
       this.#options.warn(`${what}: retention deleted them before the application read them`, null)
@@ -218,9 +218,9 @@ export class Worker {
 
   /** Returns the wall-clock time at which `work` must be called even if no records arrive. */
   nextWork(): number {
-    const proven = [...this.#tasks.values()].filter(({ isProven }) => isProven)
-    if (proven.some(({ isBehind }) => isBehind)) return 0
-    return minOf(proven.map(({ active }) => active.task.nextPunctuation()))
+    const verified = [...this.#tasks.values()].filter(({ isVerified }) => isVerified)
+    if (verified.some(({ isBehind }) => isBehind)) return 0
+    return minOf(verified.map(({ active }) => active.task.nextPunctuation()))
   }
 
   /** Closes all tasks. Deliveries in progress reject. */
@@ -232,7 +232,7 @@ export class Worker {
     const task = this.#tasks.get(id)
     this.#tasks.delete(id)
     task?.active.task.close()
-    await task?.outlet.close()
+    await task?.writer.close()
   }
 
   async #run(task: Running, shareMs: number): Promise<void> {
@@ -279,13 +279,13 @@ export class Worker {
     const { consumer } = this.#options
     for (const topic of active.topics) {
       const partition = { topic, partition: active.partition }
-      if (active.waiting(topic) > (isBehind ? 0 : MOST_WAITING)) consumer.pause(partition)
+      if (active.waiting(topic) > (isBehind ? 0 : MAX_WAITING_RECORDS)) consumer.pause(partition)
       else consumer.resume(partition)
     }
   }
 
   async #flush(task: Running): Promise<void> {
-    const { active, outbox, outlet } = task
+    const { active, outbox, writer } = task
     const { partition } = active
     const { results, changes } = outbox.take()
     const records = results.concat(changes)
@@ -304,7 +304,7 @@ export class Worker {
     }
     try {
       for (const { topic } of records) if (!this.#targets.has(topic)) await this.#awaitTarget(topic)
-      await outlet.deliver({ results, changes, offsets, wrote })
+      await writer.deliver({ results, changes, offsets, wrote })
     } catch (error) {
       // Drop the task, because its next flush would commit offsets past results that were never
       // written.
@@ -336,13 +336,13 @@ export class Worker {
     const outbox = new Outbox(this.#options.watch)
     // Open the output first, so that with exactly-once processing the previous owner is fenced
     // before the state is restored.
-    const outlet = await this.#options.openOutlet(planned.id)
+    const writer = await this.#options.openWriter(planned.id)
     let active: ActiveTask
     try {
       const replicas = new Map<string, Replica>()
       for (const builder of planned.part.stores) {
         const { name } = builder
-        const extent = await extentOf(client, names.changelog(name), planned.partition)
+        const extent = await fetchTopicOffsets(client, names.changelog(name), planned.partition)
         this.#options.replicas.requireKind(builder, planned.partition, extent)
         const replica = this.#options.replicas.take(name, planned.partition, extent)
         replica.serve(builder)
@@ -352,10 +352,10 @@ export class Worker {
       active = new ActiveTask({ planned, task, names, client, consumer, codecs, prepare, replicas })
       await active.open()
     } catch (error) {
-      await outlet.close()
+      await writer.close()
       throw error
     }
-    const running = { active, outbox, outlet, isProven: false, isBehind: false }
+    const running = { active, outbox, outlet: writer, isProven: false, isBehind: false }
     this.#tasks.set(planned.id, running)
     return running
   }
@@ -392,7 +392,7 @@ export class Worker {
     this.#purgedAt = clock.monotonic()
     this.#options.replicas.removeUnused()
     const own = new Set([...topology.repartitionTopics.keys()].map((name) => names.topic(name)))
-    for (const { places, partition } of this.tasks()) {
+    for (const { positions: places, partition } of this.tasks()) {
       for (const [topic, { committed }] of places) {
         if (!own.has(topic) || committed <= 0) continue
         await purge(client, topic, partition, committed).catch((error: unknown) =>

@@ -17,7 +17,7 @@ export interface Entries {
 }
 
 /** Wraps entries so that writes are ignored once the signal is aborted. */
-export function lent(entries: Entries, until: AbortSignal): Entries {
+export function writableUntil(entries: Entries, until: AbortSignal): Entries {
   return {
     get size() {
       return entries.size

@@ -25,7 +25,7 @@ import {
 
 const BYTES = 'b'
 const BY_KEY = 'k'
-const BEHIND_BY_KEY = 'l'
+const BY_KEY_END = 'l'
 const BY_TIME = 't'
 const MARK = numberEntry(0)
 
@@ -116,7 +116,7 @@ export class SuppressBuffer<K, V> implements StateStore {
   restore(key: Uint8Array, value: Uint8Array | null, timestamp: number): void {
     const id = keyOf(key)
     const [before, after] = [this.#entries.get(BY_KEY + id), storedOf(value, timestamp)]
-    const [oldPlace, place] = [placeOf(id, before), placeOf(id, after)]
+    const [oldPlace, place] = [timeIndexKey(id, before), timeIndexKey(id, after)]
     this.#entries.set(BY_KEY + id, after)
     const sizeOf = (stored: Stored | null) => (stored ? key.length + stored.value.length : 0)
     this.#entries.set(BYTES, numberEntry(this.bytes - sizeOf(before) + sizeOf(after)))
@@ -128,7 +128,7 @@ export class SuppressBuffer<K, V> implements StateStore {
   }
 
   *serialized(): IterableIterator<Serialized> {
-    for (const [key, { value }] of this.#entries.range(BY_KEY, BEHIND_BY_KEY)) {
+    for (const [key, { value }] of this.#entries.range(BY_KEY, BY_KEY_END)) {
       yield { key: bytesOf(key.slice(1)), value }
     }
   }
@@ -144,7 +144,7 @@ export class SuppressBuffer<K, V> implements StateStore {
 }
 
 /** Returns an entry's key in the time index. */
-function placeOf(id: string, stored: Stored | null): string | null {
+function timeIndexKey(id: string, stored: Stored | null): string | null {
   if (stored === null) return null
   return BY_TIME + timeKey(Serdes.long.deserialize(unpacked(stored.value)[0]!)) + id
 }

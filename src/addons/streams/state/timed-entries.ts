@@ -13,7 +13,7 @@ export interface TimedKey {
 }
 
 const BY_KEY = 'k'
-const BEHIND_BY_KEY = 'l'
+const BY_KEY_END = 'l'
 const NEWEST = 'n'
 const LAST_TIE = 's'
 const BY_TIME = 't'
@@ -77,7 +77,7 @@ export class TimedEntries {
 
   /** Returns all entries, ordered by key and then by time. */
   *byKey(): IterableIterator<[TimedKey, Stored]> {
-    for (const [key, stored] of this.#entries.range(BY_KEY, BEHIND_BY_KEY)) {
+    for (const [key, stored] of this.#entries.range(BY_KEY, BY_KEY_END)) {
       const at = key.length - 2 * TIME_KEY_LENGTH
       const time = timeAt(key, at)
       if (time < this.#oldest()) continue

@@ -46,7 +46,7 @@ export class UnmatchedStore<K> implements StateStore {
   constructor(name: string, key: Serde<K>, values: Sides<Serde<unknown>>, context: StoreContext) {
     this.name = name
     this.#values = values
-    const serdes = { key: placeSerde(key), value: Serdes.bytes }
+    const serdes = { key: unmatchedKeySerde(key), value: Serdes.bytes }
     this.#records = new KeyValueStore(name, serdes, context)
     const value = preparedInParts([values.left, values.right], (bytes) =>
       unpacked(bytes.subarray(1)).map((part) => [values[SIDES[bytes[0]!]!], part]),
@@ -96,7 +96,7 @@ export class UnmatchedStore<K> implements StateStore {
   }
 }
 
-function placeSerde<K>(key: Serde<K>): Serde<UnmatchedKey<K>> {
+function unmatchedKeySerde<K>(key: Serde<K>): Serde<UnmatchedKey<K>> {
   return {
     ...preparedInParts([key], (bytes) => [[key, bytes.subarray(KEY_AT)]]),
     serialize: (place) =>

@@ -15,7 +15,7 @@ import { StreamsError } from '../../errors.ts'
 import { type Entries, MemoryEntries } from '../entries.ts'
 import type { Stored } from '../state-store.ts'
 import { DELETED, type PageCache } from './page.ts'
-import { hashesOf, merged, Run, type RunFacts, RunWriter } from './run.ts'
+import { hashesOf, merged, Run, type RunMetadata, RunWriter } from './run.ts'
 
 export interface Disk {
   readonly fs: FileSystem
@@ -24,7 +24,7 @@ export interface Disk {
 }
 
 /** The position in the changelog that the saved entries reflect. */
-export interface Place {
+export interface ChangelogPosition {
   readonly topicId: string
   /** Pairs of a partition and the next offset to read. */
   readonly offsets: readonly (readonly [number, number])[]
@@ -33,10 +33,10 @@ export interface Place {
 }
 
 interface Checkpoint {
-  readonly place: Place | null
+  readonly place: ChangelogPosition | null
   readonly size: number
   /** The runs, newest first. */
-  readonly runs: readonly (RunFacts & { readonly name: string })[]
+  readonly runs: readonly (RunMetadata & { readonly name: string })[]
 }
 
 export const CHECKPOINT = 'checkpoint'
@@ -55,7 +55,7 @@ const STEP_ENTRIES = 64
  */
 const SMALL_RUN_BYTES = 1024 * 1024
 /** With this many runs, writers wait for a merge to finish. */
-const MOST_RUNS = 24
+const MAX_RUNS = 24
 
 /**
  * Entries stored in a directory. The methods throw StreamsError with the code STATE after a disk
@@ -118,7 +118,7 @@ export class DiskEntries implements Entries {
   }
 
   /** The changelog position of the last `save`, or null if nothing has been saved. */
-  get place(): Place | null {
+  get place(): ChangelogPosition | null {
     return this.#saved.place
   }
 
@@ -166,7 +166,7 @@ export class DiskEntries implements Entries {
   }
 
   /** Writes the changes and their changelog position. Both are durable when it returns. */
-  save(place: Place): void {
+  save(place: ChangelogPosition): void {
     this.#guarded(() => {
       if (this.#changes.size > 0) {
         const file = this.#create()
@@ -186,7 +186,7 @@ export class DiskEntries implements Entries {
 
   /** Resolves when merging has caught up enough for more writes. */
   async merged(): Promise<void> {
-    while (this.#runs.length >= MOST_RUNS && this.#merging.size > 0 && this.#end === null) {
+    while (this.#runs.length >= MAX_RUNS && this.#merging.size > 0 && this.#end === null) {
       await new Promise<void>((resolve) => this.#waiting.push(resolve))
     }
   }
@@ -197,7 +197,7 @@ export class DiskEntries implements Entries {
       'CLOSED',
       'the store is closed and is no longer available on this instance',
     )
-    for (const file of [...this.#runs.map((run) => run.file), ...this.#outputs]) letGo(file)
+    for (const file of [...this.#runs.map((run) => run.file), ...this.#outputs]) closeQuietly(file)
     this.#runs = []
     this.#outputs.clear()
     this.#wake()
@@ -248,7 +248,7 @@ export class DiskEntries implements Entries {
         // `close` must not close the file while it is being synced.
         this.#outputs.delete(file)
         file.syncLater((unsynced) => {
-          if (isOver()) letGo(file)
+          if (isOver()) closeQuietly(file)
           else this.#outputs.add(file)
           proceed(unsynced, () => this.#replace(inputs, this.#adopt(file, facts)))
         })
@@ -260,7 +260,7 @@ export class DiskEntries implements Entries {
     this.#runs = this.#runs.toSpliced(this.#runs.indexOf(inputs[0]!), inputs.length, output)
     for (const run of inputs) {
       this.#merging.delete(run)
-      letGo(run.file)
+      closeQuietly(run.file)
     }
     this.#writeCheckpoint()
     for (const run of inputs) this.#disk.fs.unlink(run.file.path)
@@ -279,13 +279,13 @@ export class DiskEntries implements Entries {
     return file
   }
 
-  #adopt(file: FileHandle, facts: RunFacts): Run {
+  #adopt(file: FileHandle, facts: RunMetadata): Run {
     const run = new Run(file, facts, this.#disk.cache)
     this.#outputs.delete(file)
     return run
   }
 
-  #open(name: string, facts: RunFacts): Run {
+  #open(name: string, facts: RunMetadata): Run {
     const file = this.#disk.fs.open(join(this.#directory, name), 'read')
     this.#outputs.add(file)
     return this.#adopt(file, facts)
@@ -344,7 +344,7 @@ function* keysOf(entries: Iterable<[string, Stored]>): IterableIterator<[string,
   for (const [key] of entries) yield [key, DELETED]
 }
 
-function letGo(file: FileHandle): void {
+function closeQuietly(file: FileHandle): void {
   try {
     file.close()
   } catch {

@@ -124,7 +124,7 @@ export class Page {
 
 /** Caches recently used pages for all stores of an instance. */
 export class PageCache {
-  readonly #mostBytes: number
+  readonly #maxBytes: number
   /**
    * The cache has two generations. When the young one is full, it replaces the old one. A page that
    * is used again moves back to the young one.
@@ -134,8 +134,8 @@ export class PageCache {
   #youngBytes = 0
   #nextAddress = 0
 
-  constructor(mostBytes: number) {
-    this.#mostBytes = mostBytes
+  constructor(maxBytes: number) {
+    this.#maxBytes = maxBytes
   }
 
   /** Reserves a range of cache addresses for one file and returns its start. */
@@ -147,7 +147,7 @@ export class PageCache {
     const known = this.#young.get(address)
     if (known !== undefined) return known
     const page = this.#old.get(address) ?? read()
-    if ((this.#youngBytes += page.length) > this.#mostBytes / 2) {
+    if ((this.#youngBytes += page.length) > this.#maxBytes / 2) {
       this.#old = this.#young
       this.#young = new Map()
       this.#youngBytes = page.length

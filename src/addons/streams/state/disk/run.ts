@@ -7,7 +7,7 @@ import { keyHash } from '../key-hash.ts'
 import type { Stored } from '../state-store.ts'
 import { Page, type PageCache, PageWriter } from './page.ts'
 
-export interface RunFacts {
+export interface RunMetadata {
   readonly bytes: number
   /** The file position of the top page, which is the last page of the run. */
   readonly top: number
@@ -57,7 +57,7 @@ export class RunWriter {
   }
 
   /** Writes the remaining pages. The caller syncs the file. */
-  finish(): RunFacts {
+  finish(): RunMetadata {
     if (this.#block.length > 0) this.#endBlock()
     if (this.#index.length > 0) this.#endSection()
     const top = this.#position
@@ -118,12 +118,12 @@ function lengthIn({ value }: Stored, index: number): number {
 /** Reads a run. The methods throw file system errors, and RangeError if the file is corrupt. */
 export class Run {
   readonly file: FileHandle
-  readonly facts: RunFacts
+  readonly facts: RunMetadata
   readonly #cache: PageCache
   readonly #address: number
   readonly #top: Page
 
-  constructor(file: FileHandle, facts: RunFacts, cache: PageCache) {
+  constructor(file: FileHandle, facts: RunMetadata, cache: PageCache) {
     this.file = file
     this.facts = facts
     this.#cache = cache

@@ -9,7 +9,7 @@ import { matchTopic, overlap } from './topic-filter.ts'
 
 const MARK = 'samsa-bridge'
 
-export class Echoes {
+export class EchoFilter {
   readonly #clientId: string
   readonly #subscribed: readonly (readonly string[])[]
   /** Filters of the topics that the bridge publishes to. */

@@ -26,17 +26,17 @@ export interface Delivery {
   readonly wrote: (ends: ReadonlyMap<string, number>) => void
 }
 
-export interface Outlet {
+export interface OutputWriter {
   deliver(delivery: Delivery): Promise<void>
   /** Closes the writer. A delivery in progress rejects. */
   close(): Promise<void>
 }
 
-export type OpenOutlet = (task: string) => Promise<Outlet>
+export type OpenOutputWriter = (task: string) => Promise<OutputWriter>
 
 /** Implements at-least-once delivery. All tasks share one producer. */
-export function atLeastOnce(producer: Producer, consumer: Consumer): OpenOutlet {
-  const outlet: Outlet = {
+export function atLeastOnce(producer: Producer, consumer: Consumer): OpenOutputWriter {
+  const writer: OutputWriter = {
     async deliver({ results, changes, offsets, wrote }) {
       // Write the results before the changelogs, so that a store does not forget a buffered record
       // before its result is written.
@@ -46,7 +46,7 @@ export function atLeastOnce(producer: Producer, consumer: Consumer): OpenOutlet 
     },
     close: () => Promise.resolve(),
   }
-  return () => Promise.resolve(outlet)
+  return () => Promise.resolve(writer)
 }
 
 /** Implements exactly-once delivery. Each task has its own transactional producer. */
@@ -54,7 +54,7 @@ export function exactlyOnce(
   options: ProducerOptions,
   consumer: Consumer,
   group: string,
-): OpenOutlet {
+): OpenOutputWriter {
   return async (task) => {
     const transactionalId = `${group}-${task}`
     const producer = await TransactionalProducer.open({ ...options, transactionalId })

@@ -8,10 +8,10 @@
 export const QUIET_MS = 1000
 /** A disconnect that comes later than this after a message is not attributed to that message. */
 const ANSWER_MS = 5000
-const BREAKS_BEFORE_TRIAL = 2
+const DISCONNECTS_BEFORE_TRIAL = 2
 const FAILED_TRIALS = 3
 
-export class Breaks<Message> {
+export class PoisonMessageDetector<Message> {
   #oldest: Message | undefined
   #count = 0
   #isOnTrial = false
@@ -30,7 +30,7 @@ export class Breaks<Message> {
     if (ageMs > ANSWER_MS) return false
     this.#count++
     if (this.#isOnTrial) return this.#count >= FAILED_TRIALS
-    if (this.#count >= BREAKS_BEFORE_TRIAL) {
+    if (this.#count >= DISCONNECTS_BEFORE_TRIAL) {
       this.#isOnTrial = true
       this.#count = 0
     }

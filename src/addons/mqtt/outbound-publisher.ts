@@ -10,10 +10,10 @@ import { asError } from '../../client/errors.ts'
 import { type Client, type ConsumedRecord, Consumer, type Polled } from '../../client/index.ts'
 import type { TopicPartition, TopicPartitionOffset } from '../../client/index.ts'
 import { nameOf } from '../../client/topic-partition.ts'
-import { Breaks, QUIET_MS } from './breaks.ts'
+import { PoisonMessageDetector, QUIET_MS } from './poison-message-detector.ts'
 import type { Forwarder } from './forwarder.ts'
 import { aged, bytesOf, headerText, isExpired, propertiesOf, TOPIC_HEADER } from './headers.ts'
-import type { Say } from './kafka-side.ts'
+import type { Log } from './kafka-side.ts'
 import { MAX_OUTFLOW_BYTES, MAX_QUEUED_MESSAGES } from './limits.ts'
 import { type OutwardRoute, topicOfRecord } from './outward-routes.ts'
 import type { PacketLink } from './packet-link.ts'
@@ -21,7 +21,7 @@ import type { UserProperty } from './properties.ts'
 import { isFailure, reasonText } from './reasons.ts'
 import { SendWindow } from './send-window.ts'
 
-export interface OutflowOptions {
+export interface OutboundPublisherOptions {
   readonly client: Client
   /** The consumer group whose committed offsets record how far the topics have been published. */
   readonly groupId: string
@@ -32,7 +32,7 @@ export interface OutflowOptions {
    * be delivered back to it.
    */
   readonly markOf: (topic: string) => UserProperty | undefined
-  readonly say: Say
+  readonly say: Log
 }
 
 /** A record that is being published through one route. */
@@ -51,13 +51,13 @@ const COMMIT_MS = 200
  */
 const COMMIT_AGAIN_MS = 60_000
 /** New topics and partitions are found within this time. */
-const LOOK_AGAIN_MS = 1000
+const REFRESH_INTERVAL_MS = 1000
 const EMPTY = Buffer.alloc(0)
 
-export class Outflow {
+export class OutboundPublisher {
   /** The number of messages that the MQTT broker has acknowledged. */
   sentCount = 0
-  readonly #options: OutflowOptions
+  readonly #options: OutboundPublisherOptions
   readonly #consumer: Consumer
   readonly #bell: Notifier
   /**
@@ -71,7 +71,7 @@ export class Outflow {
   readonly #reached = new Map<string, TopicPartitionOffset>()
   #committed = { text: '[]', at: 0 }
   #link: PacketLink | null = null
-  readonly #breaks = new Breaks<Outgoing>()
+  readonly #poisonDetector = new PoisonMessageDetector<Outgoing>()
   /** The timer that keeps a new connection idle before a suspected poison message is sent. */
   #quiet: Alarm | undefined
   #sentAt = 0
@@ -79,7 +79,7 @@ export class Outflow {
   #isStopping = false
 
   /** Starts reading from Kafka immediately. */
-  constructor(options: OutflowOptions) {
+  constructor(options: OutboundPublisherOptions) {
     this.#options = options
     const { client, groupId } = options
     this.#bell = new Notifier(client.clock)
@@ -88,7 +88,7 @@ export class Outflow {
     // a crash should not wait for the old member's session to time out.
     const trouble = (error: Error): void => this.#troubled(error)
     this.#consumer = new Consumer({ client, groupId, trouble, ...reading })
-    void this.#repeat(LOOK_AGAIN_MS, () => this.#assign())
+    void this.#repeat(REFRESH_INTERVAL_MS, () => this.#assign())
     void this.#repeat(0, () => this.#read())
     void this.#repeat(COMMIT_MS, () => this.#commit())
   }
@@ -103,7 +103,8 @@ export class Outflow {
       this.#window.reopen(windowSize)
       this.#sendUnsent()
     }
-    if (this.#breaks.isOnTrial()) this.#quiet = clock.at(clock.monotonic() + QUIET_MS, () => use(1))
+    if (this.#poisonDetector.isOnTrial())
+      this.#quiet = clock.at(clock.monotonic() + QUIET_MS, () => use(1))
     else use(link.receiveMaximum)
   }
 
@@ -115,9 +116,9 @@ export class Outflow {
     this.#quiet?.cancel()
     const [oldest] = this.#link === null || this.#isStopping ? [] : this.#window.items
     const ageMs = this.#options.client.clock.monotonic() - this.#sentAt
-    if (oldest !== undefined && this.#breaks.isCausedBy(oldest[1], ageMs)) {
+    if (oldest !== undefined && this.#poisonDetector.isCausedBy(oldest[1], ageMs)) {
       this.#window.remove(oldest[0])
-      this.#bury(
+      this.#sendToDeadLetterTopic(
         oldest[1],
         'the MQTT broker closes the connection whenever it receives this message',
       )
@@ -130,7 +131,7 @@ export class Outflow {
     const outgoing = this.#window.remove(messageId)
     if (outgoing === undefined) return
     if (isFailure(reasonCode)) {
-      this.#bury(
+      this.#sendToDeadLetterTopic(
         outgoing,
         `the MQTT broker rejected the message: ${reasonText(reasonCode, reasonString)}`,
       )
@@ -139,7 +140,7 @@ export class Outflow {
       this.#finish(outgoing)
     }
     if (this.#link !== null && this.#window.items.size === 0) {
-      this.#breaks.endTrial()
+      this.#poisonDetector.endTrial()
       this.#window.reopen(this.#link.receiveMaximum)
     }
     this.#sendUnsent()
@@ -147,18 +148,18 @@ export class Outflow {
 
   /**
    * Stops publishing, waits for the outstanding acknowledgements and commits the offsets. Each of
-   * the two waits is limited to `patienceMs`.
+   * the two waits is limited to `timeoutMs`.
    */
-  async stop(patienceMs: number): Promise<void> {
+  async stop(timeoutMs: number): Promise<void> {
     const { clock } = this.#options.client
-    const deadline = clock.monotonic() + patienceMs
+    const deadline = clock.monotonic() + timeoutMs
     this.#isStopping = true
     while (this.#link && this.#window.items.size > 0 && clock.monotonic() < deadline) {
       await this.#bell.wait(deadline)
     }
     const late = new Notifier(clock)
     const commit = this.#commit().catch((error: unknown) => this.#troubled(error))
-    await Promise.race([commit, late.wait(clock.monotonic() + patienceMs)])
+    await Promise.race([commit, late.wait(clock.monotonic() + timeoutMs)])
     late.notify()
     await this.#consumer.close()
   }
@@ -172,7 +173,7 @@ export class Outflow {
         if (pauseMs > 0) await client.sleep(pauseMs)
       } catch (error) {
         this.#warnUnlessStopping(error)
-        await client.sleep(LOOK_AGAIN_MS)
+        await client.sleep(REFRESH_INTERVAL_MS)
       }
     }
   }
@@ -224,12 +225,12 @@ export class Outflow {
     for (const record of records) {
       for (const route of routes) {
         const topic = topicOfRecord(route, record)
-        if (typeof topic === 'string' && this.#hasComeBy(topic, record, kafkaTopic)) continue
+        if (typeof topic === 'string' && this.#wasPublishedTo(topic, record, kafkaTopic)) continue
         const outgoing = { route, record, topic: typeof topic === 'string' ? topic : '' }
         this.#open.add(outgoing)
         this.#openBytes += sizeOf(record)
         if (typeof topic === 'string') this.#unsent.push(outgoing)
-        else this.#bury(outgoing, topic.reason)
+        else this.#sendToDeadLetterTopic(outgoing, topic.reason)
       }
     }
     const reached = { topic: kafkaTopic, partition, offset: nextOffset }
@@ -240,7 +241,7 @@ export class Outflow {
    * Returns true if the record was originally published to this same MQTT topic, whose subscribers
    * have therefore already received it.
    */
-  #hasComeBy(topic: string, { headers }: ConsumedRecord, kafkaTopic: string): boolean {
+  #wasPublishedTo(topic: string, { headers }: ConsumedRecord, kafkaTopic: string): boolean {
     if (headerText(headers, TOPIC_HEADER) !== topic) return false
     return this.#options.forwarder.topicsOf(topic).includes(kafkaTopic)
   }
@@ -274,14 +275,17 @@ export class Outflow {
     this.#sentAt = client.clock.monotonic()
     if (this.#link!.publish({ topic, payload, qos: 1, retain, dup, messageId, ofFive })) return
     this.#window.remove(messageId)
-    this.#bury(outgoing, "the message exceeds the MQTT broker's maximum packet size")
+    this.#sendToDeadLetterTopic(
+      outgoing,
+      "the message exceeds the MQTT broker's maximum packet size",
+    )
   }
 
-  #bury(outgoing: Outgoing, reason: string): void {
+  #sendToDeadLetterTopic(outgoing: Outgoing, reason: string): void {
     const { route, record } = outgoing
     const place = `${route.kafkaTopic}-${record.partition} at offset ${record.offset}`
     const letter = { kafkaTopic: route.kafkaTopic, place, record }
-    this.#options.forwarder.buryRecord(letter, reason, () => this.#finish(outgoing))
+    this.#options.forwarder.deadLetterRecord(letter, reason, () => this.#finish(outgoing))
   }
 
   #finish(outgoing: Outgoing): void {

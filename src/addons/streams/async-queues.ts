@@ -9,8 +9,8 @@ import type { SubTopology, Topology } from './topology.ts'
 /**
  * A queued item. The type parameter identifies the input record or punctuation that it comes from.
  */
-interface Waiting<Turn> {
-  readonly turn: Turn
+interface Waiting<RecordContext> {
+  readonly recordContext: RecordContext
   readonly isCall: boolean
   /** Continues processing the item. Null until the asynchronous function has finished. */
   go: (() => void) | null
@@ -18,19 +18,19 @@ interface Waiting<Turn> {
   readonly passed?: () => void
 }
 
-interface Line<Turn> {
-  readonly waiting: Waiting<Turn>[]
+interface Queue<RecordContext> {
+  readonly waiting: Waiting<RecordContext>[]
   calls: number
   /** The `isFull` callback of the most recent call. */
   isFull: (calls: number) => boolean
 }
 
 /** The maximum length of one queue, including records that are only waiting for an earlier call. */
-const MOST_WAITING = 10_000
+const MAX_WAITING_RECORDS = 10_000
 
-export class WaitingLines<Turn> {
+export class AsyncQueues<RecordContext> {
   /** The queues, indexed by the depth that their records come from. */
-  readonly #lines: Line<Turn>[] = []
+  readonly #queues: Queue<RecordContext>[] = []
   readonly #closed = new AbortController()
   #wake: (() => void) | null = null
 
@@ -39,23 +39,27 @@ export class WaitingLines<Turn> {
   }
 
   isWaiting(): boolean {
-    return this.#lines.some(({ waiting }) => waiting.length > 0)
+    return this.#queues.some(({ waiting }) => waiting.length > 0)
   }
 
   /** Returns true if the task should not take another record now. */
   isFull(): boolean {
-    return this.#lines.some(
+    return this.#queues.some(
       ({ waiting, calls, isFull }) =>
-        (calls > 0 && isFull(calls)) || waiting.length >= MOST_WAITING,
+        (calls > 0 && isFull(calls)) || waiting.length >= MAX_WAITING_RECORDS,
     )
   }
 
   /** Runs `go` once no earlier record is waiting between the two depths. */
-  pass(from: number, to: number, turn: Turn, go: () => void): void {
+  pass(from: number, to: number, recordContext: RecordContext, go: () => void): void {
     for (let depth = from; depth < to; depth++) {
-      const waiting = this.#lines[depth]?.waiting ?? []
+      const waiting = this.#queues[depth]?.waiting ?? []
       if (waiting.length === 0) continue
-      waiting.push({ turn, isCall: false, go: () => this.pass(depth + 1, to, turn, go) })
+      waiting.push({
+        recordContext,
+        isCall: false,
+        go: () => this.pass(depth + 1, to, recordContext, go),
+      })
       return
     }
     go()
@@ -68,16 +72,16 @@ export class WaitingLines<Turn> {
    */
   hold(
     depth: number,
-    turn: Turn,
+    recordContext: RecordContext,
     answer: Promise<() => void>,
     isFull: (calls: number) => boolean,
   ): Promise<void> {
-    while (this.#lines.length <= depth) this.#lines.push({ waiting: [], calls: 0, isFull })
-    const line = this.#lines[depth]!
+    while (this.#queues.length <= depth) this.#queues.push({ waiting: [], calls: 0, isFull })
+    const line = this.#queues[depth]!
     line.calls++
     line.isFull = isFull
     return new Promise((passed) => {
-      const held: Waiting<Turn> = { turn, isCall: true, go: null, passed }
+      const held: Waiting<RecordContext> = { recordContext, isCall: true, go: null, passed }
       line.waiting.push(held)
       void answer.then((go) => {
         held.go = go
@@ -90,17 +94,17 @@ export class WaitingLines<Turn> {
    * Waits until a record can continue, then passes every record that can to `run`. Rejects if `run`
    * throws, and after `close`. Calls must not overlap.
    */
-  async release(run: (turn: Turn, go: () => void) => void): Promise<void> {
-    const canGo = ({ waiting }: Line<Turn>) => (waiting[0]?.go ?? null) !== null
-    if (!this.closed.aborted && this.isWaiting() && !this.#lines.some(canGo)) {
+  async release(run: (recordContext: RecordContext, go: () => void) => void): Promise<void> {
+    const canGo = ({ waiting }: Queue<RecordContext>) => (waiting[0]?.go ?? null) !== null
+    if (!this.closed.aborted && this.isWaiting() && !this.#queues.some(canGo)) {
       await new Promise<void>((resolve) => (this.#wake = resolve))
     }
     this.closed.throwIfAborted()
-    for (const line of this.#lines) {
+    for (const line of this.#queues) {
       while (canGo(line)) {
-        const { turn, isCall, go, passed } = line.waiting.shift()!
+        const { recordContext, isCall, go, passed } = line.waiting.shift()!
         if (isCall) line.calls--
-        run(turn, go!)
+        run(recordContext, go!)
         passed?.()
       }
     }

@@ -16,7 +16,7 @@ import {
 } from './routes.ts'
 import { invalidTopicName, matchTopic, MAX_TEXT_BYTES, overlap } from './topic-filter.ts'
 
-export interface AppearancesOptions {
+export interface TopicMapperOptions {
   readonly routes: readonly AnyRoute[]
   /**
    * Records of the dead-letter topic are not delivered under the MQTT topic in their header, but
@@ -26,10 +26,10 @@ export interface AppearancesOptions {
   /** Returns the Kafka topic that the messages of an MQTT topic are written to. */
   readonly topicOf: (mqttTopic: string) => string
   /** Called when an outbound route cannot build an MQTT topic for a record. */
-  readonly unplaced: (route: OutwardRoute, reason: string) => void
+  readonly onUnmappable: (route: OutwardRoute, reason: string) => void
 }
 
-export interface Appearance {
+export interface MappedTopic {
   readonly topic: string
   readonly qos: Qos
   /**
@@ -42,12 +42,12 @@ export interface Appearance {
 /** The MQTT topic prefix for records that have no other MQTT topic. */
 export const KAFKA_PREFIX = 'kafka/'
 
-export class Appearances {
-  readonly #options: AppearancesOptions
+export class TopicMapper {
+  readonly #options: TopicMapperOptions
   readonly #writers: readonly { readonly filter: string; readonly topic: RegExp }[]
   readonly #readers: readonly OutwardRoute[]
 
-  constructor(options: AppearancesOptions) {
+  constructor(options: TopicMapperOptions) {
     this.#options = options
     const { routes } = options
     this.#writers = inward(routes).map(({ filter, topic }) => ({ filter, topic: patternOf(topic) }))
@@ -60,20 +60,20 @@ export class Appearances {
   }
 
   /** Returns a function that lists the MQTT topics of a record from `kafkaTopic`. */
-  of(kafkaTopic: string): (record: DecodedRecord) => Appearance[] {
+  of(kafkaTopic: string): (record: DecodedRecord) => MappedTopic[] {
     const isRouted = this.#filtersInto(kafkaTopic).length > 0
     const routes = this.#readers.filter((route) => route.kafkaTopic === kafkaTopic)
     const own = `${KAFKA_PREFIX}${kafkaTopic}`
     return (record) => {
       const { headers } = record
-      const found: Appearance[] = []
+      const found: MappedTopic[] = []
       const qos = qosOf(headers)
       const named = isRouted ? headerText(headers, TOPIC_HEADER) : undefined
       const isCopy = headers.some(({ key }) => key === COPY.key)
       if (named && !isCopy && isSendable(named)) found.push({ topic: named, qos, route: null })
       for (const route of routes) {
         const topic = topicOfRecord(route, record)
-        if (typeof topic !== 'string') this.#options.unplaced(route, topic.reason)
+        if (typeof topic !== 'string') this.#options.onUnmappable(route, topic.reason)
         else if (topic !== named && found.every((one) => one.topic !== topic))
           found.push({ topic, qos: qos === 2 ? 2 : 1, route })
       }
@@ -101,16 +101,16 @@ export class Appearances {
   }
 
   /** Returns the Kafka topic that an MQTT topic is routed to, or TOPIC for kafka/TOPIC. */
-  topicBehind(topic: string): string {
+  kafkaTopicFor(topic: string): string {
     return topic.startsWith(KAFKA_PREFIX)
       ? topic.slice(KAFKA_PREFIX.length)
       : this.#options.topicOf(topic)
   }
 
   /** Returns every Kafka topic whose records can be delivered under an MQTT topic. */
-  topicsBehind(topic: string): string[] {
+  kafkaTopicsFor(topic: string): string[] {
     const routes = this.#readers.filter(({ filter }) => overlap(filter, topic))
-    return [this.topicBehind(topic), ...routes.map(({ kafkaTopic }) => kafkaTopic)]
+    return [this.kafkaTopicFor(topic), ...routes.map(({ kafkaTopic }) => kafkaTopic)]
   }
 
   /** Returns the filters of the inbound routes that can write to a Kafka topic. */
