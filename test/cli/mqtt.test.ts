@@ -7,8 +7,11 @@ test.each([
   [['-c', 'http://ann:secret@host'], 'Unsupported scheme http:// in --connect'],
   [['-c', 'mqtt://ann:secret@host', '--ca-file', '/x'], 'Cannot read /x'],
   [['-c', 'mqtt://ann:secret@host/path'], '--connect has an invalid host, port or path'],
-  [['-r', 'a/+ => b key={2}'], "--route 'a/+ => b key={2}', character 14: there is no {2}"],
-  [['--dead-letter-topic', 'a b'], "--dead-letter-topic: 'a b' is no name"],
+  [
+    ['-r', 'a/+ => b key={2}'],
+    "--route 'a/+ => b key={2}', character 14: {2} does not refer to a wildcard",
+  ],
+  [['--dead-letter-topic', 'a b'], "--dead-letter-topic: 'a b' is not a valid"],
   [['--dead-letter-topic', 'mqtt-retained'], "'mqtt-retained' is reserved for retained messages"],
   [['-r', 'a => mqtt-retained'], "character 6: 'mqtt-retained' is reserved for retained messages"],
   [

@@ -104,7 +104,7 @@ class MqttPort implements RunningMqttPort {
     this.#reading = reading
     const topicMapper = this.#createTopicMapper()
     const audience = {
-      appearances: topicMapper,
+      topicMapper,
       subscriptions: new SubscriptionTree<Subscription>(),
     }
     const retained = (this.#retained = this.#retainedMessages(topicMapper))

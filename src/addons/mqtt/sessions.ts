@@ -95,12 +95,12 @@ export class Sessions {
 
   constructor(options: SessionsOptions) {
     this.#options = options
-    const { clock, feed, onNeedsCatchUp: hungry, dropped, warn } = options
+    const { clock, feed, onNeedsCatchUp, dropped, warn } = options
     const fullness = (one: Session, isFull: boolean): void => feed.fullness(one, isFull)
     this.#sessionOptions = {
       clock,
       memory: { bytes: 0 },
-      onNeedsCatchUp: hungry,
+      onNeedsCatchUp,
       dropped,
       warn,
       fullness,

@@ -38,8 +38,8 @@ export interface StoredSession {
   readonly leftAt?: number
 }
 
-export function toStoredOffsets(places: PartitionOffsets): StoredOffsets {
-  return [...places]
+export function toStoredOffsets(offsets: PartitionOffsets): StoredOffsets {
+  return [...offsets]
     .filter(([source]) => !source.isGone)
     .map(([{ topic, partition }, offset]) => [topic, partition, offset])
 }
@@ -48,13 +48,13 @@ export function fromStoredOffsets(
   stored: StoredOffsets,
   sourceOf: (partition: TopicPartition) => FeedPartition | undefined,
 ): Map<FeedPartition, number> {
-  const places = new Map<FeedPartition, number>()
+  const offsets = new Map<FeedPartition, number>()
   for (const [topic, partition, offset] of stored) {
     const source = sourceOf({ topic, partition })
     // An offset ahead of the feed belongs to an earlier topic with the same name.
-    if (source !== undefined) places.set(source, Math.min(offset, source.next))
+    if (source !== undefined) offsets.set(source, Math.min(offset, source.next))
   }
-  return places
+  return offsets
 }
 
 /** Parses a `topic/` value. Returns undefined if it does not have the expected format. */

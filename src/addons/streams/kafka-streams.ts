@@ -60,9 +60,9 @@ export interface KafkaStreamsOptions {
    * }. Default: a plaintext connection without authentication.
    */
   readonly security?: Readonly<Record<string, string>>
-  /** What to do with a record that a serde cannot deserialize. Default: 'fail'. */
+  /** How to handle a record that a serde cannot deserialize. Default: 'fail'. */
   readonly unreadableRecords?: ErrorPolicy
-  /** What to do with a record for which your code throws. Default: 'fail'. */
+  /** How to handle a record for which your code throws. Default: 'fail'. */
   readonly failedRecords?: ErrorPolicy
   /**
    * 'exactly_once_v2' commits results, changelogs and offsets in one transaction, so that no record

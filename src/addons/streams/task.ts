@@ -182,7 +182,7 @@ export class Task {
     return this.#asyncQueues.isWaiting()
   }
 
-  /** Returns true while so many records are waiting that the task should not take more. */
+  /** Returns true if the task should take no more records, because too many are waiting. */
   isFull(): boolean {
     return this.#asyncQueues.isFull()
   }

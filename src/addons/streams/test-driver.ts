@@ -18,9 +18,9 @@ import type { Topology } from './topology.ts'
 export interface TopologyTestDriverOptions {
   /** The initial wall-clock time, in milliseconds since the epoch. Default: 0. */
   readonly initialWallClockTimeMs?: number
-  /** What to do with a record that a serde cannot deserialize. Default: 'fail'. */
+  /** How to handle a record that a serde cannot deserialize. Default: 'fail'. */
   readonly unreadableRecords?: ErrorPolicy
-  /** What to do with a record for which your code throws. Default: 'fail'. */
+  /** How to handle a record for which your code throws. Default: 'fail'. */
   readonly failedRecords?: ErrorPolicy
 }
 

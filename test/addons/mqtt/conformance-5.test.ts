@@ -191,7 +191,7 @@ const refusesMethods: Show = async ({ bench, device, port }) => {
     await connecting
     await until(bench, () => one.isClosed)
     expect(one.received).toMatchObject([{ reasonCode: 0x8c, sessionPresent: false }])
-    expect(one.frames[0]!.includes('authentication method')).toBe(maximumPacketSize > 10)
+    expect(one.frames[0]!.includes('enhanced authentication')).toBe(maximumPacketSize > 10)
   }
   expect(port.traffic().received).toBe(0)
 }

@@ -221,7 +221,9 @@ describe('connections that end without an acknowledgement', () => {
     await pass(8000)
     expect([...new Set(mqtt.published)].map((line) => line.at(-1)).join('')).toBe('1234')
     expect([await records('dead'), await committed()]).toEqual([
-      ['a bad mqtt.error=the MQTT broker closes the connection for it (commands-0 at offset 2)'],
+      [
+        'a bad mqtt.error=the MQTT broker closes the connection whenever it receives this message (commands-0 at offset 2)',
+      ],
       5,
     ])
     mqtt.acknowledges = 0

@@ -151,7 +151,7 @@ test('accepts local origins, configured origins and non-browser clients', async 
     101, 403,
   ])
   expect(on.said.join()).toContain(
-    'pages of https://other.example do not get in; samsa start --mqtt-origin',
+    'the origin https://other.example is not allowed; allow it with samsa start --mqtt-origin',
   )
 })
 

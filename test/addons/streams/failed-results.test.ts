@@ -392,7 +392,7 @@ describe('the dead letter of a healthy record says what failed', () => {
     send('in', 'k=1')
     expect(letters().map((one) => [one.record, one['__streams.errors.message']])).toEqual([
       ['k=bad', 'rejected bad'],
-      ['k=1', 'the table row that this record joins with failed: rejected bad'],
+      ['k=1', 'the table row that this record joins with could not be computed: rejected bad'],
     ])
   })
 })

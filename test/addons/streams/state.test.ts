@@ -394,7 +394,7 @@ test('reports a misspelled option, and a store that is not in the topology', () 
   expect(warn.mock.calls).toEqual([['Ignoring the unknown option statedir']])
   expect(countsOf(streams)).toEqual({})
   expect(() => streams.getKeyValueStore('count', Serdes.string, Serdes.long)).toThrow(
-    "there is no store named 'count': the topology has counts",
+    "there is no store named 'count'; the stores of the topology are: counts",
   )
 })
 

@@ -135,8 +135,8 @@ export class Worker {
       // pattern.
       const fits = known?.active.topics.join() === planned.topics.join()
       const task = fits && (await known.active.isCurrent()) ? known : await this.#open(planned)
-      const { partition, positions: places } = task.active
-      for (const [topic, { next }] of places) consumer.seek({ topic, partition }, next)
+      const { partition, positions } = task.active
+      for (const [topic, { next }] of positions) consumer.seek({ topic, partition }, next)
       task.isVerified = true
       this.#throttle(task)
       await this.#flush(task)
@@ -355,7 +355,7 @@ export class Worker {
       await writer.close()
       throw error
     }
-    const running = { active, outbox, outlet: writer, isProven: false, isBehind: false }
+    const running = { active, outbox, writer, isVerified: false, isBehind: false }
     this.#tasks.set(planned.id, running)
     return running
   }
@@ -392,8 +392,8 @@ export class Worker {
     this.#purgedAt = clock.monotonic()
     this.#options.replicas.removeUnused()
     const own = new Set([...topology.repartitionTopics.keys()].map((name) => names.topic(name)))
-    for (const { positions: places, partition } of this.tasks()) {
-      for (const [topic, { committed }] of places) {
+    for (const { positions, partition } of this.tasks()) {
+      for (const [topic, { committed }] of positions) {
         if (!own.has(topic) || committed <= 0) continue
         await purge(client, topic, partition, committed).catch((error: unknown) =>
           warn(`Cannot delete the processed records of ${topic}-${partition}`, error),
