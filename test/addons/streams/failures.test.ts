@@ -23,7 +23,7 @@ test('a pending retry keeps a process without connections alive', () => {
   const program = `
     import { systemClock } from './base/clock.ts'
     import { PeerError } from './src/net/peer.ts'
-    import { persist } from './src/addons/streams/runtime/failures.ts'
+    import { retryOnRetriableError } from './src/addons/streams/runtime/failures.ts'
     const clock = systemClock()
     let tries = 0
     const work = async () => {
@@ -31,7 +31,7 @@ test('a pending retry keeps a process without connections alive', () => {
       return tries
     }
     const again = () => new Promise((resolve) => clock.at(clock.monotonic() + 1, resolve))
-    persist(work, again).then((all) => console.log('tries', all))
+    retryOnRetriableError(work, again).then((all) => console.log('tries', all))
   `
   const words = ['--import', 'tsx', '--input-type=module', '--eval', program]
   const { stdout, stderr } = spawnSync(process.execPath, words, { encoding: 'utf8' })
