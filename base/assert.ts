@@ -7,10 +7,3 @@ export class BrokenInvariant extends Error {
 export function assert(condition: boolean, what: string): asserts condition {
   if (!condition) throw new BrokenInvariant(what)
 }
-
-/**
- * Makes a switch exhaustive. A missing case is a type error, and throws if it is reached anyway.
- */
-export function unreachable(value: never, what: string): never {
-  throw new BrokenInvariant(`${what}: unexpected ${String(value)}`)
-}

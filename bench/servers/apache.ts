@@ -14,7 +14,7 @@ export const APACHE_VERSION = '4.4.0'
 const CLUSTER_ID = 'YmVuY2gtb2Ytc2Ftc2EtMQ'
 
 /** The options that kafka-server-start.sh and kafka-run-class.sh set. */
-export const JVM_OPTIONS = [
+const JVM_OPTIONS = [
   '-Xmx1G',
   '-Xms1G',
   '-server',

@@ -21,7 +21,7 @@ export const LOG_OVERHEAD = 12
 /** The size of a v2 batch header. The records start at this position. */
 export const RECORD_BATCH_OVERHEAD = 61
 /** The minimum value of a legacy message's length field (magic 0, with a null key and value). */
-export const LEGACY_MINIMUM_BYTES = 14
+const LEGACY_MINIMUM_BYTES = 14
 export const MAGIC_V2 = 2
 
 export const NO_PRODUCER_ID = -1

@@ -8,12 +8,11 @@ export type { CodecFault } from './compression/scratch.ts'
 export * from './control.ts'
 export {
   type DecodedRecord,
-  type RecordBytes,
   type RecordHeader,
   decodeHeaders,
   decodeRecord,
   decodeRecords,
   recordBytes,
 } from './decode.ts'
-export { RecordCursor, type RecordFault, addTimestamp } from './record.ts'
-export { type LegacyFields, type LegacyMessage, buildMessageSet, readMessageSet } from './legacy.ts'
+export { RecordCursor, addTimestamp } from './record.ts'
+export { type LegacyMessage, buildMessageSet, readMessageSet } from './legacy.ts'

@@ -41,7 +41,7 @@ export interface FieldTable {
   readonly fields?: readonly FieldTable[]
 }
 
-export interface StructTable {
+interface StructTable {
   readonly name: string
   readonly fields: readonly FieldTable[]
 }

@@ -36,7 +36,7 @@ export function readerText(message: Message, version: number): string {
 }
 
 /** Returns the generated source of the writer. Exported for debugging and tests. */
-export function writerText(message: Message, version: number): string {
+function writerText(message: Message, version: number): string {
   const out = new Source()
   out.line(`return function write${message.name}${version}(w, draft) {`)
   out.line('let b = w.buffer, p = w.position')

@@ -3,7 +3,7 @@
 // checked against the remaining bytes before memory is allocated.
 
 /** Largest number of elements in one array, as in Apache Kafka 4.4. */
-export const MAX_ARRAY_ELEMENTS = 1_000_000
+const MAX_ARRAY_ELEMENTS = 1_000_000
 /** Largest number of tagged fields in one struct, as in Apache Kafka 4.4. */
 export const MAX_TAGGED_FIELDS = 10_000
 export const MAX_STRING_BYTES = 0x7fff
@@ -225,7 +225,7 @@ export class Reader {
 }
 
 /** Combines the halves of an int64 into a number. Values beyond +-2^53 become +-Infinity. */
-export function saturated(high: number, low: number): number {
+function saturated(high: number, low: number): number {
   if (high >= 0x200000) return Infinity
   if (high < -0x200000) return -Infinity
   return high * 0x100000000 + low

@@ -42,7 +42,7 @@ import type { Node } from './handlers/node.ts'
 import type { ReplicationManager } from './partition/replication-manager.ts'
 
 export type { BrokerOptions, HostInterfaces } from './assembly/broker-options.ts'
-export type { BoundListener, RunningBroker } from './assembly/running.ts'
+export type { RunningBroker } from './assembly/running.ts'
 
 /** The broker internals that simulations and tests can inspect. */
 export type BrokerInternals = Pick<

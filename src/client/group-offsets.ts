@@ -107,7 +107,7 @@ export async function fetchStableOffsets(
   return found
 }
 
-export interface OffsetQuery {
+interface OffsetQuery {
   readonly groupId: string
   /** The partitions to query, or null for all topics. */
   readonly topics:
@@ -121,7 +121,7 @@ export interface OffsetQuery {
 }
 
 /** Sends one OffsetFetch for one group, in any version. Error codes are left in the result. */
-export async function fetchOffsets(
+async function fetchOffsets(
   client: Client,
   to: number,
   { groupId, topics, requireStable: wantsStable = false }: OffsetQuery,

@@ -21,7 +21,7 @@ import {
  * The outcome of a record's transaction. 'undecided' means that read_committed consumers cannot see
  * the record yet.
  */
-export type TransactionOutcome = 'committed' | 'aborted' | 'undecided'
+type TransactionOutcome = 'committed' | 'aborted' | 'undecided'
 
 /** A record with its partition and the producer information from its batch. */
 export interface PlacedRecord extends DecodedRecord {

@@ -5,7 +5,7 @@ import { memberText } from '../../base/exact-json.ts'
 import type { RecordHeader } from '../../protocol/records/decode.ts'
 
 /** A key or value that was decoded with a schema. */
-export interface DecodedField {
+interface DecodedField {
   readonly json: string
   readonly schema?: {
     readonly id?: number
@@ -51,7 +51,7 @@ function jsonOf(bytes: Uint8Array | null): string | { base64: string } | null {
   return Buffer.from(text).equals(buffer) ? text : { base64: buffer.toString('base64') }
 }
 
-export interface ParsedField {
+interface ParsedField {
   /** The bytes to send without a schema. An object, array, number or boolean is its JSON text. */
   readonly bytes: Uint8Array | null
   /** The JSON text to encode if a schema applies. Undefined for null and for base64 bytes. */
@@ -69,7 +69,7 @@ export interface ParsedRecord {
   readonly headers: readonly RecordHeader[]
 }
 
-export class RecordJsonError extends Error {
+class RecordJsonError extends Error {
   readonly code = 'INVALID_RECORD_JSON'
   /** Undefined if the error concerns the whole record. */
   readonly field: string | undefined
@@ -78,10 +78,6 @@ export class RecordJsonError extends Error {
     super(message)
     this.field = field
   }
-}
-
-export function isRecordJsonError(error: unknown): error is RecordJsonError {
-  return (error as Partial<RecordJsonError> | null)?.code === 'INVALID_RECORD_JSON'
 }
 
 const WRITABLE_FIELDS = ['key', 'value', 'headers', 'partition', 'timestamp']

@@ -2,7 +2,7 @@
 // when a request exceeds socket.request.max.bytes.
 
 /** The default of max.request.size. */
-export const MAX_REQUEST_BYTES = 1024 * 1024
+const MAX_REQUEST_BYTES = 1024 * 1024
 /** An upper bound for the request header, with its client id and transactional id. */
 const HEADER_BYTES = 1024
 /** An upper bound for the fields around one batch, without the topic's name. */

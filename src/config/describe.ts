@@ -30,10 +30,10 @@ export const CONFIG_SOURCE = {
   group: 8,
 } as const
 
-export type ConfigSource = (typeof CONFIG_SOURCE)[keyof typeof CONFIG_SOURCE]
+type ConfigSource = (typeof CONFIG_SOURCE)[keyof typeof CONFIG_SOURCE]
 
 /** Kafka's protocol codes for value types. The code 0 means unknown. */
-export const CONFIG_TYPE: Readonly<Record<Kind, number>> = {
+const CONFIG_TYPE: Readonly<Record<Kind, number>> = {
   boolean: 1,
   string: 2,
   int: 3,
@@ -45,7 +45,7 @@ export const CONFIG_TYPE: Readonly<Record<Kind, number>> = {
   password: 9,
 }
 
-export interface DescribedSynonym {
+interface DescribedSynonym {
   readonly name: string
   readonly value: string | null
   readonly source: ConfigSource

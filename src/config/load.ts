@@ -34,7 +34,7 @@ import { type StartFailure, usageFailure } from './start-failure.ts'
 import { initialValue, parseLenient } from './value.ts'
 
 /** The source of a value, in increasing precedence. */
-export type Source = 'default' | 'profile' | 'file' | 'environment' | 'command line'
+type Source = 'default' | 'profile' | 'file' | 'environment' | 'command line'
 
 export interface ConfigInput {
   /** A server.properties file. `name` is used in messages. */

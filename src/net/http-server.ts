@@ -8,7 +8,7 @@ import type { Alarm, Clock } from '../../base/clock.ts'
  * Above this limit, the connection that has been idle the longest is closed. If none is idle, the
  * new one is closed.
  */
-export const MAX_HTTP_CONNECTIONS = 1024
+const MAX_HTTP_CONNECTIONS = 1024
 /** The timeout for all headers of a request, and for each gap in its body. */
 const READ_TIMEOUT_MS = 30_000
 /** The timeout for a whole request body, even if bytes keep arriving. */

@@ -42,7 +42,7 @@ function ipv4Bytes(text: string): Uint8Array | undefined {
  * Parses IPv6, including IPv4-mapped addresses, into 16 bytes. Returns undefined for any other
  * text.
  */
-export function ipv6Bytes(text: string): Uint8Array | undefined {
+function ipv6Bytes(text: string): Uint8Array | undefined {
   const plain = text.replace(/%.+$/, '').replace(/(?<=:)(\d+\.){3}\d+$/, (dotted) => {
     const bytes = ipv4Bytes(dotted)
     return bytes === undefined ? dotted : groupsOf(bytes)

@@ -14,7 +14,7 @@ import { Peer, PeerError, type PeerOptions, type Replied } from './peer.ts'
 /**
  * The other node has no version of the API in common with this node, or it rejected ApiVersions.
  */
-export class UnsupportedApi extends Error {
+class UnsupportedApi extends Error {
   override readonly name = 'UnsupportedApi'
 }
 

@@ -2,8 +2,7 @@
 // which Windows writes.
 import { StoreError } from './store-entries.ts'
 
-export const OCTET_STRING = 0x04
-export const OBJECT_IDENTIFIER = 0x06
+const OBJECT_IDENTIFIER = 0x06
 const CONSTRUCTED = 0x20
 const MAX_DEPTH = 32
 

@@ -22,12 +22,12 @@ export interface Reports {
  * The software that runs each node: `Samsa`, or for example `Apache Kafka 4.4.0`. A cluster's
  * launcher reports on all of its nodes.
  */
-export interface ProgramsReport {
+interface ProgramsReport {
   readonly nodes: readonly { readonly id: number; readonly program: string }[]
 }
 
 /** Only the number of errors, which is cheap to poll. */
-export interface RefusedReport {
+interface RefusedReport {
   /** The number of distinct errors, excluding routine ones. */
   readonly count: number
 }
@@ -61,7 +61,7 @@ export interface Refused {
   readonly isUsual: boolean
 }
 
-export interface RefusedClient {
+interface RefusedClient {
   readonly id: string | null
   readonly host: string
   /** The software name and version from ApiVersions, such as 'apache-kafka-java 4.4.0'. */

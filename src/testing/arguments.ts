@@ -13,7 +13,7 @@ const RECORD_FIELDS = ['key', 'value', 'headers', 'partition', 'timestamp']
 const MAX_SHOWN_CHARACTERS = 80
 
 /** Formats a value for an error message. */
-export function formatValue(value: unknown): string {
+function formatValue(value: unknown): string {
   if (typeof value === 'function') return 'a function'
   if (isPromise(value)) return 'a promise'
   if (typeof value === 'bigint' || typeof value === 'symbol') return String(value)

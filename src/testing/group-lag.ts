@@ -42,7 +42,7 @@ export interface GroupProgress {
 }
 
 /** The state of groups that the fixture has observed in clients' requests. */
-export interface SeenGroups {
+interface SeenGroups {
   readonly members: GroupMembers
   readonly readers: ConsumerPositions
   readonly shares: ShareReaders

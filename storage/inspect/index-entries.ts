@@ -8,7 +8,7 @@ import { OFFSET_INDEX_ENTRY_BYTES } from '../segment/offset-index.ts'
 import { TIME_INDEX_ENTRY_BYTES } from '../segment/time-index.ts'
 import { TXN_INDEX_ENTRY_BYTES } from '../segment/txn-index.ts'
 
-export interface PointedBatch {
+interface PointedBatch {
   readonly position: number
   readonly baseOffset: number
   readonly lastOffset: number
@@ -22,19 +22,19 @@ interface Placed {
   batch: PointedBatch | undefined
 }
 
-export interface OffsetEntry extends Placed {
+interface OffsetEntry extends Placed {
   readonly kind: 'offset'
   readonly offset: number
   readonly position: number
 }
 
-export interface TimeEntry extends Placed {
+interface TimeEntry extends Placed {
   readonly kind: 'time'
   readonly timestamp: number
   readonly offset: number
 }
 
-export interface TxnEntry extends Placed {
+interface TxnEntry extends Placed {
   readonly kind: 'transaction'
   readonly producerId: number
   readonly firstOffset: number

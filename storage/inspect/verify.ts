@@ -9,7 +9,7 @@ import type { Finding } from './finding.ts'
 import { type PartitionOptions, checkPartition } from './partition-check.ts'
 import { parsePartitionDirectory } from '../directory/removal.ts'
 
-export { type DirectoryOptions, type Part, checkDataDirectory } from './data-directory-check.ts'
+export { checkDataDirectory } from './data-directory-check.ts'
 export type { Finding, Remedy, Severity } from './finding.ts'
 export { type PartitionOptions, type PartitionVerdict, checkPartition } from './partition-check.ts'
 

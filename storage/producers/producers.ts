@@ -48,7 +48,7 @@ export interface CompletedTxn {
   readonly isAborted: boolean
 }
 
-export type ProducerError =
+type ProducerError =
   | 'INVALID_PRODUCER_EPOCH'
   | 'OUT_OF_ORDER_SEQUENCE_NUMBER'
   | 'INVALID_TXN_STATE'

@@ -116,7 +116,7 @@ export function logShared(
  * Shares fsyncs of a log directory between its partitions. One fsync makes the names of all
  * partition directories created before it durable.
  */
-export class SharedNames {
+class SharedNames {
   readonly #fs: FileSystem
   /** For each directory, the number of entries created in it and how many of those are durable. */
   readonly #directories = new Map<string, { made: number; synced: number }>()

@@ -2,7 +2,7 @@
 import type { Results, StoredPeer, StoredWorkload } from '../../bench/results.ts'
 import type { PeerName, Row } from '../../bench/workload.ts'
 
-export function madeUpPeer(figure: string, values: readonly number[]): StoredPeer {
+function madeUpPeer(figure: string, values: readonly number[]): StoredPeer {
   const runs = values.map((value) => ({ figures: { [figure]: value }, steal: 0 }))
   return { runs, discarded: [] }
 }

@@ -177,7 +177,7 @@ export function judge(
   trial.expect('they are in order', disordered.length === 0, disordered.slice(0, 10))
 }
 
-export function judgeTable(trial: Trial, keyed: Child, findings: Findings): void {
+function judgeTable(trial: Trial, keyed: Child, findings: Findings): void {
   const { missing, twice, disordered } = findings
   trial.figure('records acknowledged, compacted', acknowledged(keyed).length)
   trial.equal('no keyed delivery failed', keyed.of('failed').slice(0, 3), [])

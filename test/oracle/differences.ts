@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import path from 'node:path'
 
 /** The only reasons there are: never an error code, its precedence, a missing field or a range. */
-export const KINDS = ['id', 'time', 'port', 'development default', 'unanswered', 'KAFKA'] as const
+const KINDS = ['id', 'time', 'port', 'development default', 'unanswered', 'KAFKA'] as const
 
 export interface Difference {
   readonly api: string

@@ -31,7 +31,7 @@ const BROKER_CONFIG = {
 }
 
 export type Program = 'apache' | 'samsa'
-export type Ranges = ReadonlyMap<string, VersionRange>
+type Ranges = ReadonlyMap<string, VersionRange>
 
 export interface Pair {
   readonly sides: readonly [Side, Side]

@@ -231,7 +231,3 @@ export async function coordinatorReady(t: Trial, groupId: string): Promise<void>
     (body) => ![14, 15, 16].includes(numberAt(body, 'groups.0.errorCode')),
   )
 }
-
-export function names(body: Message, at: string): string[] {
-  return listAt(body, at).map((item) => textAt(item, 'name'))
-}

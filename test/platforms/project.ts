@@ -15,7 +15,7 @@ const STEP_TIMEOUT_MS = 240_000
 const POLL_INTERVAL_MS = 200
 
 /** Relative to the project. Windows accepts forward slashes too. */
-export const SAMSA = 'node_modules/samsa/bin/samsa'
+const SAMSA = 'node_modules/samsa/bin/samsa'
 
 export interface Child {
   /** Resolves with the exit code, or with null if the process was killed. */

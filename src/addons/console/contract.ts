@@ -89,7 +89,7 @@ export const MUTATING_CALLS: ReadonlySet<keyof Calls> = new Set<keyof Calls>([
   'deleteUser',
 ])
 
-export type EmptyBody = Readonly<Record<string, never>>
+type EmptyBody = Readonly<Record<string, never>>
 
 /** The body of every error response (HTTP status 400 or higher). */
 export interface ErrorResponse {
@@ -415,7 +415,7 @@ export interface CopyLine {
   readonly isDone: boolean
 }
 
-export type GroupType = 'classic' | 'consumer' | 'share' | 'streams'
+type GroupType = 'classic' | 'consumer' | 'share' | 'streams'
 
 export interface GroupEntry {
   readonly group: string

@@ -21,7 +21,7 @@ export interface ListedGroup extends GroupEntry {
   readonly node: number
 }
 
-export async function listedGroups(client: Client): Promise<ListedGroup[]> {
+async function listedGroups(client: Client): Promise<ListedGroup[]> {
   return (await listGroups(client, 'partial'))
     .map(({ groupId, groupType, groupState, protocolType, node }) => ({
       group: groupId,

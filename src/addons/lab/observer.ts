@@ -15,7 +15,7 @@ import { type GroupChange, type LogKind, type MemberChange, rowsIn } from './rec
 import type { TableStore, LogRow, NodeRow, NodeState, PartitionRow, RecordRow } from './tables.ts'
 
 /** The name of the metadata log in the tables. */
-export const METADATA = '__cluster_metadata-0'
+const METADATA = '__cluster_metadata-0'
 const GROUPS = '__consumer_offsets-'
 const READ_BYTES = 1 << 20
 /** The maximum number of dropped records that are remembered for each log. */

@@ -34,7 +34,7 @@ export interface Moment {
   readonly isNews: boolean
 }
 
-export type Tone = 'act' | 'good' | 'bad' | 'plain'
+type Tone = 'act' | 'good' | 'bad' | 'plain'
 
 /** Returns the narration for an event. `view` is the state after the event. */
 export function momentsOf({ act, at, changes }: LabEvent, view: View): Moment[] {

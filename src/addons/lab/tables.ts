@@ -101,7 +101,7 @@ export interface WorkRow {
 }
 
 /** An admin request and its result. */
-export interface RequestRow {
+interface RequestRow {
   readonly kind: Action['do']
   /** The group whose offsets are reset. */
   readonly group?: string

@@ -5,7 +5,7 @@ import type { Principal } from '../../net/session.ts'
 import type { TlsListening } from '../../net/tls-server.ts'
 
 /** The credentials that a device presents when it connects. */
-export interface DeviceLogin {
+interface DeviceLogin {
   readonly username: string | undefined
   readonly password: string | undefined
   /** The client's TLS certificate in DER format. */

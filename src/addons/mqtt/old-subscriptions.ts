@@ -59,7 +59,7 @@ export class OldSubscriptions {
 }
 
 /** Returns the filters that match a topic, widest first. */
-export function filtersOf(topic: string): string[] {
+function filtersOf(topic: string): string[] {
   const levels = topic.split('/')
   const isDeep = levels.length > MAX_LEVELS
   // A filter that starts with a wildcard does not match topics that start with '$' [MQTT-4.7.2-1].

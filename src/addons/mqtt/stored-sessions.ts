@@ -18,7 +18,7 @@ export const TOPIC_KEY = 'topic/'
 
 export type StoredOffsets = readonly (readonly [topic: string, partition: number, offset: number])[]
 
-export interface StoredSubscription extends Partial<SubscriptionOptions> {
+interface StoredSubscription extends Partial<SubscriptionOptions> {
   readonly filter: string
   readonly qos: Qos
   readonly since: StoredOffsets

@@ -8,7 +8,7 @@ export function textOf({ buffer, byteOffset, length }: Uint8Array): string {
 }
 
 /** Returns the reason why a topic filter is invalid, or undefined if it is valid. */
-export function invalidFilter(filter: string): string | undefined {
+function invalidFilter(filter: string): string | undefined {
   const levels = filter.split('/')
   if (filter === '') return 'a topic filter must not be empty'
   if (Buffer.byteLength(filter) > MAX_TEXT_BYTES)

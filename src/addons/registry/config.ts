@@ -15,7 +15,7 @@ export const LEVELS = [
 ] as const
 export type Level = (typeof LEVELS)[number]
 
-export const MODES = ['READWRITE', 'READONLY', 'READONLY_OVERRIDE', 'IMPORT'] as const
+const MODES = ['READWRITE', 'READONLY', 'READONLY_OVERRIDE', 'IMPORT'] as const
 export type Mode = (typeof MODES)[number]
 
 const FIELDS = {
@@ -46,7 +46,7 @@ export function readConfig(from: JsonObject): Config {
 }
 
 /** Reads a compatibility level, ignoring case. Throws RestError if it is invalid. */
-export function readLevel(value: unknown, name: string): Level {
+function readLevel(value: unknown, name: string): Level {
   const word = text(value, name).toUpperCase()
   const found = LEVELS.find((level) => level === word)
   if (found !== undefined) return found

@@ -8,7 +8,7 @@ import {
   type SchemaSource,
 } from './formats/format.ts'
 
-export interface Earlier {
+interface Earlier {
   readonly version: number
   readonly source: SchemaSource
 }

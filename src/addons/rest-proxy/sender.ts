@@ -15,7 +15,7 @@ export type Sent = { readonly partition: number; readonly offset: number } | Res
  * streaming requests.
  */
 export const MAX_PENDING_BYTES = 64 * 1024 * 1024
-export const DELIVERY_MS = 30_000
+const DELIVERY_MS = 30_000
 /** The overhead counted for each pending record, in addition to its size. */
 const RECORD_BYTES = 256
 /** A producer keeps state for each topic, so it is replaced after this many topics. */

@@ -21,7 +21,7 @@ export interface ProxyUser {
   access(): Access
 }
 
-export const MAX_SESSIONS = 256
+const MAX_SESSIONS = 256
 /** A session is closed after this long without requests. */
 const SESSION_IDLE_MS = 300_000
 const CLIENT_ID = 'samsa-rest-proxy'

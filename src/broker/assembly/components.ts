@@ -4,7 +4,7 @@
 import type { ImageDelta, MetadataImage } from '../controller/image.ts'
 
 /** Describes the shutdown that is in progress. */
-export interface Shutdown {
+interface Shutdown {
   /** True if the whole cluster is stopping, so no other node takes over this node's leaderships. */
   readonly withAll: boolean
   /** True if every component had started. */

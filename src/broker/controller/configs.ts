@@ -55,7 +55,7 @@ export type ConfigChanges = ReadonlyMap<
 /** The operations of IncrementalAlterConfigs. The legacy AlterConfigs uses only SET and DELETE. */
 export const SET = 0
 export const DELETE = 1
-export const APPEND = 2
+const APPEND = 2
 export const SUBTRACT = 3
 
 /** Converts the changes to one resource into records, or returns an error if they are invalid. */

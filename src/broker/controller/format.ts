@@ -31,7 +31,7 @@ export const METADATA_DIRECTORY = '__cluster_metadata-0'
 export const BOOTSTRAP_CHECKPOINT = 'bootstrap.checkpoint'
 const DEFAULT_NODE_ID = 1
 
-export interface DirectoryEnvironment {
+interface DirectoryEnvironment {
   readonly fs: FileSystem
   readonly clock: Clock
   readonly random: Random

@@ -42,7 +42,6 @@ export type AlterConfigsResponse = ResponseOf<typeof AlterConfigs>
 export type CreatePartitionsRequest = RequestOf<typeof CreatePartitions>
 export type CreatePartitionsResponse = ResponseOf<typeof CreatePartitions>
 export type IncrementalAlterConfigsRequest = RequestOf<typeof IncrementalAlterConfigs>
-export type IncrementalAlterConfigsResponse = ResponseOf<typeof IncrementalAlterConfigs>
 export type UpdateFeaturesRequest = RequestOf<typeof UpdateFeatures>
 export type UpdateFeaturesResponse = ResponseOf<typeof UpdateFeatures>
 export type BrokerRegistrationRequest = RequestOf<typeof BrokerRegistration>

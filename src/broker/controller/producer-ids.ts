@@ -4,7 +4,7 @@ import type { AllocateProducerIdsRequest, AllocateProducerIdsResponse } from './
 import { newRecord, type MetadataRecord } from './records.ts'
 import type { MetadataState } from './state.ts'
 
-export const PRODUCER_ID_BLOCK = 1000
+const PRODUCER_ID_BLOCK = 1000
 
 /**
  * `firstAtLeast` is not part of the wire protocol, so only the controller's own broker can skip

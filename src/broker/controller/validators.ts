@@ -4,7 +4,7 @@
 import type { ApiError } from './api-error.ts'
 import type { ConfigResource } from './configs.ts'
 
-export interface EffectiveConfig {
+interface EffectiveConfig {
   readonly name: string
   readonly value: string | null
   readonly readOnly: boolean

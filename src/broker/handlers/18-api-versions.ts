@@ -56,7 +56,7 @@ export const apiVersions = handle(ApiVersions, '0-5', (context: Context, request
  * Returns the version ranges to advertise. Produce starts at 0, because librdkafka compresses only
  * if version 0 is in the range (KAFKA-18659).
  */
-export function advertised(handlers: readonly Handler[]): Reply['apiKeys'] {
+function advertised(handlers: readonly Handler[]): Reply['apiKeys'] {
   return handlers.map(({ api, min, max }) => ({
     apiKey: api.key,
     minVersion: api.key === 0 ? 0 : min,

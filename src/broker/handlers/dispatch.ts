@@ -42,7 +42,7 @@ export interface RequestTrace {
   answered(request: TracedRequest): void
 }
 
-export interface TracedRequest {
+interface TracedRequest {
   readonly api: string
   readonly version: number
   readonly clientId: string | null

@@ -50,7 +50,7 @@ export interface ParkedRequest {
   stop(): void
 }
 
-export interface FeatureRange {
+interface FeatureRange {
   readonly name: string
   readonly min: number
   readonly max: number

@@ -8,7 +8,7 @@ export interface ProducerIdBlock {
   readonly length: number
 }
 
-export type ProducerIdResult = number | { readonly errorCode: number }
+type ProducerIdResult = number | { readonly errorCode: number }
 
 type Waiting = (id: ProducerIdResult) => void
 

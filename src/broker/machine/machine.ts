@@ -45,7 +45,7 @@ export interface DecisionContext<Image> {
   readonly image: Image
 }
 
-export interface Decision<T extends StateMachineTypes> {
+interface Decision<T extends StateMachineTypes> {
   readonly records: readonly T['record'][]
   readonly effects: readonly Effect<T['token'], T['reply'], T['message']>[]
 }

@@ -73,7 +73,7 @@ export interface PrevalidatedBatch {
   readonly rebuilt?: Uint8Array
 }
 
-export interface ReceiveBufferOwner {
+interface ReceiveBufferOwner {
   /**
    * Hands the buffer that `batch` is a view of over to the log. Returns undefined if the buffer is
    * still needed elsewhere or is much larger than the batch.

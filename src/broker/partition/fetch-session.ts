@@ -55,7 +55,7 @@ export interface FetchContext {
   finish(read: readonly FetchPartition[], outcomes: readonly FetchOutcome[]): FetchReplyFrame
 }
 
-export interface FetchReplyFrame {
+interface FetchReplyFrame {
   readonly errorCode: number
   readonly sessionId: number
   /** The positions of the partitions to include in the response, in ascending order. */

@@ -3,7 +3,7 @@
 import type { CompactionLag } from '../../../storage/cleaner/cleanable.ts'
 
 /** Settings for when a log is compacted and how long tombstones are kept. */
-export interface CompactionSettings extends CompactionLag {
+interface CompactionSettings extends CompactionLag {
   readonly minCleanableDirtyRatio: number
   readonly deleteRetentionMs: number
 }

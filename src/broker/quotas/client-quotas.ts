@@ -23,7 +23,7 @@ import { type RateWindow, WindowedRate } from './windowed-rate.ts'
  */
 const MAX_TRACKED_CLIENTS = 10_000
 
-export interface QuotaWindows {
+interface QuotaWindows {
   /** The window set by quota.window.num and quota.window.size.seconds. */
   readonly clients: RateWindow
   /** The window set by controller.quota.window.num and controller.quota.window.size.seconds. */

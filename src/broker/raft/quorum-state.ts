@@ -7,7 +7,7 @@ import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { join } from '../../../storage/fs/path.ts'
 import { exchangeFile, readFile } from '../../../storage/fs/whole-file.ts'
 
-export const QUORUM_STATE = 'quorum-state'
+const QUORUM_STATE = 'quorum-state'
 
 export interface QuorumState {
   /** The leader's ID, or -1 if it is unknown. */

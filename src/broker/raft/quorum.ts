@@ -36,7 +36,7 @@ export interface LogEnd {
   readonly offset: number
 }
 
-export interface Votes {
+interface Votes {
   readonly granted: readonly number[]
   readonly refused: readonly number[]
 }

@@ -6,7 +6,7 @@ import type { Report } from '../process/asking.ts'
 import type { NodeSignal } from '../platform/signals.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
 
-export type NodeState = 'starting' | 'running' | 'paused' | 'stopping' | 'killed' | 'ended'
+type NodeState = 'starting' | 'running' | 'paused' | 'stopping' | 'killed' | 'ended'
 
 export interface NodeProcess {
   readonly pid: number

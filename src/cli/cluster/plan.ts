@@ -313,7 +313,7 @@ export function nodeIds({ first, nodes }: ClusterPlan): number[] {
 }
 
 /** Nodes have consecutive ports, except that they skip the first node's SECURE port. */
-export function clientPort({ first, port, secure }: ClusterPlan, id: number): number {
+function clientPort({ first, port, secure }: ClusterPlan, id: number): number {
   const next = port + id - first
   return secure !== undefined && port < secure.port && secure.port <= next ? next + 1 : next
 }

@@ -33,7 +33,7 @@ export interface ClusterView {
   readonly partitions: readonly PartitionView[]
 }
 
-export interface ControllerView {
+interface ControllerView {
   readonly id: number
   readonly epoch: number
   /** The quorum has voters that the launcher does not manage, such as nodes on other machines. */

@@ -3,7 +3,7 @@ import type { Server } from 'node:net'
 import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
 
 /** The default port, chosen to resemble Kafka's 9092. */
-export const CONSOLE_PORT = 8092
+const CONSOLE_PORT = 8092
 const MAX_PORT_ATTEMPTS = 100
 
 /**

@@ -3,7 +3,7 @@
 // shorthand (--topic orders).
 import { ToolFailure, type ToolOptions } from './options.ts'
 
-export const ENTITY_TYPES = [
+const ENTITY_TYPES = [
   'topics',
   'clients',
   'users',

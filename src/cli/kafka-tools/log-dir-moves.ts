@@ -10,7 +10,7 @@ import { javaError } from './java-error.ts'
 import type { NamedPartition } from './json-file.ts'
 import { ToolError } from './options.ts'
 
-export interface Replica extends NamedPartition {
+interface Replica extends NamedPartition {
   readonly broker: number
 }
 

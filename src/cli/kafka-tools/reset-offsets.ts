@@ -161,7 +161,7 @@ async function stateOf(client: Client, id: string): Promise<string> {
   }
 }
 
-export async function scopeOf(
+async function scopeOf(
   client: Client,
   options: ToolOptions,
   committed: GroupOffsets,

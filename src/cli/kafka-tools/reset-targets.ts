@@ -18,7 +18,7 @@ import { rejectCombination } from './tool-client.ts'
 import { partitionsNamed } from './topic-partitions.ts'
 
 /** The reset options, in the order in which Apache Kafka's tools check them. */
-export const TARGETS = [
+const TARGETS = [
   'to-offset',
   'to-datetime',
   'by-duration',

@@ -55,7 +55,7 @@ export const logDeclaration = {
   ],
 } as const satisfies CommandDeclaration
 
-export type LogOptions = Arguments<typeof logDeclaration>['options']
+type LogOptions = Arguments<typeof logDeclaration>['options']
 
 export interface LogRequest {
   readonly context: CommandContext

@@ -35,7 +35,7 @@ export function programsHere(): Programs {
   return process.platform === 'linux' ? new LinuxPrograms() : new ListedPrograms()
 }
 
-export class LinuxPrograms implements Programs {
+class LinuxPrograms implements Programs {
   /**
    * Processes that have held a connection before. They are checked first, because most clients open
    * several.
@@ -127,7 +127,7 @@ function textOf(file: string): string | undefined {
 }
 
 /** The implementation for macOS and other Unix systems without /proc. */
-export class ListedPrograms implements Programs {
+class ListedPrograms implements Programs {
   async behind({ from, to }: Connection): Promise<readonly Program[]> {
     const files = await output('lsof', ['-nP', `-iTCP:${from}`, '-Fpn'])
     const pid = holderIn(files, { from, to })

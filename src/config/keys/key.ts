@@ -16,9 +16,9 @@ export type Kind =
 export type ConfigValue = boolean | number | string | readonly string[] | null
 
 /** Whether, and at which scope, a broker key can be updated while the broker runs. */
-export type Dynamic = 'read-only' | 'per-broker' | 'cluster-wide'
+type Dynamic = 'read-only' | 'per-broker' | 'cluster-wide'
 
-export interface Rules {
+interface Rules {
   /** Inclusive bounds of a number. */
   readonly min?: number
   readonly max?: number
@@ -50,7 +50,7 @@ export interface Rules {
  * A broker key that a topic or group key falls back to. Its value is multiplied by `times` to
  * convert the unit.
  */
-export interface Synonym {
+interface Synonym {
   readonly name: string
   readonly times: number
 }

@@ -1,7 +1,7 @@
 // Matches requests against a table of routes such as 'GET /subjects/{subject}/versions'.
 import { RestError, type RestRequest } from './exchange.ts'
 
-export interface Found<Target> {
+interface Found<Target> {
   readonly target: Target
   /** The values of the placeholders in braces, in order. */
   readonly values: readonly string[]

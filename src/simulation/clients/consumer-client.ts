@@ -19,7 +19,7 @@ export interface Work {
  * An application with its own poll loop and commits, like one written for Apache Kafka's Java
  * client.
  */
-export interface Polls {
+interface Polls {
   /** Returns the current value of max.poll.records. */
   maxRecords(): number
   /**

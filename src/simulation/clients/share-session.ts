@@ -9,7 +9,7 @@ import type { Link } from '../../client/link.ts'
 import { batchesIn } from './batches.ts'
 
 /** Kafka's acknowledgement type codes. `gap` means that there was no record at the offset. */
-export const ACKNOWLEDGE_TYPES = { gap: 0, accept: 1, release: 2, reject: 3 } as const
+const ACKNOWLEDGE_TYPES = { gap: 0, accept: 1, release: 2, reject: 3 } as const
 export type AcknowledgeType = keyof typeof ACKNOWLEDGE_TYPES
 
 /** The acknowledgement of one record. */

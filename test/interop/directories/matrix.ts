@@ -14,7 +14,7 @@ import { PATIENT_GROUPS } from './newer-groups.ts'
 import { differences, finalizedLevels, type View, viewOf } from './view.ts'
 import { begin, foreignState, goOn, type Past } from './workload.ts'
 
-export type Origin = 'samsa' | 'samsa standalone' | 'apache static' | 'apache standalone'
+type Origin = 'samsa' | 'samsa standalone' | 'apache static' | 'apache standalone'
 
 interface Cell {
   readonly origin: Origin

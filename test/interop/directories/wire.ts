@@ -61,7 +61,7 @@ export class Wire {
 }
 
 /** Every errorCode in an answer that is not 0, at any depth. */
-export function errorCodes(value: unknown): number[] {
+function errorCodes(value: unknown): number[] {
   if (Array.isArray(value)) return value.flatMap(errorCodes)
   if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return []
   return Object.entries(value).flatMap(([name, member]) =>

@@ -11,7 +11,7 @@ import { Log } from '../../../storage/log/log.ts'
 import type { LogLimits } from '../../../storage/segment/log-context.ts'
 import { TailCache } from '../../../storage/segment/tail-cache.ts'
 
-export const NOW = 1_700_000_000_000
+const NOW = 1_700_000_000_000
 export const TOPIC_ID = 'S0ME-topic_id-22-chars'
 const PRODUCERS = 4
 const KEYS = 12

@@ -19,7 +19,7 @@ const PATIENCE_MS = 600_000
 /** Seconds that messages may take from Mosquitto to Kafka. */
 const LOOKS = 120
 
-export interface Fleet {
+interface Fleet {
   readonly devices: Child
   /** Settles while the messages of about this share of all are on their way. */
   reach(share: number): Promise<void>

@@ -19,7 +19,7 @@ const OPERATIONS = {
   'describe-tokens': 14,
   'two-phase-commit': 15,
 } as const
-export type Operation = keyof typeof OPERATIONS
+type Operation = keyof typeof OPERATIONS
 
 /** Codes of ResourceType, and what can be allowed on each. */
 const RESOURCES = {

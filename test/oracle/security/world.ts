@@ -59,7 +59,7 @@ export async function makeWorld(
 }
 
 /** Returns when they are in force. */
-export async function grant(t: Trial, acls: readonly Acl[]): Promise<void> {
+async function grant(t: Trial, acls: readonly Acl[]): Promise<void> {
   await t.ask('CreateAcls', t.newest('CreateAcls'), { creations: acls.map(creation) })
   await metadataApplied(t)
 }

@@ -12,7 +12,7 @@ export interface GoldenRecord {
   readonly headers: readonly (readonly [string, string | null])[]
 }
 
-export interface GoldenBatch {
+interface GoldenBatch {
   readonly magic: number
   readonly size: number
   readonly baseOffset: string

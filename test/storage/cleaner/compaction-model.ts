@@ -1,7 +1,7 @@
 // Compaction as a list: what remains of batches, straight from the rules of storage/FORMAT.md and
 // without an eye on how the cleaner does it.
 
-export interface ModelRecord {
+interface ModelRecord {
   readonly offset: number
   readonly key: string | null
   readonly value: string | null

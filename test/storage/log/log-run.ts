@@ -76,7 +76,7 @@ export function play(seed: number): void {
   }
 }
 
-export class LogRun {
+class LogRun {
   readonly random: Random
   readonly kit: LogKit
   readonly model = new LogModel()

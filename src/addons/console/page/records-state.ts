@@ -23,7 +23,7 @@ export interface RecordsQuery extends WithDecoders {
   readonly since?: number
 }
 
-export interface RecordsState {
+interface RecordsState {
   readonly rows: readonly RecordRow[]
   /**
    * The number of new records that are buffered because the user has scrolled down or opened a

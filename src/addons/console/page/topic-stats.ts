@@ -4,7 +4,7 @@ import { useEffect, useRef, useState } from 'preact/hooks'
 import type { TopicEntry } from '../contract.ts'
 import { ask } from './ask.ts'
 
-export interface TopicStats {
+interface TopicStats {
   readonly records: number | null
   readonly bytes: number | null
   readonly policy: string | null

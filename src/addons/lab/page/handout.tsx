@@ -6,7 +6,7 @@ import type { Lesson, Step } from '../lesson.ts'
 import './handout.css'
 import { checkText, inline, Paragraph, termsIn } from './lesson-text.tsx'
 
-export interface Sheet {
+interface Sheet {
   /** The lesson's number in the lesson list. */
   readonly number: number
   readonly lesson: Lesson

@@ -7,7 +7,7 @@ import { MAX_NESTING, shortened } from './errors.ts'
  * The maximum number of values in one record. Without a limit, a few bytes could expand to billions
  * of nulls or defaults.
  */
-export const MAX_RECORD_VALUES = 2_000_000
+const MAX_RECORD_VALUES = 2_000_000
 
 /** Thrown for a record that does not match its schema. The message names the field. */
 export class InvalidRecord extends Error {

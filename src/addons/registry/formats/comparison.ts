@@ -25,9 +25,9 @@ export interface ComparisonLabels {
 /**
  * The maximum number of incompatibilities that one check reports. More would not change the result.
  */
-export const MAX_REASONS = 100
-export const MAX_COMPARISON_STEPS = 500_000
-export const MAX_COMPARISON_DEPTH = 400
+const MAX_REASONS = 100
+const MAX_COMPARISON_STEPS = 500_000
+const MAX_COMPARISON_DEPTH = 400
 const MAX_PATH_LENGTH = 300
 
 export class ComparisonTooLarge extends Error {

@@ -18,7 +18,7 @@ import { protoText } from './protobuf/text.ts'
 import { InvalidSchema, MAX_REFERENCES, MAX_SCHEMA_LENGTH, MAX_TOTAL_LENGTH } from './errors.ts'
 
 export type { Incompatibility, ComparisonLabels }
-export { InvalidSchema, MAX_REFERENCES, MAX_SCHEMA_LENGTH, MAX_TOTAL_LENGTH }
+export { InvalidSchema, MAX_REFERENCES, MAX_TOTAL_LENGTH }
 
 export const SCHEMA_TYPES = ['JSON', 'PROTOBUF', 'AVRO'] as const
 export type SchemaType = (typeof SCHEMA_TYPES)[number]

@@ -72,7 +72,7 @@ export class RegistryError extends Error {
 
 export const MAX_CACHED_SCHEMAS = 1000
 /** The maximum total length of the cached schemas and their references, in characters. */
-export const MAX_CACHED_LENGTH = 16 * 1024 * 1024
+const MAX_CACHED_LENGTH = 16 * 1024 * 1024
 /**
  * How long a failed lookup is cached. Without this, every record with the same ID would cause a
  * request.

@@ -11,7 +11,7 @@ import { formatsIn, mediaTypeOf, V2_FORMATS } from './media-types.ts'
 type ConsumerRequest = RestRequest<unknown>
 
 const WAIT_MS = 1000
-export const MAX_WAIT_MS = 60_000
+const MAX_WAIT_MS = 60_000
 const MAX_NAME_LENGTH = 1000
 /** The maximum number of topics or partitions in one request. */
 const MAX_LISTED = 10_000

@@ -10,7 +10,7 @@ import { KAFKA_FAILED, NOT_AUTHORIZED, TRY_AGAIN } from '../errors.ts'
 import type { Sent } from '../sender.ts'
 import { formatsIn, mediaTypeOf, V2_FORMATS, type V2Format } from './media-types.ts'
 
-export const MAX_RECORDS = 50_000
+const MAX_RECORDS = 50_000
 const RECORDS_PER_TICK = 500
 const NO_TOPIC = 40401
 const NO_PARTITION = 40402

@@ -12,8 +12,8 @@ import { STRATEGIES } from '../schemas.ts'
 import { ObjectSplitter } from './object-splitter.ts'
 import type { ClusterCall, ClusterRoutes } from './resources.ts'
 
-export const MAX_STREAMS = 512
-export const MAX_BATCH_ENTRIES = 1000
+const MAX_STREAMS = 512
+const MAX_BATCH_ENTRIES = 1000
 const RECORDS_PER_TICK = 500
 const RECORD_FIELDS = ['partition_id', 'headers', 'key', 'value', 'timestamp']
 const SCHEMA_FIELDS = ['subject', 'subject_name_strategy', 'schema_id', 'schema_version', 'schema']

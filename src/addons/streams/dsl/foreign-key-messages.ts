@@ -6,7 +6,7 @@ import { keyOf } from '../state/state-store.ts'
 
 /** Instructions for the task that owns the foreign key. The index is sent, so add new ones at the
  * end. A release that does not know an instruction treats it as 'answer'. */
-export const INSTRUCTIONS = [
+const INSTRUCTIONS = [
   'leave',
   'leave-and-answer',
   'answer',

@@ -13,7 +13,7 @@ import {
 } from '../../../client/index.ts'
 import type { OutgoingRecord } from '../task.ts'
 
-export interface Delivery {
+interface Delivery {
   readonly results: readonly OutgoingRecord[]
   /** The changelog records. */
   readonly changes: readonly OutgoingRecord[]

@@ -28,7 +28,7 @@ export type JoinGroupResponse = ResponseOf<typeof JoinGroup>
 export type SyncGroupRequest = RequestOf<typeof SyncGroup>
 export type SyncGroupResponse = ResponseOf<typeof SyncGroup>
 export type HeartbeatRequest = RequestOf<typeof Heartbeat>
-export type HeartbeatResponse = ResponseOf<typeof Heartbeat>
+type HeartbeatResponse = ResponseOf<typeof Heartbeat>
 /** Versions below 3 name a single member, which the caller puts into `members`. */
 export type LeaveGroupRequest = Omit<RequestOf<typeof LeaveGroup>, 'memberId'>
 export type LeaveGroupResponse = ResponseOf<typeof LeaveGroup>

@@ -43,7 +43,7 @@ export interface DeletedTopic {
 }
 
 /** Tracks which connections have carried requests for which members (see classic/ghosts.ts). */
-export interface Presence {
+interface Presence {
   readonly members: Map<string, MemberPresence>
   readonly byConnection: Map<number, Set<string>>
 }

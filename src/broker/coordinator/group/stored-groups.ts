@@ -18,7 +18,7 @@ export interface HardState {
   readonly offsets: CommittedOffsets
 }
 
-export type StoredGroup = StoredClassicGroup | ConsumerGroup | ShareGroup | StreamsGroup
+type StoredGroup = StoredClassicGroup | ConsumerGroup | ShareGroup | StreamsGroup
 
 /**
  * The latest metadata record of a classic group. Changes since that record are in the soft state.

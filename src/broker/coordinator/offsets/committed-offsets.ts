@@ -11,7 +11,7 @@ export interface StoredOffset extends CommittedOffset {
   readonly recordOffset: number
 }
 
-export type OffsetsByTopic = Map<string, Map<number, StoredOffset>>
+type OffsetsByTopic = Map<string, Map<number, StoredOffset>>
 export type OffsetsByGroup = Map<string, OffsetsByTopic>
 
 export interface CommittedOffsets {
@@ -33,7 +33,7 @@ export interface OffsetKey {
   readonly partition: number
 }
 
-export function putOffset(offsets: OffsetsByGroup, key: OffsetKey, value: StoredOffset): void {
+function putOffset(offsets: OffsetsByGroup, key: OffsetKey, value: StoredOffset): void {
   let topics = offsets.get(key.group)
   if (topics === undefined) offsets.set(key.group, (topics = new Map()))
   let partitions = topics.get(key.topic)
@@ -45,7 +45,7 @@ export function getOffset(offsets: OffsetsByGroup, key: OffsetKey): StoredOffset
   return offsets.get(key.group)?.get(key.topic)?.get(key.partition)
 }
 
-export function removeOffset(offsets: OffsetsByGroup, key: OffsetKey): void {
+function removeOffset(offsets: OffsetsByGroup, key: OffsetKey): void {
   const topics = offsets.get(key.group)
   const partitions = topics?.get(key.topic)
   if (topics === undefined || partitions === undefined) return

@@ -28,7 +28,7 @@ export const shareCodec: ShardCodec<ShareRecord> = {
   decode: decodeShareRecord,
 }
 
-export function encodeShareRecord(record: ShareRecord): {
+function encodeShareRecord(record: ShareRecord): {
   readonly key: Buffer
   readonly value: Buffer | null
 } {

@@ -28,7 +28,7 @@ export const txnCodec: ShardCodec<TxnRecord> = {
   decode: decodeTxnRecord,
 }
 
-export function encodeTxnRecord({ transactionalId, value, version }: TxnRecord): {
+function encodeTxnRecord({ transactionalId, value, version }: TxnRecord): {
   readonly key: Buffer
   readonly value: Buffer | null
 } {
@@ -56,7 +56,7 @@ function encodeTransaction(value: Transaction, version: 0 | 1): Buffer {
   })
 }
 
-export function decodeTxnRecord(key: Uint8Array, value: Uint8Array | null): TxnRecord | null {
+function decodeTxnRecord(key: Uint8Array, value: Uint8Array | null): TxnRecord | null {
   const record = decodeRecord(txnRecords, key, value)
   if (record.name === 'unknown') return null
   const { transactionalId } = record.key

@@ -14,7 +14,7 @@ export const TRANSACTION_STATES = [
   'PrepareEpochFence',
 ] as const
 
-export type TransactionState = (typeof TRANSACTION_STATES)[number]
+type TransactionState = (typeof TRANSACTION_STATES)[number]
 
 export interface TopicPartitions {
   readonly topic: string

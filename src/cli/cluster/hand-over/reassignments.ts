@@ -12,7 +12,7 @@ export interface ReassignmentStep {
   }[]
 }
 
-export const MAX_STEP_PARTITIONS = 50
+const MAX_STEP_PARTITIONS = 50
 /** A partition that is larger than this gets a step of its own. */
 export const MAX_STEP_BYTES = 1024 * 1024 * 1024
 

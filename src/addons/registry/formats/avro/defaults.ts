@@ -23,7 +23,7 @@ export function checkDefaults(types: readonly AvroNamed[]): void {
   }
 }
 
-export function isDefaultOf(type: AvroType, value: Json | undefined, effort: WorkBudget): boolean {
+function isDefaultOf(type: AvroType, value: Json | undefined, effort: WorkBudget): boolean {
   effort.spend(1)
   const fits = (part: AvroType, each: Json | undefined) =>
     effort.descend(() => isDefaultOf(part, each, effort))

@@ -39,7 +39,7 @@ export interface AvroEnum extends Named {
   readonly indexes: ReadonlyMap<string, number>
   readonly default: string | undefined
 }
-export interface AvroFixed extends Named {
+interface AvroFixed extends Named {
   readonly kind: 'fixed'
   readonly size: number
 }

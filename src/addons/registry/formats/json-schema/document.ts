@@ -8,8 +8,8 @@ import { compilePattern, type Pattern } from './pattern.ts'
 
 export type Subschema = boolean | JsonObject
 
-export const TYPES = ['null', 'boolean', 'object', 'array', 'number', 'integer', 'string']
-export const REFERRING = ['$ref', '$dynamicRef', '$recursiveRef']
+const TYPES = ['null', 'boolean', 'object', 'array', 'number', 'integer', 'string']
+const REFERRING = ['$ref', '$dynamicRef', '$recursiveRef']
 
 const words = (text: string) => new Set(text.split(/\s+/))
 const HOLDS_ONE = words(`additionalProperties additionalItems unevaluatedProperties items contains

@@ -64,7 +64,7 @@ export interface Enum {
   readonly reserved: Reserved[]
   readonly options: Option[]
 }
-export interface Rpc {
+interface Rpc {
   readonly name: string
   readonly request: { readonly type: string; readonly isStream: boolean }
   readonly response: Rpc['request']

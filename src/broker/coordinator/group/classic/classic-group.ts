@@ -39,7 +39,7 @@ export interface Member {
 }
 
 /** A client that received a member id with MEMBER_ID_REQUIRED and has not yet joined with it. */
-export interface PendingMember {
+interface PendingMember {
   readonly clientId: string
   readonly clientHost: string
   readonly sessionTimeoutMs: number

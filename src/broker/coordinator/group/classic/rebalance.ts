@@ -54,7 +54,7 @@ export function prepareRebalance(context: GroupContext, group: ClassicGroup): vo
  * Ends the join phase. Members with a waiting JoinGroup request enter the next generation, and
  * dynamic members without one are removed.
  */
-export function completeJoin(context: GroupContext, group: ClassicGroup): void {
+function completeJoin(context: GroupContext, group: ClassicGroup): void {
   cancel(context, timerKey('join', group.groupId))
   group.initialDelay = null
   for (const member of group.members.values()) {

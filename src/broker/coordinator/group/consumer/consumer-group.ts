@@ -38,7 +38,7 @@ export interface ConsumerMember extends ModernMember, MemberMetadata {
 }
 
 /** The topics that a regular expression matched when it was last resolved. */
-export interface ResolvedPattern {
+interface ResolvedPattern {
   readonly topics: ReadonlySet<string>
   /** The metadata offset at which the regular expression was resolved. */
   readonly version: number

@@ -5,7 +5,7 @@ import type { Uuid } from '../../../../../base/uuid.ts'
  * The partitions of one topic. Both a Set of partitions and a Map keyed by partition satisfy this
  * interface.
  */
-export interface Partitions {
+interface Partitions {
   readonly size: number
   has(partition: number): boolean
   keys(): Iterable<number>

@@ -18,7 +18,7 @@ import type { ShardState, GroupContext } from '../shard-state.ts'
 import { applyProtocolRecord, type HardState, type Replay, storedGroup } from '../stored-groups.ts'
 
 /** The subscription and client details of a member, as stored in its metadata record. */
-export type MemberMetadata = ValueOf<'ShareGroupMemberMetadata'>
+type MemberMetadata = ValueOf<'ShareGroupMemberMetadata'>
 
 /**
  * The partitions whose state at the share coordinator is being initialized, is initialized, or is
@@ -36,7 +36,7 @@ export interface ShareGroup extends ModernGroup<Assignment> {
   states: StateTopics
 }
 
-export const NO_STATES: StateTopics = {
+const NO_STATES: StateTopics = {
   initializingTopics: [],
   initializedTopics: [],
   deletingTopics: [],

@@ -13,7 +13,7 @@ import { streamsGroupOf, writeAssignmentEpoch, writeTarget } from './streams-rec
 import { isSame, NO_TASKS, type Tasks } from './tasks.ts'
 
 /** The group configurations that affect the assignor. They are stored with the group epoch. */
-export const STANDBY_REPLICAS = 'num.standby.replicas'
+const STANDBY_REPLICAS = 'num.standby.replicas'
 export const RACK_AWARE_TAGS = 'rack.aware.assignment.tags'
 
 export function assignmentConfigs(

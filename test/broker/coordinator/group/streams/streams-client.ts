@@ -131,7 +131,7 @@ const OUT = new Set<number>([
   errors.GROUP_ID_NOT_FOUND,
 ])
 
-export const BLANK_HEARTBEAT: StreamsHeartbeatRequest = {
+const BLANK_HEARTBEAT: StreamsHeartbeatRequest = {
   groupId: 'g',
   memberId: '',
   memberEpoch: 0,
