@@ -143,7 +143,8 @@ export class Client {
       } catch (error) {
         if (error instanceof ClientError) throw error
         if (error instanceof PeerError && error.cause instanceof LoginRefused) {
-          const what = `Authentication with ${formatAddress(address)} failed: ${error.cause.message}`
+          const reason = error.cause.message.replace(/^Authentication failed: /, '')
+          const what = `Authentication with ${formatAddress(address)} failed: ${reason}`
           refusal = new ClientError('LOGIN_REFUSED', what, error)
           if (!(error.cause instanceof LoginUnanswered)) break
         }

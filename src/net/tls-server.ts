@@ -7,6 +7,9 @@ import { carrierOf } from './scratch-socket.ts'
 import { endsOf } from './tcp-socket.ts'
 import { contextOf, peerWeakness, type TlsSettings } from './tls-context.ts'
 
+/** The reasons that OpenSSL reports when a client's first bytes are not a TLS record. */
+const PLAINTEXT_REASONS = new Set(['wrong version number', 'http request'])
+
 /** A listener's TLS settings: its certificate and whether it requests one from clients. */
 export interface ServerTls extends TlsSettings {
   readonly key: string
@@ -114,7 +117,9 @@ const DISCONNECTED = 'the client disconnected during the TLS handshake'
 function whyOf(error: Error & { reason?: string; code?: string }, socket: TLSSocket): string {
   // Despite its declared type, this is null until a certificate has been checked.
   if ((socket.authorizationError as unknown) !== null) return notAccepted(socket)
-  return error.code === 'ECONNRESET' ? DISCONNECTED : (error.reason ?? error.message)
+  if (error.code === 'ECONNRESET') return DISCONNECTED
+  const reason = error.reason ?? error.message
+  return PLAINTEXT_REASONS.has(reason) ? `the client is not using TLS (${reason})` : reason
 }
 
 function notAccepted(socket: TLSSocket): string {

@@ -103,7 +103,7 @@ test('closes and logs a client that does not speak TLS', async () => {
   const client = await peer()
   client.write('GET / HTTP/1.1\r\n\r\n')
   await until(() => isLetGo(client) && count.total() === 0)
-  expect(world.lines).toEqual(['127.0.0.1: http request'])
+  expect(world.lines).toEqual(['127.0.0.1: the client is not using TLS (http request)'])
 })
 
 test('the TLS handshake times out after 30 seconds, even if bytes keep trickling in', async () => {

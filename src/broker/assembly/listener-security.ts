@@ -181,7 +181,9 @@ function requireAuthentication(
       connection.principal = principal
       connection.limitFrames(config.get('socket.request.max.bytes'))
     },
-    refused: (reason) => line(host, `authentication failed: ${reason}`),
+    // Some reasons are Apache Kafka's error messages, which already start with these words.
+    refused: (reason) =>
+      line(host, `authentication failed: ${reason.replace(/^Authentication failed: /, '')}`),
   })
 }
 

@@ -169,7 +169,10 @@ class Sender {
 
   #refuse(line: number, error: Error): void {
     if (++this.refused > MAX_REPORTED_LINES) return
-    this.#context.error(`samsa: line ${line} was not sent: ${error.message}\n`)
+    const advice = hasCode(error, errors.MESSAGE_TOO_LARGE)
+      ? ". The record exceeds the topic's max.message.bytes."
+      : ''
+    this.#context.error(`samsa: line ${line} was not sent: ${error.message}${advice}\n`)
   }
 
   #onRetriableError(error: Error | null): void {

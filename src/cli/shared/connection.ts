@@ -87,9 +87,14 @@ export function toStartFailure(
 ): unknown {
   if (error instanceof ClientError && error.code === 'NO_BROKER') {
     const tried = bootstrap.map(({ host, port }) => `${host}:${port}`).join(', ')
+    const isUnresolved = ({ host }: Address): boolean =>
+      ['ENOTFOUND', 'EAI_AGAIN'].some((code) => error.message.includes(`${code} ${host}`))
+    const adviceIfNotConnected = bootstrap.every(isUnresolved)
+      ? 'The host name could not be resolved. Check its spelling and your network connection'
+      : adviceIfDown
     const advice =
       error.cause === undefined
-        ? adviceIfDown
+        ? adviceIfNotConnected
         : 'The connection was accepted and then closed. If a broker is running there, check ' +
           'its log, and check that the TLS settings and certificate in --command-config match ' +
           'its listener'
