@@ -70,7 +70,7 @@ test('offsets of an empty group expire, but those of an active group do not', as
   await join('busy')
   await leaving.disconnect()
   await kafka.clock.advance('8d')
-  await expect(kafka.lag('idle', { timeoutMs: 20 })).rejects.toThrow('no consumer group idle')
+  await expect(kafka.lag('idle', { timeoutMs: 20 })).rejects.toThrow('group idle does not exist')
   expect(await kafka.lag('busy')).toBe(0)
 })
 

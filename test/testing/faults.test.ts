@@ -170,8 +170,8 @@ describe('a fault rule', () => {
     )
     expect(add({ api: 'Heartbeat', topic: 'a', then: 'hang' })).toThrow('cannot select a topic')
     expect(add({ api: 'Produce', then: { error: 'NOT_ENOUGH' } })).toThrow('Unknown Kafka error')
-    expect(add({ api: 'Produce', then: { delay: 'soon' } })).toThrow('delay is "soon"')
-    expect(add({ api: 'Produce' })).toThrow('A fault rule cannot do undefined')
+    expect(add({ api: 'Produce', then: { delay: 'soon' } })).toThrow('Invalid duration for delay')
+    expect(add({ api: 'Produce' })).toThrow('Invalid `then` in a fault rule')
     expect(add({ api: 'DescribeConfigs', then: { error: 'NOT_CONTROLLER' } })).toThrow(
       "Use 'hang' or 'disconnect'",
     )

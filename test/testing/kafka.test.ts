@@ -138,7 +138,9 @@ describe('a group', () => {
   })
 
   test('that does not exist causes an error instead of a lag of 0', async () => {
-    await expect(kafka.lag('biling', { timeoutMs: 20 })).rejects.toThrow('no consumer group biling')
+    await expect(kafka.lag('biling', { timeoutMs: 20 })).rejects.toThrow(
+      'group biling does not exist',
+    )
   })
 })
 

@@ -119,7 +119,9 @@ test('a reset removes groups without members', async () => {
   await worker.leave()
   expect(await kafka.lag('workers')).toBe(0)
   await kafka.reset()
-  await expect(kafka.lag('workers', { timeoutMs: 20 })).rejects.toThrow('no consumer group workers')
+  await expect(kafka.lag('workers', { timeoutMs: 20 })).rejects.toThrow(
+    'group workers does not exist',
+  )
 })
 
 test('redelivers an unacknowledged record to another member after the clock advances', async () => {

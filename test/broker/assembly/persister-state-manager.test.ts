@@ -26,7 +26,7 @@ beforeEach(() => {
   clock = new VirtualClock()
   leader = 1
   asked = []
-  const ask: ShareCoordinatorService['submit'] = (kind, _of, request, answered) => {
+  const submit: ShareCoordinatorService['submit'] = (kind, _of, request, answered) => {
     const answer = (errorCode: number): void =>
       answered(errorReply(kind, 0, { errorCode, errorMessage: null }))
     asked.push({ isRemote: false, request, answer })
@@ -47,7 +47,7 @@ beforeEach(() => {
     clock,
     deadlines: new Deadlines(clock),
     metadata: { image },
-    shareStates: { partitionOf: () => 0, ask },
+    shareStates: { partitionOf: () => 0, submit },
     brokers: { call },
   }
   calls = new PersisterStateManager(node as unknown as Node)

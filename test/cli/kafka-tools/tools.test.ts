@@ -107,7 +107,7 @@ test.each([
 ])('%s also reads security settings from its command line', async (tool, option) => {
   const words = `${tool} --bootstrap-server localhost:9092 --topic t ${option}`.split(' ')
   await expect(runKafkaTool(fakeContext(), [...words, 'security.protocol=SASL'])).rejects.toThrow(
-    'security.protocol is SASL: allowed are',
+    "Invalid value 'SASL' for security.protocol",
   )
 })
 
