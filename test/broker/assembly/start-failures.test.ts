@@ -18,7 +18,7 @@ async function bind(listeners: string, taken: number): Promise<void> {
   }
   await new BoundListeners(undefined as never).bind(config.listeners, {
     network,
-    doors: new Map(),
+    securityByListener: new Map(),
     count: { watch: () => undefined },
   } as unknown as ListenerEnvironment)
 }

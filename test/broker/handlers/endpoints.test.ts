@@ -26,7 +26,7 @@ function told(remote: string, containerHost: string | null): unknown {
       configLayers: () => ({ brokerOverrides: new Map() }),
       config: { get: () => containerHost },
       metadata: { image: () => ({ brokers: new Map([[1, broker]]) }) },
-      notices: { foreignAddress: () => notices.push('warned') },
+      notices: { warnOfAdvertisedAddress: () => notices.push('warned') },
     },
   } as unknown as RequestContext<unknown>
   const { host, port } = nodeEndpoint(context, 1)!

@@ -60,7 +60,9 @@ test.each(Object.entries(OWN_SETTINGS))(
     expect(partitionsOf(bench.link(), topic)).toBe(1)
     await bench.stop()
     await bench.start()
-    const lines = bench.lines.filter((line) => line.includes(`${topic} had the settings`))
+    const lines = bench.lines.filter((line) =>
+      line.includes(`Repaired the internal topic ${topic},`),
+    )
     expect(lines).toHaveLength(1)
   },
 )

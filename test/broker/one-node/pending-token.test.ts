@@ -77,7 +77,7 @@ test('a request after a re-authentication as another user is never served', asyn
   await until(() => first.reply !== undefined)
   const second = beginLogin(link, 'bob')
   const next = link.send(Metadata, 12, { topics: [] })
-  await until(() => bench.lines.some((line) => line.includes('"bob" after "ann"')))
+  await until(() => bench.lines.some((line) => line.includes('re-authenticated as "bob"')))
   bench.advance(1000)
   expect(second.reply.errorCode).toBe(errors.SASL_AUTHENTICATION_FAILED)
   expect([next.reply, link.state()]).toEqual([undefined, 'closed'])
