@@ -46,9 +46,11 @@ export interface ProducerOptions {
   readonly compression?: CompressionType
   /** The compression codecs. Required unless `compression` is 'none'. */
   readonly codecs?: Codecs
-  /** Called with the error of each failed attempt, and with null when producing recovers. Retries
-   * have no deadline, so the caller has to report this or give up with `close`. A long throttle is
-   * reported as THROTTLING_QUOTA_EXCEEDED. */
+  /**
+   * Called with the error of each attempt that will be retried, and with null when producing
+   * recovers. Retries have no deadline, so the caller has to report this or give up with `close`. A
+   * long throttle is reported as THROTTLING_QUOTA_EXCEEDED.
+   */
   readonly trouble?: (error: Error | null) => void
   /**
    * New partitions are discovered within this many milliseconds (metadata.max.age.ms). Default:

@@ -197,8 +197,8 @@ function fieldsOf(body: string): Readonly<Record<string, unknown>> {
 }
 
 /**
- * Returns the token's expiry time, or undefined if it has none or is not a JWT. Other brokers may
- * accept such tokens.
+ * Returns the token's expiry time, or undefined if it has none or is not a JWT. That is not an
+ * error, because brokers other than Samsa may accept opaque tokens.
  */
 function expiryOf(token: string): number | undefined {
   try {

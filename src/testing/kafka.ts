@@ -65,8 +65,8 @@ export class TestKafka {
   #survivors: ReadonlySet<string> = new Set()
 
   /**
-   * For internal use. `start()` calls `start`, which must resolve with a `Started`, and then
-   * creates the topics.
+   * For internal use. The `start` argument launches the brokers and resolves with a `Started`. The
+   * topics are created afterwards.
    */
   constructor(topics: Readonly<Record<string, TopicDeclaration>>, start: () => Promise<object>) {
     this.#topics = topics

@@ -178,8 +178,8 @@ class PartitionCheck {
   }
 
   /**
-   * Holes are normal in a compacted log, which also has gaps inside segments. Otherwise data is
-   * lost.
+   * Missing offsets between segments are normal in a compacted log, which can be recognized by gaps
+   * inside its segments. In any other log they indicate data loss.
    */
   #reportHoles(): void {
     for (const { file, what, isCompacted } of this.#holes) {
@@ -214,7 +214,10 @@ class PartitionCheck {
   }
 }
 
-/** No valid index file is this large, so a larger one is not read into memory. */
+/**
+ * A larger index file is reported instead of being read into memory. The default
+ * segment.index.bytes is 10 MiB.
+ */
 const MAX_INDEX_BYTES = 64 * 1024 * 1024
 
 function checkSegment(check: PartitionCheck, base: number, nextBase: number | undefined): void {

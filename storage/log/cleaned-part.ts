@@ -1,7 +1,7 @@
-// Tracks the first dirty offset of a compacted log. Below it, no key has an older record and no
-// tombstone is due for removal. A truncation lowers it, and `cleaner-offset-checkpoint` preserves
-// it across restarts. A value that is too low only costs time, but one that is too high would keep
-// old records forever, so it is lowered when in doubt.
+// Tracks the first dirty offset of a compacted log, below which the log has been compacted. A
+// truncation lowers it, and `cleaner-offset-checkpoint` preserves it across restarts. A value that
+// is too low only costs time, but one that is too high would keep old records forever, so it is
+// lowered when in doubt.
 
 /** The offsets of a log that bound the first dirty offset. */
 interface LogEnds {

@@ -55,8 +55,8 @@ export async function logsOf(session: ClusterSession, names: readonly string[]):
 export type PartitionLag = Omit<GroupOffset, 'member'>
 
 /**
- * Returns the lag of every partition of the topics, including partitions that the group has never
- * read.
+ * Returns a row for every partition of the topics. Its lag is null if the group has no position in
+ * that partition.
  */
 export async function lagsIn(
   session: ClusterSession,

@@ -109,9 +109,7 @@ export class ManualProducer {
     })
   }
 
-  /**
-   * Finds a write's partition and offset in the logs, because the idempotent producer omits them.
-   */
+  /** Finds a write's partition and offset by searching the logs. */
   #placeOf({ topic, key, value, timestamp }: WriteRow): Partial<WriteRow> {
     const { records, partitions } = this.#options.book.view
     for (const [place, record] of records) {

@@ -48,7 +48,10 @@ export interface RecordPosition extends TopicPartition {
    * from the records of a recreated topic.
    */
   readonly writtenAt: number
-  /** Set if the feed was reading the partition. */
+  /**
+   * The feed partition that the record was read from. Absent if the position comes from this
+   * bridge's own write.
+   */
   readonly source?: FeedPartition
 }
 

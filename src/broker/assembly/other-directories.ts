@@ -28,8 +28,9 @@ import type { BrokerEnvironment } from './environment.ts'
 /**
  * Returns the directory for the metadata log. This is the configured directory, unless one of
  * log.dirs already holds the log, for example because their order changed or metadata.log.dir was
- * set later. If two new directories are nested, the log directory is chosen, because each would
- * otherwise reject the other as foreign files.
+ * set later. If no directory holds the log yet, and metadata.log.dir and an entry of log.dirs are
+ * nested, that entry is used. Otherwise the outer directory would reject the inner one as foreign
+ * files.
  */
 export function metadataDirectoryOf(fs: FileSystem, config: BrokerConfig): string {
   const { metadataDirectory: wanted, logDirectories } = config

@@ -370,7 +370,9 @@ export class Partition implements AppendTarget {
     return { ...NOT_APPENDED, errorCode: errors.POLICY_VIOLATION, errorMessage }
   }
 
-  /** Validates the records of a large batch in steps, before its append. See `needsExamination`. */
+  /**
+   * Validates the records of a large batch in steps, before its append. See `needsPrevalidation`.
+   */
   *prevalidate(request: AppendRequest): Generator<void, PrevalidatedBatch | undefined> {
     return this.check(-1) === errors.NONE ? yield* prevalidate(this, request) : undefined
   }

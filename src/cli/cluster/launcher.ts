@@ -556,9 +556,7 @@ export class Launcher {
     return { clusterId, directory: this.#options.directory, nodes }
   }
 
-  /**
-   * Prints the event in the launcher's terminal and returns it as the reply for the other terminal.
-   */
+  /** Logs the event and returns it as the reply to the `samsa cluster` command that caused it. */
   #did(event: object, text: string): unknown {
     this.#tell(event, text)
     return { ...event, text }

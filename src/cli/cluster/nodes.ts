@@ -14,8 +14,8 @@ export interface NodeProcess {
   /** Queries the node over IPC. Resolves with undefined if it does not respond. */
   ask(question: Question): Promise<unknown>
   /**
-   * Stops the node as part of stopping the whole cluster, without moving its leaderships to other
-   * nodes.
+   * Stops the node as part of stopping the whole cluster. A Samsa node skips moving its leaderships
+   * to other nodes. An Apache Kafka node gets SIGTERM.
    */
   end(): void
   /** Set only if Apache Kafka runs the node. */

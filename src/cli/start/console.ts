@@ -69,8 +69,8 @@ export async function openConsole(
 }
 
 /**
- * Creates the recorder of client activity that the console displays. Returns undefined if neither
- * the broker nor its cluster has a console.
+ * Creates the recorder of client activity that the console displays. Returns undefined for a
+ * standalone broker without a console, and for a cluster node with samsa.profile=kafka.
  */
 export function telemetryOf(
   context: CommandContext,

@@ -60,8 +60,8 @@ export function inWindows<K, VR>(
     const build = (retentionMs: number) =>
       windowStoreBuilder(name, serdes, { windowSizeMs, retentionMs })
     const retentionMs = Math.max(neededMs, wantedMs)
-    // In the other cases, the extra millisecond changes no result and lets queries see the window
-    // that has just closed.
+    // Where it changes no result, entries are kept 1 ms longer than in Kafka Streams, so that
+    // queries can see the window that has just closed.
     const store =
       isSliding || isShared ? withExclusiveRetention(retentionMs, build) : build(retentionMs)
     const view = new WindowView(store)

@@ -3,9 +3,9 @@
 // through a response topic, immediately and whenever its own row changes. A response for a row that
 // has changed in the meantime is dropped.
 //
-// An inner join does not respond to every subscription, so a dropped response may have been the
-// only one that deletes the old result. In that case the resolver asks again whether the matching
-// row is missing.
+// An inner join sends no response for some unmatched subscriptions, so a dropped response may have
+// been the only one that deletes the old result. In that case the subscribing task asks again
+// whether the foreign row exists.
 import type { OperatorSupplier } from '../processor.ts'
 import type { Change } from '../record.ts'
 import { packed, type Serde, Serdes } from '../serdes.ts'

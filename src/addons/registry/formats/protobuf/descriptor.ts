@@ -75,7 +75,7 @@ const MAX_DESCRIPTOR_ELEMENTS = 60_000
 
 class Writer {
   readonly #schema: ProtoSchema
-  /** Shared by all options, so that the work limit applies to their total. */
+  /** Shared by all options, so that MAX_RECORD_VALUES limits their total. */
   readonly #cursor = new RecordCursor('options')
   #parts = 0
 

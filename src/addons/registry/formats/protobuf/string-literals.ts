@@ -37,7 +37,10 @@ export function bytesOfLiteral(value: string): Buffer {
   )
 }
 
-/** Returns a value that is written with an escape for each byte outside ASCII, as protoc does. */
+/**
+ * Converts bytes to a literal's value. Bytes from 0x80 become lone surrogates, which are later
+ * printed as octal escapes, as protoc does.
+ */
 export function literalOfBytes(bytes: Buffer): string {
   return bytes
     .toString('latin1')
