@@ -1,6 +1,6 @@
 // Fetches all partitions that one source broker leads. The loop sends one request at a time, after
-// the records of the previous response are written. It ends when the broker no longer leads any
-// mirrored partition.
+// the records of the previous response are written. It ends when the broker leads no partition that
+// is still being copied, or when the mirror stops.
 import type { Clock } from '../../../base/clock.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
@@ -19,7 +19,10 @@ export interface LeaderLoopOptions {
   readonly maxAgeMs: number
   /** Rejects if `clusterId` is not the ID of the source cluster. */
   readonly confirm: (clusterId: string) => Promise<void>
-  /** Returns the partitions to fetch now, or an empty list when the mirror is stopping. */
+  /**
+   * Returns the partitions that this broker leads and that are still being copied, or an empty list
+   * when the mirror is stopping.
+   */
   readonly copies: () => readonly PartitionCopy[]
   /** Waits for `ms`, or until the mirror stops. */
   readonly sleep: (ms: number) => Promise<void>

@@ -82,7 +82,10 @@ export class Mirror {
   readonly #groups: MirroredGroups | undefined
   readonly #copied = { records: 0, bytes: 0 }
   readonly #stopped = new AbortController()
-  /** Notified on each response and on stop. `#stopNotifier` is notified only on stop. */
+  /**
+   * Notified after each round of requests of a fetch loop, and on stop. `#stopNotifier` is notified
+   * only on stop.
+   */
   readonly #responseNotifier: Notifier
   readonly #stopNotifier: Notifier
   /** The running fetch loops, by leader ID. */
@@ -225,7 +228,8 @@ export class Mirror {
         if (isLookDue) lookedAt = askedAt
       }
       this.#startLoops()
-      // A one-time copy wakes up on each response, so that it ends right after the last one.
+      // A one-time copy wakes up after each round of requests, so that it ends right after the last
+      // round.
       await this.#sleep(TICK_MS, this.#options.isOnce ? this.#responseNotifier : this.#stopNotifier)
     }
   }

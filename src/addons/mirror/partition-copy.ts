@@ -34,9 +34,16 @@ export interface CopiedTopic {
   readonly isLimited: boolean
   /** The source's delete.retention.ms, or 0 if it is not known. */
   readonly deleteRetentionMs: number
-  /** The last time at which the copy was empty or had all records of the source. */
+  /**
+   * Returns the last time at which the copy was empty or, for a compacted topic, had all records of
+   * the source.
+   */
   currentAt(partition: number): number | undefined
-  /** The time is saved later. If that never happens, the next run may copy again needlessly. */
+  /**
+   * Sets the time that `currentAt` returns. It reaches the disk with the next save of the mirror
+   * state. If the process crashes before that, the next run may copy the partition again
+   * needlessly.
+   */
   setCurrentAt(partition: number, time: number): void
   log(partition: number): MirroredLog | undefined
   /** Called before each append. */
@@ -211,7 +218,8 @@ export class PartitionCopy {
     this.#floor = Math.max(this.#floor, answer.logStartOffset)
     if (log.isEmpty) {
       this.#firstPass = 'running'
-      // A topic that was compacted in the past has gaps too.
+      // Also record the time if the topic is not compacted now, because compaction in the past may
+      // have left gaps.
       if (this.topic.mayHaveGaps || batches.length > 0)
         this.topic.setCurrentAt(this.partition, sentAt)
     }
@@ -221,7 +229,8 @@ export class PartitionCopy {
     if (this.#phase === 'copying' && this.#reached >= this.#sourceEnd) {
       this.#firstPass = 'none'
       this.#caughtUpTo = this.#sourceEnd
-      // For other topics, a new time would only rewrite the file at each refresh.
+      // Skip topics that are not compacted. For them, a new time would only cause the state file to
+      // be rewritten at each refresh.
       if (this.topic.mayHaveGaps) this.topic.setCurrentAt(this.partition, sentAt)
     }
     return batches.length > 0

@@ -3,7 +3,10 @@
 // offsets that compaction has removed, cannot tell whether they deleted keys that it still has.
 import type { BatchView } from '../../../protocol/records/batch.ts'
 
-/** True if a record between `from` and `to`, which is exclusive, is not in the batches. */
+/**
+ * Returns true if the batches have fewer records than there are offsets from `from` (inclusive) to
+ * `to` (exclusive).
+ */
 export function hasGaps(batches: readonly BatchView[], from: number, to: number): boolean {
   return batches.reduce((sum, { recordCount }) => sum + recordCount, 0) < to - from
 }

@@ -1,6 +1,6 @@
 // Keeps the local topics in sync with the source by creating, expanding, configuring, replacing and
 // deleting them, and owns their `PartitionCopy` objects. Topics to which local producers have
-// written are left unchanged.
+// written are left unchanged, unless `overwrites` is set.
 import { type Uuid, ZERO_UUID } from '../../../base/uuid.ts'
 import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
