@@ -73,8 +73,9 @@ export class Destinations {
   }
 
   /**
-   * Rejects a route that reaches the dead-letter topic through a placeholder, which would let
-   * devices forge dead letters. Only a route that names that topic literally may write to it.
+   * Returns an error message if a route reaches the dead-letter topic through a placeholder, which
+   * would let devices forge dead letters. Only a route that names that topic literally may write to
+   * it.
    */
   #refusesForged(topic: string, route: Route): string | undefined {
     const isNamed = route.topic.length === 1 && route.topic[0] === topic

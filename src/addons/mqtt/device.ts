@@ -58,8 +58,8 @@ export interface ConnectionContext {
 
 const CONNECT_TIMEOUT_MS = 10_000
 /**
- * The longest throttle time. A disconnect goes unnoticed while a device is throttled, so this
- * matches the time after which an idle Kafka client is disconnected.
+ * The maximum throttle time. A disconnect goes unnoticed while a device is throttled, so the limit
+ * equals the default idle timeout of Kafka connections (connections.max.idle.ms).
  */
 const MAX_THROTTLE_MS = 600_000
 /** Maps MQTT 5 reason codes to the CONNACK return codes of MQTT 3.1.1. */
@@ -438,8 +438,8 @@ export class Device implements CountedConnection {
     if (this.#keepAliveMs === 0) return
     const { clock, deadlines } = this.#context
     this.#deadline = deadlines.set(this.lastActiveMs + this.#keepAliveMs, () => {
-      // While reading is paused, the client's packets wait in the socket, so it does not count as
-      // idle.
+      // While reading is paused, the client's packets wait in the socket, so the client does not
+      // count as idle.
       if (this.#intake.isPaused()) this.lastActiveMs = clock.monotonic()
       if (clock.monotonic() - this.lastActiveMs < this.#keepAliveMs) this.#watchKeepAlive()
       else this.#disconnect(REASONS.KEEP_ALIVE_TIMEOUT, 'the keep-alive timed out')
@@ -450,8 +450,8 @@ export class Device implements CountedConnection {
     const missing = this.#admit(packet, packet.ofFive)
     if (missing !== undefined) {
       const why = `not authorized to ${missing} the Kafka topic for ${packet.topic}`
-      // Without a reason code, the only alternative to disconnecting is a false acknowledgement
-      // [MQTT-3.3.5-2].
+      // MQTT 3.1.1 has no reason codes and QoS 0 has no acknowledgement, so the only way to report
+      // the error is to disconnect [MQTT-3.3.5-2].
       if (this.link.version === 4 || packet.qos === 0)
         return this.#disconnect(REASONS.NOT_AUTHORIZED, why)
       this.#context.note(this, `published a message that was rejected: ${why}`)

@@ -282,7 +282,8 @@ export class Feed {
   async #take(partition: TopicPartition, records: readonly DecodedRecord[]): Promise<void> {
     const source = this.source(partition)
     if (source === undefined) return
-    // Retain first, because after a restart the feed resumes after the last record that it offered.
+    // Store the retained messages before offering the records, because after a restart the feed
+    // resumes after the last record that it offered.
     if (this.#retainedTopics.has(source.topic)) await this.#retain(source, records)
     const offer = offering(this.#options, source)
     for (const record of records) {

@@ -38,7 +38,11 @@ export interface ForwarderOptions {
   readonly refused: (topic: string, reason: string) => void
   /** Called with the MQTT topic of each message that matches no route. */
   readonly unrouted?: (topic: string) => void
-  /** Announces a retained message, which is kept for later subscribers once it is in Kafka. */
+  /**
+   * Called when a message with the retain flag arrives. The returned function is called after the
+   * write to Kafka, to store the message for later subscribers. Returns undefined if messages on
+   * this topic are not retained.
+   */
   readonly retain?: (topic: string) => FinishRetain | undefined
   /** Called with the Kafka topic after each successful write. */
   readonly written?: (topic: string) => void
@@ -142,15 +146,19 @@ export class Forwarder {
     for (const destination of destinations) {
       this.#write(message, payload, destination, (record) => {
         isDeadLetter ||= record === null
-        // Live subscribers get the record of the first route.
+        // Retain the record of the first route, because that is the record that live subscribers
+        // get.
         if (finishRetain === undefined || destination !== destinations[0]) finish()
         else finishRetain(this.#retainedOf(message, payload, record), finish)
       })
     }
   }
 
-  /** Returns the message as live subscribers get it, or null for a dead letter. An empty message
-   * always clears its topic, even if the route cannot read it. */
+  /**
+   * Returns the message to retain, in the form that live subscribers get, or null for a dead
+   * letter. An empty message always clears the retained message of its MQTT topic, even if it
+   * became a dead letter.
+   */
   #retainedOf(
     { topic, qos, headers }: MqttMessage,
     payload: Buffer,

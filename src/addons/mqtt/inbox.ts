@@ -111,7 +111,7 @@ export class Inbox {
   readonly #isConnected: () => boolean
   readonly #waiting: Delivery[] = []
   #bytes = 0
-  /** The last message that left `waiting` to be sent. Only its position is kept. */
+  /** The position of the last message that was removed from `waiting` to be sent. */
   #lastSent: Position | undefined
   /**
    * For each partition, the offset from which QoS 1 and QoS 2 messages have not been queued and

@@ -37,8 +37,8 @@ export class Intake {
   #whenEmpty: (() => void) | null = null
 
   /**
-   * The third argument is the MQTT 5 reason code that acknowledges a message that became a dead
-   * letter.
+   * `deadLetterReasonCode` is the MQTT 5 reason code with which a message is acknowledged if it
+   * became a dead letter.
    */
   constructor(
     link: PacketLink,

@@ -2,7 +2,7 @@
 // each limit is reached.
 
 /**
- * The maximum size of an MQTT packet from a device. It is Kafka's default batch size limit minus
+ * The maximum size of an MQTT packet from a device. It is Kafka's default message.max.bytes minus
  * room for the record overhead.
  */
 export const MAX_PACKET_BYTES = 1_000_000
@@ -42,8 +42,8 @@ export const MAX_USER_PROPERTIES = 1000
 export const MAX_UNACKNOWLEDGED = 100
 /**
  * The maximum number of unacknowledged QoS 2 messages of one subscriber, and the number of packet
- * identifiers that are reserved for them. After a restart, a session sends a PUBREL for each
- * identifier.
+ * identifiers that are reserved for them. After a restart, a session with a QoS 2 subscription
+ * sends a PUBREL for each identifier.
  */
 export const MAX_UNACKNOWLEDGED_QOS_2 = 20
 /**
@@ -63,8 +63,8 @@ export const MAX_OUTFLOW_BYTES = 8 * 1024 * 1024
 /** The maximum number of bytes buffered for a subscriber's socket. */
 export const MAX_UNSENT_BYTES = 1024 * 1024
 /**
- * The maximum number and total size of retained messages. At either limit, messages for new topics
- * are not retained.
+ * The maximum number and total size of retained messages. A message that would exceed either limit
+ * is not retained.
  */
 export const MAX_RETAINED_MESSAGES = 100_000
 export const MAX_RETAINED_BYTES = 64 * 1024 * 1024

@@ -120,7 +120,7 @@ export class PacketLink implements SocketEvents {
 
   /**
    * Sends a PUBLISH packet. Returns false, without sending, if it exceeds the peer's Maximum Packet
-   * Size [MQTT-3.1.2-24].
+   * Size [MQTT-3.1.2-24 in MQTT 5].
    */
   publish(packet: Omit<Publish, 'cmd'>): boolean {
     let sent = this.#aliases?.shorten(packet) ?? packet

@@ -53,8 +53,8 @@ export interface RunningMqttPort {
 const STOP_TIMEOUT_MS = 5000
 
 /**
- * Opens the MQTT port and resolves when devices can connect. Rejects with KafkaError, or with a
- * Node.js error if the port is in use.
+ * Opens the MQTT port and resolves when devices can connect. Rejects if the stored state cannot be
+ * read from Kafka, or with a Node.js error if the port is in use.
  */
 export async function openMqttPort(options: MqttPortOptions): Promise<RunningMqttPort> {
   const port = new MqttPort(options)
@@ -207,8 +207,8 @@ class MqttPort implements RunningMqttPort {
       feedSource: (partition) => this.#feed.source(partition),
       originOf: (topic) => ({
         kafkaTopic: topicMapper.kafkaTopicFor(topic),
-        // The publisher was authorized for the Kafka topic of a route, not for the topic that
-        // kafka/TOPIC names.
+        // A client that publishes to kafka/TOPIC is authorized for the Kafka topic of the matching
+        // route, not for TOPIC, so its message must not appear to come from TOPIC.
         isForged: topic.startsWith(KAFKA_PREFIX),
       }),
     })

@@ -15,14 +15,20 @@ import { QOS_2_IDS } from './send-window.ts'
 
 /** How long QoS 2 messages wait for the PUBCOMP of a stale identifier. */
 const STALE_RELEASE_TIMEOUT_MS = 10_000
-/** Once this many connections have ended with stale identifiers, every second one skips them. */
+/**
+ * After this many connections have failed to release the stale identifiers, only every second
+ * connection tries to release them.
+ */
 const MAX_STALE_RELEASE_ATTEMPTS = 3
 
 export class Qos2Sender {
   readonly #clock: Clock
   readonly #inFlight: ReadonlyMap<number, unknown>
   readonly #onTimeout: () => void
-  /** Messages that are between PUBREC and PUBCOMP, in the order of PUBREC [MQTT-4.6.0-4]. */
+  /**
+   * The identifiers of the messages that are between PUBREC and PUBCOMP, in the order of PUBREC
+   * [MQTT-4.6.0-4].
+   */
   readonly #released = new Set<number>()
   /** Identifiers that the client may still hold for a message that the session has forgotten. */
   readonly #stale = new Set<number>()

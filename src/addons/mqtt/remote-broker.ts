@@ -39,8 +39,8 @@ export interface RemoteBrokerOptions {
   readonly outbound?: OutboundPublisher | undefined
   readonly say: Log
   /**
-   * Called with null when the connection is established, and with the reason when it is lost and
-   * will be retried.
+   * Called with null when the connection is established, and with the reason when a connection or a
+   * connection attempt fails and will be retried.
    */
   readonly changed: (reason: string | null, version: string) => void
   /** Called once if the broker rejects the bridge for a reason that retrying cannot fix. */
@@ -136,7 +136,10 @@ export class RemoteBroker {
     })
   }
 
-  /** Handles a message from this connection that matches no route. */
+  /**
+   * Called for a message that matches no route. Unsubscribes from the filters of removed routes
+   * that may have delivered it.
+   */
   unrouted(topic: string): void {
     if (this.#state !== 'closed') this.#old.end(topic, this.#link!)
   }
@@ -317,8 +320,8 @@ export class RemoteBroker {
   #lost(link: PacketLink, reason: string): void {
     if (link !== this.#link) return
     const { clock, outbound, clientId } = this.#options
-    // With unacknowledged messages in flight, the cause may be a poison message, which the outbound
-    // publisher detects.
+    // A disconnect with unacknowledged messages in flight does not count toward a client ID
+    // conflict. Its cause may be a poison message, which the outbound publisher detects.
     const isShort =
       this.#state === 'connected' &&
       clock.monotonic() - this.#acceptedAt < SHORT_CONNECTION_MS &&

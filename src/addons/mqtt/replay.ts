@@ -52,8 +52,11 @@ export class Replay implements RetainedReplay {
   #number = 0
   /** Topics that `next` must skip, because they were handled out of order. */
   readonly #taken = new Set<string>()
-  /** Topics that had a retained message on its way to Kafka at the start. The subscription may be
-   * too late for the live copy, so they are sent when `started` writes have settled. */
+  /**
+   * The topics for which a retained message was being written to Kafka when the replay started. The
+   * subscription may have missed the live copy, so their retained messages are sent after those
+   * writes have finished. `started` is the write count to wait for.
+   */
   readonly #deferred = new Map<string, { writes: RetainedWrites; started: number }>()
 
   constructor(store: ReplayStore, request: ReplayRequest) {
@@ -107,7 +110,11 @@ export class Replay implements RetainedReplay {
     return matchTopic(this.#levels, topic.split('/')) !== undefined
   }
 
-  /** Returns the retained message of a topic, unless the subscription gets it in another way. */
+  /**
+   * Returns the retained message of a topic. Returns undefined if there is none that matches the
+   * filter, or if the subscription has already received it, will receive it live or excludes it
+   * with No Local.
+   */
   #claim(topic: string): OutgoingMessage | undefined {
     const kept = this.#store.messages.get(topic)
     if (kept === undefined || this.#taken.has(topic) || !this.#matches(topic)) return undefined
@@ -124,7 +131,10 @@ export class Replay implements RetainedReplay {
     return { ...content, ...origin, isRetained: true, source: null, offset: -1 }
   }
 
-  /** Returns the position with its source if the feed has yet to offer the record. */
+  /**
+   * Returns the position together with its feed partition if the feed has not offered the record
+   * yet, and undefined otherwise.
+   */
   #aheadOfFeed(position: RecordPosition): Required<RecordPosition> | undefined {
     const source = position.source ?? this.#store.feedSource(position)
     if (source === undefined || source.isGone) return undefined

@@ -18,7 +18,10 @@ export interface RetainedOptions {
   readonly client: Client
   readonly producer: Producer
   readonly warn: (line: string) => void
-  /** Returns the Kafka topic whose ACLs apply to a message that a device has published. */
+  /**
+   * Returns the `kafkaTopic` and `isForged` fields for a message that a device has published to an
+   * MQTT topic.
+   */
   readonly originOf: ReplayStore['originOf']
   /** Returns the feed's state of a partition, or undefined if the feed does not read it. */
   readonly feedSource: ReplayStore['feedSource']
@@ -57,7 +60,10 @@ export interface RecordPosition extends TopicPartition {
 
 export interface RetainedEntry {
   readonly message: RetainedMessage
-  /** The version of the topic's first message. The map of messages is ordered by it. */
+  /**
+   * The `version` that this entry had when it was added to the map of messages. The map is ordered
+   * by this number.
+   */
   readonly number: number
   /** Increases with every retained message. */
   readonly version: number
@@ -130,8 +136,11 @@ export class RetainedMessages {
     this.#sweep?.cancel()
   }
 
-  /** Announces a retained message whose record is being written. Writes to different partitions
-   * finish in any order, so a message is not kept once a later one of its topic has been. */
+  /**
+   * Registers a retained message whose record is being written to Kafka. Writes to different
+   * partitions finish in any order, so the message is discarded if a later message for the same
+   * MQTT topic has already been retained.
+   */
   begin(topic: string): FinishRetain {
     const writes = this.#writes.get(topic) ?? { started: 0, settled: 0, newestKept: 0 }
     this.#writes.set(topic, writes)

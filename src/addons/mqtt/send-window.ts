@@ -3,7 +3,10 @@
 import { MAX_UNACKNOWLEDGED, MAX_UNACKNOWLEDGED_QOS_2 } from './limits.ts'
 
 const MAX_QOS_1_ID = 65_535 - MAX_UNACKNOWLEDGED_QOS_2
-/** Reserved for QoS 2. Clients hold these across a restart, so the range must never shrink. */
+/**
+ * The packet identifiers reserved for QoS 2. Clients may still hold them after the broker restarts,
+ * so the range must never shrink.
+ */
 export const QOS_2_IDS: readonly number[] = Array.from(
   { length: MAX_UNACKNOWLEDGED_QOS_2 },
   (_, index) => MAX_QOS_1_ID + 1 + index,

@@ -67,7 +67,7 @@ export class Session implements Subscriber {
   readonly unreleased = new Map<number, 'in Kafka' | (() => void)[]>()
   /**
    * True if the session was restored and the QoS 2 identifiers from before the restart have not
-   * been released yet.
+   * been marked as stale yet.
    */
   mayHoldOldIds = false
   readonly #options: SessionOptions
@@ -83,8 +83,8 @@ export class Session implements Subscriber {
   #replayRetry: Alarm | null = null
   #isFull = false
   /**
-   * True if the session was full for too long. It does not block the feed again until it has caught
-   * up.
+   * True if the session was full for too long or has records to reread from Kafka. It does not
+   * block the feed again until it has caught up.
    */
   #isLate = false
   #alarm: Alarm | null = null
@@ -269,7 +269,10 @@ export class Session implements Subscriber {
     delivery?.share?.settled(delivery)
   }
 
-  /** Gives up a message that cannot be resent. The client may have received it before. */
+  /**
+   * Discards an in-flight message that cannot be resent. The client may already have received it,
+   * so a QoS 2 identifier is released with PUBREL.
+   */
   #abandon(messageId: number, qos: Qos): void {
     this.#settle(messageId)
     if (qos !== 2) return

@@ -95,7 +95,8 @@ export class Share implements Subscriber {
     for (const [member, subscription] of this.members) {
       const wanted = lowerQos(subscription.qos, message.qos)
       if (!member.hasRoom(wanted) || !member.mayGet(message)) continue
-      // Lowered here, because the member must settle the same object that is in #handedOut.
+      // Lower the QoS here rather than in `transmit`, because the member must settle the same
+      // Delivery object that is in `#handedOut`.
       const qos = member.usableQos(wanted)
       this.members.delete(member)
       this.members.set(member, subscription)

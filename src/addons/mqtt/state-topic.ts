@@ -110,7 +110,7 @@ export class StateTopic {
   }
 
   /**
-   * Saves a final time. Skips that if nothing was ever saved, because the state may not have been
+   * Saves a final time. That is skipped if no save has run yet, because the state may not have been
    * loaded.
    */
   async close(): Promise<void> {
