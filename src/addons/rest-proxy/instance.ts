@@ -34,7 +34,7 @@ export interface ReadOptions {
 }
 
 export const MAX_PENDING_CALLS = 16
-/** The maximum number of bytes that one instance buffers per broker. */
+/** The fetch.max.bytes of an instance's consumer, which limits how much it buffers per broker. */
 const FETCH_BYTES = 1024 * 1024
 const MAX_POLL_BYTES = 4 * 1024 * 1024
 const MAX_POLL_RECORDS = 10_000
@@ -106,8 +106,8 @@ export class Instance {
   }
 
   /**
-   * Runs `call` after all earlier calls have finished. Every use of the instance must go through
-   * this method.
+   * Runs `call` after all earlier calls have finished. Every request that uses the consumer must go
+   * through this method.
    */
   enqueue<Result>(call: () => Result | Promise<Result>): Promise<Result> {
     if (this.#waiting >= MAX_PENDING_CALLS) {

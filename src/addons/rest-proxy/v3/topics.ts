@@ -141,7 +141,8 @@ function assignmentsIn(
 }
 
 /**
- * Waits until a topic change is visible in the metadata, so that the caller's next request sees it.
+ * Waits up to METADATA_WAIT_MS for a topic change to become visible in the metadata, so that the
+ * caller's next request sees it.
  */
 async function awaitMetadata(
   client: Client,
