@@ -24,8 +24,8 @@ export function synchronous<F extends Work>(operator: string, work: F): F {
 }
 
 /**
- * Checks that an argument is a function. Used if the result is ignored or awaited, so the function
- * may be asynchronous.
+ * Checks that an argument is a function. Operators that ignore or await the function's result use
+ * this instead of `synchronous`.
  */
 export function callable<F extends Work>(operator: string, work: F): F {
   if (typeof work === 'function') return work

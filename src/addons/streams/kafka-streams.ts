@@ -573,8 +573,9 @@ export class KafkaStreams {
   }
 
   /**
-   * Handles a producer error, or its recovery if `error` is null. The producer retries every error,
-   * so permanent ones such as an authentication failure must stop the application here.
+   * Handles a producer error, or its recovery if `error` is null. The producer keeps retrying the
+   * errors that it reports here, so permanent ones such as an authentication failure must stop the
+   * application.
    */
   #onProducerError(error: Error | null): void {
     if (error instanceof StreamsError) return this.#abort(error)

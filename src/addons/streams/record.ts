@@ -19,7 +19,9 @@ export interface RecordMetadata {
   readonly offset: number
 }
 
-/** An update of a table. `oldValue` is null unless a later operator needs it. */
+/**
+ * An update of a table. `oldValue` may be null for an existing row if no later operator needs it.
+ */
 export interface Change<V> {
   readonly newValue: V | null
   readonly oldValue: V | null

@@ -376,7 +376,10 @@ export class Task {
     this.dropped.unreadable++
   }
 
-  /** Counts a failure of the current record or punctuator, and sends its dead letter. */
+  /**
+   * Counts a failure of the current record or punctuator, and sends a dead letter if the policy
+   * asks for one. Rethrows an error that must stop the application.
+   */
   #reportFailure(cause: unknown): void {
     this.#throwUnlessTolerated(cause)
     const { failed: policy, send } = this.#options
@@ -389,7 +392,10 @@ export class Task {
     this.dropped.failed++
   }
 
-  /** An error that stops the application passes through the processors unchanged, up to `#run`. */
+  /**
+   * Rethrows an error that must stop the application. It passes through the processors unchanged,
+   * up to `#run`.
+   */
   #throwUnlessTolerated(error: unknown): void {
     if (this.#options.failed === 'fail' || isFatal(error)) throw error
   }

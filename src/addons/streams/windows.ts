@@ -22,8 +22,8 @@ export class TimeWindows {
   }
 
   /**
-   * Creates tumbling windows without a grace period. A record that arrives after its window has
-   * ended is dropped.
+   * Creates tumbling windows without a grace period. A record is dropped if stream time has already
+   * reached the end of its window.
    */
   static ofSizeWithNoGrace(sizeMs: number): TimeWindows {
     return new TimeWindows(sizeMs, sizeMs, 0)
@@ -35,8 +35,8 @@ export class TimeWindows {
   }
 
   /**
-   * Returns hopping windows, of which a new one starts every `advanceMs`. It must not exceed the
-   * window size.
+   * Returns hopping windows, of which a new one starts every `advanceMs`. `advanceMs` must not
+   * exceed the window size.
    */
   advanceBy(advanceMs: number): TimeWindows {
     return new TimeWindows(this.sizeMs, advanceMs, this.graceMs)

@@ -26,8 +26,10 @@ export interface SendsOldValues {
   readonly sendsOldValues: boolean
 }
 
-/** Returns a function that runs the update of one window, and returns false if it failed. A record
- * that fails in several windows is reported once. */
+/**
+ * Returns a function that runs the update of one window. That function returns false if the update
+ * failed. A record that fails in several windows is reported only once.
+ */
 export function windowUpdater(context: OperatorContext): (update: () => void) => boolean {
   let hasFailed = false
   return (update) => {
@@ -129,7 +131,8 @@ export function aggregateSessions<K, V, VR>(
       const bytes = newValue === null ? null : kept.serdes.value.serialize(newValue)
       // If the session consists only of this timestamp, it is updated in place.
       if (window.start !== timestamp || window.end !== timestamp) {
-        // The user's functions may have modified the aggregates that they were given.
+        // If old values are needed, read the sessions again, because the user's functions may have
+        // modified the aggregates that they were given.
         for (const [session, sum] of flags.sendsOldValues ? find() : merged) {
           kept.put(session, null)
           send(session, null, sum)

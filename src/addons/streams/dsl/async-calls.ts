@@ -31,8 +31,8 @@ interface KeyCalls {
 const CONCURRENCY = 16
 const TIMEOUT_MS = 30_000
 /**
- * How many records a task reads ahead per concurrent call, to find records with other keys. It
- * waits for all of them before a commit.
+ * How many records a task reads ahead per concurrent call, to find records with other keys. A
+ * commit has to wait for all of these records.
  */
 const RECORDS_PER_CALL = 4
 /**

@@ -91,7 +91,10 @@ export interface TimeWindowedCogroupedKStream<K, VR> {
 
 /** Cogrouped streams in sessions. */
 export interface SessionWindowedCogroupedKStream<K, VR> {
-  /** `merger` combines two aggregates when a record joins their sessions. */
+  /**
+   * Aggregates the values of each session. `merger` combines two aggregates when a record causes
+   * their sessions to merge.
+   */
   aggregate(
     initializer: () => VR,
     merger: (key: K, one: VR, other: VR) => VR,

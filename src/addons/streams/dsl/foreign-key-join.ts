@@ -156,7 +156,8 @@ function subscribe<K, V, KO>(
     if (newValue === null && oldValue === null) return
     let from: KO | null = null
     let to: KO | null = null
-    // If the old value failed, the result of an earlier value may still be there.
+    // If `foreignKey` throws for the old value, the join may still have a result from an even
+    // earlier value of the row.
     let mayHaveResult = false
     try {
       if (oldValue !== null) from = foreignKey(oldValue, record.key) ?? null
@@ -175,7 +176,7 @@ function subscribe<K, V, KO>(
       }
     } catch (error) {
       context.reportFailure(error)
-      // The failed row counts as deleted.
+      // Treat the row as deleted, because its new value cannot be processed.
       if (from !== null || (isLeft && oldValue !== null)) send(from, 'leave-and-answer')
       return
     }
@@ -243,8 +244,9 @@ function resolve<K, V, KO, VO, VR>(
   return (context) => {
     const get = tolerantGetter(context, rows)
     /**
-     * Returns the current row, or null if it is missing or failed when it subscribed. The foreign
-     * key is computed only if the response is for another value of the row.
+     * Returns the current row, or null if it is missing or its value cannot be processed.
+     * `answered` is the hash in the response. The foreign key is computed only if that hash belongs
+     * to a different value of the row.
      */
     const currentRow = (key: K, answered: Uint8Array | null) => {
       const row = get(key)

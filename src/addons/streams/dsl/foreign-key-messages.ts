@@ -11,7 +11,10 @@ const INSTRUCTIONS = [
   'leave-and-answer',
   'answer',
   'answer-if-found',
-  /** Asks for a tombstone if the partner is missing. The stored subscription does not change. */
+  /**
+   * Asks for a tombstone if the foreign table has no row for the key. The stored subscription does
+   * not change.
+   */
   'answer-if-missing',
 ] as const
 

@@ -141,8 +141,10 @@ export class SessionWindowedKStream<K, V> extends Aggregations<K, V, Windowed<K>
     this.#windows = windows
   }
 
-  /** Aggregates the values of each session. `merger` combines two aggregates when a record joins
-   * their sessions. */
+  /**
+   * Aggregates the values of each session. `merger` combines two aggregates when a record causes
+   * their sessions to merge.
+   */
   aggregate<VR>(
     initializer: () => VR,
     aggregator: (key: K, value: V, aggregate: VR) => VR,

@@ -37,7 +37,10 @@ export interface Repartitioned<K, V> extends SerdeOptions<K, V> {
    * generated name.
    */
   readonly name?: string
-  /** The number of partitions of the repartition topic. Default: the same as the source topic. */
+  /**
+   * The number of partitions of the repartition topic. Default: the partition count of the topics
+   * that it is joined with, or else that of the largest input topic.
+   */
   readonly partitions?: number
 }
 

@@ -101,7 +101,8 @@ function slide(moves: WindowUpdates): void {
   for (const start of containing.toReversed()) moves.add(start, start)
   // An earlier record with the same timestamp has already created all the windows.
   if ((latest.get(own) ?? -1) >= timestamp) return
-  // Kafka Streams prefers a window that has ended, even though it may lack a late record.
+  // Find the window that contains the previous record. Like Kafka Streams, prefer a window that
+  // ends before this record, even though that window may lack a late record.
   const neighbour = starts.findLast((start) => start < own) ?? (latest.has(own) ? own : undefined)
   const previous = neighbour === undefined ? -Infinity : latest.get(neighbour)!
   if (previous + 1 >= own && !latest.has(previous + 1)) moves.add(previous + 1, null)

@@ -108,7 +108,8 @@ function holdBack<K, V>(
       for (;;) {
         const due = takeDue()
         if (due === null) break
-        // No earlier result of the window was emitted, so there is nothing to delete.
+        // Skip a tombstone for a closed window. No earlier result of the window was emitted, so
+        // there is nothing to delete.
         if (isFinal && due.value.newValue === null) continue
         const held = { serializeKey: () => keys.serialize(due.key), timestamp: due.timestamp }
         context.emitHeldResult(held, () => context.forward(due))

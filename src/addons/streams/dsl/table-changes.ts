@@ -71,7 +71,8 @@ export function tolerantGetter<K, V>(
     try {
       return get(key)
     } catch (error) {
-      // Other errors, such as an unreadable store, have not been reported yet.
+      // A row that cannot be computed was already reported when it was written. Other errors, such
+      // as an unreadable store, have not been reported yet.
       if (!isStreamsError(error, 'PROCESSING_FAILED')) throw error
       return null
     }

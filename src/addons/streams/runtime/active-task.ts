@@ -152,6 +152,7 @@ export class ActiveTask {
 
   /**
    * Returns the observed stream times of the task's operators, encoded as offset commit metadata.
+   * Returns an empty string if there are none or they exceed MAX_METADATA_BYTES.
    */
   observedTimes(): string {
     const times = Array.from(this.task.observedTimes, ([name, { ms }]) => [name, ms])

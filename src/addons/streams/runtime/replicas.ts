@@ -90,7 +90,10 @@ export class Replica {
     return builder.build({ log: () => undefined, timestamp, entries: () => this.entries() })
   }
 
-  /** Prepares the state for a kind of store. Must be called before the store is built. */
+  /**
+   * Marks the state as 'foreign' if `builder` is a custom one. Must be called before the store is
+   * built.
+   */
   serve(builder: StoreBuilder): void {
     if (isResumable(builder)) return
     this.#state = 'foreign'

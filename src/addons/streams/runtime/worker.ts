@@ -74,8 +74,9 @@ const FLUSH_BYTES = 4 * 1024 * 1024
  */
 const MAX_WAITING_RECORDS = 10_000
 /**
- * How long a task processes records before it commits and lets the group rebalance. No heartbeat
- * can be sent during synchronous processing, so all tasks share this budget for that part.
+ * How long a task processes records before it commits and lets the group rebalance. Synchronous
+ * processing blocks heartbeats, so each task may process synchronously only for an equal share of
+ * this time.
  */
 const BATCH_MS = 1000
 const PURGE_MS = 30_000
@@ -146,7 +147,8 @@ export class Worker {
 
   async #takeAssignment(): Promise<PlannedTask[]> {
     const { planner, consumer, replicas, standbys, standbyTasks } = this.#options
-    // Another member may have seen new partitions first.
+    // Refresh the plan, because the assignment may include new partitions that this instance has
+    // not seen yet.
     const { tasks } = await planner.refresh()
     const mine = new Set(
       consumer.assignment().map(({ topic, partition }) => `${topic} ${partition}`),

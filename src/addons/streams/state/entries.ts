@@ -11,7 +11,8 @@ export interface Entries {
   set(key: string, stored: Stored | null): void
   /**
    * Iterates from `from` (inclusive) to `before` (exclusive), or to the end if `before` is null.
-   * Entries deleted during the iteration are skipped, and new ones are not returned.
+   * Entries deleted during the iteration are skipped. Entries added during the iteration may or may
+   * not be returned.
    */
   range(from: string, before: string | null): IterableIterator<[string, Stored]>
 }

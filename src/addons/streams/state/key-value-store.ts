@@ -20,7 +20,8 @@ import {
 export interface ReadOnlyKeyValueStore<K, V> {
   get(key: K): V | null
   /**
-   * Returns the entries from `from` to `to`, both inclusive, in the order of the serialized keys.
+   * Returns the entries from `from` to `to`, both inclusive. Within each partition, they are in the
+   * order of the serialized keys.
    */
   range(from: K, to: K): IterableIterator<[K, V]>
   all(): IterableIterator<[K, V]>

@@ -105,8 +105,8 @@ export class SuppressBuffer<K, V> implements StateStore {
   }
 
   /**
-   * Returns the last emitted value of a key that has a buffered update, or undefined if it has
-   * none.
+   * Returns the last emitted value of a key that has a buffered update. Returns undefined if no
+   * update is buffered for the key.
    */
   oldValue(key: K): V | null | undefined {
     const held = this.#entries.get(BY_KEY + keyOf(this.#of.key.serialize(key)))

@@ -35,8 +35,9 @@ export class UnmatchedStore<K> implements StateStore {
   readonly name: string
   readonly serdes: NonNullable<StateStore['serdes']>
   /**
-   * The next scan for closed windows is due when the window of a record with this timestamp closes.
-   * Kafka Streams uses the last record that it examined, and the results depend on that.
+   * A record timestamp that schedules the next scan for closed windows. The scan is due when that
+   * record's window closes. Like Kafka Streams, the store uses the last record that the previous
+   * scan examined, which affects the join results.
    */
   lookedTo = -Infinity
   readonly #values: Sides<Serde<unknown>>
@@ -82,7 +83,8 @@ export class UnmatchedStore<K> implements StateStore {
       if (open.size === SIDES.length) return
       if (isClosed(place.side, place.timestamp)) yield place
       else open.add(place.side)
-      // Kafka Streams examines one more value, which may belong to the same key.
+      // Kafka Streams stops its scan at the next value. If that value belongs to this key, stop
+      // here so that `lookedTo` is the same as in Kafka Streams.
       if (open.size === SIDES.length && unpacked(values.subarray(1)).length > 1) return
     }
   }

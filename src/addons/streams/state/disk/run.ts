@@ -1,7 +1,8 @@
 // A run is an immutable file of entries sorted by key. It consists of sections, followed by a top
 // page that points to them. A section has blocks of entries, an index of its blocks and a Bloom
 // filter of its keys, and each of these is a page. A pointer to a page is an entry with the page's
-// last key, its file position in the timestamp field, and its length as the value.
+// last key, its file position in the timestamp field, and its length as the value. A pointer to a
+// section's index also holds the length of the Bloom filter that follows the index.
 import type { FileHandle } from '../../../../../storage/fs/fs.ts'
 import { keyHash } from '../key-hash.ts'
 import type { Stored } from '../state-store.ts'
