@@ -1,4 +1,7 @@
-/** Thrown when an internal invariant is violated, never for bad input. The affected shard stops. */
+/**
+ * Thrown when an internal invariant is violated, never for bad input. The component that owns the
+ * affected state stops.
+ */
 export class BrokenInvariant extends Error {
   override readonly name = 'BrokenInvariant'
 }

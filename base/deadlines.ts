@@ -8,7 +8,10 @@ import { assert } from './assert.ts'
 import type { Alarm, Clock } from './clock.ts'
 
 const SLOT_MS = 10
-/** Must be a power of two. One revolution takes about 41 s. Later deadlines wait for several. */
+/**
+ * The number of slots, a power of two. One revolution of the wheel takes about 41 s. A deadline
+ * further ahead stays in its slot for several revolutions.
+ */
 const SLOTS = 4096
 const WORDS = SLOTS / 32
 

@@ -39,7 +39,10 @@ export class JavaPattern {
     return search.match(this.#term, 0, (end) => end === search.text.length)
   }
 
-  /** Whether part of the text matches. `spend` receives the step count. Throws MatchTooCostly. */
+  /**
+   * Whether part of the text matches. `spend` receives the cost, which is the number of steps plus
+   * the length of the text. Throws MatchTooCostly.
+   */
   finds(text: string, spend?: (steps: number) => void): boolean {
     const search = new Search(text)
     const isFound = search.all(this.#term).next().done !== true

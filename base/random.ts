@@ -1,5 +1,6 @@
-// The injected Random interface. All randomness (ids, jitter, eviction) comes from here, so that a
-// seed reproduces a run. Only this file may use the process's own sources of randomness.
+// The injected Random interface. The broker takes its randomness (ids, jitter, eviction) from here,
+// so that a seed reproduces a run. Apart from code that generates keys and certificates, only this
+// file may use the process's own sources of randomness.
 import { randomBytes } from 'node:crypto'
 
 export interface Random {

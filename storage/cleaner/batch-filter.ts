@@ -165,7 +165,7 @@ export class BatchFilter {
 
   /**
    * Whether to keep a batch that has no records left. A producer's last batch preserves its
-   * sequence number, and the log's last batch preserves the end offset.
+   * sequence number, and the batch that ends at the high watermark preserves that offset.
    */
   #keepsEmpty(batch: BatchView): boolean {
     if (batch.nextOffset === this.#rules.highWatermark()) return true

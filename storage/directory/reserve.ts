@@ -7,7 +7,8 @@ import { removeFile, writeFile } from '../fs/whole-file.ts'
 /** The name of the file in the log directory. */
 export const RESERVE_FILE = '.samsa-reserve'
 /**
- * The free space needed to create the file, so that a nearly full disk keeps the released space.
+ * The file is created only if this much space is free. Otherwise it would take back the space that
+ * deleting it had freed on a nearly full disk.
  */
 const MIN_FREE_BYTES = 1024 * 1024
 

@@ -1,8 +1,7 @@
 // Reads and formats `samsa.topic.ids`, which records the topic ids in a log directory in case a
 // partition's own partition.metadata is lost or corrupt. That file is not synced when a partition
-// is created, whereas this one is synced with the checkpoints. Apache Kafka does not read it.
-//
-//   checkpoint format, with one "topic id" entry per topic
+// is created, whereas this one is synced with the checkpoints. Apache Kafka does not read it. The
+// file has the checkpoint format, and each entry is a topic's name followed by its id.
 import type { Uuid } from '../../base/uuid.ts'
 import { parseUuid } from '../../base/uuid.ts'
 import { formatCheckpoint, parseCheckpoint } from './checkpoint.ts'

@@ -73,7 +73,7 @@ export interface FileSystem {
   space(path: string): { readonly totalBytes: number; readonly usableBytes: number }
   /** Number of files and sockets that this process may open; Infinity if unknown. */
   descriptorLimit(): number
-  /** Locks the directory for this process. Resolves to undefined if another process holds it. */
+  /** Locks the directory. Resolves to undefined if it is already locked, even by this process. */
   lock(directory: string): Promise<DirectoryLock | undefined>
   /** Whether a broker holds the lock of the directory. Changes nothing. */
   isHeld(directory: string): Promise<boolean>

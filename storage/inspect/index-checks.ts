@@ -13,7 +13,7 @@ export class OffsetIndexCheck {
   readonly #entries: IndexBytes
   readonly #bytes: Uint8Array
   readonly #baseOffset: number
-  /** The last valid entry. */
+  /** The number of the last entry that was found valid, or -1. */
   #lastRight = -1
 
   constructor(report: Report, baseOffset: number, bytes: Uint8Array) {
@@ -82,7 +82,7 @@ export class TimeIndexCheck {
   readonly #entries: IndexBytes
   readonly #bytes: Uint8Array
   readonly #baseOffset: number
-  /** The last valid entry, and its timestamp. */
+  /** The number of the last entry that was found valid (or -1), and its timestamp. */
   #lastRight = -1
   #lastTimestamp = NO_TIMESTAMP
   #largest = NO_TIMESTAMP

@@ -399,13 +399,15 @@ class ReplayCheck {
   readonly #check: PartitionCheck
   readonly #producers = new Producers()
   /**
-   * The same replay as a broker sees it after reopening a log whose start has moved: a transaction
-   * then starts at its first remaining record. Either start, or any offset between, is valid.
+   * A second replay that ignores the transactions that were open at the first segment. It matches a
+   * broker that reopened the log after its start had moved, for which a transaction starts at its
+   * first remaining record. Either replay's start offset, or any offset between, is valid.
    */
   readonly #restated = new Producers()
   /**
-   * 'all' if every batch since the start or a snapshot was seen, 'some' if older batches are gone,
-   * and 'broken' if batches are missing in between.
+   * 'all' if every batch since offset 0 or a snapshot was seen. 'some' if older batches are gone.
+   * 'broken' if batches are corrupt or missing in between, or the log start offset is above the
+   * first segment's base offset.
    */
   #known: 'all' | 'some' | 'broken' = 'all'
   /** The next producer snapshot to be compared. */

@@ -35,7 +35,10 @@ export function readSnapshot(bytes: Uint8Array, report: Report): ProducerEntry[]
 /** The producer state replayed from the batches, in two variants. */
 export interface KnownProducers {
   readonly producers: Producers
-  /** Holds the latest valid start of each open transaction. Those absent here may be forgotten. */
+  /**
+   * Holds the highest valid start offset of each open transaction. A snapshot may omit a
+   * transaction that is open only in `producers`.
+   */
   readonly restated: Producers
 }
 

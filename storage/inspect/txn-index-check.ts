@@ -19,7 +19,8 @@ export interface AbortMarker {
   /** True if the transaction's last records are at or above the log start offset. */
   readonly isVisible: boolean
   /**
-   * The valid range, inclusive. It is a range because other open transactions may start later too.
+   * The valid values of the entry's last stable offset, inclusive. Several are valid, because the
+   * start offsets of other open transactions can also move up with the log start offset.
    */
   readonly lastStableOffset: { readonly from: number; readonly to: number }
 }

@@ -1,5 +1,5 @@
-// Limits background fsyncs: one at a time for each log, and a fixed number for all logs of a
-// process. Logs take turns after each file, so that a log with many segments to sync does not delay
+// Limits background fsyncs: one at a time for each log, and a fixed number for all partitions of a
+// broker. Logs take turns after each file, so that a log with many segments to sync does not delay
 // another log's acknowledgements.
 import { assert } from '../../base/assert.ts'
 import type { LogFailure } from '../segment/log-failure.ts'

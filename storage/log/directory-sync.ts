@@ -35,12 +35,18 @@ export class DirectorySync {
   readonly #roller: SegmentRoller
   /** True if the directory and its partition.metadata exist. */
   #isMade: boolean
-  /** 'synced' if the directory's entry in its parent is durable, else its SharedNames number. */
+  /**
+   * 'synced' if the directory's entry in its parent is durable. Otherwise the sequence number that
+   * `SharedNames.made` gave that entry.
+   */
   #ownName: number | 'synced'
-  /** The number of changes to the names of small files, and how many of them are durable. */
+  /**
+   * How often a file was created, rewritten or removed in the directory, and how many of those
+   * changes are durable.
+   */
   #nameChanges = 0
   #namesSynced = 0
-  /** Small files with unsynced bytes. */
+  /** The paths of index, epoch and partition.metadata files with unsynced bytes. */
   readonly #unsyncedFiles = new Set<string>()
   /** The files in #unsyncedFiles that the running fsync covers and that are unchanged since. */
   #syncing = new Set<string>()

@@ -333,7 +333,7 @@ export class Log {
     const finish = (error: Error | null): void => {
       if (!this.#isUsable()) return done(this.#failure)
       if (error !== null) return done(this.#failSync(error))
-      // Skip this if the log was truncated in the meantime, perhaps to below `target`.
+      // Advance the recovery point, unless the log was truncated meanwhile, perhaps below `target`.
       if (cuts === this.cleaned.cuts) this.#synced(target)
       done(undefined)
     }

@@ -86,7 +86,7 @@ export class Truncation {
       }
       resume()
     }
-    // Otherwise `finish` has already done the sync, or the files are closed.
+    // If the sync is no longer pending, `finish` has already done it or the files are closed.
     if (this.#sync === sync) sync.later(done)
     else this.#clock.endOfTurn(() => done(null))
   }

@@ -44,8 +44,8 @@ export function classifyDamage(
 ): DamageKind {
   const { end, flushed, nextBase } = context
   const isFlushed = flushed !== undefined && end < flushed
-  // Only both ends are checked, because preallocated space can be a gigabyte long. Anything in the
-  // middle would be truncated too.
+  // Check only the start and end of the range, because preallocated space can be a gigabyte long.
+  // Any data in the middle was never synced, so it may be truncated as well.
   const isLast = nextBase === undefined && flushed !== undefined && !isFlushed
   if (isLast && isZeroTail(file, range)) return 'padding'
   const zeros = zeroRuns(file, range)

@@ -1,5 +1,5 @@
 // Deletes files in the background after a delay, one removal at a time, because many logs may
-// delete segments at once and unlinking a gigabyte is slow. All logs of a process share one
+// delete segments at once and unlinking a gigabyte is slow. All partitions of a broker share one
 // instance. Files that remain at shutdown are deleted when their log is next opened.
 import type { Clock } from '../../base/clock.ts'
 

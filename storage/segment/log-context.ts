@@ -1,5 +1,5 @@
 // The environment of a log: its file system and clock, the budgets that it shares with the other
-// logs of the process, its directory, and its settings, which can change while it is open.
+// logs of the broker, its directory, and its settings, which can change while it is open.
 import type { Clock } from '../../base/clock.ts'
 import { below, type Random } from '../../base/random.ts'
 import type { FileSystem } from '../fs/fs.ts'

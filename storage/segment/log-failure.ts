@@ -1,5 +1,6 @@
-// Errors and reports of a log. A LogFailure takes the partition offline (KAFKA_STORAGE_ERROR) until
-// its log is opened again. A LogReport is information for the operator.
+// Errors and reports of a log. A LogFailure (KAFKA_STORAGE_ERROR) normally takes the partition
+// offline until its log resumes or is reopened. A read that fails without finding corruption leaves
+// the log open. A LogReport is information for the operator.
 import { isError } from '../../base/built-in-types.ts'
 
 export type LogOperation =
@@ -36,7 +37,7 @@ export class LogFailure extends Error {
   readonly code = 'KAFKA_STORAGE_ERROR'
   readonly directory: string
   readonly operation: LogOperation
-  /** Set if the files are damaged. Opening the log again then fails in the same way. */
+  /** Set if the files are corrupt. Retrying does not help until they are repaired. */
   readonly damage: LogDamage | undefined
 
   constructor(directory: string, operation: LogOperation, cause: unknown) {

@@ -27,7 +27,9 @@ export class LogFile implements FileOwner {
   nameSuffix: string
   /** Bytes in the file. */
   written: number
-  /** True if the file exists, because it was found or has been created by its first use. */
+  /**
+   * True if the file is known to exist, because it was found with data or has been opened since.
+   */
   isThere: boolean
   /** True if the file's directory entry is durable. */
   nameSynced: boolean

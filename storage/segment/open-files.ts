@@ -1,4 +1,4 @@
-// Limits the number of open `.log` files across all logs of a process. Over the budget, files that
+// Limits the number of open `.log` files across all logs of a broker. Over the budget, files that
 // were not used recently are closed and then reopened on their next use. A file stays open while a
 // read, write or fsync uses it, so the budget can be exceeded.
 //

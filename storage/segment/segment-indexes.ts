@@ -50,9 +50,9 @@ export class SegmentIndexes implements Evictable {
 }
 
 /**
- * Limits the memory used by the indexes of all logs in a process. Over the budget, indexes that
- * were not used recently are evicted and then reloaded on their next use. Indexes that are newer
- * than their files, as is usual for the active segment, are never evicted.
+ * Limits the memory used by the indexes of all logs of a broker. Over the budget, indexes that were
+ * not used recently are evicted and then reloaded on their next use. Indexes that are newer than
+ * their files, as is usual for the active segment, are never evicted.
  */
 export class IndexBudget {
   readonly budgetBytes: number

@@ -22,7 +22,7 @@ export function removeSegmentsLater(context: LogContext, segments: readonly Segm
   removeFilesLater(context, removals)
 }
 
-/** Schedules files that are no longer opened for deletion after `delayMs`. */
+/** Schedules files that are no longer part of a log for deletion after `delayMs`. */
 export function removeFilesLater(
   { fs, removals, limits, report, directory }: LogContext,
   ofSegments: readonly (readonly string[])[],

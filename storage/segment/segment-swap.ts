@@ -89,7 +89,7 @@ export class SegmentSwap {
     const sync = ++this.#syncs
     const { fs, directory } = this.#context
     fs.syncDirectoryLater(directory, (error) => {
-      // Otherwise `finish` has synced the directory meanwhile.
+      // Ignore the result if `finish` or `abandon` was called in the meantime.
       if (sync === this.#syncs) {
         this.#state = 'going'
         this.#syncError = error
@@ -165,8 +165,8 @@ export class SegmentSwap {
       const [log, ...indexes] = paths
       places.rename(swapped(log!), final(log!))
       segment.renamed({ log: '', indexes: names.SWAP_SUFFIX })
-      // If an index's rename reached the disk before the log's, it would pass for the old
-      // segment's.
+      // Sync first. If only the transaction index's rename survived a power loss, that index would
+      // be mistaken for the old segment's.
       if (cleaned.hasTxnIndex) yield 'sync'
       for (const path of indexes) places.rename(swapped(path), final(path))
       segment.renamed({ log: '', indexes: '' })

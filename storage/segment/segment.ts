@@ -169,7 +169,10 @@ export class Segment implements IndexOwner {
     return time.count >= Math.floor(segmentIndexBytes / TIME_INDEX_ENTRY_BYTES) - 1
   }
 
-  /** Returns the time since the first batch's timestamp, or since creation if it has none. */
+  /**
+   * Returns the segment's age: `messageTimestamp` minus the first batch's timestamp. If the first
+   * batch has no timestamp, returns the time since `#createdMs`.
+   */
   #ageMs(messageTimestamp: number): number {
     const first = this.firstBatchTimestamp() ?? -1
     return first >= 0 ? messageTimestamp - first : this.#context.clock.now() - this.#createdMs
@@ -347,7 +350,7 @@ export class Segment implements IndexOwner {
     const { offset, time } = this.indexes()
     this.#maxTimestamp = undefined
     let largest = this.maxTimestamp()
-    // A scan would create the file of a new segment.
+    // An empty segment has no batches to scan.
     if (this.writtenSize === 0) return
     const entry = time.count === 0 ? -1 : offset.lookup(time.offsetAt(time.count - 1))
     this.scan(entry < 0 ? 0 : offset.positionAt(entry), LOOKUP_WINDOW_BYTES, (batch) => {
@@ -582,7 +585,10 @@ export class Segment implements IndexOwner {
     this.hasTxnIndex = false
   }
 
-  /** Paths of the index files that exist. */
+  /**
+   * Returns the paths of the offset index, the time index and, if there is one, the transaction
+   * index.
+   */
   indexPaths(): string[] {
     const suffixes = [names.OFFSET_INDEX_SUFFIX, names.TIME_INDEX_SUFFIX]
     if (this.hasTxnIndex) suffixes.push(names.TXN_INDEX_SUFFIX)

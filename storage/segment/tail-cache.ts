@@ -95,7 +95,7 @@ export class TailBlock {
   }
 }
 
-/** Memory for the newest batches, shared by the logs of a process. */
+/** Memory for the newest batches, shared by the logs of a broker. */
 export class TailCache {
   readonly budgetBytes: number
   /** Bytes of all blocks that are not evicted. */
@@ -170,7 +170,10 @@ export class TailCache {
     this.release(block)
   }
 
-  /** Shared scratch buffer for file reads. Valid until the caller yields to the event loop. */
+  /**
+   * Returns a buffer of at least `bytes` bytes for file reads. Small requests share one buffer, so
+   * its contents are valid only until the next call.
+   */
   scratch(bytes: number): Buffer {
     if (bytes > SCRATCH_BYTES) return Buffer.allocUnsafe(bytes)
     this.#scratch ??= Buffer.allocUnsafeSlow(SCRATCH_BYTES)

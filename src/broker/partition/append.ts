@@ -163,7 +163,10 @@ export function appendBatch(target: AppendTarget, request: AppendRequest): Appen
   return accepted(log, baseOffset, lastOffset, settings.logAppendTime ? now : -1)
 }
 
-/** Whether the records may decompress to enough bytes that `needsPrevalidation` must be called. */
+/**
+ * Whether the records may decompress to more than REBUILT_WHOLE_BYTES. Only such batches need to be
+ * checked with `needsPrevalidation`.
+ */
 export function isLarge(bytes: Uint8Array): boolean {
   if (bytes.length < RECORD_BATCH_OVERHEAD) return false
   const { codec } = view.at(bytes, 0)

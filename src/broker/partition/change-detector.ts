@@ -4,7 +4,8 @@
 import type { Partition } from './partition.ts'
 
 /**
- * Whether the offset checkpoints would change. `others` counts the partitions that are not open.
+ * Whether any checkpointed offset has changed since the previous call. `others` is the number of
+ * partitions that could not be opened.
  */
 export function haveOffsetsChanged(
   detector: ChangeDetector,

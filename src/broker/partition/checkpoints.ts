@@ -53,7 +53,7 @@ export interface CheckpointedOffsets {
 type FileContents = ReadonlyMap<string, string>
 type WriteCallback = (isWritten: boolean) => void
 
-/** Formatting one entry for each file takes about a microsecond per partition. */
+/** The number of partitions formatted in one step. Each takes about a microsecond. */
 const PARTITIONS_PER_STEP = 100
 
 export class OffsetCheckpoints {
@@ -260,7 +260,10 @@ export class OffsetCheckpoints {
     this.#lastWriteFailed = false
   }
 
-  /** The previous checkpoints stay valid. They are older, so recovery after a crash checks more. */
+  /**
+   * Handles a failed write. The previous checkpoints stay valid, but they are older, so recovery
+   * after a crash has more data to check.
+   */
   #failed(error: unknown): void {
     if (this.#options.failed(error)) return
     if (!this.#lastWriteFailed) {

@@ -323,7 +323,8 @@ export class PartitionDirectories {
   }
 
   /**
-   * Renames the released directories now. Otherwise the next startup would treat them as strays.
+   * Stops background work and renames the released directories now, so that the next startup cannot
+   * mistake them for strays.
    */
   close(): void {
     this.#state = 'closed'

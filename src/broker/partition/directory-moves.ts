@@ -275,7 +275,7 @@ export class DirectoryMoves {
     this.#switchDirectories(move)
   }
 
-  /** Replaces the source directory by the copy. Both logs are closed. */
+  /** Replaces the source directory with the copy. Both logs must already be closed. */
   #switchDirectories(move: Move): void {
     const { partition, target, future, blocked } = move
     const { directories, fencing, note } = this.#options

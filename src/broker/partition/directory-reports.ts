@@ -101,7 +101,8 @@ export class DirectoryReports {
   }
 
   /**
-   * Called with no request in flight, when every key that is no longer queued has been delivered.
+   * Calls the `forceReport` callbacks once all forced reports have been delivered. No request may
+   * be in flight, because a key that is no longer queued is assumed to be delivered.
    */
   #notifyWaiting(): void {
     for (const key of this.#forced) if (!this.#due.has(key)) this.#forced.delete(key)

@@ -88,8 +88,8 @@ export class FencedPartitions {
     if (!this.#isFenced(partition)) return
     const { log } = partition
     if (partition.isReplicated && shortageOf(log.failure) === undefined) {
-      // The log may have lost records that it acknowledged to other brokers. A restart leaves the
-      // ISR first.
+      // The log may have lost records that it acknowledged to other brokers. Restarting is safe,
+      // because the broker then leaves the ISR before it serves the partition again.
       throw new Error(
         `Cannot reopen ${partition.name} because it has other replicas. Restart this broker ` +
           'instead.',

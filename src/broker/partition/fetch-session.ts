@@ -66,7 +66,10 @@ export interface FetchSessionLimits {
   readonly slots: number
   /** A session that is unused for this many milliseconds may be evicted by any new session. */
   readonly evictionMs: number
-  /** The maximum number of partitions in all sessions together. Clients can add any number. */
+  /**
+   * The maximum number of partitions in all sessions together. Without this limit, a client could
+   * grow its session indefinitely.
+   */
   readonly partitions: number
 }
 

@@ -66,8 +66,8 @@ const STEP_BYTES = 32 * 1024
 const MAX_STEPS_PER_SLICE = 1000
 const PARTITIONS_PER_TICK = 100
 /**
- * The throttle makes up for at most this much time lost to late timers. It equals the check
- * interval of Apache Kafka's throttler.
+ * If a timer fires late, the cleaner may use up to this much of the lost time to catch up with its
+ * I/O rate limit. The value equals the check interval of Apache Kafka's throttler.
  */
 const MAKE_UP_MS = 300
 const MIN_RETRY_MS = 15_000
@@ -196,8 +196,10 @@ export class LogCleaner {
     }
   }
 
-  /** The copy in the other log directory may already hold old records. If their tombstone or abort
-   * marker were removed before it is copied too, they would be back after the move. */
+  /**
+   * A log is not compacted during a move, because the copy may already hold old records. If their
+   * tombstone or abort marker were removed before being copied, they would reappear after the move.
+   */
   #isMoving(partition: Partition): boolean {
     return this.#options.partitions.futureOf(partition) !== undefined
   }

@@ -31,7 +31,7 @@ export class LogDirectory implements UsableDirectory {
   count = 0
   /** False after a failure. Nothing is read or written here until the broker restarts. */
   isOnline = true
-  /** True while the failure must not be reported to the controller yet. */
+  /** True while this directory's failure must not be reported to the controller yet. */
   isFailureHeldBack = false
 
   constructor({ path, id, cleanShutdown }: UsableDirectory, options: LogDirectoryOptions) {

@@ -102,7 +102,8 @@ export class Partition implements AppendTarget {
   readonly #isrLimits: PartitionOptions['isrLimits']
   readonly #mirrored: PartitionOptions['mirrored']
   /**
-   * The latest role from the metadata, kept even if the log fails. undefined for a sole replica.
+   * The latest role from the metadata, kept even if the log fails. It is undefined if this broker
+   * has always been the leader and only replica.
    */
   #role: ReplicaRole | undefined
   #state: PartitionState = 'leader'

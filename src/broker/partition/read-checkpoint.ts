@@ -1,5 +1,5 @@
-// Reads an offset checkpoint file. A missing or corrupt file is ignored entirely, with a warning
-// that states the consequence.
+// Reads an offset checkpoint file. A corrupt file is ignored entirely. A warning is logged if the
+// file is corrupt, or is missing although the files written with it exist.
 import {
   CLEANER_CHECKPOINT,
   HIGH_WATERMARK_CHECKPOINT,
@@ -24,7 +24,8 @@ const CONSEQUENCES: Readonly<Record<string, string>> = {
 }
 
 /**
- * Returns the non-zero offsets by partition, or undefined if the file is empty, corrupt or lost.
+ * Returns the non-zero offsets by partition. Returns undefined if the file is empty or corrupt, or
+ * is missing although the files written with it exist.
  */
 export function readCheckpoint(
   fs: FileSystem,

@@ -24,7 +24,7 @@ export interface FetcherOptions {
   readonly deadlines: Deadlines
   readonly nodeId: number
   brokerEpoch(): number
-  /** The values of replica.fetch.wait.max.ms and, below, the other replica.fetch.* settings. */
+  /** replica.fetch.wait.max.ms. The next four fields hold the other replica.fetch.* settings. */
   readonly maxWaitMs: number
   readonly minBytes: number
   readonly maxBytes: number
@@ -362,7 +362,10 @@ function isSyncing({ state, log }: Partition): boolean {
   return isOpen && log.promisedEndOffset < log.logEndOffset
 }
 
-/** Returns where the complete batches end (the last may be partial), or -1 if a CRC check fails. */
+/**
+ * Returns the position at which the complete batches end, or -1 if a CRC check fails. A partial
+ * batch at the end is ignored.
+ */
 function wholeBatches(bytes: Uint8Array): number {
   let at = 0
   while (at < bytes.length) {

@@ -9,7 +9,10 @@ interface Follower {
   /** The follower's log end offset, or -1 before its first fetch in this epoch. */
   readonly endOffset: number
   readonly logStartOffset: number
-  /** The latest monotonic time at which the leader had no records that the follower lacks now. */
+  /**
+   * The last monotonic time at which the follower was caught up, meaning that it has now fetched
+   * every record that the leader had at that time.
+   */
   readonly caughtUpAt: number
   readonly fetchedAt: number
   /** The leader's end offset at the last fetch. */
@@ -99,7 +102,10 @@ export class ReplicaTracker {
     return best?.id
   }
 
-  /** Returns the lowest log start offset of the live followers, or Infinity if there are none. */
+  /**
+   * Returns the lowest log start offset of the live followers, or Infinity if there are none. A
+   * follower whose progress is unknown counts as -1.
+   */
   lowestStart(isAlive: (id: number) => boolean): number {
     let lowest = Infinity
     for (const id of this.#assignment.replicas) {
@@ -145,7 +151,10 @@ export class ReplicaTracker {
     return end
   }
 
-  /** Returns the ISR to propose, or undefined if it is unchanged or a proposal is in flight. */
+  /**
+   * Returns the ISR to propose. Returns undefined if a proposal is in flight, or if the ISR is
+   * unchanged and no earlier proposal may have added a member.
+   */
   proposeIsr(
     log: { readonly end: number; readonly highWatermark: number; readonly epochStart: number },
     limits: IsrLimits,

@@ -29,7 +29,7 @@ export interface ResourceWaiterOptions {
   note(level: 'info' | 'warn' | 'error', line: string): void
 }
 
-/** The delay between probes. It doubles whenever a shortage returns soon after it ended. */
+/** The initial delay between probes. It doubles whenever a shortage returns soon after it ended. */
 const FIRST_WAIT_MS = 500
 const MAX_WAIT_MS = 30_000
 const SOON_MS = 10_000

@@ -36,8 +36,8 @@ interface Round {
 }
 
 /**
- * A slice ends at the time limit or the work limit, whichever comes first. Checking a log counts as
- * 1. An expired segment counts more, because it may need an index read or a roll.
+ * A slice ends at the time limit or the work limit, whichever comes first. Checking a log is one
+ * unit of work. An expired segment counts more, because it may need an index read or a roll.
  */
 const SLICE_MS = 4
 const WORK_PER_SLICE = 100

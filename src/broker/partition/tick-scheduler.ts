@@ -33,7 +33,10 @@ export class TickScheduler {
     this.#onError = onError
   }
 
-  /** Adds a step to the end of every tick. Add state machines first and the response flush last. */
+  /**
+   * Adds a final step to every run of the scheduler. Add state machines first and the response
+   * flush last.
+   */
   addStep(step: () => void): void {
     this.#lastSteps.push(step)
   }
@@ -52,7 +55,8 @@ export class TickScheduler {
 
   /** Ensures that the final steps will run, for responses and state machines with data to flush. */
   schedule(): void {
-    // The current run will do that. Otherwise every response would cause an extra, empty tick.
+    // A run in progress will reach the final steps anyway. Scheduling another run would cause an
+    // extra, empty tick for every response.
     if (!this.#endsLater) this.#arm()
   }
 

@@ -23,7 +23,8 @@ interface Job {
 }
 
 /**
- * The delay before a failed checkpoint write is retried. A truncated log must not grow until then.
+ * The delay before a failed checkpoint write is retried. A truncated log must not grow until the
+ * write has succeeded.
  */
 const RETRY_MS = 1000
 
@@ -31,7 +32,7 @@ export class Truncations {
   readonly #options: TruncationsOptions
   /** Jobs whose files are being truncated. */
   readonly #truncating = new Set<Job>()
-  /** The jobs in #cutting that are not waiting for an fsync. */
+  /** The jobs in `#truncating` that are not waiting for an fsync. */
   readonly #ready: Job[] = []
   /** Jobs that were truncated since the last checkpoint write. */
   #truncated: Job[] = []
@@ -122,7 +123,7 @@ export class Truncations {
       }
       clock.at(clock.monotonic() + RETRY_MS, () => {
         this.#truncated = this.#truncated.concat(cut)
-        // Otherwise these jobs share the checkpoint write of the truncations in progress.
+        // If other truncations are in progress, these jobs share their checkpoint write.
         if (this.#truncating.size === 0 && !this.#isStopped) this.#writeCheckpoints()
       })
     })

@@ -7,8 +7,8 @@ import { type ClientLimits, recordAndGetThrottleMs, percentSeconds } from './req
 import type { RateWindow } from './windowed-rate.ts'
 
 /**
- * Such a client cannot receive THROTTLING_QUOTA_EXCEEDED. It is treated like CreateTopics version
- * 0, so its topic is created and it is throttled afterwards.
+ * These clients cannot receive THROTTLING_QUOTA_EXCEEDED. They are treated like old CreateTopics
+ * clients, so the topic is created and the client is throttled afterwards.
  */
 const THROTTLE_ONLY = { kind: 'createTopics', version: 0 }
 

@@ -69,7 +69,7 @@ export class ShareLeader {
    */
   #start: 'kept' | 'unwritten' | 'on its way' = 'kept'
   #isStopped = false
-  /** The error with which reading or writing the state failed, if any. */
+  /** The error from a failed read of the state or a fatal write, which stopped this leader. */
   #failure: PersisterError | null = null
   #expiryTimer: Deadline | null = null
   #expiryTimerAt = Infinity
