@@ -4,7 +4,7 @@ import { assert } from './assert.ts'
 import type { Alarm, Clock } from './clock.ts'
 
 /** More consecutive ticks than this indicate components that wake each other forever. */
-const MAX_TURNS = 100_000
+const MAX_TICKS = 100_000
 
 interface Pending {
   readonly deadline: number
@@ -53,7 +53,7 @@ export class VirtualClock implements Clock {
    * Runs the queued end-of-tick callbacks, but not those they add. Returns false if there were
    * none.
    */
-  runTurn(): boolean {
+  runTick(): boolean {
     const due = this.#turn
     this.#turn = []
     for (const run of due) run()
@@ -62,8 +62,8 @@ export class VirtualClock implements Clock {
 
   /** Runs ticks until no end-of-tick callback is left. */
   settle(): void {
-    for (let turns = 0; this.runTurn(); turns++) {
-      assert(turns < MAX_TURNS, 'the virtual clock eventually runs out of end-of-tick callbacks')
+    for (let ticks = 0; this.runTick(); ticks++) {
+      assert(ticks < MAX_TICKS, 'the virtual clock eventually runs out of end-of-tick callbacks')
     }
   }
 

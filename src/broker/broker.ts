@@ -60,7 +60,7 @@ export type BrokerInternals = Pick<
   | 'retention'
   | 'shares'
   | 'toBrokers'
-  | 'turn'
+  | 'scheduler'
 >
 
 /**
@@ -108,7 +108,7 @@ function runningBroker(
     partitions,
     maintenance,
     isRunning: () => components.state === 'running',
-    touched: (partition) => env.turn.dirty(partition),
+    touched: (partition) => env.scheduler.dirty(partition),
     cleared: (topics) => {
       groups.topicsCleared(topics)
       shareStates.topicsCleared(topics.map(({ id }) => id))
@@ -285,19 +285,19 @@ function serverOf({ env, node, metadata }: Broker, options: BrokerOptions): Requ
  * responses are flushed in the same tick.
  */
 function addEndOfTickSteps({ env, node, metadata, replicas }: Broker): void {
-  const { turn, flushQueue } = env
-  turn.addStep(() => metadata.flush())
-  turn.addStep(() => node.groups.committed())
-  turn.addStep(() => node.transactions.committed())
-  turn.addStep(() => node.shareStates.committed())
-  turn.addStep(() => flushQueue.flush())
-  turn.addStep(() => replicas?.endTurn())
+  const { scheduler, flushQueue } = env
+  scheduler.addStep(() => metadata.flush())
+  scheduler.addStep(() => node.groups.committed())
+  scheduler.addStep(() => node.transactions.committed())
+  scheduler.addStep(() => node.shareStates.committed())
+  scheduler.addStep(() => flushQueue.flush())
+  scheduler.addStep(() => replicas?.endTick())
 }
 
 /** Returns the components in startup order. */
 function brokerComponents(broker: Broker): Component[] {
   const { env, node, listeners, shareCalls, metadata, member } = broker
-  const { turn, fs } = env
+  const { scheduler, fs } = env
   const { partitions, groups, transactions, shareStates } = node
   const abortable = (waited: Promise<void>): Promise<void> =>
     metadata.isOnlyController() ? waited : env.abortable(waited)
@@ -309,7 +309,7 @@ function brokerComponents(broker: Broker): Component[] {
     transactions.stop()
     shareStates.stop()
     shareCalls.stop()
-    turn.schedule()
+    scheduler.schedule()
     return closing
   }
   return [
@@ -327,7 +327,7 @@ function brokerComponents(broker: Broker): Component[] {
       name: 'the logs',
       published: (image, delta) => partitions.publish(image, topicsChange(image, delta)),
       stop() {
-        turn.run()
+        scheduler.run()
         return partitions.closeInSlices()
       },
     },

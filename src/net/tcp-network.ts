@@ -66,7 +66,7 @@ class TcpNetwork implements Network {
     this.#shared = {
       pool,
       monotonic: () => clock.monotonic(),
-      turn: new FileSendBudget(clock),
+      sendBudget: new FileSendBudget(clock),
       descriptorOf,
     }
   }

@@ -37,7 +37,7 @@ export interface TcpSocketContext {
   /** Returns the monotonic time in milliseconds, for timing reads. */
   readonly monotonic: () => number
   /** Limits the file bytes that are sent per tick. */
-  readonly turn: FileSendBudget
+  readonly sendBudget: FileSendBudget
   /**
    * Returns the descriptor for zero-copy sends, or -1 if the socket transforms its data, as TLS
    * does.
@@ -116,7 +116,7 @@ export class TcpSocket implements Socket {
     this.#socket = socket
     this.#pool = context.pool
     this.#monotonic = context.monotonic
-    this.#budget = context.turn
+    this.#budget = context.sendBudget
     this.#descriptorOf = context.descriptorOf
     const { local, remote } = endsOf(socket)
     this.local = local

@@ -46,7 +46,7 @@ export function tlsNetwork(options: TlsNetworkOptions = {}): Network {
   const context = {
     pool: new BufferPool(),
     monotonic: () => clock.monotonic(),
-    turn: new FileSendBudget(clock),
+    sendBudget: new FileSendBudget(clock),
     // Disable zero-copy: the descriptor belongs to the TCP connection, so a file would be sent
     // unencrypted.
     descriptorOf: () => -1,

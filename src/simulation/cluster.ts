@@ -311,7 +311,7 @@ export class Cluster {
     for (let turns = 0; idle < IDLE_MICROTASKS; turns++) {
       if (turns >= MAX_TICKS)
         throw new Error('the cluster keeps scheduling ticks and never becomes idle')
-      idle = this.clock.runTurn() ? 0 : idle + 1
+      idle = this.clock.runTick() ? 0 : idle + 1
       await Promise.resolve()
     }
     for (const { parts } of this.#nodes.values()) {

@@ -30,7 +30,7 @@ test('yields when the time slice is used up and resumes on the next tick', () =>
   let outcome: unknown = 'not yet'
   inSlices(clock, counted(SLICE_MS * 2 + 1, step, said), (error) => (outcome = error))
   expect(said).toHaveLength(SLICE_MS)
-  virtual.runTurn()
+  virtual.runTick()
   expect(said).toHaveLength(SLICE_MS * 2)
   expect(outcome).toBe('not yet')
   virtual.settle()

@@ -15,7 +15,7 @@ async function withOneRecord() {
   const until = async (isReached: () => boolean) => {
     for (let step = 0; step < 5000 && !isReached(); step++) {
       for (let i = 0; i < 30; i++) await Promise.resolve()
-      if (!bench.clock.runTurn()) bench.advance(50)
+      if (!bench.clock.runTick()) bench.advance(50)
     }
     expect(isReached()).toBe(true)
   }

@@ -78,7 +78,7 @@ export class FakeCluster {
     work.then(finish, finish)
     for (let turn = 0; turn < 20_000 && !state.isDone; turn++) {
       for (let i = 0; i < 20 && !state.isDone; i++) await Promise.resolve()
-      if (!state.isDone && !this.clock.runTurn()) this.clock.advance(10)
+      if (!state.isDone && !this.clock.runTick()) this.clock.advance(10)
     }
     return work
   }

@@ -87,7 +87,7 @@ test.each(seedsOf(1000, 60))('keeps the order of requests and responses, seed %i
         run.peer.socket!.resume()
         break
       default:
-        run.world.clock.runTurn()
+        run.world.clock.runTick()
     }
     const got = run.peer.replies()
     expect(got.slice(0, -1)).toEqual(run.wanted.slice(0, Math.max(0, got.length - 1)))

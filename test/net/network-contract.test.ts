@@ -22,13 +22,13 @@ function memoryWorld(): World {
   return {
     network: memoryNetwork(clock, { windowBytes: 50_000, chunkBytes: 7000 }),
     async pass(turns) {
-      for (let turn = 0; turn < turns; turn++) clock.runTurn()
+      for (let turn = 0; turn < turns; turn++) clock.runTick()
       await Promise.resolve()
     },
     async until(condition) {
       for (let turn = 0; turn < 100_000 && !condition(); turn++) {
         await Promise.resolve()
-        clock.runTurn()
+        clock.runTick()
       }
       expect(condition()).toBe(true)
     },

@@ -27,13 +27,13 @@ test('a destroyed socket closes even while the close from its peer is still in t
     events('client'),
     (result) => (client = result),
   )
-  while (clock.runTurn());
+  while (clock.runTick());
   client.destroy()
   wires.cut(CLIENT, SERVER)
   server.send([Buffer.from('nobody hears that')])
-  while (clock.runTurn());
+  while (clock.runTick());
   expect(told).toEqual(['client is closed'])
   server.destroy()
-  while (clock.runTurn());
+  while (clock.runTick());
   expect(told).toEqual(['client is closed', 'server is closed'])
 })

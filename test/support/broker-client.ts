@@ -14,7 +14,7 @@ export async function passing<Value>(harness: BrokerHarness, work: Promise<Value
   for (let turns = 0; !state.isDone; turns++) {
     if (turns > 200_000) throw new Error('The promise did not settle within 200,000 ticks')
     for (let i = 0; i < 10; i++) await Promise.resolve()
-    if (!harness.clock.runTurn()) harness.advance(5)
+    if (!harness.clock.runTick()) harness.advance(5)
   }
   return work
 }

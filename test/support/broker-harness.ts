@@ -155,7 +155,7 @@ export class BrokerHarness {
     promise.then(finish, finish)
     for (let turns = 0; !state.done; turns++) {
       expect(turns).toBeLessThan(100_000)
-      this.clock.runTurn()
+      this.clock.runTick()
       await Promise.resolve()
     }
     return promise

@@ -130,7 +130,7 @@ export class CrashModel {
       }
       return
     }
-    for (let turns = below(this.#random, 16); turns > 0; turns--) clock.runTurn()
+    for (let turns = below(this.#random, 16); turns > 0; turns--) clock.runTick()
   }
 
   #crash(): void {

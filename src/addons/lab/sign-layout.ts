@@ -7,7 +7,7 @@ export interface Label {
   readonly text: string
 }
 
-export interface LabelPlace {
+export interface LabelPosition {
   /** 0 is directly under the records. */
   readonly lane: number
   /** Whether the text is left of its marker, because it would otherwise overflow the row. */
@@ -20,7 +20,7 @@ const SIGN_PX = 12
 const CHARACTER_PX = 6.5
 
 /** Returns a place for each label. The row has room for `columns` records. */
-export function placeLabels(labels: readonly Label[], columns: number): LabelPlace[] {
+export function placeLabels(labels: readonly Label[], columns: number): LabelPosition[] {
   const taken: { readonly lane: number; readonly first: number; readonly last: number }[] = []
   return labels.map(({ column, text }) => {
     const span = Math.ceil((SIGN_PX + CHARACTER_PX * text.length) / COLUMN_PX)

@@ -99,7 +99,7 @@ export function directoryWatch(deps: DirectoryWatchDeps): DirectoryWatch {
 }
 
 function reportsOf(deps: DirectoryWatchDeps): DirectoryReports {
-  const { nodeId, metadata, partitions, clock, deadlines, turn } = deps
+  const { nodeId, metadata, partitions, clock, deadlines, scheduler } = deps
   return new DirectoryReports({
     nodeId,
     image: () => metadata.image(),
@@ -117,7 +117,7 @@ function reportsOf(deps: DirectoryWatchDeps): DirectoryReports {
     },
     assignReplicas(request, answer) {
       metadata.controller.submit('assignReplicasToDirs', request, ALL_PERMISSIONS, answer)
-      turn.schedule()
+      scheduler.schedule()
     },
     later: (again) => void deadlines.set(clock.monotonic() + RETRY_MS, again),
   })

@@ -20,7 +20,7 @@ export interface BrokerEnvironment extends HostInterfaces {
   /** The directory that holds the metadata log. It is usually one of the log directories. */
   readonly directory: string
   readonly deadlines: Deadlines
-  readonly turn: TickScheduler
+  readonly scheduler: TickScheduler
   readonly codecs: Codecs
   readonly budgets: Budgets
   readonly flushQueue: FlushQueue
@@ -44,7 +44,7 @@ export function createEnvironment(host: HostInterfaces, options: BrokerOptions):
   const log = new RootLogger(options.log)
   const note: LogLine = (level, line) => log[level](line)
   const unexpected = createExceptionLogger(clock, note)
-  const turn = new TickScheduler(clock, unexpected)
+  const scheduler = new TickScheduler(clock, unexpected)
   const shares = budgets(host.fs, config)
   const ended = givenUp?.then(() => Promise.reject(new StartAborted()))
   // Nothing awaits this promise once the broker is running, so prevent an unhandled rejection.
@@ -55,10 +55,10 @@ export function createEnvironment(host: HostInterfaces, options: BrokerOptions):
     config,
     directory: metadataDirectoryOf(host.fs, config),
     deadlines: new Deadlines(clock, unexpected),
-    turn,
+    scheduler,
     codecs: new Codecs(),
     budgets: shares,
-    flushQueue: new FlushQueue(() => turn.schedule()),
+    flushQueue: new FlushQueue(() => scheduler.schedule()),
     notices: new Notices(clock, (line) => log.warn(line)),
     log,
     peers: new PeerLog(clock, note, (client) => telemetry?.connectionRejected(client)),

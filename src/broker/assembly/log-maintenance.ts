@@ -25,8 +25,8 @@ export interface LogMaintenance {
 }
 
 export function createLogMaintenance(options: LogMaintenanceOptions): LogMaintenance {
-  const { config, turn } = options
-  const touched = (partition: Partition): void => turn.dirty(partition)
+  const { config, scheduler } = options
+  const touched = (partition: Partition): void => scheduler.dirty(partition)
   const retention = new Retention({
     ...options,
     touched,

@@ -14,7 +14,7 @@ import { isInternalTopic } from '../handlers/internal-topics.ts'
 import type { Node } from '../handlers/node.ts'
 import type { Partition } from '../partition/partition.ts'
 
-type TargetNode = Pick<Node, 'clock' | 'id' | 'metadata' | 'partitions' | 'retention' | 'turn'>
+type TargetNode = Pick<Node, 'clock' | 'id' | 'metadata' | 'partitions' | 'retention' | 'scheduler'>
 
 export interface LocalTopic {
   readonly id: Uuid
@@ -170,9 +170,9 @@ export class MirroredLog {
         log.append(batch.buffer, batch.start, batch.end, leaderEpoch)
       }
     } finally {
-      this.#node.turn.dirty(this.#partition)
+      this.#node.scheduler.dirty(this.#partition)
     }
-    await new Promise<void>((resolve) => this.#node.turn.afterWrites(resolve))
+    await new Promise<void>((resolve) => this.#node.scheduler.afterWrites(resolve))
     if (log.failure !== undefined) throw log.failure
   }
 
@@ -198,7 +198,7 @@ export class MirroredLog {
   async cut(offset: number, removed: Truncated): Promise<void> {
     const partition = this.#partition
     const failure = partition.cut(offset, removed)
-    this.#node.turn.dirty(partition)
+    this.#node.scheduler.dirty(partition)
     if (failure !== undefined) throw failure
     // Write the checkpoints before the log grows again. Otherwise recovery would assume that the
     // new records were already synced.
@@ -221,7 +221,7 @@ export class MirroredLog {
     if (start <= this.start || partition.check(-1) !== errors.NONE) return
     partition.deleteRecordsBefore(start)
     if (log.segments().active().positionOf(start) >= ROLLED_FROM_BYTES) log.roll()
-    this.#node.turn.dirty(partition)
+    this.#node.scheduler.dirty(partition)
     // There is no need to wait. If the new start offset is not checkpointed, the next run of the
     // mirror sets it again.
     this.#node.retention.startsMoved([partition], () => undefined)

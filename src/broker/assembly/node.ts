@@ -46,10 +46,10 @@ export function nodeOf(
   { identity, listeners, certificates, toBrokers }: ClaimedNode,
   deps: NodeDeps,
 ): Node {
-  const { config, clock, random, turn } = env
+  const { config, clock, random, scheduler } = env
   const { partitions, groups, shareStates, links, maintenance, replicas } = deps
   const { nodeId: id, clusterId } = identity
-  const metadata = metadataForHandlers(deps.metadata, turn)
+  const metadata = metadataForHandlers(deps.metadata, scheduler)
   const takesMetrics = env.telemetry !== undefined && config.get('samsa.profile') !== 'kafka'
   const ofClients = takesMetrics ? handlersWithMetrics : handlers
   const quotaEnv = { ...env, nodeId: id, metadata }
@@ -61,7 +61,7 @@ export function nodeOf(
     clock,
     random,
     deadlines: env.deadlines,
-    turn,
+    scheduler,
     unexpected: env.unexpected,
     logger: env.log,
     notices: env.notices,

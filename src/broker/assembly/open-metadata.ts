@@ -101,7 +101,10 @@ export function layersOf(
 }
 
 /** Returns the interface through which request handlers use the metadata and the controller. */
-export function metadataForHandlers(metadata: Metadata, turn: TickScheduler): Node['metadata'] {
+export function metadataForHandlers(
+  metadata: Metadata,
+  scheduler: TickScheduler,
+): Node['metadata'] {
   return {
     image: () => metadata.image(),
     isActive: () => metadata.controller.isHere(),
@@ -111,11 +114,11 @@ export function metadataForHandlers(metadata: Metadata, turn: TickScheduler): No
     describeQuorum: (request) => metadata.describeQuorum(request),
     call: (kind, request, answer, by = ALL_PERMISSIONS) => {
       metadata.controller.submit(kind, request, by, answer)
-      turn.schedule()
+      scheduler.schedule()
     },
     callHere: (kind, request, answer, by = ALL_PERMISSIONS) => {
       metadata.submitHere(kind, request, by, answer)
-      turn.schedule()
+      scheduler.schedule()
     },
   }
 }

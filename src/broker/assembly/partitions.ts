@@ -29,7 +29,7 @@ export function partitionsOf(
     isRegistered(): boolean
   },
 ): ReplicaManager {
-  const { config, clock, turn, budgets } = env
+  const { config, clock, scheduler, budgets } = env
   const limits = brokerLimits(config)
   return new ReplicaManager({
     ...env,
@@ -47,6 +47,6 @@ export function partitionsOf(
       topicLimits(topicConfig(env.layers(), image.config(RESOURCE_TOPIC, topic)), limits),
     isrLimits: () =>
       hooks.isRegistered() ? [isrLimits(env.image(), config), clock.monotonic()] : undefined,
-    settleSoon: (partition) => turn.dirty(partition),
+    settleSoon: (partition) => scheduler.dirty(partition),
   })
 }

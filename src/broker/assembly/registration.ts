@@ -41,7 +41,7 @@ const YIELD_DELAY_MS = 30_000
 
 export interface MembershipOptions {
   readonly metadata: Metadata
-  readonly turn: TickScheduler
+  readonly scheduler: TickScheduler
   readonly clock: Clock
   readonly deadlines: Deadlines
   readonly config: BrokerConfig
@@ -128,14 +128,14 @@ function selfOf({ endpoints, config }: MembershipOptions): SelfRegistration {
 }
 
 function standaloneMembership(options: MembershipOptions): Membership {
-  const { metadata, turn, clock, deadlines, config, controllerFailure } = options
+  const { metadata, scheduler, clock, deadlines, config, controllerFailure } = options
   let isMember = false
   const join = (done: (errorCode: number) => void): void => {
     metadata.self.join(selfOf(options), (errorCode) => {
       isMember = errorCode === errors.NONE
       done(errorCode)
     })
-    turn.schedule()
+    scheduler.schedule()
   }
   // UnregisterBroker is meant for brokers that are gone for good. This broker is still running, so
   // it registers again. Otherwise the cluster would have no broker until the next restart.
@@ -169,11 +169,11 @@ function standaloneMembership(options: MembershipOptions): Membership {
           if (clock.monotonic() >= until) return resolve()
           deadlines.set(clock.monotonic() + RETRY_BACKOFF_MS, () => {
             again()
-            turn.schedule()
+            scheduler.schedule()
           })
         }
         metadata.self.leave(() => resolve(), later)
-        turn.schedule()
+        scheduler.schedule()
       }),
     fitnessChanged: () => undefined,
     stop: () => {

@@ -25,7 +25,7 @@ export interface ReplicationDeps {
   readonly clock: Clock
   readonly deadlines: Deadlines
   readonly network: Network
-  readonly turn: TickScheduler
+  readonly scheduler: TickScheduler
   readonly layers: () => ConfigLayers
   note(line: string): void
 }
@@ -39,7 +39,7 @@ export function isrLimits(image: MetadataImage, config: BrokerConfig): IsrLimits
 }
 
 export function replication(deps: ReplicationDeps): ReplicationManager | undefined {
-  const { metadata, partitions, config, clock, deadlines, network, turn } = deps
+  const { metadata, partitions, config, clock, deadlines, network, scheduler } = deps
   if (!metadata.controller.hasOthers()) return undefined
   const pool = new BufferPool()
   const listener = interBrokerListener(config)
@@ -56,7 +56,7 @@ export function replication(deps: ReplicationDeps): ReplicationManager | undefin
     backoffMs: config.get('replica.fetch.backoff.ms'),
     throttle: replicationThrottle('follower', deps),
     lagMaxMs: config.get('replica.lag.time.max.ms'),
-    settleSoon: (partition) => turn.dirty(partition),
+    settleSoon: (partition) => scheduler.dirty(partition),
     truncate: (partition, offset, removed) =>
       partitions.truncations.add(partition, offset, removed),
     note: (line) => deps.note(line),
@@ -81,7 +81,7 @@ export function replication(deps: ReplicationDeps): ReplicationManager | undefin
     },
     alterPartition(request, answer) {
       metadata.controller.submit('alterPartition', request, ALL_PERMISSIONS, answer)
-      turn.schedule()
+      scheduler.schedule()
     },
   })
 }

@@ -30,7 +30,7 @@ export interface ShardElectionDeps {
     onNewLeaderEpoch(partition: number): void
     resign(partition: number): void
   }
-  readonly turn: TickScheduler
+  readonly scheduler: TickScheduler
   readonly clock: Clock
   readonly deadlines: Deadlines
 }
@@ -85,11 +85,11 @@ export class ShardElections {
   }
 
   #elect(led: LedShard): void {
-    const { shards, turn, clock } = this.#deps
+    const { shards, scheduler, clock } = this.#deps
     const { partition } = led
     led.electedAt = clock.monotonic()
     this.#led.set(partition.index, led)
-    shards.elect(partition.index, new PartitionShardLog(partition, turn))
+    shards.elect(partition.index, new PartitionShardLog(partition, scheduler))
   }
 
   /**

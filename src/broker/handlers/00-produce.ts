@@ -70,7 +70,7 @@ function serve(context: RequestContext<Reply>, request: Request): Reply | Deferr
       if (records === null || !isLarge(records)) continue
       const settings = partitionOf(context, topic, index)?.settings
       if (settings !== undefined && needsPrevalidation(records, settings)) {
-        return pending.runExamined(request)
+        return pending.runPrevalidated(request)
       }
     }
   }
@@ -79,16 +79,16 @@ function serve(context: RequestContext<Reply>, request: Request): Reply | Deferr
 
 function run(pending: PendingProduce, request: Request): Reply | DeferredResponse<Reply> {
   const { topicData, timeoutMs } = request
-  let refusal: number | undefined
+  let rejection: number | undefined
   if (hasTransactional(request)) {
     const write = pending.transactionOf(request)
     if (typeof write !== 'number') return pending.runInTransaction(request, write)
-    refusal = write
+    rejection = write
   }
   if (partitionsIn(topicData) > PARTITIONS_AT_ONCE) {
-    return pending.runInSlices(topicData, refusal, timeoutMs)
+    return pending.runInSlices(topicData, rejection, timeoutMs)
   }
-  pending.run(topicData, refusal)
+  pending.run(topicData, rejection)
   return pending.start(timeoutMs)
 }
 
@@ -192,7 +192,7 @@ class PendingProduce {
   #later: DeferredResponse<Reply> | null = null
   #timeout: Deadline | null = null
   /** The results of validating large batches in advance, keyed by the batch. */
-  #examined: Map<Uint8Array, PrevalidatedBatch> | undefined
+  #prevalidated: Map<Uint8Array, PrevalidatedBatch> | undefined
   /** The result of transaction verification. Only transactional requests have one. */
   #admission: Admission | undefined
 
@@ -209,7 +209,7 @@ class PendingProduce {
    * Validates batches with a large decompressed size in slices, between other requests, and then
    * processes the request as usual.
    */
-  runExamined(request: Request): DeferredResponse<Reply> {
+  runPrevalidated(request: Request): DeferredResponse<Reply> {
     const { node } = this.#context
     const later = this.#deferResponse()
     const copied = copyOf(recordsIn(request.topicData))
@@ -220,22 +220,22 @@ class PendingProduce {
         records: partition.records === null ? null : copied(partition.records),
       })),
     }))
-    node.partitions.prevalidations.add(this.#examineAndRun({ ...request, topicData }, later))
+    node.partitions.prevalidations.add(this.#prevalidateAndRun({ ...request, topicData }, later))
     return later
   }
 
-  *#examineAndRun(request: Request, later: DeferredResponse<Reply>): Generator<void, void> {
+  *#prevalidateAndRun(request: Request, later: DeferredResponse<Reply>): Generator<void, void> {
     const { node, version } = this.#context
     try {
-      this.#examined = new Map()
+      this.#prevalidated = new Map()
       for (const topic of request.topicData) {
         for (const { index, records } of topic.partitionData) {
           const partition = partitionOf(this.#context, topic, index)
           if (partition === undefined || records === null || !isLarge(records)) continue
           if (!needsPrevalidation(records, partition.settings)) continue
           const draft = { bytes: records, version, origin: 'client' } as const
-          const examined = yield* partition.prevalidate(draft)
-          if (examined !== undefined) this.#examined.set(records, examined)
+          const prevalidated = yield* partition.prevalidate(draft)
+          if (prevalidated !== undefined) this.#prevalidated.set(records, prevalidated)
         }
       }
       const answer = run(this, request)
@@ -255,12 +255,12 @@ class PendingProduce {
   }
 
   /** Appends to all partitions or, if an error code is given, fails all of them with that code. */
-  run(topicData: readonly TopicData[], refusal: number | undefined): void {
+  run(topicData: readonly TopicData[], rejection: number | undefined): void {
     // Most requests have one topic and one partition, so that case avoids allocating closures.
     this.#topics =
       topicData.length === 1
-        ? [this.#runTopic(topicData[0]!, refusal)]
-        : topicData.map((topic) => this.#runTopic(topic, refusal))
+        ? [this.#runTopic(topicData[0]!, rejection)]
+        : topicData.map((topic) => this.#runTopic(topic, rejection))
   }
 
   /**
@@ -291,7 +291,7 @@ class PendingProduce {
    */
   runInSlices(
     topicData: readonly TopicData[],
-    refusal: number | undefined,
+    rejection: number | undefined,
     timeoutMs: number,
   ): DeferredResponse<Reply> {
     const { node } = this.#context
@@ -300,7 +300,7 @@ class PendingProduce {
     this.#pendingAppends = 1
     const of: { records: (view: Buffer) => Buffer } = { records: (view) => view }
     let isRunning = true
-    inSlices(node.clock, this.#steps(topicData, refusal, of), (error) => {
+    inSlices(node.clock, this.#steps(topicData, rejection, of), (error) => {
       isRunning = false
       if (error !== undefined) {
         node.unexpected(error)
@@ -320,18 +320,18 @@ class PendingProduce {
    * released.
    */
   #retainRecords(topicData: readonly TopicData[]): (view: Buffer) => Buffer {
-    return this.#examined === undefined ? copyOf(recordsIn(topicData)) : (view) => view
+    return this.#prevalidated === undefined ? copyOf(recordsIn(topicData)) : (view) => view
   }
 
   *#steps(
     topicData: readonly TopicData[],
-    refusal: number | undefined,
+    rejection: number | undefined,
     of: { readonly records: (view: Buffer) => Buffer },
   ): Generator<void, void> {
     const topics: TopicReply[] = []
     this.#topics = topics
     for (const { name, topicId, partitionData } of topicData) {
-      const topic = refusal ?? topicName(this.#context, name, topicId)
+      const topic = rejection ?? topicName(this.#context, name, topicId)
       const partitionResponses: PartitionReply[] = []
       topics.push({ name, topicId, partitionResponses })
       for (const { index, records: view } of partitionData) {
@@ -342,8 +342,11 @@ class PendingProduce {
     }
   }
 
-  #runTopic({ name, topicId, partitionData }: TopicData, refusal: number | undefined): TopicReply {
-    const topic = refusal ?? topicName(this.#context, name, topicId)
+  #runTopic(
+    { name, topicId, partitionData }: TopicData,
+    rejection: number | undefined,
+  ): TopicReply {
+    const topic = rejection ?? topicName(this.#context, name, topicId)
     const partitionResponses =
       partitionData.length === 1
         ? [this.#runPartition(partitionData[0]!, topic)]
@@ -396,7 +399,7 @@ class PendingProduce {
     const verification = this.#admission?.of(topic, index)
     if (typeof verification === 'number') return rejectUnverifiedWrite(reply, verification)
     const received = this.#context.connection
-    const examined = this.#examined?.get(bytes)
+    const prevalidated = this.#prevalidated?.get(bytes)
     const origin = 'client'
     const result = partition.append({
       bytes,
@@ -404,7 +407,7 @@ class PendingProduce {
       origin,
       received,
       verification,
-      prevalidated: examined,
+      prevalidated,
     })
     reply.take(result)
     node.telemetry?.produced(topic, result.errorCode)
@@ -415,7 +418,7 @@ class PendingProduce {
       traffic.recordsIn += result.lastOffset - result.baseOffset + 1
     }
     if (verification !== undefined) node.verifications.end(partition, verification.producerId)
-    node.turn.dirty(partition)
+    node.scheduler.dirty(partition)
     this.#pendingAppends++
     partition.awaitAppend(reply, this.#acks === -1)
   }

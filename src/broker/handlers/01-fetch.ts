@@ -177,7 +177,7 @@ class PendingFetch implements ReadWaiter {
 
   /** Records the follower's progress: it has replicated everything below its fetch offsets. */
   #noteProgress(read: readonly ReadPartition[]): void {
-    const { turn, clock, partitions } = this.#context.node
+    const { scheduler, clock, partitions } = this.#context.node
     const brokerEpoch = this.#request.replicaState.replicaEpoch
     for (const { asked, reply } of read) {
       if (reply.errorCode !== errors.NONE || reply.divergingEpoch !== undefined) continue
@@ -186,7 +186,7 @@ class PendingFetch implements ReadWaiter {
       const { fetchOffset: offset, logStartOffset } = asked
       const fetch = { replicaId: this.#replicaId, brokerEpoch, offset, logStartOffset }
       partition.fetchedBy(fetch, clock.monotonic())
-      turn.dirty(partition)
+      scheduler.dirty(partition)
       this.#context.node.replicaFetched(partition)
     }
   }
@@ -197,7 +197,7 @@ class PendingFetch implements ReadWaiter {
   readable(): void {
     if (this.#isCheckScheduled || this.#later === null) return
     this.#isCheckScheduled = true
-    this.#context.node.turn.afterWrites(() => {
+    this.#context.node.scheduler.afterWrites(() => {
       this.#isCheckScheduled = false
       this.#tryComplete(false)
     })

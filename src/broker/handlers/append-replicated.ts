@@ -7,7 +7,7 @@ import { lacksReplicas } from '../partition/settings.ts'
 import type { AppendWaiter } from '../partition/purgatory.ts'
 import type { Node } from './node.ts'
 
-export type AppendNode = Pick<Node, 'turn' | 'clock' | 'deadlines' | 'config'>
+export type AppendNode = Pick<Node, 'scheduler' | 'clock' | 'deadlines' | 'config'>
 
 /** The newest Produce version, so that the broker may use any compression codec. */
 const LATEST_PRODUCE_VERSION = 13
@@ -29,7 +29,7 @@ export function appendReplicated(
   }
   const { errorCode, lastOffset } = partition.append({ ...batch, version: LATEST_PRODUCE_VERSION })
   if (errorCode !== errors.NONE) return written(errorCode)
-  node.turn.dirty(partition)
+  node.scheduler.dirty(partition)
   partition.awaitAppend(new ReplicationWaiter(node, lastOffset + 1, written), true)
 }
 

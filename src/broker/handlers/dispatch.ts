@@ -319,7 +319,7 @@ class PendingRequest implements RequestContext<unknown>, DeferredResponse<unknow
       this.node.unexpected(error)
       this.#whenSent?.()
       this.#slot.closeConnection('the response could not be encoded')
-      this.node.turn.schedule()
+      this.node.scheduler.schedule()
       return
     }
     if (this.#stats !== null)
@@ -327,7 +327,7 @@ class PendingRequest implements RequestContext<unknown>, DeferredResponse<unknow
     fill(this.#slot, this.#whenSent)
     this.meter?.written()
     if (this.#traced !== null) this.#writeTrace(this.#traced, outcomeOf(reply))
-    this.node.turn.schedule()
+    this.node.scheduler.schedule()
   }
 
   /**
@@ -384,14 +384,14 @@ class PendingRequest implements RequestContext<unknown>, DeferredResponse<unknow
     if (throttleMs > 0) this.connection.throttle(throttleMs)
     this.#slot.skip()
     if (this.#traced !== null) this.#writeTrace(this.#traced, 'no response')
-    this.node.turn.schedule()
+    this.node.scheduler.schedule()
   }
 
   close(why: string): void {
     if (this.#state === 'done') return
     this.#state = 'done'
     this.#slot.closeConnection(why)
-    this.node.turn.schedule()
+    this.node.scheduler.schedule()
   }
 
   onAbandoned(left: () => void): void {

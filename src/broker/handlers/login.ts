@@ -74,15 +74,15 @@ export function handleRawSaslToken(
     frame.writeInt32BE(outcome.token.length)
     frame.set(outcome.token, 4)
     slot.fill([frame])
-    node.turn.schedule()
+    node.scheduler.schedule()
   })
   return isAnswered ? 'answered' : 'pending'
 }
 
-function afterDelay({ clock, deadlines, config, turn }: Node, run: () => void): void {
+function afterDelay({ clock, deadlines, config, scheduler }: Node, run: () => void): void {
   const delayMs = config.get('connection.failed.authentication.delay.ms')
   deadlines.set(clock.monotonic() + delayMs, () => {
     run()
-    turn.schedule()
+    scheduler.schedule()
   })
 }

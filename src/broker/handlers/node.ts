@@ -104,7 +104,7 @@ export interface Node {
   readonly clock: Clock
   readonly random: Random
   readonly deadlines: Deadlines
-  readonly turn: TickScheduler
+  readonly scheduler: TickScheduler
   /** Logs an unexpected exception that must not affect other requests. */
   readonly unexpected: (error: unknown) => void
   readonly partitions: ReplicaManager

@@ -113,7 +113,7 @@ export class DelayedShareFetch implements ShareWaiter, ParkedRequest {
   readable(): void {
     if (this.#isCheckScheduled || this.#isOver) return
     this.#isCheckScheduled = true
-    this.#context.node.turn.afterWrites(() => {
+    this.#context.node.scheduler.afterWrites(() => {
       this.#isCheckScheduled = false
       if (!this.#isOver) this.#tryComplete(false)
     })

@@ -122,7 +122,7 @@ export class ReplicaFetcher {
   }
 
   /** Sends the next request if the fsyncs that it was waiting for have finished. */
-  endTurn(): void {
+  endTick(): void {
     if (this.#syncing.length === 0) return
     this.#syncing = this.#syncing.filter(isSyncing)
     if (this.#syncing.length === 0) this.#next()

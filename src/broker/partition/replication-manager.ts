@@ -87,8 +87,8 @@ export class ReplicationManager {
   }
 
   /** Runs at the end of a tick, after the high watermarks have advanced. */
-  endTurn(): void {
-    for (const fetcher of this.#fetchers.values()) fetcher.endTurn()
+  endTick(): void {
+    for (const fetcher of this.#fetchers.values()) fetcher.endTick()
     if (this.#maybeJoined.size === 0 || this.#isAlterInFlight) return
     const partitions = [...this.#maybeJoined]
     this.#maybeJoined.clear()

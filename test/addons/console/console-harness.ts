@@ -65,7 +65,7 @@ export class ConsoleHarness {
     work.then(finish, finish)
     for (let turn = 0; turn < 200_000 && !state.isDone; turn++) {
       for (let i = 0; i < 20 && !state.isDone; i++) await Promise.resolve()
-      if (!state.isDone && !this.broker.clock.runTurn()) this.broker.clock.advance(10)
+      if (!state.isDone && !this.broker.clock.runTick()) this.broker.clock.advance(10)
     }
     return work
   }

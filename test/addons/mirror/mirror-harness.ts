@@ -160,7 +160,7 @@ export class MirrorHarness {
       await new Promise(setImmediate)
       if (isTrue()) return
       assert(this.clock.monotonic() <= end, `Timed out after ${timeoutMs} ms`)
-      if (!this.clock.runTurn()) this.clock.fireNext()
+      if (!this.clock.runTick()) this.clock.fireNext()
     }
   }
 

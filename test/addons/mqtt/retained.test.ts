@@ -23,7 +23,7 @@ async function served({ device, pass }: On, filter = '#'): Promise<string[]> {
 async function ticks({ bench }: On, count: number): Promise<void> {
   for (let tick = 0; tick < count; tick++) {
     for (let i = 0; i < 10; i++) await Promise.resolve()
-    if (!bench.clock.runTurn()) bench.advance(1)
+    if (!bench.clock.runTick()) bench.advance(1)
   }
 }
 

@@ -95,7 +95,7 @@ test.each([1, 2, 3])(
           play(entries, model, random, 40)
           entries.save(placeAt(saved.push(new Map(model)) - 1))
           sure = saved.length - 1
-          for (let turns = below(random, 3); turns > 0; turns--) clock.runTurn()
+          for (let turns = below(random, 3); turns > 0; turns--) clock.runTick()
         }
       }).toThrow(`cannot read or write the state in ${DIRECTORY}`)
       clock.settle()

@@ -26,7 +26,7 @@ test('a shard survives a new epoch, is re-elected for a new partition and resign
   const clock = new VirtualClock()
   const turn = new TickScheduler(clock, () => undefined)
   const deadlines = new Deadlines(clock)
-  const elections = new ShardElections({ shards, turn, clock, deadlines })
+  const elections = new ShardElections({ shards, scheduler: turn, clock, deadlines })
   const [zero, one] = [fakePartition(0, 5), fakePartition(1, 5)]
   elections.follow([zero, one])
   elections.follow([zero, one])
@@ -56,7 +56,12 @@ test('a stopped shard is re-elected with increasing backoff while this broker le
   }
   const clock = new VirtualClock()
   const turn = new TickScheduler(clock, () => undefined)
-  const elections = new ShardElections({ shards, turn, clock, deadlines: new Deadlines(clock) })
+  const elections = new ShardElections({
+    shards,
+    scheduler: turn,
+    clock,
+    deadlines: new Deadlines(clock),
+  })
   const zero = fakePartition(0, 5)
   elections.follow([zero])
   elections.stopped(0)

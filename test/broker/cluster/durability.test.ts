@@ -24,7 +24,7 @@ test.each([
     // Stop at the tick in which the response arrives.
     for (let turns = 0; sent.reply === undefined; turns++) {
       expect(turns).toBeLessThan(1000)
-      if (!bench.clock.runTurn()) bench.clock.advance(10)
+      if (!bench.clock.runTick()) bench.clock.advance(10)
       await Promise.resolve()
     }
     expect(produced(sent.reply).errorCode).toBe(0)

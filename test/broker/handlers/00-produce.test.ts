@@ -182,7 +182,7 @@ test('appends hundreds of partitions in time slices, ahead of later requests', (
   const small = link.send(Produce, 9, produceDraft('wide', batchOf(['last']), { acks: -1 }))
   let most = 0
   for (let from = 0, more = true; more; from = appended.mock.calls.length) {
-    more = bench.clock.runTurn()
+    more = bench.clock.runTick()
     most = Math.max(most, appended.mock.calls.length - from)
   }
   // One tick can contain two slices: the end of one request and the start of the next.
@@ -220,8 +220,8 @@ test('finishes a sliced append after the client disconnects', () => {
   createTopic(link, 'wide', { partitions: 400 })
   tickAtEachLook()
   link.send(Produce, 9, wide(0))
-  bench.clock.runTurn()
-  bench.clock.runTurn()
+  bench.clock.runTick()
+  bench.clock.runTick()
   link.close()
   bench.settle()
   const other = bench.link()

@@ -63,7 +63,7 @@ test('renames the directories immediately and removes them in the background', a
   const sent = link.send(DeleteTopics, 5, { topicNames: ['letters'], timeoutMs: 1000 })
   let seen: string[] = []
   while (sent.reply === undefined) {
-    bench.clock.runTurn()
+    bench.clock.runTick()
     if (names().some((name) => name.endsWith('-delete'))) seen = names()
   }
   expect(seen.every((name) => /^letters-0\.[0-9a-f]{32}-delete$/.test(name))).toBe(true)

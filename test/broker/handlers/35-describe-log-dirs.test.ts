@@ -49,7 +49,7 @@ test('spreads a response for a thousand partitions over several ticks', () => {
   const sent = link.send(DescribeLogDirs, 4, { topics: null })
   let most = 0
   for (let from = 0, more = true; more; from = described.mock.calls.length) {
-    more = clock.runTurn()
+    more = clock.runTick()
     most = Math.max(most, described.mock.calls.length - from)
   }
   expect(most).toBeLessThan(20)

@@ -37,7 +37,7 @@ async function settled<Value>(clock: VirtualClock, promise: Promise<Value>): Pro
   promise.then(finish, finish)
   for (let turns = 0; !state.done; turns++) {
     expect(turns).toBeLessThan(10_000)
-    clock.runTurn()
+    clock.runTick()
     await Promise.resolve()
   }
   return promise

@@ -67,9 +67,9 @@ describe.each([1, -1])('with flush.messages=1 and acks=%i', (acks) => {
       )
       const seen: string[] = []
       for (let turns = 0; turns < 40; turns++) {
-        bench.clock.runTurn()
+        bench.clock.runTick()
         const read = sendFetch(reader, 'letters')
-        for (let turn = 0; turn < 3; turn++) bench.clock.runTurn()
+        for (let turn = 0; turn < 3; turn++) bench.clock.runTick()
         if (read.reply === undefined) continue
         const values = valuesIn(fetched(read.reply).records)
         if (values.length > seen.length) seen.splice(0, seen.length, ...values)

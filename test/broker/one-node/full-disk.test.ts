@@ -315,7 +315,7 @@ describe('metadata', () => {
   test('stays consistent if the disk fills while a change is in flight', () => {
     const other = bench.link()
     const first = other.send(CreateTopics, 7, { topics: [newTopic('x', 1)], timeoutMs: 1000 })
-    bench.clock.runTurn()
+    bench.clock.runTick()
     fill()
     bench.settle()
     makeRoom()

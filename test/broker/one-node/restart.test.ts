@@ -80,7 +80,7 @@ test('shutdown writes the clean shutdown marker and releases all resources', asy
     bench.advance(3_600_000)
   }
   expect(operations.length).toBe(before)
-  expect(bench.clock.runTurn()).toBe(false)
+  expect(bench.clock.runTick()).toBe(false)
 })
 
 test('a failed startup releases all resources, including the directory lock', async () => {

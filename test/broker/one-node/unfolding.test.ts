@@ -51,14 +51,14 @@ test.each(COMPRESSING)(
       const small = other.send(Produce, 9, produceDraft('small', batchOf(['a']), { acks: -1 }))
       for (let turns = 0; small.reply === undefined; turns++) {
         expect(turns).toBeLessThan(4)
-        bench.clock.runTurn()
+        bench.clock.runTick()
       }
       served++
     }
     // A slice ends after eight clock reads, and each step handles at most 128 KB.
     expect(served).toBeGreaterThan(5)
     expect(produced(sent.reply)).toMatchObject({ errorCode: errors.NONE, baseOffset: 0 })
-    while (behind.reply === undefined) bench.clock.runTurn()
+    while (behind.reply === undefined) bench.clock.runTick()
     expect(produced(behind.reply).baseOffset).toBe(20)
     const [batch] = batchesIn(fetched(link.ask(Fetch, 12, fetchDraft('large'))).records)
     expect(batch!.recordCount).toBe(20)

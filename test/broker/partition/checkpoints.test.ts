@@ -121,7 +121,7 @@ describe('background writes', () => {
     let told = 0
     const ask = () => checkpoints.writeLater(() => told++)
     for (let i = 0; i < 100; i++) ask()
-    clock.runTurn()
+    clock.runTick()
     open[0]!.start = 7
     for (let i = 0; i < 100; i++) ask()
     clock.settle()
@@ -177,7 +177,7 @@ describe('background writes', () => {
       })
     }
     checkpoints.writeLater(() => (told = true))
-    for (let from = 0; clock.runTurn(); from = visited) most = Math.max(most, visited - from)
+    for (let from = 0; clock.runTick(); from = visited) most = Math.max(most, visited - from)
     expect(told).toBe(true)
     expect(starts()).toHaveLength(10_000)
     expect(most).toBeLessThan(1500)
@@ -228,7 +228,7 @@ describe('synchronous writes', () => {
   function begin(turns: number): boolean[] {
     const told: boolean[] = []
     checkpoints.writeLater((isWritten) => told.push(isWritten))
-    for (let i = 0; i < turns; i++) clock.runTurn()
+    for (let i = 0; i < turns; i++) clock.runTick()
     return told
   }
 
@@ -294,7 +294,7 @@ describe('entries of partitions that are not open', () => {
       expect(checkpoints.dropEntries('t', 0)).toBe(turns > 0)
       expect(checkpoints.write()).toBe(true)
       checkpoints.writeLater()
-      for (let i = 0; i < turns; i++) clock.runTurn()
+      for (let i = 0; i < turns; i++) clock.runTick()
       open = []
       checkpoints.topicRemoved({ name: 't', id: ID, partitions: [] })
       // Recreating the topic removes the old entries first.

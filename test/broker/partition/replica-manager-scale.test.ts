@@ -93,7 +93,7 @@ class Place {
     let longest = 0
     for (let idle = 0; idle < 5; idle++) {
       const from = this.fs.operations.length
-      if (this.virtual.runTurn()) idle = 0
+      if (this.virtual.runTick()) idle = 0
       longest = Math.max(longest, this.fs.operations.length - from)
       await Promise.resolve()
     }
@@ -251,7 +251,7 @@ test('partitions of a large topic are opened and closed in time slices', () => {
   let most = 0
   for (let before = 0, more = true; more;) {
     before = [...partitions.opened()].length
-    more = place.virtual.runTurn()
+    more = place.virtual.runTick()
     most = Math.max(most, [...partitions.opened()].length - before)
   }
   expect(most).toBeLessThan(20)
@@ -266,7 +266,7 @@ test('partitions of a large topic are opened and closed in time slices', () => {
   most = 0
   for (let before = 0, more = true; more; most = Math.max(most, deleted() - before)) {
     before = deleted()
-    more = place.virtual.runTurn()
+    more = place.virtual.runTick()
   }
   expect(most).toBeLessThan(20)
   expect(deleted()).toBe(1000)

@@ -40,7 +40,7 @@ test.each([
 ])('rechecks the high watermark when the controller gets an ISR expansion and %s', (_, said) => {
   const { partition, replication, looked, answers } = leading()
   replication.fetched(partition as never)
-  replication.endTurn()
+  replication.endTick()
   expect(partition.replicas.replicatedEnd(END, 2)).toBe(8)
   answers[0]({ topics: [{ topicId: 'id', partitions: [{ partitionIndex: 0, ...said }] }] })
   expect(partition.replicas.replicatedEnd(END, 2)).toBe(END)

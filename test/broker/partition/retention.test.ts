@@ -225,7 +225,7 @@ test('a check of 1000 partitions is spread over many short ticks', async () => {
     })
   while (!round.over) {
     const before = bench.files.operations.length
-    bench.clock.runTurn()
+    bench.clock.runTick()
     await Promise.resolve()
     most.operations = Math.max(most.operations, bench.files.operations.length - before)
     most.turns++

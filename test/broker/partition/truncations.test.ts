@@ -131,7 +131,7 @@ test('truncates many diverging logs a few per tick, then writes the checkpoints 
   followers.truncate(4)
   const inThisTurn = fs.operations.length - before
   let longest = 0
-  for (let from = fs.operations.length; virtual.runTurn(); from = fs.operations.length) {
+  for (let from = fs.operations.length; virtual.runTick(); from = fs.operations.length) {
     longest = Math.max(longest, fs.operations.length - from)
   }
   const written = fs.operations
@@ -193,7 +193,7 @@ test('a deleted or failed partition does not block the other truncations', () =>
     kind === 'truncate' && path.includes('/t-1/') ? { kind: 'fail', code: 'EIO' } : undefined,
   )
   followers.truncate(6)
-  virtual.runTurn()
+  virtual.runTick()
   leaving.markDeleted()
   leaving.log.abandon()
   virtual.settle()
@@ -223,7 +223,7 @@ test('shutdown at any tick of a truncation is clean and preserves producer state
   for (let turns = 0; ; turns++) {
     const followers = new Followers(2)
     followers.truncate(4)
-    for (let turn = 0; turn < turns; turn++) followers.virtual.runTurn()
+    for (let turn = 0; turn < turns; turn++) followers.virtual.runTick()
     const isOver = followers.states()[0] === 'follower'
     expect(followers.partitions.close()).toBe(true)
     followers.virtual.settle()
@@ -243,7 +243,7 @@ test('a power loss at any tick of a truncation leaves a log without gaps', () =>
   for (let turns = 0; ; turns++) {
     const followers = new Followers(2)
     followers.truncate(4)
-    for (let turn = 0; turn < turns; turn++) followers.virtual.runTurn()
+    for (let turn = 0; turn < turns; turn++) followers.virtual.runTick()
     const isOver = followers.states()[0] === 'follower'
     followers.memory.crash(() => (turns % 2 === 0 ? 'synced' : 'written'))
     followers.fs = new FaultyFileSystem(followers.memory)

@@ -28,7 +28,7 @@ async function failure(bench: BrokerHarness, work: Promise<unknown>) {
   work.catch((error) => (state.error = error))
   while (state.error === undefined && bench.clock.monotonic() - start < 100_000) {
     for (let i = 0; i < 40; i++) await Promise.resolve()
-    if (!bench.clock.runTurn()) bench.advance(100)
+    if (!bench.clock.runTick()) bench.advance(100)
   }
   const seconds = Math.floor((bench.clock.monotonic() - start) / 1000)
   return { message: state.error?.message, seconds }

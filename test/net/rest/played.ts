@@ -12,7 +12,7 @@ export async function played<Value>(clock: VirtualClock, promise: Promise<Value>
   const end = clock.monotonic() + 600_000
   for (let idle = 0; !state.isDone;) {
     await setImmediate()
-    idle = clock.runTurn() ? 0 : idle + 1
+    idle = clock.runTick() ? 0 : idle + 1
     if (idle < 2 || state.isDone) continue
     assert(clock.monotonic() < end && clock.fireNext(), 'the promise never settles')
     idle = 0

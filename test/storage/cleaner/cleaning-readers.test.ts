@@ -169,7 +169,7 @@ describe('while a cleaning has I/O in flight', () => {
     const cleaning = kit.begin()!
     let step: string = 'more'
     for (let i = 0; i < at && step !== 'done'; i++) {
-      kit.clock.runTurn()
+      kit.clock.runTick()
       step = cleaning.step(50)
     }
     return { kit, files, cleaning, isOver: step === 'done' }
@@ -207,7 +207,7 @@ describe('while a cleaning has I/O in flight', () => {
     atEach(({ kit, cleaning }) => {
       checkEither(kit)
       kit.put([['c', 'more']])
-      kit.clock.runTurn()
+      kit.clock.runTick()
       checkEither(kit)
       kit.drive(cleaning)
       checkEither(kit)

@@ -38,7 +38,7 @@ function run(flushMessages: number, decide: Decide = () => undefined): Run {
       log.flushWrites()
       look()
       for (let turns = i % 4; turns > 0; turns--) {
-        kit.clock.runTurn()
+        kit.clock.runTick()
         look()
       }
     }
@@ -208,7 +208,7 @@ test('a sync needed for an acknowledgement waits for at most a few files of othe
     log.flushWrites()
   }
   let turns = 0
-  for (; awaited!.promisedEndOffset === 0; turns++) kit.clock.runTurn()
+  for (; awaited!.promisedEndOffset === 0; turns++) kit.clock.runTick()
   expect([rolled!.recoveryPoint, also!.recoveryPoint]).toEqual([0, 0])
   expect(turns).toBeLessThan(10)
   kit.clock.settle()

@@ -50,7 +50,7 @@ test('a failed log rebuilds producer state in slices, then resumes if that was r
   let most = 0
   for (let turns = 0; log.state === 'failed'; turns++) {
     const from = files.operations.length
-    expect(kit.clock.runTurn()).toBe(true)
+    expect(kit.clock.runTick()).toBe(true)
     most = Math.max(most, files.operations.length - from)
     expect(turns).toBeLessThan(BATCHES)
   }
@@ -126,7 +126,7 @@ test('a roll syncs in the background, and the recovery point waits for the sync'
   expect(kit.log.checkpointableRecoveryPoint()).toBe(0)
   while (kit.log.recoveryPoint === 1) {
     expect(kit.log.checkpointableRecoveryPoint()).toBe(0)
-    expect(kit.clock.runTurn()).toBe(true)
+    expect(kit.clock.runTick()).toBe(true)
   }
   expect(syncs()).toEqual(['log', 'index', 'timeindex', ''])
   expect(kit.log.checkpointableRecoveryPoint()).toBe(1)

@@ -2,7 +2,7 @@
 // problems.
 import { processingStatusOf } from '../group-facts.ts'
 import { t } from '../language.ts'
-import { type LabelPlace, placeLabels } from '../sign-layout.ts'
+import { type LabelPosition, placeLabels } from '../sign-layout.ts'
 import type { View } from '../tables.ts'
 
 export interface Sign {
@@ -25,7 +25,7 @@ export function signsOf(view: View, partition: string): Sign[] {
   return signs
 }
 
-export interface PlacedSign extends Sign, LabelPlace {
+export interface PlacedSign extends Sign, LabelPosition {
   readonly text: string
 }
 
