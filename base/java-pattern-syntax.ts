@@ -162,7 +162,7 @@ class Parser {
     if (named) {
       const index = this.#groupNames.get(named[1] ?? '')
       if (index === undefined)
-        throw new PatternError('\\${named[0]} does not refer to an earlier group')
+        throw new PatternError(`\\${named[0]} does not refer to an earlier group`)
       return index
     }
     // Further digits belong to the number as long as a group with that number exists.

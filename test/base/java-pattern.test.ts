@@ -74,6 +74,10 @@ test.each([...OF_JAVASCRIPT, ...BROKEN, ...LEFT_OUT])('rejects the pattern %s', 
   expect(() => new JavaPattern(source)).toThrow(PatternError)
 })
 
+test('names an unknown group in the error message', () => {
+  expect(() => new JavaPattern('\\k<user>')).toThrow('\\k<user> does not refer to an earlier group')
+})
+
 test('limits the time and stack depth that a pattern or input can use', () => {
   const long = 'a'.repeat(30_000)
   expect(() => new JavaPattern('('.repeat(30_000))).toThrow(PatternError)

@@ -19,6 +19,7 @@ const WRITTEN_TOGETHER = [
 ]
 const CONSEQUENCES: Readonly<Record<string, string>> = {
   [RECOVERY_POINT_CHECKPOINT]: 'after a crash, logs will be recovered from the beginning',
+  [HIGH_WATERMARK_CHECKPOINT]: 'high watermarks will be restored as the replicas catch up',
   [LOG_START_OFFSET_CHECKPOINT]: 'each log will start at its first segment',
   [CLEANER_CHECKPOINT]: 'compaction will scan each log from the beginning',
 }
