@@ -65,7 +65,7 @@ export const COMMANDS: readonly Command[] = [
   {
     name: 'topics',
     group: 'data',
-    summary: 'List, create, describe and delete topics',
+    summary: 'List, create, describe, alter and delete topics',
     run: async (context, words) => (await import('./topics/command.ts')).topics(context, words),
     declaration: async () => (await import('./topics/command.ts')).topicsDeclaration,
   },
@@ -82,6 +82,13 @@ export const COMMANDS: readonly Command[] = [
     summary: 'Print the records of a topic',
     run: async (context, words) => (await import('./consume/command.ts')).consume(context, words),
     declaration: async () => (await import('./consume/command.ts')).consumeDeclaration,
+  },
+  {
+    name: 'groups',
+    group: 'data',
+    summary: 'List, describe, reset and delete consumer groups',
+    run: async (context, words) => (await import('./groups/command.ts')).groups(context, words),
+    declaration: async () => (await import('./groups/command.ts')).groupsDeclaration,
   },
   {
     name: 'transactions',

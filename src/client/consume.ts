@@ -167,7 +167,7 @@ export async function* consume(
 }
 
 /** Resolves the `from` option to an offset for each partition. Rejects with KafkaError. */
-async function startingOffsets(
+export async function startingOffsets(
   client: Client,
   topic: string,
   partitions: readonly number[],

@@ -5,7 +5,7 @@ import { memberText } from '../../base/exact-json.ts'
 import type { RecordHeader } from '../../protocol/records/decode.ts'
 
 /** A key or value that was decoded with a schema. */
-interface DecodedField {
+export interface DecodedField {
   readonly json: string
   readonly schema?: {
     readonly id?: number
@@ -51,7 +51,7 @@ function jsonOf(bytes: Uint8Array | null): string | { base64: string } | null {
   return Buffer.from(text).equals(buffer) ? text : { base64: buffer.toString('base64') }
 }
 
-interface ParsedField {
+export interface ParsedField {
   /** The bytes to send without a schema. An object, array, number or boolean is its JSON text. */
   readonly bytes: Uint8Array | null
   /** The JSON text to encode if a schema applies. Undefined for null and for base64 bytes. */
@@ -78,6 +78,10 @@ class RecordJsonError extends Error {
     super(message)
     this.field = field
   }
+}
+
+export function isRecordJsonError(error: unknown): error is RecordJsonError {
+  return (error as Partial<RecordJsonError> | null)?.code === 'INVALID_RECORD_JSON'
 }
 
 const WRITABLE_FIELDS = ['key', 'value', 'headers', 'partition', 'timestamp']

@@ -1,6 +1,8 @@
-// Reads topic configurations from brokers of any supported version.
+// Reads topic configurations from brokers of any supported version, and changes them.
 import { DescribeConfigs } from '../../protocol/api/32-describe-configs.ts'
+import { IncrementalAlterConfigs } from '../../protocol/api/44-incremental-alter-configs.ts'
 import { api, array, bool, int16, int32, int8, string } from '../../protocol/schema/index.ts'
+import type { AdminResult } from './admin.ts'
 import type { Client } from './client.ts'
 
 export interface TopicConfigs {
@@ -70,4 +72,20 @@ export async function describeTopicConfigs(
       return { name, value, configSource: isDefault ? SOURCES.default : SOURCES.topic }
     }),
   }))
+}
+
+const OPERATIONS = { set: 0, delete: 1 } as const
+
+/** Applies all changes or none. A null value restores the default. Requires Apache Kafka 2.3. */
+export async function alterTopicConfigs(
+  client: Client,
+  topic: string,
+  changes: readonly { readonly name: string; readonly value: string | null }[],
+): Promise<AdminResult> {
+  const configs = changes.map(({ name, value }) => {
+    return { name, value, configOperation: value === null ? OPERATIONS.delete : OPERATIONS.set }
+  })
+  const resources = [{ resourceType: TOPIC_RESOURCE, resourceName: topic, configs }]
+  const reply = await client.send(IncrementalAlterConfigs, { resources, validateOnly: false })
+  return reply.responses[0]!
 }

@@ -187,7 +187,7 @@ test('samsa topics lists the topic names in alphabetical order', async () => {
 test.each([
   [
     ['topics', 'make', 'x'],
-    /Unknown action 'make' for samsa topics\. Expected list, create, describe or delete/,
+    /Unknown action 'make' for samsa topics\. Expected list, create, describe, alter or delete/,
   ],
   [['topics', 'toString', 'x'], /Unknown action 'toString'/],
   [['topics', 'create'], /requires a topic name/],

@@ -14,6 +14,7 @@ import { DEFAULT_DIRECTORY, hostIn, MAX_VOTERS, dataDirOption, withDataDirOption
 import { withPrivateFiles } from './private-files.ts'
 import { pager } from '../platform/shell.ts'
 import { CONSOLE_OPTIONS } from '../start/console.ts'
+import { drawScreen, screenSize, scrollScreen } from '../shared/screen.ts'
 import type { ClusterView } from './view.ts'
 
 export const clusterDeclaration = {
@@ -206,8 +207,6 @@ function noCluster(directory: string): StartFailure {
 const POLL_INTERVAL_MS = 300
 /** The number of recent changes that stay on the screen. */
 const MAX_RECENT_CHANGES = 10
-/** An upper limit for the height that a terminal reports. */
-const MAX_ROWS = 1000
 
 async function status(
   context: CommandContext,
@@ -218,11 +217,9 @@ async function status(
   const observer = new Observer(context)
   const isScreen = watch && !json && context.isInteractive === true
   const stopped = watch ? context.stopSignal() : Promise.resolve('once')
-  const size = () => context.screen?.() ?? { rows: Infinity, columns: Infinity }
   const news: string[] = []
   let before: ClusterView | undefined
-  // Scroll the current screen content into the scrollback, so that it is not overwritten.
-  if (isScreen) context.out('\n'.repeat(Math.min(size().rows, MAX_ROWS) - 1))
+  if (isScreen) scrollScreen(context)
   try {
     for (;;) {
       const found = await executeCommand(context, directory, { name: 'status' })
@@ -242,14 +239,9 @@ async function status(
       } else if (isScreen) {
         news.push(...told)
         news.splice(0, news.length - MAX_RECENT_CHANGES)
-        const { rows, columns } = size()
-        // Truncate long lines, because a wrapped line would shift all lines below it.
-        const lines = renderView(view, { news, height: rows - 1 })
-          .slice(0, rows - 1)
-          .map((line) => line.slice(0, columns))
-        context.out(`\x1b[H${lines.map((line) => `${line}\x1b[K\n`).join('')}\x1b[J`)
+        drawScreen(context, renderView(view, { news, height: screenSize(context).rows - 1 }))
       } else if (before === undefined) {
-        const height = context.isInteractive === true ? size().rows - 1 : Infinity
+        const height = context.isInteractive === true ? screenSize(context).rows - 1 : Infinity
         const longer = `samsa cluster status${dataDirOption(directory)} | ${pager(process.platform)}`
         const lines = renderView(view, { height, longer })
         context.out(withProgramName(`${lines.join('\n')}\n`, context.program))

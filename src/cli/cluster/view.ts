@@ -1,6 +1,6 @@
 // Collects and formats the output of `samsa cluster status`. The state of the processes comes from
 // the launcher. Leaders, epochs, in-sync replicas and high watermarks come from the running nodes.
-import { maxOf, pushAll } from '../../../base/arrays.ts'
+import { pushAll } from '../../../base/arrays.ts'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
 import { DescribeQuorum } from '../../../protocol/api/55-describe-quorum.ts'
@@ -10,6 +10,7 @@ import type { CommandContext } from '../context.ts'
 import { parseAddress } from '../shared/connection.ts'
 import type { LauncherStatus } from './launcher.ts'
 import { SAMSA } from './plan.ts'
+import { table } from '../shared/table.ts'
 
 export interface PartitionView {
   readonly name: string
@@ -363,14 +364,4 @@ function shown(leader: number): string {
 
 function list(ids: readonly number[]): string {
   return ids.length === 0 ? 'none' : ids.join(',')
-}
-
-function table(rows: readonly (readonly string[])[]): string[] {
-  const widths = rows[0]!.map((_, column) => maxOf(rows.map((row) => row[column]!.length)))
-  return rows.map((row) =>
-    row
-      .map((cell, i) => cell.padEnd(widths[i]!))
-      .join('  ')
-      .trimEnd(),
-  )
 }

@@ -1,32 +1,66 @@
-// `samsa consume TOPIC` prints records as lines. With --from-beginning it exits at the end of the
-// topic. Otherwise, or with --follow, it runs until it is stopped. It joins no group and commits no
-// offsets.
-import { withCommandConfig } from '../shared/command-config.ts'
+// `samsa consume TOPIC...` prints records as lines. With a starting point such as --from-beginning,
+// it exits at the end of the topics. Otherwise, or with --follow, it runs until it is stopped. It
+// joins a group and commits offsets only with --group.
 import { Codecs } from '../../../protocol/records/index.ts'
-import { type Client, consume as read } from '../../client/index.ts'
-import { formatRecordJson } from '../../client/record-json.ts'
+import { consume as read } from '../../client/index.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../arguments.ts'
-import { CONNECTION_OPTIONS, unknownTopic, withClient } from '../shared/connection.ts'
 import type { CommandContext } from '../context.ts'
-import { READING_OPTIONS, recordReader, type ShownRecord } from '../shared/record-schemas.ts'
+import { withCommandConfig } from '../shared/command-config.ts'
+import { CONNECTION_OPTIONS, unknownTopic, withClient } from '../shared/connection.ts'
+import { integerOption } from '../shared/option-values.ts'
+import { READING_OPTIONS, recordReader } from '../shared/record-schemas.ts'
+import { followTopics, readInGroup } from './poll.ts'
+import { Printer } from './printer.ts'
+import {
+  METADATA_MAX_AGE_MS,
+  type Reading,
+  type SelectedTopic,
+  selectTopics,
+  TOPIC_RETRY_MS,
+  topicMatcher,
+} from './selection.ts'
+import { findStartOffsets, isStartingPoint, parseStart } from './start.ts'
 
 export const consumeDeclaration = {
   name: 'consume',
   summary:
-    'Print the records of a topic, one per line. By default, wait for new records until Ctrl-C',
-  operands: ['TOPIC'],
+    'Print the records of topics, one per line. By default, wait for new records until Ctrl-C. ' +
+    'With --from-beginning, --offset, --last or --since, exit at the end unless --follow is given',
+  operands: ['TOPIC', '[TOPIC...]'],
   options: {
     ...CONNECTION_OPTIONS,
     'from-beginning': {
       type: 'boolean',
-      doc: 'Read from the oldest record, and exit at the end unless --follow is given',
+      doc: 'Start at the oldest record',
+    },
+    offset: { type: 'string', value: 'N', doc: 'Start at offset N in each partition' },
+    last: { type: 'string', value: 'N', doc: 'Start with the last N records of each partition' },
+    since: {
+      type: 'string',
+      value: 'TIME',
+      doc:
+        'Start at the first record at or after TIME, such as 10m (ago) or 2026-12-24T18:00 ' +
+        '(default time zone: UTC)',
+    },
+    group: {
+      type: 'string',
+      short: 'g',
+      value: 'GROUP',
+      doc:
+        'Join this consumer group, resume from its offsets and commit the printed records. ' +
+        '--from-beginning and --since apply to partitions without a committed offset',
+    },
+    regex: {
+      type: 'boolean',
+      short: 'r',
+      doc: 'Treat each TOPIC as a regular expression that must match the whole topic name',
     },
     follow: { type: 'boolean', short: 'f', doc: 'Keep waiting for new records until Ctrl-C' },
     wait: { type: 'boolean', doc: 'Wait for the topic if it does not exist yet' },
     json: {
       type: 'boolean',
-      doc: 'Print each record as JSON, with its partition, offset, timestamp, key and headers',
+      doc: 'Print each record as JSON, with its topic, partition, offset, timestamp, key and headers',
     },
     'key-separator': {
       type: 'string',
@@ -54,6 +88,8 @@ export const consumeDeclaration = {
   examples: [
     'samsa consume greetings --from-beginning',
     'samsa consume orders --follow --json',
+    'samsa consume orders payments --since 10m',
+    'samsa consume orders --group billing --from-beginning',
     'samsa consume orders --schema-registry http://localhost:8081',
   ],
 } as const satisfies CommandDeclaration
@@ -62,80 +98,103 @@ type Options = Arguments<typeof consumeDeclaration>['options']
 
 export async function consume(context: CommandContext, words: readonly string[]): Promise<number> {
   const { options, operands } = parseArguments(consumeDeclaration, words)
-  const topic = operands[0]!
-  const follow = options.follow || !options['from-beginning']
-  const partitions = numberOf('--partition', options.partition)
-  let left = numberOf('--max', options.max) ?? Infinity
-  const print = options.json ? jsonLine : textLine(options)
-  const reader = await recordReader(
-    context,
-    options,
-    options.json || options['key-separator'] !== undefined,
-  )
+  checkGroupOptions(options)
+  const start = parseStart(options, context.clock.now())
+  const names = [...new Set(operands)]
+  const selection = {
+    names,
+    matches: options.regex ? topicMatcher(names) : undefined,
+    partition: integerOption('--partition', options.partition),
+  }
+  const max = integerOption('--max', options.max) ?? Infinity
+  const { json, 'key-separator': keySeparator, group, wait, committed } = options
+  const reader = await recordReader(context, options, json || keySeparator !== undefined)
+  const printer = new Printer(context, { reader, json, keySeparator, max })
   const stopping = new AbortController()
   void context.stopSignal().then(() => stopping.abort())
   const { signal } = stopping
-  let isSilent = true
-  const printRecords = async (client: Client, from: 'earliest' | 'latest'): Promise<void> => {
-    if (partitions !== undefined) await checkPartition(client, topic, partitions)
-    if (from === 'latest') explainSilence(context, topic, () => isSilent)
-    const batches = read(client, topic, {
-      codecs: new Codecs(),
-      from,
-      follow,
-      ...(follow && { trouble: (error) => reportOutage(context, topic, error) }),
-      signal,
-      committed: options.committed,
-      metadataMaxAgeMs: METADATA_MAX_AGE_MS,
-      ...(partitions === undefined ? {} : { partitions: [partitions] }),
-    })
-    for await (const records of batches) {
-      isSilent = false
-      const shown = await reader.read(records.slice(0, left))
-      context.out(Buffer.concat(shown.map(print)))
-      left -= shown.length
-      if (left === 0 || signal.aborted) break
-      await context.flushed()
-    }
-  }
+  const follow = options.follow || start === 'latest'
   const connected = withCommandConfig(context, options['command-config'])
   return withClient(connected, options['bootstrap-server'], async (client) => {
-    for (let wasDeleted = false; ; wasDeleted = true) {
-      try {
-        const hasWaited = options.wait && (await waitFor(context, client, topic, signal))
-        if (signal.aborted) return 0
-        // If the topic had to be waited for, all of its records are new.
-        const isNew = hasWaited || wasDeleted
-        await printRecords(client, options['from-beginning'] || isNew ? 'earliest' : 'latest')
-        return reader.finish()
-      } catch (error) {
-        const failure = unknownTopic(
-          error,
-          topic,
-          options.wait ? '' : ', or use --wait to wait for it',
-        )
-        if (failure === error || !options.wait || !follow) throw failure
-        client.forget(topic)
-        await client.sleep(LOOK_AGAIN_MS)
-      } finally {
-        isSilent = false
-      }
+    const reading = { context, client, printer, selection, start, follow, wait, committed, signal }
+    try {
+      await readTopics(reading, group)
+    } finally {
+      printer.cancelExplanation()
     }
+    return reader.finish()
   })
 }
 
-/** Refresh metadata often, so that records in newly added partitions appear soon. */
-const METADATA_MAX_AGE_MS = 5000
-const SILENCE_MS = 1000
+function checkGroupOptions(options: Options): void {
+  if (options.group === undefined) return
+  if (options.group === '') throw usageFailure('The value of --group must not be empty.')
+  if (options.partition !== undefined) {
+    throw usageFailure('Cannot use --partition with --group, because the group assigns partitions.')
+  }
+  if ((options.offset ?? options.last) === undefined) return
+  throw usageFailure(
+    `Cannot use --${options.last === undefined ? 'offset' : 'last'} with --group, because a ` +
+      "group resumes from its committed offsets. Use 'samsa groups reset' to change them.",
+  )
+}
 
-/** Tells a user who sees no output that the existing records are skipped. */
-function explainSilence(context: CommandContext, topic: string, isSilent: () => boolean): void {
-  context.clock.at(context.clock.monotonic() + SILENCE_MS, () => {
-    if (!isSilent()) return
-    context.error(
-      `Waiting for new records in ${topic}. Use --from-beginning to read the existing ones.\n`,
+async function readTopics(reading: Reading, group: string | undefined): Promise<void> {
+  const { printer, selection, start, follow, signal } = reading
+  const topics = await selectTopics(reading)
+  if (signal.aborted) return
+  if (group !== undefined) return readInGroup(reading, topics, group)
+  if (topics.some((topic) => topic.start === 'latest')) {
+    printer.explainSilence(
+      `Waiting for new records in ${selection.names.join(', ')}. Use --from-beginning to read ` +
+        'the existing ones.',
     )
+  }
+  const isSingle = topics.length === 1 && selection.matches === undefined
+  if (follow && !(isSingle && isStartingPoint(start))) return followTopics(reading, topics)
+  for (const topic of topics) {
+    if (printer.left > 0 && !signal.aborted) await readTopic(reading, topic)
+  }
+}
+
+/** With --follow and --wait, a topic that is deleted is waited for again. */
+async function readTopic(reading: Reading, first: SelectedTopic): Promise<void> {
+  const { client, wait, follow, signal } = reading
+  for (let selected: SelectedTopic | undefined = first; selected && !signal.aborted;) {
+    try {
+      return await printRecords(reading, selected)
+    } catch (error) {
+      const failure = unknownTopic(error, first.topic, wait ? '' : ', or use --wait to wait for it')
+      if (failure === error || !wait || !follow) throw failure
+    }
+    reading.printer.cancelExplanation()
+    client.forget(first.topic)
+    await client.sleep(TOPIC_RETRY_MS)
+    selected = (await selectTopics({ ...reading, start: 'earliest' }))[0]
+  }
+}
+
+async function printRecords(reading: Reading, selected: SelectedTopic): Promise<void> {
+  const { context, client, printer, selection, follow, committed, signal } = reading
+  const { topic, partitions, start } = selected
+  const from = isStartingPoint(start)
+    ? start
+    : await findStartOffsets(context, client, { ...selected, committed, signal })
+  const batches = read(client, topic, {
+    codecs: new Codecs(),
+    from,
+    follow,
+    ...(follow && { trouble: (error) => reportOutage(context, topic, error) }),
+    signal,
+    committed,
+    metadataMaxAgeMs: METADATA_MAX_AGE_MS,
+    ...(selection.partition !== undefined && { partitions }),
   })
+  for await (const records of batches) {
+    await printer.print(topic, records)
+    if (printer.left === 0 || signal.aborted) break
+    await context.flushed()
+  }
 }
 
 /** `error` is null when the outage is over. */
@@ -145,62 +204,4 @@ function reportOutage(context: CommandContext, topic: string, error: Error | nul
       ? `Resumed reading ${topic}.\n`
       : `Cannot read ${topic}: ${error.message}. Retrying until Ctrl-C.\n`,
   )
-}
-
-async function checkPartition(client: Client, topic: string, partition: number): Promise<void> {
-  const count = (await client.topic(topic)).partitions.length
-  if (partition < count) return
-  const there = count === 1 ? 'Its only partition is 0' : `Its partitions are 0 to ${count - 1}`
-  throw usageFailure(`Topic ${topic} has no partition ${partition}. ${there}.`)
-}
-
-const LOOK_AGAIN_MS = 200
-
-/**
- * Waits until the topic exists or `signal` is aborted. Returns true if the topic did not exist at
- * first.
- */
-async function waitFor(
-  context: CommandContext,
-  client: Client,
-  topic: string,
-  signal: AbortSignal,
-): Promise<boolean> {
-  for (let looks = 0; ; looks++) {
-    try {
-      await client.topic(topic)
-      return looks > 0
-    } catch (error) {
-      if (signal.aborted || unknownTopic(error, topic) === error) throw error
-    }
-    if (looks === 0) context.error(`Waiting for topic ${topic}\n`)
-    await client.sleep(LOOK_AGAIN_MS)
-    if (signal.aborted) return true
-  }
-}
-
-const NEWLINE = Buffer.from('\n')
-const EMPTY = Buffer.alloc(0)
-
-function textLine(options: Options): (record: ShownRecord) => Uint8Array {
-  const separator = options['key-separator']
-  const between = separator === undefined ? undefined : Buffer.from(separator)
-  const bytesOf = (record: ShownRecord, of: 'key' | 'value') => {
-    const decoded = record.decoded?.[of]
-    return decoded === undefined ? (record[of] ?? EMPTY) : Buffer.from(decoded.json)
-  }
-  return (record) => {
-    const line = [bytesOf(record, 'value'), NEWLINE]
-    return Buffer.concat(between === undefined ? line : [bytesOf(record, 'key'), between, ...line])
-  }
-}
-
-function jsonLine(record: ShownRecord): Uint8Array {
-  return Buffer.from(`${formatRecordJson(record)}\n`)
-}
-
-function numberOf(option: string, text: string | undefined): number | undefined {
-  if (text === undefined) return undefined
-  if (/^\d{1,15}$/.test(text)) return Number(text)
-  throw usageFailure(`Invalid value '${text}' for ${option}: expected a non-negative integer.`)
 }

@@ -16,13 +16,15 @@ import {
   type ProducerOptions,
   type ProducerRecord,
 } from '../../client/index.ts'
-import { EXIT_FAILURE, usageFailure } from '../../config/start-failure.ts'
+import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../arguments.ts'
 import { CONNECTION_OPTIONS, withClient } from '../shared/connection.ts'
 import type { CommandContext } from '../context.ts'
 import { Lines } from '../shared/lines.ts'
-import { recordWriter, WRITING_OPTIONS } from '../shared/record-schemas.ts'
+import { pairOption } from '../shared/option-values.ts'
+import { encodedLine, schemaWriters, WRITING_OPTIONS } from '../shared/record-schemas.ts'
 import { utf8Input } from '../shared/text-input.ts'
+import { jsonRecord } from './json-input.ts'
 
 export const produceDeclaration = {
   name: 'produce',
@@ -36,7 +38,24 @@ export const produceDeclaration = {
       value: 'TEXT',
       doc: 'Split each line into key and value at the first TEXT. A line without TEXT has no key',
     },
-    partition: { type: 'string', value: 'N', doc: 'Send all records to partition N' },
+    header: {
+      type: 'string',
+      short: 'H',
+      multiple: true,
+      value: 'NAME=VALUE',
+      doc: 'Add this header to every record (repeatable)',
+    },
+    json: {
+      type: 'boolean',
+      doc:
+        "Read each line as a JSON record, as 'samsa consume --json' prints it, and keep its key, " +
+        'value, headers, partition and timestamp',
+    },
+    partition: {
+      type: 'string',
+      value: 'N',
+      doc: "Send all records to partition N. With 'auto', ignore the partitions in --json input",
+    },
     compression: {
       type: 'string',
       value: 'CODEC',
@@ -52,6 +71,7 @@ export const produceDeclaration = {
   examples: [
     'echo hello | samsa produce greetings',
     'samsa produce orders -k : < orders.txt',
+    'samsa consume orders --from-beginning --json | samsa produce copy --json',
     'samsa produce orders --schema-registry localhost:8081 < orders.jsonl',
   ],
 } as const satisfies CommandDeclaration
@@ -61,7 +81,12 @@ type Options = Arguments<typeof produceDeclaration>['options']
 export async function produce(context: CommandContext, words: readonly string[]): Promise<number> {
   const { options, operands } = parseArguments(produceDeclaration, words)
   const topic = operands[0]!
-  const recordOf = recordMaker(options, context.clock)
+  const { json, 'key-separator': separator } = options
+  if (json && separator !== undefined) {
+    throw usageFailure('Cannot use --key-separator with --json. Put the key in the "key" field.')
+  }
+  const textRecord = textRecordParser(separator, context.clock)
+  const applyOptions = recordOptions(options)
   const sending = {
     acks: acksOf(options.acks),
     compression: compressionOf(options.compression),
@@ -71,8 +96,15 @@ export async function produce(context: CommandContext, words: readonly string[])
     withCommandConfig(context, options['command-config']),
     options['bootstrap-server'],
     async (client: Client) => {
-      const encode = await recordWriter(context, options, topic)
-      const toRecord = (line: Uint8Array) => encode(recordOf(line))
+      const writers = await schemaWriters(context, options, topic)
+      const parse = (line: Uint8Array) => {
+        if (json) return jsonRecord(line, writers, context.clock)
+        return writers ? encodedLine(textRecord(line), writers, separator) : textRecord(line)
+      }
+      const toRecord = (line: Uint8Array) => {
+        const record = parse(line)
+        return record === undefined || isError(record) ? record : applyOptions(record)
+      }
       const lines = new Lines()
       const sender = new Sender(context, client, topic, sending)
       if (context.isInteractive) {
@@ -83,6 +115,9 @@ export async function produce(context: CommandContext, words: readonly string[])
           await sender.send(lines.take(chunk).map(toRecord))
         }
         await sender.send(lines.end().map(toRecord))
+      } catch (error) {
+        if (!json || options.partition !== undefined) throw error
+        throw withPartitionHint(error, client, topic)
       } finally {
         sender.finish()
       }
@@ -205,24 +240,52 @@ class Sender {
   }
 }
 
-function recordMaker(options: Options, clock: Clock): (line: Uint8Array) => ProducerRecord {
-  const separator = Buffer.from(options['key-separator'] ?? '')
-  const place = options.partition === undefined ? {} : { partition: partitionOf(options.partition) }
+function textRecordParser(
+  keySeparator: string | undefined,
+  clock: Clock,
+): (line: Uint8Array) => ProducerRecord {
+  const separator = Buffer.from(keySeparator ?? '')
   return (line) => {
     const timestamp = clock.now()
     const at =
       separator.length === 0
         ? -1
         : Buffer.from(line.buffer, line.byteOffset, line.length).indexOf(separator)
-    if (at < 0) return { timestamp, key: null, value: line, ...place }
-    const value = line.subarray(at + separator.length)
-    return { timestamp, key: line.subarray(0, at), value, ...place }
+    if (at < 0) return { timestamp, key: null, value: line }
+    return { timestamp, key: line.subarray(0, at), value: line.subarray(at + separator.length) }
   }
 }
 
-function partitionOf(text: string): number {
+/** Returns a function that applies --partition and --header to a record. */
+function recordOptions(options: Options): (record: ProducerRecord) => ProducerRecord {
+  const place = options.partition === undefined ? {} : { partition: partitionOf(options.partition) }
+  const added = options.header.map((text) => {
+    const { name, value } = pairOption('--header', text, 'NAME=VALUE')
+    return { key: name, value: Buffer.from(value) }
+  })
+  if (options.partition === undefined && added.length === 0) return (record) => record
+  return (record) => ({ ...record, ...place, headers: [...(record.headers ?? []), ...added] })
+}
+
+function partitionOf(text: string): number | null {
+  if (text === 'auto') return null
   if (/^\d{1,9}$/.test(text)) return Number(text)
-  throw usageFailure(`Invalid value '${text}' for --partition: expected a non-negative integer.`)
+  throw usageFailure(
+    `Invalid value '${text}' for --partition: expected a non-negative integer or auto.`,
+  )
+}
+
+/** Explains the error of a JSON record whose partition does not exist in the target topic. */
+function withPartitionHint(error: unknown, client: Client, topic: string): unknown {
+  const count = client.cachedTopic(topic)?.partitions.length
+  if (count === undefined || !hasCode(error, errors.UNKNOWN_TOPIC_OR_PARTITION)) return error
+  return new StartFailure(
+    `The input names a partition that topic ${topic} does not have (its highest is ` +
+      `${count - 1}). Add partitions with 'samsa topics alter', or pass --partition auto to ` +
+      'partition by key.',
+    EXIT_FAILURE,
+    error,
+  )
 }
 
 function acksOf(text: string | undefined): -1 | 0 | 1 {

@@ -146,3 +146,8 @@ export function unknownTopic(error: unknown, topic: string, more = ''): unknown 
     `Topic ${topic} does not exist. Run 'samsa topics list' to see all topics${more}.`,
   )
 }
+
+export function unknownPartition(topic: string, partition: number, count: number): StartFailure {
+  const valid = count === 1 ? 'Its only partition is 0' : `Its partitions are 0 to ${count - 1}`
+  return usageFailure(`Topic ${topic} has no partition ${partition}. ${valid}.`)
+}

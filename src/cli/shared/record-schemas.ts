@@ -3,6 +3,7 @@
 // is given.
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import type { ConsumedRecord, ProducerRecord } from '../../client/index.ts'
+import type { DecodedField } from '../../client/record-json.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
 import type { RecordCodec, RegistryClient } from '../../addons/registry/serde/index.ts'
 import { schemaHeader, schemaKeyOf } from '../../addons/registry/serde/wire.ts'
@@ -77,17 +78,8 @@ type Options = Partial<
 >
 type Formats = typeof import('../../addons/registry/bundled-formats.ts')
 
-interface Decoded {
-  readonly json: string
-  readonly schema?: {
-    readonly id: number
-    readonly type: string
-    readonly name: string | undefined
-  }
-}
-
 export interface ShownRecord extends ConsumedRecord {
-  readonly decoded?: Readonly<Record<Part, Decoded | undefined>>
+  readonly decoded?: Readonly<Record<Part, DecodedField | undefined>>
 }
 
 export interface RecordReader {
@@ -124,7 +116,7 @@ export async function recordReader(
     record: ConsumedRecord,
     part: Part,
     file: RecordCodec | undefined,
-  ): Promise<Decoded | undefined> => {
+  ): Promise<DecodedField | undefined> => {
     const bytes = record[part]
     if (bytes === null) return undefined
     try {
@@ -132,14 +124,14 @@ export async function recordReader(
         ?.decode(bytes, schemaHeader(record.headers, part))
         .catch((error) => {
           // Data without a schema ID prefix may happen to start like one.
-          const isUnknown = isRefusal(error) && (error.status ?? 404) === 404
+          const isUnknown = isSchemaError(error) && (error.status ?? 404) === 404
           if (file === undefined || !isUnknown) throw error
           return undefined
         })
       if (found === undefined) return file && { json: file.decode(bytes) }
       return { json: found.json, schema: { id: found.id, type: found.type, name: found.name } }
     } catch (error) {
-      if (!isRefusal(error) || (error.status ?? 404) !== 404) throw asFailure(error)
+      if (!isSchemaError(error) || (error.status ?? 404) !== 404) throw asFailure(error)
       // An eight-byte key is often a number that only looks like a schema ID prefix.
       if (part === 'key' && error.status === 404) return undefined
       exitCode = EXIT_FAILURE
@@ -199,17 +191,17 @@ function plainReader(context: CommandContext): RecordReader {
   }
 }
 
-/**
- * Returns a function that encodes a line. That function returns an error if the line does not match
- * its schema, and undefined if the line is empty.
- */
-export async function recordWriter(
+/** The encoders for keys and values. An encoder is undefined if that part has no schema. */
+export type SchemaWriters = Readonly<Record<Part, Pick<RecordCodec, 'encode'> | undefined>>
+
+/** Returns undefined if no schema option is given. */
+export async function schemaWriters(
   context: CommandContext,
-  options: Options & { readonly 'key-separator'?: string | undefined },
+  options: Options,
   topic: string,
-): Promise<(line: ProducerRecord) => ProducerRecord | Error | undefined> {
+): Promise<SchemaWriters | undefined> {
   const opened = await open(context, options)
-  if (opened === undefined) return (line) => line
+  if (opened === undefined) return undefined
   const { formats, registry } = opened
   const writerOf = async (part: Part): Promise<Pick<RecordCodec, 'encode'> | undefined> => {
     if (registry === undefined) return fileCodec(context, formats, options, part)
@@ -225,7 +217,7 @@ export async function recordWriter(
       })
       return new formats.SchemaRecords(registry).writer(found, options[`${part}-message`])
     } catch (error) {
-      if (!isRefusal(error)) throw error
+      if (!isSchemaError(error)) throw error
       if (error.code === 40_401 && references.length === 0) {
         throw new StartFailure(
           `Subject ${subject} does not exist in the registry. Use --${part}-schema FILE to ` +
@@ -247,14 +239,16 @@ export async function recordWriter(
       )
     }
   }
-  const writers = { key: await writerOf('key'), value: await writerOf('value') }
-  return (line) => encodedLine(line, writers, options['key-separator'])
+  return { key: await writerOf('key'), value: await writerOf('value') }
 }
 
-/** Encodes the key and value of a line. The JSON text `null` becomes a null key or value. */
-function encodedLine(
+/**
+ * Encodes the key and value of a line. The JSON text `null` becomes a null key or value. Returns an
+ * error if the line does not match its schema, and undefined if the line is empty.
+ */
+export function encodedLine(
   line: ProducerRecord,
-  writers: Readonly<Record<Part, Pick<RecordCodec, 'encode'> | undefined>>,
+  writers: SchemaWriters,
   separator: string | undefined,
 ): ProducerRecord | Error | undefined {
   const encoded = { key: line.key, value: line.value }
@@ -269,7 +263,7 @@ function encodedLine(
     try {
       encoded[part] = json.trim() === 'null' ? null : writer.encode(json)
     } catch (error) {
-      if (!isRefusal(error)) throw error
+      if (!isSchemaError(error)) throw error
       // The message is already prefixed with the input line number.
       const why = error.message.replace(' at line 1, column ', ' at column ')
       if (line.key === null) return new Error(why)
@@ -339,7 +333,7 @@ async function open(
       }),
     }
   } catch (error) {
-    throw isRefusal(error) ? usageFailure(`--schema-registry: ${error.message}`) : error
+    throw isSchemaError(error) ? usageFailure(`--schema-registry: ${error.message}`) : error
   }
 }
 
@@ -363,7 +357,7 @@ function fileCodec(
       message: options[`${part}-message`],
     })
   } catch (error) {
-    if (!isRefusal(error)) throw error
+    if (!isSchemaError(error)) throw error
     const advice =
       missingImport(error) &&
       " Pass a descriptor file instead, created with 'protoc --include_imports -o FILE'."
@@ -371,10 +365,10 @@ function fileCodec(
   }
 }
 
-function isRefusal(error: unknown): error is Error & { status?: number; code?: number } {
+export function isSchemaError(error: unknown): error is Error & { status?: number; code?: number } {
   return ['InvalidRecord', 'InvalidSchema', 'RegistryError'].includes((error as Error).name)
 }
 
 function asFailure(error: unknown): unknown {
-  return isRefusal(error) ? new StartFailure(error.message, EXIT_FAILURE, error) : error
+  return isSchemaError(error) ? new StartFailure(error.message, EXIT_FAILURE, error) : error
 }

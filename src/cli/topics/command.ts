@@ -1,7 +1,8 @@
-// `samsa topics` lists, creates, describes and deletes topics.
+// `samsa topics` lists, creates, describes, alters and deletes topics.
 import { pushAll } from '../../../base/arrays.ts'
 import { ownValue } from '../../../base/own-value.ts'
-import { createTopics, deleteTopics } from '../../client/admin.ts'
+import { createTopics, deleteTopics, increasePartitions } from '../../client/admin.ts'
+import { alterTopicConfigs } from '../../client/topic-configs.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
 import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
@@ -11,20 +12,23 @@ import { type Arguments, type CommandDeclaration, parseArguments } from '../argu
 import { CONNECTION_OPTIONS, unknownTopic, withClient } from '../shared/connection.ts'
 import type { CommandContext } from '../context.ts'
 import { replicationFactorHint } from '../shared/hints.ts'
+import { pairOption } from '../shared/option-values.ts'
 
 export const topicsDeclaration = {
   name: 'topics',
   summary:
-    'List (the default), create, describe or delete topics. For each partition, describe ' +
-    'shows the first offset (start), the next offset (end) and their difference (count). ' +
-    'The count includes transaction markers and records that compaction has removed',
-  operands: ['[list|create|describe|delete]', '[TOPIC...]'],
+    'List (the default), create, describe, alter or delete topics. For each partition, ' +
+    'describe shows the first offset (start), the next offset (end) and their difference ' +
+    '(count). The count includes transaction markers and records that compaction has removed',
+  operands: ['[list|create|describe|alter|delete]', '[TOPIC...]'],
   options: {
     ...CONNECTION_OPTIONS,
     partitions: {
       type: 'string',
       value: 'N',
-      doc: "create: Set the number of partitions (default: the broker's num.partitions)",
+      doc:
+        "create: Set the number of partitions (default: the broker's num.partitions). " +
+        'alter: Increase the number of partitions to N',
     },
     'replication-factor': {
       type: 'string',
@@ -37,7 +41,13 @@ export const topicsDeclaration = {
       type: 'string',
       multiple: true,
       value: 'KEY=VALUE',
-      doc: 'create: Set a topic config, such as retention.ms=60000 (repeatable)',
+      doc: 'create, alter: Set a topic config, such as retention.ms=60000 (repeatable)',
+    },
+    'delete-config': {
+      type: 'string',
+      multiple: true,
+      value: 'KEY',
+      doc: 'alter: Restore the default of a topic config (repeatable)',
     },
     'if-not-exists': { type: 'boolean', doc: 'create: Do not fail if the topic already exists' },
     internal: { type: 'boolean', doc: 'list: Include internal topics' },
@@ -46,6 +56,7 @@ export const topicsDeclaration = {
     'samsa topics',
     'samsa topics create orders --partitions 6 --config retention.ms=86400000',
     'samsa topics describe orders',
+    'samsa topics alter orders --partitions 12 --delete-config retention.ms',
   ],
 } as const satisfies CommandDeclaration
 
@@ -57,12 +68,14 @@ export async function topics(context: CommandContext, words: readonly string[]):
   const act = ownValue(ACTIONS, action)
   if (act === undefined) {
     throw usageFailure(
-      `Unknown action '${action}' for samsa topics. Expected list, create, describe or delete.`,
+      `Unknown action '${action}' for samsa topics. Expected list, create, describe, ` +
+        'alter or delete.',
     )
   }
   if (names.length === 0 && action !== 'list' && action !== 'describe') {
     throw usageFailure(`The ${action} action requires a topic name.`)
   }
+  checkAlterOptions(action, options)
   const settings = topicOptionsOf(options)
   return withClient(
     withCommandConfig(context, options['command-config']),
@@ -76,11 +89,29 @@ export async function topics(context: CommandContext, words: readonly string[]):
   )
 }
 
+function checkAlterOptions(action: string, options: Options): void {
+  const deleted = options['delete-config']
+  if (action !== 'alter') {
+    if (deleted.length === 0) return
+    throw usageFailure("Only 'samsa topics alter' takes --delete-config.")
+  }
+  if (options['replication-factor'] !== undefined) {
+    throw usageFailure(
+      'The alter action cannot change the replication factor. ' +
+        "Use 'samsa kafka reassign-partitions'.",
+    )
+  }
+  if (options.partitions === undefined && options.config.length + deleted.length === 0) {
+    throw usageFailure('The alter action requires --partitions, --config or --delete-config.')
+  }
+}
+
 /** The parsed options. They are validated before connecting to a broker. */
 interface TopicOptions {
   readonly numPartitions: number
   readonly replicationFactor: number
   readonly configs: readonly { readonly name: string; readonly value: string }[]
+  readonly deletedConfigs: readonly string[]
   readonly mayExist: boolean
   readonly withInternal: boolean
 }
@@ -89,7 +120,8 @@ function topicOptionsOf(options: Options): TopicOptions {
   return {
     numPartitions: countOf('--partitions', options.partitions),
     replicationFactor: countOf('--replication-factor', options['replication-factor']),
-    configs: options.config.map(assignment),
+    configs: options.config.map((text) => pairOption('--config', text, 'KEY=VALUE')),
+    deletedConfigs: options['delete-config'],
     mayExist: options['if-not-exists'],
     withInternal: options.internal,
   }
@@ -103,7 +135,7 @@ interface Outcome {
 
 type Action = (client: Client, names: readonly string[], settings: TopicOptions) => Promise<Outcome>
 
-const ACTIONS: Readonly<Record<string, Action>> = { list, create, describe, delete: remove }
+const ACTIONS: Readonly<Record<string, Action>> = { list, create, describe, alter, delete: remove }
 
 async function list(
   client: Client,
@@ -136,6 +168,62 @@ async function create(
     } else failed.push(describeFailure(`Topic ${name} was not created`, errorCode, errorMessage))
   }
   return { done, failed }
+}
+
+async function alter(
+  client: Client,
+  names: readonly string[],
+  settings: TopicOptions,
+): Promise<Outcome> {
+  const done: string[] = []
+  const failed: string[] = []
+  for (const name of names) {
+    try {
+      await alterOne(client, name, settings, done)
+    } catch (error) {
+      const failure = unknownTopic(error, name)
+      if (!(failure instanceof StartFailure)) throw failure
+      failed.push(failure.message)
+    }
+  }
+  return { done, failed }
+}
+
+/** Adds partitions last, because that cannot be undone. Appends each change to `done`. */
+async function alterOne(
+  client: Client,
+  name: string,
+  { numPartitions, configs, deletedConfigs }: TopicOptions,
+  done: string[],
+): Promise<void> {
+  const count = (await client.topic(name)).partitions.length
+  if (numPartitions > 0 && numPartitions < count) {
+    throw new StartFailure(
+      `Cannot reduce topic ${name} from ${count} to ${plural(numPartitions, 'partition')}. Kafka ` +
+        'can only add partitions.',
+    )
+  }
+  const changes = [...configs, ...deletedConfigs.map((key) => ({ name: key, value: null }))]
+  if (changes.length > 0) {
+    const { errorCode, errorMessage } = await alterTopicConfigs(client, name, changes)
+    if (errorCode !== errors.NONE) {
+      throw new StartFailure(
+        describeFailure(`Topic ${name} was not changed`, errorCode, errorMessage),
+      )
+    }
+    for (const { name: key, value } of changes) {
+      done.push(value === null ? `deleted ${key} from ${name}` : `set ${key}=${value} on ${name}`)
+    }
+  }
+  if (numPartitions === count) done.push(`${name} already has ${plural(count, 'partition')}`)
+  if (numPartitions <= count) return
+  const { errorCode, errorMessage } = (await increasePartitions(client, [name], numPartitions))[0]!
+  if (errorCode !== errors.NONE) {
+    throw new StartFailure(
+      describeFailure(`No partitions were added to ${name}`, errorCode, errorMessage),
+    )
+  }
+  done.push(`increased ${name} from ${count} to ${numPartitions} partitions`)
 }
 
 async function remove(client: Client, names: readonly string[]): Promise<Outcome> {
@@ -200,12 +288,6 @@ async function changedConfigs(client: Client, name: string): Promise<[string, st
   return configs
     .filter((config) => config.configSource === SOURCE_TOPIC)
     .map(({ name: key, value }) => [key, value ?? ''])
-}
-
-function assignment(text: string): { name: string; value: string } {
-  const equals = text.indexOf('=')
-  if (equals < 1) throw usageFailure(`Invalid value '${text}' for --config: expected KEY=VALUE.`)
-  return { name: text.slice(0, equals), value: text.slice(equals + 1) }
 }
 
 /** Parses a positive count. Without a value it returns -1, which selects the broker's default. */

@@ -224,3 +224,14 @@ test('--avro-length-prefix reads the "bytes" records of earlier releases', async
   expect((await run('consume blobs @')).out).toBe('"CmhlbGxv"\n')
   expect((await run('consume blobs @ --avro-length-prefix')).out).toBe('"aGVsbG8="\n')
 })
+
+test('produce --json encodes the records that consume --json has decoded', async () => {
+  await run('produce items @ --value-schema /item.avsc -k :', 'a:{"n":1}\nb:null\n')
+  const { out } = await run('consume items @ --json')
+  expect((await run('produce copy --json', out.split('\n')[0])).error).toContain(
+    'The value was decoded with a schema',
+  )
+  expect((await run('produce copy @ --json --value-subject items-value', out)).code).toBe(0)
+  const original = (await run('consume items --json')).out
+  expect((await run('consume copy --json')).out).toBe(original.replaceAll('"items"', '"copy"'))
+})

@@ -1,0 +1,210 @@
+// The modes of `samsa consume` that poll a consumer: reading as a group member, and following a set
+// of partitions that may grow.
+import { errors } from '../../../protocol/errors.ts'
+import { Codecs } from '../../../protocol/records/index.ts'
+import { findGroup } from '../../client/admin.ts'
+import { startingOffsets } from '../../client/consume.ts'
+import {
+  Consumer,
+  type ConsumerOptions,
+  groupTypeOf,
+  hasCode,
+  isRetriableError,
+  type StartingPoint,
+  type TopicPartition,
+} from '../../client/index.ts'
+import { nameOf, numbersByTopic } from '../../client/topic-partition.ts'
+import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
+import { currentTopics, METADATA_MAX_AGE_MS, type Reading } from './selection.ts'
+import type { SelectedTopic } from './selection.ts'
+import { findStartOffsets, isStartingPoint } from './start.ts'
+
+const POLL_MS = 250
+const AUTO_COMMIT_INTERVAL_MS = 1000
+/** Joining normally takes group.initial.rebalance.delay.ms, which is 3 seconds by default. */
+const SLOW_JOIN_MS = 5000
+
+/** Follows the topics without a group. New topics and partitions are read from the beginning. */
+export async function followTopics(
+  reading: Reading,
+  topics: readonly SelectedTopic[],
+): Promise<void> {
+  const { context, client, printer, selection, committed, signal } = reading
+  const consumer = new Consumer({ ...consumerOptions(reading), reset: () => 'earliest' })
+  try {
+    consumer.assign(partitionsIn(topics))
+    for (const one of topics) {
+      const offsets = await findStartOffsets(context, client, { ...one, committed, signal })
+      for (const [partition, offset] of offsets) {
+        consumer.seek({ topic: one.topic, partition }, offset)
+      }
+    }
+    let refreshAt = client.clock.monotonic() + METADATA_MAX_AGE_MS
+    while (printer.left > 0 && !signal.aborted) {
+      await printNext(reading, consumer)
+      if (client.clock.monotonic() < refreshAt) continue
+      const current = await currentTopics(client, selection).catch((error: unknown) => {
+        // The consumer reports outages.
+        if (isRetriableError(error)) return []
+        throw error
+      })
+      // Nothing is unassigned, because a broker with outdated metadata may omit a topic.
+      const all = [...consumer.assignment(), ...partitionsIn(current)]
+      consumer.assign([...new Map(all.map((one) => [nameOf(one), one])).values()])
+      refreshAt = client.clock.monotonic() + METADATA_MAX_AGE_MS
+    }
+  } finally {
+    await consumer.close()
+  }
+}
+
+/** Reads as a member of the group, and commits the offsets of the records that were printed. */
+export async function readInGroup(
+  reading: Reading,
+  topics: readonly SelectedTopic[],
+  groupId: string,
+): Promise<void> {
+  const { context, client, selection } = reading
+  await checkGroupType(reading, groupId)
+  const starts = new Map<string, StartingPoint>()
+  for (const one of topics) {
+    if (!isStartingPoint(one.start)) continue
+    for (const partition of partitionsIn([one])) starts.set(nameOf(partition), one.start)
+  }
+  const options = consumerOptions(reading)
+  const progress: Progress = { outage: undefined, ends: undefined }
+  const consumer = new Consumer({
+    ...options,
+    groupId,
+    reset: (partition) => starts.get(nameOf(partition)) ?? 'earliest',
+    autoCommitIntervalMs: AUTO_COMMIT_INTERVAL_MS,
+    trouble: (error) => {
+      progress.outage ??= { error, since: client.clock.monotonic() }
+      options.trouble?.(error)
+    },
+  })
+  const slowJoin = client.clock.at(client.clock.monotonic() + SLOW_JOIN_MS, () =>
+    context.error(`Waiting for group ${groupId} to rebalance.\n`),
+  )
+  consumer.subscribe(selection.matches ?? selection.names, {
+    async assigned(added) {
+      slowJoin.cancel()
+      progress.outage = undefined
+      if (consumer.assignment().length === 0) {
+        context.error(`Group ${groupId} has assigned no partitions to this consumer.\n`)
+      }
+      if (!reading.follow) await addEnds(reading, added, (progress.ends ??= new Map()))
+    },
+  })
+  try {
+    await printAssigned(reading, consumer, progress)
+    await commit(consumer, groupId)
+  } catch (error) {
+    if (!hasCode(error, errors.INCONSISTENT_GROUP_PROTOCOL)) throw error
+    throw new StartFailure(
+      `Cannot join group ${groupId}: its members use a different protocol or do not support ` +
+        'the range assignor. Stop them first, or use another group.',
+    )
+  } finally {
+    slowJoin.cancel()
+    await consumer.close()
+  }
+}
+
+interface Progress {
+  /** The first error since the last record. */
+  outage: { readonly error: Error; readonly since: number } | undefined
+  /** The offsets at which to stop, by partition name. Undefined until the first assignment. */
+  ends: Map<string, number> | undefined
+}
+
+async function checkGroupType({ client }: Reading, groupId: string): Promise<void> {
+  const type = groupTypeOf((await findGroup(client, groupId))?.groupType ?? '')
+  if (type !== 'share' && type !== 'streams') return
+  throw new StartFailure(
+    `Cannot join ${groupId}: it is a ${type} group, and --group requires a consumer group.`,
+  )
+}
+
+async function addEnds(
+  { client, committed }: Reading,
+  added: readonly TopicPartition[],
+  ends: Map<string, number>,
+): Promise<void> {
+  for (const [topic, partitions] of numbersByTopic(added)) {
+    const offsets = await startingOffsets(client, topic, partitions, { from: 'latest', committed })
+    for (const [partition, end] of offsets) ends.set(nameOf({ topic, partition }), end)
+  }
+}
+
+async function printAssigned(
+  reading: Reading,
+  consumer: Consumer,
+  progress: Progress,
+): Promise<void> {
+  const { client, printer, follow, signal } = reading
+  while (printer.left > 0 && !signal.aborted) {
+    if (await printNext(reading, consumer)) progress.outage = undefined
+    if (follow) continue
+    const { outage, ends } = progress
+    if (ends !== undefined && (await isAtEnd(consumer, ends))) return
+    if (outage && client.clock.monotonic() - outage.since > client.requestTimeoutMs) {
+      throw outage.error
+    }
+  }
+}
+
+async function isAtEnd(consumer: Consumer, ends: ReadonlyMap<string, number>): Promise<boolean> {
+  for (const partition of consumer.assignment()) {
+    if ((await consumer.position(partition)) < ends.get(nameOf(partition))!) return false
+  }
+  return consumer.isSettled()
+}
+
+/** Commits explicitly, because a failed automatic commit would go unnoticed. */
+async function commit(consumer: Consumer, groupId: string): Promise<void> {
+  try {
+    await consumer.commit()
+  } catch (error) {
+    throw new StartFailure(
+      `Cannot commit the offsets of group ${groupId}: ${(error as Error).message}. The group ` +
+        'may read the last records again.',
+      EXIT_FAILURE,
+      error,
+    )
+  }
+}
+
+/** Polls once and prints the records. Returns whether any position has moved. */
+async function printNext(reading: Reading, consumer: Consumer): Promise<boolean> {
+  const { context, printer, signal } = reading
+  const polled = await consumer.poll({ timeoutMs: POLL_MS, maxRecords: printer.left, signal })
+  let printed = 0
+  try {
+    for (const { topic, records } of polled) {
+      await printer.print(topic, records)
+      printed++
+    }
+  } finally {
+    // Rewind, so that records that were not printed are not committed.
+    for (const one of polled.slice(printed)) consumer.seek(one, one.fromOffset)
+  }
+  await context.flushed()
+  return polled.length > 0
+}
+
+function consumerOptions({ context, client, committed }: Reading): ConsumerOptions {
+  return {
+    client,
+    codecs: new Codecs(),
+    onlyCommitted: committed,
+    metadataMaxAgeMs: METADATA_MAX_AGE_MS,
+    trouble: ({ message }) => context.error(`Cannot read: ${message}. Retrying.\n`),
+  }
+}
+
+function partitionsIn(topics: readonly Omit<SelectedTopic, 'start'>[]): TopicPartition[] {
+  return topics.flatMap(({ topic, partitions }) =>
+    partitions.map((partition) => ({ topic, partition })),
+  )
+}

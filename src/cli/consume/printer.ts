@@ -1,0 +1,64 @@
+// Prints the records of `samsa consume` as text or JSON, and counts them for --max.
+import type { ConsumedRecord } from '../../client/index.ts'
+import { formatRecordJson } from '../../client/record-json.ts'
+import type { CommandContext } from '../context.ts'
+import type { RecordReader, ShownRecord } from '../shared/record-schemas.ts'
+
+export interface PrinterOptions {
+  readonly reader: RecordReader
+  readonly json: boolean
+  readonly keySeparator: string | undefined
+  readonly max: number
+}
+
+const NEWLINE = Buffer.from('\n')
+const EMPTY = Buffer.alloc(0)
+const SILENCE_MS = 1000
+
+export class Printer {
+  /** The number of records that may still be printed. */
+  left: number
+  readonly #context: CommandContext
+  readonly #options: PrinterOptions
+  readonly #separator: Buffer | undefined
+  #isSilent = true
+
+  constructor(context: CommandContext, options: PrinterOptions) {
+    this.left = options.max
+    this.#context = context
+    this.#options = options
+    const { keySeparator } = options
+    this.#separator = keySeparator === undefined ? undefined : Buffer.from(keySeparator)
+  }
+
+  /** Prints none of the records if it rejects. */
+  async print(topic: string, records: readonly ConsumedRecord[]): Promise<void> {
+    if (records.length === 0) return
+    this.#isSilent = false
+    const shown = await this.#options.reader.read(records.slice(0, this.left))
+    this.#context.out(Buffer.concat(shown.map((record) => this.#format(topic, record))))
+    this.left -= shown.length
+  }
+
+  /** Prints `message` to standard error if no record arrives within a second. */
+  explainSilence(message: string): void {
+    const { clock } = this.#context
+    clock.at(clock.monotonic() + SILENCE_MS, () => {
+      if (this.#isSilent) this.#context.error(`${message}\n`)
+    })
+  }
+
+  cancelExplanation(): void {
+    this.#isSilent = false
+  }
+
+  #format(topic: string, record: ShownRecord): Uint8Array {
+    if (this.#options.json) return Buffer.from(`${formatRecordJson({ topic, ...record })}\n`)
+    const bytesOf = (field: 'key' | 'value') => {
+      const decoded = record.decoded?.[field]
+      return decoded === undefined ? (record[field] ?? EMPTY) : Buffer.from(decoded.json)
+    }
+    const key = this.#separator === undefined ? [] : [bytesOf('key'), this.#separator]
+    return Buffer.concat([...key, bytesOf('value'), NEWLINE])
+  }
+}

@@ -1,0 +1,149 @@
+// `samsa groups` lists, describes, resets and deletes classic, consumer, share and streams groups.
+import { ownValue } from '../../../base/own-value.ts'
+import { errorName, errors } from '../../../protocol/errors.ts'
+import { deleteGroup } from '../../client/admin.ts'
+import type { Client } from '../../client/index.ts'
+import { StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { type Arguments, type CommandDeclaration, parseArguments } from '../arguments.ts'
+import type { CommandContext } from '../context.ts'
+import { withCommandConfig } from '../shared/command-config.ts'
+import { CONNECTION_OPTIONS, withClient } from '../shared/connection.ts'
+import { formatGroup, formatList, formatReset, paragraphs } from './format.ts'
+import { type GroupReport, reportAllGroups, reportGroup, unknownGroup } from './report.ts'
+import { parseReset, resetGroup, STOP_CONSUMERS } from './reset.ts'
+import { watch } from './watch.ts'
+
+export const groupsDeclaration = {
+  name: 'groups',
+  summary:
+    'List (the default), describe, reset or delete groups of any type: classic, consumer, ' +
+    'share and streams. A group can only be reset or deleted while it has no members',
+  operands: ['[list|describe|reset|delete]', '[GROUP...]'],
+  options: {
+    ...CONNECTION_OPTIONS,
+    json: { type: 'boolean', doc: 'Print one JSON object per group' },
+    watch: {
+      type: 'boolean',
+      short: 'w',
+      doc: 'list, describe: Refresh every second until Ctrl-C',
+    },
+    'to-earliest': { type: 'boolean', doc: 'reset: Move to the oldest record' },
+    'to-latest': { type: 'boolean', doc: 'reset: Move to the end, skipping all existing records' },
+    'to-offset': { type: 'string', value: 'N', doc: 'reset: Move to offset N in each partition' },
+    'to-time': {
+      type: 'string',
+      value: 'TIME',
+      doc:
+        'reset: Move to the first record at or after TIME, such as 10m (ago) or ' +
+        '2026-12-24T18:00 (default time zone: UTC)',
+    },
+    topic: {
+      type: 'string',
+      multiple: true,
+      value: 'TOPIC',
+      doc:
+        'reset: Change only this topic, or some partitions, as in orders:0,1 (repeatable, ' +
+        'default: the topics in which the group has offsets)',
+    },
+    'dry-run': { type: 'boolean', doc: 'reset: Print the new offsets without applying them' },
+  },
+  examples: [
+    'samsa groups',
+    'samsa groups describe billing --watch',
+    'samsa groups reset billing --to-time 1h --dry-run',
+    'samsa groups reset billing --topic orders --to-earliest',
+  ],
+} as const satisfies CommandDeclaration
+
+type Options = Arguments<typeof groupsDeclaration>['options']
+
+/** The options that only some actions take. Ignoring one, such as --dry-run, could lose data. */
+const ACTION_OPTIONS: Readonly<Record<string, readonly (keyof Options)[]>> = {
+  list: ['watch'],
+  describe: ['watch'],
+  reset: ['to-earliest', 'to-latest', 'to-offset', 'to-time', 'topic', 'dry-run'],
+  delete: [],
+}
+
+export async function groups(context: CommandContext, words: readonly string[]): Promise<number> {
+  const { options, operands } = parseArguments(groupsDeclaration, words)
+  const [action = 'list', ...names] = operands
+  checkUsage(action, names, options)
+  const { json } = options
+  const reset = action === 'reset' ? parseReset(options, context.clock.now()) : undefined
+  const connected = withCommandConfig(context, options['command-config'])
+  await withClient(connected, options['bootstrap-server'], async (client) => {
+    if (action === 'delete') return deleteGroups(context, client, names, json)
+    if (reset !== undefined) {
+      const report = await resetGroup(context, client, names[0]!, reset)
+      return print(context, json ? [JSON.stringify(report)] : formatReset(report))
+    }
+    const render = async (): Promise<string[]> => {
+      const reports = await (action === 'list' ? reportAllGroups(client) : describe(client, names))
+      if (json) return reports.map((report) => JSON.stringify(report))
+      if (action === 'describe') return paragraphs(reports.map(formatGroup))
+      return reports.length === 0 && context.isInteractive ? ['no groups'] : formatList(reports)
+    }
+    return options.watch ? watch(context, client, { render, json }) : print(context, await render())
+  })
+  return 0
+}
+
+function checkUsage(action: string, names: readonly string[], options: Options): void {
+  const allowed = ownValue(ACTION_OPTIONS, action)
+  if (allowed === undefined) {
+    throw usageFailure(
+      `Unknown action '${action}' for samsa groups. Expected list, describe, reset or delete.`,
+    )
+  }
+  if (action === 'list' && names.length > 0) {
+    throw usageFailure("The list action takes no group. Use 'samsa groups describe' to see one.")
+  }
+  if (action !== 'list' && names.length === 0) {
+    throw usageFailure(`The ${action} action requires a group.`)
+  }
+  if (action === 'reset' && names.length > 1) {
+    throw usageFailure('The reset action takes one group. Select topics with --topic.')
+  }
+  for (const name of Object.values(ACTION_OPTIONS).flat()) {
+    const isGiven = [options[name]].flat().some((value) => value !== undefined && value !== false)
+    if (isGiven && !allowed.includes(name)) {
+      throw usageFailure(`The ${action} action does not take --${name}.`)
+    }
+  }
+}
+
+async function describe(client: Client, names: readonly string[]): Promise<GroupReport[]> {
+  const reports: GroupReport[] = []
+  for (const name of names) {
+    const report = await reportGroup(client, name)
+    if (report === undefined) throw unknownGroup(name)
+    reports.push(report)
+  }
+  return reports
+}
+
+/** Deletes every group that can be deleted, and then fails if any could not. */
+async function deleteGroups(
+  context: CommandContext,
+  client: Client,
+  names: readonly string[],
+  json: boolean,
+): Promise<void> {
+  const failures: string[] = []
+  for (const group of new Set(names)) {
+    const { errorCode } = await deleteGroup(client, group)
+    const error = errorCode === errors.NONE ? null : errorName(errorCode)
+    if (json) print(context, [JSON.stringify({ group, deleted: error === null, error })])
+    else if (error === null) print(context, [`deleted ${group}`])
+    if (errorCode === errors.GROUP_ID_NOT_FOUND) failures.push(unknownGroup(group).message)
+    else if (errorCode === errors.NON_EMPTY_GROUP) {
+      failures.push(`Cannot delete group ${group} while it has members. ${STOP_CONSUMERS}`)
+    } else if (error !== null) failures.push(`Group ${group} was not deleted: ${error}.`)
+  }
+  if (failures.length > 0) throw new StartFailure(failures.join(' '))
+}
+
+function print(context: CommandContext, lines: readonly string[]): void {
+  context.out(lines.map((line) => `${line}\n`).join(''))
+}

@@ -1,0 +1,76 @@
+// Formats the results of `samsa groups` as lines of text.
+import { table } from '../shared/table.ts'
+import type { GroupReport } from './report.ts'
+import type { ResetReport } from './reset.ts'
+
+type Cell = string | number | null
+
+export function formatList(reports: readonly GroupReport[]): string[] {
+  return tableOf(
+    ['GROUP', 'TYPE', 'STATE', 'MEMBERS', 'LAG'],
+    reports.map(({ group, type, state, members, lag }) => [
+      group,
+      type,
+      state,
+      members.length,
+      lag,
+    ]),
+  )
+}
+
+export function formatGroup(report: GroupReport): string[] {
+  const { group, type, state, coordinator, lag, members, partitions } = report
+  const clientIds = new Map(members.map(({ memberId, clientId }) => [memberId, clientId]))
+  const offsets = tableOf(
+    [
+      'TOPIC',
+      'PARTITION',
+      type === 'share' ? 'START-OFFSET' : 'OFFSET',
+      'END-OFFSET',
+      'LAG',
+      'CLIENT-ID',
+    ],
+    partitions.map((row) => {
+      const clients = row.memberIds.map((memberId) => clientIds.get(memberId)).join(',')
+      return [row.topic, row.partition, row.offset, row.endOffset, row.lag, clients]
+    }),
+  )
+  const memberLines = members.flatMap(({ memberId, instanceId, clientId, host, assignment }) => {
+    const assigned = assignment.map(({ topic, partitions }) => `${topic}:${partitions.join(',')}`)
+    return [
+      `member ${memberId}${instanceId === null ? '' : `  instance ${instanceId}`}`,
+      `  client ${clientId}  host ${host}  partitions ${assigned.join(' ') || 'none'}`,
+    ].map(printable)
+  })
+  const summary = `${group}  ${type} group  ${state}  lag ${lag ?? '-'}  coordinator ${coordinator}`
+  return paragraphs([[printable(summary)], offsets, memberLines])
+}
+
+export function formatReset({ group, dryRun, partitions }: ResetReport): string[] {
+  const changes = tableOf(
+    ['TOPIC', 'PARTITION', 'OLD-OFFSET', 'NEW-OFFSET', 'LAG'],
+    partitions.map(({ topic, partition, oldOffset, offset, endOffset }) => {
+      return [topic, partition, oldOffset, offset, endOffset - offset]
+    }),
+  )
+  const outcome = dryRun ? 'dry run: nothing was changed' : `reset the offsets of ${group}`
+  return paragraphs([changes, [printable(outcome)]])
+}
+
+/** Joins blocks of lines with a blank line between them. */
+export function paragraphs(blocks: readonly (readonly string[])[]): string[] {
+  return blocks.flatMap((block) => (block.length === 0 ? [] : ['', ...block])).slice(1)
+}
+
+function tableOf(header: readonly string[], rows: readonly (readonly Cell[])[]): string[] {
+  if (rows.length === 0) return []
+  return table([header, ...rows.map((row) => row.map((cell) => printable(`${cell ?? ''}` || '-')))])
+}
+
+/** Escapes control characters, because clients choose their own group and client IDs. */
+function printable(text: string): string {
+  return text.replaceAll(
+    /\p{Cc}/gu,
+    (char) => `\\x${char.charCodeAt(0).toString(16).padStart(2, '0')}`,
+  )
+}

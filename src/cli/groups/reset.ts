@@ -1,0 +1,162 @@
+// `samsa groups reset` sets the offsets from which a group without members resumes.
+import { pushAll } from '../../../base/arrays.ts'
+import {
+  type Client,
+  commitOffsets,
+  alterShareGroupOffsets,
+  type ResetTarget,
+  targetOffsets,
+} from '../../client/index.ts'
+import { byTopic } from '../../client/topic-partition.ts'
+import { StartFailure, usageFailure } from '../../config/start-failure.ts'
+import type { CommandContext } from '../context.ts'
+import { inputOffsets } from '../kafka-tools/reset-streams-groups.ts'
+import { unknownPartition, unknownTopic } from '../shared/connection.ts'
+import { integerOption, timeOption } from '../shared/option-values.ts'
+import { type GroupReport, reportGroup, unknownGroup } from './report.ts'
+
+interface ResetOptions {
+  readonly 'to-earliest': boolean
+  readonly 'to-latest': boolean
+  readonly 'to-offset': string | undefined
+  readonly 'to-time': string | undefined
+  readonly topic: readonly string[]
+  readonly 'dry-run': boolean
+}
+
+export interface ResetRequest {
+  readonly target: ResetTarget
+  /** Empty selects the topics in which the group has offsets. */
+  readonly topics: readonly TopicScope[]
+  readonly dryRun: boolean
+}
+
+interface TopicScope {
+  readonly topic: string
+  /** Undefined selects all partitions. */
+  readonly partitions?: readonly number[] | undefined
+}
+
+/** `samsa groups reset --json` prints this report, so its fields must not change. */
+export interface ResetReport {
+  readonly group: string
+  readonly dryRun: boolean
+  readonly partitions: readonly OffsetChange[]
+}
+
+interface OffsetChange {
+  readonly topic: string
+  readonly partition: number
+  readonly oldOffset: number | null
+  readonly offset: number
+  readonly endOffset: number
+}
+
+/** Throws StartFailure. */
+export function parseReset(options: ResetOptions, now: number): ResetRequest {
+  const targets: ResetTarget[] = []
+  if (options['to-earliest']) targets.push({ to: 'earliest' })
+  if (options['to-latest']) targets.push({ to: 'latest' })
+  const offset = integerOption('--to-offset', options['to-offset'])
+  if (offset !== undefined) targets.push({ to: 'offset', offset })
+  const time = options['to-time']
+  if (time !== undefined) targets.push({ to: 'time', time: timeOption('--to-time', time, now) })
+  if (targets.length !== 1) {
+    throw usageFailure(
+      'The reset action requires exactly one of --to-earliest, --to-latest, ' +
+        '--to-offset and --to-time.',
+    )
+  }
+  return { target: targets[0]!, topics: options.topic.map(parseScope), dryRun: options['dry-run'] }
+}
+
+function parseScope(text: string): TopicScope {
+  const [, topic, partitions] = /^([^:,]+)(?::(\d{1,9}(?:,\d{1,9})*))?$/.exec(text) ?? []
+  if (topic !== undefined) return { topic, partitions: partitions?.split(',').map(Number) }
+  throw usageFailure(
+    `Invalid value '${text}' for --topic: expected a topic such as orders, or its ` +
+      'partitions such as orders:0,1.',
+  )
+}
+
+/** All new offsets are found before any is changed. Rejects with StartFailure or KafkaError. */
+export async function resetGroup(
+  context: CommandContext,
+  client: Client,
+  group: string,
+  { target, topics, dryRun }: ResetRequest,
+): Promise<ResetReport> {
+  const report = await reportGroup(client, group)
+  if (report !== undefined && report.members.length > 0) {
+    const message = `Cannot reset group ${group} while it has members. ${STOP_CONSUMERS}`
+    if (!dryRun) throw new StartFailure(message)
+    context.error(`Group ${group} has members. Stop them before you reset it.\n`)
+  }
+  const scopes = topics.length > 0 ? topics : await defaultScopes(client, group, report)
+  const old = byTopic(report?.partitions ?? [])
+  const changes: OffsetChange[] = []
+  for (const [topic, partitions] of await partitionsIn(client, scopes)) {
+    const oldOffsets = new Map(old.get(topic)?.map(({ partition, offset }) => [partition, offset]))
+    const found = await targetOffsets(client, topic, partitions, { target, committed: new Map() })
+    const ofTopic = found.map(({ partition, offset, isClamped, start, end }) => {
+      if (isClamped) {
+        context.error(`${topic}-${partition} has offsets ${start} to ${end}. Using ${offset}.\n`)
+      }
+      const oldOffset = oldOffsets.get(partition) ?? null
+      return { topic, partition, oldOffset, offset, endOffset: end }
+    })
+    pushAll(changes, ofTopic)
+  }
+  if (report === undefined) {
+    context.error(`Group ${group} does not exist. The reset creates it as a consumer group.\n`)
+  }
+  if (!dryRun) {
+    const offsets = Array.from(byTopic(changes), ([topic, rows]) => {
+      return [topic, new Map(rows.map(({ partition, offset }) => [partition, offset]))] as const
+    })
+    await (report?.type === 'share' ? alterShareGroupOffsets : commitOffsets)(
+      client,
+      group,
+      new Map(offsets),
+    )
+  }
+  return { group, dryRun, partitions: changes }
+}
+
+export const STOP_CONSUMERS =
+  'Stop its consumers first. A consumer that was killed leaves the group after its session timeout.'
+
+async function defaultScopes(
+  client: Client,
+  group: string,
+  report: GroupReport | undefined,
+): Promise<TopicScope[]> {
+  if (report === undefined) throw unknownGroup(group, ', or pass --topic to create it')
+  // Rewinding a repartition topic as well as the input would process its records twice.
+  const inputs = report.type === 'streams' ? await inputOffsets(client, group) : undefined
+  const names = [...byTopic(report.partitions.filter(({ offset }) => offset !== null)).keys()]
+  const topics = names.filter((topic) => inputs?.has(topic) ?? true)
+  if (topics.length > 0) return topics.map((topic) => ({ topic }))
+  throw new StartFailure(`Group ${group} has no offsets. Select the topics to reset with --topic.`)
+}
+
+/** Returns the selected partitions by topic, in ascending order. */
+async function partitionsIn(
+  client: Client,
+  scopes: readonly TopicScope[],
+): Promise<Map<string, number[]>> {
+  const selected = new Map<string, number[]>()
+  for (const { topic, partitions } of scopes) {
+    const { partitions: all } = await client.topic(topic).catch((error: unknown) => {
+      throw unknownTopic(error, topic)
+    })
+    const missing = partitions?.find((partition) => partition >= all.length)
+    if (missing !== undefined) throw unknownPartition(topic, missing, all.length)
+    const merged = new Set([...(selected.get(topic) ?? []), ...(partitions ?? all.keys())])
+    selected.set(
+      topic,
+      [...merged].toSorted((a, b) => a - b),
+    )
+  }
+  return selected
+}

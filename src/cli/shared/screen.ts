@@ -1,0 +1,22 @@
+// Redraws the whole terminal, for commands with --watch.
+import type { CommandContext } from '../context.ts'
+
+/** An upper limit for the height that a terminal reports. */
+const MAX_ROWS = 1000
+
+export function screenSize(context: CommandContext): { rows: number; columns: number } {
+  return context.screen?.() ?? { rows: Infinity, columns: Infinity }
+}
+
+/** Scrolls the current screen content into the scrollback, so that it is not overwritten. */
+export function scrollScreen(context: CommandContext): void {
+  context.out('\n'.repeat(Math.max(0, Math.min(screenSize(context).rows, MAX_ROWS) - 1)))
+}
+
+/** Replaces the screen content with as many of the lines as fit. */
+export function drawScreen(context: CommandContext, lines: readonly string[]): void {
+  const { rows, columns } = screenSize(context)
+  // Truncate long lines, because a wrapped line would shift all lines below it.
+  const shown = lines.slice(0, rows - 1).map((line) => `${line.slice(0, columns)}\x1b[K\n`)
+  context.out(`\x1b[H${shown.join('')}\x1b[J`)
+}
