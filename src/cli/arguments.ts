@@ -4,7 +4,7 @@ import { parseArgs } from 'node:util'
 import { nearest } from '../config/nearest.ts'
 import { usageFailure } from '../config/start-failure.ts'
 
-interface OptionDeclaration {
+export interface OptionDeclaration {
   readonly type: 'string' | 'boolean'
   readonly short?: string
   /** The option may be repeated. */

@@ -31,7 +31,7 @@ export const COMMANDS: readonly Command[] = [
   {
     name: 'start',
     group: 'broker',
-    summary: 'Start a broker in the foreground',
+    summary: 'Start a broker, in the foreground or with --detach',
     run: async (context, words) => {
       const [{ start }, { startBroker }] = await Promise.all([
         import('./start/command.ts'),
@@ -40,6 +40,27 @@ export const COMMANDS: readonly Command[] = [
       return start(context, words, startBroker)
     },
     declaration: async () => (await import('./start/command.ts')).startDeclaration,
+  },
+  {
+    name: 'status',
+    group: 'broker',
+    summary: 'Show the state and addresses of a background broker',
+    run: async (context, words) => (await import('./background/status.ts')).status(context, words),
+    declaration: async () => (await import('./background/status.ts')).statusDeclaration,
+  },
+  {
+    name: 'logs',
+    group: 'broker',
+    summary: 'Print the log messages of a background broker',
+    run: async (context, words) => (await import('./background/logs.ts')).logs(context, words),
+    declaration: async () => (await import('./background/logs.ts')).logsDeclaration,
+  },
+  {
+    name: 'stop',
+    group: 'broker',
+    summary: 'Stop a background broker',
+    run: async (context, words) => (await import('./background/stop.ts')).stop(context, words),
+    declaration: async () => (await import('./background/stop.ts')).stopDeclaration,
   },
   {
     name: 'cluster',
@@ -132,6 +153,14 @@ export const COMMANDS: readonly Command[] = [
     declaration: async () => (await import('./learn/command.ts')).learnDeclaration,
   },
   {
+    name: 'completion',
+    group: 'other',
+    summary: 'Print a Tab completion script for bash, zsh or fish',
+    run: async (context, words) =>
+      (await import('./completion/command.ts')).completion(context, words),
+    declaration: async () => (await import('./completion/command.ts')).completionDeclaration,
+  },
+  {
     name: 'mqtt',
     group: 'services',
     summary: 'Bridge messages between an MQTT broker and Kafka',
@@ -162,7 +191,7 @@ export const COMMANDS: readonly Command[] = [
   {
     name: 'log',
     group: 'maintenance',
-    summary: 'Inspect, verify and repair log files',
+    summary: 'Inspect, verify and repair the log files of partitions',
     run: async (context, words) => (await import('./log/command.ts')).log(context, words),
     declaration: async () => (await import('./log/command.ts')).logDeclaration,
   },
@@ -203,6 +232,9 @@ async function dispatch(context: CommandContext, words: readonly string[]): Prom
   if (name === '--version' || name === '-V') {
     context.out(`${nameAndVersion()}\n`)
     return 0
+  }
+  if (name === '__complete') {
+    return (await import('./completion/request.ts')).complete(context, COMMANDS, rest)
   }
   const command = commandNamed(name)
   const end = rest.indexOf('--')

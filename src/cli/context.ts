@@ -46,6 +46,8 @@ export interface CommandContext {
   readonly input: () => AsyncIterable<Uint8Array>
   /** Notifies the parent process that this one is ready. `answers` handles the parent's queries. */
   readonly ready?: (answers?: (question: Question) => Promise<unknown>) => void
+  /** Receives the details for `samsa status`. Only a background broker has this function. */
+  readonly reportDetails?: (details: BrokerDetails) => void
   /** Returns the current size of the terminal. */
   readonly screen?: () => { readonly rows: number; readonly columns: number }
   readonly machine?: Machine
@@ -63,6 +65,23 @@ export interface CommandContext {
    * terminates the process.
    */
   readonly stopSignal: () => Promise<string>
+  /** Ends the process once its output is written, without waiting for timers or connections. */
+  readonly exit?: (exitCode: number) => void
+}
+
+/** The identity and the addresses of a broker that is ready. */
+export interface BrokerDetails {
+  /** The address for clients on this machine. */
+  readonly bootstrapServers: string
+  /** Each as `host:port (NAME)`. */
+  readonly listeners: readonly string[]
+  readonly nodeId: number
+  readonly clusterId: string
+  readonly mqttAddress: string | undefined
+  readonly schemaRegistryUrl: string | undefined
+  readonly restProxyUrl: string | undefined
+  readonly controlUrl: string | undefined
+  readonly consoleUrl: string | undefined
 }
 
 /** Reads a text file that was named on the command line. Throws StartFailure. */

@@ -65,6 +65,9 @@ function contextOfProcess(): CommandContext {
       (await import('./process/child.ts')).runProgram(words, environment),
     programs: async () => (await import('./run/programs.ts')).programsHere(),
     stopSignal: process.env[CLUSTER_NODE_VARIABLE] === undefined ? stopSignal : stopSignalOfNode,
+    exit: (exitCode) => {
+      process.stdout.write('', () => process.exit(exitCode))
+    },
   }
 }
 

@@ -19,13 +19,14 @@ export async function cliPage(): Promise<string> {
 
 function referenceOf(declaration: CommandDeclaration): string[] {
   const { summary, actions, examples } = declaration
+  const options = optionRows(declaration)
   const rows = (entries: readonly (readonly [string, string])[]): string[][] =>
     entries.map(([name, text]) => [`\`${name}\``, markdown(text)])
   return [
     `${markdown(summary)}.\n`,
     `\`\`\`text\n${usageOf(declaration)}\n\`\`\`\n`,
     ...(actions ? [table(['Action', 'Description'], rows(Object.entries(actions)))] : []),
-    table(['Option', 'Description'], rows(optionRows(declaration))),
+    ...(options.length > 0 ? [table(['Option', 'Description'], rows(options))] : []),
     ...(examples ? [`Examples:\n\n\`\`\`sh\n${examples.join('\n')}\n\`\`\`\n`] : []),
   ]
 }
@@ -66,6 +67,8 @@ Error messages go to standard error. Some commands have additional rules:
 | --- | --- |
 | \`run\` | The exit code of your command. It is 127 if the command cannot be started, and 128 plus the signal number if a signal ends it. |
 | \`ready\` | 1 if the broker is not ready. |
+| \`status\` | 1 if no broker is running, or if it is starting, stopping or not responding. |
+| \`stop\` | 0 also if no broker was running. |
 | \`produce\` | 1 if any line was not sent. |
 | \`consume\` | 1 if a key or value could not be decoded with its schema. |
 | \`log verify\` | 1 if it finds an error or a warning. |
@@ -85,9 +88,16 @@ samsa kafka TOOL [OPTIONS]
 \`\`\`
 `
 
+const BACKGROUND_GUIDE =
+  '[Run the broker in the background](getting-started.md#run-the-broker-in-the-background)'
+
 /** The page that explains each command in more depth. */
 const GUIDES: Readonly<Record<string, string>> = {
   start: '[Getting started](getting-started.md) and the [configuration keys](configuration.md)',
+  status: BACKGROUND_GUIDE,
+  logs: BACKGROUND_GUIDE,
+  stop: BACKGROUND_GUIDE,
+  completion: '[Enable Tab completion](getting-started.md#enable-tab-completion)',
   cluster: 'the guides to [clusters](cluster.md) and [migration](moving.md)',
   run: 'the [testing guide](testing.md)',
   'schema-registry': 'the [schema registry guide](schema-registry.md)',

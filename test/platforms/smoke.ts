@@ -2,8 +2,9 @@
 // under test. kafkajs and HTTP requests run in this process, as independent clients.
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
-import { readdirSync } from 'node:fs'
+import { mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { Kafka, logLevel, Partitioners } from 'kafkajs'
+import { MAX_LOG_BYTES } from '../../src/cli/background/log-file.ts'
 import { signalTo } from '../../src/cli/platform/signals.ts'
 import { type Child, expectExit, type Project } from './project.ts'
 
@@ -21,6 +22,10 @@ const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd']
 export function smokeTest(project: Project, firstPort: number): Step[] {
   return [
     ...brokerSteps(project, firstPort + 10),
+    {
+      title: 'start --detach, status, logs and stop',
+      run: () => runInBackground(project, firstPort + 20),
+    },
     ...clusterSteps(project, firstPort),
     { title: 'samsa run passes arguments and the exit code', run: () => runCommand(project) },
     ...project.runtime.testFiles.map((file) => ({
@@ -206,6 +211,40 @@ function clusterSteps(project: Project, port: number): Step[] {
       },
     },
   ]
+}
+
+async function runInBackground(project: Project, port: number): Promise<void> {
+  const samsa = (...args: string[]) => project.samsa([...args, '--data-dir', 'background'])
+  const start = ['start', '--detach', `--port=${port}`, '--no-console']
+  const cli = commandsFor(project, `localhost:${port}`)
+  try {
+    assert.match(await samsa(...start), /ready after[^]*running in the background/)
+    await cli.produce('kept', ['one'])
+    const { state, bootstrapServers } = JSON.parse(await samsa('status', '--json'))
+    assert.deepEqual([state, bootstrapServers], ['running', `localhost:${port}`])
+    const second = project.spawnSamsa([...start, '--data-dir', 'background'])
+    await expectExit(second, 1)
+    assert.match(second.describe(), /already running/)
+    const invalid = project.spawnSamsa([...start, '--data-dir', 'failing', '--rest-port=x'])
+    await expectExit(invalid, 2)
+    assert.match(invalid.describe(), /Invalid value 'x' for --rest-port/)
+    assert.match(await samsa('stop'), /^Stopped/)
+    assert.ok(readdirSync(project.path('background')).includes('.kafka_cleanshutdown'))
+    assert.match(await samsa('logs', '--tail=1'), /shut down completed/)
+    await expectExit(project.spawnSamsa(['status', '--data-dir', 'background']), 1)
+    await samsa(...start)
+    assert.deepEqual(await cli.consume('kept'), ['one'])
+    await samsa('stop')
+    rmSync(project.path('background'), { recursive: true })
+    // The broker's first lines fill this log, which it must then rotate while it has it open.
+    mkdirSync(project.path('background'))
+    writeFileSync(project.path('background', 'samsa.log'), '\n'.repeat(MAX_LOG_BYTES - 1))
+    assert.match(await samsa(...start, '--memory'), /ready after/)
+    assert.ok(statSync(project.path('background', 'samsa.log')).size < 10_000)
+    assert.match(await samsa('status'), /in memory/)
+  } finally {
+    await samsa('stop')
+  }
 }
 
 async function runCommand(project: Project): Promise<void> {

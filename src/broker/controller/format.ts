@@ -18,6 +18,7 @@ import {
   removeCleanShutdown,
   writeMetaProperties,
 } from '../../../storage/directory/identity.ts'
+import { BACKGROUND_FILES } from '../../../storage/directory/background-files.ts'
 import { RESERVE_FILE } from '../../../storage/directory/reserve.ts'
 import { StartFailure } from '../../config/start-failure.ts'
 import { KRAFT_VERSIONS, type Voter, type VoterEndpoint } from '../raft/control-records.ts'
@@ -218,6 +219,7 @@ const ALLOWED_FILES = new Set([
   CLEAN_SHUTDOWN,
   `${CLEAN_SHUTDOWN}.tmp`,
   RESERVE_FILE,
+  ...BACKGROUND_FILES,
   // Placeholders for version control, and files that file managers and file systems create.
   '.gitkeep',
   '.keep',

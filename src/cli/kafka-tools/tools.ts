@@ -24,7 +24,7 @@ interface Tool {
   readonly propertiesOf?: (options: ToolOptions) => ReadonlyMap<string, string>
 }
 
-const TOOLS: Readonly<Record<string, () => Promise<Tool>>> = {
+export const TOOLS: Readonly<Record<string, () => Promise<Tool>>> = {
   topics: async () => {
     const { topics, topicsTool } = await import('./topics.ts')
     return { declaration: topicsTool, run: topics }

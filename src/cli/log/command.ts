@@ -15,7 +15,8 @@ export const logDeclaration = {
   name: 'log',
   summary:
     'Inspect, verify and repair log files. PATH is a data directory, a partition directory ' +
-    "or, for dump and index, a single file. Only 'repair --cut' changes files",
+    "or, for dump and index, a single file. Only 'repair --cut' changes files. To read the " +
+    "log messages of a background broker, use 'samsa logs'",
   operands: ['dump|verify|index|repair', 'PATH'],
   options: {
     topic: {
@@ -76,6 +77,12 @@ const ACTIONS: Readonly<Record<string, (request: LogRequest) => Promise<number>>
 
 /** Resolves with exit code 0, or 1 if corruption was found. */
 export async function log(context: CommandContext, words: readonly string[]): Promise<number> {
+  if (words.length === 0 || /^(-f|-d|--follow|--tail|--data-dir)(=|$)/.test(words[0]!)) {
+    throw usageFailure(
+      "Missing argument dump|verify|index|repair. Run 'samsa log --help' for usage, or " +
+        "'samsa logs' to print the log messages of a background broker.",
+    )
+  }
   const { options, operands } = parseArguments(logDeclaration, words)
   const [action, path] = operands as [string, string]
   const act = ownValue(ACTIONS, action)

@@ -14,7 +14,7 @@ export function withProgramName(text: string, program: string): string {
 }
 
 const COMMANDS =
-  'start|run|cluster|ready|topics|produce|consume|transactions|mqtt|mirror|config|protocol|log|kafka|storage|schema-registry|rest-proxy'
+  'start|status|logs|stop|completion|run|cluster|ready|topics|produce|consume|transactions|mqtt|mirror|config|protocol|log|kafka|storage|schema-registry|rest-proxy'
 const COMMAND = new RegExp(`(?<![\\w/.-])samsa(?= (?:${COMMANDS})\\b)`, 'g')
 
 /** Returns a hint if the error says that the replication factor exceeds the number of brokers. */

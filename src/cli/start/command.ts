@@ -14,12 +14,13 @@ import { type Arguments, type CommandDeclaration, parseArguments } from '../argu
 import { CONFIGURATION_OPTIONS, CONTROLLED, loadConfiguration } from '../shared/configuration.ts'
 import type { Address } from '../../net/network.ts'
 import type { ConsolePort } from '../console/door.ts'
-import type { CommandContext } from '../context.ts'
+import type { BrokerDetails, CommandContext } from '../context.ts'
 import {
   withProgramName,
   bootstrapOption,
   bracketed,
   LEVEL_LINE,
+  localAddress,
   produceHello,
 } from '../shared/hints.ts'
 import { writeClientFiles } from './image-clients.ts'
@@ -64,11 +65,17 @@ export type StartBroker = (options: {
 
 export const startDeclaration = {
   name: 'start',
-  summary: 'Start a broker in the foreground. Press Ctrl-C to stop it',
+  summary: 'Start a broker. It runs in the foreground until Ctrl-C, unless you pass --detach',
   operands: ['[server.properties]'],
   options: {
     ...CONFIGURATION_OPTIONS,
     memory: { type: 'boolean', doc: 'Keep all data in memory and discard it on exit' },
+    detach: {
+      type: 'boolean',
+      doc:
+        "Run in the background, and return when the broker is ready. See 'samsa status', " +
+        "'samsa logs' and 'samsa stop'",
+    },
     secure: {
       type: 'boolean',
       doc: 'Add a listener with TLS and a password, and print the client settings for it',
@@ -123,6 +130,7 @@ export const startDeclaration = {
     'samsa start',
     'samsa start config/server.properties --port 19092',
     'samsa start --memory --set num.partitions=3',
+    'samsa start --detach',
     'samsa start --secure',
     'samsa start --schema-registry-port 8081',
     "samsa start --mqtt-port 1883 --route 'vehicles/+/obd => obd key={1}'",
@@ -140,9 +148,14 @@ export async function start(
     ? await secureSetup(context, parsed.options, load)
     : undefined
   const config = secure?.config ?? load()
+  const { memory, detach: isDetached, 'data-dir': dataDir } = parsed.options
+  if (isDetached && context.reportDetails === undefined) {
+    const { detach } = await import('../background/detach.ts')
+    const run = (background: CommandContext) => start(background, words, startBroker)
+    return detach(context, { words, config, inMemory: memory, run })
+  }
   const log = logOf(context, config)
-  const { memory, 'data-dir': dataDir } = parsed.options
-  if (memory && dataDir !== undefined) {
+  if (memory && dataDir !== undefined && !isDetached) {
     log.warn(`Ignoring --data-dir ${dataDir}, because --memory keeps all data in memory`)
   }
   remarkOn(config, log)
@@ -181,6 +194,7 @@ export async function start(
     throw error
   }
   announce(context, config, broker, { log, others: ports, console: console?.port, token })
+  context.reportDetails?.(detailsOf(config, broker, ports, console?.port))
   secure?.announce(broker.listeners, log)
   warnOfZooKeeper(config, log)
   context.ready?.((question) => reportOf(broker, question))
@@ -299,9 +313,7 @@ function announce(
   const password = token?.isNew === true && hasPages ? token.text : undefined
   const { nodeId, clusterId, dataDirectory } = broker
   const took = Math.round(context.uptime())
-  const addresses = broker.listeners.map(
-    ({ name, host, port }) => `${shown(host)}:${port} (${name})`,
-  )
+  const addresses = listenersOf(broker)
   if (config.get('samsa.container')) {
     // Testcontainers' modules wait for one of these.
     log.info(`[BrokerLifecycleManager id=${nodeId}] Transitioning from RECOVERY to RUNNING`)
@@ -342,10 +354,33 @@ function announce(
       `${levelLine(config, broker)}\n` +
       (config.get('process.roles')?.includes('broker') === false
         ? 'This node is only a controller. Clients must connect to a broker.\n'
-        : 'Try it in another terminal:\n' +
+        : `Try it${context.reportDetails === undefined ? ' in another terminal' : ''}:\n` +
           `  ${produceHello(context.program)}${at}\n` +
           `  ${context.program} consume greetings --from-beginning${at}\n`),
   )
+}
+
+function detailsOf(
+  config: BrokerConfig,
+  broker: RunningBroker,
+  { mqtt, control, registry, proxy }: OtherPorts,
+  consolePort: number | undefined,
+): BrokerDetails {
+  return {
+    bootstrapServers: localAddress(config, broker.listeners),
+    listeners: listenersOf(broker),
+    nodeId: broker.nodeId,
+    clusterId: broker.clusterId,
+    mqttAddress: mqtt && `${shown(mqtt.host)}:${mqtt.port}`,
+    schemaRegistryUrl: registry,
+    restProxyUrl: proxy,
+    controlUrl: control && `http://localhost:${control.port}`,
+    consoleUrl: consolePort === undefined ? undefined : `http://localhost:${consolePort}`,
+  }
+}
+
+function listenersOf({ listeners }: RunningBroker): string[] {
+  return listeners.map(({ name, host, port }) => `${shown(host)}:${port} (${name})`)
 }
 
 /** Formats the data directories for the banner, one per line. */

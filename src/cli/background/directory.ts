@@ -1,0 +1,58 @@
+// A background broker is identified by its data directory, which holds its control socket and its
+// log. With --memory, the directory holds nothing else.
+import { isSamePath, join } from '../../../storage/fs/path.ts'
+import { StartFailure } from '../../config/start-failure.ts'
+import type { CommandContext } from '../context.ts'
+import { loadConfiguration } from '../shared/configuration.ts'
+import { shellWord } from '../shared/hints.ts'
+
+export const DIRECTORY_OPTION = {
+  'data-dir': {
+    type: 'string',
+    short: 'd',
+    value: 'DIR',
+    doc: 'Select the broker that was started with this data directory (default: ./samsa-data)',
+  },
+} as const
+
+/**
+ * Returns the directory of --data-dir, or else the directory that `samsa start` would use. Throws
+ * StartFailure if it holds a cluster.
+ */
+export function selectedDirectory(context: CommandContext, option: string | undefined): string {
+  const directory = option || configuredDirectory(context, option)
+  if (context.fs.stat(directory)?.kind === 'file') {
+    throw new StartFailure(`${directory} is a file. Pass a data directory with --data-dir.`)
+  }
+  if (context.fs.stat(join(directory, 'cluster.json')) === undefined) return directory
+  throw new StartFailure(
+    `${directory} contains the nodes of a cluster. Run 'samsa cluster status --data-dir ` +
+      `${shellWord(directory)}' to see them.`,
+  )
+}
+
+/** Whether any broker has locked the directory, including one in the foreground. */
+export async function isInUse({ fs }: CommandContext, directory: string): Promise<boolean> {
+  return fs.stat(directory) !== undefined && fs.isHeld(directory)
+}
+
+/** Returns a command line, such as `samsa stop`, with the option that selects this directory. */
+export function commandFor(context: CommandContext, name: string, directory: string): string {
+  const option = isDefault(context, directory) ? '' : ` --data-dir ${shellWord(directory)}`
+  return `samsa ${name}${option}`
+}
+
+function isDefault(context: CommandContext, directory: string): boolean {
+  try {
+    return isSamePath(directory, configuredDirectory(context, undefined))
+  } catch (error) {
+    // The environment may be valid only together with a properties file.
+    if (error instanceof StartFailure) return false
+    throw error
+  }
+}
+
+function configuredDirectory(context: CommandContext, option: string | undefined): string {
+  const options = { 'data-dir': option, port: undefined, set: [], 'strict-config': false }
+  return loadConfiguration(context, undefined, options).logDirectories[0]!
+}

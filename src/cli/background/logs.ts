@@ -1,0 +1,72 @@
+// `samsa logs` prints the log messages of a background broker, also after it has stopped.
+import { codeOf } from '../../../storage/fs/fs-error.ts'
+import { StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { type CommandDeclaration, parseArguments } from '../arguments.ts'
+import type { CommandContext } from '../context.ts'
+import { DIRECTORY_OPTION, selectedDirectory } from './directory.ts'
+import { logPath, LogReader } from './log-file.ts'
+
+export const logsDeclaration = {
+  name: 'logs',
+  summary:
+    "Print the log messages of the broker that 'samsa start --detach' started. To inspect the " +
+    "log files of partitions, use 'samsa log'",
+  operands: [],
+  options: {
+    ...DIRECTORY_OPTION,
+    follow: { type: 'boolean', short: 'f', doc: 'Keep printing new lines until Ctrl-C' },
+    tail: {
+      type: 'string',
+      short: 'n',
+      value: 'N',
+      doc: 'Start with the last N lines (default: all lines)',
+    },
+  },
+  examples: ['samsa logs', 'samsa logs --tail 20 --follow'],
+} as const satisfies CommandDeclaration
+
+const POLL_INTERVAL_MS = 200
+
+export async function logs(context: CommandContext, words: readonly string[]): Promise<number> {
+  if (/^(dump|verify|index|repair)$/.test(words[0] ?? '')) {
+    throw usageFailure(
+      `Unexpected argument '${words[0]}'. To inspect the log files of partitions, run ` +
+        `'samsa log ${words[0]}'.`,
+    )
+  }
+  const { options } = parseArguments(logsDeclaration, words)
+  if (options.tail !== undefined && !/^\d+$/.test(options.tail)) {
+    throw usageFailure(`Invalid value '${options.tail}' for --tail: expected an integer from 0.`)
+  }
+  const directory = selectedDirectory(context, options['data-dir'])
+  if (context.fs.stat(logPath(directory)) === undefined) {
+    throw new StartFailure(
+      `There is no broker log in ${directory}. Only 'samsa start --detach' writes one. Select ` +
+        "another directory with --data-dir, or use 'samsa log' for the log files of partitions.",
+    )
+  }
+  const reader = new LogReader(context.fs, directory)
+  try {
+    const text = reader.readPrevious() + reader.read()
+    context.out(options.tail === undefined ? text : lastLines(text, Number(options.tail)))
+    if (options.follow) await follow(context, reader)
+  } catch (error) {
+    if (codeOf(error) === '') throw error
+    throw new StartFailure(`Cannot read ${logPath(directory)}: ${codeOf(error)}.`)
+  }
+  return 0
+}
+
+function lastLines(text: string, count: number): string {
+  const lines = text.split(/(?<=\n)/)
+  return lines.slice(Math.max(0, lines.length - count)).join('')
+}
+
+async function follow(context: CommandContext, reader: LogReader): Promise<void> {
+  const stopped = context.stopSignal()
+  while ((await Promise.race([stopped, context.pause(POLL_INTERVAL_MS)])) === undefined) {
+    const text = reader.read()
+    if (text !== '') context.out(text)
+    await context.flushed()
+  }
+}

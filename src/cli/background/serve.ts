@@ -1,0 +1,68 @@
+// The background process of `samsa start --detach`. It runs the broker as `samsa start` does, and
+// adds the control socket and the size limit of the log.
+import { EXIT_FAILURE, usageFailure } from '../../config/start-failure.ts'
+import { withPrivateFiles } from '../cluster/private-files.ts'
+import type { BrokerDetails, CommandContext } from '../context.ts'
+import { serveRequests } from '../process/control-channel.ts'
+import { version } from '../version.ts'
+import { brokerChannel, type BrokerRequest, type BrokerStatus, type StopResult } from './control.ts'
+import { withSizeLimit } from './log-file.ts'
+
+export interface BackgroundBroker {
+  readonly directory: string
+  readonly inMemory: boolean
+  /** Runs the broker in this process until it stops, and resolves with the exit code. */
+  readonly run: (context: CommandContext) => Promise<number>
+}
+
+export async function serveInBackground(
+  context: CommandContext,
+  { directory, inMemory, run }: BackgroundBroker,
+): Promise<number> {
+  const { pid } = process
+  let state: BrokerStatus['state'] = 'starting'
+  let details: BrokerDetails | undefined
+  let requestStop: (reason: string) => void
+  const stopRequest = new Promise<string>((resolve) => {
+    requestStop = resolve
+  })
+  let reportExit: (result: StopResult) => void
+  const exit = new Promise<StopResult>((resolve) => {
+    reportExit = resolve
+  })
+  const handle = async (request: unknown): Promise<BrokerStatus | StopResult> => {
+    const { name } = request as BrokerRequest
+    if (name === 'status') {
+      const uptimeMs = Math.round(context.uptime())
+      return { state, pid, version: version(), uptimeMs, inMemory, ...details }
+    }
+    if (name !== 'stop') throw usageFailure(`The broker does not support '${String(name)}'.`)
+    requestStop('samsa stop')
+    return exit
+  }
+  const advice = 'Another broker is starting in this directory.'
+  const server = await serveRequests(brokerChannel(directory), handle, advice)
+  let exitCode = EXIT_FAILURE
+  try {
+    exitCode = await run({
+      ...context,
+      log: withSizeLimit(withPrivateFiles(context).fs, directory, context.log),
+      reportDetails: (reported) => {
+        details = reported
+      },
+      ready: () => {
+        if (state === 'starting') state = 'running'
+      },
+      stopSignal: async () => {
+        const reason = await Promise.race([context.stopSignal(), stopRequest])
+        state = 'stopping'
+        return reason
+      },
+    })
+    return exitCode
+  } finally {
+    // Close first, so that a start right after `samsa stop` finds the socket gone.
+    server.close()
+    reportExit!({ pid, exitCode })
+  }
+}

@@ -1,0 +1,97 @@
+// `samsa status` reports whether a broker is running in a data directory, and where it listens.
+import { EXIT_FAILURE } from '../../config/start-failure.ts'
+import { type CommandDeclaration, parseArguments, wrapped } from '../arguments.ts'
+import type { CommandContext } from '../context.ts'
+import { ControlTimeout } from '../process/control-channel.ts'
+import { withProgramName } from '../shared/hints.ts'
+import { type BrokerStatus, requestStatus, STATUS_TIMEOUT_MS } from './control.ts'
+import { commandFor, DIRECTORY_OPTION, isInUse, selectedDirectory } from './directory.ts'
+import { logPath } from './log-file.ts'
+
+export const statusDeclaration = {
+  name: 'status',
+  summary:
+    "Show the state and the addresses of the broker that 'samsa start --detach' started. Exit " +
+    'with code 1 unless a broker is running',
+  operands: [],
+  options: {
+    ...DIRECTORY_OPTION,
+    json: { type: 'boolean', doc: 'Print one JSON object' },
+  },
+  examples: ['samsa status', 'samsa status --data-dir /tmp/kafka --json'],
+} as const satisfies CommandDeclaration
+
+/** `foreground` means that a process without a control socket has locked the directory. */
+type Status = BrokerStatus | { readonly state: 'stopped' | 'foreground' | 'unresponsive' }
+
+export async function status(context: CommandContext, words: readonly string[]): Promise<number> {
+  const { options } = parseArguments(statusDeclaration, words)
+  const directory = selectedDirectory(context, options['data-dir'])
+  const found = await statusOf(context, directory)
+  const absolute = context.machine?.absolute(directory) ?? directory
+  if (options.json) {
+    const logFile = 'pid' in found ? logPath(absolute) : undefined
+    context.out(`${JSON.stringify({ ...found, dataDirectory: absolute, logFile })}\n`)
+  } else if ('pid' in found) context.out(describe(found, absolute))
+  else context.out(withProgramName(explain(context, found.state, directory), context.program))
+  return found.state === 'running' || found.state === 'foreground' ? 0 : EXIT_FAILURE
+}
+
+async function statusOf(context: CommandContext, directory: string): Promise<Status> {
+  try {
+    const reply = await requestStatus(directory)
+    return reply ?? { state: (await isInUse(context, directory)) ? 'foreground' : 'stopped' }
+  } catch (error) {
+    if (error instanceof ControlTimeout) return { state: 'unresponsive' }
+    throw error
+  }
+}
+
+function describe(broker: BrokerStatus, directory: string): string {
+  const { state, pid, version, nodeId, clusterId } = broker
+  const rows: readonly (readonly [string, string | undefined])[] = [
+    ['bootstrap', broker.bootstrapServers],
+    ['listening', broker.listeners?.join(', ')],
+    ['MQTT', broker.mqttAddress],
+    ['schemas', broker.schemaRegistryUrl],
+    ['REST', broker.restProxyUrl],
+    ['control', broker.controlUrl],
+    ['console', broker.consoleUrl],
+    ['node', nodeId === undefined ? undefined : `${nodeId} of cluster ${clusterId}`],
+    ['data', broker.inMemory ? 'in memory, lost when the broker stops' : directory],
+    ['log', logPath(directory)],
+    ['uptime', formatUptime(broker.uptimeMs)],
+  ]
+  const lines = rows.map(([name, value]) => (value ? `  ${name.padEnd(9)}  ${value}\n` : ''))
+  return `Samsa ${version} is ${state} in the background (pid ${pid}).\n${lines.join('')}`
+}
+
+function formatUptime(ms: number): string {
+  const seconds = Math.floor(ms / 1000)
+  const minutes = Math.floor(seconds / 60)
+  if (minutes === 0) return `${seconds} s`
+  return minutes < 60 ? `${minutes} min` : `${Math.floor(minutes / 60)} h ${minutes % 60} min`
+}
+
+function explain(
+  context: CommandContext,
+  state: Exclude<Status, BrokerStatus>['state'],
+  directory: string,
+): string {
+  if (state === 'foreground') {
+    return `A broker is running in ${directory}, but it was not started with --detach.\n`
+  }
+  const logs = `Run '${commandFor(context, 'logs', directory)}'`
+  if (state === 'unresponsive') {
+    const problem =
+      `The background broker in ${directory} did not respond within ` +
+      `${STATUS_TIMEOUT_MS / 1000} s. It may be recovering its data, or be suspended.`
+    return `${wrapped(problem).join('\n')}\n${logs} to see its log.\n`
+  }
+  const hasLog = context.fs.stat(logPath(directory)) !== undefined
+  return (
+    `No broker is running in ${directory}.\n` +
+    `Run '${commandFor(context, 'start --detach', directory)}' to start one.\n` +
+    (hasLog ? `${logs} to see the log of the last one.\n` : '')
+  )
+}

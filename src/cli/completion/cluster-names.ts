@@ -1,0 +1,51 @@
+// Fetches topic and group names for completion. The user is waiting at a prompt, so every failure
+// and every delay results in no names.
+import { listGroups } from '../../client/admin.ts'
+import type { Client } from '../../client/index.ts'
+import type { CommandContext } from '../context.ts'
+import { RUN_COMMAND_CONFIG, RUN_SERVERS } from '../run/enclosing-run.ts'
+import { withCommandConfig } from '../shared/command-config.ts'
+import { withClient } from '../shared/connection.ts'
+
+export const NAMES_TIMEOUT_MS = 1000
+
+/**
+ * A control or formatting character could split a line of the response, control the terminal or
+ * disguise the name. A name that starts with a dash would be parsed as an option.
+ */
+const UNSAFE_NAME = /^$|^-|[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/u
+
+/** Asks the cluster that the typed options select, and returns the names sorted. */
+export async function clusterNames(
+  context: CommandContext,
+  kind: 'topics' | 'groups',
+  options: ReadonlyMap<string, string>,
+): Promise<string[]> {
+  const fetching = fetchNames(context, kind, options).catch(() => undefined)
+  const names = await Promise.race([fetching, context.pause(NAMES_TIMEOUT_MS)])
+  return (names ?? []).filter((name) => !UNSAFE_NAME.test(name)).toSorted()
+}
+
+async function fetchNames(
+  context: CommandContext,
+  kind: 'topics' | 'groups',
+  options: ReadonlyMap<string, string>,
+): Promise<string[]> {
+  const { [RUN_SERVERS]: ofRun, [RUN_COMMAND_CONFIG]: configOfRun, HOME } = context.environment
+  const servers = options.get('bootstrap-server') ?? (ofRun || undefined)
+  // The shell passes the words unexpanded, so the address may be a variable or a substitution.
+  if (/[$`(]/.test(servers ?? '')) return []
+  const typedConfig = options.get('command-config')?.replace(/^~(?=\/)/, () => HOME ?? '~')
+  const config = typedConfig ?? (ofRun && servers === ofRun ? configOfRun || undefined : undefined)
+  const list = kind === 'topics' ? topicNames : groupNames
+  return withClient(withCommandConfig(context, config), servers, list)
+}
+
+async function topicNames(client: Client): Promise<string[]> {
+  const { topics } = await client.metadata(null)
+  return topics.filter(({ isInternal }) => !isInternal).map(({ name }) => name ?? '')
+}
+
+async function groupNames(client: Client): Promise<string[]> {
+  return (await listGroups(client, 'partial')).map(({ groupId }) => groupId)
+}

@@ -1,0 +1,110 @@
+// The channel through which a command reaches a process that runs elsewhere on this machine: the
+// launcher of a cluster, or a broker in the background. Request and response are one line of JSON
+// each. They use a local socket, which only its owner may write to.
+import { connect, createServer, type Server } from 'node:net'
+import { codeOf } from '../../../storage/fs/fs-error.ts'
+import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
+
+export interface ControlChannel {
+  /** The address of the local socket. */
+  readonly address: string
+  /** The name of the listening process in error messages, such as `cluster launcher`. */
+  readonly owner: string
+}
+
+/** The listening process accepted a request but did not respond in time. */
+export class ControlTimeout extends StartFailure {}
+
+/** A JSON value, or an error message with an exit code. */
+type ControlResponse =
+  | { readonly reply: unknown }
+  | { readonly failure: string; readonly exitCode: number }
+
+/** The maximum size of a request. */
+const MAX_BYTES = 64 * 1024
+/** The idle timeout for a connection that has not sent a complete request yet. */
+const IDLE_TIMEOUT_MS = 30_000
+const NOT_LISTENING = new Set(['ENOENT', 'ECONNREFUSED', 'ENOTDIR', 'ENOTSOCK'])
+
+/**
+ * Listens for requests. Rejects with StartFailure if the socket cannot be created. `adviceIfTaken`
+ * ends the message if another process is already listening.
+ */
+export async function serveRequests(
+  { address, owner }: ControlChannel,
+  handle: (request: unknown) => Promise<unknown>,
+  adviceIfTaken: string,
+): Promise<Server> {
+  const respond = async (text: string): Promise<ControlResponse> => {
+    try {
+      return { reply: await handle(JSON.parse(text)) }
+    } catch (error) {
+      if (error instanceof StartFailure) return { failure: error.message, exitCode: error.exitCode }
+      return { failure: `The ${owner} failed: ${String(error)}`, exitCode: EXIT_FAILURE }
+    }
+  }
+  const server = createServer((socket) => {
+    let text = ''
+    socket.on('error', () => undefined)
+    socket.setTimeout(IDLE_TIMEOUT_MS, () => socket.destroy())
+    socket.setEncoding('utf8')
+    socket.on('data', (chunk: string) => {
+      text += chunk
+      if (text.length > MAX_BYTES) socket.destroy()
+      else if (text.endsWith('\n')) {
+        // Disable the idle timeout, because a request may run for a long time.
+        socket.setTimeout(0)
+        void respond(text).then((response) => socket.end(`${JSON.stringify(response)}\n`))
+      }
+    })
+  })
+  await new Promise<void>((resolve, reject) => {
+    server.once('error', (error) => {
+      const text = `Cannot listen for commands on ${address} (${codeOf(error)}).`
+      const advice =
+        codeOf(error) === 'EADDRINUSE'
+          ? adviceIfTaken
+          : 'Choose a directory on a local disk with --data-dir.'
+      reject(new StartFailure(`${text} ${advice}`, EXIT_FAILURE, error))
+    })
+    server.listen(address, resolve)
+  })
+  return server
+}
+
+/**
+ * Sends a request and returns the reply, or undefined if no process is listening. Rejects with
+ * StartFailure if the request fails, and with ControlTimeout after `timeoutMs` (default: never).
+ */
+export function sendRequest(
+  { address, owner }: ControlChannel,
+  request: object,
+  timeoutMs = 0,
+): Promise<unknown> {
+  return new Promise((resolve, reject) => {
+    let text = ''
+    const socket = connect(address)
+    socket.setEncoding('utf8')
+    socket.setTimeout(timeoutMs, () => {
+      socket.destroy()
+      reject(new ControlTimeout(`The ${owner} did not respond within ${timeoutMs / 1000} s.`))
+    })
+    socket.on('connect', () => socket.write(`${JSON.stringify(request)}\n`))
+    socket.on('data', (chunk: string) => {
+      text += chunk
+    })
+    socket.on('error', (error) => {
+      if (NOT_LISTENING.has(codeOf(error))) return resolve(undefined)
+      const message = `Cannot connect to the ${owner}: ${error.message}.`
+      reject(new StartFailure(message, EXIT_FAILURE, error))
+    })
+    socket.on('end', () => {
+      if (!text.endsWith('\n')) {
+        return reject(new StartFailure(`The ${owner} exited before it responded.`))
+      }
+      const response = JSON.parse(text) as ControlResponse
+      if ('reply' in response) resolve(response.reply)
+      else reject(new StartFailure(response.failure, response.exitCode))
+    })
+  })
+}

@@ -1,0 +1,14 @@
+// The files that `samsa start --detach` keeps in a data directory. None of them is a directory,
+// because Apache Kafka rejects a subdirectory that is not a partition.
+
+export const CONTROL_SOCKET = '.samsa-control'
+export const BROKER_LOG = 'samsa.log'
+/** The older part of the log. */
+export const PREVIOUS_BROKER_LOG = 'samsa.log.1'
+
+export const BACKGROUND_FILES: readonly string[] = [
+  CONTROL_SOCKET,
+  BROKER_LOG,
+  PREVIOUS_BROKER_LOG,
+  `${PREVIOUS_BROKER_LOG}.tmp`,
+]

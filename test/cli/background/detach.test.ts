@@ -1,0 +1,150 @@
+// Tests `start --detach`, `status` and `stop` with real files and sockets. The background process is
+// simulated in this process. test/platforms/smoke.ts runs the real one.
+import { appendFileSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { setImmediate } from 'node:timers/promises'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { detach } from '../../../src/cli/background/detach.ts'
+import type { SpawnBroker } from '../../../src/cli/background/process.ts'
+import { runCommand } from '../../../src/cli/commands.ts'
+import type { CommandContext } from '../../../src/cli/context.ts'
+import { start, type StartBroker } from '../../../src/cli/start/command.ts'
+import { loadConfig } from '../../../src/config/load.ts'
+import { StartFailure } from '../../../src/config/start-failure.ts'
+import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
+import { skipWithout } from '../../support/platform.ts'
+import { fakeContext } from '../fake-context.ts'
+
+let directory: string
+beforeEach(() => {
+  directory = mkdtempSync(path.join(tmpdir(), 'samsa-'))
+})
+afterEach(async () => {
+  await samsa('stop')
+  rmSync(directory, { recursive: true })
+})
+
+function contextOnDisk(more: Partial<CommandContext> = {}) {
+  return fakeContext({ fs: nodeFileSystem(), pause: () => setImmediate(), ...more })
+}
+
+async function samsa(...words: string[]) {
+  const context = contextOnDisk()
+  const exitCode = await runCommand(context, [...words, '--data-dir', directory])
+  return { exitCode, ...context.printed }
+}
+
+const readyBroker: StartBroker = async () => ({
+  listeners: [{ name: 'PLAINTEXT', host: 'localhost', port: 19_092 }],
+  nodeId: 1,
+  dataDirectory: null,
+  clusterId: 'MkU3OEVBNTcwNTJENDM2Qk',
+  startedInMs: 5,
+  stop: async () => {},
+})
+
+function spawnerOf(startBroker: StartBroker): SpawnBroker {
+  return (words, environment, logFile) => {
+    const log = (text: string): void => appendFileSync(logFile, text)
+    const context = contextOnDisk({ environment, log })
+    const exited = start(context, words, startBroker).catch((error: StartFailure) => {
+      log(`samsa: ${error.message}\n`)
+      return error.exitCode
+    })
+    return { pid: process.pid, exited, terminate: () => context.signal('SIGTERM') }
+  }
+}
+
+function startDetached(spawn = spawnerOf(readyBroker), context = contextOnDisk(), memory = false) {
+  const words = ['--detach', '--data-dir', directory, ...(memory ? ['--memory'] : [])]
+  const config = loadConfig({ set: [`log.dirs=${directory}`] })
+  const run = () => Promise.reject(new Error('The broker must run in the background process'))
+  return detach(context, { words, config, inMemory: memory, run }, spawn)
+}
+
+test('returns when the broker is ready, and status and stop then find it', async () => {
+  const context = contextOnDisk()
+  expect(await startDetached(undefined, context, true)).toBe(0)
+  expect(context.printed.out).toMatch(/is ready after[^]*Try it:[^]*bin\/samsa stop --data-dir /)
+  expect(context.printed.out).not.toContain('Ignoring --data-dir')
+  expect(JSON.parse((await samsa('status', '--json')).out)).toMatchObject({
+    state: 'running',
+    pid: process.pid,
+    inMemory: true,
+    bootstrapServers: 'localhost:19092',
+  })
+  expect(await samsa('status')).toMatchObject({
+    exitCode: 0,
+    out: expect.stringContaining('is running in the background'),
+  })
+  await expect(startDetached()).rejects.toThrow(/already running in the background/)
+  expect(await samsa('stop')).toMatchObject({ exitCode: 0, error: '' })
+  expect((await samsa('logs', '--tail=1')).out).toMatch(/shut down completed\n$/)
+  expect((await samsa('status')).exitCode).toBe(1)
+})
+
+test('prints why the start failed and passes on the exit code', async () => {
+  const context = contextOnDisk()
+  const failing: StartBroker = async ({ log }) => {
+    log.info('Loading')
+    throw new StartFailure('Port 1 is taken.\nChoose another.', 2)
+  }
+  expect(await startDetached(spawnerOf(failing), context)).toBe(2)
+  expect(context.printed.out).toMatch(/Loading\n$/)
+  expect(context.printed.error).toBe('samsa: Port 1 is taken.\nChoose another.\n')
+  // Neither the log file nor the error in it affects the next start.
+  const next = contextOnDisk()
+  expect(await startDetached(undefined, next)).toBe(0)
+  expect(next.printed.error).toBe('')
+})
+
+test('reports a broker that dies without a message', async () => {
+  const killed: SpawnBroker = () => ({ pid: 1, exited: Promise.resolve('SIGKILL'), terminate() {} })
+  await expect(startDetached(killed)).rejects.toThrow(/exited before it was ready \(SIGKILL\)/)
+})
+
+test('shows progress during a long start, and Ctrl-C stops the broker', async () => {
+  let uptimeMs = 0
+  const context = contextOnDisk({ uptime: () => uptimeMs })
+  const slow: StartBroker = async ({ log, givenUp }) => {
+    log.info('Recovering')
+    await givenUp
+    throw new Error('given up')
+  }
+  const starting = startDetached(spawnerOf(slow), context)
+  while (!context.printed.out.includes('Recovering')) await setImmediate()
+  uptimeMs = 3_600_000
+  while (context.printed.error === '') await setImmediate()
+  expect(context.printed.error).toMatch(/^The broker is still starting after 3600 s/)
+  const status = await samsa('status', '--json')
+  expect([status.exitCode, JSON.parse(status.out).state]).toEqual([1, 'starting'])
+  context.signal('SIGINT')
+  await expect(starting).rejects.toThrow(/interrupted/)
+})
+
+test('after a crash, stop signals no process and a new start succeeds', async (context) => {
+  skipWithout(context, 'Unix sockets')
+  // Like a stale socket, a regular file refuses connections.
+  writeFileSync(path.join(directory, '.samsa-control'), '')
+  const kill = vi.spyOn(process, 'kill')
+  expect(await samsa('stop')).toMatchObject({ exitCode: 0, error: '' })
+  expect(kill).not.toHaveBeenCalled()
+  expect(await startDetached()).toBe(0)
+})
+
+test('recognises a broker in the foreground and leaves it running', async () => {
+  const lock = await nodeFileSystem().lock(directory)
+  expect(JSON.parse((await samsa('status', '--json')).out).state).toBe('foreground')
+  const stopped = await samsa('stop')
+  expect(stopped.exitCode).toBe(1)
+  expect(stopped.error).toMatch(/was not started with --detach/)
+  await expect(startDetached()).rejects.toThrow(/in use by another broker/)
+  lock?.release()
+})
+
+test('writes nothing into a directory that holds other files', async () => {
+  writeFileSync(path.join(directory, 'notes.txt'), '')
+  await expect(startDetached()).rejects.toThrow(/is not a data directory/)
+  expect(readdirSync(directory)).toEqual(['notes.txt'])
+})
