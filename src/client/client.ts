@@ -10,7 +10,7 @@ import type { DraftOf, Read, Shape } from '../../protocol/schema/field.ts'
 import type { Api, ResponseOf } from '../../protocol/schema/message.ts'
 import { BufferPool } from '../net/buffer-pool.ts'
 import type { Address, Network } from '../net/network.ts'
-import { LoginRefused, LoginUnanswered } from '../net/session.ts'
+import { LoginRefused, LoginUnanswered, TlsFailure } from '../net/session.ts'
 import { type Peer, PeerError } from '../net/peer.ts'
 import { ClientError, KafkaError } from './errors.ts'
 import { Link } from './link.ts'
@@ -144,7 +144,8 @@ export class Client {
         if (error instanceof ClientError) throw error
         if (error instanceof PeerError && error.cause instanceof LoginRefused) {
           const reason = error.cause.message.replace(/^Authentication failed: /, '')
-          const what = `Authentication with ${formatAddress(address)} failed: ${reason}`
+          const step = error.cause instanceof TlsFailure ? 'TLS handshake' : 'Authentication'
+          const what = `${step} with ${formatAddress(address)} failed: ${reason}`
           refusal = new ClientError('LOGIN_REFUSED', what, error)
           if (!(error.cause instanceof LoginUnanswered)) break
         }

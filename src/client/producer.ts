@@ -399,8 +399,9 @@ export class Producer {
     if (isClientUnusable(error)) return this.#failTopic(partitionQueue.topic, error)
     if (batch.drops <= SUSPECT_DROPS) return this.#scheduleRetry(partitionQueue, error)
     const what =
-      `The broker closed the connection ${batch.drops} times on a batch of ` +
-      `${batch.bytes.length} bytes for ${partitionQueue.topic.name}-${partitionQueue.partition}. Check ` +
+      `The broker closed the connection ${batch.drops} times when it was sent a batch ` +
+      `of ${batch.bytes.length} bytes for ` +
+      `${partitionQueue.topic.name}-${partitionQueue.partition}. Check ` +
       'socket.request.max.bytes on the broker'
     // A batch of several records is not split: if it was appended once, that would duplicate them.
     if (batch.drops < MAX_DROPS || batch.records.length > 1 || batch.bytes.length <= BATCH_BYTES) {

@@ -30,6 +30,9 @@ export class LoginRefused extends Error {
  */
 export class LoginUnanswered extends LoginRefused {}
 
+/** TLS failed, for example because one side does not trust the other's certificate. */
+export class TlsFailure extends LoginRefused {}
+
 /** The broker's response to one SASL token from the client. */
 export type LoginOutcome =
   | { readonly kind: 'token'; readonly token: Uint8Array; readonly sessionLifetimeMs: number }

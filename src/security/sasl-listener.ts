@@ -79,8 +79,9 @@ export function saslListener(
     // In this case Apache Kafka would accept any self-made token, even on its controllers.
     if (options === undefined && mechanism === 'OAUTHBEARER' && handler === UNSECURED) {
       context.warn(
-        `Listener ${listener} does not accept unsecured OAUTHBEARER tokens, because it has ` +
-          `no login module for them. To accept them, set ${keyOf(listener, mechanism)}.`,
+        `Listener ${listener} does not accept unsecured OAUTHBEARER tokens, because no ` +
+          'JAAS login module is configured for OAUTHBEARER. To accept them, set ' +
+          `${keyOf(listener, mechanism)}.`,
       )
       continue
     }

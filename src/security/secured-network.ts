@@ -3,7 +3,7 @@
 import { isError } from '../../base/built-in-types.ts'
 import type { Alarm } from '../../base/clock.ts'
 import type { Address, Network, Socket, SocketEvents } from '../net/network.ts'
-import { LoginRefused, LoginUnanswered } from '../net/session.ts'
+import { LoginRefused, LoginUnanswered, TlsFailure } from '../net/session.ts'
 import type { ClientLogin, ClientSecurity } from './client-security.ts'
 import {
   LoginExchange,
@@ -47,14 +47,14 @@ export function securedNetwork(
 }
 
 /**
- * Converts TLS errors to LoginRefused, so that a rejected certificate is not mistaken for an
+ * Converts TLS errors to TlsFailure, so that a rejected certificate is not mistaken for an
  * unreachable broker.
  */
 function asRefusal(result: Socket | Error): Socket | Error {
   if (!isError(result) || result instanceof LoginRefused) return result
   const code = tlsCodeOf(result)
   if (code === undefined) return result
-  return new LoginRefused(`${result.message} (${code})`, { cause: result })
+  return new TlsFailure(`${result.message} (${code})`, { cause: result })
 }
 
 function tlsCodeOf(error: Error): string | undefined {

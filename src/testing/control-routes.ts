@@ -69,8 +69,14 @@ const record = object({
   key: { type: ['string', 'null'] },
   value: { type: ['string', 'null'] },
   headers: { type: 'object', additionalProperties: { type: ['string', 'null'] } },
-  keyBase64: { ...text, description: 'Present only if the key is not valid UTF-8' },
-  valueBase64: { ...text, description: 'Present only if the value is not valid UTF-8' },
+  keyBase64: {
+    ...text,
+    description: 'The key in base64, present only if the key is not valid UTF-8',
+  },
+  valueBase64: {
+    ...text,
+    description: 'The value in base64, present only if the value is not valid UTF-8',
+  },
 })
 const newRecord = object(
   {
@@ -87,7 +93,10 @@ const newRecord = object(
   },
   [],
 )
-const schemaRegistryUrl = { ...text, description: 'Present only if a schema registry is running' }
+const schemaRegistryUrl = {
+  ...text,
+  description: 'The URL of the schema registry, present only if one is running',
+}
 const cluster = object({ name: text, bootstrapServers: text, controlUrl: text, schemaRegistryUrl })
 const fault = object({ id: count, fired: count, rule: { $ref: '#/components/schemas/Rule' } })
 
@@ -218,7 +227,9 @@ export const routes: readonly Route[] = [
   {
     method: 'POST',
     path: '/groups/{group}/wait',
-    summary: 'Wait until a group has committed all records, or is reading all its partitions',
+    summary:
+      'Wait until a consumer group has no lag, or until it has started fetching from ' +
+      'all its partitions',
     body: object({
       until: {
         enum: ['committed', 'reading'],
@@ -265,7 +276,9 @@ export const routes: readonly Route[] = [
   {
     method: 'POST',
     path: '/reset',
-    summary: 'Empty the declared topics, and remove other topics, offsets, empty groups and faults',
+    summary:
+      'Reset the broker: empty the topics that were declared at startup, and delete all ' +
+      'other topics, committed offsets, empty groups and fault rules',
     run: (kafka) => kafka.reset(),
   },
   {

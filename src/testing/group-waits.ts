@@ -81,7 +81,7 @@ export async function untilUpToDate(
   )
   return [
     `The group ${group.name} still has lag in ${fields.join(', ')}.`,
-    `The first record that it has not ${isSharing ? 'acknowledged' : 'committed'}:`,
+    'The first record that the group has not ' + `${isSharing ? 'acknowledged' : 'committed'}:`,
     ...(await Promise.all(next)),
     ...(group.isSurvivor && hasSkippedCommit ? [SKIPPED_COMMIT_HINT] : []),
   ].join('\n')
@@ -90,9 +90,10 @@ export async function untilUpToDate(
 const MAX_NEXT_RECORDS = 10
 
 const SKIPPED_COMMIT_HINT =
-  'Its consumers have fetched these records but have committed nothing since the last reset. ' +
-  'Some clients (franz-go, librdkafka with auto commit) do not commit an offset that they ' +
-  'committed before the reset. Start such a consumer in each test.'
+  "The group's consumers have fetched these records but have committed nothing " +
+  'since the last reset. Some clients (franz-go, librdkafka with auto commit) skip ' +
+  'a commit if they committed the same offset before the reset. With these clients, ' +
+  'start a new consumer in each test.'
 
 /** Polls the group's progress until `isEnough` returns true or the wait times out. */
 async function watch(

@@ -459,8 +459,8 @@ export class TestKafka {
     const brokers = nodes ?? single
     if (brokers !== undefined) return brokers
     throw usageFailure(
-      'The control port cannot stop the broker of `samsa start`. Use `samsa run`, or start ' +
-        'another broker with POST /clusters.',
+      'The control API cannot stop a broker that was started with `samsa start`. Use ' +
+        '`samsa run`, or start another broker with POST /clusters.',
     )
   }
 

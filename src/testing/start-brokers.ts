@@ -63,7 +63,8 @@ async function startCluster(options: StartKafkaOptions, network?: Network): Prom
   const access = await Access.of(options, instruments.machineClock.now())
   if (access !== undefined && options.config?.['listeners'] !== undefined) {
     throw usageFailure(
-      'The users and tls options configure the listeners, so config must not set `listeners`.',
+      'Cannot set `listeners` in config together with the users or tls option, because ' +
+        'those options configure the listeners.',
     )
   }
   const started = (broker: RunningBroker): void => {

@@ -155,7 +155,7 @@ test.each([
   [{ tls: 'yes' }, /^Invalid value "yes" for option tls: expected a boolean/],
   [
     { tls: true, config: { listeners: 'A://:1' } },
-    /^The users and tls options configure the listeners/,
+    /^Cannot set `listeners` in config together with the users or tls option/,
   ],
 ])('startKafka(%j) fails and says what is expected', async (options, sentence) => {
   await expect(startKafka(options as StartKafkaOptions)).rejects.toMatchObject({

@@ -14,7 +14,9 @@ const NO_ACTION_NEEDED = 'No action is needed. Clients expect this error and rec
 
 function adviceForClosedConnection(reason: string): string {
   const found = CLOSED.find(([pattern]) => pattern.test(reason))
-  return found?.[1] ?? "The broker's log has the same message with a timestamp."
+  return (
+    found?.[1] ?? "To see when the connection was closed, search the broker's log for this message."
+  )
 }
 
 const CLOSED: readonly (readonly [pattern: RegExp, advice: string])[] = [
@@ -131,7 +133,8 @@ const ADVICE: Partial<Readonly<Record<ErrorName, string>>> = {
   UNSUPPORTED_VERSION:
     'The client uses a request version or feature that this broker does not support. Update ' +
     'whichever of the two is older.',
-  TOPIC_ALREADY_EXISTS: 'Use the existing topic, or delete it first.',
+  TOPIC_ALREADY_EXISTS:
+    'The topic already exists. Use it as it is, or delete it before you create it ' + 'again.',
   INVALID_PARTITIONS:
     'A topic needs at least one partition, and the number of partitions cannot be reduced.',
   INVALID_REPLICATION_FACTOR:

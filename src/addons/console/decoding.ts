@@ -150,7 +150,8 @@ export class RecordDecoder {
       return {
         problem:
           problem ??
-          `Schema ${key} is not in the cache, because too many other schemas are in use.`,
+          `Cannot decode this data: too many schemas are in use, so schema ${key} was ` +
+            'evicted from the cache.',
       }
     }
     const { id, type, name, json: text } = found
@@ -165,7 +166,10 @@ export class RecordDecoder {
    */
   #fetchBlockedReason(part: Part): string | undefined {
     if (this.#unknown[part] < MAX_UNKNOWN_SCHEMAS) return this.#outage
-    return `The registry does not have most of the schemas that these ${part}s seem to refer to.`
+    return (
+      `Schema lookups were stopped, because too many schema IDs in these ${part}s were ` +
+      'not found in the registry.'
+    )
   }
 
   async #fetch(): Promise<void> {

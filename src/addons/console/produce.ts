@@ -63,7 +63,7 @@ export async function* copyRecords(
       const { left, failure } = await writeInOrder(client, to, kept)
       copied += kept.length - left.length
       if (failure !== null)
-        throw new ConsoleError(`The copy stopped after ${copied} records. ${failure.error}`)
+        throw new ConsoleError(`Copying stopped after ${copied} records. ${failure.error}`)
       yield { copied, isDone: false }
     }
     yield { copied, isDone: true }

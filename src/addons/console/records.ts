@@ -141,7 +141,9 @@ export async function wholeRecord(
   )
   const found = rows[0]
   if (found !== undefined) return found
-  const why = 'Retention or compaction has deleted it, or the offset never held a data record.'
+  const why =
+    'Either retention or compaction has deleted the record, or that offset never held ' +
+    'a data record.'
   throw new ConsoleError(
     `There is no record at offset ${offset} of partition ${partition}. ${why}`,
     404,

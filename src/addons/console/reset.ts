@@ -55,7 +55,8 @@ export async function previewReset(
   if (changes.length > 0) return changes
   const where = `partition ${withoutOffset.join(', ')} of ${request.topic}`
   throw new ConsoleError(
-    `Group ${request.group} has no committed offset to shift from in ${where}.`,
+    `Cannot shift the offset, because group ${request.group} has no committed offset ` +
+      `for ${where}.`,
   )
 }
 

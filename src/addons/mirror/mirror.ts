@@ -246,8 +246,9 @@ export class Mirror {
     if (found === memory.clusterId) return
     if (found === (await local.metadata([])).clusterId) {
       throw new StartFailure(
-        'The source cluster advertises the address on which this mirror listens. Choose a ' +
-          'different --port, and check advertised.listeners on the source cluster.',
+        'The mirror connected to itself, because the source cluster advertises the ' +
+          'address on which the mirror listens. Choose a different --port, and check ' +
+          'advertised.listeners on the source cluster.',
       )
     }
     throw new StartFailure(

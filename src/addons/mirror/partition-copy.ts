@@ -356,9 +356,9 @@ export class PartitionCopy {
     if (this.#firstPass === 'warned') return
     this.#firstPass = 'warned'
     this.#context.log.warn(
-      `The mirror of ${this.name} may keep deleted keys if the source compacts the ` +
-        'partition during the copy, because delete.retention.ms is unknown or shorter than ' +
-        'the time that the copy takes',
+      `The mirror of ${this.name} may keep deleted keys. The source topic's ` +
+        'delete.retention.ms is unknown or shorter than the time needed to copy the ' +
+        'partition, so compaction may remove tombstones before they are copied',
     )
   }
 }

@@ -114,7 +114,8 @@ function filtersOf(routes: readonly Route[], say: Log): string[] {
     if (twin === undefined) continue
     say(
       'warn',
-      `The MQTT broker may deliver messages twice if they match both ${filter} and ${twin}`,
+      'The MQTT broker may deliver messages twice if their topic matches both of the ' +
+        `filters ${filter} and ${twin}`,
     )
   }
   return widest.map(({ share, filter }) => share + filter)

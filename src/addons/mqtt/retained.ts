@@ -195,7 +195,10 @@ export class RetainedMessages {
    */
   readonly #recreateTopic = async (): Promise<boolean> => {
     if (await createCompacted(this.#options.client, RETAINED_TOPIC)) {
-      this.#options.warn(`Topic ${RETAINED_TOPIC} was deleted. Recreating it from memory`)
+      this.#options.warn(
+        `Topic ${RETAINED_TOPIC} was deleted. Recreating it with the retained messages ` +
+          'that are held in memory',
+      )
       for (const { message } of this.#messages.values()) this.#write(message, () => undefined)
     }
     return true

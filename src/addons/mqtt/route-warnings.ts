@@ -27,12 +27,13 @@ function checkFilter({ filter, levels }: Route): string | undefined {
   const placeholder = /\{[^{}/]+\}/.exec(filter)?.[0]
   if (placeholder !== undefined) {
     const advice = /^\{(key|header\..+)\}$/.test(placeholder)
-      ? 'To publish from Kafka to devices, use <='
-      : 'Use + for one level, and {1} after => to refer to it'
+      ? 'To publish from Kafka to devices, write the route as MQTT-TOPIC <= KAFKA-TOPIC'
+      : 'Use the wildcard + to match one topic level. On the right side of =>, {1} stands ' +
+        'for the level that the first wildcard matched'
     return `'${placeholder}' is matched literally. ${advice}`
   }
   const level = levels.find((one) => FOREIGN_WILDCARD.test(one))
-  const advice = 'The MQTT wildcards are + for one level and # for the rest'
+  const advice = 'The MQTT wildcards are + for one topic level and # for all remaining levels'
   return level && `'${level}' is matched literally. ${advice}`
 }
 
@@ -51,6 +52,6 @@ function checkReachable(route: Route, all: readonly Route[]): string | undefined
   const first = all
     .slice(0, all.indexOf(route))
     .find(({ continues, filter }) => !continues && covers(filter, route.filter))
-  const advice = "Change the order, or add 'continue' to that route"
+  const advice = "Swap the two routes, or add 'continue' to the earlier one"
   return first && `it never applies, because '${first.text}' comes first. ${advice}`
 }

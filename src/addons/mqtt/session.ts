@@ -208,8 +208,8 @@ export class Session implements Subscriber {
     if (!this.#hasWarnedOfQos1) {
       this.#hasWarnedOfQos1 = true
       this.#options.warn(
-        `Client ${this.clientId} has not responded to PUBREL with PUBCOMP. ` +
-          'Until it does, it gets QoS 2 messages with QoS 1',
+        `Client ${this.clientId} has not responded to PUBREL with PUBCOMP. Until it ` +
+          'responds, QoS 2 messages are delivered to it at QoS 1',
       )
     }
     return 1

@@ -149,7 +149,11 @@ export class StateTopic {
         this.#isThere = false
         this.#saved.clear()
       }
-      if (isDeleted) warn(`Topic ${SESSIONS_TOPIC} was deleted. Recreating it from memory`)
+      if (isDeleted)
+        warn(
+          `Topic ${SESSIONS_TOPIC} was deleted. Recreating it with the sessions that are ` +
+            'held in memory',
+        )
       else if (message !== this.#trouble && !this.#hasClosed()) {
         warn(`Cannot save MQTT sessions, so they will be lost on restart: ${message}`)
       }

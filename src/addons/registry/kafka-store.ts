@@ -162,7 +162,8 @@ export class KafkaStore implements Store {
       this.#isCorrectionDue = false
       if (this.#state === 'closed') return
       this.#options.log.warn(
-        'Could not overwrite a skipped record in the schemas topic, retrying with the next write',
+        'Could not write the correction for a skipped record in the schemas topic. The ' +
+          'registry will retry before its next write',
         { why: messageOf(error) },
       )
     }

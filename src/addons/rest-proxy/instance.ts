@@ -187,7 +187,9 @@ export class Instance {
     const assigned = new Set(this.consumer.assignment().map(nameOf))
     const other = targets.map(nameOf).find((name) => !assigned.has(name))
     if (other !== undefined) {
-      const hint = 'After subscribing, request records first so that partitions are assigned.'
+      const hint =
+        'If the instance has a subscription, fetch records first, because partitions are ' +
+        'assigned only then.'
       reject(WRONG_STATE, `The partition ${other} is not assigned to this instance. ${hint}`)
     }
     const offsets: (number | undefined)[] = []

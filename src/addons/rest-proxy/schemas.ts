@@ -183,7 +183,11 @@ function subjectOf(selector: SchemaSelector, recordName: string | undefined): st
   if (subject !== undefined) return subject
   if (strategy === 'TOPIC_NAME') return `${topic}-${of}`
   if (recordName === undefined) {
-    reject(400, `The ${strategy} strategy requires a named schema, given as schema or schema_id.`)
+    reject(
+      400,
+      `The ${strategy} subject name strategy requires a schema that has a record name. ` +
+        'Pass one in the schema or schema_id field.',
+    )
   }
   return strategy === 'RECORD_NAME' ? recordName : `${topic}-${recordName}`
 }

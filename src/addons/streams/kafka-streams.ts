@@ -477,8 +477,8 @@ export class KafkaStreams {
       await removeCrashedMember(client, applicationId, directory.lastMember()).catch(
         (error: unknown) =>
           warn(
-            'Cannot remove the previous instance from the group, so the group will wait for its ' +
-              'session to time out',
+            "Cannot remove this application's previous instance from the group. Processing " +
+              "may be delayed until that instance's session times out",
             error,
           ),
       )
@@ -623,7 +623,7 @@ export class KafkaStreams {
   #prepare(): Prepare {
     return preparation(async (error) => {
       if (this.#stopped.signal.aborted) throw error
-      this.#warn('Retrying the prepare() call of a serde', error)
+      this.#warn('The prepare() method of a serde failed and will be retried', error)
       await this.#pause()
     })
   }

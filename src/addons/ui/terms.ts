@@ -39,7 +39,8 @@ export const TERMS = {
   'committed offset':
     'The position that a group has saved for a partition. After a restart or a rebalance, the group resumes at this offset.',
   'share-partition start offset':
-    'The share group has finished all records before this offset. Later records are delivered to members individually, and some may be finished too.',
+    'The share group has finished processing all records before this offset. Later ' +
+    'records are acknowledged one by one, so some of them may already be finished.',
   'group epoch':
     'A number that increases whenever the members or the subscribed topics of a group change. Each increase triggers a new partition assignment.',
   lag: 'How many records a group is behind: the log end offset minus the committed offset.',

@@ -69,8 +69,9 @@ export async function discoverClusterId(deps: ClusterIdDeps): Promise<Uuid | und
     deadlines.cancel(waiting)
   }
   throw new StartFailure(
-    `The directory ${config.metadataDirectory} is new, and no controller reported a cluster ` +
-      `ID for it. Start the controllers ${formatControllers(controllers)}, or correct their addresses.`,
+    `Cannot format the new directory ${config.metadataDirectory}, because no ` +
+      'controller reported the cluster ID. Start the controllers ' +
+      `${formatControllers(controllers)}, or correct their addresses.`,
   )
 }
 

@@ -35,13 +35,13 @@ export function repairInternalTopics({ config, metadata, note }: RepairOptions):
       if (failure === 0)
         note(
           'info',
-          `Repaired the internal topic ${name}, which had the settings of an ordinary topic: ` +
-            `set ${settings}`,
+          `Repaired the internal topic ${name}, which was configured like a regular topic, ` +
+            `by setting ${settings}`,
         )
       else
         note(
           'warn',
-          `Could not repair the internal topic ${name}, which has the settings of an ordinary ` +
+          `Could not repair the internal topic ${name}, which is configured like a regular ` +
             `topic. Set ${settings}`,
         )
     })

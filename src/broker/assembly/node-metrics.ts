@@ -33,7 +33,8 @@ export async function nodeMetrics(of: MetricSources): Promise<MetricFamily[]> {
     ...(await groupMetrics(node)),
     gauge(
       'kafka_server_replicafetchermanager_minfetchrate',
-      'Lowest rate of follower fetches from this node to any leader, per second',
+      'Fetch requests per second that this node sends as a follower, for the leader ' +
+        'with the lowest rate',
       [[{ clientid: 'Replica' }, minFetchRate(telemetry, replicas, node.clock.monotonic())]],
     ),
     gauge(
@@ -47,7 +48,9 @@ export async function nodeMetrics(of: MetricSources): Promise<MetricFamily[]> {
       [[{}, node.fetchSessions.evicted]],
     ),
     ...ONLY_IN_APACHE.map((name) => {
-      return gauge(name, 'Always 0, because Samsa has no such queue or conversion', [[{}, 0]])
+      return gauge(name, 'Always 0. This metric exists only for compatibility with Apache Kafka', [
+        [{}, 0],
+      ])
     }),
   ]
 }
@@ -227,7 +230,7 @@ function requestMetrics(telemetry: Telemetry): MetricFamily[] {
   const times = (name: string, of: (total: ApiTotal) => readonly number[]): MetricFamily =>
     gauge(
       `kafka_network_requestmetrics_${name}timems`,
-      'Time in milliseconds, measured over recent requests',
+      'Time that recent requests spent in this phase of processing, in milliseconds',
       rows.flatMap(({ request, total }) => {
         const found = of(total)
         return QUANTILES.map((quantile, i): Sample => [{ request, quantile }, found[i]!])
@@ -241,7 +244,7 @@ function requestMetrics(telemetry: Telemetry): MetricFamily[] {
     ]),
     counter(
       'kafka_network_requestmetrics_errorspersec',
-      'Number of error codes in responses',
+      'Number of times that each error code was returned in a response',
       rows.flatMap(({ request, total }) => {
         return Array.from(total.errors, ([error, count]): Sample => [{ request, error }, count])
       }),

@@ -227,7 +227,9 @@ function newCordonError(state: MetadataState, resource: AlteredResource): ApiErr
   const after = operation === SET ? value : listAfter(before, operation, value)
   const cordoned = pathsIn(before)
   if (pathsIn(after).every((path) => cordoned.includes(path))) return undefined
-  const text = `A controller accepts only a subset of the current ${CORDONED}. To cordon a directory, send the request to its broker.`
+  const text =
+    'A request sent directly to a controller can only remove directories from ' +
+    `${CORDONED}. To add a directory, send the request to the broker that owns it.`
   return apiError(errors.INVALID_CONFIG, text)
 }
 

@@ -182,8 +182,9 @@ function checkVoters(
     const isOther = voter?.voterId === nodeId && voter.voterDirectoryId !== directoryId
     if (!isOther || others.length > 0) return
     throw new StartFailure(
-      `The metadata log in ${path} expects its voter to have directory ID ` +
-        `${voter.voterDirectoryId}, but this directory has ID ${directoryId}.`,
+      `Directory ID mismatch: the metadata log in ${path} lists this controller with ` +
+        `directory ID ${voter.voterDirectoryId}, but the data directory has ID ` +
+        `${directoryId}.`,
     )
   }
   const ids = scanned.quorumState?.staticVoters ?? [nodeId]

@@ -14,7 +14,9 @@ export const streamsGroupTopologyDescriptionUpdate = handle(
     if (servesStreamsGroups(context.node) && !may(context, 'READ', 'GROUP', groupId)) {
       return { throttleTimeMs: 0, errorCode: errors.GROUP_AUTHORIZATION_FAILED }
     }
-    const errorMessage = 'The broker has no topology description plug-in.'
+    const errorMessage =
+      'This broker cannot store Kafka Streams topology descriptions, because it has no ' +
+      'topology description plug-in.'
     return { throttleTimeMs: 0, errorCode: errors.UNSUPPORTED_VERSION, errorMessage }
   },
 )

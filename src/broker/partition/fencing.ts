@@ -91,8 +91,9 @@ export class FencedPartitions {
       // The log may have lost records that it acknowledged to other brokers. Restarting is safe,
       // because the broker then leaves the ISR before it serves the partition again.
       throw new Error(
-        `Cannot reopen ${partition.name} because it has other replicas. Restart this broker ` +
-          'instead.',
+        `Cannot reopen ${partition.name} while the broker is running, because the ` +
+          'partition is replicated and its log may have lost acknowledged records. Restart ' +
+          'this broker instead.',
       )
     }
     log.abandon()

@@ -43,7 +43,7 @@ export async function serveCommands(
   directory: string,
   run: (command: Command) => Promise<unknown>,
 ): Promise<Server> {
-  const advice = 'Another launcher is starting this cluster.'
+  const advice = "Another 'samsa cluster start' process is starting this cluster."
   return serveRequests(channelOf(directory), (request) => run(request as Command), advice)
 }
 

@@ -54,8 +54,9 @@ export function formerFindings(
   if (former.directories > config.logDirectories.length) {
     findings.push(
       obstacle(
-        `The broker had ${former.directories} log directories. List all of them in --set ` +
-          `log.dirs=LIST, and write this one as ${config.logDirectories[0]}.`,
+        `The broker had ${former.directories} log directories. Pass all of them with ` +
+          "--set log.dirs=DIR,DIR. In that list, replace the broker's data directory with " +
+          `its new path, ${config.logDirectories[0]}.`,
       ),
     )
   }
@@ -63,7 +64,8 @@ export function formerFindings(
   if (plan.secure !== undefined) {
     findings.push(
       note(
-        `The node keeps the --secure listener on port ${plan.secure.port}, with its certificate and password.`,
+        `The TLS listener that --secure added stays on port ${plan.secure.port}, with the ` +
+          'same certificate and password.',
       ),
     )
   }
@@ -71,9 +73,9 @@ export function formerFindings(
     ...findings,
     note(ADD_ON_NOTE),
     note(
-      `The node will listen on ${address} and use only the settings passed with --set. Pass ` +
-        'any settings that the broker read from a file or from environment variables, such as ' +
-        'log.retention.ms, with --set.',
+      `The node will listen on ${address} and use only the settings passed with --set. ` +
+        'If the broker read settings such as log.retention.ms from a file or from ' +
+        'environment variables, pass them again with --set.',
     ),
   ]
 }
@@ -124,8 +126,9 @@ function listenerFindings(
     if (!before.includes('SSL') || isSaid) return []
     return [
       risk(
-        'The node will not require client certificates, but the broker may have required ' +
-          'them. Choose with --set ssl.client.auth=required or --set ssl.client.auth=none.',
+        'The broker may have required client certificates, but it will not require them ' +
+          'as a cluster node. Pass either --set ssl.client.auth=required or --set ' +
+          'ssl.client.auth=none.',
       ),
     ]
   }
@@ -134,8 +137,8 @@ function listenerFindings(
     ? additionalListeners(secured, plan)
     : `--set listener.security.protocol.map=PLAINTEXT:${first},CONTROLLER:${first}`
   const advice =
-    `The broker had listeners with ${listed(lost)}, but the node would not. Pass ` +
-    `${settings} and the broker's TLS and SASL settings`
+    `The broker had listeners with ${listed(lost)}, but would lose them as a cluster ` +
+    `node. Pass ${settings} and the broker's TLS and SASL settings`
   const isChosen = plan.set.some((setting) => /^\s*listeners\s*=/.test(setting))
   if (before.includes('PLAINTEXT') || isChosen) return [risk(`${advice}.`)]
   return [obstacle(`${advice}, or choose other listeners with --set listeners=LIST.`)]

@@ -124,8 +124,9 @@ export async function executeCommand(
 
 const NO_CONSOLE = { 'console-port': undefined, 'no-console': true }
 const NO_LAUNCHER =
-  'Cannot add a node, because Apache Kafka runs all nodes and no launcher is running. To ' +
-  "start a launcher, move one node back with 'samsa cluster hand-over --back NODE'."
+  'Cannot add a node, because all nodes run on Apache Kafka and no Samsa process is ' +
+  "managing the cluster. First move one node back to Samsa with 'samsa cluster " +
+  "hand-over --back NODE'."
 
 function localProcesses(context: CommandContext, directory: string): Processes {
   return {
@@ -315,7 +316,8 @@ export class Launcher {
     const isAboutSwapped = node === this.#swapping && (name === 'restart' || name === 'stop')
     if (this.#swapping !== undefined && (isAboutSwapped || ONE_AT_A_TIME.includes(name))) {
       throw usageFailure(
-        `Node ${this.#swapping} is being handed over. Wait until it is running again.`,
+        `Node ${this.#swapping} is being restarted by 'samsa cluster hand-over'. Wait ` +
+          'until it is running again.',
       )
     }
     if (STARTING.includes(name)) rejectIfRetired(this.#context.fs, this.#options.directory)
@@ -339,7 +341,10 @@ export class Launcher {
         return this.#swap(node, command)
       case 'leave':
         if (!isHandedOver(this.#plan))
-          throw usageFailure('The launcher cannot exit while Samsa runs some of the nodes.')
+          throw usageFailure(
+            "The 'samsa cluster start' process must keep running, because some nodes still " +
+              'run on Samsa.',
+          )
         this.#atEnd = 'leaves'
         this.#stop('leave')
         return { event: 'left', text: leftText(this.#options.directory, nodeIds(this.#plan)) }

@@ -273,8 +273,8 @@ export class ClusterNodes {
     const node = this.#known(id)
     if (node.process?.apache?.isByHand !== true) return node
     throw usageFailure(
-      `Node ${id} is run by a manually started Apache Kafka (pid ${node.process.pid}). Stop ` +
-        'that process yourself.',
+      `Node ${id} is an Apache Kafka process that was started manually (pid ` +
+        `${node.process.pid}). Stop that process yourself.`,
     )
   }
 

@@ -59,8 +59,8 @@ export async function swap(
   const now =
     whyNotBack === undefined
       ? `It is running ${place(before)} again.`
-      : `It did not start ${place(before)} either: ${whyNotBack} Run 'samsa cluster restart ` +
-        `${id}' to try again.`
+      : `Rolling back failed, because the node did not start ${place(before)} either: ` +
+        `${whyNotBack} Run 'samsa cluster restart ${id}' to try again.`
   throw new StartFailure(`Node ${id} did not start ${place(after)}: ${why} ${now}`)
 }
 

@@ -44,11 +44,12 @@ export const delegationTokensTool = {
     ],
     'renew-time-period': [
       'optional',
-      "Renew the token until this many milliseconds from now, or -1 for the broker's default",
+      'Keep the token valid for this many milliseconds from now. Pass -1 to use the ' +
+        "broker's default",
     ],
     'expiry-time-period': [
       'optional',
-      'Expire the token this many milliseconds from now, or -1 to expire it immediately',
+      'Expire the token this many milliseconds from now. Pass -1 to expire it ' + 'immediately',
     ],
     hmac: ['optional', 'Select the token by its HMAC (its secret)'],
   },

@@ -33,7 +33,7 @@ export const metadataQuorumTool = {
     'controller-id': ['value', 'With remove-controller, remove the controller with this id'],
     'controller-directory-id': [
       'value',
-      "With remove-controller, give the controller's directory id",
+      'With remove-controller, specify the directory id of the controller to remove',
     ],
     'dry-run': [
       'flag',

@@ -67,7 +67,9 @@ export const mirrorDeclaration = {
     },
     overwrite: {
       type: 'boolean',
-      doc: 'Recopy topics and groups that local clients have written to, discarding their changes',
+      doc:
+        'Discard changes that local clients made to mirrored topics and groups, and copy ' +
+        'them again from the source',
     },
     port: CONFIGURATION_OPTIONS.port,
     'data-dir': {

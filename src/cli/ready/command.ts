@@ -23,11 +23,17 @@ export const readyDeclaration = {
         'file and the environment)',
     },
     'command-config': CONNECTION_OPTIONS['command-config'],
-    port: { ...CONFIGURATION_OPTIONS.port, doc: "Pass the same --port as to 'samsa start'" },
-    set: { ...CONFIGURATION_OPTIONS.set, doc: "Pass the same --set options as to 'samsa start'" },
+    port: {
+      ...CONFIGURATION_OPTIONS.port,
+      doc: 'Check the broker that was started with this --port value',
+    },
+    set: {
+      ...CONFIGURATION_OPTIONS.set,
+      doc: "Repeat a --set option of 'samsa start' that affects the broker's address",
+    },
     override: {
       ...CONFIGURATION_OPTIONS.override,
-      doc: "Pass the same --override options as to 'samsa start'",
+      doc: "Repeat an --override option of 'samsa start' that affects the broker's address",
     },
     brokers: { type: 'string', value: 'N', doc: 'Require at least N live brokers (default: 1)' },
     wait: {

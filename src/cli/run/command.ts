@@ -27,8 +27,8 @@ export const runDeclaration = {
       multiple: true,
       value: 'NAME[:PARTITIONS]',
       doc:
-        'Create a topic (repeatable, default: 1 partition). A reset through the control API ' +
-        'empties it',
+        'Create a topic (repeatable, default: 1 partition). Resetting the broker through ' +
+        'the control API deletes the records but keeps the topic',
     },
     brokers: { type: 'string', value: 'N', doc: 'Start a cluster of N brokers (default: 1)' },
     set: { ...CONFIGURATION_OPTIONS.set, doc: 'Set a broker configuration key (repeatable)' },

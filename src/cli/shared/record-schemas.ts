@@ -36,8 +36,8 @@ export const READING_OPTIONS = {
   'avro-length-prefix': {
     type: 'boolean',
     doc:
-      'Read Avro "bytes" records that start with their length, as earlier versions of Samsa ' +
-      'wrote them',
+      'Expect a length prefix in records whose Avro schema is "bytes". Use this for ' +
+      'records written by earlier versions of Samsa',
   },
 } as const
 
@@ -49,8 +49,8 @@ export const WRITING_OPTIONS = {
   ),
   'value-schema': text(
     'FILE',
-    'Encode values with this .avsc, .proto or .json schema. With --schema-registry, the ' +
-      "file is registered, or you can pass a schema ID or 'latest' instead",
+    'Encode values with this .avsc, .proto or .json schema. With --schema-registry, ' +
+      "the schema is also registered, and FILE can be a schema ID or 'latest'",
   ),
   'key-schema': text('FILE', 'Like --value-schema, for keys (default: send keys as text)'),
   'value-subject': text('NAME', 'Use this subject for values (default: TOPIC-value)'),
@@ -58,8 +58,8 @@ export const WRITING_OPTIONS = {
   'value-reference': {
     ...text(
       'NAME=SUBJECT',
-      'Resolve a type, import or $ref in the schema file to SUBJECT or SUBJECT:VERSION ' +
-        '(repeatable, default version: latest)',
+      'Look up NAME (a type, import or $ref that the schema file uses) under SUBJECT or ' +
+        'SUBJECT:VERSION in the registry (repeatable, default version: latest)',
     ),
     multiple: true,
   },

@@ -108,8 +108,9 @@ export const startDeclaration = {
       type: 'string',
       value: 'FORM',
       doc:
-        "Choose the REST proxy's JSON for Protobuf records: 'declared', or 'standard' as in " +
-        'Confluent REST Proxy (default: declared)',
+        "Set how the REST proxy converts Protobuf records to JSON. 'declared' keeps the " +
+        "field names of the schema. 'standard' uses camelCase names and writes 64-bit " +
+        'integers as strings, like Confluent REST Proxy (default: declared)',
     },
     'control-port': {
       type: 'string',

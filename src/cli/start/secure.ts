@@ -208,7 +208,8 @@ function instructions(facts: {
   const { port, password, directory } = facts
   const authority = `${directory}/ca.pem`
   return [
-    `Port ${port} requires TLS and a password. The plaintext port is local only.`,
+    `Port ${port} requires TLS and a password. The plaintext port accepts connections ` +
+      'only from this machine.',
     `  Java        use the properties in ${directory}/client.properties`,
     '  librdkafka  security.protocol=SASL_SSL sasl.mechanisms=PLAIN',
     `              sasl.username=${USER} sasl.password=${password}`,

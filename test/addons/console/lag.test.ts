@@ -46,7 +46,7 @@ test('a shift skips a partition in which the group has no committed offset', asy
     leaderless: [],
   })
   await expect(bench.ask('previewReset', { ...wish, partitions: [1] })).rejects.toThrow(
-    'g has no committed offset to shift from in partition 1 of t',
+    'g has no committed offset for partition 1 of t',
   )
 })
 

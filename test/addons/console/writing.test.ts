@@ -66,7 +66,7 @@ test('writes and copies records that fit individually but not as one batch', asy
   expect(await valuesOf(bench, 'copied')).toEqual(values)
   await bench.produce('from', [record('x'.repeat(2000))])
   await expect(bench.lines('copyRecords', { from: 'from', to: 'copied' })).rejects.toThrow(
-    /^The copy stopped after 20 records\. .*MESSAGE_TOO_LARGE/,
+    /^Copying stopped after 20 records\. .*MESSAGE_TOO_LARGE/,
   )
 })
 

@@ -165,7 +165,7 @@ test('does not subscribe to filters that others cover, and warns about partial o
   await until(bench, () => mqtt.subscriptions().length > 0)
   expect(mqtt.subscriptions()).toEqual(['a/+', '+/c'])
   expect(said).toContain(
-    'The MQTT broker may deliver messages twice if they match both a/+ and +/c',
+    'The MQTT broker may deliver messages twice if their topic matches both of the filters a/+ and +/c',
   )
 })
 
@@ -218,7 +218,7 @@ test('backs off when connections keep closing immediately, and suspects a duplic
 test('warns about a likely typo in a route', async () => {
   const { said } = await start(['a/* => c', 'b/+ => c'])
   expect(said.filter((line) => line.startsWith('Route'))).toEqual([
-    "Route 'a/* => c': '*' is matched literally. The MQTT wildcards are + for one level and # for the rest",
+    "Route 'a/* => c': '*' is matched literally. The MQTT wildcards are + for one topic level and # for all remaining levels",
   ])
 })
 

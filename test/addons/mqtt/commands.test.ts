@@ -253,7 +253,9 @@ test('sessions survive invalid records in their topic, and its deletion', async 
   await passing(bench, deleteTopics(client, ['__mqtt_sessions']))
   await write('commands', ['a 1'])
   await pass(4000)
-  expect(said).toContain('Topic __mqtt_sessions was deleted. Recreating it from memory')
+  expect(said).toContain(
+    'Topic __mqtt_sessions was deleted. Recreating it with the sessions that are held in memory',
+  )
   await restart(second, 'kill')
   const a = await wake()
   await pass(1500)
@@ -309,7 +311,9 @@ test('retained messages are rewritten to a compacted topic when theirs is delete
   await passing(bench, deleteTopics(client, ['mqtt-retained']))
   one.publish('b', 'new', 1, true)
   await until(bench, () => one.acknowledged().length === 2)
-  expect(said).toContain('Topic mqtt-retained was deleted. Recreating it from memory')
+  expect(said).toContain(
+    'Topic mqtt-retained was deleted. Recreating it with the retained messages that are held in memory',
+  )
   await restart(port)
   const other = await device().connect('other')
   await other.subscribe('+')

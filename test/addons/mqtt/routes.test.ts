@@ -157,8 +157,14 @@ test.each([
   [['a/** => t'], "'**' is matched literally"],
   [['a/> => t'], "'>' is matched literally"],
   [['a/*/cmd <= t'], "'*' is published literally"],
-  [['devices/{key}/cmd => t'], 'To publish from Kafka to devices, use <='],
-  [['devices/{id}/up => t'], "'{id}' is matched literally. Use + for one level"],
+  [
+    ['devices/{key}/cmd => t'],
+    'To publish from Kafka to devices, write the route as MQTT-TOPIC <= KAFKA-TOPIC',
+  ],
+  [
+    ['devices/{id}/up => t'],
+    "'{id}' is matched literally. Use the wildcard + to match one topic level",
+  ],
   [['a/# => t', 'a/b => u'], "it never applies, because 'a/# => t' comes first"],
 ])('warns about %j', (routes, warning) => {
   expect(warningsOf(...routes)).toEqual([expect.stringContaining(warning)])

@@ -58,7 +58,9 @@ describe('settings for Apache Kafka', () => {
     expect(settings.get('group.min.session.timeout.ms')).toBe('2000')
     expect(settings.get('group.consumer.min.heartbeat.interval.ms')).toBe('500')
     expect([...settings.keys()].filter((name) => /^samsa\.|^log\.dir$/.test(name))).toEqual([])
-    expect(texts(findings)).toBe('note: Apache Kafka has no equivalent of samsa.log.level.')
+    expect(texts(findings)).toBe(
+      'note: Apache Kafka has no equivalent of these Samsa settings: samsa.log.level.',
+    )
     expect(of('samsa.profile=kafka').ofProfile).toEqual([])
   })
 
@@ -87,7 +89,10 @@ describe('settings for Apache Kafka', () => {
     ['ssl.keystore.location=/rsa.pem', /^obstacle: .*PKCS#8/],
     ['ssl.keystore.location=/none', /^obstacle: .*does not exist/],
     ['sasl.jaas.config=x required;', /^obstacle: Apache Kafka ignores sasl.jaas.config/],
-    ['num.io.threads=3', /^note: Apache Kafka will apply num.io.threads/],
+    [
+      'num.io.threads=3',
+      /^note: Apache Kafka will apply these settings, which Samsa ignored: num.io.threads/,
+    ],
   ])('reports %s', (setting, sentence) => {
     expect(texts(of(setting).findings)).toMatch(sentence)
   })
@@ -162,7 +167,7 @@ describe('machine checks', () => {
     ],
     [
       { release: '4.0.1', set: ['num.partitions=3', 'group.streams.max.size=9'] },
-      /^note: Apache Kafka 4.0.1 does not recognize group.streams.max.size\.$/,
+      /^note: Apache Kafka 4.0.1 does not recognize these settings: group.streams.max.size\.$/,
     ],
   ])('reports the findings for %j', async (machine, sentence) => {
     expect(await checked(machine)).toMatch(sentence)

@@ -163,7 +163,9 @@ test('status, kill and restart work in a cluster that mixes Samsa and Apache Kaf
     APACHE,
     'Samsa',
   ])
-  await expect(on.send({ name: 'leave' })).rejects.toThrow('launcher cannot exit while Samsa runs')
+  await expect(on.send({ name: 'leave' })).rejects.toThrow(
+    'must keep running, because some nodes still run on Samsa',
+  )
   // A node that is already down moves back immediately, without waiting for its own replicas.
   await done(on.send({ name: 'kill', node: 2 }))
   expect(await done(clusterFindings(on, toSamsa(on), [2]))).toEqual([])
@@ -243,7 +245,7 @@ test('treats a manually started Apache Kafka as running and starts no second pro
   state.byHand.add(2)
   expect(await programs()).toEqual(['Samsa running', 'Apache Kafka running', 'Samsa running'])
   await expect(on.send({ name: 'restart', node: 2 })).rejects.toThrow(
-    'manually started Apache Kafka (pid 2)',
+    'Apache Kafka process that was started manually (pid 2)',
   )
   expect(await done(clusterFindings(on, goal, [1]))).toMatchObject([{ kind: 'obstacle' }])
   await done(on.send({ name: 'stop' }))

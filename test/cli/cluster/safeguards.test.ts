@@ -70,7 +70,7 @@ async function secureBroker() {
 test('carries over the --secure listener and keeps the plaintext port unchanged', async () => {
   const { context, config } = await secureBroker()
   expect(await run(context, DRY_RUN)).toMatch(
-    /keeps the --secure listener on port 9093.*All checks passed/s,
+    /listener that --secure added stays on port 9093.*All checks passed/s,
   )
   const plan = withSecureListener(context.fs, DATA, planOf(3))
   const listenersOf = (id) =>

@@ -159,7 +159,9 @@ test('a security protocol mismatch is not reported as a missing broker', async (
       `127.0.0.1:${port}`,
       async () => 0,
     )
-    await expect(using).rejects.toThrow(/--command-config|Authentication with .* failed/)
+    await expect(using).rejects.toThrow(
+      /--command-config|(Authentication|TLS handshake) with .* failed/,
+    )
   }
 })
 
@@ -169,7 +171,9 @@ test('a command reloads its key store and trust store when it connects', async (
   file('trust.pem', NEW.certificate)
   const { out } = await start(file)
   const network = await networkOf(file, old, OLD.certificate)
-  expect(await visit(network, out)).toMatch(/^LOGIN_REFUSED.*SELF_SIGNED_CERT_IN_CHAIN/)
+  expect(await visit(network, out)).toMatch(
+    /^LOGIN_REFUSED.*TLS handshake with .* failed: .*SELF_SIGNED_CERT_IN_CHAIN/,
+  )
   file('client-trust.pem', NEW.certificate)
   expect(await visit(network, out)).not.toMatch(/served|SELF_SIGNED/)
   file('client.pem', next.store)

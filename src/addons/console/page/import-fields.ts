@@ -135,7 +135,8 @@ export function timeIn(value: unknown): number | null {
   const time = wholeNumberIn(text) ?? dateIn(text)
   if (time >= 0) return time
   const hint = /^[\d.,]+E\+?\d+$/i.test(text)
-    ? 'A spreadsheet has rounded the number, so export the column with all its digits'
+    ? 'A spreadsheet seems to have rounded it. Export the file again with all digits in ' +
+      'that column'
     : 'Use epoch milliseconds, or a date that starts with the year, such as 2026-12-24 18:00'
   throw new ImportFormatError(`${text} is not a valid timestamp. ${hint}`)
 }

@@ -48,7 +48,7 @@ export function RecordsBar({ params, partitions, children }: BarProps) {
         title={
           canBeLive
             ? 'Show new records as they arrive (L)'
-            : 'Live mode requires “Newest first” and no search'
+            : 'To use live mode, sort by “Newest first” and clear the search'
         }
         onClick={() => updateQuery({ live: isLive ? 'off' : null }, { replace: true })}
       >

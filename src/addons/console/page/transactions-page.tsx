@@ -56,7 +56,7 @@ export function TransactionsPage() {
       {aborted === undefined ? null : (
         <Confirm
           title={`Abort the transaction of ${aborted}`}
-          text="Consumers with read_committed will skip its records. The producer must restart."
+          text="Consumers with read_committed will skip the records of this transaction. Its producer must be restarted."
           action="Abort transaction"
           onClose={() => {
             setAborted(undefined)

@@ -68,7 +68,8 @@ export async function openValueSerde(
       registry.known(key)
       throw new InvalidRecord(
         fetched.size < MAX_CACHED_SCHEMAS
-          ? `The schema ${key} is not in the registry, or prepare() has not fetched it.`
+          ? `The schema ${key} is not in the registry, or has not been fetched yet. Call the ` +
+              "serde's prepare() before deserializing."
           : `The records use more than ${MAX_CACHED_SCHEMAS} different schemas, which is the ` +
               'limit per serde.',
       )

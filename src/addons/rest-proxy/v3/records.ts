@@ -183,16 +183,18 @@ async function encoded(
   const given = (...names: string[]): string[] => names.filter((name) => fields.has(name))
   if (type !== undefined && !hasSchema(type)) {
     const [needless] = given(...SCHEMA_FIELDS)
-    if (needless !== undefined) reject(400, `A ${of} of type ${type} must not specify ${needless}.`)
+    if (needless !== undefined)
+      reject(400, `The field ${needless} is not allowed in a record ${of} of type ${type}.`)
     const bytes = plainBytes(type, fields, 'data')
     return { bytes, shown: { type, size: bytes?.length ?? 0 } }
   }
   for (const rivals of [given(...SCHEMA_FIELDS.slice(0, 2)), given(...SCHEMA_FIELDS.slice(2))]) {
-    if (rivals.length > 1) reject(400, `A ${of} can specify only one of ${rivals.join(' and ')}.`)
+    if (rivals.length > 1)
+      reject(400, `A record ${of} can have only one of the fields ${rivals.join(' and ')}.`)
   }
   const text = fields.longText('schema')
   if (text !== undefined && type === undefined)
-    reject(400, `A ${of} that specifies a schema must also specify its type.`)
+    reject(400, `A record ${of} that has a schema field must also have a type field.`)
   const chosen = await session.schemas.choose({
     topic,
     of,

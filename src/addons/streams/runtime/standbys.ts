@@ -60,7 +60,7 @@ export class Standbys {
     this.#interrupt.abort()
     if (this.#consumer !== null || this.#followed.length === 0 || this.#isClosed) return
     const trouble = (error: Error) =>
-      warn('Retrying reading the changelog of a standby task', error)
+      warn('Cannot read the changelog of a standby task, retrying', error)
     const reset = () => 'earliest' as const
     this.#consumer = new Consumer({ client, codecs, onlyCommitted: true, reset, trouble })
     void this.#run(this.#consumer)
@@ -96,7 +96,7 @@ export class Standbys {
       } catch (error) {
         if (this.#isClosed) return
         if (!isRetriableError(error)) return fail(error)
-        warn('Retrying reading the changelog of a standby task', error)
+        warn('Cannot read the changelog of a standby task, retrying', error)
         await client.sleep(RETRY_MS).catch(() => undefined)
       }
     }

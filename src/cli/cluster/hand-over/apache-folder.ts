@@ -149,7 +149,11 @@ export async function unknownKeyFindings(
   if (ran?.isOk !== true) return []
   const unknown = names.filter((name) => !ran.printed.includes(`"brokerconfigs_${name}"`))
   if (unknown.length === 0) return []
-  return [note(`Apache Kafka ${apache.release} does not recognize ${listed(unknown)}.`)]
+  return [
+    note(
+      `Apache Kafka ${apache.release} does not recognize these settings: ` + `${listed(unknown)}.`,
+    ),
+  ]
 }
 
 /**

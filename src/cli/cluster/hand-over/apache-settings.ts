@@ -43,12 +43,15 @@ export function apacheSettings(text: string, read: ReadFile): ApacheSettings {
   const own = [...written.keys()].filter(
     (name) => name.startsWith('samsa.') && !OBSOLETE_KEYS.test(name),
   )
-  if (own.length > 0) findings.push(note(`Apache Kafka has no equivalent of ${listed(own)}.`))
+  if (own.length > 0)
+    findings.push(note(`Apache Kafka has no equivalent of these Samsa settings: ${listed(own)}.`))
   const idle = [...settings.keys()].filter((name) => {
     return brokerKey(withoutListenerPrefix(name))?.used === false && !name.endsWith('store.type')
   })
   if (idle.length > 0) {
-    findings.push(note(`Apache Kafka will apply ${listed(idle)}, which Samsa ignored.`))
+    findings.push(
+      note(`Apache Kafka will apply these settings, which Samsa ignored: ${listed(idle)}.`),
+    )
   }
   // Samsa treats the ZooKeeper-era authorizer classes as StandardAuthorizer.
   if (config.get('authorizer.class.name') !== '') {
@@ -162,8 +165,9 @@ function loginFindings(settings: Settings): Finding[] {
     .filter((name) => WITHOUT_MECHANISM.test(name))
     .map((name) =>
       obstacle(
-        `Apache Kafka ignores ${name}. It reads this key only with the prefix ` +
-          'listener.name.LISTENER.MECHANISM., such as listener.name.plaintext.plain.',
+        `Apache Kafka ignores ${name}. It reads this key only in the form ` +
+          'listener.name.LISTENER.MECHANISM.KEY, for example ' +
+          'listener.name.plaintext.plain.KEY.',
       ),
     )
 }

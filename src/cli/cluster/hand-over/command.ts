@@ -210,7 +210,9 @@ function settingsFindings(
   const protocol =
     configOf(plan, on.directory, plan.first).protocols.get('PLAINTEXT') ?? 'PLAINTEXT'
   if (protocol === 'PLAINTEXT' || options['command-config'] !== undefined) return findings
-  const text = `This command must connect to the node, which will require ${protocol}: pass client properties with --command-config.`
+  const text =
+    `The node will require ${protocol}, and this command needs to connect to it. Pass ` +
+    'a client properties file with --command-config.'
   return [...findings, obstacle(text)]
 }
 
@@ -368,8 +370,8 @@ async function writeMovePlan(run: Run, machines: string): Promise<number> {
   if (plan === undefined) {
     const isSingleBroker = planOfNode(on.fs, on.directory) !== undefined
     const advice = isSingleBroker
-      ? "It holds a single broker. Stop the broker, then run 'samsa cluster start --nodes 1' " +
-        'to convert it into a cluster'
+      ? 'The directory contains the data of a single broker. Stop the broker, then run ' +
+        "'samsa cluster start --nodes 1' to convert it into a cluster"
       : 'Select another directory with --data-dir'
     throw usageFailure(`No cluster was found in ${on.directory}. ${advice}.`)
   }

@@ -186,16 +186,18 @@ function editFindings(
   if (ofIdentity.length > 0) {
     return [
       obstacle(
-        `These settings were edited and differ from Samsa's own: ${named(ofIdentity)}. ` +
-          "Revert the edits, or stop the node and pass the edited file to 'samsa start'.",
+        'Cannot move back to Samsa, because settings that identify the node or its data ' +
+          `were edited: ${named(ofIdentity)}. Revert the edits, or stop the node and pass ` +
+          "the edited file to 'samsa start'.",
       ),
     ]
   }
   if (edits.length === 0) return []
   return [
     risk(
-      `These settings were edited, but Samsa will use its own values: ${named(edits)}. To ` +
-        'keep the edits, pass them with --set while no launcher is running.',
+      'Your edits to these Apache Kafka settings will be lost when the node moves back ' +
+        `to Samsa: ${named(edits)}. To keep them, pass them with --set while 'samsa ` +
+        "cluster start' is not running.",
     ),
   ]
 }
@@ -217,8 +219,9 @@ export function toHost(
       if (ofApache.length > 0) {
         findings.push(
           obstacle(
-            `Apache Kafka runs ${nodesNamed(ofApache)}, and Samsa does not change its ` +
-              "settings. Run 'samsa cluster hand-over --back' first.",
+            `Cannot change the host of ${nodesNamed(ofApache)}, because Samsa does not edit ` +
+              "the settings of nodes that run on Apache Kafka. Run 'samsa cluster hand-over " +
+              "--back' first.",
           ),
         )
       }

@@ -119,24 +119,26 @@ export function moveFindings(
   if (plan.secure !== undefined) {
     findings.push(
       risk(
-        `The new nodes will have no ${SECURE_LISTENER} listener, because the certificate of ` +
-          '--secure does not include their host names. Add it to `listeners` in their ' +
-          'properties files, with their own certificates.',
+        `The new nodes will have no ${SECURE_LISTENER} listener, because the certificate ` +
+          'of --secure does not include their host names. To keep that listener, add it to ' +
+          "`listeners` in each new node's properties file, with a certificate for that " +
+          'node.',
       ),
     )
   }
   if (plan.hosts !== undefined) {
     findings.push(
       risk(
-        'The nodes listen on different hosts, because a hand-over with --host has not finished.',
+        "The nodes listen on different hosts, because an earlier 'samsa cluster hand-over " +
+          "--host' did not finish.",
       ),
     )
   }
   if (newNodes.length > 1 && survey.partitions.some(({ replicas }) => replicas.length === 1)) {
     findings.push(
       note(
-        'Topics with one replica will still have only one. To add replicas, edit the step*.json ' +
-          'files.',
+        'Topics with one replica will still have only one after the migration. To add ' +
+          "replicas, edit the plan's step*.json files.",
       ),
     )
   }

@@ -47,8 +47,8 @@ export async function clusterFindings(
   if (byHand.length > 0) {
     return [
       obstacle(
-        `A manually started Apache Kafka is running ${nodesNamed(byHand)}. Stop it, then ` +
-          `run 'samsa cluster restart ${byHand[0]}' to return the node to the launcher.`,
+        `Apache Kafka was started manually for ${nodesNamed(byHand)}. Stop it, then run ` +
+          `'samsa cluster restart ${byHand[0]}' so that Samsa manages the process again.`,
       ),
     ]
   }
@@ -167,7 +167,7 @@ export async function statusOf({ send }: Pick<HandOverContext, 'send'>): Promise
   const status = (await send({ name: 'status' })) as LauncherStatus
   if (status.nodes.every(({ program }) => program !== undefined)) return status
   throw new StartFailure(
-    'The running launcher is from an earlier version of Samsa. Stop the cluster and start ' +
-      'it again.',
+    'The cluster was started with an earlier version of Samsa. Stop the cluster and ' +
+      'start it again.',
   )
 }

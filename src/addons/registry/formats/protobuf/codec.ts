@@ -364,7 +364,9 @@ class Encoder {
     const type = own ?? builtInType(name)
     let bytes = own?.kind === 'message' ? undefined : serializedIn(members)
     if (type?.kind !== 'message') {
-      const advice = 'Import its file, or give the serialized message as "value" in base64'
+      const advice =
+        'Import the .proto file that defines this type, or put the serialized message in ' +
+        'the "value" field as base64'
       return (
         bytes ??
         this.#cursor.fail(

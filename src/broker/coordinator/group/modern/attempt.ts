@@ -13,8 +13,8 @@ export function attempt<Result extends object>(
   let result = act()
   if (!isGroupError(result) && !fits(context, [])) {
     const message =
-      'The group has too many members or partitions: its records exceed max.message.bytes of ' +
-      '__consumer_offsets.'
+      'The group has too many members or partitions: its metadata exceeds ' +
+      'max.message.bytes of __consumer_offsets.'
     result = groupError(errors.UNKNOWN_SERVER_ERROR, message)
   }
   if (isGroupError(result)) {
