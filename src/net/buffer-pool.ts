@@ -24,8 +24,8 @@ export class BufferPool {
   }
 
   /**
-   * Returns a buffer of at least `bytes`. The size is rounded up to a size class, or is exact above
-   * 8 MB.
+   * Returns a buffer of at least `bytes`. Sizes up to 8 MiB are rounded up to a size class, and
+   * larger sizes are exact.
    */
   take(bytes: number): Buffer {
     if (bytes > LARGEST) return Buffer.allocUnsafeSlow(bytes)

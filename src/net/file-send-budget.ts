@@ -5,7 +5,7 @@ import type { Clock } from '../../base/clock.ts'
 
 /**
  * Sending this much takes about a third of a millisecond, mostly in the kernel. With four times as
- * much, the slowest small requests wait a third longer while other clients read old records
+ * much, the p99 produce latency was 1.4 times as high while other clients read old records
  * (bench/README.md).
  */
 export const FILE_BYTES_PER_TICK = 1024 * 1024
@@ -39,8 +39,9 @@ export class FileSendBudget {
   }
 
   /**
-   * Requests that arrived while files were being sent get their responses at the end of this tick,
-   * after this call. Waiting sockets use the following tick, so no request waits for two budgets.
+   * Renews the budget, one tick later if sockets are waiting for it. Requests that arrived while
+   * files were being sent get their responses at the end of this tick, after this call, so the
+   * delay keeps them from waiting for a second round of file sends.
    */
   #renewAfterResponses(): void {
     if (this.#waiting.length === 0) this.#renew()

@@ -1,5 +1,5 @@
 // The connections that have responses to send or requests to start at the end of this tick. The
-// broker calls flush() last, after log writes, high watermark updates, state machines and waiting
+// broker calls flush() after log writes, high watermark updates, state machines and waiting
 // requests, so that one socket write carries all of a connection's responses from the tick.
 
 export interface Flushable {

@@ -1,12 +1,16 @@
-// The network for brokers in test fixtures. Clients in other processes connect over TCP. The
-// fixture itself and the brokers of the same cluster connect in memory, without sockets.
+// The network for brokers that have clients in their own process, such as a test fixture or an
+// add-on. Clients in other processes connect over TCP. Clients in this process, and the brokers of
+// a fixture's cluster, connect in memory without sockets.
 import type { Clock } from '../../base/clock.ts'
 import { memoryNetwork } from './memory-network.ts'
 import type { Address, Listening, Network, Socket, SocketEvents } from './network.ts'
 import { HOST_PROGRAM } from './session.ts'
 import type { TlsListening } from './tls-server.ts'
 
-/** Listeners on lower ports, which the controllers use, can be reached only from this process. */
+/**
+ * By default, listeners on lower ports, which a fixture's controllers use, can be reached only from
+ * this process.
+ */
 const FIRST_OUTSIDE_PORT = 1024
 
 type Accept = Parameters<Network['listen']>[1]
@@ -51,7 +55,7 @@ export class InsideNetwork {
     }
   }
 
-  /** Whether a connection was made in this process, by the fixture or another broker. */
+  /** Whether a connection was made in memory, by a client or another broker in this process. */
   isInside(socket: Socket): boolean {
     return this.#sockets.has(socket)
   }

@@ -82,8 +82,8 @@ export class Link {
   }
 
   /**
-   * Closes the connection and fails the pending requests. A later call reconnects only if the
-   * argument is false.
+   * Closes the connection and fails the pending requests. A later call reconnects only if
+   * `permanently` is false.
    */
   close(permanently = true): void {
     this.#isClosed ||= permanently

@@ -17,7 +17,10 @@ export interface ListenerOptions extends GateOptions {
   readonly context: ConnectionContext
   /** The TLS settings. Without them, connections are not encrypted. */
   readonly tls?: TlsListening | undefined
-  /** Called for each connection after its TLS handshake, if any, and before any request is read. */
+  /**
+   * Called for each connection after its TLS handshake, if any, and before any request is read.
+   * In-process connections that already have a principal are skipped.
+   */
   readonly admit?: (connection: Connection) => void
   /** Called for every connection that has closed. */
   readonly closed?: (connection: Connection) => void
@@ -40,7 +43,7 @@ export class Listener {
     this.#gate = new Gate(options, this.connections, (socket, left) => this.#serve(socket, left))
   }
 
-  /** Binds; rejects with Node's own `code` (EADDRINUSE, EACCES, EADDRNOTAVAIL, ...). */
+  /** Binds the port. Rejects with an error that has Node's `code`, such as EADDRINUSE. */
   static async bind(options: ListenerOptions): Promise<Listener> {
     const listener = new Listener(options)
     const { network, address, tls } = options

@@ -1,6 +1,6 @@
 // The `Network` interface, one of four injected interfaces. `tcp-network.ts` implements it with
-// node:net. `memory-network.ts` carries the same frames inside the process, for a combined broker
-// and controller, unit tests and simulation.
+// node:net. `memory-network.ts` carries the same bytes inside the process, for in-process clients,
+// tests and simulation.
 import type { Part, Region } from '../../protocol/wire/part.ts'
 import type { ClientTls } from './tls-network.ts'
 import type { Principal } from './session.ts'

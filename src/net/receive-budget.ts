@@ -68,7 +68,8 @@ export class ReceiveBudget {
   }
 
   /**
-   * Whether the limit is exceeded. Connections whose requests are only queued then stop reading.
+   * Whether the limit is exceeded. While it is, a connection whose next request cannot start yet
+   * stops reading.
    */
   isOver(): boolean {
     return this.#bytes > this.#limits.maxBytes

@@ -99,7 +99,7 @@ export class ReplySlot<Owner extends SlotOwner<Owner>> {
     return bytes
   }
 
-  /** Called by the connection when the peer has disconnected. */
+  /** Called by the connection when it closes or gives up on this request. */
   abandon(): void {
     const wasWaiting = this.state === 'waiting'
     this.state = 'done'

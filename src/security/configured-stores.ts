@@ -26,7 +26,7 @@ const STORE_KEYS = [
 
 export type StoreValue = (name: (typeof STORE_KEYS)[number]) => string | null
 
-/** For comparison, an operating system's CA bundle is about 0.2 MB. */
+/** The size limit for a store file. An operating system's whole CA bundle is about 0.2 MB. */
 const MAX_STORE_BYTES = 16 * 1024 * 1024
 
 /**

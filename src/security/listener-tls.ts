@@ -43,7 +43,7 @@ function listenerTls(value: ListenerValue, read: ReadFile): ListenerTls {
   })
 }
 
-/** Throws StoreError. */
+/** Returns the settings for accepting connections. Throws StoreError if there is no private key. */
 export function serverTls(tls: ListenerTls): ServerTls {
   const { key, chain = [] } = tls
   if (key !== undefined) return { ...tls, key, chain }

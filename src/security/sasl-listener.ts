@@ -56,7 +56,7 @@ export class SaslError extends Error {
   override readonly name = 'SaslError'
 }
 
-/** Throws SaslError. */
+/** Builds the SASL configuration of a listener. Throws SaslError if its settings are invalid. */
 export function saslListener(
   listener: string,
   value: ListenerValue,
@@ -76,7 +76,8 @@ export function saslListener(
     const modules = loginModules(listener, mechanism, value, context.jaasFile)
     const options = optionsOf(modules, mechanism)
     const handler = callbackHandler(mechanism, value)
-    // In this case Apache Kafka would accept any self-made token, even on its controllers.
+    // Without a login module for OAUTHBEARER, Apache Kafka would accept any unsigned token, even on
+    // its controllers.
     if (options === undefined && mechanism === 'OAUTHBEARER' && handler === UNSECURED) {
       context.warn(
         `Listener ${listener} does not accept unsecured OAUTHBEARER tokens, because no ` +

@@ -39,7 +39,10 @@ const CLIENT_FINAL = new RegExp(
 )
 const SERVER_FIRST = new RegExp(`^r=([\\x21-\\x2b\\x2d-\\x7e]+),s=(${BASE64}),i=(\\d{1,9})`)
 
-/** Apache Kafka has also rejected a repeated nonce since 3.8.1. */
+/**
+ * The log message for a client that repeats its nonce. Apache Kafka has also rejected such clients
+ * since version 3.8.1.
+ */
 const OLD_NONCE =
   'the client repeated its SCRAM nonce, as librdkafka before 2.6.1 does (kcat, ' +
   'confluent-kafka). Upgrade librdkafka or use PLAIN'

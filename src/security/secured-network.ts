@@ -72,7 +72,8 @@ class Login implements SocketEvents {
   readonly #options: SaslClientOptions
   readonly #exchange: LoginExchange
   /**
-   * The owner's receiver. If the session expires, this becomes the RenewedConnection that wraps it.
+   * The owner's receiver. If the session has a limited lifetime, this becomes the RenewedConnection
+   * that wraps the receiver.
    */
   #events: SocketEvents
   readonly #connected: Connected

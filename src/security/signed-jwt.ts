@@ -39,7 +39,7 @@ export async function checkSigned(
     )
   }
   const name = textClaim(claims, rules.principalClaim)
-  // jose compares whole seconds, and accepts an "iat" in the future.
+  // Check the times again, because jose compares whole seconds and accepts an "iat" in the future.
   const expiresAt = checkTimes(claims, rules.clockSkewMs, now)
   scopesOf(claims, rules.scopeClaim)
   return { name, expiresAt }

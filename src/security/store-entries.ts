@@ -22,7 +22,10 @@ export class StoreError extends Error {
   override readonly name = 'StoreError'
 }
 
-/** Throws StoreError when the password is wrong. */
+/**
+ * Converts a private key to unencrypted PEM. Throws StoreError if the key cannot be read, for
+ * example because the password is wrong.
+ */
 export function exportedKey(key: Parameters<typeof createPrivateKey>[0]): string {
   try {
     return createPrivateKey(key).export({ type: 'pkcs8', format: 'pem' }) as string
@@ -31,7 +34,7 @@ export function exportedKey(key: Parameters<typeof createPrivateKey>[0]): string
   }
 }
 
-/** Throws StoreError. */
+/** Converts a certificate to PEM. Throws StoreError if it cannot be parsed. */
 export function pemOf(certificate: Uint8Array): string {
   try {
     return new X509Certificate(certificate).toString()

@@ -14,7 +14,7 @@ export interface StorePasswords {
   readonly key: string | null
 }
 
-/** Throws StoreError. */
+/** Reads a store in any of the three formats. Throws StoreError if it cannot be read. */
 export function readStore(bytes: Buffer, passwords: StorePasswords): Store {
   if (isJks(bytes)) return readJks(bytes, passwords)
   const text = textOf(bytes)

@@ -41,7 +41,7 @@ export interface ClientsReport {
   readonly nodeId: number
   /** The wall-clock time in milliseconds since which errors have been recorded. */
   readonly startedAt: number
-  /** The time of this report, for computing rates from the counts. */
+  /** The monotonic time of this report in milliseconds, for computing rates from the counts. */
   readonly at: number
   readonly connections: readonly ConnectionReport[]
   readonly refusals: readonly Refusal[]
@@ -95,13 +95,13 @@ export interface ConnectionReport {
   readonly host: string
   readonly port: number
   readonly listener: string
-  /** The authenticated user, or null if the listener does not require authentication. */
+  /** The connection's user, or null if the connection does not use SASL. */
   readonly user: string | null
   readonly asked: readonly {
     readonly api: string
     readonly count: number
     readonly refused: number
-    /** The mean response time in milliseconds. */
+    /** The mean response time in milliseconds, or null if no request has been timed yet. */
     readonly ms: number | null
   }[]
 }
@@ -129,7 +129,7 @@ export type Sample = readonly [labels: Labels, value: number]
 
 export interface SegmentsReport {
   readonly nodeId: number
-  /** The segments of each partition that the node hosts, by partition number. */
+  /** The segments of each partition that the node leads, by partition number. */
   readonly partitions: Readonly<Record<number, PartitionSegments>>
 }
 

@@ -67,7 +67,7 @@ export class Telemetry {
   readonly connections = new Set<Connection>()
   readonly totals = new Map<string, ApiTotal>()
   readonly traffic = new Map<string, TopicTraffic>()
-  /** The number of connections since startup, by listener. */
+  /** The number of connections since startup that have sent a request, by listener. */
   readonly opened = new Map<string, number>()
   readonly changes: ReplicaChanges = { isrShrinks: 0, isrExpands: 0, uncleanElections: 0 }
   readonly rates: Rates

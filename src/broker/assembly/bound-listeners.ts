@@ -1,6 +1,6 @@
 // Manages the listeners of one node and looks up their settings by name. Listeners are bound early
 // so that their ports are known, but requests are read only once the node is ready. On shutdown
-// they close first.
+// they close before the logs do.
 import type { Connection, ConnectionContext } from '../../net/connection.ts'
 import type { ConnectionLimiter } from '../../net/connection-limiter.ts'
 import type { GateOptions } from '../../net/gate.ts'

@@ -14,8 +14,10 @@ export interface BrokerOptions {
   /** Keeps all data in memory and does not use the disk. */
   readonly memory?: boolean
   readonly log: Logger
-  /** Called once if the broker cannot continue, because its metadata log cannot be written. The
-   * caller should stop it. */
+  /**
+   * Called if the broker cannot continue, for example because its metadata log cannot be written or
+   * another process has registered with its ID. The caller should stop the broker.
+   */
   failed?(error: unknown): void
   /**
    * When this promise settles, a startup that is still waiting for other nodes is aborted and

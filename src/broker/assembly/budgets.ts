@@ -35,7 +35,7 @@ export function budgets(fs: FileSystem, config: BrokerConfig): Budgets {
 
 /**
  * Divides the descriptor limit between log files and sockets. Log files get `configured`
- * descriptors, or by default about half of `limit`. Sockets get the rest.
+ * descriptors, or by default about half of `limit`, up to MAX_OPEN_FILES. Sockets get the rest.
  */
 export function descriptorShares(
   limit: number,

@@ -14,7 +14,10 @@ import type { QuorumNetwork } from '../raft/quorum-network.ts'
 import { endpointOn } from '../raft/voter-set.ts'
 import type { Inspection } from './inspect-directory.ts'
 
-/** A response holds at most one snapshot chunk or one batch of metadata records (8 MiB). */
+/**
+ * The response size limit. It is well above the size of a snapshot chunk or of a batch of metadata
+ * records (8 MiB).
+ */
 const MAX_REPLY_BYTES = 64 * 1024 * 1024
 /**
  * The time that a broker gets to reconnect. A live broker sends a heartbeat immediately after
@@ -115,8 +118,9 @@ function quorumNetwork(deps: ClusterDeps, addresses: Map<number, Address>): Quor
     return id
   })
   /**
-   * While true, configured addresses take precedence over addresses learned from responses.
-   * Addresses from the log may be outdated.
+   * True until `follow` supplies the voters from the metadata log. Until then, responses cannot
+   * override a configured voter's address. Afterwards they can, because the addresses in the log
+   * may be outdated.
    */
   let isFixed = true
   const others = [...controllers.voters.keys()].filter((id) => id !== nodeId)

@@ -105,8 +105,8 @@ function reportsOf(deps: DirectoryWatchDeps): DirectoryReports {
     image: () => metadata.image(),
     brokerEpoch: () => metadata.brokerEpoch(),
     directoryOf(topic, { topicId, index, leader, leaderRecoveryState }) {
-      // Report the source directory of the move, so that the replica leads again only once that
-      // directory is back.
+      // If the replica was lost during a move between directories, report the move's source
+      // directory, so that the replica leads again only once that directory is back.
       const source = partitions.directories.movedFrom({ topic, index })
       if (source !== undefined) return source
       // As a last resort, an unclean election can choose a broker that has lost its replica. Report

@@ -19,9 +19,9 @@ export interface Inspection {
   /** The contents of meta.properties, or undefined if the directory is not formatted yet. */
   readonly owner: MetaProperties | undefined
   /**
-   * The voters that the metadata log names, or that the directory was formatted with. If there are
-   * none, the value is 'none' when the log is empty too, and 'others' when this controller is
-   * waiting to learn the voters from other nodes.
+   * The voters that the metadata log names, or that the directory was formatted with. Without such
+   * voters, the value is 'others' if this controller is waiting to learn them from other nodes,
+   * 'none' if the log is empty, and otherwise undefined.
    */
   readonly voters: readonly Voter[] | 'none' | 'others' | undefined
   /**

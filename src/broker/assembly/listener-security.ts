@@ -181,7 +181,8 @@ function requireAuthentication(
       connection.principal = principal
       connection.limitFrames(config.get('socket.request.max.bytes'))
     },
-    // Some reasons are Apache Kafka's error messages, which already start with these words.
+    // Some reasons are Apache Kafka's error messages, which already start with "Authentication
+    // failed".
     refused: (reason) =>
       line(host, `authentication failed: ${reason.replace(/^Authentication failed: /, '')}`),
   })

@@ -90,7 +90,10 @@ function reopenAll(deps: LogTriggerDeps, partitions: readonly Partition[]): numb
   return fenced.length
 }
 
-/** The partitions named by the caller. Throws if there are none. */
+/**
+ * Returns the partitions named by the caller. If a topic is given, only partitions that this broker
+ * leads are included, and the function throws if there are none.
+ */
 function chosen(deps: LogTriggerDeps, topic?: string, index?: number): Partition[] {
   if (!deps.isRunning()) throw new Error('The broker is not running.')
   const partitions = deps.partitions

@@ -24,9 +24,9 @@ export interface LocalTopic {
 }
 
 /**
- * The producer ID space is divided into this many ranges. The source cluster uses the first range,
- * and local producers use one of the others. That range is chosen at random, because the source may
- * itself be a mirror.
+ * The number of producer ID ranges that local producers can use. They all lie above the first
+ * range, which the source cluster uses. One is chosen at random, because the source may itself be a
+ * mirror.
  */
 const PRODUCER_ID_RANGES = 4000
 const PRODUCER_ID_RANGE = 1e12

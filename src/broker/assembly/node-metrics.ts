@@ -1,7 +1,7 @@
 // Exports this node's metrics under the Prometheus names that `kafka_broker.yml` in Confluent's
 // jmx-monitoring-stacks derives from Kafka's MBeans, so that Kafka dashboards work with Samsa.
 // Metrics for things that only Apache Kafka has, such as the queues between its threads, are always
-// 0.
+// zero.
 import { maxOf, minOf } from '../../../base/arrays.ts'
 import type { MetadataImage, PartitionImage } from '../controller/image.ts'
 import type { Node } from '../handlers/node.ts'
@@ -208,8 +208,8 @@ function topicMetrics({ traffic }: Telemetry): MetricFamily[] {
 const QUANTILES = [0.5, 0.75, 0.95, 0.98, 0.99, 0.999]
 
 /**
- * Returns the request labels for an API. Kafka counts each fetch twice: as Fetch, and as
- * FetchFollower or FetchConsumer.
+ * Returns the request labels for an API. Fetch is labelled FetchFollower or FetchConsumer. Kafka
+ * also counts both as Fetch, and `requestMetrics` adds that total.
  */
 function namesOf({ api: { name }, isOfNodes }: ApiTotal): string[] {
   if (name !== 'Fetch') return [name]

@@ -38,7 +38,7 @@ interface Call {
 
 const INITIAL_BACKOFF_MS = 50
 const MAX_BACKOFF_MS = 5_000
-/** The total retry time, which matches Apache Kafka's. */
+/** The total retry time, which is about as long as Apache Kafka's. */
 const RETRY_TIMEOUT_MS = 30_000
 /**
  * The queue limit per share partition. The queue is normally short, because the partition leader

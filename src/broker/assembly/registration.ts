@@ -22,14 +22,14 @@ import {
 import { registrationFailure } from './start-failures.ts'
 
 /**
- * The timeout for a controlled shutdown. Without a controller, no other broker can take over the
- * leaderships.
+ * The timeout for a controlled shutdown. The broker must not wait forever, because its leaderships
+ * cannot be moved while no controller is available.
  */
 const CONTROLLED_SHUTDOWN_TIMEOUT_MS = 3000
 /**
- * The number of shutdown requests that are repeated without a delay. Further requests are delayed
- * while other brokers learn of the new leaders. Without other brokers, the second request is the
- * last.
+ * How many times a standalone broker repeats its controlled shutdown request without a delay.
+ * Further requests are delayed while other brokers learn of the new leaders. Without other brokers,
+ * the second request is the last.
  */
 const IMMEDIATE_RETRIES = 2
 const RETRY_BACKOFF_MS = 10

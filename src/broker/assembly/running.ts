@@ -29,8 +29,8 @@ export interface RunningBroker {
   readonly logs: LogTriggers
   /**
    * Removes expired data immediately instead of at the broker's usual intervals. This runs
-   * retention and compaction, and expires the committed offsets of idle groups and unused producer
-   * IDs.
+   * retention and compaction, aborts timed-out transactions, and expires the committed offsets of
+   * idle groups, unused transactional IDs and unused producer IDs.
    */
   expire(): Promise<void>
   /**
@@ -52,7 +52,8 @@ export interface RunningBroker {
 
 /**
  * Runs log maintenance on a running broker on demand. If `partition` is omitted, a method applies
- * to all partitions of the topic. Each promise resolves with the result when the work is done.
+ * to all partitions of the topic that this broker leads. Each promise resolves with the result when
+ * the work is done.
  */
 export interface LogTriggers {
   /**

@@ -1,8 +1,8 @@
-// Produce: appends one record batch per partition. The handler is synchronous until the order of
-// the appends is fixed. A request with very many partitions is processed in slices and blocks its
-// connection meanwhile. The response waits for the write at the end of this tick (acks=1) or for
-// the high watermark (acks=all). The order of the checks and their error codes match Apache Kafka
-// (KIP-98 batches, KIP-467 record errors).
+// Produce: appends one record batch per partition. Batches are normally appended before the handler
+// returns, which fixes their order. A request with very many partitions is processed in slices and
+// blocks its connection meanwhile. The response waits for the write at the end of this tick
+// (acks=1) or for the high watermark (acks=all). The order of the checks and their error codes
+// match Apache Kafka (KIP-98 batches, KIP-467 record errors).
 
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import {
@@ -427,7 +427,8 @@ class PendingProduce {
     if (this.#pendingAppends === 0 && this.#acks !== 0) return this.#reply()
     const later = this.#later ?? this.#context.later()
     this.#later = later
-    // Even with acks=0, the next request waits for the write so that it can read the records.
+    // Even with acks=0 the request stays pending until the write, so that a following Fetch on this
+    // connection can read the records.
     if (this.#pendingAppends === 0) this.#finish()
     if (this.#acks === -1) {
       const { clock, deadlines } = this.#context.node

@@ -288,7 +288,8 @@ class PendingFetch implements ReadWaiter {
     const wrongEpoch = partition.checkForReading(Math.max(-1, asked.currentLeaderEpoch), by)
     if (wrongEpoch !== errors.NONE) return failed(wrongEpoch)
     const isUnknown = this.#replicaId >= 0 && !partition.replicas?.isFollower(this.#replicaId)
-    // The follower may have been added a moment ago, so it gets an error that makes it retry.
+    // An unknown follower that sends a leader epoch may have been added a moment ago, so it gets an
+    // error that makes it retry.
     const isNew = asked.currentLeaderEpoch >= 0
     if (isUnknown) return failed(errors[isNew ? 'UNKNOWN_LEADER_EPOCH' : 'NOT_LEADER_OR_FOLLOWER'])
     if (asked.lastFetchedEpoch >= 0) {
@@ -511,8 +512,8 @@ function mustSend({ divergingEpoch, preferredReadReplica }: PartitionReply): boo
 }
 
 /**
- * Builds the response that tells a follower to truncate, because its log diverges from ours at
- * `divergingEpoch` (KIP-595).
+ * Builds the response that tells a follower or consumer that its log diverges from this broker's at
+ * `divergingEpoch` (KIP-595). A follower then truncates its log.
  */
 function diverging(
   partitionIndex: number,

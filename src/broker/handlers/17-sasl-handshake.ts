@@ -1,5 +1,5 @@
-// SaslHandshake: the client chooses a SASL mechanism. After version 0 of this request, the client
-// sends raw SASL tokens instead of SaslAuthenticate requests.
+// SaslHandshake: the client chooses a SASL mechanism. A client that uses version 0 of this request
+// then sends raw SASL tokens instead of SaslAuthenticate requests.
 import { SaslHandshake } from '../../../protocol/api/17-sasl-handshake.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { handle } from './handler.ts'

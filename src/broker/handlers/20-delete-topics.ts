@@ -1,5 +1,5 @@
 // DeleteTopics: forwards the request to the controller. The topic names can be reused as soon as
-// the response is sent (docs/internals.md).
+// the response is sent. The files are removed in the background (docs/internals.md).
 import { ZERO_UUID } from '../../../base/uuid.ts'
 import type { DeleteTopics } from '../../../protocol/api/20-delete-topics.ts'
 import { errors } from '../../../protocol/errors.ts'

@@ -1,6 +1,6 @@
 // DeleteRecords: advances the log start offset of partitions (KIP-107). The response waits until
 // the new offsets are checkpointed, so that a crash cannot undo the deletion. Concurrent requests
-// share one checkpoint write. It then waits for every live replica to advance too, because
+// share one checkpoint write. The response also waits for every live replica to advance, because
 // otherwise the next leader would serve the records again. Segments below the new offsets are
 // deleted later.
 import type { Deadline } from '../../../base/deadlines.ts'

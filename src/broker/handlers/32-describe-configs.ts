@@ -31,7 +31,9 @@ type Reply = ResponseDraft<typeof DescribeConfigs>
 type Result = Reply['results'][number]
 type Entry = Result['configs'][number]
 type Context = RequestContext<Reply>
-/** A logger has a source and a type that no configuration key has. */
+/**
+ * Widens `source` and `type`, because the root logger uses values that no configuration key has.
+ */
 type Described = Omit<DescribedConfig, 'source' | 'type'> & Record<'source' | 'type', number>
 
 export const describeConfigs = handle(

@@ -1,5 +1,5 @@
 // GetTelemetrySubscriptions: tells a client which metrics to push (KIP-714). The API is served only
-// if something consumes these metrics.
+// if telemetry is on and samsa.profile is not 'kafka'.
 import { randomUuid, ZERO_UUID } from '../../../base/uuid.ts'
 import { GetTelemetrySubscriptions } from '../../../protocol/api/71-get-telemetry-subscriptions.ts'
 import { errors } from '../../../protocol/errors.ts'

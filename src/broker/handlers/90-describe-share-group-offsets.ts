@@ -91,8 +91,8 @@ function hasNegativePartition(
 }
 
 /**
- * The result for a partition that does not exist or has no state. It has no offset, but is not an
- * error.
+ * The result for a partition that does not exist or whose state cannot be read. It has no offset,
+ * but is not an error.
  */
 const NO_OFFSET = { startOffset: -1, leaderEpoch: 0, lag: -1, errorCode: errors.NONE }
 

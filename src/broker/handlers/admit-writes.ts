@@ -194,8 +194,11 @@ class PendingAdmission implements WaitingWrite {
     })
   }
 
-  /** Returns an error code if the partition has changed since the start in a way that makes the
-   * write unverified. This also applies to partitions that needed no check then. */
+  /**
+   * Returns an error code if, while the write was waiting, the partition's leadership changed or
+   * the write's verification or transaction ended. This also applies to partitions that needed no
+   * verification.
+   */
   #errorAfterWaiting(topic: string, index: number): number | undefined {
     const name = `${topic}-${index}`
     const partition = served(this.#node, topic, index)

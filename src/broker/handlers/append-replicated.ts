@@ -22,7 +22,8 @@ export function appendReplicated(
   batch: Pick<AppendRequest, 'bytes' | 'origin'>,
   written: (errorCode: number) => void,
 ): void {
-  // The append would time out but stay in the log, and every retry would add a duplicate.
+  // Fail early if the ISR is too small. Otherwise the append would time out but stay in the log,
+  // and every retry would add a duplicate.
   const { replicas, settings } = partition
   if (replicas !== undefined && lacksReplicas(replicas.assignment, settings)) {
     return written(errors.NOT_ENOUGH_REPLICAS)

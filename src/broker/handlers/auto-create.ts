@@ -1,7 +1,7 @@
 // Automatic creation of topics that a Metadata request names, and of the internal topics that
-// coordinators need. Compare Apache Kafka's `AutoTopicCreationManager`. With Apache Kafka's
-// profile, the response does not wait for the creation and the client retries. With
-// samsa.auto.create.wait, the response waits and includes the leader.
+// coordinators need. Compare Apache Kafka's `AutoTopicCreationManager`. If samsa.auto.create.wait
+// is true, the response waits for the creation and includes the leader. Otherwise, as in Apache
+// Kafka, the response does not wait and the client retries.
 import { errorName, errors } from '../../../protocol/errors.ts'
 import type { ControllerCallback, Caller } from '../controller/active-controller.ts'
 import type { ReplyTo } from '../controller/calls.ts'

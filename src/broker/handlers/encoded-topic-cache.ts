@@ -34,7 +34,7 @@ interface CacheEntry {
 const MAX_ENTRIES = 4
 
 export class EncodedTopicCache {
-  /** Entries by version and cache key, least recently used first. */
+  /** Entries by version and cache key, least recently encoded first. */
   readonly #entries = new Map<string, CacheEntry>()
 
   of(asked: TopicsQuery): EncodedItems {

@@ -1,6 +1,7 @@
-// Chooses the address that a client is given for each broker. For this node's own listener, if it
-// is bound to a wildcard address and not advertised, that is the address that the client connected
-// to. In all other cases it is the address that the broker registered.
+// Chooses the address that a client is given for each broker. This is normally the address that the
+// broker registered. If this node's own listener is bound to a wildcard address and not advertised,
+// it is the address that the client connected to. In a container, a dynamic value of
+// advertised.listeners overrides this node's address.
 import { alteredAddress } from '../../config/altered-address.ts'
 import type { EndpointImage } from '../controller/image.ts'
 import { javaAddress } from '../../net/java-address.ts'

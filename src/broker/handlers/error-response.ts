@@ -54,8 +54,10 @@ export function errorResponseFor(
   return refusalOf(api, version, results === undefined ? request : { results }, why)
 }
 
-/** UNKNOWN_SERVER_ERROR for everything that a response names. The request is no longer available
- * when a response turns out to be unencodable, but the response names the same things. */
+/**
+ * Builds the replacement for a response that cannot be encoded, with UNKNOWN_SERVER_ERROR for each
+ * of its items. The request is no longer available by then, but the response names the same items.
+ */
 export function failureInPlaceOf(api: Api, version: number, response: unknown): Fields {
   return refusalOf(api, version, response, FAILED)
 }

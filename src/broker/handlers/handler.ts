@@ -1,6 +1,6 @@
 // Defines a request handler: an API, its fully supported versions, and a function from request to
-// response. `index.ts` lists the handlers. ApiVersions, the dispatcher, metrics and the
-// documentation are derived from that list.
+// response. `index.ts` lists the handlers. The ApiVersions response, the dispatcher's tables and
+// the documented API versions are derived from that list.
 import type { Connection } from '../../net/connection.ts'
 import { assert } from '../../../base/assert.ts'
 import type { Api, RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
@@ -27,9 +27,9 @@ export interface RequestContext<Reply> {
   /** Measures the request against the client's quotas. Null if no quota applies to the client. */
   readonly meter: RequestMeter | null
   /**
-   * Defers the response while keeping its position in the connection's response order. Call it at
-   * most once per request. With 'effects to come', the next request waits for this response even if
-   * the handler has `orderIsFixed`.
+   * Defers the response while keeping its position in the connection's response order. Repeated
+   * calls return the same object. With 'effects to come', the next request waits for this response
+   * even if the handler has `orderIsFixed`.
    */
   later(order?: 'effects to come'): DeferredResponse<Reply>
   /** Runs `release` when the response's buffers have been sent or discarded. */
@@ -56,8 +56,8 @@ export interface Handler {
   readonly min: number
   readonly max: number
   /**
-   * True if the order of the request's effects is fixed when the handler returns, so the next
-   * request may start before the response is sent.
+   * True if the order of the request's effects is fixed when the handler returns, so a following
+   * Produce request may start before the response is sent.
    */
   readonly orderIsFixed: boolean
   serve(context: RequestContext<unknown>, request: unknown): unknown

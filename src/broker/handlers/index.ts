@@ -1,5 +1,5 @@
-// Registers all request handlers. ApiVersions, the dispatcher, metrics and the documentation are
-// derived from these lists.
+// Registers all request handlers. The ApiVersions response, the dispatcher's tables and the
+// documented API versions are derived from these lists.
 import { produce } from './00-produce.ts'
 import { fetch } from './01-fetch.ts'
 import { listOffsets } from './02-list-offsets.ts'
@@ -159,8 +159,8 @@ export const handlers: readonly Handler[] = withCalls('clients', [
 ])
 
 /**
- * The broker handlers plus the client telemetry APIs, used if telemetry is on. Apache Kafka offers
- * these APIs only with a plug-in.
+ * The broker handlers plus the client telemetry APIs, used if telemetry is on and samsa.profile is
+ * not 'kafka'. Apache Kafka offers these APIs only with a plug-in.
  */
 export const handlersWithMetrics: readonly Handler[] = [
   ...handlers,

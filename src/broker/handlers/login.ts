@@ -8,9 +8,9 @@ import type { Node } from './node.ts'
 import { errorResponseFor } from './error-response.ts'
 
 /**
- * A larger request that arrives during SASL authentication gets no response. The error response has
- * one element for each element of the request, so an unauthenticated client could otherwise block
- * the node for seconds.
+ * A request above this size that arrives during SASL authentication gets no error response. That
+ * response has one element for each element of the request, so an unauthenticated client could
+ * otherwise block the node for seconds.
  */
 export const MAX_REJECTED_REQUEST_BYTES = 8 * 1024
 

@@ -140,7 +140,8 @@ export interface Node {
     image(): MetadataImage
     /**
      * Sends a request to the active controller. The callback is called once, when the outcome is
-     * committed. Without `by`, the request is made on this node's own behalf.
+     * committed or the request has failed. Without `by`, the request is made on this node's own
+     * behalf.
      */
     call<Kind extends CallKind>(
       kind: Kind,

@@ -45,7 +45,7 @@ export function askShareStates<Kind extends ShareCallKind>(kind: Kind) {
       }))
       return { results }
     }
-    // Apache Kafka responds to such a request with empty results.
+    // Apache Kafka returns empty results if the group ID is empty or a topic has no partitions.
     const isEmpty = groupId === '' || topics.some(({ partitions }) => partitions.length === 0)
     if (isEmpty) return { results: [] }
     const later = context.later()
