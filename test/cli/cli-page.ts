@@ -89,7 +89,7 @@ samsa kafka TOOL [OPTIONS]
 `
 
 const BACKGROUND_GUIDE =
-  '[Run the broker in the background](getting-started.md#run-the-broker-in-the-background)'
+  '[Run the broker in the background](command-line.md#run-the-broker-in-the-background)'
 
 /** The page that explains each command in more depth. */
 const GUIDES: Readonly<Record<string, string>> = {
@@ -97,7 +97,7 @@ const GUIDES: Readonly<Record<string, string>> = {
   status: BACKGROUND_GUIDE,
   logs: BACKGROUND_GUIDE,
   stop: BACKGROUND_GUIDE,
-  completion: '[Enable Tab completion](getting-started.md#enable-tab-completion)',
+  completion: '[Enable Tab completion](command-line.md#enable-tab-completion)',
   cluster: 'the guides to [clusters](cluster.md) and [migration](moving.md)',
   run: 'the [testing guide](testing.md)',
   'schema-registry': 'the [schema registry guide](schema-registry.md)',

@@ -58,6 +58,8 @@ test.each([
   ['consume ', 'topics'],
   ['consume --from-beginning or', 'topics'],
   ['topics delete a b ', 'topics'],
+  ['groups describe ', 'groups'],
+  ['groups reset billing --topic ', 'topics'],
   ['kafka consumer-groups --group ', 'groups'],
   ['kafka topics --topic=', 'topics'],
   ['start ', 'files'],
@@ -116,7 +118,7 @@ test('lists topics and groups, without internal topics and unsafe names', async 
     const hasSettled = () => isSettled
     while (!hasSettled()) {
       await setImmediate()
-      if (!harness.clock.runTurn()) harness.advance(10)
+      if (!harness.clock.runTick()) harness.advance(10)
     }
     return work
   }
