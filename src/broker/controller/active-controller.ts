@@ -12,8 +12,9 @@ import type { Client } from './envelope.ts'
 import { RemoteController } from './remote-controller.ts'
 
 /**
- * Receives the response, or an error code if there is none: NOT_CONTROLLER, REQUEST_TIMED_OUT, or
- * KAFKA_STORAGE_ERROR while the disk of the metadata log is full.
+ * Receives the response, or an error code if there is none. Examples are NOT_CONTROLLER,
+ * REQUEST_TIMED_OUT, and KAFKA_STORAGE_ERROR while the disk of the metadata log is full.
+ * `RemoteController.call` lists the errors of forwarded requests.
  */
 export type ControllerCallback<Reply> = (reply: Reply | { readonly refused: number }) => void
 
@@ -68,7 +69,10 @@ export class ActiveController {
     return this.#remote === undefined || this.#options.raft.isLeader()
   }
 
-  /** Whether other nodes may exist, which this node talks to over the controller listener. */
+  /**
+   * Whether this node is configured for a cluster, so that the active controller may be another
+   * node.
+   */
   hasOthers(): boolean {
     return this.#remote !== undefined
   }

@@ -107,8 +107,9 @@ function alterResources(
     const { resourceType, resourceName } = each
     const isRepeated = counts.get(keyOf(each))! > 1
     let error = malformedResource(each.configs, isRepeated) ?? firstError(state, each)
-    // For broker resources, validation errors take precedence over authorization errors. In Kafka,
-    // the broker validates before the controller authorizes.
+    // For broker resources, validation errors take precedence over authorization errors, because
+    // Kafka's broker validates before its controller authorizes. A request that was sent directly
+    // to a controller is authorized before its values are validated.
     const denial = error === undefined ? authorizationError(context.rights, each) : undefined
     if (each.resourceType !== RESOURCE_BROKER) error ??= denial ?? operationError(each)
     else if (context.rights.isDirect === true) error ??= denial ?? newCordonError(state, each)
@@ -217,7 +218,10 @@ function controllersError(
   return minIsrChangeError(state, resource, changes) ?? NO_ERROR
 }
 
-/** A controller does not know the paths of a broker, so it accepts only the removal of cordons. */
+/**
+ * Checks a change of cordoned.log.dirs that was sent directly to a controller. A controller does
+ * not know a broker's directories, so it allows removing paths from the list but not adding any.
+ */
 function newCordonError(state: MetadataState, resource: AlteredResource): ApiError | undefined {
   const change = resource.configs.find(({ name }) => name === CORDONED)
   if (change === undefined || change.operation === DELETE || change.value === null) return undefined

@@ -65,7 +65,8 @@ function assigned(
   // as leader.
   const isGone = !hasDirectory(state, brokerId, directoryIn(partition, brokerId))
   if (isGone && leader !== brokerId && isOnlyElectable(partition, brokerId)) return undefined
-  // A replica that restarts with an empty log is not an eligible leader.
+  // If its previous directory is gone, the replica restarts with an empty log and must leave the
+  // eligible leader replicas.
   const moved = { election, directories: new Map([[brokerId, directory]]) }
   const change = isGone ? { ...moved, uncleanBroker: brokerId } : moved
   if (hasDirectory(state, brokerId, directory)) return partitionChange(state, partition, change)
@@ -77,8 +78,9 @@ function assigned(
 }
 
 /**
- * Whether this replica is the only one that can be elected cleanly, or was the last leader. The
- * last leader is elected once all eligible replicas have returned from unclean shutdowns.
+ * Whether this replica is the only ISR member or, if the ISR is empty, the only eligible leader
+ * replica or the last leader. The last leader is elected once all eligible replicas have returned
+ * from unclean shutdowns.
  */
 function isOnlyElectable(partition: PartitionImage, id: number): boolean {
   const { isr, eligibleLeaderReplicas: eligible, lastKnownElr } = partition

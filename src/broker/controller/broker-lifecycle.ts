@@ -22,8 +22,8 @@ export interface LifecycleOptions {
   /** The value of broker.heartbeat.interval.ms. */
   readonly heartbeatMs: number
   /**
-   * Returns false while this broker cannot write its replicas, so that other brokers should lead
-   * them.
+   * Returns false while this broker cannot write a replicated partition and should be fenced, so
+   * that other brokers take over its leaderships.
    */
   isFit(): boolean
   /** How long registration is retried (initial.broker.registration.timeout.ms). */
@@ -40,7 +40,10 @@ export interface LifecycleOptions {
  * down, or has no controller.
  */
 const FAST_HEARTBEAT_MS = 50
-/** The initial backoff after a retriable registration error. It doubles with each attempt. */
+/**
+ * The initial backoff after a retriable registration error. It doubles with each attempt, up to one
+ * second.
+ */
 const FIRST_RETRY_MS = 100
 
 /**
@@ -59,7 +62,7 @@ export class BrokerLifecycleManager {
   #target: 'fenced' | 'serving' | 'leaving' | 'gone' = 'fenced'
   #isInFlight = false
   /**
-   * True if the state changed while a heartbeat was in flight, so the next one must follow
+   * True if another heartbeat was requested while one was in flight, so the next one must follow
    * immediately.
    */
   #isDue = false
@@ -185,7 +188,8 @@ export class BrokerLifecycleManager {
         this.#isHeldBack = target === 'serving' && isFit && reply.isFenced
       }
       if (this.#isDue) return this.#sendHeartbeat()
-      // Retry soon if the controller changed, because a new controller expects a prompt heartbeat.
+      // Retry soon if the heartbeat reached no active controller, because a newly elected
+      // controller expects a prompt heartbeat.
       this.#later('refused' in reply || reply.errorCode === errors.NOT_CONTROLLER)
     })
   }

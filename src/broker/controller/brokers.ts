@@ -247,7 +247,10 @@ function registrationError(
   return 0
 }
 
-/** Kafka reserves the directory IDs whose upper 64 bits are 0 and whose value is below 100. */
+/**
+ * Whether the directory ID is reserved. Kafka reserves the values below 100, and this check also
+ * covers the values up to 255.
+ */
 export function isReservedDirectory(id: Uuid): boolean {
   return id === ZERO_UUID || id === ONE_UUID || id.startsWith('AAAAAAAAAAAAAAAAAAAA')
 }

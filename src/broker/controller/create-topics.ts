@@ -273,8 +273,8 @@ function assignManually(state: MetadataState, topic: CreatableTopic): Assignment
 }
 
 /**
- * Validates the replicas of one partition. `factor` is the replication factor of the previous
- * partitions, or undefined for the first.
+ * Validates the replicas of one partition. `factor` is the number of replicas that it must have, or
+ * undefined if any number is allowed.
  */
 export function manualAssignmentError(
   state: { readonly brokers: ReadonlyMap<number, BrokerImage> },

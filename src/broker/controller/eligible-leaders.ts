@@ -49,8 +49,9 @@ export function eligibleAfter(partition: PartitionImage, next: NextReplicas): re
 }
 
 /**
- * Returns the last known leader of a leaderless partition. If the partition lost its leader before
- * ELR was enabled, the last ISR member is used instead.
+ * Returns the next value of `lastKnownElr`: the last leader if the partition is leaderless, and
+ * otherwise an empty list. If the partition lost its leader before ELR was enabled, the last ISR
+ * member is used instead.
  */
 export function lastLeaderAfter(
   { leader: before, isr, lastKnownElr }: PartitionImage,

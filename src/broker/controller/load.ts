@@ -192,7 +192,7 @@ function checkVoters(
   const isSame = ids.length === voters.length && ids.every((id) => voters.includes(id))
   // A sole voter has the complete log, so other voters can safely be added.
   const grows = ids.length === 1 && ids[0] === nodeId && voters.includes(nodeId)
-  // This node has never been a voter, and follows any leader.
+  // The directory lists no voters and none are configured, so this node follows any leader.
   const isObserver = ids.length === 0 && configured === undefined
   if (!isSame && !grows && !isObserver) {
     throw new StartFailure(

@@ -4,11 +4,17 @@ import { errors } from '../../../protocol/errors.ts'
 import { type ApiError, apiError } from './api-error.ts'
 
 export interface MutationQuota {
-  /** Charges the partitions to the quota. Returns false if the quota is exhausted. */
+  /**
+   * Charges the partitions to the quota. Returns false, without charging them, if the operation
+   * must be rejected because the quota is exhausted.
+   */
   take(partitions: number): boolean
 }
 
-/** Returns THROTTLING_QUOTA_EXCEEDED if the quota is exhausted, and undefined otherwise. */
+/**
+ * Charges the partitions to the quota. Returns THROTTLING_QUOTA_EXCEEDED if the quota rejects them,
+ * and undefined otherwise.
+ */
 export function quotaError(
   quota: MutationQuota | undefined,
   partitions: number,

@@ -1,6 +1,7 @@
 // Builds the PartitionChangeRecord for a leader election or an ISR change, like Apache Kafka's
-// PartitionChangeBuilder. The current leader stays if it is still valid. Otherwise the first
-// replica in the ISR is elected, or any live replica if the topic allows unclean elections.
+// PartitionChangeBuilder. Except in a preferred election, the current leader stays if it is still
+// valid. Otherwise the first live replica that is in the ISR is elected, or any live replica if the
+// topic allows unclean elections.
 //
 // The last ISR member is never removed, because it holds the data. It cannot lead while its log
 // directory is offline. With eligible leader replicas (ELR), the ISR can become empty. An ELR
@@ -74,8 +75,8 @@ export function partitionChange(
     loses(partition.replicas, replicas) || (shrinks && bumpsLeaderEpochOnShrink(metadataVersion))
   if (leader === LEADER_UNCHANGED && isNewEpoch) leader = partition.leader
   const isMoved = !isSame(replicas, partition.replicas)
-  // A replica that leads or joins the ISR must be in an online directory, even if the metadata says
-  // otherwise.
+  // A replica that leads or joins the ISR is evidently online. If the metadata places it in an
+  // offline directory, that assignment is stale and is replaced.
   const isLive = (id: number): boolean =>
     id === elected.leader || (isr?.includes(id) === true && !partition.isr.includes(id))
   const directories = replicas.map((id) => {
@@ -183,9 +184,9 @@ function electLeader(
   if (complete.length === 0 && lastLeader.length === 1 && replicas.includes(last!)) {
     if (isAcceptable(last!)) return { leader: last!, unclean: true }
   }
-  // Prefer replicas that are not being added by a reassignment, because those were never in sync.
-  // Apache Kafka may elect such a replica with an empty log while others have almost everything. As
-  // a last resort, an empty replica is better than having no leader forever.
+  // Avoid replicas that a reassignment is adding, because they may never have been in sync. Apache
+  // Kafka may elect such a replica with an empty log while others have almost everything. As a last
+  // resort, an empty replica is better than having no leader forever.
   const isSettled = (id: number): boolean => isAcceptable(id) && !adding.includes(id)
   const live =
     election === 'unclean'
@@ -219,8 +220,9 @@ export function handleUncleanShutdown(
 }
 
 /**
- * Returns the changes that remove `broker` from every ISR and move its leaderships. If
- * `directories` is given, only its replicas in those directories are affected.
+ * Returns the changes that remove `broker` from the ISRs and move its leaderships. Without ELR, it
+ * stays in an ISR of which it is the last member. If `directories` is given, only its replicas in
+ * those directories are affected.
  */
 export function removeBrokerFromIsrs(
   state: MetadataState,

@@ -7,8 +7,8 @@ import type { MetadataState } from './state.ts'
 const PRODUCER_ID_BLOCK = 1000
 
 /**
- * `firstAtLeast` is not part of the wire protocol, so only the controller's own broker can skip
- * IDs.
+ * Allocates the next block, which starts no lower than `firstAtLeast`. That field is not part of
+ * the wire protocol, so only the controller's own broker can use it to skip IDs.
  */
 export function allocateProducerIds(
   state: MetadataState,

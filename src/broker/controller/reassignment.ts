@@ -30,8 +30,8 @@ export function startReassignment(
   const adding = without(target, replicas).toSorted((a, b) => a - b)
   return {
     replicas: [...target, ...removing],
-    // Replicas that an earlier reassignment was adding stay marked, so that a cancellation does not
-    // revert to them.
+    // If this reassignment adds no replicas, those that an earlier one was adding stay marked, so
+    // that a cancellation does not revert to them.
     adding: adding.length > 0 ? adding : addingReplicas,
     removing,
   }

@@ -16,8 +16,8 @@ export function encodeRecord(record: MetadataRecord): Buffer {
 }
 
 /**
- * Returns the record, or a message that describes what is unsupported. The result does not
- * reference `bytes`.
+ * Returns the record, or a message that describes what is unsupported. The record's byte fields are
+ * views into `bytes`.
  */
 export function decodeRecord(bytes: Uint8Array): MetadataRecord | string {
   let record: MetadataRecord

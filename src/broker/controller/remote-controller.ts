@@ -68,9 +68,10 @@ export class RemoteController {
   }
 
   /**
-   * Sends a request and calls `answer` exactly once. The error is NOT_CONTROLLER if no controller
-   * was found in time, UNSUPPORTED_VERSION if the controller is too old for the request, or
-   * UNKNOWN_SERVER_ERROR if it does not accept forwarded requests from this node.
+   * Sends a request and calls `answer` exactly once. The error is REQUEST_TIMED_OUT if too many
+   * requests are pending, or NOT_CONTROLLER if no controller responded in time. For a client's
+   * request, it can also be UNSUPPORTED_VERSION if the controller is too old for the request, or
+   * UNKNOWN_SERVER_ERROR if the controller does not accept forwarded requests from this node.
    */
   call<Kind extends LeaderKind>(
     kind: Kind,

@@ -17,8 +17,8 @@ export function invalidTopicName(name: string): string | undefined {
 }
 
 /**
- * Returns a key that is equal for colliding names. Kafka does not allow both 'a.b' and 'a_b',
- * because they would share metric names.
+ * Returns a key that is equal for colliding names, or undefined if the name contains neither '.'
+ * nor '_'. Kafka does not allow both 'a.b' and 'a_b', because they would share metric names.
  */
 export function collisionKey(name: string): string | undefined {
   return /[._]/.test(name) ? name.replaceAll('.', '_') : undefined

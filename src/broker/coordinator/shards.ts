@@ -133,8 +133,9 @@ export class CoordinatorShards<T extends ShardTypes> {
   }
 
   /**
-   * Submits a request to every shard and concatenates the lists that they return. Fails if a shard
-   * is unavailable, for example because it is still loading.
+   * Submits a request to every shard and concatenates the lists that they return. Shards that have
+   * resigned are skipped. Fails if any other shard is unavailable, for example because it is still
+   * loading.
    */
   list<Item>(input: (token: number) => T['input'], onReply: OutcomeCallback<Item[]>): void {
     gather<Outcome<T['reply']>>(

@@ -86,8 +86,8 @@ export class ShareCoordinatorService {
   }
 
   /**
-   * Writes cold snapshots and prunes superseded records immediately, instead of waiting for the
-   * timers.
+   * Rewrites the snapshots of idle share partitions and prunes superseded records immediately,
+   * instead of waiting for the timers.
    */
   prune(): void {
     this.#shards.fire('snapshots')

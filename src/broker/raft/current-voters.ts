@@ -88,8 +88,9 @@ export class CurrentVoters {
   }
 
   /**
-   * Returns the voter records that this node must append on becoming leader. They are needed if the
-   * log has no voter set yet or this node's endpoints have changed.
+   * Returns the voter records that this node must append on becoming leader. From kraft.version 1
+   * on, they are needed if the voter set exists only in the bootstrap snapshot, or if this node's
+   * own entry has changed.
    */
   unstated(): ControlRecord[] {
     const { kraftVersion, voters, offset } = this.now()

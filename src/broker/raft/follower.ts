@@ -1,7 +1,7 @@
 // The follower side of a quorum node. It fetches the metadata log from the leader, truncates
-// diverging records, and downloads a snapshot if the leader's log starts after the local log ends.
-// A voter syncs its log before each fetch, because the fetch offset acknowledges the records. If
-// the leader is unknown, it fetches from a random voter to discover it.
+// diverging records, and downloads a snapshot if the leader responds with one instead of records. A
+// voter syncs its log before each fetch, because the fetch offset acknowledges the records. If the
+// leader is unknown, it fetches from a random voter or bootstrap server to discover it.
 import { assert } from '../../../base/assert.ts'
 import { ONE_UUID } from '../../../base/uuid.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'

@@ -5,7 +5,10 @@ import { isVoter, type QuorumRules, type Replica } from './quorum-rules.ts'
 
 export interface Progress {
   readonly directoryId?: Uuid | undefined
-  /** The offset after the last record that the node has synced; -1 before its first fetch. */
+  /**
+   * The replica's last fetch offset, or -1 before its first fetch. A voter has synced all records
+   * below it.
+   */
   readonly endOffset: number
   /** The monotonic time of the replica's last fetch, or -Infinity before the first. */
   readonly fetchedAt: number
@@ -79,6 +82,7 @@ export function lastFetchOfMajority(rules: QuorumRules, peers: Peers): number {
   const ownVotes = isVoter(rules) ? 1 : 0
   const others = voters.filter((id) => id !== nodeId || ownVotes === 0)
   const latest = others.map((id) => progressOf(rules, peers, id).fetchedAt).sort((a, b) => b - a)
-  // These voters form a majority together with the leader's own vote.
+  // Pick the oldest fetch among the most recent ones that form a majority, counting the leader's
+  // own vote.
   return latest[Math.floor(voters.length / 2) - ownVotes]!
 }

@@ -15,8 +15,8 @@ export interface QuorumNetwork {
   /** The name of the listener that controllers use to reach each other. */
   readonly listener: string
   /**
-   * The nodes to contact while the leader is unknown: the other voters, or the bootstrap servers,
-   * which have IDs below -1.
+   * The nodes to contact while the leader is unknown. They are other voters, bootstrap servers
+   * (which have IDs below -1), or both.
    */
   readonly seeds: readonly number[]
   /** Whether that node's address is known. */

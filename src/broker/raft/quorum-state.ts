@@ -1,6 +1,7 @@
 // Reads and writes the quorum-state file, which stores this node's epoch, leader and vote in Apache
 // Kafka's JSON format. The file is replaced atomically before anything is sent or written in a new
-// epoch. Until the records of that epoch are synced, a power failure may restore the previous file.
+// epoch. A standalone node does not sync the directory right away, so a power failure may restore
+// its previous file until the records of the new epoch are synced.
 import { isError } from '../../../base/built-in-types.ts'
 import { type Uuid, ZERO_UUID } from '../../../base/uuid.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'

@@ -92,8 +92,9 @@ export interface Quorum {
   readonly highWatermark: number
   /**
    * True for a voter that started with an empty log and has not yet fetched all committed records.
-   * When a cluster grows from one node to three, the two empty logs form a majority. A new voter
-   * therefore becomes leader only if every voter confirms that its own log is not ahead.
+   * When a cluster grows from one node to three, the two empty logs form a majority. Unless the
+   * voters have directory IDs, a new voter therefore needs a pre-vote from every voter, which
+   * proves that no other log is ahead.
    */
   readonly isNew: boolean
 }
@@ -585,8 +586,8 @@ function startPreVote(rules: QuorumRules, quorum: Quorum, context: StepContext):
 }
 
 /**
- * Ends a failed pre-vote, which means that the leader is still alive or another log is more up to
- * date.
+ * Ends a pre-vote that was rejected or timed out. This node returns to following its last leader,
+ * if it has one.
  */
 function endPreVote(rules: QuorumRules, quorum: Quorum, context: StepContext): Quorum {
   const { leaderId } = quorum

@@ -34,9 +34,7 @@ export interface RaftOptions extends Omit<RaftLogOptions, 'isShared'> {
   /** The endpoints of this node's controller. Empty if it has no listener. */
   readonly endpoints: readonly VoterEndpoint[]
   readonly network?: QuorumNetwork | undefined
-  /**
-   * Called when the high watermark advances. The call never happens in the same tick as the append.
-   */
+  /** Called when the high watermark advances. The call never happens from within `append`. */
   committed(highWatermark: number): void
   /**
    * Called when the epoch, leader or role changes. A new leader has already appended its
@@ -209,7 +207,8 @@ export class KafkaRaftClient {
   }
 
   /**
-   * Syncs the log synchronously. Used at startup and shutdown, when blocking delays no other work.
+   * Syncs the log synchronously. Used at startup, when blocking delays no other work. Throws
+   * LogFailure.
    */
   flushNow(): void {
     const failure = this.log.sync()
@@ -260,6 +259,7 @@ export class KafkaRaftClient {
 
   /**
    * Resigns as leader. `done` is called once another voter has been notified, or after a timeout.
+   * It is called immediately if there is no leadership to hand over.
    */
   resign(done: () => void): void {
     this.step((quorum, context) => rules.resign(this.rules, quorum, context))
@@ -288,8 +288,8 @@ export class KafkaRaftClient {
   // The following methods are used by the follower and by the handlers of Raft requests.
 
   /**
-   * Applies the state transition `next`. Returns false, and leaves the state unchanged, if the new
-   * state could not be persisted.
+   * Applies the state transition `next`. Returns false, and leaves the state unchanged, if the log
+   * is not open or the new state could not be persisted.
    */
   step(next: (quorum: Quorum, context: rules.StepContext) => Quorum): boolean {
     if (!this.log.isOpen) return false
@@ -367,8 +367,8 @@ export class KafkaRaftClient {
   }
 
   /**
-   * Calls `run` once, when there is new data to fetch or the leader changes. `forget` cancels the
-   * call.
+   * Calls `run` once, when there are new records to fetch, the high watermark advances, the leader
+   * changes or the client closes. `forget` cancels the call.
    */
   whenMoved(run: () => void): void {
     this.#waiting.add(run)
@@ -472,7 +472,7 @@ export class KafkaRaftClient {
 
   /**
    * Appends LeaderChange, the first record of an epoch. Nothing new can be committed before it. The
-   * batch includes the voter set if the log has none yet or this node's endpoints have changed.
+   * batch also includes the voter records from `CurrentVoters.unstated`, if there are any.
    */
   #openEpoch(): void {
     const { nodeId, voters } = this.rules

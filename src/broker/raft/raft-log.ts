@@ -63,7 +63,10 @@ export type Comparison =
   | { readonly kind: 'same' }
   /** The other log has records that this one does not, and must be truncated to this offset. */
   | { readonly kind: 'diverging'; readonly epoch: number; readonly endOffset: number }
-  /** The other replica needs a snapshot, because this log starts after its log ends. */
+  /**
+   * The other replica needs a snapshot, because its log is empty or does not reach the start of
+   * this log.
+   */
   | { readonly kind: 'snapshot'; readonly id: SnapshotId }
 
 const NOT_FLUSHED_BY_COUNT = { flushMessages: Infinity, flushMs: Infinity }
@@ -366,7 +369,7 @@ export class KafkaRaftLog {
         if (older.endOffset < this.#start().endOffset) removeFile(fs, this.snapshotPath(older))
       }
     } catch (cause) {
-      // The old snapshots are deleted again after the next snapshot.
+      // If the disk is full, the deletion is retried after the next snapshot.
       if (shortageOf(cause) !== undefined) return
       this.#options.failed(new LogFailure(directory, 'delete', cause))
     }
@@ -376,8 +379,8 @@ export class KafkaRaftLog {
 const SAME: Comparison = { kind: 'same' }
 
 /**
- * Keeps segments about as small as the snapshot interval, because only whole segments are deleted
- * after a snapshot and startup reads the rest.
+ * Limits the segment size to about `snapshotBytes`, because only whole segments are deleted after a
+ * snapshot and startup reads the rest.
  */
 function segmentBytesOf({ limits, snapshotBytes }: RaftLogOptions): number {
   return Math.min(limits.segmentBytes, Math.max(snapshotBytes, MIN_SEGMENT_BYTES))

@@ -51,7 +51,7 @@ const NOTHING: ScannedLog = {
   bytesAfterSnapshot: 0,
 }
 
-/** Throws UnreadableMetadata. */
+/** Scans the directory of the metadata log. Throws UnreadableMetadata if its files are corrupt. */
 export function scanMetadataLog(fs: FileSystem, directory: string): ScannedLog {
   if (fs.stat(directory) === undefined) return NOTHING
   const quorumState = readQuorumState(fs, directory)

@@ -34,8 +34,8 @@ export interface ModernProtocol {
   validateOffsetDelete(context: GroupContext, groupId: string): number
   isSubscribedTo(context: GroupContext, groupId: string, topic: string): boolean
   /**
-   * Returns whether the group is empty. An empty group is deleted once all its offsets have
-   * expired.
+   * Returns whether the group counts as empty, which a share group never does. An empty group is
+   * deleted once all its offsets have expired.
    */
   isEmpty(context: GroupContext, groupId: string): boolean
 }

@@ -12,8 +12,8 @@ export interface GroupCoordinatorConfig {
    */
   readonly maxBatchBytes: number
   /**
-   * Whether samsa.group.ghost.eviction is in effect. It is false with more than one broker, or if
-   * the profile turns it off.
+   * Whether ghost eviction is in effect. It requires a single broker, and
+   * samsa.group.ghost.eviction set to `on`, or to `auto` with the development profile.
    */
   readonly ghostEviction: boolean
   /**

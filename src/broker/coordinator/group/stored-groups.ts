@@ -69,8 +69,8 @@ const SIMPLE: StoredClassicGroup = {
 }
 
 /**
- * Creates a simple group if the id is unknown. Offsets need a group in order to be listed and to
- * expire.
+ * Creates the stand-in group SIMPLE if the id is unknown. Offsets need a group in order to be
+ * listed and to expire.
  */
 export function ensureGroup({ groups }: HardState, groupId: string): void {
   if (!groups.has(groupId)) groups.set(groupId, SIMPLE)

@@ -149,7 +149,7 @@ function validateCommit(group: ClassicGroup, request: OffsetCommitRequest): numb
 
 /**
  * Validates a transactional commit. A producer that sends no group metadata may commit to any group
- * (KIP-447).
+ * except a share group (KIP-447).
  */
 function admitTxnCommit(context: GroupContext, request: TxnOffsetCommitRequest): number {
   const { groupId, memberId, groupInstanceId, generationIdOrMemberEpoch: generationId } = request

@@ -110,8 +110,8 @@ export function commitTime(stored: StoredOffset): number {
 }
 
 /**
- * Writes tombstones for the group's expired offsets until the batch is full. Returns true if the
- * group has no offsets left afterwards.
+ * Writes tombstones for the group's expired offsets, and stops early once `isFull` is true. Returns
+ * true if the group has no offsets left afterwards.
  */
 export function expireOffsets(context: GroupContext, group: ExpiryRules): boolean {
   const { offsets } = context.state.hard

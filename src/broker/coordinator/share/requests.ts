@@ -121,9 +121,9 @@ function initialize(
 }
 
 /**
- * Returns the state to a new leader of the partition. The leader's epoch is written to the log, so
- * that older leaders are fenced from now on, even if the log no longer holds the records from
- * before the last reset.
+ * Returns the state to a new leader of the partition. If the leader's epoch differs from that of
+ * the current state, it is written to the log, so that older leaders are fenced from now on. This
+ * also happens after a reset, because the records from before the reset may be pruned.
  */
 function read(
   context: ShareContext,

@@ -98,7 +98,8 @@ function prune(context: ShareContext): void {
 
 /**
  * Rewrites the snapshots of idle share partitions, which would otherwise prevent pruning. This is
- * skipped if all partitions are idle, because the log is then not growing.
+ * skipped if every snapshot is already such a rewritten ("cold") snapshot, so that an idle log does
+ * not keep growing.
  */
 function writeColdSnapshots(context: ShareContext): void {
   const { environment, state } = context

@@ -15,9 +15,9 @@ export interface TxnState {
   readonly hard: { readonly transactions: Map<string, Transaction> }
   readonly soft: {
     /**
-     * The producer id and epoch of each transactional id before its last change. With these, a
-     * producer that retries after a lost response is not fenced. As in Apache Kafka, the previous
-     * epoch is not stored in the log.
+     * For each transactional id, the producer id before its last change and the epoch before its
+     * last bump. With these, a producer that retries after a lost response is not fenced. As in
+     * Apache Kafka, the previous epoch is not stored in the log.
      */
     readonly before: Map<string, { readonly producerId: number; readonly epoch: number }>
     /** Whether the next check for timed-out transactions is scheduled. */
@@ -55,7 +55,8 @@ export function createTxnState(): TxnState {
 
 /**
  * Writes a state transition and returns the transaction as written. Fields that `to` omits keep
- * their values. `epochBefore` is the epoch of the producer that is being replaced.
+ * their values, except for previousProducerId and lastUpdateTimestamp. If `epochBefore` is given,
+ * it is remembered as the previous epoch, so that a retry with that epoch is recognized.
  */
 export function change(
   context: TxnContext,
@@ -105,7 +106,10 @@ const ONLY_IN_VERSION_1 = {
   clientVersion: 0,
 }
 
-/** Returns the producer id and epoch that the transactional id had before its last change. */
+/**
+ * Returns the producer id before the last change and the epoch before the last bump. Each is -1 if
+ * it is unknown.
+ */
 export function previousProducer(
   { state }: TxnContext,
   transactionalId: string,

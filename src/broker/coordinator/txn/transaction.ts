@@ -35,7 +35,7 @@ export interface Transaction {
   readonly state: TransactionState
   /** The partitions that need a marker. */
   readonly partitions: readonly TopicPartitions[]
-  /** The time at which the transaction started, or -1 before the first transaction. */
+  /** The time at which the transaction started, or -1 if none has started since InitProducerId. */
   readonly startTimestamp: number
   readonly lastUpdateTimestamp: number
   /**

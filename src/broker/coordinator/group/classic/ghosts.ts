@@ -2,12 +2,13 @@
 // exited. Without eviction, it would block its group until its session timed out.
 //
 // A member is a ghost once every connection that carried a request for it has closed. It is removed
-// after one second without a new request, or immediately when a client with the same id and host
-// joins as a new member. Members of groups that use the consumer protocol are only removed after
-// the one second.
+// after one second without a new request. In a classic group, it is removed immediately when a
+// client with the same id and host joins as a new member. In a consumer group, only the one-second
+// rule applies.
 //
-// Eviction is off with the `kafka` profile and with more than one broker. After a broker restart, a
-// member is not tracked until it sends a request, so only its session timeout applies.
+// Eviction is always off with more than one broker, and is off by default with the `kafka` profile.
+// After a broker restart, a member is not tracked until it sends a request, so only its session
+// timeout applies.
 import type { ConsumerMember } from '../consumer/consumer-group.ts'
 import { consumerGroupOf } from '../consumer/consumer-records.ts'
 import { fenceMember } from '../consumer/leave.ts'

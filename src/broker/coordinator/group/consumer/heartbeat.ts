@@ -44,8 +44,8 @@ export function consumerHeartbeat(
   const reply = attempt(context, () =>
     isLeaving ? leaveGroup(context, request) : heartbeat(context, caller, request),
   )
-  // If a classic group exists after a member has left, a downgrade has just created it, so it must
-  // stay.
+  // A successful join may have upgraded a classic group, which is now discarded. After a leave, a
+  // classic group can only be the result of a downgrade, so it must stay.
   if (!isLeaving && !isGroupError(reply)) retireClassicGroup(context, request.groupId)
   return { ...DEFAULT_RESPONSE, ...reply }
 }

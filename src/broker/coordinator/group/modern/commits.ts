@@ -1,6 +1,6 @@
-// Validates offset commits and offset fetches for consumer and streams groups. A commit is accepted
-// if its epoch is at least the epoch in which the member received the partition, so that a commit
-// sent just before an epoch bump is not lost (KIP-1251).
+// Validates offset commits and offset fetches for consumer and streams groups. A commit with an
+// older member epoch is accepted if that epoch is at least the one in which the member received the
+// partition, so that a commit sent just before an epoch bump is not lost (KIP-1251).
 import { errors } from '../../../../../protocol/errors.ts'
 import type { OffsetCommitRequest, TxnOffsetCommitRequest } from '../messages.ts'
 import type { ModernProtocol } from '../modern-protocol.ts'

@@ -6,8 +6,9 @@ import { type GroupError, groupError } from './group-error.ts'
 
 /**
  * Returns an error if the epoch is invalid. The previous epoch is accepted if `mayHaveMissedReply`
- * is set, which means that the member owns only partitions that are still assigned to it, so its
- * last response may have been lost.
+ * is set, because the member's last response may have been lost. Share groups always set it.
+ * Consumer and streams groups set it if the member reports only partitions or tasks that are still
+ * assigned to it.
  */
 export function checkMemberEpoch(
   member: ModernMember,

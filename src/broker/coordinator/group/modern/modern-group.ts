@@ -1,8 +1,7 @@
 // The persistent state that consumer, share and streams groups have in common, like Apache Kafka's
-// ModernGroup. It has three kinds of epoch, which only increase. The group epoch is bumped when
-// members, subscriptions or topics change. The assignment epoch is the group epoch for which the
-// target assignment was computed. A member's epoch catches up with the assignment epoch as the
-// member reconciles.
+// ModernGroup. It has three kinds of epoch. The group epoch is bumped when members, subscriptions
+// or topics change. The assignment epoch is the group epoch for which the target assignment was
+// computed. A member's epoch catches up with the assignment epoch as the member reconciles.
 
 /** `Target` is the type of one member's target assignment: partitions or tasks. */
 export interface ModernGroup<Target = unknown> {

@@ -1,6 +1,6 @@
-// The `simple` assignor for share groups. Every partition goes to at least one member, and the
-// members' partition counts differ by at most one. Members keep their current partitions as far as
-// these rules allow.
+// The `simple` assignor for share groups. Every partition goes to at least one member. If all
+// members have the same subscription, their partition counts differ by at most one. Otherwise each
+// topic is balanced on its own. Members keep their current partitions as far as these rules allow.
 import type { Uuid } from '../../../../../base/uuid.ts'
 import type { Assignment } from '../modern/assignment.ts'
 import type { MemberSpec } from '../modern/assignor.ts'

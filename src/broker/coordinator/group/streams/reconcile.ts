@@ -120,8 +120,8 @@ function compare(had: Keys, wanted: Keys, isFree: (task: TaskId) => boolean): Ch
 }
 
 /**
- * Treats the tasks in `had` that are being added in another role as kept, so that they change role
- * immediately without being revoked first.
+ * Moves the tasks in `had` that `into` would add to its kept tasks, so that they take the new role
+ * immediately. If `from` is given, they are also no longer revoked in their old role.
  */
 function convert(had: Keys, into: Change, from?: Change): void {
   for (const task of had.keys()) {
