@@ -126,7 +126,9 @@ function runningBroker(
       transactions.expire()
       shareStates.prune()
       maintenance.upkeep.expireProducers()
-      const compacted = [...partitions.opened()].filter(({ settings }) => settings.compacted)
+      const compacted = [...partitions.opened()].filter(
+        (one) => one.leads && one.settings.compacted,
+      )
       const topics = new Set(compacted.map(({ topic }) => topic))
       await Promise.all(Array.from(topics, (topic) => logs.compact(topic)))
     },

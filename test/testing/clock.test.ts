@@ -114,3 +114,15 @@ test('aborts a transaction that exceeds its timeout', async () => {
   await kafka.produce('week', 'after')
   expect(await values('week')).toEqual(['committed', 'after'])
 })
+
+test('advancing the clock of three brokers compacts a topic that some only follow', async () => {
+  const topics = { prices: { partitions: 1, config: { 'cleanup.policy': 'compact' } } }
+  const cluster = await startKafka({ brokers: 3, topics })
+  try {
+    await cluster.produce('prices', { key: 'tea', value: '1' }, { key: 'tea', value: '2' })
+    await cluster.clock.advance('1h')
+    expect((await cluster.records('prices')).map(({ value }) => value)).toEqual(['2'])
+  } finally {
+    await cluster.stop()
+  }
+})
