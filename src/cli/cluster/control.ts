@@ -60,5 +60,5 @@ export function controlSocket(directory: string): LocalSocket {
 }
 
 function channelOf(directory: string): ControlChannel {
-  return { address: controlSocket(directory).address, owner: 'cluster launcher' }
+  return { address: controlSocket(directory).address, owner: "'samsa cluster start' process" }
 }

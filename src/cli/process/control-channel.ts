@@ -8,7 +8,7 @@ import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
 export interface ControlChannel {
   /** The address of the local socket. */
   readonly address: string
-  /** The name of the listening process in error messages, such as `cluster launcher`. */
+  /** The name of the listening process in error messages, such as `broker`. */
   readonly owner: string
 }
 
