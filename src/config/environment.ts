@@ -31,7 +31,7 @@ const NATIVE_VARIABLE = 'SAMSA_NATIVE'
  * For these keys an empty variable counts as unset, as in the container images. Docker Compose
  * passes an unset variable on as an empty string.
  */
-const UNSET_WHEN_EMPTY = ['listeners', 'advertised.listeners', 'samsa.cluster.id']
+const UNSET_WHEN_EMPTY = ['listeners', 'advertised.listeners', 'samsa.cluster.id', 'samsa.like']
 
 /**
  * Returns the configuration entries in the environment. They are sorted by variable name, so that

@@ -23,6 +23,11 @@ export function cacheDir(): string {
  */
 export function apacheLibs(version: ApacheVersion): string {
   const pom = path.resolve('test', 'apache', `pom-${version}.xml`)
+  return resolvedJars(version, pom, 'dependency:copy-dependencies')
+}
+
+/** Runs a goal of Maven's dependency plug-in once per pom, and returns the directory of the jars. */
+export function resolvedJars(version: string, pom: string, copyGoal: string): string {
   const digest = createHash('sha256').update(readFileSync(pom)).digest('hex').slice(0, 12)
   const libs = path.join(cacheDir(), `kafka-${version}-${digest}`)
   if (existsSync(path.join(libs, 'complete'))) return libs
@@ -30,7 +35,7 @@ export function apacheLibs(version: ApacheVersion): string {
   requireTool('mvn', ['-v'])
   const fresh = `${libs}.${process.pid}`
   rmSync(fresh, { recursive: true, force: true })
-  const goal = ['-q', '-B', '-f', pom, 'dependency:copy-dependencies']
+  const goal = ['-q', '-B', '-f', pom, copyGoal]
   const options = ['-DincludeScope=runtime', `-DoutputDirectory=${fresh}`]
   runProgram('mvn', [...goal, ...options], { timeoutMs: 600_000 })
   writeFileSync(path.join(fresh, 'complete'), '')

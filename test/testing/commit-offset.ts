@@ -6,7 +6,7 @@ import type { TestKafka } from '../../src/testing/index.ts'
 
 /** Commits for partition 0. */
 export async function commitOffset(kafka: TestKafka, group: string, topic: string, offset: number) {
-  const [host, port] = kafka.bootstrapServers.split(':')
+  const [host, port] = kafka.bootstrapServers.split(/[:,]/)
   const bootstrap = [{ host, port: Number(port) }]
   const client = await connectClient({ network: tcpNetwork(), clock: systemClock(), bootstrap })
   await commitOffsets(client, group, new Map([[topic, new Map([[0, offset]])]]))

@@ -9,6 +9,7 @@ import { imageCache } from '../handlers/image-cache.ts'
 import { controllerHandlers, handlers, handlersWithMetrics } from '../handlers/index.ts'
 import type { Node, ParkedRequest } from '../handlers/node.ts'
 import { ProducerIds } from '../handlers/producer-ids.ts'
+import { ReleaseCap } from '../handlers/release-cap.ts'
 import { Verifications } from '../handlers/verifications.ts'
 import { FetchSessionCache } from '../partition/fetch-session.ts'
 import type { ReplicaManager } from '../partition/replica-manager.ts'
@@ -52,6 +53,7 @@ export function nodeOf(
   const metadata = metadataForHandlers(deps.metadata, scheduler)
   const takesMetrics = env.telemetry !== undefined && config.get('samsa.profile') !== 'kafka'
   const ofClients = takesMetrics ? handlersWithMetrics : handlers
+  const like = config.get('samsa.like')
   const quotaEnv = { ...env, nodeId: id, metadata }
   const node: Node = {
     id,
@@ -83,20 +85,13 @@ export function nodeOf(
     producerIds: new ProducerIds((done) =>
       allocateProducerIds({ id, metadata }, deps.metadata.brokerEpoch(), done),
     ),
-    fetchSessions: new FetchSessionCache(
-      {
-        slots: config.get('max.incremental.fetch.session.cache.slots'),
-        evictionMs: FETCH_SESSION_EVICTION_MS,
-        partitions: MAX_FETCH_SESSION_PARTITIONS,
-      },
-      () => clock.monotonic(),
-      () => random.uint32(),
-    ),
+    fetchSessions: fetchSessionsOf(env),
     quotas: clientQuotas(quotaEnv, (name) => listeners.isController(name)),
     leaderThrottle: replicationThrottle('leader', quotaEnv),
     metadata,
     replicaFetched: (partition) => replicas?.fetched(partition),
     quorum: deps.metadata.server,
+    releaseCap: like === null ? null : new ReleaseCap(like),
     handlersOn: (listener) => (listeners.isController(listener) ? controllerHandlers : ofClients),
     ...ofListeners(listeners),
     ownEndpoint: (listener) =>
@@ -110,6 +105,18 @@ export function nodeOf(
     imageCache: imageCache(),
   }
   return node
+}
+
+function fetchSessionsOf({ config, clock, random }: BrokerEnvironment): FetchSessionCache {
+  return new FetchSessionCache(
+    {
+      slots: config.get('max.incremental.fetch.session.cache.slots'),
+      evictionMs: FETCH_SESSION_EVICTION_MS,
+      partitions: MAX_FETCH_SESSION_PARTITIONS,
+    },
+    () => clock.monotonic(),
+    () => random.uint32(),
+  )
 }
 
 function ofListeners(

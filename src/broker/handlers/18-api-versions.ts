@@ -7,6 +7,7 @@ import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.
 import { KRAFT_VERSION } from '../controller/features.ts'
 import { withoutIdleTelemetry } from './client-subscription.ts'
 import { handle, type Handler, type RequestContext } from './handler.ts'
+import { capOn } from './release-cap.ts'
 
 type Request = RequestOf<typeof ApiVersions>
 type Reply = ResponseDraft<typeof ApiVersions>
@@ -34,18 +35,21 @@ export const apiVersions = handle(ApiVersions, '0-5', (context: Context, request
     if (elsewhere) return refused(errors.REBOOTSTRAP_REQUIRED)
   }
   const image = node.metadata.image()
+  const cap = capOn(node, connection)
+  const handlers = withoutIdleTelemetry(node.handlersOn(connection.listenerName), image)
   connection.session?.versionsTold()
   return {
     errorCode: errors.NONE,
-    apiKeys: advertised(withoutIdleTelemetry(node.handlersOn(connection.listenerName), image)),
+    apiKeys: advertised(cap?.limit(handlers) ?? handlers),
     throttleTimeMs: 0,
     // Clients before version 4 cannot read a range that starts at 0 (KAFKA-17011).
-    supportedFeatures: node.supportedFeatures
+    supportedFeatures: (cap ?? node).supportedFeatures
       .filter((feature) => version >= 4 || feature.min > 0)
       .map(({ name, min, max }) => ({ name, minVersion: min, maxVersion: max })),
     finalizedFeaturesEpoch: image.offset,
     // kraft.version is not part of the metadata image, so it comes from the quorum.
     finalizedFeatures: [...image.features, [KRAFT_VERSION, node.quorum.kraftVersion()] as const]
+      .map(([name, level]) => [name, Math.min(level, cap?.maxLevel(name) ?? level)] as const)
       .filter(([, level]) => level > 0)
       .map(([name, level]) => ({ name, minVersionLevel: level, maxVersionLevel: level })),
     zkMigrationReady: false,

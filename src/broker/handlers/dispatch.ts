@@ -30,6 +30,7 @@ import {
 import type { Handler, DeferredResponse, RequestContext } from './handler.ts'
 import type { Interceptor, Intervention } from './interceptor.ts'
 import type { Node } from './node.ts'
+import { capOn } from './release-cap.ts'
 import { failureInPlaceOf } from './error-response.ts'
 
 export interface RequestTrace {
@@ -92,7 +93,9 @@ export class RequestDispatcher {
     const known = this.#tables.get(listener)
     if (known !== undefined) return known
     const table: (Handler | undefined)[] = []
-    for (const handler of this.#node.handlersOn(listener)) table[handler.api.key] = handler
+    const handlers = this.#node.handlersOn(listener)
+    const cap = this.#node.isControllerListener(listener) ? null : this.#node.releaseCap
+    for (const handler of cap?.limit(handlers) ?? handlers) table[handler.api.key] = handler
     this.#tables.set(listener, table)
     return table
   }
@@ -119,19 +122,14 @@ export class RequestDispatcher {
     ) {
       return refuse(slot, refusal)
     }
-    const handler = this.#tableOf(connection.listenerName)[header.apiKey]
-    if (handler === undefined) {
-      return refuse(slot, `API key ${header.apiKey} is not supported on this listener`)
-    }
-    const { min, max } = handler
-    if (header.apiVersion < min || header.apiVersion > max) {
-      const getsErrorResponse = header.apiKey === API_VERSIONS_KEY && refusal === undefined
-      if (getsErrorResponse) return this.#unsupported(slot, header, handler)
-      return refuse(
-        slot,
-        `unsupported ${handler.api.name} version ${header.apiVersion} (supported versions: ` +
-          `${min}-${max})`,
-      )
+    let handler = this.#tableOf(connection.listenerName)[header.apiKey]
+    if (!supports(handler, header.apiVersion)) {
+      // The table is capped by samsa.like. Exempt connections are recognized only here, so that
+      // requests within the cap do not pay for the check.
+      if (capOn(this.#node, connection) === null) handler = this.#uncapped(connection, header)
+      if (!supports(handler, header.apiVersion)) {
+        return this.#unsupported(slot, header, handler, refusal === undefined)
+      }
     }
     // Like Apache Kafka, ignore bytes after the body. librdkafka 2.16 leaves three there when it
     // requests all topics (Metadata version 13).
@@ -153,7 +151,29 @@ export class RequestDispatcher {
     return pending.serve(request)
   }
 
-  #unsupported(slot: ReplySlot<Connection>, header: ReusedHead, handler: Handler): Started {
+  #uncapped({ listenerName }: Connection, { apiKey }: ReusedHead): Handler | undefined {
+    return this.#node.handlersOn(listenerName).find(({ api }) => api.key === apiKey)
+  }
+
+  /** Rejects a request with an unsupported API key or version. */
+  #unsupported(
+    slot: ReplySlot<Connection>,
+    header: ReusedHead,
+    handler: Handler | undefined,
+    mayRespond: boolean,
+  ): Started {
+    const cap = capOn(this.#node, slot.connection)
+    const setting = cap === null ? '' : ` with samsa.like=${cap.release}`
+    if (handler === undefined) {
+      return refuse(slot, `API key ${header.apiKey} is not supported on this listener${setting}`)
+    }
+    if (header.apiKey !== API_VERSIONS_KEY || !mayRespond) {
+      return refuse(
+        slot,
+        `unsupported ${handler.api.name} version ${header.apiVersion} (supported versions` +
+          `${setting}: ${handler.min}-${handler.max})`,
+      )
+    }
     const reply = unsupportedVersion([handler])
     encode(handler, 0, header.correlationId, reply)
     fill(slot, undefined)
@@ -428,6 +448,10 @@ function fill(slot: ReplySlot<Connection>, whenSent: (() => void) | undefined): 
   const from = out.takeRange()
   if (from >= 0) slot.fillRange(out.buffer, from, out.position, whenSent)
   else slot.fill(out.take(), whenSent)
+}
+
+function supports(handler: Handler | undefined, version: number): handler is Handler {
+  return handler !== undefined && version >= handler.min && version <= handler.max
 }
 
 function refuse(slot: ReplySlot<Connection>, why: string): Started {

@@ -43,6 +43,7 @@ import type { ImageCache } from './image-cache.ts'
 import type { Notices } from './notices.ts'
 import type { ProducerIds } from './producer-ids.ts'
 import type { Handler } from './handler.ts'
+import type { ReleaseCap } from './release-cap.ts'
 import type { Verifications } from './verifications.ts'
 
 /** A waiting request that must be completed when the node shuts down. */
@@ -178,7 +179,9 @@ export interface Node {
   replicaFetched(partition: Partition): void
   /** Handles Raft requests from other nodes for this node's replica of the metadata log. */
   readonly quorum: RaftServer
-  /** Returns the handlers of a listener. */
+  /** The limit that samsa.like puts on client listeners, or null if the key is not set. */
+  readonly releaseCap: ReleaseCap | null
+  /** Returns the handlers of a listener, without applying `releaseCap`. */
   handlersOn(listener: string): readonly Handler[]
   isControllerListener(name: string): boolean
   readonly supportedFeatures: readonly FeatureRange[]

@@ -7,9 +7,10 @@ import { SHARE_VERSION } from '../controller/features.ts'
 import type { Caller } from '../coordinator/group/messages.ts'
 import type { PartitionsOfTopic, StatesToInitialize } from '../coordinator/group/share/messages.ts'
 import type { Node } from './node.ts'
+import { offersFeature } from './release-cap.ts'
 
-export function servesShareGroups({ metadata }: Pick<Node, 'metadata'>): boolean {
-  return (metadata.image().features.get(SHARE_VERSION) ?? 0) > 0
+export function servesShareGroups(node: Pick<Node, 'metadata' | 'releaseCap'>): boolean {
+  return offersFeature(node, SHARE_VERSION)
 }
 
 /** The maximum length of a member ID, which is the length of a UUID in text form. */

@@ -10,11 +10,12 @@ import { type GroupStatus, STATUS, status } from '../coordinator/group/streams/s
 import { creatorOf } from './ask-controller.ts'
 import type { RequestContext } from './handler.ts'
 import type { Node } from './node.ts'
+import { offersFeature } from './release-cap.ts'
 import { hasOnCluster, splitTopics } from './rights.ts'
 
-export function servesStreamsGroups({ config, metadata }: Node): boolean {
-  const isOn = config.get('group.coordinator.rebalance.protocols').includes('streams')
-  return isOn && (metadata.image().features.get(STREAMS_VERSION) ?? 0) > 0
+export function servesStreamsGroups(node: Node): boolean {
+  const isOn = node.config.get('group.coordinator.rebalance.protocols').includes('streams')
+  return isOn && offersFeature(node, STREAMS_VERSION)
 }
 
 /**

@@ -8,6 +8,7 @@ import { portNumber } from '../shared/configuration.ts'
 import { CONNECTION_OPTIONS } from '../shared/connection.ts'
 import type { CommandContext } from '../context.ts'
 import { withProgramName } from '../shared/hints.ts'
+import { LIKE_OPTION, likeSettings } from '../shared/like-option.ts'
 import type { Command } from './control.ts'
 import { type LauncherStatus, launch, executeCommand } from './launcher.ts'
 import { DEFAULT_DIRECTORY, hostIn, MAX_VOTERS, dataDirOption, withDataDirOption } from './plan.ts'
@@ -58,6 +59,10 @@ export const clusterDeclaration = {
       doc:
         'start: Set a configuration key on every node and remember it for later starts ' +
         '(repeatable)',
+    },
+    like: {
+      ...LIKE_OPTION,
+      doc: `start: ${LIKE_OPTION.doc}. The cluster remembers it for later starts`,
     },
     host: {
       type: 'string',
@@ -194,7 +199,8 @@ function launchOptionsOf(options: Options) {
     )
   }
   const port = options.port === undefined ? undefined : portNumber('--port', options.port)
-  return { voters, port, set: options.set, json: options.json, console: options }
+  const [like] = likeSettings(options.like)
+  return { voters, port, set: options.set, like, json: options.json, console: options }
 }
 
 function noCluster(directory: string): StartFailure {

@@ -10,6 +10,7 @@ import type { ConsolePort } from '../console/door.ts'
 import type { CommandContext } from '../context.ts'
 import type { Address } from '../../net/network.ts'
 import { withProgramName, LEVEL_LINE, produceHello, shellWord } from '../shared/hints.ts'
+import { likeLine } from '../shared/like-option.ts'
 import { type ConsoleFlags, openConsole } from '../start/console.ts'
 import { nameAndVersion } from '../version.ts'
 import { addOnCommands } from './add-ons.ts'
@@ -42,6 +43,7 @@ import {
   SAMSA,
   votes,
   writePlan,
+  likeOf,
 } from './plan.ts'
 import { endLeftovers, startProcess } from './process.ts'
 import { rejectIfRetired } from './retirement.ts'
@@ -170,7 +172,7 @@ async function prepared(context: CommandContext, options: LaunchOptions): Promis
   const isNew = before === undefined && alone === undefined
   const hasOwnLevel = plan.set.some((setting) => /^samsa\.release\.version\s*=/.test(setting))
   const level = isNew && !hasOwnLevel ? LEVEL_LINE : ''
-  if (!json) context.log(`Starting ${count} in ${directory} ...\n${level}`)
+  if (!json) context.log(`Starting ${count} in ${directory} ...\n${level}${likeLine(likeOf(plan))}`)
   await endLeftovers(context, directory, nodeIds(plan))
   if (plan.growing === 'files') {
     const { moveIntoNode } = await import('./grow.ts')

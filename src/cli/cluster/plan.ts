@@ -176,6 +176,8 @@ export interface PlanOptions {
   /** The first node's port. Defaults to the previous value, or 9092. */
   readonly port: number | undefined
   readonly set: readonly string[]
+  /** The key=value setting from --like. Unlike `set`, it keeps the other remembered settings. */
+  readonly like?: string | undefined
   /** The host to listen on. Defaults to the previous value, or localhost. */
   readonly host?: string | undefined
 }
@@ -212,9 +214,26 @@ export function planFor(
     port,
     voters,
     nodes,
-    set: requested.set.length > 0 ? requested.set : (before?.set ?? []),
+    set: settingsFor(before, requested),
     ...(before === undefined && requested.host !== undefined && { host: requested.host }),
   }
+}
+
+const LIKE_SETTING = /^\s*samsa\.like\s*=/
+
+/** Returns the value of samsa.like in the remembered settings, or null if it is not set. */
+export function likeOf({ set }: ClusterPlan): string | null {
+  const setting = set.findLast((each) => LIKE_SETTING.test(each))
+  return setting?.replace(LIKE_SETTING, '').trim() ?? null
+}
+
+function settingsFor(
+  before: ClusterPlan | undefined,
+  { set, like }: PlanOptions,
+): readonly string[] {
+  const settings = set.length > 0 ? set : (before?.set ?? [])
+  if (like === undefined) return settings
+  return [...settings.filter((setting) => !LIKE_SETTING.test(setting)), like]
 }
 
 /**

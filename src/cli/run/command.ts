@@ -9,6 +9,7 @@ import { type CommandDeclaration, parseArguments } from '../arguments.ts'
 import { CONFIGURATION_OPTIONS } from '../shared/configuration.ts'
 import type { CommandContext } from '../context.ts'
 import { withProgramName } from '../shared/hints.ts'
+import { LIKE_OPTION, likeSettings } from '../shared/like-option.ts'
 import { brokerForEach } from './broker-for-each.ts'
 import { RUN_COMMAND_CONFIG, RUN_SERVERS } from './enclosing-run.ts'
 import { loginVariables, type LoginVariables } from './login-variables.ts'
@@ -32,6 +33,7 @@ export const runDeclaration = {
     },
     brokers: { type: 'string', value: 'N', doc: 'Start a cluster of N brokers (default: 1)' },
     set: { ...CONFIGURATION_OPTIONS.set, doc: 'Set a broker configuration key (repeatable)' },
+    like: LIKE_OPTION,
     user: {
       type: 'string',
       multiple: true,
@@ -70,7 +72,7 @@ export async function run(context: CommandContext, words: readonly string[]): Pr
   const { options } = parseArguments(own, words.slice(0, end))
   const kafkaOptions: StartKafkaOptions = {
     topics: Object.fromEntries(options.topic.map(declared)),
-    config: Object.fromEntries(options.set.map(setting)),
+    config: Object.fromEntries([...options.set, ...likeSettings(options.like)].map(setting)),
     brokers: Number(options.brokers ?? 1),
     ...(options.user.length > 0 && { users: Object.fromEntries(options.user.map(userIn)) }),
     ...(options.tls && { tls: true }),

@@ -23,6 +23,7 @@ import {
   localAddress,
   produceHello,
 } from '../shared/hints.ts'
+import { LIKE_OPTION, likeLine, likeSettings } from '../shared/like-option.ts'
 import { writeClientFiles } from './image-clients.ts'
 import { OtherPorts, type PortEnvironment } from './other-ports.ts'
 import { type PortToken, portToken } from '../shared/port-token.ts'
@@ -76,6 +77,7 @@ export const startDeclaration = {
         "Run in the background, and return when the broker is ready. See 'samsa status', " +
         "'samsa logs' and 'samsa stop'",
     },
+    like: LIKE_OPTION,
     secure: {
       type: 'boolean',
       doc: 'Add a listener with TLS and a password, and print the client settings for it',
@@ -133,6 +135,7 @@ export const startDeclaration = {
     'samsa start --memory --set num.partitions=3',
     'samsa start --detach',
     'samsa start --secure',
+    'samsa start --like 3.9',
     'samsa start --schema-registry-port 8081',
     "samsa start --mqtt-port 1883 --route 'vehicles/+/obd => obd key={1}'",
   ],
@@ -288,7 +291,7 @@ function configurationOf(
   { options, operands }: Arguments<typeof startDeclaration>,
   secure?: SecureOverrides,
 ): BrokerConfig {
-  const set = [...(secure?.set ?? []), ...options.set]
+  const set = [...(secure?.set ?? []), ...options.set, ...likeSettings(options.like)]
   if (options['control-port'] !== undefined) set.unshift(...CONTROLLED)
   if (options['log-level'] !== undefined) set.push(`samsa.log.level=${options['log-level']}`)
   if (options['log-format'] !== undefined) set.push(`samsa.log.format=${options['log-format']}`)
@@ -352,6 +355,7 @@ function announce(
         : `  password   ${password} (set SAMSA_TOKEN to choose your own)\n`) +
       `  node       ${nodeId} of cluster ${clusterId}\n` +
       `  data       ${dataOf(config, dataDirectory)}\n` +
+      likeLine(config.get('samsa.like')) +
       `${levelLine(config, broker)}\n` +
       (config.get('process.roles')?.includes('broker') === false
         ? 'This node is only a controller. Clients must connect to a broker.\n'

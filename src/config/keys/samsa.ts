@@ -1,6 +1,7 @@
 // Samsa's own keys, which have no equivalent in Apache Kafka. The `samsa.` prefix keeps them from
 // colliding with Kafka's keys. They include the limits on how much memory a client or another node
 // can make this process use.
+import { LIKE_RULES } from '../like.ts'
 import { boolean, int, long, password, string } from './key.ts'
 
 const MEBIBYTE = 1_048_576
@@ -13,6 +14,12 @@ export const samsaKeys = {
     doc:
       'Apache Kafka release, such as `3.9`, whose feature levels a new data directory starts ' +
       'with (default: 4.4, which cannot be downgraded later).',
+  }),
+  'samsa.like': string(null, {
+    ...LIKE_RULES,
+    doc:
+      'Apache Kafka release, such as `3.9`, to whose API versions and features clients are ' +
+      'limited, without changing stored feature levels (default: no limit).',
   }),
   'samsa.log.level': string('info', {
     oneOf: ['debug', 'info', 'warn', 'error'],

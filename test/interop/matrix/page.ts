@@ -89,6 +89,7 @@ export function compatibilityPage(
     '',
     'Samsa supports the following requests and versions. Like Apache Kafka, it advertises Produce from version 0, because',
     'librdkafka otherwise disables compression. It rejects Produce requests with versions 0 to 2.',
+    'To offer only the versions of an older Apache Kafka, use [`--like`](older-kafka.md).',
     '',
     'As in Apache Kafka, a CreateTopics, CreatePartitions or DeleteTopics request with a timeout of 0 changes nothing and',
     'returns `REQUEST_TIMED_OUT`. The transactional ID pattern of a ListTransactions request uses RE2 syntax.',

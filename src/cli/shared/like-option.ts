@@ -1,0 +1,25 @@
+// The --like option of `start`, `run` and `cluster`, which sets samsa.like.
+import { LIKE_RULES } from '../../config/like.ts'
+import { usageFailure } from '../../config/start-failure.ts'
+
+export const LIKE_OPTION = {
+  type: 'string',
+  value: 'RELEASE',
+  doc:
+    'Offer clients only the API versions and features of this Apache Kafka release, such as ' +
+    '3.9 (default: no limit)',
+} as const
+
+/** Returns the key=value settings for --like. Throws StartFailure for an unknown release. */
+export function likeSettings(release: string | undefined): string[] {
+  if (release === undefined) return []
+  if (LIKE_RULES.pattern.test(release)) return [`samsa.like=${release}`]
+  throw usageFailure(`Invalid value '${release}' for --like: expected ${LIKE_RULES.shape}.`)
+}
+
+/** Returns the line of the startup banner for a value of samsa.like, or '' if it is not set. */
+export function likeLine(release: string | null): string {
+  return release === null
+    ? ''
+    : `  like       Apache Kafka ${release} (API versions and features)\n`
+}
