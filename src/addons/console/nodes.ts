@@ -5,17 +5,18 @@ import { DescribeLogDirs } from '../../../protocol/api/35-describe-log-dirs.ts'
 import { DescribeQuorum } from '../../../protocol/api/55-describe-quorum.ts'
 import { DescribeCluster } from '../../../protocol/api/60-describe-cluster.ts'
 import { errors } from '../../../protocol/errors.ts'
+import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import type { Client } from '../../client/index.ts'
 import type { ClusterSession } from './cluster-session.ts'
 import type { NodeInfo, NodesInfo, QuorumInfo } from './contract.ts'
 
+/** The first version of DescribeCluster that can list fenced brokers. */
+const FIRST_WITH_FENCED_BROKERS = 2
+
 export async function describeNodes(session: ClusterSession): Promise<NodesInfo> {
   const client = await session.client()
   const [{ brokers }, { topics }, quorum, reports = []] = await Promise.all([
-    client.send(DescribeCluster, {
-      includeClusterAuthorizedOperations: false,
-      includeFencedBrokers: true,
-    }),
+    describeBrokers(client),
     client.metadata(null),
     quorumOf(client),
     session.reports({ about: 'programs' }),
@@ -37,6 +38,16 @@ export async function describeNodes(session: ClusterSession): Promise<NodesInfo>
     })),
   )
   return { nodes: nodes.toSorted((one, other) => one.id - other.id), quorum }
+}
+
+/** Includes fenced brokers if the cluster can list them, which needs Apache Kafka 4.0. */
+async function describeBrokers(client: Client): Promise<ResponseOf<typeof DescribeCluster>> {
+  const link = await client.link()
+  const includeFencedBrokers = (link.version(DescribeCluster) ?? 0) >= FIRST_WITH_FENCED_BROKERS
+  return client.send(DescribeCluster, {
+    includeClusterAuthorizedOperations: false,
+    includeFencedBrokers,
+  })
 }
 
 async function bytesOn(client: Client, to: number): Promise<number | null> {

@@ -19,6 +19,11 @@ test('lists a node with its leader count and as the active controller', async ()
   })
 })
 
+test('lists the nodes of a cluster that cannot list fenced brokers', async () => {
+  const older = await ConsoleHarness.start(['samsa.like=3.9'])
+  expect((await older.ask('nodes', {})).nodes).toMatchObject([{ id: 1, isFenced: false }])
+})
+
 test("reports a node's software only if the console runs inside the broker", async () => {
   expect((await bench.ask('nodes', {})).nodes).toMatchObject([{ program: null }])
   const watched = await ConsoleHarness.ofBroker()
