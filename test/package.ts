@@ -161,7 +161,16 @@ async function publishOverMqtt(): Promise<void> {
 async function checkNotices(): Promise<void> {
   const file = path.join(home, 'node_modules', 'samsa', 'dist', 'THIRD-PARTY-NOTICES.txt')
   const notices = readFileSync(file, 'utf8')
-  for (const name of ['jose', 'mqtt-packet', 'bl', 'cross-spawn', 'preact', 'acorn', 'buffer']) {
+  for (const name of [
+    'jose',
+    'yaml',
+    'mqtt-packet',
+    'bl',
+    'cross-spawn',
+    'preact',
+    'acorn',
+    'buffer',
+  ]) {
     assert.match(notices, new RegExp(`^${name} \\d.*\\(MIT\\)$`, 'm'))
   }
   const site = path.join(scratch, 'site')
@@ -175,7 +184,7 @@ async function checkNotices(): Promise<void> {
 
 /** A plain start that loaded one of these files would fail from here on. */
 function removeLazyLibraries(): void {
-  for (const name of ['jose.cjs', 'mqtt-packet.cjs', 'cross-spawn.cjs']) {
+  for (const name of ['jose.cjs', 'yaml.cjs', 'mqtt-packet.cjs', 'cross-spawn.cjs']) {
     rmSync(path.join(home, 'node_modules', 'samsa', 'dist', name))
   }
 }

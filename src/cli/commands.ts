@@ -168,6 +168,13 @@ export const COMMANDS: readonly Command[] = [
     declaration: async () => (await import('./mqtt/command.ts')).mqttDeclaration,
   },
   {
+    name: 'export',
+    group: 'data',
+    summary: 'Write topics and records of any Kafka cluster to a seed folder',
+    run: async (context, words) => (await import('./export/command.ts')).runExport(context, words),
+    declaration: async () => (await import('./export/command.ts')).exportDeclaration,
+  },
+  {
     name: 'mirror',
     group: 'data',
     summary: 'Copy any Kafka cluster into a local broker',

@@ -68,7 +68,7 @@ export async function produce(
       const bytes = buildBatch(head, { codec }, options.codecs)
       batches.push({ partition, bytes, count: head.length })
     }
-    pushAll(done, await sendAll(client, topic, batches, options))
+    pushAll(done, await produceBatches(client, topic, batches, options))
   }
   return done
 }
@@ -106,7 +106,8 @@ function takeBatch(queue: NewRecord[]): NewRecord[] {
   return queue.splice(0, count)
 }
 
-async function sendAll(
+/** Sends built batches, at most one per partition, and retries on retriable error codes. */
+export async function produceBatches(
   client: Client,
   topic: string,
   batches: readonly Batch[],

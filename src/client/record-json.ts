@@ -7,11 +7,8 @@ import type { RecordHeader } from '../../protocol/records/decode.ts'
 /** A key or value that was decoded with a schema. */
 export interface DecodedField {
   readonly json: string
-  readonly schema?: {
-    readonly id?: number
-    readonly type?: string
-    readonly name?: string | undefined
-  }
+  /** Describes the schema. It is printed as `keySchema` or `valueSchema`. */
+  readonly schema?: object
 }
 
 /** A record to format. Fields that are undefined are omitted. */
@@ -58,6 +55,8 @@ export interface ParsedField {
   readonly json: string | undefined
   /** The record has `keySchema` or `valueSchema`, so `bytes` are not the original bytes. */
   readonly isDecoded: boolean
+  /** The record's `keySchema` or `valueSchema`, as it is written. */
+  readonly schema?: unknown
 }
 
 export interface ParsedRecord {
@@ -69,7 +68,7 @@ export interface ParsedRecord {
   readonly headers: readonly RecordHeader[]
 }
 
-class RecordJsonError extends Error {
+export class RecordJsonError extends Error {
   readonly code = 'INVALID_RECORD_JSON'
   /** Undefined if the error concerns the whole record. */
   readonly field: string | undefined
@@ -144,16 +143,17 @@ function parseField(
   name: 'key' | 'value',
 ): ParsedField {
   const value = record[name] ?? null
-  const isDecoded = name in record && isObject(record[`${name}Schema`])
+  const schema = record[`${name}Schema`]
+  const isDecoded = name in record && isObject(schema)
   if (!isDecoded && (value === null || isBase64(value))) {
-    return { bytes: parseBytes(value, name), json: undefined, isDecoded }
+    return { bytes: parseBytes(value, name), json: undefined, isDecoded, schema }
   }
   if (typeof value === 'string') {
-    return { bytes: parseBytes(value, name), json: JSON.stringify(value), isDecoded }
+    return { bytes: parseBytes(value, name), json: JSON.stringify(value), isDecoded, schema }
   }
   // JSON.parse has rounded large numbers, so the text is taken from the source.
   const json = memberText(text, name)
-  return { bytes: Buffer.from(json), json, isDecoded }
+  return { bytes: Buffer.from(json), json, isDecoded, schema }
 }
 
 function parseHeaders(headers: unknown): RecordHeader[] {

@@ -43,7 +43,7 @@ export function environmentEntries(environment: Environment): EnvironmentEntry[]
   for (const variable of Object.keys(environment).sort(byPrefixAndName)) {
     const value = environment[variable]
     if (value === undefined || isServiceLink(variable, value)) continue
-    if (CLIENT_VARIABLES.includes(variable)) continue
+    if (CLIENT_VARIABLES.includes(variable) || TOPIC_VARIABLES.includes(variable)) continue
     const jaasFile = variable === 'KAFKA_OPTS' ? JAAS_FILE.exec(value)?.[1] : undefined
     if (jaasFile !== undefined) {
       entries.push({ variable, name: 'samsa.jaas.file', value: jaasFile, strict: false })
@@ -56,6 +56,9 @@ export function environmentEntries(environment: Environment): EnvironmentEntry[]
   }
   return entries
 }
+
+/** Variables that declare topics for `samsa start`. They are not configuration keys. */
+const TOPIC_VARIABLES = ['KAFKA_CREATE_TOPICS', 'KAFKA_CREATE_TOPICS_SEPARATOR']
 
 /** Matches the Java option that names the JAAS file. */
 const JAAS_FILE = /(?:^|\s)-Djava\.security\.auth\.login\.config==?"?([^\s"]+)/

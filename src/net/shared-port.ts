@@ -56,7 +56,8 @@ export function keptPorts(inner: Network): Network & { release(): Promise<void> 
   }
 }
 
-class RoutedConnection implements SocketEvents {
+/** Pauses a connection until `router` has chosen who accepts it. */
+export class RoutedConnection implements SocketEvents {
   readonly #socket: Socket
   readonly #router: ConnectionRouter
   #broker: SocketEvents | undefined

@@ -3,10 +3,10 @@
 // in parallel have separate brokers.
 import { checkFields, rejectValue } from './arguments.ts'
 import type { TestKafka } from './kafka.ts'
-import { createKafka, OPTION_NAMES, type StartKafkaOptions } from './start-kafka.ts'
+import { createKafka, OPTION_NAMES, type SeededKafkaOptions } from './start-kafka.ts'
 
 /** Options of useKafka. */
-export interface UseKafkaOptions extends StartKafkaOptions {
+export interface UseKafkaOptions extends SeededKafkaOptions {
   /** Whether to call `reset()` before each test. Default: true. */
   readonly reset?: boolean
 }

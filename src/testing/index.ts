@@ -6,7 +6,12 @@ export { type Hooks, kafkaInHooks, type UseKafkaOptions } from './hooks.ts'
 export type { TestKafka, TopicDeclaration } from './kafka.ts'
 export type { Content, KafkaRecord, RecordToSend } from './record.ts'
 export type { ApiName, SeenRequest, SeenRequestOf, SentBatch } from './request-log.ts'
-export { createKafka, startKafka, type StartKafkaOptions } from './start-kafka.ts'
+export {
+  createKafka,
+  type SeededKafkaOptions,
+  startKafka,
+  type StartKafkaOptions,
+} from './start-kafka.ts'
 export type { AdvanceOptions, TestClock } from './test-clock.ts'
 export { type WaitOptions, WaitTimeout } from './waits.ts'
 export { StartFailure } from '../config/start-failure.ts'

@@ -1,6 +1,7 @@
 // Intercepts the requests of clients to a broker under test. It records them, injects faults,
 // handles consumers after a reset, and tracks group members. The fixture's own requests are not
 // recorded or changed.
+import { errors } from '../../protocol/errors.ts'
 import type { ArrivedRequest, Interceptor, Intervention } from '../broker/handlers/interceptor.ts'
 import type { Socket } from '../net/network.ts'
 import { Faults } from './faults.ts'
@@ -9,6 +10,7 @@ import { LateAcknowledgements } from './late-acknowledgements.ts'
 import { ConsumerPositions } from './consumer-positions.ts'
 import { RequestLog } from './request-log.ts'
 import { ShareReaders } from './share-readers.ts'
+import { rejectPartitions } from './topic-fields.ts'
 
 /** Requests that can make a topic differ from its declaration. */
 const CHANGE_TOPICS: ReadonlySet<string> = new Set([
@@ -34,6 +36,8 @@ export class TestInterceptor implements Interceptor {
   readonly #late = new LateAcknowledgements()
   /** Whether a topic was deleted, extended or reconfigured since the last reset. */
   hasChangedTopics = false
+  /** Whether a reset is restoring the seed. */
+  isSeeding = false
   readonly #isInside: (socket: Socket) => boolean
 
   constructor(isInside: (socket: Socket) => boolean) {
@@ -54,7 +58,7 @@ export class TestInterceptor implements Interceptor {
     const changed = this.readers.observe(request) ?? this.#late.observe(request)
     const seen = this.members.observe(request) ?? this.shares.observe(request)
     if (FETCHES.has(request.api.name)) limitWait(request.request as { maxWaitMs: number })
-    const fault = this.faults.meet(request)
+    const fault = this.#holdBack(request) ?? this.faults.meet(request)
     return {
       ...fault,
       reply: (reply) => {
@@ -65,6 +69,16 @@ export class TestInterceptor implements Interceptor {
         return sent
       },
     }
+  }
+
+  /**
+   * Makes consumers retry their offset lookups while the seed is incomplete. Otherwise 'latest'
+   * could be an offset in the middle of the seed's records.
+   */
+  #holdBack(request: ArrivedRequest): Intervention | undefined {
+    if (!this.isSeeding || request.api.name !== 'ListOffsets') return undefined
+    const reply = rejectPartitions(request, {}, errors.LEADER_NOT_AVAILABLE)
+    return reply && { reply }
   }
 }
 

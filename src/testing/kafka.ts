@@ -80,7 +80,9 @@ export class TestKafka {
       this.#started = await this.#start()
       this.#client = this.#connect()
       await this.#started.access?.addUsers(this.#client)
-      await this.#createTopics(this.#topics)
+      await this.#createTopics(Object.fromEntries(this.#declaredTopics()))
+      const { seed, isSeeded = false } = this.#started
+      if (!isSeeded) await seed?.apply(this.#client, this.#started)
       await this.#started.nodes?.syncMetadata()
     })
   }
@@ -346,7 +348,7 @@ export class TestKafka {
   /**
    * Restores the initial state. The declared topics become empty and start at offset 0. Other
    * topics, committed offsets, empty groups, client quotas, schema subjects, fault rules and the
-   * request log are removed.
+   * request log are removed. A seed is then restored, with its records, schemas and offsets.
    *
    * Clients stay connected, consumers restart according to their `auto.offset.reset`, and schema
    * IDs stay valid.
@@ -356,7 +358,7 @@ export class TestKafka {
   }
 
   async #reset(): Promise<void> {
-    const { nodes, single, instruments } = this.#running()
+    const { nodes, single, instruments, seed } = this.#running()
     const { traffic } = instruments
     traffic.faults.clear()
     const hadOutage = single?.watchOutage()
@@ -369,8 +371,11 @@ export class TestKafka {
       removeClientQuotas(client),
     ])
     const existing = topics.filter(({ isInternal }) => !isInternal).map(({ name }) => name!)
+    const declared = new Map(this.#declaredTopics())
     const isKept = (name: string): boolean =>
-      nodes === undefined && !traffic.hasChangedTopics && Object.hasOwn(this.#topics, name)
+      nodes === undefined &&
+      !traffic.hasChangedTopics &&
+      (declared.has(name) || seed?.canRefill(name) === true)
     const left = new Set(existing.filter(isKept))
     const empty = groups.filter(({ groupState }) => groupState === 'Empty' || groupState === 'Dead')
     traffic.members.forget(empty.map(({ groupId }) => groupId))
@@ -382,14 +387,27 @@ export class TestKafka {
       this.#deleteGroups(empty.map(({ groupId }) => groupId)),
     ])
     traffic.markOutdated()
-    if (nodes === undefined) await runningBrokers(this.#running())[0]!.logs.clear()
-    const missing = Object.entries(this.#topics).filter(([name]) => !left.has(name))
-    await this.#createTopics(Object.fromEntries(missing))
-    this.#running().registry?.reset()
+    traffic.isSeeding = seed !== undefined
+    try {
+      if (nodes === undefined) await runningBrokers(this.#running())[0]!.logs.clear()
+      await this.#createTopics(
+        Object.fromEntries([...declared].filter(([name]) => !left.has(name))),
+      )
+      this.#running().registry?.reset()
+      await seed?.apply(client, this.#running())
+    } finally {
+      traffic.isSeeding = false
+    }
     traffic.hasChangedTopics = false
     traffic.requests.clear()
     instruments.lines.clear()
     this.#nextPartition = 0
+  }
+
+  /** Returns the entries of the `topics` option. The seed takes precedence over them. */
+  #declaredTopics(): [string, TopicDeclaration][] {
+    const { seed } = this.#running()
+    return Object.entries(this.#topics).filter(([name]) => seed?.declares(name) !== true)
   }
 
   /** Stops the broker. Does nothing if it is not running. */

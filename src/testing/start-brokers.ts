@@ -11,7 +11,7 @@ import { TestEnvironment } from './environment.ts'
 import { Nodes } from './nodes.ts'
 import { keptPorts } from '../net/shared-port.ts'
 import { SingleBroker } from './single-broker.ts'
-import type { StartKafkaOptions } from './start-kafka.ts'
+import type { SeededKafkaOptions, StartKafkaOptions } from './start-kafka.ts'
 import { type Started, stopBrokers } from './started.ts'
 
 /**
@@ -34,9 +34,16 @@ const DEFAULTS = [
 /** Clients connect through `network` (default: TCP). A given network may share its ports with other
  * brokers, so they stay open while the only broker is stopped. Rejects with StartFailure. */
 export async function startBrokers(
-  options: StartKafkaOptions,
+  options: SeededKafkaOptions,
   network?: Network,
 ): Promise<Started> {
+  if (options.seed === undefined) return startWithRegistry(options, network)
+  const { FixtureSeed } = await import('./seed.ts')
+  const seed = await FixtureSeed.load(options.seed, options)
+  return { ...(await startWithRegistry(seed.extend(options), network)), seed }
+}
+
+async function startWithRegistry(options: StartKafkaOptions, network?: Network): Promise<Started> {
   const started = await startCluster(options, network)
   if (options.schemaRegistry !== true) return started
   try {

@@ -27,14 +27,27 @@ export interface StartKafkaOptions {
   readonly users?: Users
   /** Enables TLS with a generated certificate. Default: false. */
   readonly tls?: boolean
-  /** Also starts a schema registry, at `schemaRegistryUrl`. Default: false. */
+  /** Also starts a schema registry, at `schemaRegistryUrl`. Default: only if the seed has schemas. */
   readonly schemaRegistry?: boolean
   /** Receives the broker's log lines. Default: none are written. */
   readonly log?: Logger
 }
 
+/**
+ * Options of startKafka, including `seed`. This is a separate type, so that existing code with
+ * `Required<StartKafkaOptions>` still compiles.
+ */
+export interface SeededKafkaOptions extends StartKafkaOptions {
+  /**
+   * The path of a seed folder, whose topics, records, schemas and group offsets are loaded at the
+   * start. `reset()` returns to them. A relative path starts at the working directory.
+   */
+  readonly seed?: string
+}
+
 const OPTIONS = {
   topics: 'object',
+  seed: 'string',
   brokers: 'number',
   port: 'number',
   config: 'object',
@@ -42,7 +55,7 @@ const OPTIONS = {
   tls: 'boolean',
   schemaRegistry: 'boolean',
   log: 'object',
-} as const satisfies Record<keyof StartKafkaOptions, string>
+} as const satisfies Record<keyof SeededKafkaOptions, string>
 
 export const OPTION_NAMES = Object.keys(OPTIONS)
 
@@ -51,7 +64,7 @@ export const OPTION_NAMES = Object.keys(OPTIONS)
  * clients can connect, and rejects with a StartFailure whose message says what to change. A broker
  * that is never stopped does not keep the test runner alive.
  */
-export async function startKafka(options: StartKafkaOptions = {}): Promise<TestKafka> {
+export async function startKafka(options: SeededKafkaOptions = {}): Promise<TestKafka> {
   const kafka = createKafka(options)
   await kafka.start()
   return kafka
@@ -61,7 +74,7 @@ export async function startKafka(options: StartKafkaOptions = {}): Promise<TestK
  * Like `startKafka`, but does not start the broker. Use it with hooks: `beforeAll(() =>
  * kafka.start())` and `afterAll(() => kafka.stop())`.
  */
-export function createKafka(options: StartKafkaOptions = {}): TestKafka {
+export function createKafka(options: SeededKafkaOptions = {}): TestKafka {
   return createKafkaOn(startBrokers, options)
 }
 
@@ -70,8 +83,8 @@ export function createKafka(options: StartKafkaOptions = {}): TestKafka {
  * `Started`.
  */
 export function createKafkaOn(
-  start: (options: StartKafkaOptions) => Promise<object>,
-  options: StartKafkaOptions,
+  start: (options: SeededKafkaOptions) => Promise<object>,
+  options: SeededKafkaOptions,
 ): TestKafka {
   const given = checkedOptions('startKafka', OPTIONS, options)
   const { topics = {}, users = {} } = given

@@ -41,6 +41,7 @@ export async function startRegistry(
   return {
     url: keyStore === undefined ? `http://127.0.0.1:${number}` : `https://localhost:${number}`,
     port: number,
+    serve: (request) => registry.serve(request),
     accept: (socket) => port.accept(socket),
     reset: () => registry.reset(),
     stop: async () => {

@@ -5,6 +5,7 @@ import type { RunningBroker } from '../broker/assembly/running.ts'
 import type { Access } from './access.ts'
 import type { TestEnvironment } from './environment.ts'
 import type { Nodes } from './nodes.ts'
+import type { FixtureSeed } from './seed.ts'
 import type { SingleBroker } from './single-broker.ts'
 
 export interface Started {
@@ -20,6 +21,9 @@ export interface Started {
   /** The port for clients. */
   readonly port: number
   readonly registry?: StartedRegistry | undefined
+  readonly seed?: FixtureSeed | undefined
+  /** Whether the seed has been applied already, so that only a reset needs to apply it. */
+  readonly isSeeded?: boolean
 }
 
 export function runningBrokers({ broker, nodes, single }: Started): readonly RunningBroker[] {

@@ -175,3 +175,12 @@ test('init scripts run once on a volume at /bitnami that is still empty', () => 
   const start = () => run(path.join(bin, 'samsa-init'), ['true'], root).stdout
   expect([start(), start()]).toEqual(['ran\n', ''])
 })
+
+test('a folder mounted at /seed becomes the seed of the broker', () => {
+  program('samsa-role', 'echo broker')
+  program('samsa-init', 'echo "$@"')
+  const start = () => run(path.join(bin, 'samsa-run'), ['--memory'], { TEST_IMAGE_ROOT: home })
+  expect(start().stdout).toBe('samsa-volume samsa start --memory\n')
+  mkdirSync(path.join(home, 'seed'))
+  expect(start().stdout).toBe(`samsa-volume samsa start --seed=${home}/seed --memory\n`)
+})

@@ -1,6 +1,7 @@
 // The request and response types of the console's HTTP API, shared by the server and the page. To
 // add a call, add an entry to Calls and a handler in calls.ts, then use `ask` (or `listen`) in the
 // page.
+import type { Content, RecordDraft } from '../record-files/content.ts'
 import type { ResetTarget } from '../../client/reset-target.ts'
 import type { Refusal as ClientRefusal, SegmentReport } from '../../telemetry/report.ts'
 
@@ -300,8 +301,7 @@ export interface RecordLocation {
   readonly offset: number
 }
 
-/** A key, value or header value: text if the bytes are valid UTF-8, and base64 otherwise. */
-export type Content = { readonly text: string } | { readonly base64: string } | null
+export type { Content, RecordDraft }
 
 export interface FullRecord {
   readonly partition: number
@@ -364,16 +364,6 @@ export interface SearchLine {
   readonly unknown: readonly string[]
   /** Partitions that were not searched because they have no leader. */
   readonly leaderless: readonly number[]
-}
-
-export interface RecordDraft {
-  readonly key: Content
-  readonly value: Content
-  readonly headers: readonly (readonly [name: string, value: Content])[]
-  /** If null, the partition is chosen by key. */
-  readonly partition: number | null
-  /** If null, the current time is used. */
-  readonly timestamp: number | null
 }
 
 export interface ProduceRequest {

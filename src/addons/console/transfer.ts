@@ -1,5 +1,6 @@
 // Formats records for export, either as JSON in the format of `samsa consume --json` or as CSV.
 // Importing the result (page/import-lines.ts) restores the same bytes.
+import { BASE64, FORMULA } from '../record-files/content.ts'
 import type { Content, FullRecord } from './contract.ts'
 
 export type TransferFormat = 'jsonl' | 'csv'
@@ -39,13 +40,6 @@ export function csvLineOf(record: FullRecord): string {
   return [partition, offset, timestamp, ...cells].join(',')
 }
 
-/** The prefix of a CSV cell that holds base64-encoded bytes. */
-export const BASE64 = 'base64:'
-/**
- * Matches text that a spreadsheet would evaluate as a formula, even after apostrophes that an
- * earlier export added.
- */
-export const FORMULA = /^'*[=+\-@\t\r]/
 const NUMBER = /^[+-]?\d+(\.\d+)?$/
 
 function cellOf(content: Content): string {

@@ -2,5 +2,7 @@
 // Samsa import the formats and the serializers from here, and only in modules that are loaded
 // lazily. The formats depend on no npm package (see docs/decisions/0013).
 export { examine } from './schema-jobs.ts'
-export { parseSchema } from './formats/format.ts'
+export { incompatibilities, parseSchema } from './formats/format.ts'
+export { readJson } from './serde/record-codec.ts'
+export { framedEncoder } from './serde/schema-records.ts'
 export * from './serde/index.ts'

@@ -64,6 +64,11 @@ export const clusterDeclaration = {
       ...LIKE_OPTION,
       doc: `start: ${LIKE_OPTION.doc}. The cluster remembers it for later starts`,
     },
+    seed: {
+      type: 'string',
+      value: 'DIR',
+      doc: 'start: Load topics, records, schemas, users, ACLs and group offsets from a seed folder',
+    },
     host: {
       type: 'string',
       value: 'NAME',
@@ -157,15 +162,25 @@ function checkWords(action: string, nodes: readonly string[], options: Options):
         `cluster${some}. Use --data-dir to select a cluster.`,
     )
   }
+  if (options.seed !== undefined && action !== 'start') {
+    throw usageFailure(`Option --seed applies only to start, not to ${action}.`)
+  }
   const stray = OF_HAND_OVER.find((name) => options[name] !== undefined && options[name] !== false)
   if (stray !== undefined && action !== 'hand-over') {
     throw usageFailure(`Option --${stray} applies only to hand-over, not to ${action}.`)
   }
 }
 
-function start(context: CommandContext, directory: string, options: Options): Promise<number> {
+async function start(
+  context: CommandContext,
+  directory: string,
+  options: Options,
+): Promise<number> {
   const host = options.host === undefined ? undefined : hostIn('--host', options.host)
-  return launch(context, { ...launchOptionsOf(options), host, directory })
+  const launching = { ...launchOptionsOf(options), host, directory }
+  if (options.seed === undefined) return launch(context, launching)
+  const { withSeed } = await import('./seed.ts')
+  return launch(context, await withSeed(context, launching, options.seed))
 }
 
 /** Sends the command to the launcher, once for each node, and prints the replies. */

@@ -57,6 +57,8 @@ export interface LaunchOptions extends PlanOptions {
    * Called once all nodes are running, to do the work of the command that started this launcher.
    */
   readonly whenReady?: () => Promise<void>
+  /** Seeds the running cluster. Resolves with false if `stopped` resolves first. */
+  readonly seed?: (plan: ClusterPlan, stopped: Promise<unknown>) => Promise<boolean>
 }
 
 /** The functions that start or find the process of a node. */
@@ -284,8 +286,9 @@ export class Launcher {
 
   /** Runs from the moment that all nodes are up until `end` settles. */
   async #serve(end: Promise<unknown>): Promise<void> {
-    const { whenReady } = this.#options
+    const { whenReady, seed } = this.#options
     if (isHandedOver(this.#plan)) this.#atEnd = 'leaves'
+    if (seed !== undefined && !(await seed(this.#plan, end))) return
     if (this.#atEnd === 'leaves' && whenReady === undefined) return
     this.#console = await this.#openConsole()
     if (whenReady === undefined) this.#announce()

@@ -37,9 +37,11 @@ export function brokerForEach(
     before: async () => {
       const { requests } = started!.instruments.traffic
       const declared = options.topics ?? {}
+      const isDeclared = (name: string): boolean =>
+        Object.hasOwn(declared, name) || started!.seed?.declares(name) === true
       const all = Object.entries(await topicsOf(started!))
       return {
-        topics: Object.fromEntries(all.filter(([name]) => !Object.hasOwn(declared, name))),
+        topics: Object.fromEntries(all.filter(([name]) => !isDeclared(name))),
         hasRecords: requests.isWhole && requests.all('Produce').length > 0,
       }
     },

@@ -3,13 +3,14 @@ import { usageFailure } from '../../config/start-failure.ts'
 import { createLogger } from '../../../base/logger.ts'
 import { Clusters } from '../../testing/clusters.ts'
 import { type ControlTarget, openControlPort } from '../../testing/control-port.ts'
-import type { TestKafka, TopicDeclaration } from '../../testing/kafka.ts'
-import { createKafka, type StartKafkaOptions } from '../../testing/start-kafka.ts'
+import type { TestKafka } from '../../testing/kafka.ts'
+import { createKafka, type SeededKafkaOptions } from '../../testing/start-kafka.ts'
 import { type CommandDeclaration, parseArguments } from '../arguments.ts'
 import { CONFIGURATION_OPTIONS } from '../shared/configuration.ts'
 import type { CommandContext } from '../context.ts'
 import { withProgramName } from '../shared/hints.ts'
 import { LIKE_OPTION, likeSettings } from '../shared/like-option.ts'
+import { parseTopicOption } from '../shared/topic-option.ts'
 import { brokerForEach } from './broker-for-each.ts'
 import { RUN_COMMAND_CONFIG, RUN_SERVERS } from './enclosing-run.ts'
 import { loginVariables, type LoginVariables } from './login-variables.ts'
@@ -30,6 +31,11 @@ export const runDeclaration = {
       doc:
         'Create a topic (repeatable, default: 1 partition). Resetting the broker through ' +
         'the control API deletes the records but keeps the topic',
+    },
+    seed: {
+      type: 'string',
+      value: 'DIR',
+      doc: 'Load a seed folder. A reset through the control API returns to it',
     },
     brokers: { type: 'string', value: 'N', doc: 'Start a cluster of N brokers (default: 1)' },
     set: { ...CONFIGURATION_OPTIONS.set, doc: 'Set a broker configuration key (repeatable)' },
@@ -70,8 +76,11 @@ export async function run(context: CommandContext, words: readonly string[]): Pr
   }
   const own = { ...runDeclaration, operands: [] }
   const { options } = parseArguments(own, words.slice(0, end))
-  const kafkaOptions: StartKafkaOptions = {
-    topics: Object.fromEntries(options.topic.map(declared)),
+  const kafkaOptions: SeededKafkaOptions = {
+    topics: Object.fromEntries(
+      options.topic.map(parseTopicOption).map(({ name, partitions }) => [name, partitions]),
+    ),
+    ...(options.seed !== undefined && { seed: options.seed }),
     config: Object.fromEntries([...options.set, ...likeSettings(options.like)].map(setting)),
     brokers: Number(options.brokers ?? 1),
     ...(options.user.length > 0 && { users: Object.fromEntries(options.user.map(userIn)) }),
@@ -106,7 +115,7 @@ export async function run(context: CommandContext, words: readonly string[]): Pr
         ...login.variables,
         [RUN_SERVERS]: servers,
         [RUN_COMMAND_CONFIG]: login.variables['KAFKA_CLIENT_PROPERTIES'],
-        ...(options['schema-registry'] && registryVariables(kafka)),
+        ...(kafka.hasSchemaRegistry && registryVariables(kafka)),
         SAMSA_CONTROL_URL: `http://127.0.0.1:${control.address.port}`,
       })
     } finally {
@@ -138,10 +147,4 @@ function userIn(text: string): readonly [string, string] {
   const at = text.indexOf(':')
   if (at > 0 && at < text.length - 1) return [text.slice(0, at), text.slice(at + 1)]
   throw usageFailure('Invalid value for --user: expected NAME:PASSWORD, such as alice:secret.')
-}
-
-function declared(text: string): readonly [string, TopicDeclaration] {
-  const [, name, partitions = '1'] = /^([^:]+)(?::(\d+))?$/.exec(text) ?? []
-  if (name !== undefined && Number(partitions) > 0) return [name, Number(partitions)]
-  throw usageFailure(`Invalid value '${text}' for --topic: expected NAME or NAME:PARTITIONS.`)
 }

@@ -78,6 +78,18 @@ export const startDeclaration = {
         "'samsa logs' and 'samsa stop'",
     },
     like: LIKE_OPTION,
+    topic: {
+      type: 'string',
+      short: 't',
+      multiple: true,
+      value: 'NAME[:PARTITIONS]',
+      doc: 'Create a topic unless it exists (repeatable, default: 1 partition)',
+    },
+    seed: {
+      type: 'string',
+      value: 'DIR',
+      doc: 'Load topics, records, schemas, users, ACLs and group offsets from a seed folder',
+    },
     secure: {
       type: 'boolean',
       doc: 'Add a listener with TLS and a password, and print the client settings for it',
@@ -134,6 +146,8 @@ export const startDeclaration = {
     'samsa start config/server.properties --port 19092',
     'samsa start --memory --set num.partitions=3',
     'samsa start --detach',
+    'samsa start --topic orders:3 --topic payments',
+    'samsa start --seed ./seed',
     'samsa start --secure',
     'samsa start --like 3.9',
     'samsa start --schema-registry-port 8081',
@@ -147,18 +161,14 @@ export async function start(
   startBroker: StartBroker,
 ): Promise<number> {
   const parsed = parseArguments(startDeclaration, words)
-  const load = (wishes?: SecureOverrides): BrokerConfig => configurationOf(context, parsed, wishes)
-  const secure = parsed.options.secure
-    ? await secureSetup(context, parsed.options, load)
-    : undefined
-  const config = secure?.config ?? load()
+  const loaded = await loadSettings(context, parsed)
   const { memory, detach: isDetached, 'data-dir': dataDir } = parsed.options
   if (isDetached && context.reportDetails === undefined) {
     const { detach } = await import('../background/detach.ts')
     const run = (background: CommandContext) => start(background, words, startBroker)
-    return detach(context, { words, config, inMemory: memory, run })
+    return detach(context, { words, config: loaded.config, inMemory: memory, run })
   }
-  const log = logOf(context, config)
+  const { config, secure, log, seeding } = await loadSeeding(context, parsed, loaded)
   if (memory && dataDir !== undefined && !isDetached) {
     log.warn(`Ignoring --data-dir ${dataDir}, because --memory keeps all data in memory`)
   }
@@ -166,7 +176,7 @@ export async function start(
   rejectUnsupported(config)
   writeClientFiles(context, log)
   const token = portToken(config, context.random)
-  const ports = await OtherPorts.take({ context, config, log, token }, parsed.options)
+  const ports = await OtherPorts.take({ context, config, log, token, seeding }, parsed.options)
   const stopSignal = context.stopSignal()
   let fail: (reason: 'failure') => void
   const failure = new Promise<'failure'>((resolve) => {
@@ -210,6 +220,34 @@ export async function start(
   log.info(`[KafkaServer id=${broker.nodeId}] shut down completed`)
   // A broker that cannot write its metadata exits with an error, so that a supervisor restarts it.
   return signal === 'failure' ? EXIT_FAILURE : 0
+}
+
+type StartArguments = Arguments<typeof startDeclaration>
+
+/** Loads the configuration, with the listener of --secure. Rejects with StartFailure. */
+async function loadSettings(context: CommandContext, parsed: StartArguments) {
+  const load = (overrides?: SecureOverrides): BrokerConfig =>
+    configurationOf(context, parsed, overrides)
+  const { options } = parsed
+  const secure = options.secure ? await secureSetup(context, options, load) : undefined
+  return { config: secure?.config ?? load(), secure }
+}
+
+/** Creates the logger, loads the seed, and adds its settings. Rejects with StartFailure. */
+async function loadSeeding(
+  context: CommandContext,
+  parsed: StartArguments,
+  { config, secure }: Awaited<ReturnType<typeof loadSettings>>,
+) {
+  const { options } = parsed
+  const log = logOf(context, config)
+  const hasTopics = options.topic.length > 0 || Boolean(context.environment['KAFKA_CREATE_TOPICS'])
+  if (options.seed === undefined && !hasTopics) return { config, secure, log, seeding: undefined }
+  const { Seeding } = await import('./seed.ts')
+  const seeding = await Seeding.load({ context, config, log }, options)
+  const set = [...(seeding?.settings ?? []), ...options.set]
+  const seeded = { ...parsed, options: { ...options, set } }
+  return { config: configurationOf(context, seeded, secure?.overrides), secure, log, seeding }
 }
 
 function remarkOn(config: BrokerConfig, log: Logger): void {

@@ -13,6 +13,8 @@ import { TestEnvironment } from '../../testing/environment.ts'
 import { TestKafka } from '../../testing/kafka.ts'
 import type { StartedRegistry } from '../../addons/registry/started-registry.ts'
 import type { OwnBroker } from './own-broker.ts'
+import type { Seeding } from './seed.ts'
+import { FixtureSeed } from '../../testing/seed.ts'
 import { version } from '../version.ts'
 
 export interface Controlled extends ControlPort, OwnBroker {
@@ -27,8 +29,12 @@ export interface Controlled extends ControlPort, OwnBroker {
  * Opens the control port before the broker starts. If there is a `token`, callers must present it.
  * Rejects with StartFailure.
  */
-export async function openControlled(address: Address, token?: string): Promise<Controlled> {
-  const instruments = new TestEnvironment()
+export async function openControlled(
+  address: Address,
+  token?: string,
+  seeding?: Seeding,
+): Promise<Controlled> {
+  const instruments = new TestEnvironment(seeding?.network())
   let broker: RunningBroker
   let parts: BrokerInternals | undefined
   let clusters: Clusters | undefined
@@ -58,10 +64,13 @@ export async function openControlled(address: Address, token?: string): Promise<
     accept: (socket, port) => instruments.network.accept(socket, port),
     parts: () => parts,
     serve: async (port, registry) => {
+      const seed = seeding && new FixtureSeed(seeding.seed)
       const kafka = new TestKafka({}, () =>
-        Promise.resolve({ broker, instruments, port, registry }),
+        Promise.resolve({ broker, instruments, port, registry, seed, isSeeded: true }),
       )
       await kafka.start()
+      // Topics from an earlier run may differ from the seed, so the first reset recreates them.
+      instruments.traffic.hasChangedTopics = true
       clusters = new Clusters(kafka)
       ready({ clusters })
     },

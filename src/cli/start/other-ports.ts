@@ -2,7 +2,7 @@
 // opened before the broker starts, and connections to them wait. So all are available as soon as
 // the broker responds, which is all that `samsa ready` and health checks test.
 import type { BrokerConfig } from '../../config/load.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { StartFailure, usageFailure } from '../../config/start-failure.ts'
 import type { Address } from '../../net/network.ts'
 import type { Logger } from '../../../base/logger.ts'
 import { portNumber } from '../shared/configuration.ts'
@@ -13,6 +13,7 @@ import type { OwnBroker } from './own-broker.ts'
 import type { PortToken } from '../shared/port-token.ts'
 import type { MqttEndpoint } from './mqtt.ts'
 import type { RegistryEndpoint } from './schema-registry.ts'
+import type { Seeding } from './seed.ts'
 import type { ProxyEndpoint } from './rest-proxy.ts'
 
 export interface PortOptions extends RouteOptions {
@@ -30,6 +31,7 @@ export interface PortEnvironment {
   readonly log: Logger
   /** The password of the control port and the console. */
   readonly token?: PortToken | undefined
+  readonly seeding?: Seeding | undefined
 }
 
 export class OtherPorts {
@@ -38,8 +40,10 @@ export class OtherPorts {
   readonly #registry: RegistryEndpoint | undefined
   readonly #proxy: ProxyEndpoint | undefined
   readonly #own: OwnBroker | undefined
+  readonly #seeding: Seeding | undefined
 
-  private constructor({ mqtt, control, registry, proxy, own }: Taken) {
+  private constructor({ mqtt, control, registry, proxy, own, seeding }: Taken) {
+    this.#seeding = seeding
     this.#proxy = proxy
     this.#registry = registry
     this.#mqtt = mqtt
@@ -56,14 +60,16 @@ export class OtherPorts {
     let proxy: ProxyEndpoint | undefined
     try {
       const ports = [options['mqtt-port'], options['schema-registry-port'], options['rest-port']]
-      const hasClients = ports.some((port) => port !== undefined)
+      const { seeding } = environment
+      const hasClients = seeding !== undefined || ports.some((port) => port !== undefined)
       const own = hasClients
-        ? (control ?? (await import('./own-broker.ts')).ownBroker())
+        ? (control ?? (await import('./own-broker.ts')).ownBroker(undefined, seeding?.network()))
         : undefined
+      seeding?.attach(own!)
       registry = await takeRegistry(environment, options['schema-registry-port'], own)
       proxy = await takeProxy(environment, options, own)
       const mqtt = await takeMqtt(environment, options, own)
-      return new OtherPorts({ mqtt, control, registry, proxy, own })
+      return new OtherPorts({ mqtt, control, registry, proxy, own, seeding })
     } catch (error) {
       await proxy?.stop()
       await registry?.stop()
@@ -96,17 +102,21 @@ export class OtherPorts {
   }
 
   /**
-   * Starts serving on all ports. Call it after the broker has started, with the broker's client
-   * listener.
+   * Applies the seed and starts serving on all ports. Call it after the broker has started, with
+   * the broker's client listener.
    */
   async serve(listener: Address): Promise<void> {
-    await this.#mqtt?.serve(listener)
     const registry = this.#registry?.serve(listener)
+    if ((await this.#seeding?.run(listener, registry?.serve)) === false) {
+      throw new StartFailure('Seeding was interrupted. Start again with the same seed to resume.')
+    }
+    await this.#mqtt?.serve(listener)
     this.#proxy?.serve(listener, registry)
     await this.#control?.serve(listener.port, registry)
   }
 
   async stop(): Promise<void> {
+    this.#seeding?.stop()
     await this.#mqtt?.stop()
     await this.#proxy?.stop()
     await this.#registry?.stop()
@@ -120,6 +130,7 @@ interface Taken {
   readonly registry: RegistryEndpoint | undefined
   readonly proxy: ProxyEndpoint | undefined
   readonly own: OwnBroker | undefined
+  readonly seeding: Seeding | undefined
 }
 
 async function takeRegistry(
@@ -166,12 +177,12 @@ async function takeMqtt(
 }
 
 async function takeControl(
-  { config, token }: PortEnvironment,
+  { config, token, seeding }: PortEnvironment,
   port: string | undefined,
 ): Promise<Controlled | undefined> {
   if (port === undefined) return undefined
   const { openControlled } = await import('./control-port.ts')
   // Listen on all interfaces in a container, whose loopback cannot be reached from outside.
   const host = config.get('samsa.container') ? '' : '127.0.0.1'
-  return openControlled({ host, port: portNumber('--control-port', port) }, token?.text)
+  return openControlled({ host, port: portNumber('--control-port', port) }, token?.text, seeding)
 }

@@ -79,9 +79,10 @@ export async function takeRegistryPort(
         },
       ).registry
       registry = started
-      port.serve((request) => started.serve(request))
+      const serve = started.serve.bind(started)
+      port.serve(serve)
       const accept = port.accept.bind(port)
-      return { url, port: bound.port, accept, reset: () => started.reset(), stop }
+      return { url, port: bound.port, serve, accept, reset: () => started.reset(), stop }
     },
     stop,
   }

@@ -31,6 +31,7 @@ export interface SecureOverrides {
 
 export interface SecureSetup {
   readonly config: BrokerConfig
+  readonly overrides: SecureOverrides
   /** Prints the client settings for the secure listener. */
   announce(bound: readonly { readonly name: string; readonly port: number }[], log: Logger): void
   /** Rewrites a startup error so that its advice also works with --secure. */
@@ -63,9 +64,11 @@ export async function secureSetup(
     `${prefix}sasl.enabled.mechanisms=PLAIN`,
     `${prefix}plain.sasl.jaas.config=${loginModule(password)} user_${USER}=${quoted(password, '"')};`,
   ]
-  const config = load({ defaultListeners, set, port: options.port })
+  const overrides = { defaultListeners, set, port: options.port }
+  const config = load(overrides)
   return {
     config,
+    overrides,
     announce(bound, log) {
       const facts = { port: bound.find(({ name }) => name === LISTENER)!.port, directory }
       // Keep the password out of a JSON log, which is likely to be collected and stored.

@@ -1,11 +1,9 @@
 // Streams the records of an import file, after detecting its encoding and whether it is JSON or
 // CSV.
-import { csvHeadIn, csvRecords } from './import-csv.ts'
-import { type RecordParser, type ReadRecord, ImportFormatError } from './import-fields.ts'
-import { jsonRecords, JsonValues } from './import-json.ts'
-
-/** The number of bytes at the start of the file that are searched for the header row. */
-const BEGINNING_BYTES = 64 * 1024
+import { csvRecords } from '../../record-files/csv.ts'
+import { ImportFormatError, isoDateIn, type ReadRecord } from '../../record-files/fields.ts'
+import { BEGINNING_BYTES, formatOf, UNCLOSED_ARRAY } from '../../record-files/file-format.ts'
+import { jsonRecords, JsonValues } from '../../record-files/json.ts'
 
 /**
  * Yields the records of a file. If `isWhole` is set, each entry becomes a record's value. Throws
@@ -13,36 +11,18 @@ const BEGINNING_BYTES = 64 * 1024
  */
 export async function* draftsIn(file: File, isWhole = false): AsyncGenerator<ReadRecord> {
   const bytes = new Uint8Array(await file.slice(0, BEGINNING_BYTES).arrayBuffer())
-  if (bytes[0] === 0x50 && bytes[1] === 0x4b && bytes[2] === 3) {
-    throw new ImportFormatError(
-      'The file is a spreadsheet workbook or a ZIP archive. Save the table as "CSV UTF-8" and ' +
-        'import that file.',
-    )
-  }
-  const encoding = encodingOf(bytes)
-  const beginning = new TextDecoder(encoding).decode(bytes)
-  const isTable = /\.(csv|tsv)$/i.test(file.name)
-  const head = isTable || !/^\s*[[{]/.test(beginning) ? csvHeadIn(beginning) : undefined
-  let parse: RecordParser
-  let skipped = 0
-  if (head !== undefined && (isTable || !/\.(nd)?jsonl?$/i.test(file.name))) {
-    parse = csvRecords(head, isWhole)
-    skipped = head.end
-  } else if (isTable) {
-    throw new ImportFormatError('The CSV file needs a header row with a column named "value".')
-  } else parse = jsonRecords({ isArray: await isOneArray(file, encoding, beginning), isWhole })
+  const { encoding, head, mayBeArray } = formatOf(file.name, bytes)
+  const options = { isWhole, parseDate: localDateIn }
+  const parse =
+    head === undefined
+      ? jsonRecords(mayBeArray && (await isOneArray(file, encoding)), options)
+      : csvRecords(head, options)
+  let skipped = head?.end ?? 0
   for await (const piece of piecesOf(file, encoding)) {
     yield* parse(piece.slice(skipped), false)
     skipped = Math.max(0, skipped - piece.length)
   }
   yield* parse('', true)
-}
-
-/** Detects UTF-8 or UTF-16. Spreadsheets use UTF-16 when saving as "Unicode text". */
-function encodingOf([first, second]: Uint8Array): string {
-  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le'
-  if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return 'utf-16be'
-  return 'utf-8'
 }
 
 /**
@@ -74,19 +54,27 @@ function decoded(decoder: InstanceType<typeof TextDecoder>, bytes: Uint8Array | 
   }
 }
 
-/**
- * Returns whether the file is a single array of records. Each line can also be an array, so this is
- * true only if nothing follows the first array. A .jsonl or .ndjson file with the single line [1,
- * 2] has one record.
- */
-async function isOneArray(file: File, encoding: string, beginning: string): Promise<boolean> {
-  const isNamedLines = /\.(jsonl|ndjson)$/i.test(file.name)
-  if (!(isNamedLines ? /^\s*\[ *[{\r\n]/ : /^\s*\[/).test(beginning)) return false
+/** Returns whether nothing follows the file's first JSON array. */
+async function isOneArray(file: File, encoding: string): Promise<boolean> {
   const values = new JsonValues(true)
   for await (const piece of piecesOf(file, encoding)) {
     Array.from(values.push(piece, false))
     if (values.state === 'more') return false
   }
   if (values.state === 'end') return true
-  throw new ImportFormatError('The JSON array has no closing bracket. The file may be truncated.')
+  throw new ImportFormatError(UNCLOSED_ARRAY)
+}
+
+/**
+ * Parses a date, or returns NaN. A date without a time zone uses the browser's zone, like all times
+ * on the page.
+ */
+function localDateIn(text: string): number {
+  const iso = isoDateIn(text)
+  if (iso === undefined) {
+    const hasMonth = /\b(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)/i.test(text)
+    return hasMonth && /\b\d{4}\b/.test(text) ? Date.parse(text) : NaN
+  }
+  const exists = new Date(iso.slice(0, 10)).getUTCDate() === Number(iso.slice(8, 10))
+  return exists ? Date.parse(iso) : NaN
 }

@@ -56,6 +56,11 @@ export interface RegisteredSchema {
   readonly schema: Schema
 }
 
+export interface SubjectVersion extends RegisteredSchema {
+  readonly version: number
+  readonly references: readonly SchemaReference[]
+}
+
 export class RegistryError extends Error {
   override readonly name = 'RegistryError'
   /** The HTTP status, or 0 if there was no response. */
@@ -161,6 +166,33 @@ export class RegistryClient {
 
   async latestVersion(subject: string): Promise<number> {
     return Number((await this.#fetchSchema('GET', `${pathOf(subject)}/versions/latest`)).version)
+  }
+
+  /** Returns all versions of a subject, oldest first, including soft-deleted ones. */
+  async history(subject: string): Promise<SubjectVersion[]> {
+    const numbers = (await this.#list(`${pathOf(subject)}/versions?deleted=true`)).map(Number)
+    const versions: SubjectVersion[] = []
+    for (const version of numbers.sort((a, b) => a - b)) {
+      const found = await this.#fetchSchema(
+        'GET',
+        `${pathOf(subject)}/versions/${version}?deleted=true`,
+      )
+      const { id, schema } = await this.#parsed(found)
+      versions.push({ id, schema, version, references: found.references ?? [] })
+    }
+    return versions
+  }
+
+  /** Returns the subjects that have the schema, including soft-deleted ones. */
+  async subjectsOf(id: number): Promise<string[]> {
+    return (await this.#list(`/schemas/ids/${id}/subjects?deleted=true`)).map(String)
+  }
+
+  /** Returns the subject's compatibility level, or the global one if the subject has none. */
+  async compatibility(subject: string): Promise<string> {
+    const path = `/config/${encodeURIComponent(subject)}?defaultToGlobal=true`
+    const config = (await this.#call('GET', path)) as { compatibilityLevel?: unknown } | null
+    return typeof config?.compatibilityLevel === 'string' ? config.compatibilityLevel : 'BACKWARD'
   }
 
   async subjects(): Promise<string[]> {

@@ -1,15 +1,34 @@
 // Parses the record fields that JSON and CSV imports have in common. Ambiguous values are rejected
 // instead of guessed.
-import type { Content, RecordDraft } from '../contract.ts'
-import { parseExact, textOfExact } from '../../../../base/exact-json.ts'
+import type { Content, RecordDraft } from './content.ts'
+import { parseExact, textOfExact } from '../../../base/exact-json.ts'
 
 /** Thrown if a file or one of its records has an invalid format. */
-export class ImportFormatError extends Error {}
+export class ImportFormatError extends Error {
+  /** The line of the invalid record, if the error concerns one. */
+  readonly line: number | undefined
+
+  constructor(message: string, line?: number) {
+    super(message)
+    this.line = line
+  }
+}
 
 export interface ReadRecord {
   readonly draft: RecordDraft
   /** The names of the input fields that are not imported. */
   readonly ignored: readonly string[]
+  /** The line on which the record starts. */
+  readonly line: number
+}
+
+/** Parses a timestamp that is not an integer. Returns NaN if the text is invalid. */
+export type DateParser = (text: string) => number
+
+export interface ParserOptions {
+  /** If true, each entry becomes a record's value, even if it has a `value` field or column. */
+  readonly isWhole: boolean
+  readonly parseDate: DateParser
 }
 
 /**
@@ -46,7 +65,7 @@ export function inLine<Result>(line: number, read: () => Result): Result {
 }
 
 export function formatErrorAt(line: number, why: string): ImportFormatError {
-  return new ImportFormatError(`Invalid record on line ${line}: ${why}.`)
+  return new ImportFormatError(`Invalid record on line ${line}: ${why}.`, line)
 }
 
 export function onlyValue(value: Content): RecordDraft {
@@ -102,7 +121,7 @@ export function bytesIn(base64: string): Content {
 
 /** Parses an integer, allowing the digit grouping and zero decimal places that spreadsheets add. */
 function wholeNumberIn(text: string): number | undefined {
-  const digits = /^\d{1,3}([,.'’\s]\d{3}){2,}$/.test(text) ? text.replaceAll(/\D/g, '') : text
+  const digits = /^\d{1,3}([,.'\u2019\s]\d{3}){2,}$/.test(text) ? text.replaceAll(/\D/g, '') : text
   const number = Number(/^(\d+)([.,]0{1,2})?$/.exec(digits)?.[1])
   return Number.isSafeInteger(number) ? number : undefined
 }
@@ -124,15 +143,13 @@ const CLOCK = String.raw`(?:[T,\s]+(\d\d?)(:\d\d(?::\d\d(?:[.,]\d+)?)?)\s*(Z|UTC
 const YEAR_FIRST = new RegExp(String.raw`^(\d{4})[-/.](\d\d?)[-/.](\d\d?)${CLOCK}`, 'i')
 const DAY_FIRST = new RegExp(String.raw`^(\d\d?)\.(\d\d?)\.(\d{4})${CLOCK}`, 'i')
 
-/**
- * Parses epoch milliseconds or a date. A date without a time zone uses the browser's zone, like all
- * times on the page.
- */
-export function timeIn(value: unknown): number | null {
+/** Parses epoch milliseconds or a date. */
+export function timeIn(value: unknown, parseDate: DateParser): number | null {
+  if (typeof value === 'number' && Number.isSafeInteger(value) && value >= 0) return value
   const text = textIn(value)
   // Kafka uses -1 for no timestamp.
   if (text === '' || text === '-1') return null
-  const time = wholeNumberIn(text) ?? dateIn(text)
+  const time = wholeNumberIn(text) ?? parseDate(text)
   if (time >= 0) return time
   const hint = /^[\d.,]+E\+?\d+$/i.test(text)
     ? 'A spreadsheet seems to have rounded it. Export the file again with all digits in ' +
@@ -142,18 +159,15 @@ export function timeIn(value: unknown): number | null {
 }
 
 /**
- * Parses a date. Returns NaN if the order of day and month is ambiguous or the date does not exist.
+ * Rewrites a numeric date as ISO 8601, with a zone only if the text has one. Returns undefined for
+ * other text, including dates whose order of day and month is ambiguous.
  */
-function dateIn(text: string): number {
+export function isoDateIn(text: string): string | undefined {
   const [, day, month, year, ...clock] = DAY_FIRST.exec(text) ?? []
   const parts = day === undefined ? YEAR_FIRST.exec(text)?.slice(1) : [year, month, day, ...clock]
-  if (parts === undefined) {
-    const hasMonth = /\b(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)/i.test(text)
-    return hasMonth && /\b\d{4}\b/.test(text) ? Date.parse(text) : NaN
-  }
+  if (parts === undefined) return undefined
   const [y, m, d, hours = '0', rest = ':00', zone = ''] = parts
   const date = `${y}-${m!.padStart(2, '0')}-${d!.padStart(2, '0')}`
-  if (new Date(date).getUTCDate() !== Number(d)) return NaN
   const offset = /^[zu]/i.test(zone) ? 'Z' : zone.length === 3 ? `${zone}:00` : zone
-  return Date.parse(`${date}T${hours.padStart(2, '0')}${rest.replace(',', '.')}${offset}`)
+  return `${date}T${hours.padStart(2, '0')}${rest.replace(',', '.')}${offset}`
 }

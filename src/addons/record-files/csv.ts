@@ -1,7 +1,6 @@
 // Parses records from CSV, whether it was exported by the console, saved by a spreadsheet or
 // written by hand.
-import type { Content } from '../contract.ts'
-import { BASE64, FORMULA } from '../transfer.ts'
+import { BASE64, type Content, FORMULA } from './content.ts'
 import {
   bytesIn,
   type RecordParser,
@@ -11,12 +10,13 @@ import {
   jsonIn,
   MAX_RECORD_CHARACTERS,
   onlyValue,
+  type ParserOptions,
   partitionIn,
   type ReadRecord,
   timeIn,
   formatErrorAt,
   ImportFormatError,
-} from './import-fields.ts'
+} from './fields.ts'
 
 /** The file's format, as detected from its header row. */
 export interface CsvHead {
@@ -77,12 +77,12 @@ function titleIn(text: string): string {
  * Creates a parser for the text after the header row. If `isWhole` is set, each row becomes a JSON
  * object that is used as the record's value.
  */
-export function csvRecords(head: CsvHead, isWhole: boolean): RecordParser {
+export function csvRecords(head: CsvHead, options: ParserOptions): RecordParser {
   const { names } = head
   const twice = names.find((name, i) => FIELDS.has(name) && names.indexOf(name) !== i)
   if (twice !== undefined) throw new ImportFormatError(`The file has two columns named ${twice}.`)
   const ignored = head.titles.filter(
-    (_, i) => !isWhole && names[i] !== '' && !FIELDS.has(names[i]!),
+    (_, i) => !options.isWhole && names[i] !== '' && !FIELDS.has(names[i]!),
   )
   const rows = new CsvRows(head)
   return function* (piece, isLast) {
@@ -94,7 +94,7 @@ export function csvRecords(head: CsvHead, isWhole: boolean): RecordParser {
         head.titles.every((title, i) => title === titleIn(cells[i]?.text ?? ''))
       )
         continue
-      yield { draft: inLine(line, () => draftOf(head, cells, isWhole)), ignored }
+      yield { draft: inLine(line, () => draftOf(head, cells, options)), ignored, line }
     }
   }
 }
@@ -111,7 +111,7 @@ function isEmpty({ text, isQuoted }: Cell): boolean {
 function draftOf(
   { names, titles, separator }: CsvHead,
   cells: readonly Cell[],
-  isWhole: boolean,
+  { isWhole, parseDate }: ParserOptions,
 ): ReadRecord['draft'] {
   if (!cells.slice(names.length).every(isEmpty)) {
     const count = `the row has ${cells.length} cells, but the header has ${names.length} columns`
@@ -133,7 +133,7 @@ function draftOf(
     value: contentOf(cell('value')),
     headers: headers === '' ? [] : headersIn(jsonIn(headers, 'the headers are')),
     partition: partitionIn(cell('partition').text),
-    timestamp: timeIn(cell('timestamp').text),
+    timestamp: timeIn(cell('timestamp').text, parseDate),
   }
 }
 

@@ -1,6 +1,6 @@
 // Parses records from JSON: either a sequence of values, each on one or more lines, or the elements
 // of a single array.
-import { compactJson, memberText } from '../../../../base/exact-json.ts'
+import { compactJson, memberText } from '../../../base/exact-json.ts'
 import {
   contentIn,
   type RecordParser,
@@ -11,24 +11,19 @@ import {
   jsonIn,
   MAX_RECORD_CHARACTERS,
   onlyValue,
+  type ParserOptions,
   partitionIn,
   type ReadRecord,
   timeIn,
   formatErrorAt,
-} from './import-fields.ts'
+} from './fields.ts'
 
-export interface JsonForm {
-  /** The file is one array, whose elements are the records. */
-  readonly isArray: boolean
-  /** If true, each entry becomes a record's value, even if it is an object with a `value` field. */
-  readonly isWhole: boolean
-}
-
-export function jsonRecords({ isArray, isWhole }: JsonForm): RecordParser {
+/** `isArray` means that the file is one array, whose elements are the records. */
+export function jsonRecords(isArray: boolean, options: ParserOptions): RecordParser {
   const values = new JsonValues(isArray)
   return function* (piece, isLast) {
-    for (const { text, line } of values.push(piece, isLast)) {
-      yield inLine(line, () => recordOf(text, isWhole))
+    for (const entry of values.push(piece, isLast)) {
+      yield inLine(entry.line, () => recordOf(entry, options))
     }
   }
 }
@@ -37,10 +32,10 @@ export function jsonRecords({ isArray, isWhole }: JsonForm): RecordParser {
  * Parses one entry. An object with a `value` field describes a record. Any other JSON becomes the
  * value of a record.
  */
-function recordOf(text: string, isWhole: boolean): ReadRecord {
+function recordOf({ text, line }: JsonText, { isWhole, parseDate }: ParserOptions): ReadRecord {
   const parsed = jsonIn(text, 'the text is')
   if (isWhole || !isObject(parsed) || !('value' in parsed)) {
-    return { draft: onlyValue(contentIn(parsed, () => compactJson(text))), ignored: [] }
+    return { draft: onlyValue(contentIn(parsed, () => compactJson(text))), ignored: [], line }
   }
   const content = (name: string) => contentIn(parsed[name], () => memberText(text, name))
   const draft = {
@@ -48,9 +43,10 @@ function recordOf(text: string, isWhole: boolean): ReadRecord {
     value: content('value'),
     headers: headersIn(parsed['headers']),
     partition: partitionIn(parsed['partition']),
-    timestamp: timeIn(parsed['timestamp']),
+    timestamp: timeIn(parsed['timestamp'], parseDate),
   }
-  return { draft, ignored: Object.keys(parsed).filter((name) => !FIELDS.has(name)) }
+  const ignored = Object.keys(parsed).filter((name) => !FIELDS.has(name))
+  return { draft, ignored, line }
 }
 
 interface JsonText {

@@ -1,0 +1,47 @@
+// Detects the encoding of a record file, and whether it is JSON Lines, a JSON array or CSV.
+import { type CsvHead, csvHeadIn } from './csv.ts'
+import { ImportFormatError } from './fields.ts'
+
+/** The number of bytes at the start of the file that are searched for the header row. */
+export const BEGINNING_BYTES = 64 * 1024
+
+export const UNCLOSED_ARRAY = 'The JSON array has no closing bracket. The file may be truncated.'
+
+export interface FileFormat {
+  readonly encoding: string
+  /** The header row, or undefined for JSON. */
+  readonly head: CsvHead | undefined
+  /**
+   * Whether the JSON starts like an array of records. A line can also be an array, so it is one
+   * array only if nothing follows the first. A .jsonl file with the line [1, 2] has one record.
+   */
+  readonly mayBeArray: boolean
+}
+
+/** Detects the format from the file's name and its first bytes. Throws ImportFormatError. */
+export function formatOf(name: string, bytes: Uint8Array): FileFormat {
+  if (bytes[0] === 0x50 && bytes[1] === 0x4b && bytes[2] === 3) {
+    throw new ImportFormatError(
+      'The file is a spreadsheet workbook or a ZIP archive. Save the table as "CSV UTF-8" and ' +
+        'import that file.',
+    )
+  }
+  const encoding = encodingOf(bytes)
+  const beginning = new TextDecoder(encoding).decode(bytes)
+  const isTable = /\.(csv|tsv)$/i.test(name)
+  const isJson = /\.(nd)?jsonl?$/i.test(name) || /^\s*[[{]/.test(beginning)
+  const head = isTable || !isJson ? csvHeadIn(beginning) : undefined
+  if (isTable && head === undefined) {
+    throw new ImportFormatError('The CSV file needs a header row with a column named "value".')
+  }
+  const isNamedLines = /\.(jsonl|ndjson)$/i.test(name)
+  const mayBeArray = (isNamedLines ? /^\s*\[ *[{\r\n]/ : /^\s*\[/).test(beginning)
+  return { encoding, head, mayBeArray }
+}
+
+/** Detects UTF-8 or UTF-16. Spreadsheets use UTF-16 when saving as "Unicode text". */
+function encodingOf([first, second]: Uint8Array): string {
+  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le'
+  if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return 'utf-16be'
+  return 'utf-8'
+}

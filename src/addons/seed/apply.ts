@@ -1,0 +1,110 @@
+// Writes a seed to a cluster. Every step adds only what is missing, so it is safe to repeat.
+import type { Random } from '../../../base/random.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { Client } from '../../client/client.ts'
+import { hasCode } from '../../client/errors.ts'
+import { commitOffsets, committedOffsets } from '../../client/group-offsets.ts'
+import type { RestHandler } from '../../net/rest/exchange.ts'
+import { idPrefix } from '../registry/serde/wire.ts'
+import { createAcls, createMissingUsers } from './access.ts'
+import { Markers } from './markers.ts'
+import { splitByPartition } from './partitioning.ts'
+import { registerSchemas } from './registration.ts'
+import { withRetries } from './retry.ts'
+import type { Seed, SeedOffsets, SeedSchema } from './seed.ts'
+import { endOffsetsOf, writeTopic } from './topic-writer.ts'
+import { type CreateOptions, createMissingTopics } from './topics.ts'
+
+export interface ApplyOptions extends CreateOptions {
+  readonly random: Random
+  /** The broker's current time, from which relative timestamps count. */
+  readonly nowMs: number
+  /** Required if the seed has schemas. */
+  readonly registry?: RestHandler | undefined
+  /** Whether the data outlives this process, so that interrupted seeding has to be resumed. */
+  readonly isDurable: boolean
+  /** Resolves when all brokers know the topics that were just created. */
+  readonly syncMetadata?: () => Promise<void> | undefined
+}
+
+export interface SeedResult {
+  readonly createdTopics: number
+  readonly writtenRecords: number
+  /** The topics whose seed records were skipped, because they already had records. */
+  readonly keptTopics: readonly string[]
+}
+
+const PROGRESS_INTERVAL_MS = 2000
+
+/** Rejects with StartFailure or an error of the client. */
+export async function applySeed(
+  client: Client,
+  seed: Seed,
+  options: ApplyOptions,
+): Promise<SeedResult> {
+  const { log, nowMs } = options
+  // Schemas come first, because the registry may reject one that has changed.
+  if (seed.schemas.length > 0) setSchemaIds(seed, await registerSchemas(options.registry!, seed))
+  const createdTopics = await createMissingTopics(client, seed.topics, options)
+  await options.syncMetadata?.()
+  const markers = options.isDurable ? new Markers(client) : undefined
+  const keptTopics: string[] = []
+  let writtenRecords = 0
+  let reportAt = client.clock.monotonic() + PROGRESS_INTERVAL_MS
+  const written = (count: number): void => {
+    writtenRecords += count
+    if (client.clock.monotonic() < reportAt) return
+    reportAt = client.clock.monotonic() + PROGRESS_INTERVAL_MS
+    log.info(`Wrote ${writtenRecords} seed records`)
+  }
+  for (const topic of seed.topics) {
+    if (topic.data === undefined) continue
+    const isWritten = await writeTopic(client, topic, topic.data, { log, nowMs, markers, written })
+    if (!isWritten) keptTopics.push(topic.name)
+  }
+  await markers?.removeAll()
+  for (const offsets of seed.offsets) await commitMissing(client, offsets, options)
+  await createMissingUsers(client, seed.users, options.random)
+  // ACLs come last, because they may deny the steps above to this client.
+  await createAcls(client, seed.acls, log)
+  return { createdTopics, writtenRecords, keptTopics }
+}
+
+/** Writes the registry's IDs into the prefixes of the encoded keys and values. */
+function setSchemaIds({ topics }: Seed, ids: ReadonlyMap<SeedSchema, number>): void {
+  const prefixes = new Map(Array.from(ids, ([schema, id]) => [schema, idPrefix(id)]))
+  for (const { data } of topics) {
+    for (const { key, value, keySchema, valueSchema } of data?.records ?? []) {
+      if (keySchema !== undefined) key!.set(prefixes.get(keySchema)!)
+      if (valueSchema !== undefined) value!.set(prefixes.get(valueSchema)!)
+    }
+  }
+}
+
+/** Commits the seed's offsets for the partitions in which the group has none. */
+async function commitMissing(
+  client: Client,
+  { group, topic, position }: SeedOffsets,
+  { log }: ApplyOptions,
+): Promise<void> {
+  const { name } = topic
+  const committed = (await committedOffsets(client, group)).get(name)
+  const { ends } = await endOffsetsOf(client, name)
+  const count = Math.max(ends.length, topic.partitions)
+  const parts = position === 'latest' ? splitByPartition(topic.data?.records ?? [], count) : []
+  const missing = new Map<number, number>()
+  for (const [partition, end] of ends.entries()) {
+    const offset =
+      typeof position === 'string' ? (parts[partition]?.length ?? 0) : position.get(partition)
+    if (offset === undefined || committed?.has(partition)) continue
+    missing.set(partition, Math.min(offset, end))
+  }
+  if (missing.size === 0) return
+  try {
+    await withRetries(client, name, () => commitOffsets(client, group, new Map([[name, missing]])))
+  } catch (error) {
+    // The coordinator accepts offsets from outside only for a consumer group without members.
+    if (!hasCode(error, errors.UNKNOWN_MEMBER_ID, errors.GROUP_ID_NOT_FOUND)) throw error
+    log.warn(`Skipping the seed's offsets of group ${group} in ${name}: the group is in use`)
+  }
+}

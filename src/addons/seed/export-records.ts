@@ -1,0 +1,58 @@
+// Formats exported records as JSON Lines, with the fields of `samsa consume --json`.
+import type { ConsumedRecord } from '../../client/consume.ts'
+import { type DecodedField, formatRecordJson } from '../../client/record-json.ts'
+import { SCHEMA_HEADERS, schemaHeader, schemaKeyOf } from '../registry/serde/wire.ts'
+import type { SchemaExport } from './export-schemas.ts'
+
+const PARTS = ['key', 'value'] as const
+
+/** Returns one line per record. Keys and values that cannot be decoded are kept as bytes. */
+export async function recordLines(
+  topic: string,
+  records: readonly ConsumedRecord[],
+  schemas: SchemaExport | undefined,
+  warn: (message: string) => void,
+): Promise<string[]> {
+  const hasSubject = {
+    key: await schemas?.includeIfExists(`${topic}-key`),
+    value: await schemas?.includeIfExists(`${topic}-value`),
+  }
+  const lines: string[] = []
+  let undecoded = 0
+  for (const record of records) {
+    const { partition, timestamp, key, value } = record
+    let { headers } = record
+    const decoded: Record<'key' | 'value', DecodedField | undefined> = {
+      key: undefined,
+      value: undefined,
+    }
+    for (const part of PARTS) {
+      const bytes = record[part]
+      if (bytes === null) continue
+      const header = schemaHeader(headers, part)
+      const hasId = schemaKeyOf(bytes, header) !== undefined
+      if (hasId) decoded[part] = await schemas?.decode(`${topic}-${part}`, bytes, header)
+      if (decoded[part] !== undefined) {
+        // Seeding puts the new schema ID in front of the data, so the header would be wrong.
+        headers = headers.filter((each) => each.key !== SCHEMA_HEADERS[part])
+        continue
+      }
+      if (hasId && part === 'value') undecoded++
+      // Seeding would encode text with the topic's schema, but it never encodes base64.
+      if (hasSubject[part]) decoded[part] = { json: base64Of(bytes) }
+    }
+    lines.push(`${formatRecordJson({ partition, timestamp, key, value, headers, decoded })}\n`)
+  }
+  if (undecoded > 0) {
+    const why =
+      schemas === undefined
+        ? 'Pass --schema-registry to export them with their schemas'
+        : 'The registry has no schema that decodes them'
+    warn(`${topic}: values that seem to have a schema ID stay bytes (${undecoded}). ${why}.`)
+  }
+  return lines
+}
+
+function base64Of(bytes: Uint8Array): string {
+  return JSON.stringify({ base64: Buffer.from(bytes).toString('base64') })
+}

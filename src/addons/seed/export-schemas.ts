@@ -1,0 +1,128 @@
+// Collects the subjects that an export needs, and decodes records with them. Versions are numbered
+// from 1 without gaps, as they are after seeding.
+import type { Schema } from '../registry/formats/format.ts'
+import type { RegistryClient, SchemaRecords, SubjectVersion } from '../registry/serde/index.ts'
+import { DEFAULT_LEVEL, type Formats, incompatibilityOf } from './compatibility.ts'
+import type { ExportedFiles } from './export-files.ts'
+import type { SchemaSelector } from './schema-catalog.ts'
+import { schemaKeyOf } from '../registry/serde/wire.ts'
+
+const EXTENSIONS = { AVRO: '.avsc', PROTOBUF: '.proto', JSON: '.json' } as const
+
+export class SchemaExport {
+  readonly #registry: RegistryClient
+  readonly #formats: Formats
+  readonly #records: SchemaRecords
+  readonly #warn: (message: string) => void
+  /** The subjects that are not deleted. */
+  #live: ReadonlySet<string> = new Set()
+  readonly #subjects = new Map<string, readonly SubjectVersion[]>()
+  /** The subject and version for each pair of schema ID and preferred subject. */
+  readonly #selectors = new Map<string, SchemaSelector | undefined>()
+  readonly #unknownIds = new Set<number | string>()
+
+  private constructor(registry: RegistryClient, formats: Formats, warn: (text: string) => void) {
+    this.#registry = registry
+    this.#formats = formats
+    this.#records = new formats.SchemaRecords(registry)
+    this.#warn = warn
+  }
+
+  /** Rejects with RegistryError, as all methods do. */
+  static async open(registry: RegistryClient, warn: (text: string) => void): Promise<SchemaExport> {
+    const schemas = new SchemaExport(registry, await import('../registry/bundled-formats.ts'), warn)
+    schemas.#live = new Set(await registry.subjects())
+    return schemas
+  }
+
+  /** Adds the subject to the export, and returns false if the registry does not have it. */
+  async includeIfExists(subject: string): Promise<boolean> {
+    if (this.#live.has(subject)) await this.#include(subject)
+    return this.#subjects.has(subject)
+  }
+
+  /** Returns undefined if no schema decodes the bytes. `subject` is the topic's own subject. */
+  async decode(
+    subject: string,
+    bytes: Uint8Array,
+    header: Uint8Array | undefined,
+  ): Promise<{ readonly json: string; readonly schema: SchemaSelector } | undefined> {
+    const key = schemaKeyOf(bytes, header)!
+    if (this.#unknownIds.has(key)) return undefined
+    const { InvalidRecord, InvalidSchema, RegistryError } = this.#formats
+    try {
+      const { id, type, name, json } = (await this.#records.decode(bytes, header))!
+      const selector = await this.#selectorOf(id, subject)
+      const message = type === 'PROTOBUF' ? name : undefined
+      // Throws for a record that seeding would reject, such as JSON that violates its schema.
+      this.#records.writer(await this.#registry.schema(key), message).encode(json)
+      return selector && { json, schema: { ...selector, message } }
+    } catch (error) {
+      if (error instanceof RegistryError && error.status === 404) this.#unknownIds.add(key)
+      else if (!(error instanceof InvalidRecord || error instanceof InvalidSchema)) throw error
+      return undefined
+    }
+  }
+
+  /** Adds the schema files, and returns the `schemas` section of seed.yaml. */
+  async write(files: ExportedFiles): Promise<Map<string, object>> {
+    const section = new Map<string, object>()
+    for (const subject of [...this.#subjects.keys()].sort()) {
+      const all = this.#subjects.get(subject)!
+      const versions = all.map(({ schema, references }, i) => ({
+        file: files.add('schemas', `${subject}.v${i + 1}`, EXTENSIONS[schema.type], textOf(schema)),
+        type: schema.type,
+        ...(references.length > 0 && {
+          references: references.map(({ name, subject: other, version }) => {
+            const index = this.#subjects.get(other)!.findIndex((each) => each.version === version)
+            return { name, subject: other, version: index + 1 }
+          }),
+        }),
+      }))
+      const compatibility = await this.#levelOf(subject, all)
+      section.set(subject, { ...(compatibility !== DEFAULT_LEVEL && { compatibility }), versions })
+    }
+    return section
+  }
+
+  /** Soft-deleted versions are included, because records and references may still use them. */
+  async #include(subject: string): Promise<readonly SubjectVersion[]> {
+    const known = this.#subjects.get(subject)
+    if (known !== undefined) return known
+    const all = await this.#registry.history(subject)
+    // A registry gives a schema only one version in a subject.
+    const versions = all.filter(({ id }, i) => all.findLastIndex((each) => each.id === id) === i)
+    this.#subjects.set(subject, versions)
+    for (const { references } of versions) {
+      for (const reference of references) await this.#include(reference.subject)
+    }
+    return versions
+  }
+
+  async #selectorOf(id: number, preferred: string): Promise<SchemaSelector | undefined> {
+    const key = `${id} ${preferred}`
+    if (this.#selectors.has(key)) return this.#selectors.get(key)
+    const candidates = await this.#registry.subjectsOf(id)
+    const subject = candidates.includes(preferred) ? preferred : candidates.toSorted()[0]
+    const versions = subject === undefined ? [] : await this.#include(subject)
+    const version = versions.findIndex((each) => each.id === id) + 1
+    this.#selectors.set(key, version === 0 ? undefined : { subject: subject!, version })
+    return this.#selectors.get(key)
+  }
+
+  /** Returns NONE if the versions were registered under a more lenient level than today's. */
+  async #levelOf(subject: string, versions: readonly SubjectVersion[]): Promise<string> {
+    const level = await this.#registry.compatibility(subject)
+    const schemas = versions.map(({ schema }) => schema)
+    const isValid = schemas.every(
+      (schema, i) => !incompatibilityOf(this.#formats, schema, schemas.slice(0, i), level),
+    )
+    if (isValid) return level
+    this.#warn(`The versions of ${subject} are not ${level} compatible, so the seed uses NONE.`)
+    return 'NONE'
+  }
+}
+
+function textOf({ canonical }: Schema): string {
+  return `${canonical.trimEnd()}\n`
+}

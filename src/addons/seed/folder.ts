@@ -1,0 +1,73 @@
+// Reads the files of a seed folder and enforces the size limits.
+import { codeOf } from '../../../storage/fs/fs-error.ts'
+import type { FileSystem } from '../../../storage/fs/fs.ts'
+import { join } from '../../../storage/fs/path.ts'
+import { readFile } from '../../../storage/fs/whole-file.ts'
+import { textOf } from '../../config/file-text.ts'
+import { usageFailure } from '../../config/start-failure.ts'
+import type { Field } from './field.ts'
+import { MANIFEST, MAX_FILE_BYTES, MAX_SEED_BYTES } from './seed.ts'
+
+const MEBIBYTE = 1024 * 1024
+
+export interface SeedFile {
+  readonly path: string
+  readonly bytes: Buffer
+}
+
+/** Its methods throw StartFailure. */
+export class SeedFolder {
+  readonly #fs: FileSystem
+  readonly #directory: string
+  #totalBytes = 0
+
+  constructor(fs: FileSystem, directory: string) {
+    this.#fs = fs
+    this.#directory = directory
+  }
+
+  manifest(): SeedFile {
+    return this.#read(join(this.#directory, MANIFEST), (message) => {
+      throw usageFailure(`${message} A seed is a folder that contains a file named ${MANIFEST}.`)
+    })
+  }
+
+  /** Reads the file whose path is the value of `field`. */
+  file(field: Field): SeedFile {
+    const name = field.text()
+    if (/^([/\\]|[a-z]:)/i.test(name)) {
+      field.fail(`Invalid path '${name}': expected a path relative to the seed folder.`)
+    }
+    // Accept both separators, so that a seed written on Windows loads everywhere.
+    const path = name.split(/[/\\]/).reduce((parent, part) => join(parent, part), this.#directory)
+    return this.#read(path, (message) => field.fail(message))
+  }
+
+  #read(path: string, fail: (message: string) => never): SeedFile {
+    try {
+      const stat = this.#fs.stat(path)
+      if (stat?.kind !== 'file') {
+        fail(`Cannot read ${path}: ${stat === undefined ? 'no such file' : 'it is not a file'}.`)
+      }
+      this.#totalBytes += stat.size
+      if (stat.size > MAX_FILE_BYTES) {
+        fail(`${path} is larger than the limit of ${MAX_FILE_BYTES / MEBIBYTE} MiB. Split it.`)
+      }
+      if (this.#totalBytes > MAX_SEED_BYTES) {
+        fail(`With ${path}, the seed exceeds the limit of ${MAX_SEED_BYTES / MEBIBYTE} MiB.`)
+      }
+      return { path, bytes: readFile(this.#fs, path) ?? fail(`Cannot read ${path}: no such file.`) }
+    } catch (error) {
+      const code = codeOf(error)
+      if (code === '') throw error
+      return fail(`Cannot read ${path}: ${code === 'EACCES' ? 'permission denied' : code}.`)
+    }
+  }
+}
+
+/** Decodes the manifest or a schema file. Throws StartFailure. */
+export function textOfFile({ path, bytes }: SeedFile): string {
+  const text = textOf(bytes)
+  if (text !== undefined) return text
+  throw usageFailure(`Cannot read ${path}: it is not a text file. Save it as UTF-8.`)
+}

@@ -1,0 +1,135 @@
+// Reads and validates a whole seed folder. Nothing is sent to a broker here.
+import type { FileSystem } from '../../../storage/fs/fs.ts'
+import { collisionKey, invalidTopicName } from '../../broker/controller/topic-name.ts'
+import { topicKey } from '../../config/keys/index.ts'
+import { validateTopicConfig } from '../../config/topic.ts'
+import { readAcls, readUsers } from './access-fields.ts'
+import { type Field, parseYaml, suggestion } from './field.ts'
+import { SeedFolder, textOfFile } from './folder.ts'
+import { splitByPartition } from './partitioning.ts'
+import { RecordLoader, type TopicRules } from './record-loader.ts'
+import { SchemaCatalog } from './schema-catalog.ts'
+import type { Seed, SeedOffsets, SeedTopic } from './seed.ts'
+
+export interface LoadOptions {
+  readonly fs: FileSystem
+  readonly directory: string
+  /** The current time, against which timestamps in the future are checked. */
+  readonly nowMs: number
+  /** Returns the value of a broker configuration key, or undefined if it has its default. */
+  readonly brokerSetting?: (name: string) => string | undefined
+  /** Called before each step that takes long. */
+  readonly progress?: (message: string) => void
+}
+
+const SECTIONS = ['topics', 'schemas', 'groups', 'users', 'acls'] as const
+const TOPIC_FIELDS = ['partitions', 'config', 'records', 'keySchema', 'valueSchema'] as const
+/** The most partitions that the controller creates in one request. */
+const MAX_PARTITIONS = 10_000
+const INTERNAL_TOPICS =
+  /^__(consumer_offsets|transaction_state|share_group_state|cluster_metadata)$/
+
+/** Rejects with a StartFailure that names the file, the line and the field. */
+export async function loadSeed(options: LoadOptions): Promise<Seed> {
+  const folder = new SeedFolder(options.fs, options.directory)
+  const manifest = folder.manifest()
+  const root = await parseYaml(manifest.path, textOfFile(manifest))
+  const sections = root.fields(SECTIONS)
+  const users = readUsers(sections.users)
+  const acls = readAcls(sections.acls)
+  const catalog = await SchemaCatalog.read(sections.schemas, folder)
+  const loader = new RecordLoader(folder, catalog, options)
+  const names = new Map<string, string>()
+  const topics = (sections.topics?.entries() ?? []).map(([name, field]) => {
+    checkName(name, field, names)
+    return readTopic(name, field, { loader, catalog, options })
+  })
+  const offsets = (sections.groups?.entries() ?? []).flatMap(([group, field]) =>
+    readOffsets(group, field, topics),
+  )
+  const { schemas, compatibility } = catalog
+  return { topics, schemas, compatibility, users, acls, offsets }
+}
+
+/** `names` collects the earlier topics by their collision key. */
+function checkName(name: string, field: Field, names: Map<string, string>): void {
+  const problem = invalidTopicName(name)
+  if (problem !== undefined) field.fail(`Invalid topic name: ${problem}.`)
+  if (INTERNAL_TOPICS.test(name)) field.fail('An internal topic cannot be seeded.')
+  const key = collisionKey(name) ?? name
+  const other = names.get(key)
+  if (other !== undefined) {
+    field.fail(`The name collides with ${other}, because Kafka treats '.' and '_' as equal.`)
+  }
+  names.set(key, name)
+}
+
+interface Readers {
+  readonly loader: RecordLoader
+  readonly catalog: SchemaCatalog
+  readonly options: LoadOptions
+}
+
+function readTopic(name: string, field: Field, { loader, catalog, options }: Readers): SeedTopic {
+  if (!field.isMap && !field.isEmpty) {
+    return { name, partitions: field.integer(1, MAX_PARTITIONS), config: new Map() }
+  }
+  const fields = field.fields(TOPIC_FIELDS)
+  const partitions = fields.partitions?.integer(1, MAX_PARTITIONS) ?? 1
+  const config = new Map(fields.config?.entries().map(([key, value]) => readSetting(key, value)))
+  const setting = (key: string): string => {
+    const { from = [], defaultValue } = topicKey(key)!
+    const inherited = from[0] && options.brokerSetting?.(from[0].name)
+    return config.get(key) ?? inherited ?? defaultValue!
+  }
+  const rules: TopicRules = {
+    partitions,
+    isCompacted: setting('cleanup.policy').includes('compact'),
+    maxBatchBytes: Number(setting('max.message.bytes')),
+    maxFutureMs: Number(setting('message.timestamp.after.max.ms')),
+    keySchema: catalog.topicDefault(fields.keySchema, `${name}-key`),
+    valueSchema: catalog.topicDefault(fields.valueSchema, `${name}-value`),
+  }
+  return { name, partitions, config, data: loader.read(fields.records?.items() ?? [], rules) }
+}
+
+function readSetting(key: string, field: Field): [string, string] {
+  if (field.isEmpty) field.fail('The value is missing.')
+  const value = field
+    .items()
+    .map((item) => item.text())
+    .join(',')
+  const problem = validateTopicConfig(key, value)
+  return problem === undefined ? [key, value] : field.fail(problem)
+}
+
+function readOffsets(group: string, field: Field, topics: readonly SeedTopic[]): SeedOffsets[] {
+  const { offsets } = field.fields(['offsets'])
+  const entries = field.required('offsets', offsets).entries()
+  return entries.map(([name, position]) => {
+    const known = topics.map((each) => each.name)
+    const topic =
+      topics[known.indexOf(name)] ??
+      position.fail(`The seed has no topic ${name}. ${suggestion(name, known)}`)
+    if (position.isMap) return { group, topic, position: readPartitionOffsets(position, topic) }
+    if (/^\d+$/.test(position.text())) {
+      position.fail(`Name the partition of the offset, as in { 0: ${position.text()} }.`)
+    }
+    return { group, topic, position: position.oneOf(['earliest', 'latest'] as const) }
+  })
+}
+
+function readPartitionOffsets(position: Field, topic: SeedTopic): Map<number, number> {
+  const records = topic.data?.records ?? []
+  // The partition of an encoded key depends on its schema ID, which is not known yet.
+  const isKnown = records.every((each) => each.keySchema === undefined || each.partition !== null)
+  const parts = isKnown ? splitByPartition(records, topic.partitions) : undefined
+  return new Map(
+    position.entries().map(([partition, offset]) => {
+      if (!/^\d+$/.test(partition) || Number(partition) >= topic.partitions) {
+        offset.fail(`Invalid partition: expected an integer from 0 to ${topic.partitions - 1}.`)
+      }
+      return [Number(partition), offset.integer(0, (parts?.[Number(partition)] ?? records).length)]
+    }),
+  )
+}

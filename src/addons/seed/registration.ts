@@ -1,0 +1,76 @@
+// Registers the schemas of a seed with a registry in this process.
+import { isError } from '../../../base/built-in-types.ts'
+import { StartFailure } from '../../config/start-failure.ts'
+import type { RestHandler } from '../../net/rest/exchange.ts'
+import type { Seed, SeedSchema } from './seed.ts'
+
+interface Registered {
+  readonly id: number
+  readonly version: number
+}
+
+/** Registers missing schemas, and returns the ID of each. Rejects with StartFailure. */
+export async function registerSchemas(
+  registry: RestHandler,
+  { schemas, compatibility }: Seed,
+): Promise<Map<SeedSchema, number>> {
+  for (const [subject, level] of compatibility) {
+    const path = ['config', subject]
+    const current = await call<{ compatibilityLevel: string }>(registry, 'GET', path)
+    if (current?.compatibilityLevel === level) continue
+    await call(registry, 'PUT', path, { compatibility: level })
+  }
+  const registered = new Map<SeedSchema, Registered>()
+  for (const schema of schemas) {
+    const references = schema.references.map(({ name, schema: other }) => {
+      return { name, subject: other.subject, version: registered.get(other)!.version }
+    })
+    const body = { schemaType: schema.type, schema: schema.text, references }
+    const path = ['subjects', schema.subject]
+    // Look the schema up first. After a crash, a write has to wait for the registry's election.
+    let found = await call<Registered>(registry, 'POST', path, body)
+    if (found === undefined) {
+      await call(registry, 'POST', [...path, 'versions'], body)
+      found = await call<Registered>(registry, 'POST', path, body)
+    }
+    if (found === undefined) {
+      throw new StartFailure(`Cannot seed ${schema.subject}: it was deleted in the meantime.`)
+    }
+    registered.set(schema, found)
+  }
+  return new Map(Array.from(registered, ([schema, { id }]) => [schema, id]))
+}
+
+/** Resolves with the response, or with undefined for status 404. */
+async function call<Response>(
+  registry: RestHandler,
+  method: string,
+  path: readonly string[],
+  body?: object,
+): Promise<Response | undefined> {
+  let failure: { readonly status?: number; readonly message: string }
+  try {
+    const reply = await registry({
+      method,
+      path,
+      target: `/${path.map(encodeURIComponent).join('/')}`,
+      query: new URLSearchParams(),
+      headers: { 'content-type': 'application/json' },
+      body: Buffer.from(body === undefined ? '' : JSON.stringify(body)),
+      user: { mayWrite: () => true },
+    })
+    const { status = 200 } = reply
+    if (status < 300) return JSON.parse(reply.body) as Response
+    // A registry that is not the leader passes on the leader's response.
+    failure = { status, message: reply.body }
+  } catch (error) {
+    if (!isError(error) || !('status' in error)) throw error
+    failure = { status: Number(error.status), message: error.message }
+  }
+  if (failure.status === 404) return undefined
+  const advice =
+    failure.status === 409
+      ? " Change the subject's compatibility in seed.yaml, or start with an empty data directory."
+      : ''
+  throw new StartFailure(`Cannot seed the subject ${path[1]}: ${failure.message}${advice}`)
+}

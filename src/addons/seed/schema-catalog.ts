@@ -1,0 +1,203 @@
+// Reads the `schemas` section of seed.yaml: subjects, their versions and their references.
+import type { ResolvedReference, SchemaType } from '../registry/formats/format.ts'
+import { DEFAULT_LEVEL, type Formats, incompatibilityOf, LEVELS } from './compatibility.ts'
+import { type Field, suggestion } from './field.ts'
+import { type SeedFolder, textOfFile } from './folder.ts'
+import type { SeedSchema } from './seed.ts'
+
+/** Selects a schema of the seed. Versions count from 1 in the order of seed.yaml. */
+export interface SchemaSelector {
+  readonly subject: string
+  /** Default: the last version. */
+  readonly version?: number | undefined
+  /** The Protobuf message type. Default: the first in the schema. */
+  readonly message?: string | undefined
+}
+
+export interface Encoder {
+  readonly selector: SchemaSelector
+  readonly schema: SeedSchema
+  /** Returns the bytes, with schema ID 0 in their prefix, or the reason why the JSON is invalid. */
+  encode(json: string): Buffer | string
+}
+
+type Fail = (message: string) => never
+
+const VERSION_FIELDS = ['file', 'type', 'references'] as const
+const MAX_VERSION = 2 ** 31 - 1
+
+/** Its methods throw StartFailure, or call the `fail` function that they are given. */
+export class SchemaCatalog {
+  readonly schemas: SeedSchema[] = []
+  readonly compatibility = new Map<string, string>()
+  readonly #folder: SeedFolder
+  /** Loaded only if the seed has schemas. */
+  readonly #formats: Formats | undefined
+  readonly #declared = new Map<string, readonly Field[]>()
+  readonly #loaded = new Map<Field, SeedSchema | 'loading'>()
+  readonly #encoders = new Map<string, Encoder>()
+
+  private constructor(folder: SeedFolder, formats: Formats | undefined) {
+    this.#folder = folder
+    this.#formats = formats
+  }
+
+  static async read(section: Field | undefined, folder: SeedFolder): Promise<SchemaCatalog> {
+    const subjects = section?.entries() ?? []
+    const formats = subjects.length > 0 ? await import('../registry/bundled-formats.ts') : undefined
+    const catalog = new SchemaCatalog(folder, formats)
+    for (const [subject, field] of subjects) catalog.#declare(subject, field)
+    for (const [subject, field] of subjects) catalog.#find({ subject }, (why) => field.fail(why))
+    return catalog
+  }
+
+  /**
+   * Returns the encoder that a topic's `keySchema` or `valueSchema` selects. Without the field, the
+   * topic uses `subject` if the seed has it.
+   */
+  topicDefault(field: Field | undefined, subject: string): Encoder | undefined {
+    if (field === undefined) {
+      const last = this.#declared.get(subject)?.at(-1)
+      return last && this.encoder({ subject }, (why) => last.fail(why))
+    }
+    if (field.isEmpty) return undefined
+    const fail: Fail = (why) => field.fail(why)
+    if (!field.isMap) return this.encoder({ subject: field.text() }, fail)
+    const fields = field.fields(['subject', 'version', 'message'])
+    const selector = {
+      subject: fields.subject?.text() ?? subject,
+      version: fields.version?.integer(1, MAX_VERSION),
+      message: fields.message?.text(),
+    }
+    return this.encoder(selector, fail)
+  }
+
+  encoder(selector: SchemaSelector, fail: Fail): Encoder {
+    const key = `${selector.version}\0${selector.message}\0${selector.subject}`
+    const known = this.#encoders.get(key)
+    if (known !== undefined) return known
+    const schema = this.#find(selector, fail)
+    const { framedEncoder, readJson, InvalidRecord } = this.#formats!
+    const encodeJson = this.#checked(fail, () =>
+      framedEncoder({ id: 0, schema: schema.parsed }, selector.message, {}),
+    )
+    const encode = (json: string): Buffer | string => {
+      try {
+        return encodeJson(readJson(json))
+      } catch (error) {
+        if (error instanceof InvalidRecord) return error.message
+        throw error
+      }
+    }
+    this.#encoders.set(key, { selector, schema, encode })
+    return this.#encoders.get(key)!
+  }
+
+  #declare(subject: string, field: Field): void {
+    let versions = field.items()
+    if (field.isMap) {
+      const fields = field.fields([...VERSION_FIELDS, 'versions', 'compatibility'])
+      const level = fields.compatibility?.oneOf(LEVELS)
+      if (level !== undefined) this.compatibility.set(subject, level)
+      if (fields.versions !== undefined) {
+        field.fields(['versions', 'compatibility'])
+        versions = fields.versions.items()
+      }
+    }
+    if (versions.length === 0) field.fail('The subject has no schema file.')
+    for (const version of versions) {
+      if (version !== field && version.isMap) version.fields(VERSION_FIELDS)
+    }
+    this.#declared.set(subject, versions)
+  }
+
+  #find({ subject, version }: SchemaSelector, fail: Fail): SeedSchema {
+    const versions =
+      this.#declared.get(subject) ??
+      fail(`The seed has no subject ${subject}. ${suggestion(subject, [...this.#declared.keys()])}`)
+    if (version !== undefined && version > versions.length) {
+      fail(`${subject} has no version ${version}: expected 1 to ${versions.length}.`)
+    }
+    const earlier: SeedSchema[] = []
+    for (const field of versions.slice(0, version)) {
+      const loaded = this.#loaded.get(field) ?? this.#load(subject, field, earlier)
+      if (loaded === 'loading') fail(`The references of ${subject} form a cycle.`)
+      earlier.push(loaded)
+    }
+    return earlier.at(-1)!
+  }
+
+  #load(subject: string, field: Field, earlier: readonly SeedSchema[]): SeedSchema {
+    this.#loaded.set(field, 'loading')
+    const formats = this.#formats!
+    const fields = field.isMap
+      ? field.fields([...VERSION_FIELDS, 'compatibility'])
+      : { file: field }
+    const fileField = field.required('file', fields.file)
+    const file = this.#folder.file(fileField)
+    const text = textOfFile(file)
+    const type =
+      fields.type?.oneOf(['AVRO', 'PROTOBUF', 'JSON']) ??
+      typeOf(file.path, text) ??
+      fileField.fail('Expected an .avsc, .proto or .json file, or a type next to the file name.')
+    const references = (fields.references?.items() ?? []).map((each) => this.#reference(each))
+    const parsed = this.#checked(
+      (why) => fileField.fail(`${file.path} is not a valid schema. ${why}`),
+      () => formats.parseSchema({ type, text, references: resolved(references) }, { isNew: true }),
+    )
+    const level = this.compatibility.get(subject) ?? DEFAULT_LEVEL
+    const before = earlier.map((each) => each.parsed)
+    const problem = incompatibilityOf(formats, parsed, before, level)
+    if (problem !== undefined) {
+      fileField.fail(
+        `${file.path} is not ${level} compatible with the earlier versions. ${problem} ` +
+          "Change the schema or the subject's compatibility.",
+      )
+    }
+    const schema = { subject, type, text, references, parsed }
+    this.#loaded.set(field, schema)
+    this.schemas.push(schema)
+    return schema
+  }
+
+  #reference(field: Field): SeedSchema['references'][number] {
+    const { name, subject, version } = field.fields(['name', 'subject', 'version'])
+    const selector = {
+      subject: field.required('subject', subject).text(),
+      version: version?.integer(1, MAX_VERSION),
+    }
+    const schema = this.#find(selector, (why) => field.fail(why))
+    return { name: field.required('name', name).text(), schema }
+  }
+
+  #checked<Result>(fail: Fail, parse: () => Result): Result {
+    try {
+      return parse()
+    } catch (error) {
+      if (error instanceof this.#formats!.InvalidSchema) fail(error.message)
+      throw error
+    }
+  }
+}
+
+function typeOf(path: string, text: string): SchemaType | undefined {
+  if (/\.avsc$/i.test(path)) return 'AVRO'
+  if (/\.proto$/i.test(path)) return 'PROTOBUF'
+  if (!/\.json$/i.test(path)) return undefined
+  // Avro schemas are also stored in .json files.
+  return /"type"\s*:\s*"record"/.test(text) ? 'AVRO' : 'JSON'
+}
+
+/** Lists direct and indirect references, each after those that it references itself. */
+function resolved(references: SeedSchema['references']): ResolvedReference[] {
+  const texts = new Map<string, string>()
+  const visit = (list: SeedSchema['references']): void => {
+    for (const { name, schema } of list) {
+      if (texts.has(name)) continue
+      visit(schema.references)
+      texts.set(name, schema.text)
+    }
+  }
+  visit(references)
+  return Array.from(texts, ([name, text]) => ({ name, text }))
+}

@@ -1,0 +1,89 @@
+// The contents of a seed folder, after they have been read and validated.
+import type { RecordHeader } from '../../../protocol/records/index.ts'
+import type { Schema, SchemaType } from '../registry/formats/format.ts'
+
+export const MANIFEST = 'seed.yaml'
+
+/** A seed is held in memory, so its size is limited. */
+export const MAX_FILE_BYTES = 256 * 1024 * 1024
+export const MAX_SEED_BYTES = 512 * 1024 * 1024
+export const MAX_SEED_RECORDS = 2_000_000
+
+export interface Seed {
+  readonly topics: readonly SeedTopic[]
+  /** Each schema comes after the schemas that it references, and after its earlier versions. */
+  readonly schemas: readonly SeedSchema[]
+  /** The compatibility level of each subject that declares one. */
+  readonly compatibility: ReadonlyMap<string, string>
+  /** Maps user names to passwords. */
+  readonly users: ReadonlyMap<string, string>
+  readonly acls: readonly SeedAcl[]
+  readonly offsets: readonly SeedOffsets[]
+}
+
+export const EMPTY_SEED: Seed = {
+  topics: [],
+  schemas: [],
+  compatibility: new Map(),
+  users: new Map(),
+  acls: [],
+  offsets: [],
+}
+
+export interface SeedTopic {
+  readonly name: string
+  readonly partitions: number
+  /** Default: the broker's `default.replication.factor`. */
+  readonly replicationFactor?: number | undefined
+  readonly config: ReadonlyMap<string, string>
+  readonly data?: TopicData | undefined
+}
+
+export interface TopicData {
+  readonly records: readonly SeedRecord[]
+  /** A hash of the files from which the records were read. */
+  readonly hash: string
+  /** The topic's effective `max.message.bytes`. */
+  readonly maxBatchBytes: number
+}
+
+export interface SeedRecord {
+  readonly key: Uint8Array | null
+  readonly value: Uint8Array | null
+  readonly headers: readonly RecordHeader[]
+  /** If null, the partition is chosen by key, or round-robin for records without a key. */
+  readonly partition: number | null
+  /** Milliseconds since the epoch or, if `isRelative`, since the time of seeding. */
+  readonly timestamp: number
+  readonly isRelative: boolean
+  /** The schema that encoded the key. Its ID is filled in after registration. */
+  readonly keySchema: SeedSchema | undefined
+  readonly valueSchema: SeedSchema | undefined
+}
+
+export interface SeedSchema {
+  readonly subject: string
+  readonly type: SchemaType
+  readonly text: string
+  readonly references: readonly { readonly name: string; readonly schema: SeedSchema }[]
+  readonly parsed: Schema
+}
+
+/** An ACL with the codes of CreateAcls. */
+export interface SeedAcl {
+  readonly resourceType: number
+  readonly resourceName: string
+  readonly resourcePatternType: number
+  readonly principal: string
+  readonly host: string
+  readonly operation: number
+  readonly permissionType: number
+}
+
+/** The committed offsets of one group in one topic. */
+export interface SeedOffsets {
+  readonly group: string
+  readonly topic: SeedTopic
+  /** 'latest' is the offset after the seed's last record. A map has offsets by partition. */
+  readonly position: 'earliest' | 'latest' | ReadonlyMap<number, number>
+}

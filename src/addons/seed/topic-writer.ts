@@ -1,0 +1,159 @@
+// Writes the records of one topic at most once, whatever happened before.
+//
+// 1. Records are written only to a topic whose end offsets are all 0. Retention and compaction
+//    never lower an end offset, so a topic that once had records is never seeded again.
+// 2. A marker (markers.ts) is set before the first record and cleared after the last. Only a topic
+//    whose marker has the fingerprint of the same records is resumed.
+// 3. The producer ID is derived from the topic ID and the fingerprint, and a record's sequence
+//    number is its index in the partition. The broker therefore drops a batch that is retried or
+//    that two nodes both send, and the seed's records can be distinguished from all others.
+import { createHash } from 'node:crypto'
+import type { Logger } from '../../../base/logger.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { buildBatch, Codecs, type NewRecord } from '../../../protocol/records/index.ts'
+import type { Client } from '../../client/client.ts'
+import { consume, LATEST, listOffsets } from '../../client/consume.ts'
+import { hasCode } from '../../client/errors.ts'
+import { produceBatches } from '../../client/produce.ts'
+import type { Markers } from './markers.ts'
+import { batchBoundaries, splitByPartition } from './partitioning.ts'
+import { withRetries } from './retry.ts'
+import type { SeedRecord, SeedTopic, TopicData } from './seed.ts'
+import { applyDeferredConfig } from './topics.ts'
+
+export interface WriteOptions {
+  readonly log: Logger
+  readonly nowMs: number
+  /** Undefined if the broker's data cannot outlive the seeding. */
+  readonly markers: Markers | undefined
+  /** Called with the number of records in each acknowledged batch. */
+  readonly written: (count: number) => void
+}
+
+interface Plan {
+  readonly name: string
+  readonly parts: readonly (readonly SeedRecord[])[]
+  readonly maxBatchBytes: number
+  readonly producerId: number
+  readonly startMs: number
+}
+
+/** Far above the IDs that a controller allocates, and low enough to stay a safe integer. */
+const MIN_PRODUCER_ID = 2 ** 52
+
+/** Returns false if the topic already had records and was left unchanged. */
+export async function writeTopic(
+  client: Client,
+  topic: SeedTopic,
+  data: TopicData,
+  options: WriteOptions,
+): Promise<boolean> {
+  const { name } = topic
+  const { markers, log } = options
+  const { topicId, ends } = await endOffsetsOf(client, name)
+  const isEmpty = ends.every((end) => end === 0)
+  const found = await markers?.get(name)
+  if (!isEmpty && found === undefined) return false
+  const parts = data.records.every(({ partition }) => (partition ?? 0) < ends.length)
+    ? splitByPartition(data.records, ends.length)
+    : undefined
+  if (parts === undefined) {
+    log.warn(`Skipping the records of topic ${name}: it has too few partitions. ${ADVICE}`)
+    return false
+  }
+  const counts = parts.map((part) => part.length).join()
+  const fingerprint = sha256(`${data.hash} ${data.maxBatchBytes} ${counts}`).toString('hex', 0, 16)
+  const isResumed = found?.fingerprint === fingerprint
+  if (isEmpty || isResumed) {
+    const startMs = isEmpty ? options.nowMs : found!.startMs
+    await markers?.set(name, { fingerprint, startMs })
+    const producerId = MIN_PRODUCER_ID + sha256(`${topicId} ${fingerprint}`).readUIntBE(0, 6)
+    const plan = { name, parts, maxBatchBytes: data.maxBatchBytes, producerId, startMs }
+    const starts = isEmpty ? ends : await resumePoints(client, plan, ends)
+    const results = await Promise.all(
+      starts.map((start, partition) => writePartition(client, plan, { partition, start }, options)),
+    )
+    if (results.includes(false)) warnOfGaps(log, name, 'other clients have written to it since')
+  } else warnOfGaps(log, name, 'the seed has changed since')
+  await applyDeferredConfig(client, topic)
+  await markers?.set(name, undefined)
+  return isEmpty || isResumed
+}
+
+const ADVICE = 'Delete the topic and restart to seed it again'
+
+function warnOfGaps(log: Logger, topic: string, why: string): void {
+  log.warn(`Topic ${topic} may lack records: its seeding was interrupted, and ${why}. ${ADVICE}`)
+}
+
+/** Returns the end offset of each partition. */
+export function endOffsetsOf(
+  client: Client,
+  topic: string,
+): Promise<{ readonly topicId: string; readonly ends: number[] }> {
+  return withRetries(client, topic, async () => {
+    const { topicId, partitions } = await client.topic(topic)
+    const indexes = partitions.map((_, partition) => partition)
+    const ends = await listOffsets(client, topic, indexes, LATEST)
+    return { topicId, ends: indexes.map((partition) => ends.get(partition)!) }
+  })
+}
+
+/**
+ * Returns how many seed records each partition has at most. Records that retention or compaction
+ * has removed count as the seed's, so that an error can only skip records and never repeat them.
+ */
+async function resumePoints(
+  client: Client,
+  plan: Plan,
+  ends: readonly number[],
+): Promise<number[]> {
+  const points = [...ends]
+  for await (const records of consume(client, plan.name, { codecs: new Codecs() })) {
+    for (const { partition, offset, producerId } of records) {
+      if (producerId !== plan.producerId && offset < ends[partition]!) points[partition]!--
+    }
+  }
+  return points
+}
+
+/** Returns false if the partition cannot be completed, because `start` is an overestimate. */
+async function writePartition(
+  client: Client,
+  { name, parts, maxBatchBytes, producerId, startMs }: Plan,
+  { partition, start }: { readonly partition: number; readonly start: number },
+  { written }: WriteOptions,
+): Promise<boolean> {
+  const records = parts[partition]!
+  if (records.length === 0) return true
+  const boundaries = batchBoundaries(records, maxBatchBytes)
+  // A batch is appended atomically, so an exact count is always a boundary.
+  const first = boundaries.indexOf(start)
+  if (first === -1) return false
+  let isComplete = true
+  for (let i = first; i < boundaries.length - 1; i++) {
+    const baseSequence = boundaries[i]!
+    const batch = records.slice(baseSequence, boundaries[i + 1]).map((each) => timed(each, startMs))
+    const bytes = buildBatch(batch, { producerId, producerEpoch: 0, baseSequence })
+    try {
+      await produceBatches(client, name, [{ partition, bytes, count: batch.length }], {})
+      written(batch.length)
+      isComplete = true
+    } catch (error) {
+      // Another node is further ahead with the same seed. A later batch will be accepted.
+      if (!hasCode(error, errors.OUT_OF_ORDER_SEQUENCE_NUMBER)) throw error
+      isComplete = false
+    }
+  }
+  return isComplete
+}
+
+function timed(record: SeedRecord, startMs: number): NewRecord {
+  if (!record.isRelative) return record
+  const { key, value, headers, timestamp } = record
+  return { key, value, headers, timestamp: startMs + timestamp }
+}
+
+function sha256(text: string): Buffer {
+  return createHash('sha256').update(text).digest()
+}

@@ -1,0 +1,102 @@
+// Creates the topics of a seed that do not exist yet.
+import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
+import { errorName, errors } from '../../../protocol/errors.ts'
+import type { Logger } from '../../../base/logger.ts'
+import { createTopics } from '../../client/admin.ts'
+import type { Client } from '../../client/client.ts'
+import { StartFailure } from '../../config/start-failure.ts'
+import type { SeedTopic } from './seed.ts'
+
+/** These keys would reject or replace the seed's timestamps, so they are set after its records. */
+const DEFERRED_KEYS = new Set(['message.timestamp.type', 'message.timestamp.before.max.ms'])
+const TOPIC_RESOURCE = 2
+const SET = 0
+const RETRY_MS = 250
+
+export interface CreateOptions {
+  readonly log: Logger
+  /** Whether other brokers may still be starting, so that a topic should wait for its replicas. */
+  readonly expectsBrokers?: boolean
+}
+
+/** Returns the number of topics that were created. Existing topics are not changed. */
+export async function createMissingTopics(
+  client: Client,
+  topics: readonly SeedTopic[],
+  options: CreateOptions,
+): Promise<number> {
+  if (topics.length === 0) return 0
+  const metadata = await client.metadata(topics.map(({ name }) => name))
+  const existing = new Map(metadata.topics.map((each) => [each.name, each.partitions.length]))
+  const deadline = client.clock.monotonic() + (options.expectsBrokers ? client.requestTimeoutMs : 0)
+  let created = 0
+  for (const topic of topics) {
+    const count = existing.get(topic.name) ?? 0
+    if (count === 0) {
+      if (await create(client, topic, deadline, options.log)) created++
+    } else if (count !== topic.partitions) {
+      options.log.warn(
+        `Topic ${topic.name} already exists, so its partition count stays ${count} and not ` +
+          `${topic.partitions}`,
+      )
+    }
+  }
+  return created
+}
+
+/** Returns false if another client created the topic first. */
+async function create(
+  client: Client,
+  topic: SeedTopic,
+  deadline: number,
+  log: Logger,
+): Promise<boolean> {
+  const { name, partitions: numPartitions } = topic
+  const deferred = deferredConfigOf(topic)
+  const configs = Array.from(topic.config, ([key, value]) => ({ name: key, value })).filter(
+    (config) => !deferred.has(config.name),
+  )
+  let { replicationFactor = -1 } = topic
+  for (let attempt = 0; ; attempt++) {
+    const wanted = { name, numPartitions, replicationFactor, configs }
+    const { errorCode, errorMessage } = (await createTopics(client, [wanted]))[0]!
+    if (errorCode === errors.NONE) return true
+    if (errorCode === errors.TOPIC_ALREADY_EXISTS) return false
+    if (errorCode !== errors.INVALID_REPLICATION_FACTOR || replicationFactor === 1) {
+      throw new StartFailure(`Cannot create topic ${name}: ${errorMessage ?? errorName(errorCode)}`)
+    }
+    if (client.clock.monotonic() < deadline) {
+      if (attempt === 0) log.info(`Waiting for more brokers to create topic ${name}`)
+      await client.sleep(RETRY_MS)
+      continue
+    }
+    const { length: brokers } = (await client.metadata([])).brokers
+    replicationFactor = Math.max(
+      1,
+      replicationFactor < 0 ? brokers : Math.min(brokers, replicationFactor - 1),
+    )
+    log.warn(`Too few brokers for topic ${name}, so its replication factor is ${replicationFactor}`)
+  }
+}
+
+/** Returns the settings that are applied only after the topic's records have been written. */
+export function deferredConfigOf({ config, data }: SeedTopic): Map<string, string> {
+  return new Map([...config].filter(([key]) => data !== undefined && DEFERRED_KEYS.has(key)))
+}
+
+export async function applyDeferredConfig(client: Client, topic: SeedTopic): Promise<void> {
+  const configs = Array.from(deferredConfigOf(topic), ([name, value]) => {
+    return { name, value, configOperation: SET }
+  })
+  if (configs.length === 0) return
+  const resources = [{ resourceType: TOPIC_RESOURCE, resourceName: topic.name, configs }]
+  const { responses } = await client.send(IncrementalAlterConfigs, {
+    resources,
+    validateOnly: false,
+  })
+  const { errorCode, errorMessage } = responses[0]!
+  if (errorCode === errors.NONE) return
+  throw new StartFailure(
+    `Cannot configure topic ${topic.name}: ${errorMessage ?? errorName(errorCode)}`,
+  )
+}

@@ -1,0 +1,38 @@
+// Implements `samsa cluster start --seed`.
+import { createLogger } from '../../../base/logger.ts'
+import { loadSeed } from '../../addons/seed/load.ts'
+import type { CommandContext } from '../context.ts'
+import { retentionSettings, seedCluster } from '../shared/seeding.ts'
+import type { LaunchOptions } from './launcher.ts'
+import { clientAddress, nodeIds, readPlan } from './plan.ts'
+
+/** Validates the folder, and returns launch options that apply it. Rejects with StartFailure. */
+export async function withSeed(
+  context: CommandContext,
+  options: LaunchOptions,
+  directory: string,
+): Promise<LaunchOptions> {
+  const { fs, clock } = context
+  const log = createLogger({ level: 'info', clock, write: context.error })
+  // Any --set replaces all remembered settings, so repeat those when adding one.
+  const set = options.set.length > 0 ? options.set : (readPlan(fs, options.directory)?.set ?? [])
+  const brokerSetting = (name: string): string | undefined => {
+    const found = set.findLast((setting) => setting.split('=', 1)[0]!.trim() === name)
+    return found?.slice(found.indexOf('=') + 1).trim()
+  }
+  const progress = (message: string): void => log.info(message)
+  const seed = await loadSeed({ fs, directory, nowMs: clock.now(), brokerSetting, progress })
+  const added = brokerSetting('samsa.record.age') === undefined ? retentionSettings(seed) : []
+  return {
+    ...options,
+    set: added.length > 0 ? [...set, ...added] : options.set,
+    seed: async (plan, stopped) => {
+      const bootstrap = nodeIds(plan).map((id) => clientAddress(plan, id))
+      const cluster = { network: await context.network(), bootstrap }
+      const target = { cluster, log, stopped, isDurable: true, expectsBrokers: true }
+      const summary = await seedCluster(context, seed, { ...target, nowMs: clock.now() })
+      if (summary !== undefined) log.info(summary)
+      return summary !== undefined
+    },
+  }
+}

@@ -1,0 +1,150 @@
+// `samsa export DIR` writes topics of any Kafka cluster to a seed folder.
+import { codeOf } from '../../../storage/fs/fs-error.ts'
+import { join, parentOf } from '../../../storage/fs/path.ts'
+import { writeFile } from '../../../storage/fs/whole-file.ts'
+import { Selection } from '../../addons/mirror/selection.ts'
+import type { RegistryClient } from '../../addons/registry/serde/index.ts'
+import { type ExportedTopic, exportSeed } from '../../addons/seed/export.ts'
+import type { Client } from '../../client/index.ts'
+import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { type Arguments, type CommandDeclaration, parseArguments } from '../arguments.ts'
+import type { CommandContext } from '../context.ts'
+import { withCommandConfig } from '../shared/command-config.ts'
+import { CONNECTION_OPTIONS, withClient } from '../shared/connection.ts'
+import { shellWord } from '../shared/hints.ts'
+
+const DEFAULT_MAX_RECORDS = 1000
+
+export const exportDeclaration = {
+  name: 'export',
+  summary:
+    'Write the topics, records, schemas, group offsets and ACLs of any Kafka cluster to a new ' +
+    'seed folder',
+  operands: ['DIR'],
+  options: {
+    ...CONNECTION_OPTIONS,
+    topic: {
+      type: 'string',
+      short: 't',
+      multiple: true,
+      value: 'PATTERN',
+      doc:
+        'Export only matching topics, where * matches any text (repeatable, default: all topics ' +
+        'that do not start with _)',
+    },
+    exclude: {
+      type: 'string',
+      multiple: true,
+      value: 'PATTERN',
+      doc: 'Skip matching topics (repeatable)',
+    },
+    max: {
+      type: 'string',
+      short: 'n',
+      value: 'N',
+      doc: `Export the newest N records of each partition (default: ${DEFAULT_MAX_RECORDS})`,
+    },
+    'schema-registry': {
+      type: 'string',
+      value: 'URL',
+      doc: 'Export schemas from this registry, and write the records that use them as JSON',
+    },
+    json: { type: 'boolean', doc: 'Print one JSON object per exported topic' },
+  },
+  examples: [
+    'samsa export seed',
+    "samsa export seed -b staging:9092 --topic 'orders*' --max 100",
+    'samsa export seed --schema-registry http://localhost:8081',
+  ],
+} as const satisfies CommandDeclaration
+
+type Options = Arguments<typeof exportDeclaration>['options']
+
+export async function runExport(
+  context: CommandContext,
+  words: readonly string[],
+): Promise<number> {
+  const { options, operands } = parseArguments(exportDeclaration, words)
+  const directory = operands[0]!
+  const { max = String(DEFAULT_MAX_RECORDS) } = options
+  if (!/^\d{1,15}$/.test(max)) {
+    throw usageFailure(`Invalid value '${max}' for --max: expected a non-negative integer.`)
+  }
+  inDirectory(directory, () => checkEmpty(context, directory))
+  const connected = withCommandConfig(context, options['command-config'])
+  const files = await withClient(connected, options['bootstrap-server'], async (client) =>
+    exportSeed(client, {
+      topics: await selectTopics(client, options),
+      maxRecords: Number(max),
+      registry: await registryOf(context, options['schema-registry']),
+      warn: (message) => context.error(`samsa: ${message}\n`),
+      exported: (topic) => context.out(`${options.json ? JSON.stringify(topic) : lineOf(topic)}\n`),
+    }),
+  ).catch((error: unknown) => {
+    const { name, message } = error as Error
+    const isOfRegistry = name === 'RegistryError' || name === 'InvalidSchema'
+    throw isOfRegistry ? new StartFailure(message, EXIT_FAILURE, error) : error
+  })
+  inDirectory(directory, () => {
+    for (const [relative, text] of files) {
+      const path = relative.split('/').reduce((parent, name) => join(parent, name), directory)
+      context.fs.mkdir(parentOf(path))
+      writeFile(context.fs, path, Buffer.from(text))
+    }
+  })
+  if (options.json) return 0
+  context.out(`To use the seed, run:\n  ${context.program} start --seed ${shellWord(directory)}\n`)
+  return 0
+}
+
+function checkEmpty({ fs }: CommandContext, directory: string): void {
+  const kind = fs.stat(directory)?.kind
+  if (directory !== '' && kind === undefined) return
+  // Hidden files, such as .git or .gitkeep, never collide with those of an export.
+  if (kind === 'directory' && fs.readdir(directory).every((name) => name.startsWith('.'))) return
+  throw usageFailure(`Cannot export to '${directory}': expected a new or empty folder.`)
+}
+
+function inDirectory(directory: string, work: () => void): void {
+  try {
+    work()
+  } catch (error) {
+    const code = codeOf(error)
+    if (code === '') throw error
+    throw new StartFailure(`Cannot write to ${directory}: ${code}.`, EXIT_FAILURE, error)
+  }
+}
+
+async function selectTopics(client: Client, options: Options): Promise<string[]> {
+  // Topic names cannot contain commas, so a comma separates patterns.
+  const topic = options.topic.flatMap((text) => text.split(','))
+  const exclude = options.exclude.flatMap((text) => text.split(','))
+  const { topics } = await client.metadata(null)
+  const all = topics.filter(({ isInternal }) => !isInternal).map(({ name }) => name!)
+  // Topics such as _schemas belong to tools, so only a pattern that starts with _ selects them.
+  const matches = (pattern: string): string[] => {
+    const selection = new Selection([pattern], [])
+    return all.filter((name) => selection.has(name) && (name[0] !== '_' || pattern[0] === '_'))
+  }
+  const unmatched = topic.find((pattern) => matches(pattern).length === 0)
+  const kept = new Selection([], exclude)
+  const selected = new Set((topic.length > 0 ? topic : ['*']).flatMap(matches))
+  const names = [...selected].filter((name) => kept.has(name))
+  if (unmatched === undefined && names.length > 0) return names
+  const problem = unmatched === undefined ? 'No topic to export' : `No topic matches '${unmatched}'`
+  throw new StartFailure(`${problem}. Run 'samsa topics list' to see all topics.`)
+}
+
+async function registryOf(
+  context: CommandContext,
+  url: string | undefined,
+): Promise<RegistryClient | undefined> {
+  if (url === undefined) return undefined
+  const formats = await import('../../addons/registry/bundled-formats.ts')
+  return new formats.RegistryClient({ url, network: await context.network(), clock: context.clock })
+}
+
+function lineOf({ name, records, isTruncated }: ExportedTopic): string {
+  const count = `${name}: ${records} ${records === 1 ? 'record' : 'records'}`
+  return isTruncated ? `${count} (raise --max to include older ones)` : count
+}

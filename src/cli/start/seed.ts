@@ -1,0 +1,168 @@
+// Applies --seed, --topic and KAFKA_CREATE_TOPICS to the broker of `samsa start`.
+//
+// Clients are held back until the seed is complete. Otherwise a health check would pass too early,
+// and an application could create a seeded topic with other settings or write to it first.
+import type { Logger } from '../../../base/logger.ts'
+import { EMPTY_SEED, type Seed } from '../../addons/seed/seed.ts'
+import type { BrokerConfig } from '../../config/load.ts'
+import { usageFailure } from '../../config/start-failure.ts'
+import type { Address, Network, Socket } from '../../net/network.ts'
+import type { RestHandler } from '../../net/rest/exchange.ts'
+import { type ConnectionRouter, RoutedConnection } from '../../net/shared-port.ts'
+import { tcpNetwork } from '../../net/tcp-network.ts'
+import type { CommandContext } from '../context.ts'
+import { retentionSettings, seedCluster } from '../shared/seeding.ts'
+import { parseTopicOption, topicsInEnvironment } from '../shared/topic-option.ts'
+import { type OwnBroker, toOwnCluster } from './own-broker.ts'
+
+interface SeedFlags {
+  readonly seed: string | undefined
+  readonly topic: readonly string[]
+  readonly memory: boolean
+  readonly 'control-port': string | undefined
+  readonly 'schema-registry-port': string | undefined
+}
+
+interface SeedingEnvironment {
+  readonly context: CommandContext
+  readonly config: BrokerConfig
+  readonly log: Logger
+}
+
+/** Further connections are closed while the broker is being seeded. */
+const MAX_WAITING_CONNECTIONS = 1000
+
+export class Seeding {
+  readonly seed: Seed
+  readonly #environment: SeedingEnvironment
+  readonly #isDurable: boolean
+  /** Lets each held connection proceed. Undefined once clients are no longer held back. */
+  #waiting: Map<Socket, () => void> | undefined = new Map()
+  #own: OwnBroker | undefined
+
+  private constructor(environment: SeedingEnvironment, seed: Seed, isDurable: boolean) {
+    this.#environment = environment
+    this.seed = seed
+    this.#isDurable = isDurable
+  }
+
+  /** Resolves with undefined on a controller, which has no topics. Rejects with StartFailure. */
+  static async load(
+    environment: SeedingEnvironment,
+    flags: SeedFlags,
+  ): Promise<Seeding | undefined> {
+    const { context, config, log } = environment
+    if (config.get('process.roles')?.includes('broker') === false) {
+      // The containers of one cluster often share their variables and volumes.
+      const isShared = flags.seed === undefined || config.get('samsa.container')
+      if (isShared && flags.topic.length === 0) return undefined
+      throw usageFailure('--seed and --topic require a broker, but this node is only a controller.')
+    }
+    const declared = [
+      ...topicsInEnvironment(context.environment),
+      ...flags.topic.map(parseTopicOption),
+    ]
+    let seed = EMPTY_SEED
+    if (flags.seed !== undefined) {
+      const { loadSeed } = await import('../../addons/seed/load.ts')
+      seed = await loadSeed({
+        fs: context.fs,
+        directory: flags.seed,
+        nowMs: context.clock.now(),
+        brokerSetting: (name) => config.explicit.get(name),
+        progress: (message) => log.info(message),
+      })
+    }
+    const hasRegistry = flags['schema-registry-port'] !== undefined
+    if (seed.schemas.length > 0 && flags['control-port'] !== undefined && !hasRegistry) {
+      throw usageFailure(
+        'The seed declares schemas, which a reset through --control-port has to restore. Add ' +
+          '--schema-registry-port 8081.',
+      )
+    }
+    const byName = new Map([...declared, ...seed.topics].map((topic) => [topic.name, topic]))
+    return new Seeding(environment, { ...seed, topics: [...byName.values()] }, !flags.memory)
+  }
+
+  /** The broker settings that the seed needs and the user has not chosen. */
+  get settings(): string[] {
+    const isChosen = this.#environment.config.explicit.has('samsa.record.age')
+    return isChosen ? [] : retentionSettings(this.seed)
+  }
+
+  /** Returns the TCP network for the broker, whose client listeners hold connections back. */
+  network(): Network {
+    const tcp = tcpNetwork()
+    const controllers = this.#environment.config.listeners.filter((each) => each.isController)
+    const router: ConnectionRouter = {
+      arrived: (socket) =>
+        new Promise((resolve, reject) => {
+          if (this.#waiting!.size >= MAX_WAITING_CONNECTIONS) reject(new Error('still seeding'))
+          else this.#waiting!.set(socket, () => resolve(undefined))
+        }),
+      left: (socket) => this.#waiting?.delete(socket),
+    }
+    return {
+      ...(tcp.hostName !== undefined && { hostName: tcp.hostName }),
+      ...(tcp.resolve !== undefined && { resolve: tcp.resolve.bind(tcp) }),
+      connect: tcp.connect.bind(tcp),
+      listen: (address, accept, tls) => {
+        const isController = controllers.some(({ port }) => port === address.port)
+        const held: typeof accept = (socket) => {
+          // Other brokers must be able to replicate the records that are being seeded.
+          if ((this.#own?.parts()?.metadata.image().brokers.size ?? 0) > 1) this.#release()
+          const isOpen = this.#waiting === undefined
+          return isOpen ? accept(socket) : new RoutedConnection(socket, accept, router)
+        }
+        return tcp.listen(address, isController ? accept : held, tls)
+      },
+    }
+  }
+
+  /** Call this before the broker starts. */
+  attach(own: OwnBroker): void {
+    this.#own = own
+  }
+
+  /**
+   * Seeds the running broker through its client `listener`. Resolves with false if the
+   * process is asked to stop first. Rejects with StartFailure.
+   */
+  async run(listener: Address, registry: RestHandler | undefined): Promise<boolean> {
+    const { context, config, log } = this.#environment
+    const { here, connect } = toOwnCluster(this.#own!, config, listener)
+    const inner = this.#own!.network
+    const network = { connect, listen: inner.listen.bind(inner) }
+    const voters = [
+      config.get('controller.quorum.voters'),
+      config.get('controller.quorum.bootstrap.servers'),
+    ]
+    const summary = await seedCluster(context, this.seed, {
+      cluster: { network, bootstrap: [here], prefersBootstrap: true },
+      log,
+      registry,
+      isDurable: this.#isDurable,
+      expectsBrokers:
+        config.get('process.roles')?.includes('controller') === false ||
+        voters.some((list) => list.length > 1),
+      nowMs: context.clock.now(),
+      stopped: context.stopSignal(),
+    })
+    if (summary === undefined) return false
+    log.info(summary)
+    this.#release()
+    return true
+  }
+
+  /** Closes the connections that are still held back, because seeding did not finish. */
+  stop(): void {
+    for (const socket of this.#waiting?.keys() ?? []) socket.destroy()
+  }
+
+  /** Hands the held connections to the broker. */
+  #release(): void {
+    const waiting = this.#waiting
+    this.#waiting = undefined
+    for (const proceed of waiting?.values() ?? []) proceed()
+  }
+}

@@ -1,0 +1,99 @@
+import { expect, test } from 'vitest'
+import { systemClock } from '../../../base/clock.ts'
+import { RegistryClient } from '../../../src/addons/registry/serde/index.ts'
+import { exportSeed } from '../../../src/addons/seed/export.ts'
+import { ExportedFiles } from '../../../src/addons/seed/export-files.ts'
+import { tcpNetwork } from '../../../src/net/tcp-network.ts'
+import { avro, type Files, lines, load, startTarget } from './harness.ts'
+
+const FILES = {
+  'seed.yaml': `
+topics:
+  orders: { partitions: 2, records: orders.jsonl }
+  state: { config: { cleanup.policy: compact }, records: state.jsonl }
+  events: { records: events.jsonl, valueSchema: { subject: event.proto, message: Second } }
+schemas:
+  orders-value:
+    - { file: order.avsc, references: [{ name: Item, subject: item }] }
+    - { file: order2.avsc, references: [{ name: Item, subject: item }] }
+  item: { file: item.avsc, compatibility: full }
+  event.proto: event.proto
+users:
+  alice: hunter2
+acls:
+  - { principal: 'User:alice', topic: ord, patternType: prefixed, operations: [write, read] }
+  - { principal: 'User:alice', topic: other, operations: all }
+groups:
+  billing: { offsets: { state: { 0: 2 }, orders: earliest } }`,
+  'item.avsc': avro('Item', [{ name: 'id', type: 'long' }]),
+  'order.avsc': avro('Order', [{ name: 'item', type: 'Item' }]),
+  'order2.avsc': avro('Order', [
+    { name: 'item', type: 'Item' },
+    { name: 'note', type: 'string', default: '' },
+  ]),
+  'event.proto': 'syntax = "proto3"; message First {} message Second { string id = 1; }',
+  'events.jsonl': lines([{ value: { id: 'e' } }]),
+  'orders.jsonl': lines([
+    { partition: 1, value: { item: { id: 1 } }, valueSchema: { version: 1 } },
+    { partition: 1, value: { item: { id: 2 }, note: 'n' } },
+    { partition: 1, value: 'raw', valueSchema: null },
+  ]),
+  'state.jsonl': lines([
+    { key: 'a', value: '', timestamp: 1 },
+    { key: { base64: '/w==' }, value: { base64: '/gA=' }, timestamp: 2, headers: [['h', null]] },
+    { key: 'a', value: null, timestamp: 3 },
+  ]),
+}
+
+async function seedAndExport(files: Files, { maxRecords = 100, shiftsIds = false } = {}) {
+  const config = {
+    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+  }
+  const target = await startTarget({ schemaRegistry: true, config })
+  const { url } = target.started.registry
+  const registry = new RegistryClient({ url, network: tcpNetwork(), clock: systemClock() })
+  if (shiftsIds) await registry.register('unrelated', { type: 'AVRO', text: '"int"' })
+  await target.apply(await load(files))
+  const exported = await exportSeed(target.client, {
+    topics: ['orders', 'state', 'events'],
+    maxRecords,
+    registry,
+    warn: (message) => target.warnings.push(message),
+    exported: () => undefined,
+  })
+  expect(target.warnings).toEqual([])
+  return Object.fromEntries(exported)
+}
+
+test('a second export equals the first, although the schema IDs differ', async () => {
+  const first = await seedAndExport(FILES)
+  expect(await seedAndExport(first, { shiftsIds: true })).toEqual(first)
+  expect(first['records/state.jsonl']).toBe(
+    '{"partition":0,"timestamp":1,"key":"a","value":"","headers":[]}\n' +
+      '{"partition":0,"timestamp":2,"key":{"base64":"/w=="},"value":{"base64":"/gA="},' +
+      '"headers":[["h",null]]}\n' +
+      '{"partition":0,"timestamp":3,"key":"a","value":null,"headers":[]}\n',
+  )
+  const orders = first['records/orders.jsonl'].trim().split('\n')
+  expect(orders.map((line) => JSON.parse(line))).toMatchObject([
+    { value: { item: { id: 1 } }, valueSchema: { subject: 'orders-value', version: 1 } },
+    { value: { note: 'n' }, valueSchema: { version: 2 } },
+    { value: { base64: 'cmF3' } },
+  ])
+  expect(first['records/events.jsonl']).toContain('"message":"Second"')
+  expect(first['seed.yaml']).toContain('compatibility: FULL')
+  expect(first['seed.yaml']).toContain('topic: ord\n')
+  expect(first['seed.yaml']).not.toMatch(/hunter2|users|topic: other/)
+})
+
+test('exports the newest records, and translates the offsets of groups', async () => {
+  const files = await seedAndExport(FILES, { maxRecords: 2 })
+  expect(files['records/state.jsonl']).not.toContain('"timestamp":1,')
+  expect(files['seed.yaml']).toContain('      state:\n        0: 1\n')
+})
+
+test('gives files names that are valid and distinct on Windows', () => {
+  const files = new ExportedFiles()
+  const paths = ['a', 'A', 'con', '../b:c'].map((name) => files.add('f', name, '.x', ''))
+  expect(paths).toEqual(['f/a.x', 'f/A-2.x', 'f/_con.x', 'f/_._b_c.x'])
+})

@@ -1,0 +1,88 @@
+// Loads seeds from memory, and applies them to an in-memory broker.
+import { onTestFinished } from 'vitest'
+import { silentLogger } from '../../../base/logger.ts'
+import { seededRandom } from '../../../base/random.ts'
+import { Codecs } from '../../../protocol/records/index.ts'
+import { type ApplyOptions, applySeed } from '../../../src/addons/seed/apply.ts'
+import { loadSeed } from '../../../src/addons/seed/load.ts'
+import type { Seed } from '../../../src/addons/seed/seed.ts'
+import { Client, consume, type ConsumedRecord } from '../../../src/client/index.ts'
+import { startBrokers } from '../../../src/testing/start-brokers.ts'
+import type { StartKafkaOptions } from '../../../src/testing/start-kafka.ts'
+import { stopBrokers } from '../../../src/testing/started.ts'
+import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
+import { parentOf } from '../../../storage/fs/path.ts'
+import { writeFile } from '../../../storage/fs/whole-file.ts'
+
+export type Files = Record<string, string | Buffer>
+
+export const NOW = Date.UTC(2026, 0, 1)
+
+export function load(files: Files): Promise<Seed> {
+  const fs = new MemoryFileSystem({ defer: (run) => run(), now: () => NOW })
+  for (const [name, content] of Object.entries(files)) {
+    fs.mkdir(parentOf(`/seed/${name}`))
+    writeFile(fs, `/seed/${name}`, Buffer.from(content))
+  }
+  return loadSeed({ fs, directory: '/seed', nowMs: NOW })
+}
+
+export function lines(records: readonly object[]): string {
+  return records.map((record) => `${JSON.stringify(record)}\n`).join('')
+}
+
+export function avro(name: string, fields: readonly object[]): string {
+  return JSON.stringify({ type: 'record', name, fields })
+}
+
+export async function startTarget(options: StartKafkaOptions = {}) {
+  const started = await startBrokers(options)
+  const { instruments, port, registry } = started
+  const connect = () =>
+    new Client({
+      network: instruments.network.inner,
+      clock: instruments.machineClock,
+      bootstrap: [{ host: '127.0.0.1', port }],
+    })
+  const client = connect()
+  onTestFinished(async () => {
+    await client.close()
+    await registry?.stop()
+    await stopBrokers(started)
+    instruments.clock.stop()
+  })
+  const warnings: string[] = []
+  const defaults: ApplyOptions = {
+    log: { ...silentLogger, warn: (message) => void warnings.push(message) },
+    random: seededRandom(1),
+    nowMs: NOW,
+    registry: registry?.serve,
+    isDurable: true,
+  }
+  return {
+    started,
+    client,
+    warnings,
+    /** Applies the seed with a new client, as a new process would. */
+    async apply(seed: Seed, more: Partial<ApplyOptions> = {}) {
+      const own = connect()
+      try {
+        return await applySeed(own, seed, { ...defaults, ...more })
+      } finally {
+        await own.close()
+      }
+    },
+    async records(topic: string): Promise<ConsumedRecord[]> {
+      client.forget(topic)
+      const found: ConsumedRecord[] = []
+      for await (const batch of consume(client, topic, { codecs: new Codecs() })) {
+        found.push(...batch)
+      }
+      return found.sort((a, b) => a.partition - b.partition || a.offset - b.offset)
+    },
+  }
+}
+
+export function text(bytes: Uint8Array | null): string | null {
+  return bytes && Buffer.from(bytes).toString()
+}

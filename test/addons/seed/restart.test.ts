@@ -1,0 +1,165 @@
+// Seeding is interrupted at every request, and then repeated as after a restart.
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
+import { deleteTopics, listGroups } from '../../../src/client/admin.ts'
+import { commitOffsets, committedOffsets, Link, produce } from '../../../src/client/index.ts'
+import { describeTopicConfigs } from '../../../src/client/topic-configs.ts'
+import { lines, load, NOW, startTarget, text } from './harness.ts'
+
+type Target = Awaited<ReturnType<typeof startTarget>>
+
+const VALUES = Array.from({ length: 12 }, (_, i) => `v${i}`)
+
+/** Each batch has two records, so each of the two partitions takes three requests. */
+function seedOf(values = VALUES, more = '') {
+  return load({
+    'seed.yaml': `
+topics:
+  t:
+    partitions: 2
+    config:
+      cleanup.policy: compact,delete
+      max.message.bytes: 150
+      message.timestamp.type: LogAppendTime
+    records: t.jsonl
+${more}
+groups:
+  g:
+    offsets: { t: latest }`,
+    't.jsonl': lines(
+      values.map((value, i) => ({ key: value, value, partition: i < 6 ? 0 : 1, timestamp: '-1s' })),
+    ),
+  })
+}
+
+/**
+ * Applies the seed like a process that is killed at the request for which `isFatal` returns true.
+ * Resolves with false if seeding finishes first.
+ */
+async function killAt(target: Target, isFatal: (api: string) => boolean, isHandled = true) {
+  // oxlint-disable-next-line typescript/unbound-method -- it is called with its own `this`
+  const { call } = Link.prototype
+  const pending: Promise<unknown>[] = []
+  let isKilled = false
+  const spy = vi.spyOn(Link.prototype, 'call').mockImplementation(async function (
+    this: Link,
+    request,
+  ) {
+    if (isKilled) throw new Error('killed')
+    const isLast = request.api.name !== 'ApiVersions' && isFatal(request.api.name)
+    isKilled = isLast
+    const sent = !isLast || isHandled ? call.call(this, request) : undefined
+    if (sent) pending.push(sent)
+    if (!isLast) return sent
+    await Promise.allSettled(pending)
+    throw new Error('killed')
+  })
+  onTestFinished(() => spy.mockRestore())
+  await target.apply(await seedOf()).catch((error) => {
+    if (!isKilled) throw error
+  })
+  spy.mockRestore()
+  return isKilled
+}
+
+function afterProduce(count: number): (api: string) => boolean {
+  return (api) => api === 'Produce' && --count === 0
+}
+
+async function valuesOf(target: Target) {
+  return (await target.records('t')).map(({ value }) => text(value))
+}
+
+function writeOther({ client }: Target) {
+  return produce(client, 't', [{ key: Buffer.from('x'), value: Buffer.from('x'), partition: 0 }])
+}
+
+function deleteAll({ client }: Target) {
+  const partitions = [0, 1].map((partitionIndex) => ({ partitionIndex, offset: -1 }))
+  return client.send(DeleteRecords, { topics: [{ name: 't', partitions }], timeoutMs: 1000 })
+}
+
+test.each([true, false])('resumes after a kill at any request (handled: %s)', async (isHandled) => {
+  const target = await startTarget()
+  let step = 0
+  for (let wasKilled = true; wasKilled; step++) {
+    let requests = 0
+    wasKilled = await killAt(target, () => requests++ === step, isHandled)
+    await target.apply(await seedOf())
+    const records = await target.records('t')
+    expect(records.map(({ value }) => text(value))).toEqual(VALUES)
+    expect(new Set(records.map(({ timestamp }) => timestamp))).toEqual(new Set([NOW - 1000]))
+    expect([...(await committedOffsets(target.client, 'g')).get('t').values()]).toEqual([6, 6])
+    const [{ configs }] = await describeTopicConfigs(
+      target.client,
+      ['t'],
+      ['message.timestamp.type'],
+    )
+    expect(configs[0].value).toBe('LogAppendTime')
+    expect((await listGroups(target.client)).map(({ groupId }) => groupId)).toEqual(['g'])
+    await deleteTopics(target.client, ['t'])
+  }
+  expect(step).toBeGreaterThan(15)
+  expect(target.warnings).toEqual([])
+})
+
+test('resumes exactly if an application wrote after the kill, with the first time', async () => {
+  const target = await startTarget()
+  await killAt(target, afterProduce(2))
+  await writeOther(target)
+  await killAt(target, afterProduce(2))
+  await writeOther(target)
+  await target.apply(await seedOf(), { nowMs: NOW + 5000 })
+  expect((await valuesOf(target)).filter((value) => value !== 'x')).toEqual(VALUES)
+  expect((await target.records('t')).at(-1).timestamp).toBe(NOW - 1000)
+})
+
+test('does not repeat records that were deleted after the kill', async () => {
+  const target = await startTarget()
+  await killAt(target, afterProduce(2))
+  await deleteAll(target)
+  await target.apply(await seedOf())
+  expect(await valuesOf(target)).toEqual([...VALUES.slice(2, 6), ...VALUES.slice(8)])
+})
+
+test('warns if deleted records hide how far the seeding got', async () => {
+  const target = await startTarget()
+  await killAt(target, afterProduce(2))
+  await writeOther(target)
+  await deleteAll(target)
+  await target.apply(await seedOf())
+  expect(await valuesOf(target)).toEqual(VALUES.slice(8))
+  expect(target.warnings).toEqual([expect.stringContaining('Topic t may lack records')])
+})
+
+test('warns once, and writes nothing, if the seed changed after the kill', async () => {
+  const target = await startTarget()
+  await killAt(target, afterProduce(2))
+  const changed = await seedOf(['new', ...VALUES])
+  await target.apply(changed)
+  await target.apply(changed)
+  expect(await valuesOf(target)).toEqual(['v0', 'v1', 'v6', 'v7'])
+  expect(target.warnings).toEqual([expect.stringContaining('the seed has changed since')])
+})
+
+test('leaves seeded topics and offsets alone, and creates the topics added later', async () => {
+  const target = await startTarget()
+  await target.apply(await seedOf())
+  await deleteAll(target)
+  await commitOffsets(target.client, 'g', new Map([['t', new Map([[0, 1]])]]))
+  const grown = await seedOf(['new', ...VALUES], '  u: { partitions: 2, records: t.jsonl }')
+  expect(await target.apply(grown)).toEqual({
+    createdTopics: 1,
+    writtenRecords: 13,
+    keptTopics: ['t'],
+  })
+  expect(await valuesOf(target)).toEqual([])
+  expect((await committedOffsets(target.client, 'g')).get('t').get(0)).toBe(1)
+})
+
+test('writes each record once if several nodes apply the same seed at the same time', async () => {
+  const target = await startTarget()
+  const seeds = [await seedOf(), await seedOf(), await seedOf()]
+  await Promise.all(seeds.map((seed) => target.apply(seed)))
+  expect(await valuesOf(target)).toEqual(VALUES)
+})

@@ -1,0 +1,81 @@
+import { expect, onTestFinished, test } from 'vitest'
+import { systemClock } from '../../../base/clock.ts'
+import { silentLogger } from '../../../base/logger.ts'
+import { runExport } from '../../../src/cli/export/command.ts'
+import { parseTopicOption, topicsInEnvironment } from '../../../src/cli/shared/topic-option.ts'
+import { OtherPorts } from '../../../src/cli/start/other-ports.ts'
+import { Seeding } from '../../../src/cli/start/seed.ts'
+import { Client } from '../../../src/client/index.ts'
+import { loadConfig } from '../../../src/config/load.ts'
+import { tcpNetwork } from '../../../src/net/tcp-network.ts'
+import { fakeContext } from '../fake-context.ts'
+
+function entriesOf(text: string, separator?: string) {
+  const environment = { KAFKA_CREATE_TOPICS: text, KAFKA_CREATE_TOPICS_SEPARATOR: separator }
+  return topicsInEnvironment(environment).map(({ name, partitions, replicationFactor, config }) =>
+    [name, partitions, replicationFactor, ...config.values()].join(' '),
+  )
+}
+
+test('reads KAFKA_CREATE_TOPICS as the wurstmeister image does', () => {
+  expect(entriesOf('a:3:2, b:1:1:compact,c,')).toEqual(['a 3 2', 'b 1 1 compact', 'c 1 '])
+  expect(entriesOf('"a:1:1:compact,delete,b:2:1"')).toEqual(['a 1 1 compact,delete', 'b 2 1'])
+  expect(entriesOf('a:1:1;b:2:1', ';')).toEqual(['a 1 1', 'b 2 1'])
+  expect(entriesOf('an:1:1\nb:2:1\n', "$'\\n'")).toEqual(['an 1 1', 'b 2 1'])
+  expect(loadConfig({ environment: { KAFKA_CREATE_TOPICS: 'a:1:1' } }).warnings).toEqual([])
+})
+
+test('rejects invalid topic declarations', () => {
+  expect(() => entriesOf('a:0:1')).toThrow("Invalid entry 'a:0:1' in KAFKA_CREATE_TOPICS")
+  expect(() => entriesOf('a:1:1:squash')).toThrow("Invalid entry 'a:1:1:squash'")
+  expect(() => parseTopicOption('a:x')).toThrow("Invalid value 'a:x' for --topic")
+  expect(() => parseTopicOption('a/b')).toThrow('Invalid topic name in --topic')
+})
+
+async function startUnseeded(flags = {}) {
+  const environment = { KAFKA_CREATE_TOPICS: 'replicated:2:3' }
+  const context = fakeContext({
+    network: async () => tcpNetwork(),
+    clock: systemClock(),
+    environment,
+  })
+  context.addFile('/seed/seed.yaml', 'topics: { orders: { records: orders.csv } }')
+  context.addFile('/seed/orders.csv', 'value\na\nb')
+  const config = loadConfig({ set: ['listeners=PLAINTEXT://127.0.0.1:0'] })
+  const options = { seed: '/seed', topic: ['plain:3'], memory: true, route: [], ...flags } as never
+  const around = { context, config, log: silentLogger }
+  const seeding = await Seeding.load(around, options)
+  const ports = await OtherPorts.take({ ...around, seeding }, options)
+  const broker = await ports.startBroker({ ...around, memory: true, failed: () => undefined })
+  const [listener] = broker.listeners
+  const client = new Client({ network: tcpNetwork(), clock: systemClock(), bootstrap: [listener] })
+  onTestFinished(async () => {
+    await client.close()
+    await ports.stop()
+    await broker.stop()
+  })
+  return { context, seeding, ports, listener, client }
+}
+
+test('a client that connects early sees the complete seed', async () => {
+  const { seeding, ports, listener, client } = await startUnseeded()
+  expect(seeding.settings).toEqual(['samsa.record.age=arrival'])
+  const early = client.metadata(null)
+  await ports.serve(listener)
+  const topics = (await early).topics.map(({ name, partitions }) => `${name}:${partitions.length}`)
+  expect(topics.sort()).toEqual(['orders:1', 'plain:3', 'replicated:2'])
+})
+
+test('the control port resets to the seed, and export writes only to an empty folder', async () => {
+  const { context, ports, listener } = await startUnseeded({ 'control-port': '0' })
+  await ports.serve(listener)
+  const reset = await fetch(`http://127.0.0.1:${ports.control.port}/reset`, { method: 'POST' })
+  expect(reset.ok).toBe(true)
+  const words = ['/out', '-b', `127.0.0.1:${listener.port}`]
+  await expect(runExport(context, [...words, '-t', 'x*'])).rejects.toThrow("No topic matches 'x*'")
+  await runExport(context, [...words, '--exclude', 'rep*', '--max', '1'])
+  expect(context.printed.out).toContain(
+    'orders: 1 record (raise --max to include older ones)\nplain: 0 records\n',
+  )
+  await expect(runExport(context, words)).rejects.toThrow('expected a new or empty folder')
+})

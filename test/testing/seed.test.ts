@@ -1,0 +1,85 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { Kafka, logLevel } from 'kafkajs'
+import { afterAll, expect, onTestFinished, test } from 'vitest'
+import { startKafka } from '../../src/testing/index.ts'
+
+const seed = mkdtempSync(path.join(tmpdir(), 'samsa-seed-'))
+afterAll(() => rmSync(seed, { recursive: true }))
+writeFileSync(
+  path.join(seed, 'seed.yaml'),
+  `topics:
+  orders: { records: orders.csv }
+  stamped: { records: orders.csv, config: { message.timestamp.type: LogAppendTime } }
+schemas: { note: note.avsc }
+users: { bob: builder }
+groups: { billing: { offsets: { orders: { 0: 1 } } } }`,
+)
+writeFileSync(path.join(seed, 'orders.csv'), 'value,timestamp\na,2020-01-01\nb,-2h\nc,\n')
+writeFileSync(path.join(seed, 'note.avsc'), '"string"')
+
+async function started(options = {}) {
+  const kafka = await startKafka({ seed, ...options })
+  onTestFinished(() => kafka.stop())
+  return kafka
+}
+
+test.each([1, 3])('a reset returns to the seed (%i brokers)', async (brokers) => {
+  const kafka = await started({ brokers, topics: { extra: 1, orders: 5 } })
+  for (let round = 0; round < 3; round++) {
+    const records = await kafka.records('orders')
+    expect(records.map(({ offset, value }) => `${offset}${value}`)).toEqual(['0a', '1b', '2c'])
+    expect((await kafka.records('stamped'))[0].timestamp).toBe(Date.UTC(2020, 0, 1))
+    expect(await kafka.records('extra')).toEqual([])
+    expect(await kafka.lag('billing')).toBe(2)
+    expect(await (await fetch(`${kafka.schemaRegistryUrl}/subjects`)).json()).toEqual(['note'])
+    await kafka.produce('orders', 'd')
+    await fetch(`${kafka.schemaRegistryUrl}/subjects/note`, { method: 'DELETE' })
+    await kafka.reset()
+  }
+})
+
+test.each([
+  [true, ['a', 'b', 'c', 'after']],
+  [false, ['after']],
+])(
+  'a connected consumer restarts after a reset (fromBeginning: %s)',
+  async (fromBeginning, all) => {
+    const kafka = await started()
+    const retry = { initialRetryTime: 10 }
+    const client = new Kafka({
+      ...kafka.clientSettings().kafkajs,
+      retry,
+      logLevel: logLevel.NOTHING,
+    })
+    const consumer = client.consumer({ groupId: 'live', retry })
+    onTestFinished(() => consumer.disconnect())
+    const seen: string[] = []
+    await consumer.subscribe({ topic: 'orders', fromBeginning })
+    await consumer.run({
+      eachMessage: async ({ message }) => void seen.push(String(message.value)),
+    })
+    await kafka.waitForGroup('live')
+    await kafka.produce('orders', 'before')
+    await kafka.waitForNoLag('live')
+    seen.length = 0
+    await kafka.reset()
+    await kafka.waitForGroup('live')
+    await kafka.produce('orders', 'after')
+    await kafka.waitForNoLag('live')
+    expect(seen).toEqual(all)
+  },
+)
+
+test("the seed's users can authenticate if the users option is set", async () => {
+  const kafka = await started({ users: { alice: 'secret' } })
+  expect(kafka.clientSettings().librdkafka['sasl.username']).toBe('alice')
+  expect(kafka.clientSettings({ user: 'bob' }).librdkafka['sasl.password']).toBe('builder')
+})
+
+test('rejects a folder without seed.yaml', async () => {
+  await expect(startKafka({ seed: path.join(seed, 'missing') })).rejects.toThrow(
+    'A seed is a folder that contains a file named seed.yaml.',
+  )
+})
