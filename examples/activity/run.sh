@@ -9,9 +9,7 @@ stop_if_missing
 KAFKA_PORT=$(port KAFKA_PORT 9092) PAGE_PORT=$(port PAGE_PORT 8080)
 export PAGE_PORT KAFKA=localhost:$KAFKA_PORT
 
-start_broker
-create_topics page-views searches comments --partitions 3
-create_topics activity-counts latest-comments --config cleanup.policy=compact
+start_broker --seed "$here/seed"
 start_services counts site
 wait_for 'the site' 20 log_contains site 'HTTP server is running'
 

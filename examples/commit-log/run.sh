@@ -14,10 +14,8 @@ start_nodes() { # PORT...
   for at in "$@"; do start "node-$at" node "$here/node.js" "$at"; done
   for at in "$@"; do wait_for "the node at $at" 60 log_contains "node-$at" 'is running'; done
 }
-# A single partition puts all writes in one order. These settings make compaction visible within seconds. With the
-# defaults, it takes days.
-start_broker --set log.cleaner.backoff.ms=500
-create_topics commit-log --partitions 1 --config cleanup.policy=compact --config segment.ms=1000 --config min.cleanable.dirty.ratio=0.01
+# The cleaner runs often, so that compaction is visible within seconds.
+start_broker --seed "$here/seed" --set log.cleaner.backoff.ms=500
 start_nodes "$a" "$b" "$c"
 
 if [ -z "$verify" ]; then

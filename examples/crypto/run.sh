@@ -22,10 +22,7 @@ if [ -n "$verify" ]; then
 fi
 
 start_influxdb 7d
-start_broker ${control[@]+"${control[@]}"}
-create_topics prices best-prices users receipts inboxes --partitions 3 --config cleanup.policy=compact
-create_topics mean-prices predictions transfers alarms unreadable --partitions 3
-create_topics ledger --partitions 3 --config retention.ms=-1
+start_broker --seed "$here/seed" ${control[@]+"${control[@]}"}
 ADMIN_KEY=$(node "$here/users.js" admin admin)
 export ADMIN_KEY
 start_services exchanges wallets
@@ -62,7 +59,7 @@ for part in 0 1 2; do
   echo "kill -9 in the middle of a transaction: ${victims[part]/ / and }"
   verify wallets send "$part" >/dev/null || { cat "$work/results"; exit 1; }
   kill_now ${victims[part]}
-  if [[ ${victims[part]} == *broker* ]]; then start_broker ${control[@]+"${control[@]}"}; fi
+  if [[ ${victims[part]} == *broker* ]]; then start_broker --seed "$here/seed" ${control[@]+"${control[@]}"}; fi
   if [[ ${victims[part]} == *wallets* ]]; then start_services wallets; fi
   verify wallets audit "$part"
 done

@@ -156,9 +156,6 @@ start_broker() {
 samsa() { # COMMAND...: runs a bin/samsa command against this example's broker
   node "$root/bin/samsa" "$@" --bootstrap-server "localhost:$KAFKA_PORT"
 }
-create_topics() { # TOPIC... OPTION...: passes the arguments to `samsa topics create`
-  samsa topics create "$@" >>"$work/topics.log"
-}
 start_services() { # NAME...: starts each NAME.js of the example, and waits until it prints "... is running"
   local service
   for service in "$@"; do start "$service" node "$here/$service.js"; done

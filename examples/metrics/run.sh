@@ -9,9 +9,7 @@ stop_if_missing
 KAFKA_PORT=$(port KAFKA_PORT 9092)
 export KAFKA=localhost:$KAFKA_PORT
 
-start_broker
-create_topics metrics --partitions 3 --config message.timestamp.type=LogAppendTime --config retention.ms=3600000
-create_topics metrics-summaries
+start_broker --seed "$here/seed"
 for service in idle busy hungry; do start "$service" node "$here/service.js" "$service"; done
 start_services summaries
 

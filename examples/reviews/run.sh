@@ -28,13 +28,10 @@ if [ "$(id -u)" = 0 ]; then
 fi
 (cd "$PGHOST" && ${as[@]+"${as[@]}"} "$postgres/initdb" -U demo -A trust -E UTF8 --locale=C "$PGHOST/data") >"$work/initdb.log" || exit
 start postgresql ${as[@]+"${as[@]}"} "$postgres/postgres" -D "$PGHOST/data" -k "$PGHOST" -c listen_addresses= -c fsync=off
-start_broker --schema-registry-port "$REGISTRY_PORT"
+start_broker --seed "$here/seed" --schema-registry-port "$REGISTRY_PORT"
 wait_for 'PostgreSQL' 30 "$postgres/pg_isready"
 "$postgres/../bin/psql" -qf "$here/schema.sql"
 
-# Retain the reviews forever, because the all-time statistics are computed from them.
-create_topics reviews reviews-valid reviews-fraud --partitions 3 --config retention.ms=-1
-create_topics statistics-all-time statistics-90-days --partitions 3 --config cleanup.policy=compact
 start_services api fraud statistics sink page
 
 if [ -z "$verify" ]; then
@@ -48,7 +45,7 @@ node "$here/verify.js" exact | tee "$work/exact"
 start crash node "$here/verify.js" crash
 wait_for 'half of the reviews' 60 log_contains crash half
 kill_now statistics broker
-start_broker --schema-registry-port "$REGISTRY_PORT"
+start_broker --seed "$here/seed" --schema-registry-port "$REGISTRY_PORT"
 start statistics node "$here/statistics.js"
 wait "$(pid_of crash)" || true
 grep -v '^half$' "$work/crash.log" | tee "$work/crash"

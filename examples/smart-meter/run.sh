@@ -13,8 +13,7 @@ KAFKA_PORT=$(port KAFKA_PORT 9092) MQTT_PORT=$(port MQTT_PORT 1883)
 export KAFKA=localhost:$KAFKA_PORT PRINTED=$work/consumer.log
 
 start_mosquitto
-start_broker
-create_topics sma-kafka sma-quarters mqtt-dead-letters --partitions 3
+start_broker --seed "$here/seed"
 start_bridge() {
   start bridge node "$root/bin/samsa" mqtt --connect "mqtt://127.0.0.1:$MQTT_PORT" --bootstrap-server "$KAFKA" \
     --route 'sma => sma-kafka key=$.name'

@@ -13,8 +13,7 @@ has_java 17 && maven_jars jars 'Kafka Streams 4.4.0' 100 "$here/pom.xml" || skip
 
 KAFKA_PORT=$(port KAFKA_PORT 9092)
 export KAFKA=localhost:$KAFKA_PORT
-start_broker
-create_topics streams-plaintext-input streams-wordcount-output
+start_broker --seed "$here/seed"
 cat >"$work/streams.properties" <<CONF
 bootstrap.servers=$KAFKA
 state.dir=$work/state

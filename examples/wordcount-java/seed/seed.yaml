@@ -1,0 +1,3 @@
+topics:
+  streams-plaintext-input: 1
+  streams-wordcount-output: 1
