@@ -34,6 +34,9 @@ const AMOUNT = /(\d+(?:\.\d+)?)(ms|[smhdw])/g
 /** A spreadsheet may put an apostrophe before the sign, to mark the cell as text. */
 const RELATIVE = new RegExp(`^'?([+-])(?:${AMOUNT.source})+$`)
 
+/** Spreadsheets store a date as days since 1900, which would be read as a time in 1970. */
+const SPREADSHEET_DAYS = /^[2-6]\d{4}$/
+
 /** Yields the records of the file. Throws ImportFormatError. */
 export function recordsIn({ path, bytes }: SeedFile): Iterable<FileRecord> {
   const { encoding, head, mayBeArray } = formatOf(path, bytes.subarray(0, BEGINNING_BYTES))
@@ -69,6 +72,13 @@ function* rows(file: string, head: CsvHead): Generator<FileRecord> {
     if (unknown !== undefined) {
       const hint = suggestion(unknown.toLowerCase(), [...FIELDS])
       throw new ImportFormatError(`Unknown column "${unknown}". ${hint}`, head.line)
+    }
+    if (SPREADSHEET_DAYS.test(String(draft.timestamp))) {
+      throw new ImportFormatError(
+        `timestamp: ${draft.timestamp} looks like a spreadsheet's day number. Format the column ` +
+          'as a date, such as 2026-12-24 18:00.',
+        line,
+      )
     }
     yield {
       line,

@@ -94,6 +94,7 @@ test.each<[string, Files, string]>([
     'a.jsonl:2: Invalid record: 2h is',
   ],
   [WITH_RECORDS, { 'a.jsonl': '{"value":1,"timestamp":"+2h"}' }, 'a.jsonl:1: timestamp: The time'],
+  [WITH_CSV, { 'a.csv': 'value,timestamp\n1,45718' }, 'a.csv:2: timestamp: 45718 looks like a'],
   [WITH_CSV, { 'a.csv': 'value,price\n1,2' }, 'a.csv:1: Unknown column "price".'],
   [WITH_CSV, { 'a.csv': 'value,timestamp\n1,01/02/2024' }, 'a.csv:2: Invalid record: 01/02/2024'],
   [
