@@ -1,5 +1,5 @@
-// Kafka's error codes, with the properties that clients use. Codes are returned as values and never
-// thrown. They are numbered from -1 without gaps.
+// Kafka's error codes, with the properties that clients use. The codes are plain numbers, from -1
+// upwards without gaps.
 
 export const errors = {
   UNKNOWN_SERVER_ERROR: -1,

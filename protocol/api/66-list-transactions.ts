@@ -2,7 +2,7 @@
 //
 //   Version  Kafka   Change
 //   0        3.0     initial version
-//   1        3.8     request adds durationFilter (KIP-1152, KIP-994)
+//   1        3.8     request adds durationFilter (KIP-994)
 //   2        4.1     request adds transactionalIdPattern (KIP-1152)
 import { api, array, int16, int32, int64, string } from '../schema/index.ts'
 

@@ -1,5 +1,5 @@
-// Lists all APIs in the order of their keys. The ApiVersions response, request dispatch and the
-// message tables are derived from this list.
+// Lists all APIs in the order of their keys. Header versions and the message tables are derived
+// from this list.
 import type { Api } from '../schema/message.ts'
 import { Produce } from './00-produce.ts'
 import { Fetch } from './01-fetch.ts'

@@ -152,7 +152,10 @@ export class BatchView {
   get baseSequence(): number {
     return int32At(this.buffer, this.start + BASE_SEQUENCE_AT)
   }
-  /** Sequence numbers wrap from 2^31 - 1 to 0. */
+  /**
+   * The sequence number of the last record, or -1 if the batch has none. Sequence numbers wrap from
+   * 2^31 - 1 to 0.
+   */
   get lastSequence(): number {
     const base = this.baseSequence
     return base === NO_SEQUENCE ? NO_SEQUENCE : addSequence(base, this.lastOffsetDelta)

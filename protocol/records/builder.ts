@@ -1,6 +1,6 @@
-// Builds v2 record batches, with the same bytes as Apache Kafka's MemoryRecordsBuilder. It is used
-// for internal topics, the client, recompression and tests. Other produced batches are stored as
-// they were received.
+// Builds v2 record batches, with the same bytes as Apache Kafka's MemoryRecordsBuilder. Its users
+// include the client, the writers of internal topics and recompression. The broker normally stores
+// a produced batch without rebuilding it.
 import { assert } from '../../base/assert.ts'
 import {
   BatchView,

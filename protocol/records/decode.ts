@@ -1,5 +1,6 @@
-// Decodes whole batches to plain objects, for tests, the command line and coordinators that replay
-// their logs. Produce and Fetch read records in place instead (record.ts).
+// Decodes whole batches to plain objects, for example for the client, the command line and
+// coordinators that replay their logs. Produce validates records in place instead (record.ts), and
+// decodes them only if it has to rebuild the batch.
 import {
   BatchView,
   type BatchFault,

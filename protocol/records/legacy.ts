@@ -1,5 +1,5 @@
-// Message sets of magic 0 and 1, from before Kafka 0.11. Tools and tests use them for old segments
-// and clients; the broker does not convert them.
+// Message sets of magic 0 and 1, from before Kafka 0.11. The mirror reads them from old clusters,
+// and tests build them. The broker does not convert them.
 //
 //   int64 offset, int32 size of what follows; uint32 crc of what follows (CRC-32), int8 magic,
 //   int8 attributes, magic 1: int64 timestamp; int32 keyLength, key; int32 valueLength, value

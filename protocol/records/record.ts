@@ -126,7 +126,10 @@ export class RecordCursor {
     this.#hasTaken = true
   }
 
-  /** Moves to the next record. Returns false after the last record or if the input is invalid. */
+  /**
+   * Moves to the next record. Returns false after the last record, if the input is invalid, or if
+   * the next record is incomplete and more input will follow (see `resume`).
+   */
   next(): boolean {
     if (this.fault !== undefined || this.index + 1 >= this.#count) {
       this.#leaveTaken()

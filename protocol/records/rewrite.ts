@@ -1,6 +1,6 @@
 // Rewrites the records of a large batch, to change the codec, filter records or close offset gaps.
-// It works in chunks, so that neither the input nor the output is ever fully decompressed in
-// memory. The caller decides which records to keep.
+// It works in chunks, which limits how much decompressed data is in memory at a time. The caller
+// decides which records to keep.
 import {
   ATTRIBUTES_AT,
   BASE_TIMESTAMP_AT,

@@ -11,8 +11,10 @@ import { interpretReader, interpretWriter } from './interpret.ts'
 import type { Message } from './message.ts'
 import { includesVersion } from './versions.ts'
 
-/** Returns a function that reads one message body at the reader's position. It throws
- * MalformedFrame. */
+/**
+ * Returns a function that reads one message body at the reader's position. That function throws
+ * MalformedFrame for invalid bytes.
+ */
 export function reader<S extends Shape>(
   message: Message<S>,
   version: number,
@@ -29,8 +31,10 @@ export function reader<S extends Shape>(
   return read as (reader: Reader) => Read<S>
 }
 
-/** Returns a function that writes one message body at the writer's position. It throws
- * Unencodable. */
+/**
+ * Returns a function that writes one message body at the writer's position. That function throws
+ * Unencodable for an invalid value.
+ */
 export function writer<S extends Shape>(
   message: Message<S>,
   version: number,

@@ -33,8 +33,7 @@ export interface FieldTable {
   readonly nullableVersions?: string
   readonly taggedVersions?: string
   readonly tag?: number
-  /** Default value. Absent for zero, false, "" and empty arrays; a string for integers above
-   * 2^53. */
+  /** The explicit default value, if the field has one. An integer beyond 2^53 is a string. */
   readonly default?: string | number | boolean | null
   readonly ignorable?: boolean
   readonly flexibleVersions?: string

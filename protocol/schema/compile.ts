@@ -35,7 +35,7 @@ export function readerText(message: Message, version: number): string {
   return out.text()
 }
 
-/** Returns the generated source of the writer. Exported for debugging and tests. */
+/** Returns the generated source of the writer. */
 function writerText(message: Message, version: number): string {
   const out = new Source()
   out.line(`return function write${message.name}${version}(w, draft) {`)

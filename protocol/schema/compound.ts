@@ -8,8 +8,8 @@ import { structReads, structWrites } from './struct-closures.ts'
 import { structReadText, structWriteText } from './struct-text.ts'
 import type { Source } from './source.ts'
 
-// These are classes because importing the protocol creates about 600 instances, and closures would
-// cost more.
+// The two kinds are classes because importing the protocol creates about 600 instances, and objects
+// made of closures would cost more.
 
 export class ArrayKind implements Kind {
   readonly type: string
@@ -181,8 +181,8 @@ function arrayReadText(out: Source, to: string, item: Kind, context: FieldContex
   const minItemBytes = item.minBytes(inside)
   const boundsCheck = minItemBytes > 0 ? ` || ${count} * ${minItemBytes} > end - p` : ''
   out.line(`if (${count} > 1000000${boundsCheck}) r.tooMany(${count}, ${path})`)
-  // Most arrays on the data path have one item. Use a literal for those, because a push allocates
-  // room for 17.
+  // Most arrays on the data path have one item. Use an array literal for those, because pushing
+  // onto an empty array allocates room for 17 elements.
   out.line(`if (${count} !== 1) ${to} = []`)
   out.line(`for (let ${index} = 0; ${index} < ${count}; ${index}++) {`)
   if (item.fixedBytes === undefined) {

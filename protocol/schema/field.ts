@@ -124,8 +124,8 @@ export class Field<T extends Slot, Optional extends boolean = false> {
   }
 
   /**
-   * Sets the value used if the version or the draft lacks the field. Otherwise the default is zero
-   * or empty.
+   * Sets the value that is used if the version or the draft lacks the field. A field without an
+   * explicit default has zero or an empty value as its default.
    */
   default(value: T['write']): Field<T, true> {
     return new Field(this.kind, { ...this.facts, default: value, optional: true })

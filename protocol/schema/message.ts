@@ -34,7 +34,7 @@ export interface Api<Request extends Shape = Shape, Response extends Shape = Sha
   readonly flexible: number
   /** Listeners on which Apache Kafka serves the request. */
   readonly listeners: readonly Listener[]
-  /** The highest version is served only if unstable versions are enabled. */
+  /** True if Apache Kafka serves the highest version only with unstable.api.versions.enable. */
   readonly latestVersionUnstable: boolean
   readonly request: Message<Request>
   readonly response: Message<Response>

@@ -13,7 +13,9 @@ export const ConsumerGroupMetadataValue = message('ConsumerGroupMetadataValue', 
   fields: { epoch: int32, metadataHash: int64.tagged(0).default(0) },
 })
 
-/** Deprecated since Kafka 4.1. These records are still read, but no longer written. */
+/**
+ * Deprecated since Kafka 4.1. Samsa still reads these records, but writes only tombstones for them.
+ */
 export const ConsumerGroupPartitionMetadataKey = message('ConsumerGroupPartitionMetadataKey', {
   versions: '0',
   flexible: 'none',

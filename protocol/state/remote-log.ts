@@ -62,7 +62,7 @@ export const RemotePartitionDeleteMetadataRecord = message('RemotePartitionDelet
   },
 })
 
-/** This record is stored in a local snapshot file, not in the topic. */
+/** Apache Kafka defines this record for a local snapshot file. It is not stored in the topic. */
 export const RemoteLogSegmentMetadataSnapshotRecord = message(
   'RemoteLogSegmentMetadataSnapshotRecord',
   {

@@ -8,10 +8,7 @@ const MAX_ARRAY_ELEMENTS = 1_000_000
 export const MAX_TAGGED_FIELDS = 10_000
 export const MAX_STRING_BYTES = 0x7fff
 
-/**
- * Thrown by readers if the bytes are not a valid message. The code that owns the connection catches
- * it.
- */
+/** Thrown by readers if the bytes are not a valid message. */
 export class MalformedFrame extends Error {
   override readonly name = 'MalformedFrame'
   readonly code = 'MALFORMED_FRAME'

@@ -16,9 +16,10 @@ export class Codecs {
   readonly #zstd = new ZstdDecoder()
 
   /**
-   * Returns the decompressed bytes in a buffer that the next call overwrites. For codec 0 it
+   * Returns the decompressed bytes in a buffer that the next call may overwrite. For codec 0 it
    * returns `bytes` itself. It returns an error name instead of throwing: 'MESSAGE_TOO_LARGE' if
-   * the output exceeds `maxBytes`, or 'CORRUPT_MESSAGE' for invalid input.
+   * the output exceeds `maxBytes`, 'CORRUPT_MESSAGE' for invalid input, or
+   * 'UNSUPPORTED_COMPRESSION_TYPE' for an unknown codec.
    */
   decompress(codec: number, bytes: Uint8Array, maxBytes: number): Uint8Array | CodecFault {
     this.#scratch.begin(maxBytes)
@@ -80,7 +81,8 @@ export class StreamingDecoder {
   }
 
   /**
-   * The output buffer. It still holds all output from the position last passed to `next` as `used`.
+   * The output buffer. Output that the caller has not yet marked as used in a call to `next` is
+   * never dropped from it.
    */
   get bytes(): Uint8Array {
     return this.#scratch.bytes
@@ -88,7 +90,8 @@ export class StreamingDecoder {
 
   /**
    * Decodes one more block. Output before `used` may be dropped. Returns the number of bytes
-   * dropped, by which all positions shift down, or -1 at the end of the input.
+   * dropped, by which all positions shift down. Returns -1 at the end of the input, or after an
+   * error, which is stored in `fault`.
    */
   next(used: number): number {
     const scratch = this.#scratch

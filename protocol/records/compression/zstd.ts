@@ -1,7 +1,8 @@
 // The zstd frame format (RFC 8878, section 3.1.1). It supports concatenated frames, skippable
-// frames and all block types, but not dictionaries. It skips the frame checksum, because the batch
-// CRC already covers the data. If node:zlib supports zstd (Node.js 22.15 and later), zlib does the
-// work after the same header checks.
+// frames and all block types, but not dictionaries. The JavaScript decoder skips the frame
+// checksum, because the batch CRC already covers the data. If node:zlib supports zstd (Node.js
+// 22.15 and later), `decompress` passes it any single frame of at least NATIVE_FROM_BYTES, after
+// the same header checks.
 import { type CodecFault, type Decoding, decodeWhole, type Scratch } from './scratch.ts'
 import { ZSTD_BLOCK_BYTES, type ZstdBlock, ZstdBlockDecoder } from './zstd-block.ts'
 import { zstdEncode } from './zstd-encode.ts'
