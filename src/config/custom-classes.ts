@@ -12,8 +12,8 @@ const SECURITY_CLASS_KEYS = [
 ]
 
 /**
- * Throws StartFailure if one of these keys, with or without a listener prefix, names a custom
- * class.
+ * Throws StartFailure if one of SECURITY_CLASS_KEYS, with or without a listener prefix, names a
+ * custom class.
  */
 export function rejectCustomClasses({ explicit }: BrokerConfig): void {
   for (const [key, text] of explicit) {

@@ -118,8 +118,8 @@ function clientMetricsValue(key: Key, text: string | undefined): ConfigValue {
 }
 
 /**
- * Describes every broker key. If `isPerBroker` is false, describes only the cluster-wide dynamic
- * defaults.
+ * Describes the broker keys that are always listed, and any other key that is set. If `isPerBroker`
+ * is false, describes only the cluster-wide dynamic defaults.
  */
 export function describeBrokerConfigs(
   layers: ConfigLayers,

@@ -34,8 +34,8 @@ const FROM_VARIABLES = '# From the variables of the container:\n'
 
 /**
  * Returns the new contents of producer.properties and consumer.properties, by path. Each consists
- * of the mounted file (or else the packaged one), followed by the client's security settings.
- * Throws StartFailure.
+ * of the mounted file (or else the packaged one), followed by the client's security settings. A
+ * file that is unchanged or lacks GENERATED_MARKER is omitted. Throws StartFailure.
  */
 export function bitnamiClientFiles(environment: Environment, read: ReadText): Map<string, string> {
   const files = new Map<string, string>()
@@ -109,7 +109,10 @@ function takeVariable(variables: Variables, name: string): string | undefined {
 
 const PLAIN = 'org.apache.kafka.common.security.plain.PlainLoginModule required'
 const SCRAM = 'org.apache.kafka.common.security.scram.ScramLoginModule required'
-/** The directories in which Bitnami's image looks for mounted files. FOLDERS is in search order. */
+/**
+ * The directory into which users of Bitnami's image mount their files. FOLDERS lists all
+ * directories that the image searches, in order.
+ */
 const MOUNTED = '/bitnami/kafka/config/'
 const FOLDERS = ['/opt/bitnami/kafka/config/', MOUNTED]
 
@@ -184,7 +187,7 @@ class BitnamiVariables {
     const protocols = this.#protocols()
     const controllers = this.#key('CONTROLLER_LISTENER_NAMES')?.split(',') ?? []
     for (const name of controllers) protocols.delete(name.trim())
-    // If no listener has that name but all broker listeners use the same protocol, use that
+    // If `client.listener` does not exist but all broker listeners use the same protocol, use that
     // protocol.
     const [only, ...others] = new Set(protocols.values())
     const protocol = protocols.get(client.listener) ?? (others.length === 0 ? only : undefined)

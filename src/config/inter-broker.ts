@@ -17,8 +17,8 @@ export function controllerListener(config: BrokerConfig): string | undefined {
 }
 
 /**
- * Returns true if this node is both a broker and the only configured controller, so that it needs
- * no other node.
+ * Returns true if this node is both a broker and a controller, and controller.quorum.voters lists
+ * no more than one voter.
  */
 export function isSelfContained(config: BrokerConfig): boolean {
   const roles = config.get('process.roles')

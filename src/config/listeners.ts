@@ -30,9 +30,9 @@ export interface Listener {
   /** The port to bind, or 0 for any free port. */
   readonly port: number
   /**
-   * The address advertised to clients, where port 0 means the bound port. It is null for wildcard
-   * and default listeners, whose advertised address depends on the address that each connection
-   * arrived at.
+   * The address advertised to clients, where port 0 means the bound port. It is null if
+   * advertised.listeners names no host for a wildcard listener or for the default listener. Each
+   * client is then given the address that it connected to.
    */
   readonly advertised: Endpoint | null
   /**

@@ -41,8 +41,8 @@ export interface ConfigInput {
   readonly file?: { readonly name: string; readonly text: string }
   readonly environment?: Environment
   /**
-   * The key=value arguments of `--override`, in order. As in a file, an unknown or removed key only
-   * causes a warning.
+   * The key=value arguments of `--override`, in order. Unknown and removed keys are handled as in a
+   * file.
    */
   readonly overrides?: readonly string[]
   /** The key=value arguments of `--set`, in order. */
@@ -51,7 +51,7 @@ export interface ConfigInput {
   readonly port?: number
   /** The default for `listeners`. It takes precedence over the profile's default. */
   readonly defaultListeners?: string | undefined
-  /** Makes an unknown key in the file an error. */
+  /** Makes an unknown key in the file or in `overrides` an error instead of a warning. */
   readonly strict?: boolean
 }
 
@@ -61,15 +61,15 @@ export interface BrokerConfig {
   text(name: BrokerKeyName): string | null
   sourceOf(name: BrokerKeyName): Source
   /**
-   * Every key that was set, including listener-prefixed and plugin keys, with its unparsed value.
-   * Kafka calls this the static configuration.
+   * Every key that the user or the profile has set, including listener-prefixed and plugin keys,
+   * with its unparsed value. Kafka calls this the static configuration.
    */
   readonly explicit: ReadonlyMap<string, string>
   readonly nodeId: number
   readonly listeners: readonly Listener[]
   /** The security protocol of each listener name, including those that only other nodes use. */
   readonly protocols: ReadonlyMap<string, SecurityProtocol>
-  /** At least one directory. */
+  /** The directories in log.dirs, or else in log.dir. There is at least one. */
   readonly logDirectories: readonly string[]
   /**
    * metadata.log.dir, or else the first log directory. If it is one of log.dirs, it has the same

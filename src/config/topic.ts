@@ -30,7 +30,8 @@ export function topicConfig(layers: ConfigLayers, overrides: Overrides): TopicCo
 export function validateTopicConfig(name: string, value: string): string | undefined {
   const key = topicKey(name)
   if (key === undefined) return unknownKey('topic', name, Object.keys(topicKeys))
-  // Unlike other dynamic values, a list in a topic configuration may contain duplicates.
+  // A list in a topic configuration may contain duplicates, unlike a list in a dynamic broker or
+  // group configuration.
   return validateValue(key, name, value, parseLenient)
 }
 

@@ -63,10 +63,7 @@ export interface KeyOptions extends Rules {
   readonly used?: false
   /** Not listed by DescribeConfigs unless it is set. */
   readonly internal?: true
-  /**
-   * Apache Kafka has no default for this key and requires it. Samsa chooses a value if it is not
-   * set.
-   */
+  /** Apache Kafka has no default for this key and requires it. Samsa can start without it. */
   readonly required?: true
   /** For topic and group keys, the broker keys to fall back to, in order of precedence. */
   readonly from?: readonly Synonym[]

@@ -1,5 +1,6 @@
 // Keys from older Apache Kafka releases that may still appear in a server.properties. They are
-// ignored with a warning that says what to do instead. They cannot be described or altered.
+// ignored with a warning that explains why or what to use instead. Passing such a key to `--set` is
+// an error. DescribeConfigs does not list them.
 
 /** Maps a key, or a prefix that ends in a dot, to the advice shown in the warning. */
 export const REMOVED_KEYS: ReadonlyMap<string, string> = new Map([
