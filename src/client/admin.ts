@@ -82,7 +82,7 @@ export class Coordinator {
 
   /**
    * Returns the coordinator's node id, retrying while no coordinator is available. Rejects with
-   * KafkaError.
+   * KafkaError, PeerError or ClientError.
    */
   find(): Promise<number> {
     return this.#find(this.#deadline())
@@ -177,7 +177,7 @@ const CONNECTION_ERRORS: ReadonlySet<PeerError['code']> = new Set([
 
 /**
  * Returns the node id of the group's coordinator, retrying while none is available. Rejects with
- * KafkaError.
+ * KafkaError, PeerError or ClientError.
  */
 export function coordinatorOf(client: Client, groupId: string): Promise<number> {
   return new Coordinator(client, 'group', groupId).find()
@@ -389,7 +389,7 @@ export async function listTransactions(
 
 /**
  * Describes the transaction of a transactional id, or returns undefined if the id is unknown.
- * Rejects with KafkaError.
+ * Rejects with KafkaError, PeerError or ClientError.
  */
 export async function describeTransaction(
   client: Client,

@@ -79,8 +79,9 @@ const CONTROLLERS = 2
 
 /**
  * Creates a client and connects to the first reachable bootstrap address. Rejects with the
- * ClientError NO_BROKER if there is none. That error has a `cause` if a server accepted the
- * connection but then closed it or sent an invalid response.
+ * ClientError LOGIN_REFUSED if TLS or SASL fails, and with NO_BROKER if no address is reachable.
+ * NO_BROKER has a `cause` if a server accepted the connection but then closed it or sent an invalid
+ * response.
  */
 export async function connectClient(options: ClientOptions): Promise<Client> {
   const client = new Client(options)
@@ -233,8 +234,9 @@ export class Client {
   }
 
   /**
-   * Updates the address of a known broker. A broker that leads none of this client's partitions can
-   * change its address without triggering a metadata refresh.
+   * Updates the address of a known broker. This is needed for coordinators, because nothing
+   * triggers a metadata refresh if a broker that leads none of this client's partitions changes its
+   * address.
    */
   relocate(nodeId: number, address: Address): void {
     if (this.#cache.brokers.has(nodeId)) this.#cache.brokers.set(nodeId, address)
@@ -266,8 +268,8 @@ export class Client {
   }
 
   /**
-   * Drops the cached metadata of the topics in which this broker leads a partition. A broker that
-   * is down cannot trigger a refresh by returning NOT_LEADER_OR_FOLLOWER.
+   * Drops the cached metadata of the topics in which this broker leads a partition. This is needed
+   * because a broker that is down cannot trigger a refresh by returning NOT_LEADER_OR_FOLLOWER.
    */
   #forgetLeader(nodeId: number): void {
     for (const [name, { partitions }] of this.#cache.topics) {
@@ -314,7 +316,8 @@ export class Client {
 
   /**
    * Returns a topic's metadata. If it is not cached, retries until every partition has a leader or
-   * the request timeout expires. Rejects with KafkaError.
+   * the request timeout expires. A missing topic is retried only with `allowAutoTopicCreation`.
+   * Rejects with KafkaError, PeerError or ClientError.
    */
   topic(name: string, allowAutoTopicCreation = false): Promise<TopicMetadata> {
     return this.#topic(name, allowAutoTopicCreation, 'every')

@@ -75,9 +75,12 @@ export interface ConsumeOptions {
    * (metadata.max.age.ms). Default: 60,000.
    */
   readonly metadataMaxAgeMs?: number
-  /** Makes the reader wait out any outage once it has its starting offsets. Called with the error
-   * when reading stalls, and with null when it resumes. Without it, a lost connection rejects at
-   * once, and a retriable error code after the client's request timeout. */
+  /**
+   * Called with the error when reading stalls, and with null when it resumes. If this is set, the
+   * reader waits out any outage once it has its starting offsets. If not, it fails immediately
+   * after a lost connection, and retries a retriable error code only for the client's request
+   * timeout.
+   */
   readonly trouble?: (error: Error | null) => void
 }
 
@@ -89,7 +92,7 @@ const MAX_DECOMPRESSED_BYTES = 256 * 1024 * 1024
 /**
  * Looks up an offset in each of the given partitions, by timestamp or by LATEST, EARLIEST or
  * LAST_STABLE. The result is -1 if no record is at or after the timestamp. Retries during leader
- * changes. Rejects with KafkaError.
+ * changes. Rejects with KafkaError, PeerError or ClientError.
  */
 export async function listOffsets(
   client: Client,
@@ -166,7 +169,10 @@ export async function* consume(
   yield* new TopicReader(client, { topic: found, positions, ends }, options).read()
 }
 
-/** Resolves the `from` option to an offset for each partition. Rejects with KafkaError. */
+/**
+ * Resolves the `from` option to an offset for each partition. Rejects with KafkaError, PeerError or
+ * ClientError.
+ */
 export async function startingOffsets(
   client: Client,
   topic: string,
@@ -376,7 +382,10 @@ class TopicReader {
     return now - since
   }
 
-  /** Keeps the old metadata if no broker responds: the next fetch then fails and is handled. */
+  /**
+   * Refreshes the topic's metadata. If no broker responds, the old metadata is kept, and the next
+   * fetch detects the outage.
+   */
   async #refresh(): Promise<void> {
     const reply = await this.#client.metadata([this.#name]).catch(() => undefined)
     this.#refreshAt = this.#nextRefresh()

@@ -83,7 +83,8 @@ export class ConsumerProtocolMember {
   /**
    * Joins the group or applies a new assignment, and resolves with the member's partitions. The
    * caller must have stopped reading all partitions except `keeps`, because the coordinator may
-   * then give the released partitions to other members. Rejects with KafkaError.
+   * then give the released partitions to other members. Rejects with KafkaError, PeerError or
+   * ClientError.
    */
   async join(keeps: Assignment = new Map()): Promise<Assignment> {
     do {
@@ -109,7 +110,7 @@ export class ConsumerProtocolMember {
 
   /**
    * Sends a heartbeat. Returns false if the assignment has changed and the caller must call `join`
-   * again. Rejects with KafkaError.
+   * again. Rejects with KafkaError, PeerError or ClientError.
    */
   async heartbeat(): Promise<boolean> {
     await this.#sendHeartbeat()
@@ -144,7 +145,10 @@ export class ConsumerProtocolMember {
     }
   }
 
-  /** Returns the error if the heartbeat has to be repeated. */
+  /**
+   * Sends one heartbeat. Returns a retriable error if the heartbeat has to be repeated, and null
+   * otherwise.
+   */
   async #ask(): Promise<KafkaError | null> {
     if (this.#coordinator < 0) this.#coordinator = await coordinatorOf(this.#client, this.#groupId)
     const isFull = this.#needsFullHeartbeat

@@ -1,6 +1,7 @@
-// A consumer modeled on Java's KafkaConsumer, with subscribe, assign, poll, commit and seek.
-// Partitions are revoked only during a poll, so the caller's processing never overlaps with that of
-// a partition's next owner. The consumer keeps working through broker outages.
+// A consumer modeled on Java's KafkaConsumer, with subscribe, assign, poll, commit and seek. A
+// rebalance revokes partitions only during a poll. As long as the caller polls on time and the
+// session stays alive, its processing therefore never overlaps with that of a partition's next
+// owner. The consumer keeps working through broker outages.
 import { errors } from '../../protocol/errors.ts'
 import { Coordinator } from './admin.ts'
 import type { Assignment } from './assignor.ts'
@@ -48,7 +49,7 @@ export interface ConsumerOptions extends FetcherOptions, MembershipOptions {
  */
 export interface RebalanceListener {
   /**
-   * Called before the consumer joins or rejoins the group, even if the list is empty. The
+   * Called before the consumer joins or rejoins the group, even if no partitions are revoked. The
    * partitions are still assigned, but a commit may be rejected if the group has already rebalanced
    * without this member.
    */
@@ -78,7 +79,10 @@ export interface TopicPartitionOffset extends TopicPartition {
   readonly offset: number
   readonly leaderEpoch?: number
   readonly metadata?: string
-  /** Keeps the offset from being committed for a recreated topic of the same name. */
+  /**
+   * The id of the topic that the offset belongs to. From Apache Kafka 4.2, it keeps the offset from
+   * being committed for a recreated topic of the same name.
+   */
   readonly topicId?: string | undefined
 }
 
@@ -270,8 +274,8 @@ export class Consumer {
     const names = new Set(partitions.map(nameOf))
     for (const one of this.assignment()) if (!names.has(nameOf(one))) this.#fetcher.remove(one)
     const added = partitions.filter((one) => !this.#fetcher.has(one))
-    // The earlier position is ahead of the committed offset if the member does not commit or its
-    // commit failed.
+    // Pass the position that the partition had before the rebalance. That position is ahead of the
+    // committed offset if the member does not commit or its commit failed.
     for (const one of added) this.#fetcher.add(one, this.#earlier.get(nameOf(one)))
     this.#hasNewPartitions ||= added.length > 0
     return added

@@ -126,7 +126,10 @@ export async function describeConsumerGroup(
   throw new DescribeGroupError(group?.errorCode ?? errors.UNSUPPORTED_VERSION, groupId, message)
 }
 
-/** Describes a group of any type, or returns undefined if the group does not exist. */
+/**
+ * Describes a group of any type. Returns undefined if the group does not exist, or if the describe
+ * response has an error code.
+ */
 export async function describeGroup(
   client: Client,
   groupId: string,

@@ -42,7 +42,7 @@ export const REBALANCE_ERRORS: readonly number[] = [
 ]
 
 export interface GroupMemberOptions {
-  /** The session.timeout.ms. Default: 45,000, as in other clients. */
+  /** The session.timeout.ms. Default: 45,000, as in the Java consumer. */
   readonly sessionTimeoutMs?: number | undefined
   /** How long the group waits for this member to rejoin, in milliseconds. Default: 300,000. */
   readonly rebalanceTimeoutMs?: number | undefined
@@ -104,8 +104,8 @@ export class GroupMember {
 
   /**
    * Joins the group and resolves with this member's assignment once all members have joined.
-   * Rejects with KafkaError. If attempts keep failing for the request timeout, the error is the
-   * retriable REQUEST_TIMED_OUT.
+   * Rejects with KafkaError, PeerError or ClientError. If the coordinator keeps asking the member
+   * to retry for the whole request timeout, the error is the retriable REQUEST_TIMED_OUT.
    */
   async join(): Promise<Assignment> {
     const { clock, requestTimeoutMs } = this.#client
@@ -207,8 +207,8 @@ export class GroupMember {
 
   /**
    * Sends a heartbeat. Returns false if the group is rebalancing and the caller must call `join`
-   * again. Rejects with KafkaError. The error is retriable while no coordinator is available, and
-   * the member then keeps its partitions.
+   * again. Rejects with KafkaError, PeerError or ClientError. The error is retriable while no
+   * coordinator is available, and the member then keeps its partitions.
    */
   async heartbeat(): Promise<boolean> {
     const draft = {

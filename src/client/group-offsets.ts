@@ -37,7 +37,10 @@ export interface GroupWithCoordinator {
   readonly coordinator: Coordinator
 }
 
-/** Returns the group's committed offsets for all topics. Rejects with KafkaError. */
+/**
+ * Returns the group's committed offsets for all topics. Rejects with KafkaError, PeerError or
+ * ClientError.
+ */
 export async function committedOffsets(client: Client, groupId: string): Promise<GroupOffsets> {
   const places = await committedOffsetsAndMetadata(client, groupId)
   return new Map(
@@ -146,7 +149,7 @@ export interface ConsumerGroupMetadata {
 
 /**
  * Commits offsets on behalf of a member. Without `committer`, the group must have no members.
- * Rejects with KafkaError.
+ * Rejects with KafkaError, PeerError or ClientError.
  */
 export function commitOffsets(
   client: Client,

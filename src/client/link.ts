@@ -14,7 +14,8 @@ import { ClientError, KafkaError } from './errors.ts'
 /**
  * The first version of each API (by key) in which the client must wait out the throttle time. In
  * older versions the broker delays the response instead, so the throttle is over when the response
- * arrives. Only Produce (0) and Fetch (1) are listed, because only they are throttled for long.
+ * arrives. Only Produce (0) and Fetch (1) are listed, because only they are throttled for long. For
+ * other APIs, the client assumes in every version that the throttle time is still to come.
  */
 const FIRST_CLIENT_THROTTLED: Readonly<Record<number, number>> = { 0: 6, 1: 8 }
 

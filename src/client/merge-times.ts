@@ -18,8 +18,8 @@ const SKEW_MS = 60_000
 
 /**
  * Returns a record's sort timestamp when reading backwards. `older` holds the preceding records,
- * nearest first. `latest` is the record with the partition's largest timestamp, which can correct
- * any number of records written after it.
+ * nearest first. `latest` is the record with the partition's largest timestamp. It is compared too,
+ * so that skew is detected even in a run of more than NEIGHBORS skewed records after it.
  */
 export function backwardSortTimestamp(
   record: OffsetAndTimestamp,

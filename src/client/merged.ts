@@ -1,7 +1,7 @@
 // Reads a page of a topic's records in timestamp order, starting at any offsets and in either
 // direction. Partitions are merged by timestamp (see merge-times.ts) and each stays in offset
-// order, so the same start offsets always return the same records. Brokers can only read forwards,
-// so reading backwards fetches small windows of offsets.
+// order, so one start offset per partition identifies a page. Brokers can only read forwards, so
+// reading backwards fetches small windows of offsets.
 import { errors } from '../../protocol/errors.ts'
 import type { Codecs, DecodedRecord } from '../../protocol/records/index.ts'
 import { createAbortedFilter } from './aborted.ts'
@@ -78,7 +78,7 @@ interface PartitionCursor<Row> {
   kept: BufferedRecord<Row>[]
   /** How many of the buffered records have been returned. Used only when reading forwards. */
   given: number
-  /** The number of offsets in the next window. */
+  /** The number of offsets in the next window. Used only when reading backwards. */
   span: number
   /** The sort timestamp of the partition's next record, once it has been computed. */
   sortTimestamp: number | undefined
@@ -325,8 +325,9 @@ function firstWanted<Row>(
 }
 
 /**
- * Handles a fetch error by skipping offsets that retention has deleted, or by retrying after a
- * leader change. Rejects with KafkaError.
+ * Handles a partition's fetch error. Skips offsets that retention has deleted, or waits before a
+ * retry if the error is retriable. Rejects for any other error, or if the partition has been
+ * failing for the request timeout.
  */
 async function recover<Row>(
   client: Client,

@@ -1,6 +1,7 @@
 // Produces a list of records in one call. Records are partitioned by key, each request holds one
-// batch per partition, and requests go to all leaders in parallel. Retriable errors such as a
-// leader change are retried. The writes are not idempotent, so a retry can create duplicates.
+// batch per partition, and requests go to all leaders in parallel. Retriable error codes, as after
+// a leader change, are retried, but a lost connection is not. The writes are not idempotent, so a
+// retry can create duplicates.
 import { pushAll } from '../../base/arrays.ts'
 import { Produce } from '../../protocol/api/00-produce.ts'
 import { errors } from '../../protocol/errors.ts'

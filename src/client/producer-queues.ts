@@ -10,7 +10,7 @@ const RECORD_OVERHEAD = 32
 
 /**
  * Called once for each record, with null if Kafka has accepted it or with the error if delivery has
- * failed. The offset is -1 if the broker did not report one.
+ * failed. The offset is -1 or undefined if the broker did not report one.
  */
 export type Delivered = (error: Error | null, offset?: number, partition?: number) => void
 
@@ -54,7 +54,10 @@ export interface Batch {
    * recreated topic.
    */
   wasSentByName: boolean
-  /** Consecutive attempts after which the broker closed the connection without a response. */
+  /**
+   * The number of consecutive attempts after which the broker closed the connection without a
+   * response.
+   */
   drops: number
 }
 

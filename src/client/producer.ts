@@ -161,7 +161,8 @@ export class Producer {
 
   /**
    * Queues a record. Its bytes must not be modified until `delivered` is called. Order is preserved
-   * among records with the same key, and among records sent to the same explicit `partition`.
+   * among records sent to the same explicit `partition`, and among records with the same key as
+   * long as the partition count does not change.
    */
   send(topic: string, record: ProducerRecord, delivered: Delivered): void {
     if (this.#isClosed) {
@@ -301,7 +302,8 @@ export class Producer {
    * for a retry.
    */
   async #sendTo(leaderId: number, all: readonly PartitionQueue[]): Promise<void> {
-    // A batch that may exceed the broker's request limit must not break the shared connection.
+    // A batch that may exceed the broker's socket.request.max.bytes gets its own connection, so
+    // that the broker does not close the shared one.
     const { drops, bytes } = all[0]!.batch!
     const isIsolated = drops >= SUSPECT_DROPS && bytes.length > BATCH_BYTES
     if (this.#transactions !== undefined && !(await this.#enlist(this.#transactions, all))) return
@@ -328,7 +330,10 @@ export class Producer {
     return link.throttledMs() > 0 && link.isOpen() && !this.#isClosed
   }
 
-  /** A throttled client is expected to send nothing until the throttle time is over (KIP-219). */
+  /**
+   * Waits until the throttle time is over, because a throttled client is expected to send nothing
+   * (KIP-219).
+   */
   async #waitForThrottle(link: Link): Promise<void> {
     const ms = Math.ceil(link.throttledMs())
     if (ms >= LONG_THROTTLE_MS) {
@@ -369,7 +374,7 @@ export class Producer {
     for (const { batch } of partitionQueues) batch!.wasSentByName ||= isByName
     const { responses } = await link.call({ api: Produce, draft, maxVersion: produceVersion })
     for (const [{ name, placedBy }, group] of asked) {
-      // Up to version 12 a topic is answered by its name, from 13 on by its id.
+      // The response identifies topics by name up to version 12, and by id from version 13.
       const answers = responses.find((each) =>
         each.name === '' ? each.topicId === placedBy!.topicId : each.name === name,
       )
@@ -403,7 +408,8 @@ export class Producer {
       `of ${batch.bytes.length} bytes for ` +
       `${partitionQueue.topic.name}-${partitionQueue.partition}. Check ` +
       'socket.request.max.bytes on the broker'
-    // A batch of several records is not split: if it was appended once, that would duplicate them.
+    // A batch of several records is retried unchanged. An earlier attempt may have been appended,
+    // so splitting the batch could duplicate its records.
     if (batch.drops < MAX_DROPS || batch.records.length > 1 || batch.bytes.length <= BATCH_BYTES) {
       return this.#scheduleRetry(partitionQueue, new KafkaError(errors.NETWORK_EXCEPTION, what))
     }
@@ -520,8 +526,9 @@ export class Producer {
         const found = await (creatorsOf(topic).has(undefined)
           ? this.#client.availableTopic(topic.name, true)
           : this.#findOrCreate(topic))
-        // A lagging broker still lists the deleted topic. If no broker lists a different topic id
-        // within the request timeout, the cluster has really been restored to its earlier data.
+        // The metadata has the id of the deleted topic, which usually means that this broker is
+        // lagging. If that lasts for the whole request timeout, assume that the cluster was
+        // restored to its earlier data, and accept the id.
         if (found.topicId === topic.formerId) {
           outdatedSince ??= clock.monotonic()
           if (clock.monotonic() - outdatedSince < requestTimeoutMs) {
@@ -568,8 +575,9 @@ export class Producer {
 
   #isRecreated({ placedBy }: TopicState, { topicId, partitions }: TopicMetadata): boolean {
     if (placedBy === null) return false
-    // Before Apache Kafka 2.8 topics have no ids. With the same id, fewer partitions only mean that
-    // the broker is behind, and the next attempts ask another one.
+    // Before Apache Kafka 2.8 topics have no ids, so a recreated topic is detected by a lower
+    // partition count. If the id is unchanged, a lower count only means that this broker's metadata
+    // is stale.
     if (topicId === ZERO_UUID) return partitions.length < placedBy.count
     return topicId !== placedBy.topicId
   }
@@ -584,7 +592,8 @@ export class Producer {
     const records: QueuedRecord[] = []
     for (const partitionQueue of topic.partitionQueues.values()) {
       const { batch } = partitionQueue
-      // A batch that this topic may have already is resent unchanged, so that it is deduplicated.
+      // A batch that may already be in the new topic's log is resent unchanged, so that the broker
+      // can deduplicate it.
       const mayBeThere = batch !== null && batch.isInDoubt && (batch.wasSentByName || isFormer)
       const isKept = mayBeThere && partitionQueue.partition < partitions.length
       if (batch !== null && !isKept) {

@@ -49,11 +49,17 @@ function jsonOf(bytes: Uint8Array | null): string | { base64: string } | null {
 }
 
 export interface ParsedField {
-  /** The bytes to send without a schema. An object, array, number or boolean is its JSON text. */
+  /**
+   * The bytes to send if no schema applies. For an object, array, number or boolean, these are the
+   * bytes of its JSON text.
+   */
   readonly bytes: Uint8Array | null
   /** The JSON text to encode if a schema applies. Undefined for null and for base64 bytes. */
   readonly json: string | undefined
-  /** The record has `keySchema` or `valueSchema`, so `bytes` are not the original bytes. */
+  /**
+   * True if the record has a `keySchema` or `valueSchema` for this field. The field was then
+   * decoded with a schema, so `bytes` are not the original bytes.
+   */
   readonly isDecoded: boolean
   /** The record's `keySchema` or `valueSchema`, as it is written. */
   readonly schema?: unknown
@@ -70,7 +76,7 @@ export interface ParsedRecord {
 
 export class RecordJsonError extends Error {
   readonly code = 'INVALID_RECORD_JSON'
-  /** Undefined if the error concerns the whole record. */
+  /** The name of the invalid field, or undefined if the error concerns the whole record. */
   readonly field: string | undefined
 
   constructor(message: string, field?: string) {
@@ -84,7 +90,9 @@ export function isRecordJsonError(error: unknown): error is RecordJsonError {
 }
 
 const WRITABLE_FIELDS = ['key', 'value', 'headers', 'partition', 'timestamp']
-/** `topic` and `offset` only say where the record came from. */
+/**
+ * All accepted fields. `topic` and `offset` only say where the record came from, and are ignored.
+ */
 const FIELDS = new Set([...WRITABLE_FIELDS, 'topic', 'offset', 'keySchema', 'valueSchema'])
 const MAX_PARTITION = 2 ** 31 - 1
 const MAX_QUOTED_CHARACTERS = 40

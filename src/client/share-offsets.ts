@@ -57,7 +57,10 @@ function offsetsIn(partitions: readonly DescribedPartition[]): Map<number, Share
   )
 }
 
-/** Sets the start offsets of a share group, which must have no members. Rejects with KafkaError. */
+/**
+ * Sets the start offsets of a share group, which must have no members. Rejects with KafkaError,
+ * PeerError or ClientError.
+ */
 export async function alterShareGroupOffsets(
   client: Client,
   groupId: string,

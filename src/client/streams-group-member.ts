@@ -93,7 +93,8 @@ export class StreamsGroupMember {
 
   /**
    * Joins the group or applies a new assignment, and resolves with the member's partitions. The
-   * caller must have stopped reading all partitions except `keeps`. Rejects with KafkaError.
+   * caller must have stopped reading all partitions except `keeps`. Rejects with KafkaError,
+   * PeerError or ClientError.
    */
   async join(keeps: Assignment): Promise<Assignment> {
     for (;;) {
@@ -121,7 +122,7 @@ export class StreamsGroupMember {
 
   /**
    * Sends a heartbeat. Returns false if the tasks have changed and the caller must call `join`
-   * again. Rejects with KafkaError.
+   * again. Rejects with KafkaError, PeerError or ClientError.
    */
   async heartbeat(): Promise<boolean> {
     await this.#sendHeartbeat()

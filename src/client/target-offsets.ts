@@ -17,7 +17,7 @@ export interface TargetOffset {
 
 /**
  * Returns each partition's offset after a reset to `target`. `committed` holds the group's current
- * offsets. Rejects with KafkaError.
+ * offsets. Rejects with KafkaError, PeerError or ClientError.
  */
 export async function targetOffsets(
   client: Client,

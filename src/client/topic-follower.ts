@@ -59,7 +59,7 @@ export class TopicFollower {
   /** The next offset of each partition, by topic. */
   readonly #topics = new Map<string, Map<number, number>>()
   /**
-   * The latest metadata for each topic, kept from its first fetch. It identifies the topic that the
+   * The newest metadata that was used for each topic. Its topic id identifies the topic that the
    * offsets belong to.
    */
   readonly #metadata = new Map<string, TopicMetadata>()
@@ -69,8 +69,10 @@ export class TopicFollower {
   readonly #reading = new Set<number>()
   /** The retry backoff for each leader. */
   readonly #backoffs = new Map<number, Backoff>()
-  /** The value of `#served` when each partition last returned records. Fetches list the partitions
-   * in this order. */
+  /**
+   * For each topic's position map and each partition, the value that the counter `#served` had when
+   * the partition last returned records. Fetches list the partitions in this order.
+   */
   readonly #servedAt = new WeakMap<Map<number, number>, Map<number, number>>()
   #served = 0
   #isLookingUp = false
@@ -163,7 +165,7 @@ export class TopicFollower {
       }
     }
     this.#isLookingUp = false
-    // Another user of the client may have filled its cache during the pause.
+    // Another user of the client may have filled its metadata cache during the backoff.
     this.#startFetchLoops()
   }
 
