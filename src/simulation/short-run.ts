@@ -1,8 +1,8 @@
 // A short simulation run (`npm run sim -- --groups`) with real brokers, the clients of one scene,
 // and outages. Each round has a quick series of client actions and faults, followed by a quiet
 // phase in which everything must recover automatically. Without that phase, the next action could
-// unblock a stuck component and hide the bug. Replicas are not compared and disks do not fail. The
-// full simulation in simulation.ts covers both, at a much higher cost.
+// unblock a stuck component and hide the bug. This file does not compare replicas or inject disk
+// faults. The full simulation in simulation.ts does both, at a much higher cost.
 import { isError } from '../../base/built-in-types.ts'
 import { below, type Random, randomOf } from '../../base/random.ts'
 import { SimulatedClient } from './clients/client.ts'

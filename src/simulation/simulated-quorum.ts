@@ -9,7 +9,8 @@ import { QuorumChecker } from './checks/quorum-checker.ts'
 import type { VotingNodes } from './voting-nodes.ts'
 
 /**
- * The time allowed for the remaining voters to notice that the others are gone and to commit that.
+ * The time allowed for the remaining voters to notice that the other nodes are gone, and to commit
+ * a new metadata record as a result.
  */
 const MAX_COMMIT_MS = 30_000
 /** The time allowed for a leader without a majority to resign. */

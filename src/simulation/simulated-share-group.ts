@@ -11,8 +11,8 @@ import { ShareLedger, type ShareRules } from './checks/share-ledger.ts'
 
 const MAX_WORK_MS = 6000
 /**
- * Members that use the Java client's 30-second timeout wait long enough to see a leader give up on
- * a state write.
+ * The request timeouts that members choose from. With the Java client's 30 seconds, a member waits
+ * long enough to see a partition leader give up on a state write.
  */
 const TIMEOUTS_MS = [4000, 30_000, 30_000]
 /** The id offset of the client that polls the group's lag. */

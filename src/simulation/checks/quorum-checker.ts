@@ -76,8 +76,8 @@ export class QuorumChecker {
   }
 
   /**
-   * Returns whether every voter set that may still take effect has a majority without this node,
-   * even if the node is just being added.
+   * Returns whether every voter set that may still take effect has a majority without this node.
+   * The node is counted as a member of each set, because it may be about to be added.
    */
   mayMiss(id: number): boolean {
     const sets = this.#openSets()

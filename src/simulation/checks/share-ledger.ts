@@ -2,8 +2,8 @@
 // - An acquired record is not delivered to another member until its lock has expired or been
 //   released.
 // - A record is never redelivered after its acceptance or rejection has been confirmed.
-// - Each leader counts deliveries up to the limit. As in Apache Kafka, state that it could not
-//   persist is lost when the leader changes.
+// - A record's delivery count never exceeds the limit, and never repeats under the same leader. As
+//   in Apache Kafka, state that a leader could not persist is lost when the leader changes.
 // - In the end, every record has been accepted, rejected or delivered the maximum number of times,
 //   and the share coordinator has persisted that. A record whose acknowledgement failed is either
 //   persisted as finished or redelivered.
@@ -114,8 +114,8 @@ export class ShareLedger {
   readonly #seen = new Map<string, RecordState>()
   readonly #unanswered = new Map<TrackedFetch, UnansweredRange>()
   /**
-   * The highest persisted start offset of each partition. The next map holds the lowest delivered
-   * offset.
+   * The highest persisted start offset of each partition. `#firsts` holds the lowest delivered
+   * offset of each partition.
    */
   readonly #starts = new Map<number, number>()
   readonly #firsts = new Map<number, number>()

@@ -145,7 +145,10 @@ export class LabConsumer {
     if (this.#options.memberId === undefined) this.#consumer.rejoin()
   }
 
-  /** Commits the next offset to read for each partition. Rejects with KafkaError. */
+  /**
+   * Commits the next offset to read for each partition. Rejects with KafkaError, PeerError or
+   * ClientError.
+   */
   commit(offsets: ReadonlyMap<number, number>): Promise<void> {
     const { topic } = this.#options
     return this.#consumer.commit(

@@ -34,8 +34,8 @@ interface PartitionQueue {
 
 export interface ProducerEvents {
   /**
-   * Called when values are acknowledged. `baseOffset` is the offset of the first value, or -1 if
-   * they had already been stored.
+   * Called when values are acknowledged. `baseOffset` is the offset of the first value. It may be
+   * -1 if an earlier attempt had already stored them.
    */
   stored(partition: number, values: readonly string[], baseOffset: number): void
   broken(what: string): void

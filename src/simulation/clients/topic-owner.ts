@@ -214,7 +214,7 @@ export class TopicOwner {
     })
   }
 
-  /** Writes a few values to each partition, one request at a time. */
+  /** Writes a few values to each partition, with at most one request in flight per partition. */
   #write(random: Random): void {
     if (this.#isHeld || this.#state !== 'there') return
     const { maxValues } = this.#options.kind

@@ -21,8 +21,8 @@ const TIMEOUT_MS = 10_000
 /** How many times a request is sent before the transaction is abandoned. */
 const MAX_TRIES = 30
 /**
- * Some transactions use a short random write timeout. It is this minimum plus up to the value
- * below.
+ * Some transactions use a short random write timeout, which is this minimum plus up to
+ * WRITE_TIMEOUT_RANGE_MS.
  */
 const MIN_WRITE_TIMEOUT_MS = 200
 const WRITE_TIMEOUT_RANGE_MS = 2000

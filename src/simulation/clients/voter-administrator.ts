@@ -38,7 +38,7 @@ export class VoterAdministrator {
   #count = 0
   /**
    * The voters whose addition was requested, by directory id, with the time until which the request
-   * may still be applied. The field below is the same deadline for a pending removal, or 0 if there
+   * may still be applied. `#isTakenUntil` is the same deadline for a pending removal, or 0 if there
    * is none.
    */
   readonly #asked = new Map<Voter['voterDirectoryId'], { voter: Voter; until: number }>()

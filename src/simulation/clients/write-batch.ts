@@ -1,5 +1,6 @@
-// Sends one batch to the leader of partition 0, and retries until the broker has accepted or
-// rejected it. Scenes build their own batches, so that they can break the rules for producers.
+// Sends one batch to the leader of partition 0, and retries until the broker accepts it or returns
+// OUT_OF_ORDER_SEQUENCE_NUMBER. Scenes build their own batches, so that they can break the rules
+// for producers.
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { SimulatedClient } from './client.ts'

@@ -42,7 +42,10 @@ export interface FaultsOptions {
   /** Called when a write or sync of this file has failed for a reason other than a full disk. */
   readonly diskFailed: (node: number, path: string) => void
   readonly started: (node: number) => void
-  /** Suspends client writes until `release` is called. Returns true if no write is in flight. */
+  /**
+   * Suspends the writes of the topic owners (topic-owner.ts) until `release` is called. Returns
+   * true if none of their operations is in flight.
+   */
   readonly hold: () => boolean
   readonly release: () => void
   /** Runs `run` when the next write to the topic with flush.messages=1 is acknowledged. */

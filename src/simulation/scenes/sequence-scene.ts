@@ -159,7 +159,8 @@ class CarelessProducer {
     // retry.
     const isExcused = distance <= RETAINED_BATCHES && (wasRetained || this.#isRetained(sequence))
     if (old !== undefined || !isExcused) this.#acknowledged(value, offset)
-    // A broker that had forgotten the producer has appended the batch, and continues from there.
+    // If the broker had forgotten the producer, it has appended the batch and now expects the
+    // sequence number after it, so start a new epoch. Sometimes do that at random too.
     if (below(this.#random, 4) === 0 || !isExcused) this.#bumpEpoch()
   }
 

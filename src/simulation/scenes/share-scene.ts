@@ -1,7 +1,7 @@
 // A scene with a share group whose records arrive in bursts, so its partitions are idle in between.
-// The share coordinator is sometimes unavailable for longer than the leaders keep retrying, and
-// record locks may last longer than that. After the faults end, each record must be accepted or
-// archived, and that state must be persisted.
+// The share coordinator is sometimes unavailable for longer than partition leaders retry their
+// state writes, and a record lock may also outlast those retries. After the faults end, each record
+// must be accepted or archived, and that state must be persisted.
 import { below, type Random, randomOf } from '../../../base/random.ts'
 import { SimulatedClient } from '../clients/client.ts'
 import type { StoredRecord } from '../checks/log-check.ts'
@@ -19,7 +19,10 @@ const PARTITIONS = 2
 const PRODUCER = 100
 const FIRST_MEMBER = 1000
 const MAX_BATCHES = 6
-/** Leaders stop retrying after 26 to 30 seconds. */
+/**
+ * The minimum outage of the share coordinator. Partition leaders stop retrying a state write after
+ * 26 to 30 seconds.
+ */
 const MIN_OUTAGE_MS = 25_000
 const LONG_LOCK_MS = 30_000
 const SPREAD_MS = 10_000
