@@ -1,5 +1,5 @@
 // Validates the arguments that tests pass to the fixture, because plain JavaScript and HTTP callers
-// have no type checker. Each function throws a StartFailure that names the invalid value.
+// have no type checker. A failed check throws a StartFailure that describes the invalid value.
 import { isPromise } from '../../base/built-in-types.ts'
 import { apis } from '../../protocol/api/index.ts'
 import { nearest } from '../config/nearest.ts'
@@ -33,7 +33,8 @@ export function rejectValue(what: string, value: unknown, expected: string): nev
 }
 
 /**
- * Throws an error for an unknown name, with `message` followed by the closest or all known names.
+ * Throws an error for an unknown name. `message` is followed by the closest known name. If none is
+ * close, it is followed by all known names, or by a link to the docs if there are more than ten.
  */
 export function rejectName(message: string, name: string, known: readonly string[]): never {
   const near = nearest(name, known)

@@ -30,8 +30,8 @@ export class Clusters {
   }
 
   /**
-   * Resolves with the cluster of this name, and starts it if it does not exist. Rejects with
-   * StartFailure.
+   * Resolves with the cluster of this name, and starts it if it does not exist. Throws StartFailure
+   * for an invalid name or too many clusters, and rejects if the cluster fails to start.
    */
   start(name: string, options: StartKafkaOptions = {}): Promise<Cluster> {
     const running = this.#others.get(name)

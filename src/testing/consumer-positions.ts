@@ -117,7 +117,10 @@ export class ConsumerPositions {
     return (this.#current.get(key) ?? []).filter(({ connection }) => connection.isServing())
   }
 
-  /** Observes a request before it is handled. Returns a function that rewrites its response. */
+  /**
+   * Observes a request before it is handled. Returns a function that observes or rewrites its
+   * response, if that is needed.
+   */
   observe(arrived: ArrivedRequest): ((reply: unknown) => unknown) | undefined {
     this.#requests++
     const { api } = arrived
@@ -244,8 +247,8 @@ export class ConsumerPositions {
 
 /**
  * Replaces GROUP_ID_NOT_FOUND with UNKNOWN_MEMBER_ID. Advancing the clock can remove a group
- * together with its last member, which normally takes minutes. Clients give up on the first error,
- * but rejoin on the second.
+ * together with its last member, which normally takes minutes. Clients give up on
+ * GROUP_ID_NOT_FOUND, but rejoin on UNKNOWN_MEMBER_ID.
  */
 function forceRejoin<Reply extends { readonly errorCode: number }>(reply: Reply): Reply {
   if (reply.errorCode !== errors.GROUP_ID_NOT_FOUND) return reply

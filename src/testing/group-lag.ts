@@ -246,8 +246,9 @@ async function progressOfShareGroup(
       const start = position?.start ?? here?.start ?? 0
       const hasBegun = position !== undefined || here?.hasBegun === true
       const lag = position?.lag ?? Math.max(0, end - start)
-      // The stored start offset trails the leader's. The leader's is outdated if it is beyond all
-      // completed offsets, because an administrator has moved the group back.
+      // Prefer the leader's in-memory start offset, because the stored one trails it. If the
+      // leader's offset is beyond all completed offsets, an administrator has moved the group back,
+      // so the stored offset applies.
       const led = seen.lastStartOf({ groupId, topic, topicId, partition }) ?? start
       const current = led <= end - lag ? led : start
       const from = Math.max(start, current, starts.get(partition)!)

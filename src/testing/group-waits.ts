@@ -58,7 +58,8 @@ export async function untilUpToDate(
   const { isDone, last } = await watch(group, isUpToDate, options)
   if (isDone) return undefined
   if (last === undefined) return noGroup(group)
-  // The message of a share group states numbers of records, so they must be exact.
+  // For a share group, the error message states the number of unacknowledged records, so the lag
+  // must be exact.
   const { lags, isSharing } = (last.isSharing ? await group.progress('exact') : last) ?? last
   const behind = lags.filter(({ lag }) => lag > 0)
   if (behind.length === 0) {

@@ -34,7 +34,7 @@ export class TestInterceptor implements Interceptor {
   readonly members = new GroupMembers(this.readers)
   readonly shares = new ShareReaders()
   readonly #late = new LateAcknowledgements()
-  /** Whether a topic was deleted, extended or reconfigured since the last reset. */
+  /** Whether a request since the last reset may have deleted, extended or reconfigured a topic. */
   hasChangedTopics = false
   /** Whether a reset is restoring the seed. */
   isSeeding = false

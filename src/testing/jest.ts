@@ -15,8 +15,8 @@ interface JestGlobals {
  * Provides a Kafka broker for the tests of this file or describe block. The broker starts before
  * the first test and is reset before each one. Use the result only inside tests and hooks.
  *
- * Register hooks that disconnect clients before this call. Hooks run in order, and the broker
- * should stop last.
+ * Call this after you have registered any hooks that disconnect clients. Hooks run in order, and
+ * the broker should stop last.
  */
 export function useKafka(options: UseKafkaOptions = {}): TestKafka {
   const { beforeAll, beforeEach, afterAll } = globalThis as JestGlobals

@@ -159,6 +159,7 @@ export class TestKafka {
 
   /**
    * Returns the requests that clients have sent since the start or the last reset, oldest first.
+   * Only the latest 10,000 are kept.
    */
   requests(): readonly SeenRequest[]
   requests<Name extends ApiName>(api: Name): readonly SeenRequestOf<Name>[]

@@ -27,7 +27,10 @@ export class LateAcknowledgements {
     this.#given = new Map()
   }
 
-  /** Observes a request before it is handled. Returns a function that rewrites its response. */
+  /**
+   * Observes a request before it is handled. For ShareFetch and ShareAcknowledge, returns a
+   * function that rewrites the response.
+   */
   observe({ api, request }: ArrivedRequest): ((reply: unknown) => unknown) | undefined {
     if (api !== ShareFetch && api !== ShareAcknowledge) return undefined
     const { memberId } = request as { readonly memberId: string | null }

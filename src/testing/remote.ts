@@ -164,8 +164,8 @@ export class RemoteKafka {
   }
 
   /**
-   * Returns the requests that clients have sent since the start or the last reset. Bytes in `body`
-   * are base64.
+   * Returns the requests that clients have sent since the start or the last reset, at most the
+   * latest 10,000. Bytes in `body` are base64.
    */
   async requests<Name extends ApiName>(api?: Name): Promise<SeenRequestOf<Name>[]> {
     const found: SeenRequestOf<Name>[] = []

@@ -35,7 +35,10 @@ export class ShareReaders {
   readonly #nodes = new Map<number, BrokerInternals>()
   /** The share sessions by member ID. */
   readonly #sessions = new Map<string, Sessions>()
-  /** The leader's live state, by partition and group. A broker drops it with the last member. */
+  /**
+   * The leaders' in-memory share state, by partition and group. A reference is kept here because a
+   * broker drops that state when the last member leaves.
+   */
   readonly #states = new Map<string, { readonly startOffset: number }>()
 
   /** Called on a reset. */
@@ -113,7 +116,7 @@ export class ShareReaders {
     return undefined
   }
 
-  /** Returns the start offset that the leader last had, also if the group's members have left. */
+  /** Returns the start offset that the leader last had, even if the group's members have left. */
   lastStartOf({ groupId, topicId, partition }: SharePartitionKey): number | undefined {
     this.#rememberState(groupId, topicId, partition)
     return this.#states.get(`${partitionKey(topicId, partition)} ${groupId}`)?.startOffset

@@ -9,7 +9,10 @@ import type { TestEnvironment } from './environment.ts'
 export interface SingleBrokerOptions {
   readonly instruments: TestEnvironment
   readonly log: Logger
-  /** On a restart, `bound` has the listeners of the first start. */
+  /**
+   * Returns the configuration for a start. On a restart, `bound` has the listeners of the previous
+   * start.
+   */
   readonly config: (bound?: RunningBroker['listeners']) => BrokerConfig
   /** Called after each start. */
   readonly started: (broker: RunningBroker) => void

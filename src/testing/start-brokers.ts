@@ -31,8 +31,11 @@ const DEFAULTS = [
   'log.message.timestamp.after.max.ms=9223372036854775807',
 ]
 
-/** Clients connect through `network` (default: TCP). A given network may share its ports with other
- * brokers, so they stay open while the only broker is stopped. Rejects with StartFailure. */
+/**
+ * Starts the brokers, and the schema registry if requested. Clients connect through `network`
+ * (default: TCP). A given network may share its ports with other brokers, so those ports stay open
+ * while the only broker is stopped. Rejects with StartFailure.
+ */
 export async function startBrokers(
   options: SeededKafkaOptions,
   network?: Network,

@@ -50,8 +50,9 @@ export class TestClock {
     const { instruments } = this.#running()
     const brokers = runningBrokers(this.#running())
     const expire = (): Promise<unknown> => Promise.all(brokers.map((one) => one.expire()))
-    // A real broker would roll segments in that time, and only closed segments are compacted.
-    // Compacting before the jump also starts the retention period of tombstones.
+    // A real broker would roll segments during the skipped time, and only closed segments are
+    // compacted. Compacting before the clock advances also starts the retention period of
+    // tombstones.
     await Promise.all(brokers.map((one) => one.logs.roll()))
     await expire()
     instruments.clock.advance(ms)

@@ -95,8 +95,8 @@ export function concerns(arrived: ArrivedRequest, wanted: PartitionSelector): bo
 
 /**
  * Removes the selected partitions from the request, so that the broker handles only the others.
- * Returns a function that adds their errors to the response, or undefined if the API's response has
- * no topics.
+ * Returns a function that adds their errors to the response, or undefined if the API is not in
+ * TOPIC_FIELDS.
  */
 export function rejectPartitions(
   arrived: ArrivedRequest,
