@@ -166,7 +166,7 @@ export function columns(rows: readonly (readonly [string, string])[], indent = 2
     .join('')
 }
 
-/** Wraps `text` at spaces into lines of at most `width` columns. */
+/** Wraps `text` at spaces into lines of at most `width` columns. A longer word is not split. */
 export function wrapped(text: string, width = TERMINAL_COLUMNS): string[] {
   const lines: string[] = []
   for (const word of text.split(' ')) {

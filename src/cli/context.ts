@@ -61,8 +61,8 @@ export interface CommandContext {
   /** Loads the lookup that finds which local process opened a connection to this one. */
   readonly programs?: () => Promise<Programs>
   /**
-   * Resolves on the first SIGTERM or SIGINT, or when the terminal is closed. A second signal
-   * terminates the process.
+   * Resolves on the first SIGTERM or SIGINT, or when the terminal is closed. If the same SIGTERM or
+   * SIGINT arrives again, it terminates the process.
    */
   readonly stopSignal: () => Promise<string>
   /** Ends the process once its output is written, without waiting for timers or connections. */

@@ -19,7 +19,10 @@ import { logPath, LogReader, rotateIfFull } from './log-file.ts'
 import { type BrokerProcess, type SpawnBroker, spawnBroker } from './process.ts'
 import { type BackgroundBroker, serveInBackground } from './serve.ts'
 
-/** Marks the background process. A name that starts with SAMSA_ would be a configuration key. */
+/**
+ * The environment variable that marks the background process. Its name does not start with SAMSA_,
+ * because such variables are read as configuration keys.
+ */
 const BACKGROUND_VARIABLE = 'DETACHED_SAMSA_BROKER'
 
 const POLL_INTERVAL_MS = 20
@@ -160,7 +163,10 @@ async function waitUntilReady(
   }
 }
 
-/** Asks once, after a short delay. A broker that another command started does not count. */
+/**
+ * Returns whether `child` reports that it is running. Sends one status request, after a short
+ * delay. A broker that another command started does not count.
+ */
 async function isReady(
   context: CommandContext,
   directory: string,

@@ -1,5 +1,5 @@
 // A background broker is identified by its data directory, which holds its control socket and its
-// log. With --memory, the directory holds nothing else.
+// log. With --memory, no topics or metadata are stored there.
 import { isSamePath, join } from '../../../storage/fs/path.ts'
 import { StartFailure } from '../../config/start-failure.ts'
 import type { CommandContext } from '../context.ts'
@@ -46,7 +46,8 @@ function isDefault(context: CommandContext, directory: string): boolean {
   try {
     return isSamePath(directory, configuredDirectory(context, undefined))
   } catch (error) {
-    // The environment may be valid only together with a properties file.
+    // The configuration in the environment variables may be invalid without the properties file
+    // that the broker was started with.
     if (error instanceof StartFailure) return false
     throw error
   }

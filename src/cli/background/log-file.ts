@@ -5,7 +5,7 @@ import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { join } from '../../../storage/fs/path.ts'
 import { exchangeFile, readFile, writeFile } from '../../../storage/fs/whole-file.ts'
 
-/** The size at which the log replaces the previous log and starts again. */
+/** The size at which the log is rotated. Its content then replaces the previous log file. */
 export const MAX_LOG_BYTES = 5 * 1024 * 1024
 
 const NEWLINE = 0x0a

@@ -21,7 +21,10 @@ export type SpawnBroker = (
   logFile: string,
 ) => BrokerProcess
 
-/** The banner can contain passwords. */
+/**
+ * The mode of the log file. Only its owner may read it, because the startup banner can contain
+ * passwords.
+ */
 const OWNER_ONLY = 0o600
 
 export const spawnBroker: SpawnBroker = (words, environment, logFile) => {

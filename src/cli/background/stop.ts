@@ -65,7 +65,10 @@ async function withProgress<Result>(
   }
 }
 
-/** Windows cannot delete the directory until the process has exited and closed its log. */
+/**
+ * On Windows, waits for the broker's process to exit, because the directory cannot be deleted while
+ * the process has its log open. Returns at once on other platforms.
+ */
 async function waitForExit({ pause }: CommandContext, { pid }: StopResult): Promise<void> {
   if (hasSignals(process.platform)) return
   for (let waited = 0; waited < EXIT_TIMEOUT_MS && isAlive(pid); waited += POLL_INTERVAL_MS) {

@@ -193,7 +193,7 @@ async function command(
     nodes.length > 0
       ? nodes.map((node) => ({ name, node: Number(node) }))
       : [{ name, ...(options.voter && { voter: true }) }]
-  // Nodes are handled one at a time, so that restarting all of them never loses the quorum.
+  // Nodes are handled one at a time, so that a restart of several nodes is a rolling restart.
   for (const each of commands) {
     const reply = (await executeCommand(context, directory, each)) as
       | { readonly text: string }

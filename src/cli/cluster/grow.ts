@@ -41,8 +41,8 @@ export async function moveIntoNode(
 }
 
 /**
- * The files that are not moved: those of the cluster itself, and the lock that is held during the
- * move.
+ * The files that are not moved: those of the cluster itself, the lock that is held during the move,
+ * and lost+found.
  */
 const FILES_TO_KEEP = new RegExp(
   `^(node\\d+(\\.(log|pid|properties)(\\.tmp)?)?|${CLUSTER_FILE}(\\.tmp)?|control\\.sock|\\.gitignore|` +

@@ -153,7 +153,7 @@ async function prepared(context: CommandContext, options: LaunchOptions): Promis
     plan = withSecureListener(fs, directory, { ...plan, ...alone })
   }
   const warnings = [...checkPlan(plan, directory), ...warningsOf(plan, options)]
-  // A hand-over has checked these already.
+  // A hand-over, which sets `whenReady`, has already checked the changed settings.
   const isChanged = before === undefined ? alone !== undefined : options.set.length > 0
   if (isChanged && options.whenReady === undefined) {
     const { checkChangedStart } = await import('./new-settings.ts')
@@ -196,7 +196,7 @@ function warningsOf(plan: ClusterPlan, { directory, set }: LaunchOptions): strin
   return open === undefined ? unreached : [...unreached, open]
 }
 
-/** Commands that write the plan, or rely on it. */
+/** Commands that write the plan or rely on it. They are rejected while a node is being swapped. */
 const ONE_AT_A_TIME: readonly Command['name'][] = ['swap', 'leave', 'add']
 /** Commands that start a node. */
 const STARTING: readonly Command['name'][] = ['restart', 'swap', 'add']
@@ -215,8 +215,8 @@ export class Launcher {
   /** The node that is being moved to another program or address. */
   #swapping: number | undefined
   /**
-   * A node was rolled back while the disk was full, so cluster.json still names the wrong program
-   * for it.
+   * A node was rolled back, but cluster.json could not be written, for example because the disk was
+   * full. The file may be out of date, so the write is retried.
    */
   #isUnwritten = false
   #console: ConsolePort | undefined

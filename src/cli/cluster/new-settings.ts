@@ -14,9 +14,11 @@ import { RETENTION_KEYS, retentionFindings } from './retention-check.ts'
 
 type Machine = Pick<CommandContext, 'fs' | 'clock' | 'random'>
 
-/** For `samsa cluster start` with new settings, or on the directory of a single broker (`before` is
- * undefined). Returns warnings. Throws StartFailure if the nodes would not start or would lose
- * records to the default retention. */
+/**
+ * Checks a `samsa cluster start` that has new settings or converts a single broker (`before` is
+ * then undefined). Returns warnings. Throws StartFailure if the nodes would not start or would lose
+ * records to the default retention.
+ */
 export function checkChangedStart(
   context: CommandContext,
   directory: string,
@@ -56,8 +58,11 @@ export function startFindings(machine: Machine, directory: string, plan: Cluster
   }
 }
 
-/** For a cluster whose settings change. --set replaces all earlier settings, so a retention that is
- * not repeated falls back to the default. Throws StartFailure. */
+/**
+ * Reports the records that a cluster would lose because its retention settings change. --set
+ * replaces all earlier settings, so a retention setting that is not repeated falls back to the
+ * default. Throws StartFailure.
+ */
 export function retentionChangeFindings(
   machine: Machine,
   directory: string,

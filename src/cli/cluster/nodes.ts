@@ -208,8 +208,9 @@ export class ClusterNodes {
   }
 
   /**
-   * Stops all nodes. Samsa nodes exit within 5 s, with or without a quorum. Apache Kafka nodes are
-   * stopped first, while there are still controllers to approve their shutdown.
+   * Stops all nodes, except Apache Kafka processes that were started manually. Samsa nodes exit
+   * within 5 s, with or without a quorum. Apache Kafka nodes are stopped first, while there are
+   * still controllers to approve their shutdown.
    */
   async stopAll(): Promise<void> {
     this.#isStopping = true

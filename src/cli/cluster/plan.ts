@@ -77,8 +77,10 @@ export interface ClusterPlan {
   readonly hosts?: Readonly<Record<number, string>>
   /** The nodes that Apache Kafka runs, by node ID. Samsa runs the others. */
   readonly apache?: Readonly<Record<number, ApacheKafka>>
-  /** The listener that the first node had from `samsa start --secure`: its port there, and its
-   * key=value settings, which every node gets before those of `set`. */
+  /**
+   * The listener that `samsa start --secure` added to the former single broker. The first node
+   * keeps its `port`. Every node gets its key=value settings, followed by those from --set.
+   */
   readonly secure?: { readonly port: number; readonly set: readonly string[] }
   /** log.dirs is written unescaped, as by earlier releases: see unescaped-paths.ts. */
   readonly hasUnescapedPaths?: true
@@ -130,7 +132,8 @@ export function withHost(before: ClusterPlan, id: number, host: string): Cluster
 export function readPlan(fs: FileSystem, directory: string): ClusterPlan | undefined {
   const plan = readClusterFile(fs, directory)
   if (plan === undefined || plan.hasUnescapedPaths === true) return plan
-  // Every reader needs this field: writing the plan without it would move log.dirs.
+  // Check for unescaped paths on every read, because writing the plan back without
+  // hasUnescapedPaths would change the nodes' log.dirs.
   const hasUnescapedPaths = isDataAtUnescapedPath(fs, {
     clusterId: plan.clusterId,
     voters: plan.voters,
@@ -237,8 +240,9 @@ function settingsFor(
 }
 
 /**
- * Rejects a change of address, because the old one is stored in Apache Kafka's properties files
- * and, with a dynamic quorum, in the metadata log.
+ * Rejects a change of host, because a dynamic quorum stores the old one in the metadata log. Also
+ * rejects a change of port while Apache Kafka runs a node, because its properties file has the old
+ * ports.
  */
 function rejectAddressChange(before: ClusterPlan, port: number, host: string | undefined): void {
   if (host !== undefined && nodeIds(before).some((id) => hostOf(before, id) !== host)) {
@@ -296,8 +300,10 @@ export function setsMinIsr(set: readonly string[]): boolean {
   return set.some((setting) => /^\s*min\.insync\.replicas\s*=/.test(setting))
 }
 
-/** With `rewritesAll`, unchanged properties files are replaced too. Earlier releases left them
- * readable by everyone. */
+/**
+ * Writes cluster.json and the nodes' properties files that have changed. With `rewritesAll`,
+ * unchanged files are replaced too, because earlier releases left them readable by everyone.
+ */
 export function writePlan(
   fs: FileSystem,
   directory: string,

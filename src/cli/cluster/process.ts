@@ -122,8 +122,8 @@ export async function endLeftovers(
       return words.join(' ').includes(settings) && !isApacheKafka(words)
     }
     if (pid > 0 && settings !== '' && isLeft()) {
-      // Without signals a paused node resumes when its launcher exits. The pid may belong to
-      // another program by now, so it is only waited for.
+      // Windows has no signals, and a paused node resumes there when its launcher exits. The pid
+      // may belong to another program by now, so on Windows the process is only waited for.
       if (hasSignals(platform)) signalTo(pid, 'SIGCONT')
       for (let waited = 0; waited < STOP_TIMEOUT_MS && isLeft(); waited += POLL_INTERVAL_MS)
         await pause(POLL_INTERVAL_MS)

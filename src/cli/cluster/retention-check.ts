@@ -40,15 +40,21 @@ interface Machine {
 /** The retention limits of a topic. Infinity means no limit. */
 interface Retention {
   readonly ms: number
-  /** `ms` is a topic config or a dynamic broker config, so it applied before too. */
+  /**
+   * `ms` comes from a topic config or a dynamic broker config, so it also applied before the
+   * settings changed.
+   */
   readonly isTimeStored: boolean
-  /** The size limit, if it comes from the static configuration. */
+  /** The size limit if it comes from the static configuration, and Infinity otherwise. */
   readonly bytes: number
   readonly agesByArrival: boolean
 }
 
-/** Why records would be deleted: the static retention time, the static retention size, or a stored
- * retention time that they exceed by their timestamps but not by their arrival. */
+/**
+ * Why records would be deleted. 'time' and 'size' mean that they exceed a limit of the static
+ * configuration. 'timestamps' means that they exceed a topic's or dynamic retention time when their
+ * age is measured by timestamp, but not when it is measured by arrival.
+ */
 type Cause = 'time' | 'size' | 'timestamps'
 
 interface Loss {
@@ -66,8 +72,10 @@ export const RETENTION_KEYS: ReadonlySet<string> = new Set([
   'samsa.record.age',
 ])
 
-/** Losing records is an obstacle if a default causes it, and a risk if the user has chosen the
- * setting. Throws StartFailure. */
+/**
+ * Reports the topics that would lose records. The loss is an obstacle if a default causes it, and a
+ * risk if the user has chosen the setting. Throws StartFailure.
+ */
 export function retentionFindings(machine: Machine, nodes: readonly NodeData[]): Finding[] {
   const losses = nodes.flatMap((node) => lossesOf(machine, node))
   return [...new Set(losses.map(({ cause }) => cause))].toSorted().map((cause) => {
@@ -173,7 +181,10 @@ function logStartOffsets(fs: FileSystem, directory: string): Map<string, number>
   return new Map(entries.map(({ topic, partition, offset }) => [`${topic}-${partition}`, offset]))
 }
 
-/** Retention deletes from the start of a log, so the oldest segment with records decides. */
+/**
+ * Returns the reasons why retention would delete records of the partition. Retention deletes from
+ * the start of a log, so only the oldest segment with records is tested.
+ */
 function causesOfLoss(
   machine: Machine,
   directory: string,
@@ -203,7 +214,10 @@ function causesOfLoss(
   }
 }
 
-/** Returns false for a segment that the previous settings would have deleted in any case. */
+/**
+ * Whether the segment would exceed the retention time. Returns false for a segment that the
+ * previous settings would have deleted in any case.
+ */
 function isNewlyExpired(
   { fs, clock }: Machine,
   segment: { readonly path: string; readonly mtimeMs: number },

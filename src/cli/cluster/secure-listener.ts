@@ -9,8 +9,11 @@ import { parseProperties } from '../../config/properties.ts'
 import { JaasError, parseJaasConfig } from '../../security/jaas.ts'
 import { type ClusterPlan, SECURE_LISTENER } from './plan.ts'
 
-/** `directory` is still that of the single broker. Returns the plan unchanged if the broker's last
- * start had no --secure, if its files are gone, or if --set chooses the listeners. */
+/**
+ * Adds the --secure listener of the single broker in `directory` to the plan. Returns the plan
+ * unchanged if the broker's last start had no --secure, if the client.properties that --secure
+ * wrote is gone, or if --set chooses the listeners.
+ */
 export function withSecureListener(
   fs: FileSystem,
   directory: string,

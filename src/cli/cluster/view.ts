@@ -20,7 +20,7 @@ export interface PartitionView {
   readonly epoch: number
   readonly inSync: readonly number[]
   readonly replicas: readonly number[]
-  /** The high watermark, or null if the leader did not report one. */
+  /** The high watermark. It is null for internal topics, and if the leader did not report one. */
   readonly highWatermark: number | null
 }
 
@@ -156,10 +156,13 @@ async function controllerOf(client: Client, { nodes }: LauncherStatus): Promise<
   return hasOthers ? { ...leader, hasOtherVoters: true } : leader
 }
 
-/** If more partitions of a topic than this have changed, they are summarized in one line. */
+/**
+ * If more partitions of a topic than this have changed, the changes are summarized instead of
+ * listed.
+ */
 const MAX_LISTED_CHANGES = 4
 
-/** Returns one line for each difference between two views. */
+/** Returns lines that describe the differences between two views. */
 export function changesOf(before: ClusterView, after: ClusterView): string[] {
   const lines: string[] = []
   for (const { id, state, program } of after.status.nodes) {
@@ -258,7 +261,10 @@ export interface DrawOptions {
   readonly longer?: string
 }
 
-/** Renders the view as lines. There are at most `height` lines unless `longer` is set. */
+/**
+ * Renders the view as lines. Unless `longer` is set, the partition table is shortened so that the
+ * lines fit into `height` if possible.
+ */
 export function renderView(
   view: ClusterView,
   { news = [], height, longer }: DrawOptions,

@@ -10,8 +10,8 @@ import type { Address, Network } from '../../net/network.ts'
 type Topics = ClusterMetadata['topics']
 
 /**
- * Returns the reassignments that give each partition `nodes` as its replicas, with the leaders
- * spread evenly.
+ * Returns the reassignments that make `nodes` the replicas of each partition that has fewer
+ * replicas. The preferred leaders rotate by partition index.
  */
 export function replicationIncreases(topics: Topics, nodes: readonly number[]) {
   return topics

@@ -1,5 +1,5 @@
-// Fetches topic and group names for completion. The user is waiting at a prompt, so every failure
-// and every delay results in no names.
+// Fetches topic and group names for completion. The user is waiting at a prompt, so a failure or a
+// timeout results in an empty list instead of an error.
 import { listGroups } from '../../client/admin.ts'
 import type { Client } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
@@ -10,8 +10,9 @@ import { withClient } from '../shared/connection.ts'
 export const NAMES_TIMEOUT_MS = 1000
 
 /**
- * A control or formatting character could split a line of the response, control the terminal or
- * disguise the name. A name that starts with a dash would be parsed as an option.
+ * Matches the names that are not offered. A control or formatting character could split a line of
+ * the response, control the terminal or disguise the name. A name that starts with a dash would be
+ * parsed as an option.
  */
 const UNSAFE_NAME = /^$|^-|[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/u
 

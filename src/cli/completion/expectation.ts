@@ -23,7 +23,10 @@ export type Expectation =
 const NOTHING: Expectation = { kind: 'words', choices: [] }
 const HELP: Choice = ['--help', 'Show the help']
 
-/** `before` are the complete words after the program name. `current` is the word being typed. */
+/**
+ * Returns what may be typed at the cursor. `before` holds the complete words after the program
+ * name, and `current` is the word being typed.
+ */
 export async function expectationOf(
   commands: readonly DeclaredCommand[],
   before: readonly string[],

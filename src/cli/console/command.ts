@@ -138,7 +138,8 @@ async function optionsOf(
     clock,
     random,
     fs,
-    // A worker thread cannot share this thread's authenticated connections.
+    // Without a client properties file, searches run in a worker thread. With one they run here,
+    // because a worker cannot share this thread's authenticated connections.
     startSearch:
       file === undefined
         ? searchInThread(

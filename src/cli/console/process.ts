@@ -66,7 +66,8 @@ export function startConsole(options: ConsolePortOptions, ended: () => void): Co
     take: (socket) => {
       given++
       waiting.add(socket)
-      // Sending fails if the process has just exited. The browser then retries automatically.
+      // Sending fails if the process has just exited. The connection is then closed, and the
+      // browser's next one starts a new process.
       child.send(CONNECTION, socket, (error) => {
         waiting.delete(socket)
         if (error !== null) socket.destroy()

@@ -157,7 +157,10 @@ async function readTopics(reading: Reading, group: string | undefined): Promise<
   }
 }
 
-/** With --follow and --wait, a topic that is deleted is waited for again. */
+/**
+ * Prints the records of one topic. With both --follow and --wait, it waits for a deleted topic to
+ * be recreated and then reads it from the beginning.
+ */
 async function readTopic(reading: Reading, first: SelectedTopic): Promise<void> {
   const { client, wait, follow, signal } = reading
   for (let selected: SelectedTopic | undefined = first; selected && !signal.aborted;) {
@@ -197,7 +200,7 @@ async function printRecords(reading: Reading, selected: SelectedTopic): Promise<
   }
 }
 
-/** `error` is null when the outage is over. */
+/** Reports that reading has failed, or that it has resumed if `error` is null. */
 function reportOutage(context: CommandContext, topic: string, error: Error | null): void {
   context.error(
     error === null

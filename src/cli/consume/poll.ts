@@ -21,7 +21,10 @@ import { findStartOffsets, isStartingPoint } from './start.ts'
 
 const POLL_MS = 250
 const AUTO_COMMIT_INTERVAL_MS = 1000
-/** Joining normally takes group.initial.rebalance.delay.ms, which is 3 seconds by default. */
+/**
+ * A message is printed if joining the group takes longer than this. A new group normally waits for
+ * group.initial.rebalance.delay.ms, which is 3 seconds by default in Apache Kafka.
+ */
 const SLOW_JOIN_MS = 5000
 
 /** Follows the topics without a group. New topics and partitions are read from the beginning. */
@@ -112,7 +115,7 @@ export async function readInGroup(
 }
 
 interface Progress {
-  /** The first error since the last record. */
+  /** The first error since the consumer last made progress or received an assignment. */
   outage: { readonly error: Error; readonly since: number } | undefined
   /** The offsets at which to stop, by partition name. Undefined until the first assignment. */
   ends: Map<string, number> | undefined

@@ -31,7 +31,7 @@ export class Printer {
     this.#separator = keySeparator === undefined ? undefined : Buffer.from(keySeparator)
   }
 
-  /** Prints none of the records if it rejects. */
+  /** Decodes and prints the records, up to --max. If it rejects, none of them has been printed. */
   async print(topic: string, records: readonly ConsumedRecord[]): Promise<void> {
     if (records.length === 0) return
     this.#isSilent = false

@@ -31,7 +31,10 @@ export interface Reading {
 export interface SelectedTopic {
   readonly topic: string
   readonly partitions: readonly number[]
-  /** A topic that had to be waited for has only new records, so it is read from the beginning. */
+  /**
+   * Where to start reading. It is 'earliest' for a topic that appeared while the command was
+   * waiting, because all of its records are new.
+   */
   readonly start: Start
 }
 
@@ -41,7 +44,10 @@ export const TOPIC_RETRY_MS = 200
 /** Matching a pattern needs the metadata of all topics, so it is retried less often. */
 const PATTERN_RETRY_MS = 1000
 
-/** Returns a predicate for topics whose whole name matches a pattern. Throws StartFailure. */
+/**
+ * Returns a predicate for topics whose whole name matches a pattern. Internal topics never match.
+ * Throws StartFailure for an invalid pattern.
+ */
 export function topicMatcher(patterns: readonly string[]): Selection['matches'] {
   const expressions = patterns.map((pattern) => {
     try {

@@ -15,7 +15,10 @@ interface StartOptions {
   readonly since: string | undefined
 }
 
-/** Throws StartFailure. */
+/**
+ * Returns the start that the options select, by default 'latest'. Throws StartFailure if a value is
+ * invalid or several of the options are given.
+ */
 export function parseStart(options: StartOptions, now: number): Start {
   const given = (['from-beginning', 'offset', 'last', 'since'] as const).filter(
     (name) => options[name] !== undefined && options[name] !== false,

@@ -57,7 +57,10 @@ export const groupsDeclaration = {
 
 type Options = Arguments<typeof groupsDeclaration>['options']
 
-/** The options that only some actions take. Ignoring one, such as --dry-run, could lose data. */
+/**
+ * For each action, the options that it takes in addition to the common ones. An option of another
+ * action is rejected, because ignoring one such as --dry-run could lose data.
+ */
 const ACTION_OPTIONS: Readonly<Record<string, readonly (keyof Options)[]>> = {
   list: ['watch'],
   describe: ['watch'],

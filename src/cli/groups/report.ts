@@ -46,7 +46,7 @@ export interface PartitionReport {
   /** Null if the partition has no leader or no longer exists. */
   readonly endOffset: number | null
   readonly lag: number | null
-  /** Only a share group assigns a partition to several members. */
+  /** The members to which the partition is assigned. Only a share group can have several. */
   readonly memberIds: readonly string[]
 }
 

@@ -52,7 +52,7 @@ interface OffsetChange {
   readonly endOffset: number
 }
 
-/** Throws StartFailure. */
+/** Parses the options of the reset action. Throws StartFailure if they are invalid. */
 export function parseReset(options: ResetOptions, now: number): ResetRequest {
   const targets: ResetTarget[] = []
   if (options['to-earliest']) targets.push({ to: 'earliest' })
@@ -79,7 +79,10 @@ function parseScope(text: string): TopicScope {
   )
 }
 
-/** All new offsets are found before any is changed. Rejects with StartFailure or KafkaError. */
+/**
+ * Resets the group's offsets, unless `dryRun` is set. All new offsets are looked up before any is
+ * changed. Rejects with StartFailure or KafkaError.
+ */
 export async function resetGroup(
   context: CommandContext,
   client: Client,

@@ -1,5 +1,5 @@
-// Implements `samsa groups --watch`. A terminal is redrawn in place. Other output gets a new copy
-// whenever something has changed.
+// Implements `samsa groups --watch`. On a terminal, the screen is redrawn in place. With --json or
+// redirected output, the whole result is printed again whenever it has changed.
 import { type Client, isRetriableError } from '../../client/index.ts'
 import { StartFailure } from '../../config/start-failure.ts'
 import type { CommandContext } from '../context.ts'

@@ -59,7 +59,10 @@ export class JavaFailure extends Error {
   override readonly name: string = 'JavaFailure'
 }
 
-/** An error response from a broker. Each tool catches it and adds its own prefix to the message. */
+/**
+ * An error response from a broker. The tools that throw it also catch it, and add their own prefix
+ * to the message.
+ */
 export class BrokerError extends JavaFailure {
   override readonly name = 'BrokerError'
   readonly errorCode: number

@@ -1,6 +1,6 @@
 // Parses the options of Apache Kafka's command line tools, following the rules of the library that
-// they use. Options have only long names, and are written as `--name value` or `--name=value`.
-// Arguments that belong to no option are ignored.
+// they use. An option is written as `--name value` or `--name=value`, and a single dash is accepted
+// too. Arguments that belong to no option are collected as operands, which most tools ignore.
 import { ownValue } from '../../../base/own-value.ts'
 import { columns, wrapped } from '../arguments.ts'
 
@@ -198,8 +198,8 @@ function unrecognized(word: string): ToolError {
 }
 
 /**
- * Returns whether an argument is an option. A value may start with a single dash, as in `--shift-by
- * -1`, unless an option has that name.
+ * Returns whether an argument is an option. An argument with a single dash, such as the -1 after
+ * --shift-by, is a value unless the tool has an option with that name.
  */
 function isOption(tool: ToolDeclaration, word: string): boolean {
   const name = /^--?([^=]+)/.exec(word)?.[1]

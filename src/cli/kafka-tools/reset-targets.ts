@@ -127,8 +127,7 @@ export async function newOffsets(
   for (const one of inHashMapOrder(found, (each) => partitionHash(each.topic, each.partition))) {
     const { topic, partition } = one
     const knownOffset = knownOffsets.get(topic)?.get(partition)
-    // A record at or after that time would have an offset below the log end, so there is no such
-    // record.
+    // A lookup by time gives the log end offset only if there is no record at or after that time.
     if (inLog.target.to === 'time' && one.offset === one.end) {
       context.out(
         `\nWarn: Partition ${partition} from topic ${topic} is empty. ` +

@@ -18,8 +18,8 @@ interface Tool {
   readonly declaration: ToolDeclaration
   readonly run: (context: CommandContext, options: ToolOptions) => Promise<number>
   /**
-   * Returns the client properties on the command line, for a tool that does not take them as one
-   * option each.
+   * Returns the client properties on the command line. It is set only for a tool that accepts
+   * several NAME=VALUE arguments after one option.
    */
   readonly propertiesOf?: (options: ToolOptions) => ReadonlyMap<string, string>
 }

@@ -24,8 +24,8 @@ export function bookmarksFile({ environment }: CommandContext): string | undefin
 }
 
 /**
- * Handles GET and PUT of the progress. After any status other than 200 or 204, the page falls back
- * to browser storage.
+ * Handles GET and PUT of the progress. The page also keeps a copy in browser storage, which it uses
+ * if the GET fails or returns no progress.
  */
 export function serveBookmarks(
   { fs }: CommandContext,

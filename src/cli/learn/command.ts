@@ -1,5 +1,6 @@
-// `samsa learn` serves the lab, a web page that runs a cluster in the browser. This process only
-// serves the lab's files and a teacher's lessons, or exports them for another web server.
+// `samsa learn` serves the lab, a web page that runs a cluster in the browser. This process runs no
+// broker. It serves the lab's files and a teacher's lessons and stores the learner's progress, or
+// exports the lab for another web server.
 import { ownValue } from '../../../base/own-value.ts'
 import { spawn } from 'node:child_process'
 import path from 'node:path'
@@ -115,7 +116,7 @@ function builtFile(name: string): string {
   return path.join(builtFiles(), 'pages/lab', name)
 }
 
-/** Errors are ignored, because the URL is also printed. */
+/** Opens the URL in the default browser. Errors are ignored, because the URL is also printed. */
 function openBrowser(address: string): void {
   spawn(browserOpener(process.platform), [address], { stdio: 'ignore', detached: true })
     .on('error', () => undefined)

@@ -75,7 +75,10 @@ const ACTIONS: Readonly<Record<string, (request: LogRequest) => Promise<number>>
   repair,
 }
 
-/** Resolves with exit code 0, or 1 if corruption was found. */
+/**
+ * Resolves with exit code 1 if the action found a problem and did not repair it, and with 0
+ * otherwise.
+ */
 export async function log(context: CommandContext, words: readonly string[]): Promise<number> {
   if (words.length === 0 || /^(-f|-d|--follow|--tail|--data-dir)(=|$)/.test(words[0]!)) {
     throw usageFailure(

@@ -15,8 +15,11 @@ export interface LocalSocket {
 /** The maximum length of a socket path on macOS. Linux allows a few more bytes. */
 const MAX_PATH_BYTES = 103
 
-/** `resolve` returns the canonical path of a directory. Throws StartFailure if the path is
- * too long for a socket. */
+/**
+ * Returns the socket called `name` that belongs to `directory`. On Windows, `resolve` supplies the
+ * canonical path of the directory. Throws StartFailure if the path is too long for a Unix domain
+ * socket.
+ */
 export function localSocket(
   platform: NodeJS.Platform,
   directory: string,

@@ -16,8 +16,10 @@ export function posixWord(text: string): string {
   return /^[\w./:@%+,=~-]+$/u.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`
 }
 
-/** The start of a pipeline that sends one word to a command. cmd.exe would send a space before the
- * `|` too. */
+/**
+ * Returns the start of a pipeline that sends one word to a command. On Windows there is no space
+ * before the `|`, because cmd.exe would send it too.
+ */
 export function echoInto(platform: NodeJS.Platform, word: string): string {
   return platform === 'win32' ? `echo ${word}|` : `echo ${word} |`
 }
@@ -45,7 +47,8 @@ export function programName(invocation: Invocation): string {
   const { platform, runtime, script, workingDirectory } = invocation
   const installed = runtime === 'node' ? installedName(invocation) : undefined
   if (installed !== undefined) return installed
-  // Windows ignores the script's #! line, and that line names Node.
+  // The runtime must be named on Windows, which ignores the script's #! line, and for Bun and Deno,
+  // because that line names Node.
   if (platform === 'win32' || runtime !== 'node') {
     return `${RUNTIME_COMMANDS[runtime]} ${quoted(platform, script)}`
   }
@@ -54,7 +57,10 @@ export function programName(invocation: Invocation): string {
   return posixWord(relative.includes('/') ? relative : `./${relative}`)
 }
 
-/** Returns undefined unless a package manager or the PATH leads to the script. */
+/**
+ * Returns a command such as `samsa` or `npx samsa` if the PATH or a package manager leads to the
+ * script, and undefined otherwise.
+ */
 function installedName(invocation: Invocation): string | undefined {
   const { platform, script, workingDirectory, environment } = invocation
   const isWindows = platform === 'win32'

@@ -11,7 +11,7 @@ export function hasSignals(platform: NodeJS.Platform): boolean {
   return platform !== 'win32'
 }
 
-/** Does nothing if the process has exited. */
+/** Sends a signal to a process. Does nothing if the process has exited. */
 export function signalTo(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal)
@@ -95,7 +95,10 @@ export function launcherSignal(platform: NodeJS.Platform): Promise<string> {
 
 const INPUT_POLL_MS = 20
 
-/** Also returns when the launcher exits, so that no paused node is left behind. */
+/**
+ * Blocks this process until the launcher writes to its standard input. Also returns when the
+ * launcher exits, so that no paused node is left behind.
+ */
 function blockUntilResumed(): void {
   for (;;) {
     try {

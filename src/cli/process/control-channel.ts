@@ -1,6 +1,7 @@
 // The channel through which a command reaches a process that runs elsewhere on this machine: the
 // launcher of a cluster, or a broker in the background. Request and response are one line of JSON
-// each. They use a local socket, which only its owner may write to.
+// each. They use a local socket. Requests are not authenticated, so the socket's permissions decide
+// who may send them.
 import { connect, createServer, type Server } from 'node:net'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'

@@ -61,9 +61,9 @@ export function notifyLauncher(answers?: (question: Question) => Promise<unknown
 }
 
 /**
- * Resolves on the first stop signal. After that, SIGTERM or SIGINT has its default effect again.
- * SIGHUP stays handled, because a closing terminal sends it twice, from the kernel and from the
- * shell.
+ * Resolves on the first stop signal. SIGTERM and SIGINT are each handled once, so repeating the
+ * same signal terminates the process. SIGHUP stays handled, because a closing terminal sends it
+ * twice, from the kernel and from the shell.
  */
 export function stopSignal(): Promise<string> {
   return new Promise((resolve) => {
@@ -79,8 +79,10 @@ export function stopSignal(): Promise<string> {
   })
 }
 
-/** npm runs a command as `sh -c COMMAND` and passes SIGTERM to that shell only. dash, the `sh` of
- * Debian, ends without passing it on. */
+/**
+ * Whether the parent is a shell that npm started, on Linux. npm runs a command as `sh -c COMMAND`
+ * and passes SIGTERM to that shell only. dash, the `sh` of Debian, exits without passing it on.
+ */
 function isChildOfNpm(): boolean {
   const script = process.env['npm_lifecycle_script']
   if (script === undefined || process.platform !== 'linux') return false

@@ -134,7 +134,10 @@ const DELIVERY_TIMEOUT_MS = 120_000
 const MAX_REPORTED_LINES = 10
 
 class Sender {
-  /** The number of lines that the broker rejected or that do not match their schema. */
+  /**
+   * The number of lines that the broker rejected, that are invalid JSON records, or that do not
+   * match their schema.
+   */
   refused = 0
   readonly #context: CommandContext
   readonly #client: Client

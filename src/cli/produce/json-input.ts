@@ -8,7 +8,10 @@ import { isRecordJsonError, type ParsedField, parseRecordJson } from '../../clie
 import { parseTime, TIME_FORMS } from '../shared/option-values.ts'
 import { isSchemaError, type SchemaWriters } from '../shared/record-schemas.ts'
 
-/** Returns an error if the line is invalid, and undefined if it is blank. */
+/**
+ * Converts a line to a record. Returns an error if the line is invalid, and undefined if it is
+ * blank.
+ */
 export function jsonRecord(
   line: Uint8Array,
   writers: SchemaWriters | undefined,

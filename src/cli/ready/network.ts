@@ -10,8 +10,8 @@ import type { CommandContext } from '../context.ts'
 import { storedTls } from '../shared/stored-tls.ts'
 
 /**
- * Presents the broker's own certificate as the client certificate, in case the listener requires
- * one.
+ * Returns a network that connects to the listener over TLS. It presents the broker's own
+ * certificate as the client certificate, in case the listener requires one.
  */
 export async function readyNetwork(
   context: CommandContext,

@@ -1,5 +1,6 @@
-// Points Samsa's own client commands at the broker of the `samsa run` that started them. Only
-// `samsa run` sets these variables: KAFKA_BOOTSTRAP_SERVERS may name a production cluster.
+// Points Samsa's own client commands at the broker of the `samsa run` that started them. It uses
+// SAMSA_RUN_* variables, which only `samsa run` sets. KAFKA_BOOTSTRAP_SERVERS is not used, because
+// it may name a production cluster.
 import type { Environment } from '../../config/environment.ts'
 import { type CommandDeclaration, parseArguments } from '../arguments.ts'
 
@@ -12,8 +13,10 @@ interface Invocation {
   readonly environment: Environment
 }
 
-/** For commands that have more ways than --bootstrap-server to select a cluster: whether one of
- * those is used. Their operand is a properties file. */
+/**
+ * Some commands can select a cluster without --bootstrap-server, for example through a properties
+ * file that is passed as an operand. Each function returns whether the invocation does so.
+ */
 const SELECTS_CLUSTER: Readonly<Record<string, (invocation: Invocation) => boolean>> = {
   console: ({ options }) => valuesOf(options['cluster']).length > 0,
   ready: ({ options, operands }) =>
@@ -35,7 +38,7 @@ export function withRunDefaults(
   const { options, operands } = parseArguments(declaration, words)
   if (SELECTS_CLUSTER[declaration.name]?.({ options, operands, environment })) return words
   if ((options['bootstrap-server'] ?? servers) !== servers) return words
-  // If an option is given twice, the last one wins.
+  // The defaults come first, so that the user's own options override them.
   const credentials = config ? [`--command-config=${config}`] : []
   return [`--bootstrap-server=${servers}`, ...credentials, ...words]
 }

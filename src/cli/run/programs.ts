@@ -24,8 +24,8 @@ export interface Connection {
 
 export interface Programs {
   /**
-   * Returns the process that holds the connection, then its parent, and so on. The list is empty if
-   * the process is unknown.
+   * Returns the process that holds the connection, then its parent, and so on, stopping before this
+   * process. The list is empty if the holder is unknown.
    */
   behind(connection: Connection): Promise<readonly Program[]>
   isRunning(program: Program): Promise<boolean>
@@ -126,7 +126,7 @@ function textOf(file: string): string | undefined {
   }
 }
 
-/** The implementation for macOS and other Unix systems without /proc. */
+/** The implementation for systems other than Linux, such as macOS. It finds nothing on Windows. */
 class ListedPrograms implements Programs {
   async behind({ from, to }: Connection): Promise<readonly Program[]> {
     const files = await output('lsof', ['-nP', `-iTCP:${from}`, '-Fpn'])

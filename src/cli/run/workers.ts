@@ -68,7 +68,10 @@ export class Workers implements ConnectionRouter {
   readonly #owners = new Map<string, Program>()
   /** The processes behind each connection to the shared port. */
   readonly #connections = new Map<Socket, Promise<readonly Program[]>>()
-  /** The pids of the workers and their relatives in the process chain. */
+  /**
+   * The pids of the workers and their ancestors, and of any child process through which a worker
+   * first connected.
+   */
   readonly #runners = new Set<number>()
   #before: Promise<InitialState> | undefined
   #mustShare = false

@@ -120,8 +120,8 @@ export function storesOf({ fs }: CommandContext, { tls }: Pick<ServerSettings, '
 }
 
 /**
- * Returns whether clients must present a certificate. Throws StartFailure if the setting is
- * invalid.
+ * Returns whether a client certificate is required, requested or not used. Throws StartFailure if
+ * the setting is invalid.
  */
 function clientCertificateOf({ tls }: ServerSettings): 'none' | 'requested' | 'required' {
   const old = tls.get('ssl.client.auth')?.toLowerCase() === 'true' ? 'required' : 'none'

@@ -46,8 +46,9 @@ export function withCommandConfig(
 }
 
 /**
- * Returns a function that rereads the file, which may come to name other keystores. A missing or
- * half-written file is ignored.
+ * Returns a function that rereads the file, because it may be changed to name other keystores. The
+ * previous properties are kept if the file is missing or empty, or if its security.protocol
+ * differs, as it may in a half-written file.
  */
 function latestProperties(
   context: CommandContext,

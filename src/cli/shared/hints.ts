@@ -7,7 +7,7 @@ import { echoInto, quoted } from '../platform/shell.ts'
 
 /**
  * Replaces `samsa` in the commands in `text` with the way the program was invoked, such as `npx
- * samsa` or `bin/samsa`.
+ * samsa` or `bin/samsa`. Only the commands listed in COMMANDS are recognized.
  */
 export function withProgramName(text: string, program: string): string {
   return text.replace(COMMAND, () => program)

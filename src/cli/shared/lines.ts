@@ -1,5 +1,5 @@
-// Splits chunks of bytes into lines that end with \n or \r\n. Each line is a copy, so the chunks
-// can be reused.
+// Splits chunks of bytes into lines that end with \n or \r\n. Each returned line is a copy of its
+// bytes.
 
 const NEWLINE = 0x0a
 const RETURN = 0x0d

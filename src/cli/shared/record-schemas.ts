@@ -93,8 +93,8 @@ const MAX_REPORTED_RECORDS = 10
 const ID = /^\d{1,9}$/
 
 /**
- * Returns a reader that decodes records. A key or value that cannot be decoded is reported and
- * printed unchanged.
+ * Returns a reader that decodes records. A key or value that cannot be decoded is printed
+ * unchanged. This is reported, except for a key whose schema ID the registry does not know.
  */
 export async function recordReader(
   context: CommandContext,
@@ -194,7 +194,7 @@ function plainReader(context: CommandContext): RecordReader {
 /** The encoders for keys and values. An encoder is undefined if that part has no schema. */
 export type SchemaWriters = Readonly<Record<Part, Pick<RecordCodec, 'encode'> | undefined>>
 
-/** Returns undefined if no schema option is given. */
+/** Returns the encoders that the schema options select, or undefined if no such option is given. */
 export async function schemaWriters(
   context: CommandContext,
   options: Options,

@@ -256,7 +256,10 @@ function remarkOn(config: BrokerConfig, log: Logger): void {
   if (idle.length > 0) log.debug('Ignoring unsupported settings', { keys: idle.join(' ') })
 }
 
-/** Called after the start message, so that the notice is the last thing in the log. */
+/**
+ * Logs the ZooKeeper notice, if there is one. It is called after the startup banner, so that the
+ * notice is the last thing in the log.
+ */
 function warnOfZooKeeper(config: BrokerConfig, log: Logger): void {
   const notice = zooKeeperNotice(config)
   if (notice === undefined) return
@@ -290,8 +293,8 @@ export function consoleOf(
     return protocol === 'PLAINTEXT' && !isController
   })
   const found = listeners.find(({ name }) => open.some((one) => one.name === name))
-  // The built-in console has no credentials, so it needs a PLAINTEXT listener. Use `samsa console
-  // --command-config` otherwise.
+  // The built-in console has no credentials, so it needs a PLAINTEXT listener. Without one, the
+  // user must run `samsa console` with --command-config.
   if (found === undefined) return undefined
   return openConsole(context, options, {
     addresses: [found],

@@ -87,7 +87,8 @@ export function telemetryOf(
 /**
  * Whether the broker's own console has to be set up. There is none by default with
  * samsa.profile=kafka, on a controller-only node, or on a cluster node, which shares the launcher's
- * console.
+ * console. It is always true with --console-port or --no-console, because `openConsole` validates
+ * and applies those options.
  */
 export function hasConsole(
   { environment }: CommandContext,

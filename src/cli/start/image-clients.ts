@@ -1,6 +1,6 @@
-// Writes producer.properties and consumer.properties from the environment at startup, as Bitnami's
-// image does, so that tools in the container can authenticate. A file that the user has replaced is
-// left unchanged.
+// In a container that is configured with Bitnami's KAFKA_CFG_* variables, writes
+// producer.properties and consumer.properties at startup, as Bitnami's image does, so that tools in
+// the container can authenticate. A file that the user has replaced is left unchanged.
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { writeFile } from '../../../storage/fs/whole-file.ts'
 import { bitnamiClientFiles } from '../../config/image-security.ts'

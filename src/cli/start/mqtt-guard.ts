@@ -76,7 +76,7 @@ function rightsBy({ parts }: GuardEnvironment): Guard['rightsOf'] {
 const PERMITTED: ReadonlySet<number> = new Set([
   errors.NONE,
   errors.TOPIC_ALREADY_EXISTS,
-  // The device's own quota meter throttles it.
+  // Throttling is not a denial. The MQTT port applies the device's quota itself.
   errors.THROTTLING_QUOTA_EXCEEDED,
 ])
 const CONTROLLER_TIMEOUT_MS = 30_000

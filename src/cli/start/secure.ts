@@ -1,5 +1,6 @@
 // `samsa start --secure` adds a listener with TLS and SASL that needs no setup. The CA, the
-// certificate and the password are generated once and stored next to the data directory.
+// certificate and the password are generated at the first start and stored next to the data
+// directory.
 import { makeDirectory } from '../../../storage/fs/durable-directory.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import type { BrokerConfig } from '../../config/load.ts'
@@ -88,8 +89,8 @@ export async function secureSetup(
 }
 
 /**
- * Returns the first port above the plaintext port that no other option uses, or 0 if the plaintext
- * port is 0.
+ * Returns the first port above the plaintext port that none of OTHER_PORTS uses, or 0 if the
+ * plaintext port is 0.
  */
 function securePort(options: PortOptions): number {
   const plain = options.port === undefined ? PLAIN_PORT : portNumber('--port', options.port)
@@ -176,7 +177,7 @@ async function keepSecrets(
       password = Buffer.from(random.bytes(PASSWORD_BYTES)).toString('base64url')
       machine.writePrivateFile(at('password'), `${password}\n`)
     }
-    // Reissue the certificate when the machine's addresses change, as they do on a laptop.
+    // Issue a new CA and certificate when the machine's addresses change, as they do on a laptop.
     if (kept('names') !== hosts.join('\n') || kept('broker.pem') === '' || kept('ca.pem') === '') {
       const { ownCertificates } = await import('../../security/local-ca.ts')
       const { authority, broker } = ownCertificates(hosts, clock.now())

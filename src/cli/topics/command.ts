@@ -189,7 +189,10 @@ async function alter(
   return { done, failed }
 }
 
-/** Adds partitions last, because that cannot be undone. Appends each change to `done`. */
+/**
+ * Alters one topic and appends each change to `done`. Partitions are added last, because that
+ * cannot be undone.
+ */
 async function alterOne(
   client: Client,
   name: string,

@@ -1,6 +1,7 @@
 // Checks an Apache Kafka installation and its Java, validates a node's settings with them, and
 // writes the script that starts the node. The script calls Java directly, so that the output goes
-// to a known file. It honors the same environment variables as Apache Kafka's own scripts.
+// to a known file. JAVA_HOME, KAFKA_HEAP_OPTS, KAFKA_JVM_PERFORMANCE_OPTS and KAFKA_OPTS are read
+// during the hand-over and written into the script.
 import path from 'node:path'
 import type { FileSystem } from '../../../../storage/fs/fs.ts'
 import { join } from '../../../../storage/fs/path.ts'
@@ -17,7 +18,8 @@ import { type Finding, listed, note, obstacle } from './findings.ts'
 export interface Tools {
   /**
    * Runs a program and waits for it to exit. `input` is written to a private file, whose path is
-   * passed as the last argument. Returns undefined if the program does not exist.
+   * passed as the last argument. Returns undefined if the program does not exist or is not
+   * executable.
    */
   run(words: readonly string[], input?: string): Promise<ProgramResult | undefined>
   freeMemory(): number

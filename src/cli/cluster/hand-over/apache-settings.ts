@@ -175,8 +175,11 @@ function loginFindings(settings: Settings): Finding[] {
 const SIGNED_TOKENS =
   /^(listener\.name\.[^.]+\.)oauthbearer\.sasl\.server\.callback\.handler\.class$/
 
-/** Apache Kafka 4.4 and later do not start if signed tokens are accepted from any issuer or for any
- * audience, unless that is allowed explicitly. Its own check of the settings does not notice. */
+/**
+ * Reports listeners that accept signed OAuth tokens from any issuer or for any audience. Apache
+ * Kafka 4.4 and later do not start with them, unless that is allowed explicitly. The validation in
+ * `settingsFindings` (apache-folder.ts) does not detect this.
+ */
 export function unverifiedClaimFindings(
   settings: Settings,
   finding: (text: string) => Finding,

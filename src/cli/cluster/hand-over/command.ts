@@ -166,7 +166,8 @@ async function inPlace(run: Run, goal: Goal): Promise<number> {
   }
   if (isSingleBroker) {
     await untilStopped(run)
-    // The metadata log of a running broker may have been unreadable, and may have grown since.
+    // Check again now that the broker has stopped. While it was running, its metadata log may have
+    // been unreadable or may have grown.
     const latest = settingsFindings(run, planOf(run, false).plan, true)
     reportFindings(
       run,
@@ -304,8 +305,9 @@ function takeEnded({ on: { fs, directory } }: Run, moving: readonly number[]): v
 }
 
 /**
- * Keeps the launcher running after a failed hand-over. The cluster was running before this command,
- * and its Samsa nodes would exit with the launcher.
+ * Prints the error of a failed --back and keeps the launcher running. The cluster was running
+ * before this command, and its Samsa nodes would exit with the launcher. Rethrows the error if no
+ * node has moved to Samsa yet.
  */
 async function keepNodes({ context, on }: Run, error: unknown): Promise<void> {
   if (!(error instanceof StartFailure) || isHandedOver(readPlan(on.fs, on.directory)!)) throw error

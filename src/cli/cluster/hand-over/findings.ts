@@ -168,7 +168,7 @@ export function memoryFindings(heapBytes: number, count: number, freeBytes: numb
   ]
 }
 
-/** Checks the free disk space. Unlike Samsa, Apache Kafka exits when a write fails. */
+/** Checks the free disk space. Unlike Samsa, Apache Kafka exits when its disk is full. */
 export function diskFindings(directory: string, usableBytes: number): Finding[] {
   if (usableBytes >= MIN_DISK_BYTES) return []
   return [

@@ -1,5 +1,5 @@
-// Ctrl-C during a hand-over. The cluster may be left with nodes of both programs, so the command
-// reports which program has which node, and how to resume.
+// Handles Ctrl-C during a hand-over. The cluster may be left with both Samsa and Apache Kafka
+// nodes, so the command reports which of them runs each node, and how to resume.
 import { StartFailure } from '../../../config/start-failure.ts'
 import { nodeIds, programName, readPlan } from '../plan.ts'
 import type { Goal } from './goals.ts'
@@ -35,7 +35,7 @@ export async function untilInterrupted(
     await work({ ...on, send })
     return true
   } catch (error) {
-    // A step that failed meanwhile is still reported as a failure.
+    // If the current step fails after Ctrl-C, its error is rethrown.
     if (error instanceof StartFailure && error.message.startsWith('Interrupted.')) return false
     throw error
   } finally {
@@ -43,7 +43,10 @@ export async function untilInterrupted(
   }
 }
 
-/** Prints the state and how to resume. Returns false, and prints nothing, if no node is left. */
+/**
+ * Prints which program runs each node, and the command that resumes the hand-over. Returns false,
+ * and prints nothing, if no node is left to move.
+ */
 export function reportNodesLeft(
   on: HandOverContext,
   { goal, chosen, command }: Resumption,

@@ -43,7 +43,7 @@ export interface Move {
   readonly clientFile: string | undefined
   /** Absolute path of the file that keeps the old nodes from starting again. */
   readonly retirementMarker: string
-  /** The shell command that runs last. */
+  /** The shell command at the end of 4-retire.sh, which stops the launcher of the old cluster. */
   readonly end: string
 }
 

@@ -122,7 +122,7 @@ const TIMEOUT_MS = 600_000
 
 /**
  * Waits until the cluster is healthy, then returns the next node to move, or undefined if none is
- * left.
+ * left. With `goal.takesEnded`, a stopped node is returned without waiting.
  */
 async function nextNode(
   on: HandOverContext,
