@@ -1,7 +1,10 @@
 // Recognises binary keys, values and headers. Many binary numbers are valid UTF-8, but as text they
 // are invisible control characters. Used by both the server and the page.
 
-/** Text may use a control character as a separator, as FIX messages do. */
+/**
+ * Text counts as binary if at least this share of its characters are control characters. A smaller
+ * share is allowed because text may use a control character as a separator, as FIX messages do.
+ */
 const MIN_CONTROL_SHARE = 0.25
 const MAX_SAMPLED_CHARACTERS = 1024
 

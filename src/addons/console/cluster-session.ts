@@ -48,10 +48,7 @@ export interface ConsoleOptions {
     | undefined
 }
 
-/**
- * The request timeout. A hung node delays a page for at most this long before the client tries
- * another node.
- */
+/** The request timeout, which limits how long one request to a hung node can delay a page. */
 const REQUEST_TIMEOUT_MS = 15_000
 
 export class ClusterSession {

@@ -116,8 +116,8 @@ export interface ClusterInfo {
   /** The URL of the cluster's schema registry, without credentials. */
   readonly registry: string | null
   /**
-   * The number of distinct client errors that the brokers have recorded, or null if the cluster
-   * does not report them.
+   * The number of distinct client errors that the brokers have recorded, excluding routine errors
+   * that clients recover from automatically. It is null if the cluster does not report errors.
    */
   readonly refused: number | null
 }
@@ -145,7 +145,7 @@ export interface TopicStatsResponse {
    * left by compaction.
    */
   readonly records: readonly (number | null)[]
-  /** The sum of the partitions' log end offsets, or null if any of them is unknown. */
+  /** The sum of the partitions' high watermarks, or null if any of them is unknown. */
   readonly ends: readonly (number | null)[]
   /** The total size of all replicas. */
   readonly bytes: readonly (number | null)[]
@@ -289,7 +289,7 @@ export interface RecordsPage {
   readonly rows: readonly RecordRow[]
   readonly next: Offsets
   readonly isAll: boolean
-  /** The log end offsets at the time of the read. Live mode continues from them. */
+  /** The high watermarks at the time of the read. Live mode continues from them. */
   readonly ends: Offsets
   /** Partitions that could not be read because they have no leader. */
   readonly leaderless: readonly number[]
@@ -417,11 +417,13 @@ export interface GroupEntry {
 }
 
 export interface GroupLag {
-  /** The total lag of all partitions whose lag is known, or null if there are none. */
+  /**
+   * The total lag of all partitions whose lag is known, or null if no partition has a known lag.
+   */
   readonly lag: number | null
   /**
-   * The number of partitions excluded from `lag`, because they have no committed offset or no
-   * leader.
+   * The number of partitions excluded from `lag`, for example because they have no committed offset
+   * or no leader.
    */
   readonly unknownLags: number
   /** Set when an open transaction keeps the group from reading to the end of a partition. */
@@ -629,7 +631,7 @@ export interface NodesInfo {
 
 export interface NodeInfo {
   readonly id: number
-  /** The address for clients, or '' for a controller-only node. */
+  /** The address for clients, as host:port. */
   readonly address: string
   readonly rack: string | null
   readonly isFenced: boolean

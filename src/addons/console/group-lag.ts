@@ -13,8 +13,11 @@ import type { GroupPosition, GroupPositions } from './group-positions.ts'
 import { findBlockingTransactions } from './blocking-transactions.ts'
 import { countReadable } from './readable-records.ts'
 
-/** Counting records means fetching them, and pages refresh often. A larger lag is a difference of
- * offsets, in which a few transaction markers do not matter. */
+/**
+ * The largest lag for which the records are counted. Counting means fetching the records, and pages
+ * refresh often. A larger lag is reported as a difference of offsets, where a few transaction
+ * markers do not matter.
+ */
 const MAX_COUNTED_LAG = 100
 const MAX_COUNTED_BYTES = 64 * 1024
 
@@ -85,8 +88,9 @@ async function smallLagsOf(
   const ranges = rows.flatMap(({ topic, partition, committed, start, end, lag }) => {
     const from = Math.max(committed ?? 0, start ?? 0)
     if (lag === null || lag === 0 || end === null || end - from > MAX_COUNTED_LAG) return []
-    // Share groups read aborted records by default. Kafka does not report the isolation level of a
-    // consumer group, but only consumers that skip aborted records can lag behind them permanently.
+    // Share groups read aborted records by default, so those records count as lag. Kafka does not
+    // report the isolation level of a consumer group. It is assumed to be read_committed, because
+    // only such consumers can stay behind aborted records permanently.
     const readsAborted = places.get(topic)?.get(partition)?.lag !== undefined
     return [{ partition, from, end, readsAborted }]
   })

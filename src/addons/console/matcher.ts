@@ -42,8 +42,9 @@ type TimeOf = (timestamp: number) => string
 class TextMatcher implements Matcher {
   readonly #pattern: RegExp
   /**
-   * A substring that has no upper or lower case. A byte search for it is a much faster first check
-   * than the regular expression.
+   * The longest run of digits and certain punctuation in the search text, if any. It has no upper
+   * or lower case, so a byte search for it can be a first check, which is much faster than the
+   * regular expression.
    */
   readonly #part: Buffer | undefined
   readonly #encoding: 'latin1' | 'utf8'

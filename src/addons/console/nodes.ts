@@ -66,7 +66,8 @@ const METADATA_LOG = {
 }
 
 /**
- * Returns null if the cluster uses ZooKeeper or this user is not authorized to describe the quorum.
+ * Returns null if the quorum cannot be described, for example because the cluster uses ZooKeeper or
+ * this user is not authorized.
  */
 async function quorumOf(client: Client): Promise<QuorumInfo | null> {
   const reply = await client.send(DescribeQuorum, METADATA_LOG).catch(() => undefined)

@@ -17,8 +17,8 @@ export async function writeRecords(
 }
 
 /**
- * The variant for scripts that call the API. It waits for missing leaders, and reports any failure
- * as an HTTP error.
+ * Like `writeRecords`, but for scripts that call the API. It waits for missing leaders, and reports
+ * any failure as an HTTP error.
  */
 export async function produceRecords(
   session: ClusterSession,
@@ -44,8 +44,8 @@ function outgoing({ key, value, headers, partition, timestamp }: RecordDraft): O
 }
 
 /**
- * Copies the current records of topic `from`, keeping their partition numbers (modulo the target's
- * partition count).
+ * Copies the records that a read_committed consumer can currently read from topic `from`, keeping
+ * their partition numbers (modulo the target's partition count).
  */
 export async function* copyRecords(
   session: ClusterSession,

@@ -30,7 +30,10 @@ interface Scan extends UnreadRange {
   next: number
   records: number
   bytes: number
-  /** Only a read_committed fetch lists aborted transactions, and it ends at this offset. */
+  /**
+   * The offset at which the scan switches from read_committed to read_uncommitted fetches. Only a
+   * read_committed fetch lists aborted transactions, but it stops at the last stable offset.
+   */
   lastStable: number
   isDone: boolean
 }

@@ -205,8 +205,8 @@ export async function* live(
     yield { rows: [], skipped: 0 }
     const end = new AbortController()
     signal.addEventListener('abort', () => end.abort())
-    // End the stream after a while. The page then reconnects, and the missing partitions may have a
-    // leader again.
+    // End the stream after a while. The page then reconnects, by which time the leaderless
+    // partitions may have a leader again.
     if (leaderless.length > 0) {
       client.clock.at(client.clock.monotonic() + LEADERLESS_MS, () => end.abort())
     }

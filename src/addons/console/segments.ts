@@ -47,7 +47,8 @@ function segmentsIn(fs: FileSystem, directory: string): Segment[] {
   try {
     names = fs.readdir(directory)
   } catch {
-    // A partition that has never been written to has no files.
+    // The directory does not exist if this node has no replica of the partition, or if the
+    // partition has never been written to.
     return []
   }
   return names

@@ -52,8 +52,8 @@ export async function settingsOf(session: ClusterSession, of: SettingsOf): Promi
 }
 
 /**
- * Returns Samsa's topic configuration keys as suggestions for a new topic, which cannot be
- * described yet. Other clusters may support other keys.
+ * Returns Samsa's topic configuration keys as suggestions for a new topic, because DescribeConfigs
+ * works only for existing topics. Other clusters may support other keys.
  */
 export function keysOfTopics(): Promise<TopicKey[]> {
   const keys = Object.entries(topicKeys)

@@ -16,8 +16,8 @@ import { partitionsByLeader, noLeaderError } from './leaders.ts'
 import { errorMessageOf } from './errors.ts'
 
 /**
- * This is less than `produce` puts into one batch, so the broker accepts or rejects these records
- * together.
+ * The size limit for the records of one `produce` call, not counting their headers. It is below the
+ * batch size of `produce`, so the broker normally accepts or rejects these records together.
  */
 const BATCH_BYTES = 500_000
 const RECORD_OVERHEAD_BYTES = 20

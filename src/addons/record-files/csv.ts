@@ -30,7 +30,10 @@ export interface CsvHead {
    * trimmed.
    */
   readonly isPadded: boolean
-  /** The header's line number. `end` is the index at which the next line starts. */
+  /**
+   * The line number of the header row. `end` is the index in the text at which the next line
+   * starts.
+   */
   readonly line: number
   readonly end: number
 }

@@ -26,7 +26,10 @@ export interface Progress {
   readonly unsure: number
   /** The number of records that the user chose to skip. */
   readonly leftOut: number
-  /** The index of the record that the broker rejected as invalid, if any. */
+  /**
+   * The index of the record that the broker rejected, for example as too large. It is null if no
+   * particular record caused a failure.
+   */
   readonly refused: number | null
 }
 

@@ -276,7 +276,7 @@ export interface Records extends RecordsState {
   readonly setAtTop: (isAtTop: boolean) => void
 }
 
-/** Returns the records for a query. Changing the last argument runs the same query again. */
+/** Returns the records for a query. Changing `turn` runs the same query again. */
 export function useRecords(question: RecordsQuery, isLive: boolean, turn: number): Records {
   const [listed, setListed] = useState(INITIAL_STATE)
   const loader = useRef<RecordsLoader>(undefined)

@@ -21,7 +21,10 @@ interface RecordsViewProps {
   readonly topic: string
   readonly facts: TopicInfo | undefined
   readonly query: URLSearchParams
-  /** A counter that is incremented to reload the list after the user has changed the topic. */
+  /**
+   * A counter that reloads the list when it changes. It is incremented when a dialog closes,
+   * because the dialog may have modified the topic.
+   */
   readonly turn: number
   readonly produce: (like?: FullRecord) => void
   readonly decoders: Decoders

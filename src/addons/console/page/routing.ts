@@ -1,5 +1,5 @@
 // Client-side routing. The URL holds the state of the view, so that links can be shared and the
-// back button works. Components do not keep their own copy of that state.
+// back button works.
 import { useEffect, useState } from 'preact/hooks'
 
 export interface Route {

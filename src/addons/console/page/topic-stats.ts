@@ -8,7 +8,7 @@ interface TopicStats {
   readonly records: number | null
   readonly bytes: number | null
   readonly policy: string | null
-  /** The sum of the log end offsets, measured at the time `at`. */
+  /** The sum of the partitions' high watermarks, measured at the time `at`. */
   readonly ends: number | null
   readonly at: number
   /** Records per second, or undefined until there are two samples. */
