@@ -35,8 +35,8 @@ export class Application {
   #settings: Consume & PollSettings
   #member: ConsumerState = { state: 'joining', reads: {}, seen: [] }
   /**
-   * `thrown out` means that it exceeded the poll interval and left the group, but is still
-   * processing.
+   * `thrown out` means that the consumer exceeded max.poll.interval.ms and left the group, but is
+   * still processing records.
    */
   #state: 'idle' | 'polling' | 'thrown out' | 'left' = 'idle'
   #inWork = 0

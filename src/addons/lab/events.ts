@@ -40,7 +40,7 @@ export interface Setup {
 }
 
 export interface LabEvent {
-  /** The sequence number within the run, starting at 1. */
+  /** The sequence number within the run. The initial state is event 0. */
   readonly number: number
   /** Virtual milliseconds since the run began. */
   readonly at: number

@@ -205,7 +205,7 @@ export function suggestedGroup(does: readonly string[], view: View): string {
   return unused ?? named.at(-1) ?? groupsIn(view).at(-1) ?? 'readers'
 }
 
-/** Returns the first unused name of the form consumer-1, consumer-2 and so on. */
+/** Returns the first unused name of the form KIND-N, such as consumer-1 or stream-2. */
 export function nextName(kind: string, view: View): string {
   const used = new Set([...view.clients.values()].map(({ name }) => name))
   let number = 1

@@ -443,13 +443,16 @@ export class Lab {
     const { logs } = node.broker!
     // This fails if the node shuts down in the meantime.
     await logs.retain().catch(() => undefined)
-    // This fails for topics that are not compacted.
+    // `compact` rejects for a topic that is not compacted.
     for (const { name } of this.#cluster.metadata?.topicsByName.values() ?? []) {
       await logs.compact(name).catch(() => undefined)
     }
   }
 
-  /** Returns the client process with this ID, starting it if needed. A null `name` hides it. */
+  /**
+   * Returns the client process with this ID, starting it if needed. If `name` is null, the process
+   * is not listed in the `clients` table.
+   */
   #process(id: number, name: string | null): ClientProcess {
     const known = this.#processes.get(id)
     if (known !== undefined) return known

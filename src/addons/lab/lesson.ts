@@ -155,7 +155,10 @@ function topicOf(text: string): TopicSetup {
 
 const EMPTY = emptyView()
 
-/** Returns the first step that lists one of a term's names in `shows:`, or else marks one. */
+/**
+ * Returns the first step that lists one of a term's names in `shows:`. If there is none, returns
+ * the first step whose text marks one of the names in square brackets.
+ */
 export function whereShown(
   lessons: readonly Pick<Lesson, 'steps'>[],
   ...names: readonly string[]

@@ -121,7 +121,10 @@ export class ManualProducer {
     return {}
   }
 
-  /** Records a retriable error on all pending writes, or clears it if `why` is null. */
+  /**
+   * Records a retriable error on the idempotent producer's pending writes, or clears the error if
+   * `why` is null.
+   */
   #onRetriableError(why: Error | null): void {
     for (const id of this.#sending) this.#change(id, { error: why === null ? null : reasonOf(why) })
   }

@@ -1,6 +1,6 @@
 // Observes the nodes and records their state in the tables (tables.ts): leaders, log contents,
-// replication progress and committed offsets. It inspects the brokers in process, never modifies
-// them, and reads only new records.
+// replication progress and committed offsets. It inspects the brokers in process and never modifies
+// them. It reads a whole log again only if earlier records may have changed.
 import {
   type MetadataImage,
   RESOURCE_BROKER,
@@ -216,7 +216,10 @@ export class Observer {
     return true
   }
 
-  /** Remembers the record at the offset, if there is one, before it is removed or replaced. */
+  /**
+   * Remembers the record at the offset, if there is one, before it is removed or replaced. The
+   * metadata log and __consumer_offsets are ignored.
+   */
   #noteDropped(key: string, offset: number): void {
     const record = this.#book.get('records', `${key}/${offset}`)
     if (record === undefined || kindOf(key) !== 'clients') return

@@ -28,7 +28,10 @@ export interface MemberChange {
   readonly memberId: string
   /** The client ID, if the record contains it. */
   readonly clientId?: string
-  /** The member's assignment. It is undefined in an assignment record if the member has left. */
+  /**
+   * The member's assignment. If both this field and `clientId` are absent, the member has left the
+   * group.
+   */
   readonly reads?: {
     readonly epoch: number
     readonly topics: readonly { readonly topicId: string; readonly partitions: readonly number[] }[]

@@ -14,7 +14,10 @@ export interface LabelPosition {
   readonly isFlipped: boolean
 }
 
-/** The narrowest record with its gap, and generous widths for the font in lab.css. */
+/**
+ * The width of the narrowest record with its gap. The next two constants are generous estimates of
+ * the widths of a marker and of a character in lab.css.
+ */
 const COLUMN_PX = 48
 const SIGN_PX = 12
 const CHARACTER_PX = 6.5

@@ -72,7 +72,7 @@ export interface ClientRow {
   readonly protocol?: 'consumer'
   /** The consumer's position in each assigned partition. */
   readonly reads: Readonly<Record<string, number>>
-  /** The values that the consumer has processed, oldest first. */
+  /** The most recent values that the consumer has processed, oldest first. */
   readonly seen: readonly string[]
   /** For a stream application, the value of each key. */
   readonly table: Readonly<Record<string, string>> | null
@@ -82,7 +82,7 @@ export interface ClientRow {
   readonly diedReading?: boolean
   /** How often the consumer left its group because it exceeded max.poll.interval.ms. */
   readonly overruns?: number
-  /** How many of the consumer's commits the coordinator rejected. */
+  /** How many of the consumer's commits the coordinator rejected with UNKNOWN_MEMBER_ID. */
   readonly refusedCommits?: number
   /** For the steady producer, its settings and the number of acknowledged records. */
   readonly flow?: Extract<Action, { readonly do: 'flow' }> & { readonly written: number }

@@ -43,7 +43,8 @@ export class TopicAdmin {
   /** Creates a topic. Resolves with null on success, or with an error message. */
   create({ name, partitions, replicas, settings = {} }: TopicSetup): Promise<string | null> {
     const configs = Object.entries(settings).map(([key, value]) => ({ name: key, value }))
-    // Node 1 always leads the first partition, so that lessons can rely on it with any seed.
+    // Assign the replicas explicitly, so that node 1 is the initial leader of the first partition.
+    // Lessons can then rely on that with any seed.
     const assignments = Array.from({ length: partitions }, (_, partitionIndex) => ({
       partitionIndex,
       brokerIds: this.#nodes

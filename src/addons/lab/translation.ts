@@ -35,7 +35,10 @@ export function translate(lesson: Lesson, text: string): Translation {
   return { lesson: { ...lesson, title, about, steps }, missing }
 }
 
-/** Replaces the text of a step. Code blocks are not translated and keep their positions. */
+/**
+ * Replaces the text of a step with its translation. If the translation has no code blocks, those of
+ * the original are kept in their positions.
+ */
 function withWords(step: Step, { title, text, question, answer }: Step): Step {
   const worded = { ...step, title, question, answer }
   if (!text.every(isProse)) return { ...worded, text }
@@ -48,7 +51,10 @@ function isProse(paragraph: string): boolean {
   return !paragraph.startsWith('    ')
 }
 
-/** Hashes the text, ignoring inline commands because `samsa learn` rewrites them to `npx samsa`. */
+/**
+ * Hashes the text. Inline commands are ignored, because `samsa learn` rewrites them to match how it
+ * was invoked, such as `npx samsa`.
+ */
 function markOf(texts: readonly string[]): string {
   const words = texts.join('\n').replaceAll(/`[^`]*`/g, (code) => (code.includes(' ') ? '' : code))
   return (stringHash(words) >>> 0).toString(36)

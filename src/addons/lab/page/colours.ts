@@ -3,8 +3,8 @@
 const COLOURS = 6
 
 /**
- * Returns a theme colour. Records without a key are coloured by value, unless the stage sets
- * --keyless.
+ * Returns a theme colour. Records without a key are coloured by value, unless the CSS variable
+ * `--keyless` is set.
  */
 export function colourOf(key: string | null, value: string | null): string {
   const text = key ?? value ?? ''

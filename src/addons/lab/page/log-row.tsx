@@ -10,7 +10,7 @@ import { colourOf } from './colours.ts'
 import { Word } from './lesson-text.tsx'
 import { problemLabelOf, type PlacedSign, placeSigns, signsOf } from './log-signs.ts'
 
-/** A longer note leaves no room for the offset above a narrow record. */
+/** The length of the longest note that still leaves room for the offset above a narrow record. */
 const MAX_SHORT_NOTE = 4
 
 interface LogProps {

@@ -2,7 +2,10 @@
 import { isInternal } from '../story.ts'
 import type { Message, View } from '../tables.ts'
 
-/** Returns whether a message is a vote, carries records or an error, or uses an API in MAIN. */
+/**
+ * Returns whether a message is important. Among quorum messages, only Vote is. Any other message is
+ * important if it carries records or an error, or uses an API in MAIN.
+ */
 export function isMain(message: Message): boolean {
   const { api, records, error, isQuorum } = message
   if (isQuorum) return api === 'Vote'

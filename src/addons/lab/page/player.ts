@@ -12,7 +12,7 @@ import { Run, type RunOptions } from './run.ts'
 
 /** The playback speeds, in virtual milliseconds per real millisecond. */
 export const SPEEDS = [0.02, 0.05, 0.1, 0.25, 1, 5] as const
-/** The minimum speed while the cluster is idle. */
+/** The minimum speed while the cluster is idle, if `skipsQuiet` is set. */
 const QUIET_SPEED = 0.7
 /** The virtual time between two actions of *Show me*. */
 const SHOWN_EVERY_MS = 400

@@ -28,7 +28,10 @@ export class Run {
   readonly name: string
   readonly setup: Setup
   readonly parent: Run | undefined
-  /** The time at which this run branched from its parent. */
+  /**
+   * The time up to which the run is replayed first. If the run has a parent, it branched at this
+   * time.
+   */
   readonly forkedAt: number
   /** Whether actions or steps must be replayed before the run is shown. */
   readonly hasPast: boolean

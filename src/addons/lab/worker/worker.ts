@@ -17,7 +17,7 @@ interface WorkerScope {
 
 const scope = globalThis as unknown as WorkerScope
 
-/** Events are reported at least this often. */
+/** During a long command, the events so far are reported after this many real milliseconds. */
 const REPORT_MS = 30
 const MAX_STEPS = 2000
 
