@@ -1,6 +1,6 @@
-// The entry point of dist/formats.cjs, which the schema parser thread also loads. Other parts of
-// Samsa import the formats and the serializers from here, and only in modules that are loaded
-// lazily. The formats depend on no npm package (see docs/decisions/0013).
+// The entry point of dist/formats.cjs, which the schema parser thread also loads. The command line,
+// the REST proxy and the streams library import the parsers and serializers from here on demand.
+// The formats depend on no npm package (see docs/decisions/0013).
 export { examine } from './schema-jobs.ts'
 export { incompatibilities, parseSchema } from './formats/format.ts'
 export { readJson } from './serde/record-codec.ts'

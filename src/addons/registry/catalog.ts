@@ -135,7 +135,10 @@ export class Catalog {
     return subjects.flatMap((subject) => this.versions(subject, true))
   }
 
-  /** Returns the versions with this ID, oldest first, including soft-deleted ones. */
+  /**
+   * Returns the versions with this ID, including soft-deleted ones, in the order in which they were
+   * last changed.
+   */
   withId(context: string, id: number): Version[] {
     return this.#byId.get(idKey(context, id))
   }
@@ -193,7 +196,10 @@ export class Catalog {
     return this.#configs.get(scope)
   }
 
-  /** Returns the effective config, taking each field from the narrowest scope that sets it. */
+  /**
+   * Returns the effective config, taking each field from the narrowest scope that sets it. An alias
+   * is not inherited.
+   */
   config(scope: string): Config & { readonly compatibilityLevel: Level } {
     const [own, ...wider] = scopesOf(scope).map((each) => this.#configs.get(each))
     const { alias: _, ...inherited } = { ...wider[1], ...wider[0] }

@@ -59,7 +59,8 @@ export function deleteSubject(catalog: Catalog, subject: string, isPermanent: bo
   rejectIfReferenced(catalog, all, isPermanent)
   const versions = all.map(({ version }) => version)
   if (!isPermanent) {
-    // Compaction keeps only the last of these records, so it has to cover the earlier ones.
+    // Compaction keeps only the subject's last DELETE_SUBJECT record, so this record must also
+    // cover the versions that were deleted earlier.
     const { version } = catalog.version(subject, LATEST, true)!
     return { versions, changes: [{ kind: 'DELETE_SUBJECT', subject, version }] }
   }

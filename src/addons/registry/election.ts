@@ -159,7 +159,8 @@ export class Election {
       protocolType: 'sr',
       protocols: [{ name: 'v0', metadata: Buffer.from(JSON.stringify(fieldsOf(identity))) }],
     }
-    // Members of Confluent's registry may take five minutes.
+    // The timeout is long because Confluent's registries may take up to five minutes to rejoin the
+    // group.
     const joined = await this.#client.send(JoinGroup, draft, { to, timeoutMs: 305_000 })
     this.#check(joined.errorCode)
     const { memberId, generationId, protocolName } = joined

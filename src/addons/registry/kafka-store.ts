@@ -57,8 +57,8 @@ export class KafkaStore implements Store {
   #failure: { readonly error: RestError; readonly isRetriable: boolean } | undefined
   #clusterId = ''
   /**
-   * The term in which the catalog is known to contain every record that can be committed before the
-   * next write.
+   * The term in which this registry has caught up as the leader. While that term lasts, no earlier
+   * write can still be committed without the catalog having seen it.
    */
   #syncedTerm: Term | undefined
   #isCorrectionDue = false

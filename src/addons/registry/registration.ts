@@ -244,7 +244,10 @@ export class Registration {
     }
   }
 
-  /** Returns the newest of `versions` that is equivalent to `content`. */
+  /**
+   * Returns the newest of `versions` that is identical to `content`, or else the newest one that is
+   * equivalent.
+   */
   async #findEquivalent(
     versions: readonly Version[],
     content: Content,

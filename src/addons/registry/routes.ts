@@ -271,7 +271,8 @@ async function register(call: Call): Promise<RestReply> {
     const { id, subject: _, ...fields } = await entityOf(call, one)
     return json({ id, ...fields })
   }
-  // This registry may not have read a reference yet: the leader decides what is invalid.
+  // This registry may not have read a referenced schema yet, so only the leader may reject the
+  // schema as invalid.
   const known = await registration.existing(submitted).catch((error: unknown) => {
     if (isInvalidSchema(error)) return undefined
     throw error

@@ -54,7 +54,8 @@ export class SchemaTexts {
     if (formatted === undefined) {
       formatted = (await this.#runJob({ kind: 'spell', source, form })) as FormattedText
       this.#remember(key, formatted)
-      // Such a text may be stored next, and is its own canonical form.
+      // A canonical or normalized text may be stored next. It is its own canonical form, so cache
+      // that result too.
       const isStorable = form === 'canonical' || form === 'normalized'
       if (isStorable)
         this.#remember(keyOf({ ...source, text: formatted[0] }, 'canonical'), formatted)

@@ -114,7 +114,7 @@ export class SchemasTopic {
     return (await this.#client.metadata([])).clusterId ?? ''
   }
 
-  /** Empties the catalog, and reads whatever topic there is from its beginning. */
+  /** Empties the catalog and restarts reading from the beginning of the topic. */
   rewind(topicId?: string): void {
     this.#catalog.forget()
     this.#position = { topicId, offset: 0 }
@@ -188,7 +188,8 @@ export class SchemasTopic {
     while (!this.#isClosed) {
       const wakeups = this.#wakeups
       try {
-        // A broker may not know the topic yet, so the catalog stays until there is another one.
+        // If the topic is not found, the catalog is kept, because the broker may not know the topic
+        // yet.
         const found = await this.#found(this.#reader)
         if (found !== undefined) {
           while (await this.#read(found)) {
@@ -198,7 +199,7 @@ export class SchemasTopic {
         }
       } catch (error) {
         this.#problem = messageOf(error).replace(/\.$/, '')
-        // The store logs failures during the start.
+        // Failures at startup are not logged here, because the store logs them.
         const isRunning = this.#checkedId !== undefined && !this.#isClosed
         if (isRunning) backoff.failed(asError(error))
       }

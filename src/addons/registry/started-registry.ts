@@ -8,9 +8,12 @@ export interface StartedRegistry {
   readonly port: number
   /** Handles a request from this process, without HTTP or authentication. */
   readonly serve: RestHandler
-  /** Takes over a connection that arrived on another registry's port. */
+  /**
+   * Serves a connection that did not arrive on this registry's port, such as one that was handed
+   * over or an in-process connection from the REST proxy.
+   */
   accept(socket: Socket): SocketEvents
-  /** Called when the topics have been deleted. */
+  /** Clears the registry's catalog. Call it after the topics have been deleted. */
   reset(): void
   stop(): Promise<void>
 }

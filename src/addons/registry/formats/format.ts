@@ -80,7 +80,8 @@ export function parseSchema(source: SchemaSource, { isNew = false }: ParseOption
   const { type, text, references = [] } = source
   checkSize(text, references)
   const schema = { AVRO: avro, JSON: json, PROTOBUF: protobuf }[type](text, references, isNew)
-  // The stored text can be the longer one, and has to be accepted when it is read again.
+  // The canonical text can be longer than the submitted text. It is stored, so it must also pass
+  // the size check when it is parsed again.
   checkSize(schema.canonical, references)
   return schema
 }

@@ -31,8 +31,9 @@ export interface RecordWriter {
 export interface RecordOptions extends AvroJsonOptions {
   readonly protobuf?: ProtobufJsonOptions
   /**
-   * The value of a top-level Avro "bytes" schema is preceded by its length, as earlier releases
-   * wrote it. This is never guessed: a correct value can start with the same bytes.
+   * If true, the value of a top-level Avro "bytes" schema is preceded by its length, as earlier
+   * releases wrote it. This is never guessed, because a correct value can start with the same
+   * bytes.
    */
   readonly avroLengthPrefix?: boolean | undefined
 }

@@ -1,4 +1,4 @@
-// Decodes Avro's binary encoding to JSON that the encoder converts back to the same bytes. If a
+// Decodes Avro's binary encoding to JSON that the encoder converts back to the same value. If a
 // reader schema is given, fields are renamed, dropped or filled with defaults to match it.
 import { ByteReader, floatJson, integerJson, type RecordCursor } from '../bytes.ts'
 import type { Json, JsonObject } from '../json.ts'

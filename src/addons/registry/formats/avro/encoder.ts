@@ -9,8 +9,9 @@ import { exactFirst, candidateBranches } from './unions.ts'
 
 export interface AvroJsonOptions {
   /**
-   * Use Avro's standard JSON encoding, which is also used for default values: one character per
-   * byte, and no logical types. Otherwise, bytes are base64 (default: false).
+   * If true, use Avro's standard JSON encoding, which is also used for default values: one
+   * character per byte, and no logical types. By default, bytes are base64 and logical types are
+   * converted.
    */
   readonly isStandard?: boolean
 }

@@ -107,7 +107,8 @@ class Comparison {
       if (writer.parts.some((part) => fits(reader, part))) return NONE
     }
     if (reader.kind !== writer.kind) {
-      // Kafka Connect changed the type of its decimals.
+      // Kafka Connect has changed the JSON type of its decimals, so two schemas with connect.type
+      // "bytes" count as compatible.
       if ([reader, writer].every(({ keywords }) => keywords.get('connect.type') === 'bytes'))
         return NONE
       return tried.length === 1 ? tried[0]! : [this.#differs('TYPE_CHANGED', reader, writer)]

@@ -54,7 +54,7 @@ type Task =
       readonly count: number
       readonly start: number
     }
-  /** Returns one character of a greedy run, which may shrink until it ends at `shortest`. */
+  /** Backtracks a greedy run by one character. The run may shrink until it ends at `shortest`. */
   | { readonly kind: 'shorten'; readonly shortest: number }
 
 /** An immutable list of everything that still has to match. */
@@ -81,7 +81,7 @@ interface Attempt extends State {
 class Search {
   steps = 0
   readonly #pattern: ParsedPattern
-  /** Code points. */
+  /** The text to search, as code points. */
   readonly #text: readonly number[]
   readonly #maxSteps: number
 

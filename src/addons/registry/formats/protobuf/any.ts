@@ -1,4 +1,5 @@
-// The content of a google.protobuf.Any whose type the schema neither defines nor imports.
+// Helpers for the content of a google.protobuf.Any whose type the schema neither defines nor
+// imports.
 import { ByteReader, RecordCursor } from '../bytes.ts'
 import type { JsonObject } from '../json.ts'
 import { type EnumType, type MessageType, ProtoSchema } from './link.ts'
@@ -22,9 +23,9 @@ export function builtInType(fullName: string): MessageType | EnumType | undefine
 }
 
 /**
- * Returns the content of an Any that is given as the decoder prints an unknown type: only a `value`,
- * with a well-formed message in padded base64. Many ordinary strings are valid base64, so anything
- * less strict would take the JSON form of the type for its bytes.
+ * Returns the serialized content of an Any, if `members` is empty or has the form that the decoder
+ * prints for an unknown type: a single `value` with a well-formed message in padded base64. The
+ * check is strict because many ordinary strings are valid base64 and could be mistaken for bytes.
  */
 export function serializedIn(members: JsonObject): Buffer | undefined {
   if (members.size === 0) return Buffer.alloc(0)
