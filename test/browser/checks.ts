@@ -480,7 +480,10 @@ export const CHECKS: Readonly<Record<string, Check>> = {
       const visitor = await Visitor.arrive(scene.browser, scene.url, { colorScheme })
       for (const path of VIEWS) {
         await visitor.open(path)
-        await visitor.page.locator('.row, td, .partition-log, .setting, .empty').first().waitFor()
+        await visitor.page
+          .locator('.row, td, .partition-log, .setting, .empty, .metric')
+          .first()
+          .waitFor()
         const serious = await seriousFaults(visitor)
         found.push(...serious.map((each) => `${colorScheme} ${path} ${each}`))
       }
@@ -564,6 +567,8 @@ interface AxeResult {
 }
 
 const VIEWS = [
+  '/overview',
+  '/schemas',
   '/topics',
   '/topics/seen',
   '/topics/seen?record=0:1',

@@ -8,9 +8,11 @@ import { startSamsa } from '../apache/samsa.ts'
 import { ADMIN_CHECKS } from './admin-checks.ts'
 import { CHECKS } from './checks.ts'
 import { GROUP_CHECKS } from './group-checks.ts'
+import { OVERVIEW_CHECKS } from './overview-checks.ts'
 import type { OwnConsole } from './scene.ts'
 import { SCHEMA_CHECKS } from './schema-checks.ts'
 import { SEARCH_CHECKS } from './search-checks.ts'
+import { SUBJECT_CHECKS } from './subject-checks.ts'
 import { TYPING_CHECKS } from './typing-checks.ts'
 import { startBrowser, startConsole, startWithConsole, Visitor } from './visitor.ts'
 import { WRITING_CHECKS } from './writing-checks.ts'
@@ -37,6 +39,8 @@ const ALL = {
   ...SEARCH_CHECKS,
   ...ADMIN_CHECKS,
   ...SCHEMA_CHECKS,
+  ...SUBJECT_CHECKS,
+  ...OVERVIEW_CHECKS,
 }
 const words = process.argv.slice(2)
 const only = words.find((word) => !(word in CLUSTERS)) ?? ''

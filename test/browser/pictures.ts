@@ -1,6 +1,7 @@
 // `npx tsx test/browser/pictures.ts`: takes the pictures of docs/console.md anew, from a shop that was made
 // for them. Needs a build and Chromium.
 import { mkdirSync } from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { Kafka, logLevel } from 'kafkajs'
 import { aclsOf, NEW_ACL } from '../../src/addons/console/page/acl-form.ts'
 import { call, register } from './scene.ts'
@@ -15,6 +16,7 @@ const PICTURES: readonly (readonly [name: string, path: string, colorScheme?: 'd
   ['settings', '/topics/payments/settings'],
   ['access', '/access'],
   ['schemas', '/topics/reviews?live=off&record=0:27', 'dark'],
+  ['subject', '/schemas?subject=reviews-value&version=2&compare=1'],
 ]
 const CUSTOMERS = ['Anna Schmidt', 'Li Wei', 'Fatima Alami', 'José García', 'Olena Kovalenko']
 const STATES = ['OPEN', 'PAID', 'SHIPPED', 'CANCELLED']
@@ -118,6 +120,17 @@ await call(running, 'produce', {
   }),
 })
 
+const author = { type: 'record', name: 'shop.Author', fields: [{ name: 'name', type: 'string' }] }
+await register(registry, 'author', { schema: JSON.stringify(author) })
+const reviewFields = [
+  ...review.fields.with(1, { name: 'stars', type: 'long' }),
+  { name: 'editor', type: ['null', 'shop.Author'], default: null },
+]
+await register(registry, 'reviews-value', {
+  schema: JSON.stringify({ ...review, fields: reviewFields }),
+  references: [{ name: 'shop.Author', subject: 'author', version: 1 }],
+})
+
 const acls = [
   { principal: 'billing', name: 'orders', second: 'billing' },
   { principal: 'shop', role: 'producer' as const, name: 'orders*' },
@@ -126,19 +139,34 @@ const acls = [
 await call(running, 'createAcls', { acls })
 
 for (const [name, path, colorScheme] of PICTURES) await takePicture(name, path, colorScheme)
+// The overview's charts need a minute of traffic, which continues while the picture is taken.
+let overview: Promise<void> | undefined
+for (let second = 0; second < 90; second++) {
+  if (second === 65) overview = takePicture('overview', '/overview')
+  for (const [topic, most] of Object.entries({ clicks: 90, orders: 20, payments: 8 })) {
+    const length = Math.ceil(most * (0.7 + 0.3 * Math.sin(second / 5)))
+    await producer.send({ topic, messages: Array.from({ length }, () => ({ value: '{}' })) })
+  }
+  await call(running, 'overview', {})
+  await sleep(1000)
+}
+await overview
 await browser.close()
 await Promise.all([producer, admin, refused, reader].map((each) => each.disconnect()))
 await running.stop()
 process.exit(0)
 
 async function takePicture(name: string, path: string, colorScheme = 'light'): Promise<void> {
-  const viewport = { width: name === 'records' ? 1400 : 1160, height: 560 }
+  const viewport = {
+    width: name === 'records' ? 1400 : 1160,
+    height: name === 'overview' ? 620 : 560,
+  }
   const visitor = await Visitor.arrive(browser, running.url, { viewport, colorScheme })
   await visitor.page.evaluate(`localStorage['decoders  reviews'] = '{"key":{"as":"long"}}'`)
   await visitor.open(path)
-  await visitor.page.locator('.row, td, .standing, .setting').first().waitFor()
-  // Rates and charts need two samples.
-  await visitor.page.waitForTimeout(4000)
+  await visitor.page.locator('.row, td, .standing, .setting, ins').first().waitFor()
+  // Rates and charts need two samples. The overview already has them.
+  if (name !== 'overview') await visitor.page.waitForTimeout(4000)
   await visitor.page.screenshot({ path: `docs/console/${name}.png` })
   await visitor.leave()
 }

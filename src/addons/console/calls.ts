@@ -13,12 +13,14 @@ import {
   missingCoordinators,
 } from './groups.ts'
 import { describeNodes } from './nodes.ts'
+import { describeOverview } from './overview.ts'
 import { copyRecords, produceRecords, writeRecords } from './produce.ts'
 import { live, outcomes, recordsPage, wholeRecord } from './records.ts'
 import { deleteIdleGroup, planReset, previewReset, reset } from './reset.ts'
 import { search } from './search.ts'
 import { segmentsOf } from './segments.ts'
 import { changeSetting, keysOfTopics, settingsOf } from './settings.ts'
+import { describeSubject, describeVersion, findReferrers, summarizeSubjects } from './subjects.ts'
 import {
   addPartitions,
   createTopic,
@@ -49,6 +51,7 @@ export type CallTable = {
 export const calls: CallTable = {
   clusters: (session) => Promise.resolve(session.options.clusters ?? []),
   cluster: describeCluster,
+  overview: describeOverview,
   topics: listTopics,
   topicFigures: getTopicStats,
   topic: describeTopic,
@@ -88,6 +91,10 @@ export const calls: CallTable = {
   setPassword,
   deleteUser,
   subjects: listSubjects,
+  subjectSummaries: summarizeSubjects,
+  subject: describeSubject,
+  subjectVersion: describeVersion,
+  referrers: findReferrers,
   schema: describeSchema,
   schemaFile: describeSchemaFile,
   keepDecoders,

@@ -4,8 +4,10 @@
 import type { Content, RecordDraft } from '../record-files/content.ts'
 import type { ResetTarget } from '../../client/reset-target.ts'
 import type { Refusal as ClientRefusal, SegmentReport } from '../../telemetry/report.ts'
+import type { GroupLag, Overview } from './overview-contract.ts'
 
 export type { ClientRefusal, ResetTarget }
+export type * from './overview-contract.ts'
 
 /**
  * All API calls by name. `asked` is the request body and `answer` is the response. A streaming call
@@ -14,6 +16,7 @@ export type { ClientRefusal, ResetTarget }
 export interface Calls {
   readonly clusters: { asked: EmptyBody; answer: readonly ClusterEntry[] }
   readonly cluster: { asked: EmptyBody; answer: ClusterInfo }
+  readonly overview: { asked: EmptyBody; answer: Overview }
   readonly topics: { asked: EmptyBody; answer: readonly TopicEntry[] }
   readonly topicFigures: { asked: { topics: readonly string[] }; answer: TopicStatsResponse }
   readonly topic: { asked: { topic: string }; answer: TopicInfo }
@@ -53,6 +56,14 @@ export interface Calls {
   readonly setPassword: { asked: NewPassword; answer: EmptyBody }
   readonly deleteUser: { asked: { user: string }; answer: EmptyBody }
   readonly subjects: { asked: EmptyBody; answer: readonly string[] }
+  /** An element of the response is null if the registry did not return that subject. */
+  readonly subjectSummaries: {
+    asked: { subjects: readonly string[] }
+    answer: readonly (SubjectSummary | null)[]
+  }
+  readonly subject: { asked: { subject: string }; answer: SubjectInfo }
+  readonly subjectVersion: { asked: VersionName; answer: VersionInfo }
+  readonly referrers: { asked: VersionName; answer: Referrers }
   readonly schema: { asked: SchemaName; answer: SchemaInfo }
   readonly schemaFile: { asked: SchemaFile; answer: Pick<SchemaInfo, 'messages'> }
   /**
@@ -252,6 +263,38 @@ export interface SchemaInfo {
   readonly messages: readonly string[]
 }
 
+export interface VersionName {
+  readonly subject: string
+  readonly version: number
+}
+
+export interface SubjectSummary {
+  readonly version: number
+  readonly id: number
+  /** The registry's `schemaType`, such as AVRO, PROTOBUF or JSON. */
+  readonly type: string
+}
+
+export interface VersionInfo extends SubjectSummary {
+  /** The schema, indented for reading. */
+  readonly text: string
+  readonly references: readonly (VersionName & { readonly name: string })[]
+}
+
+export interface SubjectInfo {
+  /** The versions that are not deleted, in ascending order. */
+  readonly versions: readonly number[]
+  /** Null if the registry rejected the request for the compatibility level. */
+  readonly compatibility: { readonly level: string; readonly isInherited: boolean } | null
+}
+
+export interface Referrers {
+  /** The versions that reference a version, or null if the registry rejected the request. */
+  readonly versions: readonly VersionName[] | null
+  /** The number of referencing schemas that are not in `versions`. */
+  readonly omitted: number
+}
+
 export type TransactionMark = 'committed' | 'aborted' | 'open' | 'waiting'
 
 export interface RecordRow {
@@ -414,20 +457,6 @@ export interface GroupEntry {
   readonly state: string
   /** The protocol type: 'consumer', or the type of another application such as Kafka Connect. */
   readonly protocol: string
-}
-
-export interface GroupLag {
-  /**
-   * The total lag of all partitions whose lag is known, or null if no partition has a known lag.
-   */
-  readonly lag: number | null
-  /**
-   * The number of partitions excluded from `lag`, for example because they have no committed offset
-   * or no leader.
-   */
-  readonly unknownLags: number
-  /** Set when an open transaction keeps the group from reading to the end of a partition. */
-  readonly isHeld?: true
 }
 
 export interface GroupStats extends GroupLag {

@@ -85,14 +85,13 @@ async function smallLagsOf(
   places: GroupPositions,
   logs: Logs,
 ): Promise<Map<number, number> | undefined> {
-  const ranges = rows.flatMap(({ topic, partition, committed, start, end, lag }) => {
+  const ranges = rows.filter(hasSmallLag).map(({ topic, partition, committed, start, end }) => {
     const from = Math.max(committed ?? 0, start ?? 0)
-    if (lag === null || lag === 0 || end === null || end - from > MAX_COUNTED_LAG) return []
     // Share groups read aborted records by default, so those records count as lag. Kafka does not
     // report the isolation level of a consumer group. It is assumed to be read_committed, because
     // only such consumers can stay behind aborted records permanently.
     const readsAborted = places.get(topic)?.get(partition)?.lag !== undefined
-    return [{ partition, from, end, readsAborted }]
+    return { partition, from, end: end!, readsAborted }
   })
   const topic = logs.topics.find(({ name }) => name === rows[0]?.topic)
   if (topic === undefined || ranges.length === 0) return undefined
@@ -105,7 +104,14 @@ async function smallLagsOf(
   return counting.catch(() => undefined)
 }
 
-function offsetLagsIn(topic: string, places: GroupPositions, logs: Logs): PartitionLag[] {
+/** Returns whether a partition's lag is small enough for `lagsIn` to count its records. */
+export function hasSmallLag({ committed, start, end, lag }: PartitionLag): boolean {
+  if (lag === null || lag === 0 || end === null) return false
+  return end - Math.max(committed ?? 0, start ?? 0) <= MAX_COUNTED_LAG
+}
+
+/** Returns the lag in each partition of a topic as a difference of offsets. It sends no request. */
+export function offsetLagsIn(topic: string, places: GroupPositions, logs: Logs): PartitionLag[] {
   const count = logs.partitionCounts.get(topic)
   const own = places.get(topic) ?? new Map<number, GroupPosition>()
   const partitions = new Set([...Array.from({ length: count ?? 0 }).keys(), ...own.keys()])

@@ -21,7 +21,7 @@ export interface ListedGroup extends GroupEntry {
   readonly node: number
 }
 
-async function listedGroups(client: Client): Promise<ListedGroup[]> {
+export async function listedGroups(client: Client): Promise<ListedGroup[]> {
   return (await listGroups(client, 'partial'))
     .map(({ groupId, groupType, groupState, protocolType, node }) => ({
       group: groupId,

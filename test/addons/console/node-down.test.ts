@@ -11,6 +11,7 @@ import {
   missingCoordinators,
 } from '../../../src/addons/console/groups.ts'
 import { describeNodes } from '../../../src/addons/console/nodes.ts'
+import { describeOverview } from '../../../src/addons/console/overview.ts'
 import { writeRecords } from '../../../src/addons/console/produce.ts'
 import { live, recordsPage, wholeRecord } from '../../../src/addons/console/records.ts'
 import { planReset } from '../../../src/addons/console/reset.ts'
@@ -187,4 +188,11 @@ test('reports a write to the leaderless partition as not written', async () => {
     left: [0],
     failure: { unsure: 0, error: expect.stringContaining('no leader') },
   })
+})
+
+test('the overview reports the broker and its offline partitions', async () => {
+  const { problems, failures, lag } = await run(describeOverview(around))
+  expect(problems).toContainEqual({ kind: 'brokerDown', node: 2 })
+  expect(problems).toContainEqual({ kind: 'offline', topic: 't', partitions: 1 })
+  expect({ failures, lag }).toEqual({ failures: [], lag: { lag: 1, unknownLags: 1 } })
 })

@@ -128,3 +128,14 @@ export function age(ms: number): string {
   const [length, unit] = SPANS.find(([least]) => ms >= least) ?? SPANS[3]
   return `${Math.max(0, Math.floor(ms / length))} ${unit}`
 }
+
+const SCHEMA_TYPES = new Map([
+  ['AVRO', 'Avro'],
+  ['PROTOBUF', 'Protobuf'],
+  ['JSON', 'JSON Schema'],
+])
+
+/** Formats a registry's `schemaType`. The name of a custom type is returned unchanged. */
+export function schemaTypeName(type: string): string {
+  return SCHEMA_TYPES.get(type) ?? type
+}

@@ -9,7 +9,7 @@ import { Confirm, Failure } from './dialog.tsx'
 import { age, count, plural } from './format.ts'
 import { GroupState } from './group-state.tsx'
 import { usePolled } from './hooks.ts'
-import { type Sample, LagChart } from './lag-chart.tsx'
+import { type Sample, LineChart } from './line-chart.tsx'
 import { ResetDialog } from './reset-dialog.tsx'
 
 const POLL_INTERVAL_MS = 1000
@@ -51,7 +51,7 @@ export function GroupPage({ group }: { readonly group: string }) {
           <>
             <div class="figures">
               <Lag facts={answer} />
-              <LagChart samples={samples} />
+              <LineChart name="Lag" samples={samples} />
               <p class="faint">
                 {plural(answer.members.length, 'member')} · <Term name="coordinator" /> node{' '}
                 {answer.coordinator}
@@ -133,7 +133,7 @@ function useSamples(facts: GroupInfo | undefined): readonly Sample[] {
   const samples = useRef<Sample[]>([])
   useEffect(() => {
     if (facts === undefined || facts.lag === null) return
-    samples.current = [...samples.current, { at: Date.now(), lag: facts.lag }]
+    samples.current = [...samples.current, { at: Date.now(), value: facts.lag }]
     samples.current = samples.current.slice(-MAX_SAMPLES)
     setCount(samples.current.length)
   }, [facts])

@@ -7,6 +7,8 @@ import { ThemeButton } from '../../ui/theme-button.tsx'
 import { chosenTheme, showTheme } from '../../ui/theme.ts'
 import '../../ui/theme.css'
 import './console.css'
+import './overview.css'
+import './schemas.css'
 import type { ClusterInfo } from '../contract.ts'
 import { CLUSTER, followLinks, navigate, pathTo, useRoute } from './routing.ts'
 import { ask } from './ask.ts'
@@ -14,13 +16,13 @@ import { ClusterContext } from './cluster.ts'
 import { Dialog } from './dialog.tsx'
 import { useKeys, usePolled } from './hooks.ts'
 import { Finder } from './finder.tsx'
-import { VIEWS } from './views.tsx'
+import { DEFAULT_VIEW, VIEWS } from './views.tsx'
 
 const POLL_INTERVAL_MS = 5000
 
 function Console() {
   const current = useRoute()
-  const view = VIEWS.find(({ path }) => path === current.words[0]) ?? VIEWS[0]!
+  const view = VIEWS.find(({ path }) => path === current.words[0]) ?? DEFAULT_VIEW
   const cluster = usePolled('cluster', POLL_INTERVAL_MS, (signal) => ask('cluster', {}, signal))
   const [isFinding, setIsFinding] = useState(false)
   const [isHelping, setIsHelping] = useState(false)
@@ -55,7 +57,7 @@ function Console() {
       : {}),
   })
   useEffect(() => {
-    const name = current.query.get('group') ?? current.words[1]
+    const name = current.query.get('group') ?? current.query.get('subject') ?? current.words[1]
     document.title = `${name ?? view.title} · ${CLUSTER ?? 'Samsa'}`
   }, [current])
   return (

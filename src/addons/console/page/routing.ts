@@ -73,6 +73,12 @@ export function pathToGroup(group: string): string {
   return `${pathTo('groups')}?group=${encodeURIComponent(group)}`
 }
 
+/** Like a group ID, a subject can be any string. Without a version, the latest one is shown. */
+export function pathToSubject(subject: string, version?: number): string {
+  const path = `${pathTo('schemas')}?subject=${encodeURIComponent(subject)}`
+  return version === undefined ? path : `${path}&version=${version}`
+}
+
 /** Returns the URL of `path` (default: the current page) with the given query changes. */
 export function withQuery(changes: Changes, path = location.pathname): string {
   const query = new URLSearchParams(path === location.pathname ? location.search : '')

@@ -7,6 +7,9 @@ import { ClientsPage } from './clients-page.tsx'
 import { GroupPage } from './group-page.tsx'
 import { GroupsPage } from './groups-page.tsx'
 import { NodePage, NodesPage } from './nodes-page.tsx'
+import { OverviewPage } from './overview-page.tsx'
+import { SchemasPage } from './schemas-page.tsx'
+import { SubjectPage } from './subject-page.tsx'
 import { TopicPage } from './topic-page.tsx'
 import { TopicsPage } from './topics-page.tsx'
 import { TransactionsPage } from './transactions-page.tsx'
@@ -21,6 +24,7 @@ export interface View {
 }
 
 export const VIEWS: readonly View[] = [
+  { path: 'overview', title: 'Overview', key: 'o', show: () => <OverviewPage /> },
   {
     path: 'topics',
     title: 'Topics',
@@ -39,6 +43,16 @@ export const VIEWS: readonly View[] = [
     show: ({ query }) => {
       const group = query.get('group')
       return group === null ? <GroupsPage query={query} /> : <GroupPage key={group} group={group} />
+    },
+  },
+  {
+    path: 'schemas',
+    title: 'Schemas',
+    key: 's',
+    show: ({ query }) => {
+      const subject = query.get('subject')
+      if (subject === null) return <SchemasPage query={query} />
+      return <SubjectPage key={subject} subject={subject} query={query} />
     },
   },
   {
@@ -66,3 +80,6 @@ export const VIEWS: readonly View[] = [
       ),
   },
 ]
+
+/** The page for `/` and for unknown paths. */
+export const DEFAULT_VIEW = VIEWS.find(({ path }) => path === 'topics')!

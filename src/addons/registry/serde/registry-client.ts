@@ -56,6 +56,16 @@ export interface RegisteredSchema {
   readonly schema: Schema
 }
 
+/** A version of a subject as the registry stores it, without parsing its schema. */
+export interface StoredVersion {
+  readonly version: number
+  readonly id: number
+  /** The registry's `schemaType`. It may be a custom type. */
+  readonly type: string
+  readonly text: string
+  readonly references: readonly SchemaReference[]
+}
+
 export interface SubjectVersion extends RegisteredSchema {
   readonly version: number
   readonly references: readonly SchemaReference[]
@@ -199,16 +209,63 @@ export class RegistryClient {
     return (await this.#list('/subjects')).map(String)
   }
 
-  async versions(subject: string): Promise<number[]> {
-    return (await this.#list(`${pathOf(subject)}/versions`)).map(Number)
+  async versions(subject: string, { withDeleted = false } = {}): Promise<number[]> {
+    const query = withDeleted ? '?deleted=true' : ''
+    return (await this.#list(`${pathOf(subject)}/versions${query}`)).map(Number)
+  }
+
+  async storedVersion(
+    subject: string,
+    version: number | 'latest',
+    { withDeleted = false } = {},
+  ): Promise<StoredVersion> {
+    const query = withDeleted ? '?deleted=true' : ''
+    const found = await this.#fetchSchema('GET', `${pathOf(subject)}/versions/${version}${query}`)
+    return {
+      version: Number(found.version),
+      id: Number(found.id),
+      type: typeof found.schemaType === 'string' ? found.schemaType : 'AVRO',
+      text: found.schema,
+      references: found.references ?? [],
+    }
+  }
+
+  /** Returns a subject's compatibility level, and whether it comes from the registry's default. */
+  async effectiveCompatibility(subject: string): Promise<{ level: string; isInherited: boolean }> {
+    const own = `/config/${encodeURIComponent(Buffer.from(subject).toString())}`
+    // Only `defaultToGlobal` finds the level of a context, but not every registry supports it.
+    for (const path of [own, `${own}?defaultToGlobal=true`, '/config']) {
+      const config = (await this.#call('GET', path).catch((error: RegistryError) => {
+        if (error.status !== 404 || path === '/config') throw error
+        return null
+      })) as { compatibilityLevel?: unknown; compatibility?: unknown } | null
+      const level = config?.compatibilityLevel ?? config?.compatibility
+      if (typeof level === 'string') return { level, isInherited: path !== own }
+    }
+    throw this.#unexpectedResponse()
+  }
+
+  /** Returns the IDs of the schemas that reference a version. */
+  async referencedBy(subject: string, version: number): Promise<number[]> {
+    return (await this.#list(`${pathOf(subject)}/versions/${version}/referencedby`)).map(Number)
+  }
+
+  /** Returns the versions that have a schema ID. `context` is a subject prefix such as `:.eu:`. */
+  async versionsWithId(id: number, context = ''): Promise<Omit<SchemaReference, 'name'>[]> {
+    const query = context === '' ? '' : `?subject=${encodeURIComponent(context)}`
+    const path = `/schemas/ids/${id}/versions${query}`
+    const found = (await this.#list(path)) as (Partial<SchemaReference> | null)[]
+    return found.flatMap((each) => {
+      if (typeof each?.subject !== 'string') return []
+      return [{ subject: each.subject, version: Number(each.version) }]
+    })
   }
 
   /**
    * Returns the version that a schema has in a subject, or undefined if it is not registered there.
    */
   async versionIn(subject: string, id: number): Promise<number | undefined> {
-    const places = (await this.#list(`/schemas/ids/${id}/versions`)) as (SchemaReference | null)[]
-    return places.findLast((place) => place?.subject === subject)?.version
+    return (await this.versionsWithId(id)).findLast((each) => each.subject === subject)?.version
   }
 
   /**

@@ -1,0 +1,167 @@
+// Follows the lag of all groups from one sample to the next, and detects stalled groups.
+import type { ClusterSession } from './cluster-session.ts'
+import type { GroupLag, LaggingGroup, Problem } from './contract.ts'
+import {
+  hasSmallLag,
+  lagsIn,
+  type Logs,
+  logsOf,
+  offsetLagsIn,
+  type PartitionLag,
+  totalOf,
+} from './group-lag.ts'
+import { describeGroups } from './group-members.ts'
+import { fetchPositions, type GroupPositions } from './group-positions.ts'
+import { type ListedGroup, listedGroups } from './groups.ts'
+
+/** Twice the default commit interval of Kafka Streams, so that a healthy group is not reported. */
+const STALLED_AFTER_MS = 60_000
+/** The maximum number of small lags that one sample counts exactly by fetching their records. */
+const MAX_COUNTS_PER_SAMPLE = 20
+
+export interface LagSample {
+  readonly groups: readonly LaggingGroup[]
+  readonly total: GroupLag
+  readonly stalled: readonly Problem[]
+}
+
+/** The lag of one group in one topic. */
+interface TopicLag {
+  readonly topic: string
+  readonly positions: GroupPositions
+  rows: readonly PartitionLag[]
+  /** False if a small lag has not been counted yet. It may consist only of transaction markers. */
+  isCounted: boolean
+}
+
+/** A position with lag, and the monotonic time and end offset at which it was first seen. */
+interface Standstill {
+  readonly committed: number | null
+  readonly since: number
+  readonly end: number | null
+}
+
+interface StuckPartition extends PartitionLag {
+  readonly forMs: number
+  readonly isGrowing: boolean
+}
+
+export class LagMonitor {
+  readonly #session: ClusterSession
+  /** The small lags of the previous sample, keyed by their offsets. Undefined if not counted. */
+  #counts = new Map<string, readonly PartitionLag[] | undefined>()
+  /** Keyed by `topic partition group`. */
+  #standstills = new Map<string, Standstill>()
+
+  constructor(session: ClusterSession) {
+    this.#session = session
+  }
+
+  /** Takes a sample. Calls must not overlap. */
+  async sample(): Promise<LagSample> {
+    const client = await this.#session.client()
+    const listed = await listedGroups(client)
+    const found = await fetchPositions(client, listed)
+    const topics = [...found.values()].flatMap((positions) => Array.from(positions.keys()))
+    const logs = await logsOf(this.#session, topics)
+    const lags = new Map(
+      listed.map((group) => {
+        const positions: GroupPositions = found.get(group.group) ?? new Map()
+        const own = Array.from(positions.keys(), (topic): TopicLag => {
+          const rows = offsetLagsIn(topic, positions, logs)
+          return { topic, positions, rows, isCounted: !rows.some(hasSmallLag) }
+        })
+        return [group, own]
+      }),
+    )
+    await this.#countSmallLags([...lags.values()].flat(), logs)
+    const groups = Array.from(lags, ([{ group, state }, own]) => {
+      return { group, state, ...totalOf(own.flatMap(({ rows }) => rows)) }
+    })
+    const total = {
+      lag: groups.reduce((sum, { lag }) => sum + (lag ?? 0), 0),
+      unknownLags: groups.reduce((sum, { unknownLags }) => sum + unknownLags, 0),
+    }
+    return { groups, total, stalled: await this.#stalled(this.#stuckPartitions(lags)) }
+  }
+
+  /**
+   * Replaces small offset differences with record counts, as the Groups page does. A count is
+   * reused while its offsets are unchanged, so an idle cluster causes no fetches.
+   */
+  async #countSmallLags(all: readonly TopicLag[], logs: Logs): Promise<void> {
+    const before = this.#counts
+    const small = all
+      .filter(({ isCounted }) => !isCounted)
+      .map((lag) => {
+        const isShare = [...lag.positions.get(lag.topic)!.values()].some((at) => 'lag' in at)
+        return { lag, key: JSON.stringify([isShare, lag.rows]) }
+      })
+    const counts = new Map(small.map(({ key }) => [key, before.get(key)]))
+    const uncounted = small.filter(({ key }) => counts.get(key) === undefined)
+    // Unchanged offsets come first. Otherwise busy groups could use up the limit in every sample.
+    const next = [...new Map(uncounted.map(({ key, lag }) => [key, lag]))]
+      .toSorted(([one], [other]) => Number(before.has(other)) - Number(before.has(one)))
+      .slice(0, MAX_COUNTS_PER_SAMPLE)
+    await Promise.all(
+      next.map(async ([key, { topic, positions }]) => {
+        counts.set(key, await lagsIn(this.#session, [topic], positions, logs))
+      }),
+    )
+    for (const { key, lag } of small) {
+      const rows = counts.get(key)
+      lag.rows = rows ?? lag.rows
+      lag.isCounted = rows !== undefined
+    }
+    this.#counts = counts
+  }
+
+  /** Returns the partitions in which a group has had lag, but has not advanced, for too long. */
+  #stuckPartitions(
+    lags: ReadonlyMap<ListedGroup, readonly TopicLag[]>,
+  ): Map<ListedGroup, StuckPartition[]> {
+    const now = this.#session.options.clock.monotonic()
+    const standstills = new Map<string, Standstill>()
+    const stuck = new Map<ListedGroup, StuckPartition[]>()
+    for (const [group, topics] of lags) {
+      const own = topics.flatMap(({ rows, isCounted }) =>
+        rows.flatMap((row) => {
+          const { topic, partition, committed, end, lag } = row
+          if (lag === null || lag === 0) return []
+          const key = `${topic} ${partition} ${group.group}`
+          const known = this.#standstills.get(key)
+          const first = known?.committed === committed ? known : { committed, end, since: now }
+          standstills.set(key, first)
+          const forMs = now - first.since
+          if (forMs < STALLED_AFTER_MS || (!isCounted && hasSmallLag(row))) return []
+          return [{ ...row, forMs, isGrowing: end !== first.end }]
+        }),
+      )
+      if (own.length > 0) stuck.set(group, own)
+    }
+    this.#standstills = standstills
+    return stuck
+  }
+
+  /** Decides which groups with stuck partitions are stalled. The highest lag comes first. */
+  async #stalled(stuck: ReadonlyMap<ListedGroup, readonly StuckPartition[]>): Promise<Problem[]> {
+    const stable = [...stuck.keys()].filter(({ state }) => state === 'Stable')
+    const described = await describeGroups(await this.#session.client(), stable)
+    const problems = [...stuck].flatMap(([{ group, state }, partitions]) => {
+      const hasMembers = state !== 'Empty' && state !== 'Dead'
+      const assigned = described.get(group)?.members.flatMap((member) => member.assigned)
+      const topics = assigned && new Set(assigned.map(({ topic }) => topic))
+      // A group keeps its offsets for topics that it no longer reads, and a stopped group is not a
+      // problem while no records arrive.
+      const rows = partitions.filter(({ topic, isGrowing }) => {
+        return hasMembers ? (topics?.has(topic) ?? true) : isGrowing
+      })
+      if (rows.length === 0) return []
+      const lag = rows.reduce((sum, row) => sum + (row.lag ?? 0), 0)
+      const ageMs = rows.reduce((max, { forMs }) => Math.max(max, forMs), 0)
+      const facts = { group, hasMembers, partitions: rows.length, lag, ageMs }
+      return [{ kind: 'stalledGroup' as const, ...facts }]
+    })
+    return problems.toSorted((one, other) => other.lag - one.lag)
+  }
+}

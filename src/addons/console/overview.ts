@@ -1,0 +1,130 @@
+// Samples a cluster for the Overview page. A sample needs a fixed number of requests per broker,
+// and all open pages share it. The response has a bounded size, however large the cluster is.
+import { listTransactions } from '../../client/admin.ts'
+import { type GroupOffsets, LATEST, topicOffsets } from '../../client/index.ts'
+import type { ClusterSession } from './cluster-session.ts'
+import type { Overview, OverviewSample, TopicRate } from './contract.ts'
+import { errorMessageOf } from './errors.ts'
+import { LagMonitor } from './lag-monitor.ts'
+import { clientProblems, limited, partitionProblems, transactionProblems } from './problems.ts'
+
+const MIN_INTERVAL_MS = 2000
+const MAX_INTERVAL_MS = 30_000
+/** The pause after a sample, as a multiple of its duration. It protects large clusters. */
+const PAUSE_FACTOR = 10
+/** After a longer gap between samples, the charts and rates start again. */
+const MAX_GAP_MS = 90_000
+const MAX_HISTORY = 150
+/** The number of topics and of groups that the page lists. */
+const MAX_LISTED = 8
+
+const monitors = new WeakMap<ClusterSession, ClusterMonitor>()
+
+export function describeOverview(session: ClusterSession): Promise<Overview> {
+  const monitor = monitors.get(session) ?? new ClusterMonitor(session)
+  monitors.set(session, monitor)
+  return monitor.overview()
+}
+
+/** The end offsets of all topics at a monotonic time. */
+interface Ends {
+  readonly at: number
+  readonly offsets: GroupOffsets
+}
+
+class ClusterMonitor {
+  readonly #session: ClusterSession
+  readonly #lags: LagMonitor
+  #latest: Promise<Overview> | undefined
+  /** The monotonic time until which `#latest` is reused. */
+  #freshUntil = 0
+  #ends: Ends | undefined
+  #history: readonly OverviewSample[] = []
+
+  constructor(session: ClusterSession) {
+    this.#session = session
+    this.#lags = new LagMonitor(session)
+  }
+
+  overview(): Promise<Overview> {
+    const now = this.#session.options.clock.monotonic()
+    if (this.#latest !== undefined && now < this.#freshUntil) return this.#latest
+    this.#freshUntil = Infinity
+    this.#latest = this.#sample().catch((error: unknown) => {
+      this.#freshUntil = 0
+      throw error
+    })
+    return this.#latest
+  }
+
+  async #sample(): Promise<Overview> {
+    const session = this.#session
+    const { clock } = session.options
+    const client = await session.client()
+    const startedAt = clock.monotonic()
+    const metadata = await client.metadata(null)
+    const topics = metadata.topics.filter(({ name, isInternal }) => name !== null && !isInternal)
+    const failures: string[] = []
+    // One failed check must not hide the others, least of all while a broker is down.
+    const failed = (what: string) => (error: unknown) => {
+      failures.push(`Could not check ${what}. ${errorMessageOf(error)}`)
+      return undefined
+    }
+    const [rates, lags, transactions, reports] = await Promise.all([
+      topicOffsets(client, topics, LATEST).then((ends) => this.#rates(ends), failed('throughput')),
+      this.#lags.sample().catch(failed('consumer groups')),
+      listTransactions(client, 'open', 'partial').catch(failed('transactions')),
+      session.reports({ about: 'clients' }).catch(failed('client errors')),
+    ])
+    const at = clock.now()
+    const rate = rates?.reduce((sum, each) => sum + each.rate, 0) ?? null
+    const recent = at - (this.#history.at(-1)?.at ?? at) > MAX_GAP_MS ? [] : this.#history
+    this.#history = [...recent, { at, rate, lag: lags?.total.lag ?? null }].slice(-MAX_HISTORY)
+    const pauseMs = PAUSE_FACTOR * (clock.monotonic() - startedAt)
+    const intervalMs = Math.min(MAX_INTERVAL_MS, Math.max(MIN_INTERVAL_MS, pauseMs))
+    this.#freshUntil = clock.monotonic() + intervalMs
+    return {
+      intervalMs,
+      brokers: metadata.brokers.length,
+      topics: topics.length,
+      partitions: topics.reduce((sum, { partitions }) => sum + partitions.length, 0),
+      groups: lags?.groups.length ?? null,
+      rate,
+      lag: lags?.total ?? { lag: null, unknownLags: 0 },
+      history: this.#history,
+      busiestTopics: highest(rates ?? [], (topic) => topic.rate),
+      laggingGroups: highest(lags?.groups ?? [], (group) => group.lag ?? 0),
+      ...limited([
+        ...partitionProblems(metadata),
+        ...(lags?.stalled ?? []),
+        ...transactionProblems(transactions ?? [], at),
+        ...clientProblems(reports ?? [], at),
+      ]),
+      checksClients: session.options.askNodes !== undefined,
+      failures,
+    }
+  }
+
+  /** Returns the rates since the previous sample, or undefined if there is no recent sample. */
+  #rates(offsets: GroupOffsets): TopicRate[] | undefined {
+    const [before, at] = [this.#ends, this.#session.options.clock.monotonic()]
+    this.#ends = { at, offsets }
+    if (before === undefined || at - before.at > MAX_GAP_MS) return undefined
+    return Array.from(offsets, ([topic, ends]) => {
+      let records = 0
+      for (const [partition, end] of ends) {
+        // A partition counts only if both samples have it. A recreated topic starts again at 0.
+        records += Math.max(0, end - (before.offsets.get(topic)?.get(partition) ?? end))
+      }
+      return { topic, rate: (1000 * records) / (at - before.at) }
+    })
+  }
+}
+
+/** Returns the items with the highest positive values, highest first. */
+function highest<Item>(items: readonly Item[], valueOf: (item: Item) => number): Item[] {
+  return items
+    .filter((item) => valueOf(item) > 0)
+    .toSorted((one, other) => valueOf(other) - valueOf(one))
+    .slice(0, MAX_LISTED)
+}
