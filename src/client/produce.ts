@@ -98,13 +98,19 @@ function split(
 function takeBatch(queue: NewRecord[]): NewRecord[] {
   let bytes = 0
   let count = 0
-  for (const { key, value, headers } of queue) {
-    bytes += (key?.length ?? 0) + (value?.length ?? 0) + 20
-    for (const header of headers ?? []) bytes += header.key.length + (header.value?.length ?? 0) + 8
+  for (const record of queue) {
+    bytes += estimatedSize(record)
     if (count > 0 && bytes > BATCH_BYTES) break
     count++
   }
   return queue.splice(0, count)
+}
+
+/** Estimates the bytes that a record takes in an uncompressed batch. */
+export function estimatedSize({ key, value, headers }: OutgoingRecord): number {
+  let bytes = (key?.length ?? 0) + (value?.length ?? 0) + 20
+  for (const header of headers ?? []) bytes += header.key.length + (header.value?.length ?? 0) + 8
+  return bytes
 }
 
 /** Sends built batches, at most one per partition, and retries on retriable error codes. */

@@ -179,7 +179,9 @@ test('close fails pending records and all later ones', async () => {
   const producer = new Producer({ client })
   const sent = sendAll(producer, 't', [['k', 'v']])
   producer.close()
-  expect(await passing(bench, sent)).toEqual(['The producer was closed before the record was acknowledged'])
+  expect(await passing(bench, sent)).toEqual([
+    'The producer was closed before the record was acknowledged',
+  ])
   expect(await passing(bench, sendAll(producer, 't', [['k', 'v']]))).toEqual([
     'The producer is closed',
   ])

@@ -72,7 +72,9 @@ test.each(['accept', 'reject'])(
     say(a, said)
     partition.leaderEpoch = image.leaderEpoch = 2
     give(ledger.begin(1), 2)
-    expect(complaints).toEqual(['t-0: record 7 was redelivered after it had been accepted or rejected'])
+    expect(complaints).toEqual([
+      't-0: record 7 was redelivered after it had been accepted or rejected',
+    ])
   },
 )
 
@@ -117,7 +119,8 @@ test('an unaccepted record is missing unless it has reached the delivery limit',
   give(ledger.begin(1))
   loseAnswers(1)
   startsAt(8)
-  const complaint = 'v (t-0, offset 7) was never accepted or rejected, and was delivered only 1 times'
+  const complaint =
+    'v (t-0, offset 7) was never accepted or rejected, and was delivered only 1 times'
   expect(ledger.missing(storedAt(7))).toBe(complaint)
 })
 
@@ -139,7 +142,9 @@ test('a record whose acknowledgement was rejected is missing until it is persist
   give(a)
   ledger.speaks(a, [{ partition: 0, offset: 7, said: 'accept' }])
   startsAt(7)
-  expect(ledger.missing(storedAt(7))).toBe('v (t-0, offset 7) is not finished and is not being delivered')
+  expect(ledger.missing(storedAt(7))).toBe(
+    'v (t-0, offset 7) is not finished and is not being delivered',
+  )
   const batch = { firstOffset: 7, lastOffset: 7, deliveryState: 2, deliveryCount: 1 }
   ledger.written(0, { startOffset: 7, stateBatches: [batch] })
   expect(ledger.missing(storedAt(7))).toBeUndefined()

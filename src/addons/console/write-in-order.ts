@@ -11,6 +11,7 @@ import {
   produce,
   type Produced,
 } from '../../client/index.ts'
+import { estimatedSize } from '../../client/produce.ts'
 import type { ProducedTo, WriteFailure, WriteResult } from './contract.ts'
 import { partitionsByLeader, noLeaderError } from './leaders.ts'
 import { errorMessageOf } from './errors.ts'
@@ -20,7 +21,6 @@ import { errorMessageOf } from './errors.ts'
  * batch size of `produce`, so the broker normally accepts or rejects these records together.
  */
 const BATCH_BYTES = 500_000
-const RECORD_OVERHEAD_BYTES = 20
 
 interface Numbered {
   readonly index: number
@@ -102,7 +102,7 @@ function batchAt(queue: readonly Numbered[], at: number, max: number): OutgoingR
   let bytes = 0
   for (let i = at; i < queue.length && batch.length < max; i++) {
     const { record } = queue[i]!
-    bytes += (record.key?.length ?? 0) + (record.value?.length ?? 0) + RECORD_OVERHEAD_BYTES
+    bytes += estimatedSize(record)
     if (batch.length > 0 && bytes > BATCH_BYTES) break
     batch.push(record)
   }

@@ -112,7 +112,7 @@ export class SchemaExport {
 
   /** Returns NONE if the versions were registered under a more lenient level than today's. */
   async #levelOf(subject: string, versions: readonly SubjectVersion[]): Promise<string> {
-    const level = await this.#registry.compatibility(subject)
+    const { level } = await this.#registry.effectiveCompatibility(subject)
     const schemas = versions.map(({ schema }) => schema)
     const isValid = schemas.every(
       (schema, i) => !incompatibilityOf(this.#formats, schema, schemas.slice(0, i), level),

@@ -17,7 +17,13 @@ const LAST_PORT = 65_535
 const USER = 'samsa'
 const LOGIN_MODULE = 'org.apache.kafka.common.security.plain.PlainLoginModule'
 const PASSWORD_BYTES = 18
-const OTHER_PORTS = ['mqtt-port', 'control-port', 'console-port'] as const
+const OTHER_PORTS = [
+  'mqtt-port',
+  'control-port',
+  'console-port',
+  'schema-registry-port',
+  'rest-port',
+] as const
 
 type PortOptions = Readonly<Record<'port' | (typeof OTHER_PORTS)[number], string | undefined>>
 

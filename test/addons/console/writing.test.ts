@@ -41,6 +41,15 @@ test.each([1, 3])(
   },
 )
 
+test('records with large headers are all counted as written', async () => {
+  const bench = await ConsoleHarness.start()
+  await bench.create('t', 1)
+  const headers = [['h', { text: 'x'.repeat(200_000) }] as const]
+  const records = Array.from({ length: 6 }, (_, n) => draft(`${n}`, { headers }))
+  const { written } = await bench.ask('write', { topic: 't', records })
+  expect(written.reduce((sum, { count }) => sum + count, 0)).toBe(6)
+})
+
 test('identifies the keyless record that a compacted topic rejects', async () => {
   const bench = await ConsoleHarness.start()
   await bench.create('t', 1, { 'cleanup.policy': 'compact' })

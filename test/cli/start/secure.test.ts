@@ -38,6 +38,7 @@ test.each([
   [['--port', '9093'], 9093, 9094],
   [['--port', '0'], 0, 0],
   [['--port', '19092', '--console-port', '19093'], 19_092, 19_094],
+  [['--port', '19092', '--rest-port', '19093'], 19_092, 19_094],
   [['--set', 'samsa.profile=kafka'], 9092, 9093],
   [['--memory', '--no-console', '--strict-config', '--log-level', 'warn'], 9092, 9093],
 ])('%j opens the plaintext port %i and the secure port %i', async (words, plain, secure) => {

@@ -56,7 +56,10 @@ export function TransactionsPage() {
       {aborted === undefined ? null : (
         <Confirm
           title={`Abort the transaction of ${aborted}`}
-          text="Consumers with read_committed will skip the records of this transaction. Its producer must be restarted."
+          text={
+            'Consumers with read_committed will skip the records of this transaction. ' +
+            'Its producer must be restarted.'
+          }
           action="Abort transaction"
           onClose={() => {
             setAborted(undefined)

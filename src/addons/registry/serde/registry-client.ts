@@ -198,13 +198,6 @@ export class RegistryClient {
     return (await this.#list(`/schemas/ids/${id}/subjects?deleted=true`)).map(String)
   }
 
-  /** Returns the subject's compatibility level, or the global one if the subject has none. */
-  async compatibility(subject: string): Promise<string> {
-    const path = `/config/${encodeURIComponent(subject)}?defaultToGlobal=true`
-    const config = (await this.#call('GET', path)) as { compatibilityLevel?: unknown } | null
-    return typeof config?.compatibilityLevel === 'string' ? config.compatibilityLevel : 'BACKWARD'
-  }
-
   async subjects(): Promise<string[]> {
     return (await this.#list('/subjects')).map(String)
   }

@@ -414,8 +414,7 @@ async function writeMovePlan(run: Run, machines: string): Promise<number> {
     },
     `Wrote the migration plan to ${folder}. The cluster has not been changed.\nCopy the ` +
       'folder to the new machines, read README.txt, set KAFKA to the\ninstallation directory ' +
-      `of Apache Kafka ${move.release}, and run:\n${stepsText(move).trimEnd()}` +
-      stepsText(move).trimEnd(),
+      `of Apache Kafka ${move.release}, and run:\n${stepsText(move).trimEnd()}`,
   )
   return 0
 }
