@@ -95,8 +95,7 @@ function trustError(
 export function validityError(certificate: X509Certificate, now: number): string | undefined {
   if (isValid(certificate, now)) return undefined
   return (
-    `${nameOf(certificate)} is valid only from ${certificate.validFrom} to ` +
-    `${certificate.validTo}`
+    `${nameOf(certificate)} is valid only from ${certificate.validFrom} to ` + certificate.validTo
   )
 }
 

@@ -153,7 +153,7 @@ export class SaslSession implements Session {
     if (before !== undefined && before.name !== step.name) {
       this.fail(
         `the client re-authenticated as ${printable(step.name)}, but was authenticated as ` +
-          `${printable(before.name)}`,
+          printable(before.name),
       )
       const message = `Cannot change principals during re-authentication from ${before.type}.${before.name}: User.${step.name}`
       return { kind: 'refused', message }

@@ -39,8 +39,7 @@ export function scramUser(text: string, random: Random): ScramUser {
   const match = /^(SCRAM-SHA-(?:256|512))=\[(.*)\]$/s.exec(text.trim())
   if (match === null) {
     throw refused(
-      'expected ' +
-        `${MECHANISMS.map((name) => name + '=[name=NAME,password=PASSWORD]').join(' or ')}`,
+      'expected ' + MECHANISMS.map((name) => name + '=[name=NAME,password=PASSWORD]').join(' or '),
     )
   }
   const mechanism = match[1] as ScramMechanism

@@ -176,8 +176,7 @@ class Simulation {
       const read = committers.map(({ found }) => found ?? 'nothing').join(', ')
       const txn = transactor.isDone ? '' : 'the final transaction is not committed, '
       return (
-        `${txn}unacknowledged batches per producer: ${open}, committed offsets read back: ` +
-        `${read}`
+        `${txn}unacknowledged batches per producer: ${open}, committed offsets read back: ` + read
       )
     }
     const isWhole = (): boolean =>

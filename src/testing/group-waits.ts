@@ -82,7 +82,7 @@ export async function untilUpToDate(
   )
   return [
     `The group ${group.name} still has lag in ${fields.join(', ')}.`,
-    'The first record that the group has not ' + `${isSharing ? 'acknowledged' : 'committed'}:`,
+    `The first record that the group has not ${isSharing ? 'acknowledged' : 'committed'}:`,
     ...(await Promise.all(next)),
     ...(group.isSurvivor && hasSkippedCommit ? [SKIPPED_COMMIT_HINT] : []),
   ].join('\n')

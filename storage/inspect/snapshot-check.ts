@@ -97,8 +97,7 @@ function differenceOf(
   const isOpen = first !== undefined && first >= firstKnown && first <= latest
   if (!isOpen && (first !== undefined || latestTxnFirstOffset !== undefined)) {
     return (
-      `has open transaction start offset ${shown(first)}, not ` +
-      `${shown(known.currentTxnFirstOffset)}`
+      `has open transaction start offset ${shown(first)}, not ` + shown(known.currentTxnFirstOffset)
     )
   }
   // A producer that expired and then started over has coordinator epoch -1.

@@ -134,7 +134,7 @@ const ADVICE: Partial<Readonly<Record<ErrorName, string>>> = {
     'The client uses a request version or feature that this broker does not support. Update ' +
     'whichever of the two is older.',
   TOPIC_ALREADY_EXISTS:
-    'The topic already exists. Use it as it is, or delete it before you create it ' + 'again.',
+    'The topic already exists. Use it as it is, or delete it before you create it again.',
   INVALID_PARTITIONS:
     'A topic needs at least one partition, and the number of partitions cannot be reduced.',
   INVALID_REPLICATION_FACTOR:

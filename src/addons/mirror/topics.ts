@@ -302,7 +302,7 @@ export class MirroredTopics {
         if (!(error instanceof LocalTopicError)) throw error
         warnOnce(
           `Topic ${name} was deleted in the source cluster, but the local copy is kept: ` +
-            `${error.message}`,
+            error.message,
         )
       }
     }

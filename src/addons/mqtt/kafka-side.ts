@@ -73,8 +73,7 @@ export class KafkaSide {
         letters.line(
           'warn',
           deadLetterTopic,
-          `Sending a message from ${topic} to the dead-letter topic ${deadLetterTopic}: ` +
-            `${reason}`,
+          `Sending a message from ${topic} to the dead-letter topic ${deadLetterTopic}: ` + reason,
         ),
     })
     for (const warning of routeWarnings(routes)) say('warn', warning)

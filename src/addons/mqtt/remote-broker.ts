@@ -220,7 +220,7 @@ export class RemoteBroker {
       case 'disconnect':
         link.destroy(
           'the broker sent DISCONNECT with ' +
-            `${reasonText(packet.reasonCode ?? 0, packet.ofFive?.reasonString)}`,
+            reasonText(packet.reasonCode ?? 0, packet.ofFive?.reasonString),
         )
         break
       default:

@@ -183,7 +183,7 @@ export class RetainedMessages {
       if (error !== null)
         warn(
           `Cannot store the retained message of ${topic}, so it will be lost on restart: ` +
-            `${error.message}`,
+            error.message,
         )
       done()
     })

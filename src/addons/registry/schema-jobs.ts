@@ -82,8 +82,7 @@ function reasonsOf(job: Extract<SchemaJob, { kind: 'compare' }>): string[] {
     } catch (error) {
       if (!(error instanceof InvalidSchema)) throw error
       return [
-        `Cannot check compatibility because version ${version} cannot be parsed: ` +
-          `${error.message}`,
+        `Cannot check compatibility because version ${version} cannot be parsed: ` + error.message,
       ]
     }
     const found = [

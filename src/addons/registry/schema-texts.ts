@@ -134,7 +134,7 @@ export class SchemaTexts {
     if (type === undefined) {
       throw invalid(
         `the schemaType is ${content.schemaType.slice(0, 100)}, but must be one of ` +
-          `${TYPES.join(', ')}`,
+          TYPES.join(', '),
       )
     }
     const references: ResolvedReference[] = []
@@ -151,7 +151,7 @@ export class SchemaTexts {
       if (target.schemaType !== type) {
         throw invalid(
           `its type is ${type}, but the reference ${reference.name} has the type ` +
-            `${target.schemaType}`,
+            target.schemaType,
         )
       }
       for (const inner of target.references) visit(target.subject, inner, true)

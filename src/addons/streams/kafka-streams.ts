@@ -695,14 +695,14 @@ function checkOptions(topology: Topology, options: KafkaStreamsOptions): void {
   if (typeof security !== 'object' || security === null) {
     throw invalid(
       'Invalid value for security: expected an object of Java client properties, but got ' +
-        `${kindOf(security)}`,
+        kindOf(security),
     )
   }
   const { closeTimeoutMs = 0 }: { readonly closeTimeoutMs?: unknown } = options
   if (typeof closeTimeoutMs !== 'number' || !(closeTimeoutMs >= 0)) {
     throw invalid(
       'Invalid value for closeTimeoutMs: expected 0 or more milliseconds, but got ' +
-        `${kindOf(closeTimeoutMs)}`,
+        kindOf(closeTimeoutMs),
     )
   }
   requirePolicies(options)
@@ -728,7 +728,7 @@ function checkStateOptions(topology: Topology, options: KafkaStreamsOptions): vo
   if (groupProtocol !== 'streams') {
     throw invalid(
       "Invalid value for groupProtocol: expected 'classic' or 'streams', but got " +
-        `${kindOf(groupProtocol)}`,
+        kindOf(groupProtocol),
     )
   }
   if (topology.hasPatterns())

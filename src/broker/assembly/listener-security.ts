@@ -287,7 +287,7 @@ function createOutgoingNetwork(
     if (!(error instanceof StoreError || error instanceof SaslError)) throw error
     const why =
       `Cannot set up ${protocol} connections to other nodes on listener ${listener}: ` +
-      `${error.message}`
+      error.message
     if (!isSelfContained(config)) throw usageFailure(why)
     env.log.warn(`Other nodes will not be able to join this node. ${why}`)
     return network

@@ -54,7 +54,7 @@ export const configsTool = {
     ip: ['value', 'Select an IP address'],
     'ip-defaults': [
       'flag',
-      'Select the default quotas, which apply to IP addresses that have none of their ' + 'own',
+      'Select the default quotas, which apply to IP addresses that have none of their own',
     ],
     'client-metrics': ['value', 'Select a client metrics subscription'],
     'broker-logger': ['value', 'Select the loggers of a broker, by broker id'],

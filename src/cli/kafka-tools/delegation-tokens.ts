@@ -49,7 +49,7 @@ export const delegationTokensTool = {
     ],
     'expiry-time-period': [
       'optional',
-      'Expire the token this many milliseconds from now. Pass -1 to expire it ' + 'immediately',
+      'Expire the token this many milliseconds from now. Pass -1 to expire it immediately',
     ],
     hmac: ['optional', 'Select the token by its HMAC (its secret)'],
   },

@@ -76,7 +76,7 @@ export async function producerPerformance(
   if (!(COMPRESSION_TYPES as readonly string[]).includes(compression)) {
     throw new ToolFailure(
       `Invalid value ${compression} for configuration compression.type: expected one of ` +
-        `${COMPRESSION_TYPES.join(', ')}`,
+        COMPRESSION_TYPES.join(', '),
     )
   }
   const acks = ownValue(ACKS, properties.get('acks') ?? 'all')

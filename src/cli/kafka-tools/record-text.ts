@@ -109,7 +109,6 @@ function deserializer(name: string | undefined): Deserializer {
   const known = ownValue(DESERIALIZERS, name.trim().split('.').at(-1)!)
   if (known) return known
   throw new ToolFailure(
-    `Unsupported deserializer ${name}: expected one of ` +
-      `${Object.keys(DESERIALIZERS).join(', ')}`,
+    `Unsupported deserializer ${name}: expected one of ` + Object.keys(DESERIALIZERS).join(', '),
   )
 }

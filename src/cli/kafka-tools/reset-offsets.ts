@@ -30,7 +30,7 @@ export const RESET_OPTIONS = {
   ],
   'by-duration': [
     'value',
-    'Reset to the offset from this long ago, given as an ISO 8601 duration such as ' + 'P1DT2H3M4S',
+    'Reset to the offset from this long ago, given as an ISO 8601 duration such as P1DT2H3M4S',
   ],
   'from-file': ['value', 'Reset to the offsets in this CSV file, as written by --export'],
   export: ['flag', 'With --reset-offsets, print the new offsets as CSV'],

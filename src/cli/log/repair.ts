@@ -71,7 +71,7 @@ function describeLoss(loss: Loss, isCut: boolean): string {
   const first = lostEnd > endOffset ? `offset ${endOffset}` : 'offsets unknown'
   const offsets = lostEnd > endOffset + 1 ? `offsets ${endOffset} to ${lostEnd - 1}` : first
   const readable =
-    readableRecords === 0 ? 'no readable records' : `${plural(readableRecords, 'readable record')}`
+    readableRecords === 0 ? 'no readable records' : plural(readableRecords, 'readable record')
   return (
     `${why} at byte ${position} of ${nameOf(file)}\n  The log ${is} truncated at offset ` +
     `${endOffset}, and the ${grouped(lostBytes)} bytes after that position ${goes} lost ` +

@@ -88,7 +88,7 @@ export function listenerAuthentication(
     if (!(error instanceof StoreError || error instanceof SaslError)) throw error
     throw usageFailure(
       `${option} cannot use the security settings of listener ${name} (${protocol}): ` +
-        `${error.message}`,
+        error.message,
     )
   }
 }

@@ -156,7 +156,7 @@ function describeState(found: DescribedTransaction, now: number): string {
       const outcome = found.transactionState === 'PrepareCommit' ? 'committed' : 'aborted'
       return (
         `'${id}' is being ${outcome}, waiting for transaction markers to be written to ` +
-        `${places.join(', ')}`
+        places.join(', ')
       )
     }
     case 'Empty':

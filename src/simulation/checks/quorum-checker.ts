@@ -183,7 +183,7 @@ export class QuorumChecker {
     const voters = before.voters!.map(({ voterId }) => voterId).join()
     const what =
       `became the leader of epoch ${quorum.epoch} without votes from a majority of the voters ` +
-      `${voters}`
+      voters
     throw new Error(`metadata quorum: node ${id} ${what}`)
   }
 

@@ -81,7 +81,7 @@ export class SimulatedAdministrator {
     const { note, moves } = this.#options
     note(
       `reassignment of ${topic}-${partitionIndex} ` +
-        `${replicas === null ? 'is canceled' : `to ${replicas.join(',')} is requested`}`,
+        (replicas === null ? 'is canceled' : `to ${replicas.join(',')} is requested`),
     )
     moves()
     const topics = [{ name: topic, partitions: [{ partitionIndex, replicas }] }]

@@ -84,7 +84,7 @@ class Sequences implements SceneWorkload {
     if (earlier !== value)
       broken(
         `${value} was acknowledged at offset ${offset}, which was already acknowledged for ` +
-          `${earlier}`,
+          earlier,
       )
     this.#acknowledged.set(offset, value)
   }

@@ -251,7 +251,7 @@ function Actions({ found, progress, isBusy, isTried, start, onClose }: ActionsPr
           {rest === 0
             ? 'Import'
             : 'Import ' +
-              `${rest === found?.total ? plural(rest, 'record') : `the remaining ${count(rest)}`}`}
+              (rest === found?.total ? plural(rest, 'record') : `the remaining ${count(rest)}`)}
         </button>
       )}
     </footer>

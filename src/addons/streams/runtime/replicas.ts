@@ -196,7 +196,7 @@ export class Replicas {
     }
     this.#options.warn(
       `Restoring store ${name} from the beginning, because its local state cannot be reused: ` +
-        `${problem}`,
+        problem,
       null,
     )
     this.#close(name)

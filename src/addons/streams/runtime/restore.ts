@@ -64,8 +64,7 @@ export function apply(
   } catch (error) {
     if (!isError(error, RangeError)) throw error
     const what =
-      `the changelog of store ${store.name} has a record in an unexpected format: ` +
-      `${error.message}`
+      `the changelog of store ${store.name} has a record in an unexpected format: ` + error.message
     const hint = 'if you changed the kind of the store, give it another name'
     throw new StreamsError('CHANGELOG', `${what}; ${hint}`, error)
   }

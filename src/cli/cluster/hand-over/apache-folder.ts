@@ -152,9 +152,7 @@ export async function unknownKeyFindings(
   const unknown = names.filter((name) => !ran.printed.includes(`"brokerconfigs_${name}"`))
   if (unknown.length === 0) return []
   return [
-    note(
-      `Apache Kafka ${apache.release} does not recognize these settings: ` + `${listed(unknown)}.`,
-    ),
+    note(`Apache Kafka ${apache.release} does not recognize these settings: ${listed(unknown)}.`),
   ]
 }
 

@@ -87,10 +87,7 @@ export function moveFindings(
       ),
     )
   }
-  const widest = survey.partitions.reduce(
-    (most, { replicas }) => Math.max(most, replicas.length),
-    0,
-  )
+  const widest = survey.partitions.reduce((max, one) => Math.max(max, one.replicas.length), 0)
   const copies = Math.max(widest, Math.min(3, plan.voters))
   if (copies > newNodes.length) {
     findings.push(

@@ -150,8 +150,7 @@ class Comparison {
         addBelow(found, step, [{ code: 'READER_FIELD_MISSING_DEFAULT_VALUE', path: '', detail }])
       } else if (second !== undefined) {
         const detail =
-          `matches two fields in ${writing} through its aliases: ${written.name} and ` +
-          `${second.name}`
+          `matches two fields in ${writing} through its aliases: ${written.name} and ` + second.name
         addBelow(found, step, [{ code: 'NAME_MISMATCH', path: '', detail }])
       } else addBelow(found, step, this.compare(field.type, written.type))
     }

@@ -119,7 +119,7 @@ export class JsonSchema {
     if (!(schema instanceof Map)) {
       fail(
         `${shortened(place)} must be a schema (an object or a boolean), but is ` +
-          `${describeJson(schema)}`,
+          describeJson(schema),
       )
     }
     if (this.#visited.has(schema)) return enclosing

@@ -68,7 +68,7 @@ export class Tokens {
   expected(what: string): never {
     this.fail(
       `Expected ${what} but found ` +
-        `${this.kind === 'end' ? 'the end of the file' : quoted(this.text)}`,
+        (this.kind === 'end' ? 'the end of the file' : quoted(this.text)),
     )
   }
 
