@@ -72,7 +72,8 @@ export function* streamRecords(
   }
   if (decoder.fault !== undefined) return decoder.fault
   // Any remaining bytes are an incomplete record. Let the cursor report the error.
-  if (long !== undefined) cursor.fault = 'A record is larger than the remaining bytes.'
+  if (long !== undefined)
+    cursor.fault = 'The declared size of a record exceeds the bytes left in its batch.'
   cursor.resume(decoder.bytes, used, decoder.end, false)
   onRecords()
   return undefined

@@ -12,7 +12,7 @@ export type RecordFault =
   | 'The records are truncated.'
   | 'A varint is too long.'
   | 'A record has a negative size.'
-  | 'A record is larger than the remaining bytes.'
+  | 'The declared size of a record exceeds the bytes left in its batch.'
   | 'The fields of a record do not match its declared size.'
   | 'A record has an invalid number of headers.'
   | 'A header has a negative key size.'
@@ -210,7 +210,8 @@ export class RecordCursor {
     if (this.fault !== undefined) return false
     if (size < 0) return this.#fail('A record has a negative size.')
     const end = body + size
-    if (end > this.#end) return this.#fail('A record is larger than the remaining bytes.')
+    if (end > this.#end)
+      return this.#fail('The declared size of a record exceeds the bytes left in its batch.')
     // Limit all further reads to this record.
     const records = this.#end
     this.#end = end

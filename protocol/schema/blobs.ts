@@ -95,5 +95,5 @@ function blob(type: 'bytes' | 'records'): Kind {
 }
 
 function notFixed(): never {
-  throw new TypeError('This field type has no fixed size')
+  throw new TypeError('Cannot use a variable-length protocol field as a fixed-size field')
 }

@@ -310,5 +310,5 @@ function nullableStructWrites(body: WriteValue, context: FieldContext): WriteVal
 }
 
 function notFixed(): never {
-  throw new TypeError('This field type has no fixed size')
+  throw new TypeError('Cannot use a variable-length protocol field as a fixed-size field')
 }

@@ -191,7 +191,7 @@ export const COMMANDS: readonly Command[] = [
   {
     name: 'protocol',
     group: 'maintenance',
-    summary: 'List the Kafka protocol requests that Samsa knows',
+    summary: 'List the Kafka protocol requests that Samsa can encode and decode',
     run: async (context, words) => (await import('./protocol/command.ts')).protocol(context, words),
     declaration: async () => (await import('./protocol/command.ts')).protocolDeclaration,
   },

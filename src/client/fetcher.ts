@@ -504,7 +504,7 @@ export class Fetcher {
     const offset = Math.min(end.endOffset, state.place!.offset)
     if (offset < state.place!.offset) {
       if (this.#resetOf(state) === undefined) {
-        const what = `Failed to fetch ${nameOf(state)}, which was truncated to offset ${offset}`
+        const what = `Failed to fetch ${nameOf(state)}, because its log was truncated to offset ${offset}`
         return partitionErrors.add(errors.OFFSET_OUT_OF_RANGE, what)
       }
       state.hasJumped = true

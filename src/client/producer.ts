@@ -404,8 +404,8 @@ export class Producer {
     if (isClientUnusable(error)) return this.#failTopic(partitionQueue.topic, error)
     if (batch.drops <= SUSPECT_DROPS) return this.#scheduleRetry(partitionQueue, error)
     const what =
-      `The broker closed the connection ${batch.drops} times when it was sent a batch ` +
-      `of ${batch.bytes.length} bytes for ` +
+      `The broker closed the connection ${batch.drops} times while the producer was sending ` +
+      `a batch of ${batch.bytes.length} bytes for ` +
       `${partitionQueue.topic.name}-${partitionQueue.partition}. Check ` +
       'socket.request.max.bytes on the broker'
     // A batch of several records is retried unchanged. An earlier attempt may have been appended,

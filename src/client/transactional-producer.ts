@@ -182,7 +182,9 @@ export class TransactionalProducer {
 
   #begin(): void {
     if (this.#state === 'ending')
-      throw new RangeError('Cannot add to the transaction while it is being committed or aborted')
+      throw new RangeError(
+        'Cannot add records or offsets to the transaction while it is being committed or aborted',
+      )
     if (this.#state === 'ready') this.#state = 'open'
   }
 

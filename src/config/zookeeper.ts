@@ -41,8 +41,8 @@ export function zooKeeperNotice(config: BrokerConfig): ZooKeeperNotice | undefin
     `NOT ONE CLUSTER: ${problem}.`,
     `${spell(evidence)}=${explicit.get(evidence)!.trim()} suggests that there are other brokers. ` +
       'They do not share topics, records or groups with this one.',
-    'To form one cluster, give each broker an empty data directory and these KRaft settings, ' +
-      'with the ids and host names of your brokers as the voters:',
+    'To form one cluster, give each broker an empty data directory and the following KRaft ' +
+      'settings. List the ids and host names of your brokers as the voters:',
     ...kraftSettings(config).map(([key, value]) => `    ${spell(key)}=${value}`),
     `If this is the only broker, it will work normally. Remove ${setting} to silence ` +
       'this error.',

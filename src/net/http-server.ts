@@ -38,7 +38,9 @@ export function httpServer(options: HttpOptions, serve: RequestListener): Server
     response.once('close', connections.begin(request))
     if (toOriginForm(request)) return serve(request, response)
     response.writeHead(400, { 'content-type': 'text/plain' })
-    response.end('The URL in the request line must have a host and no user name.\n')
+    response.end(
+      'The URL in the request line must include a host and must not include a user name.\n',
+    )
   })
   // Without this listener Node sends 100 Continue before the request has been checked.
   server.on('checkContinue', (request, response) => server.emit('request', request, response))

@@ -167,8 +167,8 @@ export function checkWait(options: unknown): void {
 export function checkMatch(result: unknown): boolean {
   if (!isPromise(result)) return Boolean(result)
   throw usageFailure(
-    'The predicate of waitFor returned a promise, which would match every record. Use a ' +
-      'function that is not async.',
+    'The predicate of waitFor returned a promise. A promise is always truthy, so every ' +
+      'record would match. Use a function that is not async.',
   )
 }
 

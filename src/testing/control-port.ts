@@ -24,7 +24,7 @@ export interface ControlPort {
 
 const MAX_BODY_BYTES = 64 * 1024 * 1024
 const TOKEN_REQUIRED =
-  'The control port requires a password. Send the header "Authorization: Bearer TOKEN". The ' +
+  'The control port requires a token. Send the header "Authorization: Bearer TOKEN". The ' +
   'broker prints the token at startup, or you can set it with SAMSA_TOKEN.'
 
 /** The clusters behind the port, and the one that serves a request without a cluster name. */

@@ -220,7 +220,7 @@ export const routes: readonly Route[] = [
   {
     method: 'GET',
     path: '/groups/{group}/lag',
-    summary: 'Get the number of records that a group has not committed yet',
+    summary: 'Get the lag of a group (the number of records that it has not committed yet)',
     answer: object({ lag: count }),
     run: async (kafka, { path }) => ({ lag: await kafka.lag(path['group']!) }),
   },
@@ -247,7 +247,8 @@ export const routes: readonly Route[] = [
       if (until === 'committed') return kafka.waitForNoLag(path['group']!, options)
       if (until === 'reading') return kafka.waitForGroup(path['group']!, options)
       throw usageFailure(
-        `Invalid until: expected "committed" or "reading", got ${JSON.stringify(until)}.`,
+        'Invalid value for "until": expected "committed" or "reading", got ' +
+          `${JSON.stringify(until)}.`,
       )
     },
   },

@@ -91,9 +91,9 @@ export async function untilUpToDate(
 const MAX_NEXT_RECORDS = 10
 
 const SKIPPED_COMMIT_HINT =
-  "The group's consumers have fetched these records but have committed nothing " +
-  'since the last reset. Some clients (franz-go, librdkafka with auto commit) skip ' +
-  'a commit if they committed the same offset before the reset. With these clients, ' +
+  "The group's consumers have fetched these records, but have not committed any offsets " +
+  'since the broker was last reset. Some clients (franz-go, librdkafka with auto commit) ' +
+  'skip a commit if they committed the same offset before the reset. With these clients, ' +
   'start a new consumer in each test.'
 
 /** Polls the group's progress until `isEnough` returns true or the wait times out. */

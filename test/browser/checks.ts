@@ -312,7 +312,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
     await page.getByText('Empty').waitFor()
     await visitor.button('Reset offsets')
     await page.getByLabel('Reset to').selectOption('shift')
-    await page.getByLabel('Shift by (negative to go back)').fill('-5')
+    await page.getByLabel('Offsets to shift by (a negative number moves back)').fill('-5')
     await page.getByText('Reset 2 partitions').click()
     await page.getByRole('dialog').waitFor({ state: 'detached' })
     const admin = scene.kafka.admin()

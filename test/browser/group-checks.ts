@@ -18,7 +18,7 @@ export const GROUP_CHECKS: Readonly<Record<string, Check>> = {
     )
     await visitor.button('Reset offsets')
     await page.getByLabel('Reset to').selectOption('shift')
-    await page.getByLabel('Shift by (negative to go back)').fill('-20')
+    await page.getByLabel('Offsets to shift by (a negative number moves back)').fill('-20')
     await page.getByText('Partition 1 is skipped: the group has no committed offset').waitFor()
     await visitor.button('Reset 1 partition of half')
     await page.getByRole('dialog').waitFor({ state: 'detached' })

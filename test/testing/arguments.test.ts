@@ -156,7 +156,7 @@ test.each([
 test('rejects an async waitFor predicate, which would match every record', async () => {
   await kafka.produce('orders', 'a')
   expect(await sentenceOf(() => kafka.waitFor('orders', async () => false))).toMatch(
-    'The predicate of waitFor returned a promise, which would match every record. Use a function that is not async.',
+    'The predicate of waitFor returned a promise. A promise is always truthy, so every record would match. Use a function that is not async.',
   )
 })
 

@@ -111,7 +111,7 @@ test('manages topics, faults, the clock and the request log', async () => {
   const unread = await ask('POST', '/groups/none/wait', { until: 'reading', timeoutMs: 1 })
   expect(unread.status).toBe(408)
   expect((await ask('POST', '/groups/none/wait', { until: 'done' })).answer.error).toBe(
-    'Invalid until: expected "committed" or "reading", got "done".',
+    'Invalid value for "until": expected "committed" or "reading", got "done".',
   )
   expect((await ask('POST', '/reset')).status).toBe(204)
   expect((await ask('GET', '/topics/new/records')).status).toBe(404)

@@ -57,8 +57,8 @@ const CLOSED: readonly (readonly [pattern: RegExp, advice: string])[] = [
 ]
 
 const MEMBER_REMOVED =
-  'The consumer was replaced or removed from the group after being inactive for too long. ' +
-  'Poll more often, or raise max.poll.interval.ms.'
+  'The consumer was inactive for too long, so the group removed or replaced it. Poll more ' +
+  'often, or raise max.poll.interval.ms.'
 const FENCED =
   'A newer producer uses the same transactional.id. Give each running instance its own ' +
   'transactional.id.'
@@ -132,7 +132,7 @@ const ADVICE: Partial<Readonly<Record<ErrorName, string>>> = {
   SASL_AUTHENTICATION_FAILED: 'The username or password is incorrect.',
   UNSUPPORTED_VERSION:
     'The client uses a request version or feature that this broker does not support. Update ' +
-    'whichever of the two is older.',
+    'the client or the broker, whichever is older.',
   TOPIC_ALREADY_EXISTS:
     'The topic already exists. Use it as it is, or delete it before you create it again.',
   INVALID_PARTITIONS:
@@ -158,8 +158,8 @@ const ADVICE: Partial<Readonly<Record<ErrorName, string>>> = {
   INVALID_PRODUCER_ID_MAPPING:
     'The transactional.id expired after being unused for too long. Create a new producer.',
   UNKNOWN_PRODUCER_ID:
-    'Retention has deleted all records of this producer, so the broker no longer knows it. ' +
-    'Create a new producer.',
+    'Retention has deleted all records of this producer, so the broker no longer recognizes ' +
+    'its producer ID. Create a new producer.',
   INVALID_TRANSACTION_TIMEOUT:
     "Lower transaction.timeout.ms, or raise the broker's transaction.max.timeout.ms.",
   TRANSACTION_ABORTABLE: 'Abort the transaction and begin a new one.',
@@ -184,7 +184,8 @@ const ADVICE: Partial<Readonly<Record<ErrorName, string>>> = {
     'The client is too old to use zstd. Update it, or choose another compression.type.',
   THROTTLING_QUOTA_EXCEEDED: 'The client has exceeded a quota. Wait and retry, or raise the quota.',
   UNKNOWN_TOPIC_ID:
-    'The topic was deleted or recreated. The client finds a recreated topic automatically.',
+    'The topic was deleted or recreated. If it was recreated, the client finds the new ' +
+    'topic automatically.',
   INCONSISTENT_TOPIC_ID: 'The topic was recreated. The client finds the new topic automatically.',
   REBOOTSTRAP_REQUIRED:
     'The client reached a different cluster than it expected. It will reconnect through its ' +

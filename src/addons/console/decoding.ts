@@ -150,8 +150,8 @@ export class RecordDecoder {
       return {
         problem:
           problem ??
-          `Cannot decode this data: too many schemas are in use, so schema ${key} was ` +
-            'evicted from the cache.',
+          `Cannot decode this data: schema ${key} was evicted from the console's cache, ` +
+            'because too many schemas are in use.',
       }
     }
     const { id, type, name, json: text } = found
@@ -167,8 +167,8 @@ export class RecordDecoder {
   #fetchBlockedReason(part: Part): string | undefined {
     if (this.#unknown[part] < MAX_UNKNOWN_SCHEMAS) return this.#outage
     return (
-      `Schema lookups were stopped, because too many schema IDs in these ${part}s were ` +
-      'not found in the registry.'
+      `The console stopped looking up schemas, because too many record ${part}s have a ` +
+      'schema ID that is not in the registry.'
     )
   }
 

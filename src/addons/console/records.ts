@@ -142,8 +142,8 @@ export async function wholeRecord(
   const found = rows[0]
   if (found !== undefined) return found
   const why =
-    'Either retention or compaction has deleted the record, or that offset never held ' +
-    'a data record.'
+    'The record was deleted by retention or compaction, or that offset never held a data ' +
+    'record.'
   throw new ConsoleError(
     `There is no record at offset ${offset} of partition ${partition}. ${why}`,
     404,

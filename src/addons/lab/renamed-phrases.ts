@@ -69,7 +69,7 @@ export const RENAMED_PHRASES: ReadonlyMap<string, string> = new Map([
   ],
   [
     'It ends without a word, as by kill -9',
-    'Kill the consumer without leaving the group, as kill -9 does',
+    'Kill the consumer, as kill -9 does. It does not notify the group',
   ],
   ['Its table is empty.', 'The table is empty.'],
   ['Begin again', 'Begin transaction'],
@@ -112,7 +112,10 @@ export const RENAMED_PHRASES: ReadonlyMap<string, string> = new Map([
   ],
   ['The connection breaks before it arrives', 'Break the connection before this message arrives'],
   ['Lose it', 'Drop message'],
-  ['As on the wire, version {1}.', 'The fields as sent on the wire (API version {1}).'],
+  [
+    'As on the wire, version {1}.',
+    "These are the message's fields as they were sent over the network (API version {1}).",
+  ],
   ['Record {1} of {2}', 'Record at offset {1} of {2}'],
   [
     'Node {1} does not have it at this moment.',
@@ -157,7 +160,7 @@ export const RENAMED_PHRASES: ReadonlyMap<string, string> = new Map([
   ],
   [
     'Nothing can be written until it is free again',
-    'Make all disk writes fail until you free the disk',
+    'Make all disk writes fail with a disk-full error until you free up disk space',
   ],
   [
     'The process stands still; its connections stay',
@@ -215,7 +218,7 @@ export const RENAMED_PHRASES: ReadonlyMap<string, string> = new Map([
     'Space: pause. ← and →: through time. N and P: through the lesson.',
     'Space: play or pause. ← and →: previous or next event. N and P: next or previous lesson step.',
   ],
-  ['It is in the address bar', 'Link is in the address bar'],
+  ['It is in the address bar', 'Copy the link from the address bar'],
   ['Retention and compaction look at all logs now', 'Run retention and compaction on all logs now'],
   ['Settings of all brokers', 'Settings for all brokers'],
   ['Settings of {1}', 'Settings for topic {1}'],
@@ -329,11 +332,11 @@ export const RENAMED_PHRASES: ReadonlyMap<string, string> = new Map([
   ],
   [
     'Node {1} gets {2} of {3} votes: the others have a controller',
-    'Node {1} got {2} of {3} votes. The other nodes already have a controller',
+    'Node {1} got {2} of {3} votes. It was not elected, because the other nodes already follow a controller',
   ],
   [
     'Node {1} hears no controller and asks for votes',
-    'Node {1} cannot reach a controller and requests votes',
+    'Node {1} cannot reach a controller, so it starts an election and asks for votes',
   ],
   [
     'Node {1} is the controller now: a majority voted for it in term {2}',
@@ -463,7 +466,7 @@ export const RENAMED_PHRASES: ReadonlyMap<string, string> = new Map([
   ],
   [
     'Every replica in sync has the records before it. Consumers see nothing beyond it.',
-    'The offset up to which all in-sync replicas have the log. Consumers can read only the records before it.',
+    'The offset up to which all in-sync replicas have replicated the log. Consumers can read only the records before it.',
   ],
   ['log end', 'log end offset'],
   [
@@ -579,7 +582,7 @@ export const RENAMED_PHRASES: ReadonlyMap<string, string> = new Map([
   ],
   [
     'Counts the elections of controllers. A node gives one vote in each. Kafka also calls it an epoch.',
-    'The number of a controller election in Raft. Each node has one vote per term. Kafka also calls it an epoch.',
+    'A number that identifies a controller election in Raft. Each node has one vote per term. Kafka also calls it an epoch.',
   ],
   [
     'How Kafka keeps its own metadata: a log, replicated by the rules of Raft.',

@@ -257,7 +257,7 @@ function narrateNode(
       // The cluster keeps working, so narrate only the first failure. The node's ballot counts the
       // rest.
       say(
-        t`Node ${id} got ${got} of ${all} votes. The other nodes already have a controller`,
+        t`Node ${id} got ${got} of ${all} votes. It was not elected, because the other nodes already follow a controller`,
         'bad',
         true,
       )
@@ -266,7 +266,7 @@ function narrateNode(
   // A starting node also requests votes until it discovers the controller, which is not news.
   const isExpected = after.state === 'starting' && controllerOf(view) !== undefined
   if (votes !== undefined && before.votes === undefined && !isExpected) {
-    say(t`Node ${id} cannot reach a controller and requests votes`)
+    say(t`Node ${id} cannot reach a controller, so it starts an election and asks for votes`)
   }
   if (after.role === before.role) return
   if (after.role === 'leader') {

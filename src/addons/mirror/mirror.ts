@@ -136,7 +136,9 @@ export class Mirror {
     await Promise.allSettled([...jobs, ...this.#loops.values()])
     const aborted = await this.#topics.abortOpenTransactions()
     if (aborted > 0)
-      log.info('Aborted open transactions in the mirrored topics', { transactions: aborted })
+      log.info('Aborted the transactions that were still open in the mirrored topics', {
+        transactions: aborted,
+      })
     if (this.#failure !== undefined) throw this.#failure.error
     memory.save()
     return { ...progress, ...this.#copied }

@@ -343,8 +343,8 @@ export class PartitionCopy {
 
   async #startAgain(log: MirroredLog): Promise<void> {
     this.#context.log.warn(
-      `Partition ${this.name} will be copied again because the source may have removed tombstones that the ` +
-        'mirror has not seen (delete.retention.ms)',
+      `Partition ${this.name} will be copied again because the mirror may have missed ` +
+        'tombstones. The source cluster removes tombstones after delete.retention.ms',
     )
     this.invalidatePosition()
     this.#caughtUpTo = 0
@@ -356,9 +356,10 @@ export class PartitionCopy {
     if (this.#firstPass === 'warned') return
     this.#firstPass = 'warned'
     this.#context.log.warn(
-      `The mirror of ${this.name} may keep deleted keys. The source topic's ` +
-        'delete.retention.ms is unknown or shorter than the time needed to copy the ' +
-        'partition, so compaction may remove tombstones before they are copied',
+      `The mirror of ${this.name} may keep keys that were deleted in the source cluster, ` +
+        "because compaction may remove tombstones before they are copied. The source topic's " +
+        'delete.retention.ms is unknown, or is shorter than the time needed to copy the ' +
+        'partition',
     )
   }
 }

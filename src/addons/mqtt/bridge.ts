@@ -114,7 +114,7 @@ function filtersOf(routes: readonly Route[], say: Log): string[] {
     if (twin === undefined) continue
     say(
       'warn',
-      'The MQTT broker may deliver messages twice if their topic matches both of the ' +
+      'The MQTT broker may deliver messages twice if their MQTT topic matches both of the ' +
         `filters ${filter} and ${twin}`,
     )
   }

@@ -304,7 +304,8 @@ export class Device implements CountedConnection {
     if (session.expirySeconds === 0 && expirySeconds > 0) {
       return this.#disconnect(
         REASONS.PROTOCOL_ERROR,
-        'DISCONNECT cannot set a Session Expiry Interval if it was 0 in CONNECT',
+        'A DISCONNECT packet cannot set a non-zero Session Expiry Interval if the CONNECT ' +
+          'packet set the interval to 0',
       )
     }
     session.expirySeconds = expirySeconds

@@ -253,8 +253,8 @@ export class RetainedMessages {
     this.#hasWarned = true
     const limits = `${MAX_RETAINED_MESSAGES} messages or ${MAX_RETAINED_BYTES} bytes`
     this.#options.warn(
-      `Reached the limit for retained messages (${limits}). Messages for additional topics ` +
-        'are not retained',
+      `Reached the limit for retained messages (${limits}). Messages on MQTT topics that ` +
+        'have no retained message yet will not be retained',
     )
   }
 }

@@ -96,8 +96,8 @@ export class StateTopic {
       const late = clock.at(clock.monotonic() + SAVE_TIMEOUT_MS, () => {
         if (!this.#isClosed)
           warn(
-            `Saving MQTT sessions to ${SESSIONS_TOPIC} is delayed. Changes are kept in memory ` +
-              'until the write succeeds',
+            `Saving MQTT sessions to ${SESSIONS_TOPIC} is taking longer than expected. ` +
+              'Changes are kept in memory until the write succeeds',
           )
         resolve()
       })
@@ -184,7 +184,10 @@ export class StateTopic {
       producer.send(SESSIONS_TOPIC, record, (error) => {
         if (error !== null && !isRecordError(error)) return reject(error)
         if (error !== null)
-          warn(`Cannot save '${key}', so it will be lost on restart: ${error.message}`)
+          warn(
+            `Cannot save the MQTT session state '${key}', so it will be lost on restart: ` +
+              `${error.message}`,
+          )
         if (text === undefined) this.#saved.delete(key)
         else this.#saved.set(key, text)
         resolve()

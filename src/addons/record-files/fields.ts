@@ -152,8 +152,8 @@ export function timeIn(value: unknown, parseDate: DateParser): number | null {
   const time = wholeNumberIn(text) ?? parseDate(text)
   if (time >= 0) return time
   const hint = /^[\d.,]+E\+?\d+$/i.test(text)
-    ? 'A spreadsheet seems to have rounded it. Export the file again with all digits in ' +
-      'that column'
+    ? 'A spreadsheet seems to have rounded the number. Export the file again with all digits ' +
+      'in that column'
     : 'Use epoch milliseconds, or a date that starts with the year, such as 2026-12-24 18:00'
   throw new ImportFormatError(`${text} is not a valid timestamp. ${hint}`)
 }

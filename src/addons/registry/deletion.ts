@@ -75,8 +75,8 @@ export function deleteContext(catalog: Catalog, context: string): Change[] {
   if (catalog.inScope(joined(context, '')).length > 0) {
     throw restError(
       'contextNotEmpty',
-      `Cannot delete the context ${context} because it still contains subjects, which may be ` +
-        'soft-deleted.',
+      `Cannot delete the context ${context} because it still contains subjects. ` +
+        'Soft-deleted subjects also count.',
     )
   }
   return context === DEFAULT_CONTEXT ? [] : [{ kind: 'CONTEXT', context, exists: false }]

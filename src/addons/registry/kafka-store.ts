@@ -162,8 +162,8 @@ export class KafkaStore implements Store {
       this.#isCorrectionDue = false
       if (this.#state === 'closed') return
       this.#options.log.warn(
-        'Could not write the correction for a skipped record in the schemas topic. The ' +
-          'registry will retry before its next write',
+        'The registry skipped a record in the schemas topic and could not write the record ' +
+          'that corrects it. The registry will retry before its next write',
         { why: messageOf(error) },
       )
     }

@@ -131,7 +131,7 @@ export class Registration {
     if (!isImport && version !== next) {
       throw restError(
         'invalidSchema',
-        `The next version of '${subject}' is ${next}, not ${version}.`,
+        `Cannot register version ${version} of '${subject}': the next version must be ${next}.`,
       )
     }
     const content = isImport

@@ -146,7 +146,7 @@ export class SchemaTexts {
       const target = this.#target(parent, reference, withDeleted)
       length += target.schema.length
       if (names.size > MAX_REFERENCES)
-        throw invalid(`it has more than ${MAX_REFERENCES} references`)
+        throw invalid(`it exceeds the limit of ${MAX_REFERENCES} references`)
       if (length > MAX_TOTAL_LENGTH) throw invalid('the schema and its references exceed 4 MB')
       if (target.schemaType !== type) {
         throw invalid(

@@ -246,7 +246,8 @@ export class SchemasTopic {
   #restartFromBeginning({ name, topicId }: TopicMetadata): void {
     if (this.#position.offset > 0) {
       this.#options.log.warn(
-        'The schemas topic has lost records, reloading it from the beginning',
+        'The schemas topic has lost records, so the registry is reloading it from the ' +
+          'beginning',
         {
           topic: name,
         },

@@ -189,7 +189,7 @@ export class Instance {
     if (other !== undefined) {
       const hint =
         'If the instance has a subscription, fetch records first, because partitions are ' +
-        'assigned only then.'
+        'assigned during a fetch.'
       reject(WRONG_STATE, `The partition ${other} is not assigned to this instance. ${hint}`)
     }
     const offsets: (number | undefined)[] = []
@@ -215,7 +215,8 @@ export class Instance {
     if (subscription.kind === 'pattern' && subscription.isTooCostly) {
       reject(
         WRONG_STATE,
-        'The topic_pattern is too expensive to match. Subscribe with a simpler pattern.',
+        'The topic_pattern is too complex to match against the topic names. Subscribe with ' +
+          'a simpler pattern.',
       )
     }
     const interruption = (this.#interruption = new AbortController())

@@ -105,6 +105,6 @@ async function commitMissing(
   } catch (error) {
     // The coordinator accepts offsets from outside only for a consumer group without members.
     if (!hasCode(error, errors.UNKNOWN_MEMBER_ID, errors.GROUP_ID_NOT_FOUND)) throw error
-    log.warn(`Skipping the seed's offsets of group ${group} in ${name}: the group is in use`)
+    log.warn(`Not seeding the offsets of group ${group} for topic ${name}: the group is in use`)
   }
 }

@@ -118,7 +118,10 @@ export class SchemaExport {
       (schema, i) => !incompatibilityOf(this.#formats, schema, schemas.slice(0, i), level),
     )
     if (isValid) return level
-    this.#warn(`The versions of ${subject} are not ${level} compatible, so the seed uses NONE.`)
+    this.#warn(
+      `The versions of ${subject} are not ${level} compatible, so the seed sets the subject's ` +
+        'compatibility level to NONE.',
+    )
     return 'NONE'
   }
 }

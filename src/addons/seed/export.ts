@@ -100,7 +100,7 @@ async function groupOffsetsOf(
   for (const { groupId, protocolType } of await listGroups(client)) {
     if (groupId === MARKER_GROUP || groupId === '') continue
     if (protocolType === 'share')
-      warn(`Skipping share group ${groupId}: seeds have no share groups.`)
+      warn(`Skipping share group ${groupId}: seeds do not support share groups.`)
     else found.set(groupId, await committedOffsets(client, groupId))
   }
   return found

@@ -42,7 +42,10 @@ export class Field {
     this.#path = path
     this.#start = start
     if (node !== null && this.#node === undefined) {
-      this.fail('The alias has no anchor. Put quotes around text that starts with *.')
+      this.fail(
+        'This YAML alias refers to an anchor that is not defined. If you meant text that ' +
+          'starts with *, put it in quotes.',
+      )
     }
   }
 

@@ -54,7 +54,10 @@ export class SeedFolder {
         fail(`${path} is larger than the limit of ${MAX_FILE_BYTES / MEBIBYTE} MiB. Split it.`)
       }
       if (this.#totalBytes > MAX_SEED_BYTES) {
-        fail(`With ${path}, the seed exceeds the limit of ${MAX_SEED_BYTES / MEBIBYTE} MiB.`)
+        fail(
+          `Cannot load ${path}: the total size of the seed exceeds the limit of ` +
+            `${MAX_SEED_BYTES / MEBIBYTE} MiB.`,
+        )
       }
       return { path, bytes: readFile(this.#fs, path) ?? fail(`Cannot read ${path}: no such file.`) }
     } catch (error) {

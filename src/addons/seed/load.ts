@@ -113,7 +113,10 @@ function readOffsets(group: string, field: Field, topics: readonly SeedTopic[]):
       position.fail(`The seed has no topic ${name}. ${suggestion(name, known)}`)
     if (position.isMap) return { group, topic, position: readPartitionOffsets(position, topic) }
     if (/^\d+$/.test(position.text())) {
-      position.fail(`Name the partition of the offset, as in { 0: ${position.text()} }.`)
+      position.fail(
+        'An offset needs a partition number. Write it as { PARTITION: OFFSET }, for example { ' +
+          `0: ${position.text()} }.`,
+      )
     }
     return { group, topic, position: position.oneOf(['earliest', 'latest'] as const) }
   })

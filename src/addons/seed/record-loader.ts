@@ -115,13 +115,16 @@ export class RecordLoader {
     const { subject = inherited?.subject, version = inherited?.version } = given
     const { message = printed ?? inherited?.message } = given
     if (typeof subject !== 'string') {
-      return reject(`Expected a subject here, or a ${name} for the topic in seed.yaml.`)
+      return reject(
+        `No schema subject is specified. Add a "subject" field here, or set ${name} for the ` +
+          'topic in seed.yaml.',
+      )
     }
     if (version !== undefined && !(Number.isInteger(version) && Number(version) > 0)) {
-      reject('The version must be a positive integer.')
+      reject('The schema version must be a positive integer.')
     }
     if (message !== undefined && typeof message !== 'string') {
-      return reject('The message must be a string.')
+      return reject('The "message" field (the name of a Protobuf message type) must be a string.')
     }
     const selector = { subject, version, message } as SchemaSelector
     return this.#catalog.encoder(selector, reject)
@@ -155,12 +158,12 @@ function check(entry: FileRecord, record: SeedRecord, rules: TopicRules, nowMs: 
     fail(
       entry,
       'partition',
-      `Invalid value ${record.partition}: expected 0 to ${partitions - 1}. Raise the topic's ` +
-        'partitions in seed.yaml.',
+      `Invalid partition ${record.partition}: expected 0 to ${partitions - 1}. Raise the ` +
+        "topic's partitions in seed.yaml.",
     )
   }
   if (rules.isCompacted && record.key === null) {
-    fail(entry, 'key', 'The key is missing, but the topic is compacted.')
+    fail(entry, 'key', 'The record has no key, but the topic is compacted and requires one.')
   }
   const timestamp = record.timestamp + (record.isRelative ? nowMs : 0)
   if (timestamp < 0) fail(entry, 'timestamp', 'The time is before 1970.')
@@ -168,7 +171,7 @@ function check(entry: FileRecord, record: SeedRecord, rules: TopicRules, nowMs: 
     fail(
       entry,
       'timestamp',
-      `The time is more than ${maxFutureMs} ms in the future. Correct it, or raise ` +
+      `The timestamp is more than ${maxFutureMs} ms in the future. Correct it, or raise ` +
         "message.timestamp.after.max.ms in the topic's config.",
     )
   }
@@ -178,7 +181,7 @@ function check(entry: FileRecord, record: SeedRecord, rules: TopicRules, nowMs: 
   fail(
     entry,
     'value',
-    `The record takes ${size} bytes, but the limit is ${maxBatchBytes}. Raise ` +
+    `The record is ${size} bytes, which exceeds the limit of ${maxBatchBytes} bytes. Raise ` +
       "max.message.bytes in the topic's config.",
   )
 }

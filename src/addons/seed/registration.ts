@@ -34,7 +34,9 @@ export async function registerSchemas(
       found = await call<Registered>(registry, 'POST', path, body)
     }
     if (found === undefined) {
-      throw new StartFailure(`Cannot seed ${schema.subject}: it was deleted in the meantime.`)
+      throw new StartFailure(
+        `Cannot seed ${schema.subject}: the subject was deleted while it was being seeded.`,
+      )
     }
     registered.set(schema, found)
   }

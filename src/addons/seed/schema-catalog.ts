@@ -139,7 +139,10 @@ export class SchemaCatalog {
     const type =
       fields.type?.oneOf(['AVRO', 'PROTOBUF', 'JSON']) ??
       typeOf(file.path, text) ??
-      fileField.fail('Expected an .avsc, .proto or .json file, or a type next to the file name.')
+      fileField.fail(
+        'Expected an .avsc, .proto or .json file. For any other file, set "type" to AVRO, ' +
+          'PROTOBUF or JSON.',
+      )
     const references = (fields.references?.items() ?? []).map((each) => this.#reference(each))
     const parsed = this.#checked(
       (why) => fileField.fail(`${file.path} is not a valid schema. ${why}`),

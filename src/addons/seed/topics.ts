@@ -36,8 +36,8 @@ export async function createMissingTopics(
       if (await create(client, topic, deadline, options.log)) created++
     } else if (count !== topic.partitions) {
       options.log.warn(
-        `Topic ${topic.name} already exists, so its partition count stays ${count} and not ` +
-          `${topic.partitions}`,
+        `Topic ${topic.name} already exists, so its partition count stays ${count}. The ` +
+          `seed specifies ${topic.partitions}`,
       )
     }
   }
@@ -75,7 +75,10 @@ async function create(
       1,
       replicationFactor < 0 ? brokers : Math.min(brokers, replicationFactor - 1),
     )
-    log.warn(`Too few brokers for topic ${name}, so its replication factor is ${replicationFactor}`)
+    log.warn(
+      `There are too few brokers for topic ${name}, so its replication factor is reduced to ` +
+        `${replicationFactor}`,
+    )
   }
 }
 

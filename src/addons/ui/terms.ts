@@ -24,7 +24,8 @@ export const TERMS = {
   'last stable offset':
     'The offset at which the oldest open transaction starts. Consumers with read_committed do not read past it.',
   'high watermark':
-    'The offset up to which all in-sync replicas have the log. Consumers can read only the records before it.',
+    'The offset up to which all in-sync replicas have replicated the log. Consumers can ' +
+    'read only the records before it.',
   'log end offset': 'The offset that the next record written to the partition will get.',
   leader: 'The broker that accepts the writes for a partition. The followers replicate its log.',
   replica: 'A copy of a partition on one broker.',
@@ -75,7 +76,9 @@ export const TERMS = {
     'The node that manages the cluster metadata. It elects partition leaders and records its decisions in the metadata log.',
   quorum:
     'The nodes that elect the controller and replicate the metadata log. Every decision needs a majority of them.',
-  term: 'The number of a controller election in Raft. Each node has one vote per term. Kafka also calls it an epoch.',
+  term:
+    'A number that identifies a controller election in Raft. Each node has one vote per term. ' +
+    'Kafka also calls it an epoch.',
   KRaft:
     'The protocol with which Kafka manages its own metadata, in a log that is replicated with the Raft consensus algorithm.',
   ZooKeeper:

@@ -69,7 +69,7 @@ export async function discoverClusterId(deps: ClusterIdDeps): Promise<Uuid | und
     deadlines.cancel(waiting)
   }
   throw new StartFailure(
-    `Cannot format the new directory ${config.metadataDirectory}, because no ` +
+    `Cannot format the new metadata directory ${config.metadataDirectory}, because no ` +
       'controller reported the cluster ID. Start the controllers ' +
       `${formatControllers(controllers)}, or correct their addresses.`,
   )

@@ -116,8 +116,8 @@ function rejectPartitionsWithoutMetadata(fs: FileSystem, directory: string): voi
   if (partition === undefined) return
   throw new StartFailure(
     `The directory ${directory} contains partitions (${partition}) but no ` +
-      `${METADATA_DIRECTORY}, so it seems to be only one of a broker's data ` +
-      'directories. List all of them in log.dirs, and set metadata.log.dir if it was ' +
-      'set before. Nothing was changed.',
+      `${METADATA_DIRECTORY}. It seems to belong to a broker that has several data ` +
+      'directories. List all of them in log.dirs, and set metadata.log.dir if that broker ' +
+      'used it. Nothing was changed.',
   )
 }

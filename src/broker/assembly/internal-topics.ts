@@ -35,8 +35,8 @@ export function repairInternalTopics({ config, metadata, note }: RepairOptions):
       if (failure === 0)
         note(
           'info',
-          `Repaired the internal topic ${name}, which was configured like a regular topic, ` +
-            `by setting ${settings}`,
+          `The internal topic ${name} was configured like a regular topic. Repaired it by ` +
+            `setting ${settings}`,
         )
       else
         note(

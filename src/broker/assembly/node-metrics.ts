@@ -33,8 +33,8 @@ export async function nodeMetrics(of: MetricSources): Promise<MetricFamily[]> {
     ...(await groupMetrics(node)),
     gauge(
       'kafka_server_replicafetchermanager_minfetchrate',
-      'Fetch requests per second that this node sends as a follower, for the leader ' +
-        'with the lowest rate',
+      'Lowest rate of fetch requests, per second, that this node sends as a follower to any ' +
+        'one leader',
       [[{ clientid: 'Replica' }, minFetchRate(telemetry, replicas, node.clock.monotonic())]],
     ),
     gauge(
@@ -149,7 +149,8 @@ function replicaMetrics(node: Node, image: MetadataImage, telemetry: Telemetry):
     ),
     manager(
       'underminisrpartitioncount',
-      'Number of partitions that this node leads whose ISR is below min.insync.replicas',
+      'Number of partitions led by this node that have fewer in-sync replicas than ' +
+        'min.insync.replicas',
       tooFew.size,
     ),
     counter('kafka_server_replicamanager_isrshrinkspersec', 'Number of times that an ISR shrank', [

@@ -144,8 +144,8 @@ export class OtherDirectories {
       const partition = found && partitionIn(fs, path)
       if (partition === undefined) continue
       throw new StartFailure(
-        `The directory ${path} contains partitions (${partition}), but their metadata log ` +
-          `was not found: the metadata directory ${directory} is new. Add the directory ` +
+        `The directory ${path} contains partitions (${partition}), but the metadata ` +
+          `directory ${directory} is new and has no metadata log for them. Add the directory ` +
           `that contains ${METADATA_DIRECTORY} to log.dirs, or set metadata.log.dir to it. ` +
           'Nothing was changed.',
       )

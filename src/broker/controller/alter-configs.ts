@@ -232,8 +232,8 @@ function newCordonError(state: MetadataState, resource: AlteredResource): ApiErr
   const cordoned = pathsIn(before)
   if (pathsIn(after).every((path) => cordoned.includes(path))) return undefined
   const text =
-    'A request sent directly to a controller can only remove directories from ' +
-    `${CORDONED}. To add a directory, send the request to the broker that owns it.`
+    `A request sent directly to a controller can only remove directories from ${CORDONED}. ` +
+    'To add a directory, send the request to the broker that owns the directory.'
   return apiError(errors.INVALID_CONFIG, text)
 }
 

@@ -26,8 +26,8 @@ export const CLUSTER_UNAUTHORIZED: RequestError = {
 export const TOO_NEW: RequestError = {
   errorCode: errors.UNSUPPORTED_VERSION,
   errorMessage:
-    'The active controller runs an older version that does not support a field of this ' +
-    'request.',
+    'The active controller runs an older software version and does not support one of the ' +
+    'fields in this request.',
 }
 
 /**

@@ -54,7 +54,8 @@ function faultOf(components: readonly Component[]): Fault | undefined {
     }
     if ((matchType === EXACT) !== (match !== null)) {
       return invalid(
-        'An exact match requires an entity name, and other match types must not have one.',
+        'A quota filter must have an entity name if its match type is exact, and must not ' +
+          'have one otherwise.',
       )
     }
   }

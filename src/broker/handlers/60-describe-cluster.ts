@@ -29,8 +29,8 @@ export const describeCluster = handle(
       const known = endpointType === CONTROLLERS || endpointType === BROKERS
       const errorCode = known ? errors.MISMATCHED_ENDPOINT_TYPE : errors.UNSUPPORTED_ENDPOINT_TYPE
       const errorMessage =
-        'The requested endpoint type does not match this listener, whose endpoint type is ' +
-        `${own} (1 = broker, 2 = controller).`
+        "The requested endpoint type does not match this listener. The listener's endpoint " +
+        `type is ${own} (1 = broker, 2 = controller).`
       return { throttleTimeMs: 0, errorCode, errorMessage, clusterId: '', brokers: [] }
     }
     const all = own === CONTROLLERS ? controllerEndpoints(context) : registeredEndpoints(context)

@@ -45,7 +45,9 @@ function alterLogger(
     return apiError(errors.CLUSTER_AUTHORIZATION_FAILED, null)
   }
   if (!/^-?\d+$/.test(resourceName) || Number(resourceName) !== node.id) {
-    const text = `Unexpected node id '${resourceName}': expected ${node.id}. Send the request to the node that it names.`
+    const text =
+      `Unexpected node id '${resourceName}': expected ${node.id}. Send the request to the ` +
+      'node whose log level you want to change.'
     return apiError(errors.INVALID_REQUEST, text)
   }
   let level: RootLevel | undefined

@@ -67,8 +67,8 @@ export function askToAlterConfigs<K extends Kind>(
 }
 
 const REASON_WITHHELD =
-  'The broker rejected this configuration change. To see the reason, send the ' +
-  'change for this broker in a request of its own.'
+  'The broker rejected this configuration change. To see the reason, send a separate ' +
+  'request that changes only this broker.'
 
 /**
  * Returns the error only if the client is authorized, which the controller checks on a request that

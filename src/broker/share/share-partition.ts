@@ -335,7 +335,7 @@ export class SharePartition {
     }
     if (!acknowledgement.acknowledgeTypes.includes(ACKNOWLEDGE.renew)) return undefined
     if (this.#rules().isRenewEnabled) return undefined
-    return invalidState('The group does not allow its members to renew locks.')
+    return invalidState('The group does not allow its members to renew their record locks.')
   }
 
   #renew({ firstOffset, lastOffset }: DeliveryRange, now: number): void {

@@ -36,7 +36,9 @@ export async function logs(context: CommandContext, words: readonly string[]): P
   }
   const { options } = parseArguments(logsDeclaration, words)
   if (options.tail !== undefined && !/^\d+$/.test(options.tail)) {
-    throw usageFailure(`Invalid value '${options.tail}' for --tail: expected an integer from 0.`)
+    throw usageFailure(
+      `Invalid value '${options.tail}' for --tail: expected a non-negative integer.`,
+    )
   }
   const directory = selectedDirectory(context, options['data-dir'])
   if (context.fs.stat(logPath(directory)) === undefined) {

@@ -49,7 +49,7 @@ export const clusterDeclaration = {
       value: 'DIR',
       doc:
         `Use the cluster in DIR (default: ${DEFAULT_DIRECTORY}). If DIR holds the data of a ` +
-        'single broker, start converts it into a cluster',
+        'single broker, the start action converts that broker into a cluster',
     },
     set: {
       type: 'string',

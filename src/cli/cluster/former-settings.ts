@@ -126,9 +126,9 @@ function listenerFindings(
     if (!before.includes('SSL') || isSaid) return []
     return [
       risk(
-        'The broker may have required client certificates, but it will not require them ' +
-          'as a cluster node. Pass either --set ssl.client.auth=required or --set ' +
-          'ssl.client.auth=none.',
+        'The broker may have required client certificates, but it will stop requiring them ' +
+          'when it becomes a cluster node. Pass either --set ssl.client.auth=required or ' +
+          '--set ssl.client.auth=none.',
       ),
     ]
   }
@@ -137,8 +137,8 @@ function listenerFindings(
     ? additionalListeners(secured, plan)
     : `--set listener.security.protocol.map=PLAINTEXT:${first},CONTROLLER:${first}`
   const advice =
-    `The broker had listeners with ${listed(lost)}, but would lose them as a cluster ` +
-    `node. Pass ${settings} and the broker's TLS and SASL settings`
+    `The broker had listeners with ${listed(lost)}, but would lose them when it becomes a ` +
+    `cluster node. Pass ${settings} and the broker's TLS and SASL settings`
   const isChosen = plan.set.some((setting) => /^\s*listeners\s*=/.test(setting))
   if (before.includes('PLAINTEXT') || isChosen) return [risk(`${advice}.`)]
   return [obstacle(`${advice}, or choose other listeners with --set listeners=LIST.`)]

@@ -167,7 +167,7 @@ async function prepared(context: CommandContext, options: LaunchOptions): Promis
     if (found?.isByHand !== true) continue
     throw usageFailure(
       `Cannot change the settings of node ${id} while Apache Kafka (pid ${found.pid}) is ` +
-        'running with them. Stop it first.',
+        'running that node. Stop Apache Kafka first.',
     )
   }
   const count = plan.nodes === 1 ? '1 node' : `${plan.nodes} nodes`
@@ -441,7 +441,7 @@ export class Launcher {
     return this.#did(
       { event: 'waiting', node },
       `Node ${node} is waiting for a quorum: only ${count} of ${voters} controllers are ` +
-        `running. Run '${go}' to bring back another one.`,
+        `running. Run '${go}' to bring another controller back online.`,
     )
   }
 

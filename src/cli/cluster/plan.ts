@@ -253,8 +253,9 @@ function rejectAddressChange(before: ClusterPlan, port: number, host: string | u
   }
   if (port !== before.port && before.apache !== undefined) {
     throw usageFailure(
-      'Cannot change the port while Apache Kafka runs nodes of this cluster, because their ' +
-        `settings use the ports starting at ${before.port}. Start the cluster without --port.`,
+      'Cannot change the port while Apache Kafka runs nodes of this cluster, because those ' +
+        `nodes are configured with the ports starting at ${before.port}. Start the cluster ` +
+        'without --port.',
     )
   }
 }

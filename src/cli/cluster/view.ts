@@ -308,7 +308,7 @@ function leaderText({ controller, partitions }: ClusterView): string {
   if (controller === null) {
     return partitions.length === 0
       ? 'No node is responding'
-      : 'No node is responding, showing the last known partitions'
+      : 'No node is responding. Showing the last known state of the partitions'
   }
   if (controller.id < 0) return 'No active controller'
   return `Active controller: node ${controller.id}, epoch ${controller.epoch}`
@@ -321,8 +321,8 @@ function quorumWarning({ status, controller }: ClusterView): string | undefined 
   const count = voters.filter(({ state }) => state === 'running').length
   if (count > voters.length / 2) return undefined
   return (
-    `No quorum (${count} of ${voters.length} controllers running): leaders and topics cannot ` +
-    'change'
+    `No quorum (${count} of ${voters.length} controllers running): leader elections and ` +
+    'topic changes are not possible'
   )
 }
 

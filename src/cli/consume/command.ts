@@ -48,8 +48,9 @@ export const consumeDeclaration = {
       short: 'g',
       value: 'GROUP',
       doc:
-        'Join this consumer group, resume from its offsets and commit the printed records. ' +
-        '--from-beginning and --since apply to partitions without a committed offset',
+        'Join this consumer group, resume from its offsets and commit the offsets of the ' +
+        'printed records. --from-beginning and --since apply to partitions without a ' +
+        'committed offset',
     },
     regex: {
       type: 'boolean',

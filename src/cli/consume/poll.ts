@@ -170,8 +170,8 @@ async function commit(consumer: Consumer, groupId: string): Promise<void> {
     await consumer.commit()
   } catch (error) {
     throw new StartFailure(
-      `Cannot commit the offsets of group ${groupId}: ${(error as Error).message}. The group ` +
-        'may read the last records again.',
+      `Cannot commit the offsets of group ${groupId}: ${(error as Error).message}. The ` +
+        'group may receive the most recently printed records again.',
       EXIT_FAILURE,
       error,
     )

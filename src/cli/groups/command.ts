@@ -100,13 +100,16 @@ function checkUsage(action: string, names: readonly string[], options: Options):
     )
   }
   if (action === 'list' && names.length > 0) {
-    throw usageFailure("The list action takes no group. Use 'samsa groups describe' to see one.")
+    throw usageFailure(
+      "The list action does not accept a group name. To show a single group, use 'samsa " +
+        "groups describe'.",
+    )
   }
   if (action !== 'list' && names.length === 0) {
-    throw usageFailure(`The ${action} action requires a group.`)
+    throw usageFailure(`The ${action} action requires a group name.`)
   }
   if (action === 'reset' && names.length > 1) {
-    throw usageFailure('The reset action takes one group. Select topics with --topic.')
+    throw usageFailure('The reset action accepts only one group name. Select topics with --topic.')
   }
   for (const name of Object.values(ACTION_OPTIONS).flat()) {
     const isGiven = [options[name]].flat().some((value) => value !== undefined && value !== false)

@@ -93,7 +93,7 @@ export async function resetGroup(
   if (report !== undefined && report.members.length > 0) {
     const message = `Cannot reset group ${group} while it has members. ${STOP_CONSUMERS}`
     if (!dryRun) throw new StartFailure(message)
-    context.error(`Group ${group} has members. Stop them before you reset it.\n`)
+    context.error(`Group ${group} has members. Stop its consumers before you reset its offsets.\n`)
   }
   const scopes = topics.length > 0 ? topics : await defaultScopes(client, group, report)
   const old = byTopic(report?.partitions ?? [])

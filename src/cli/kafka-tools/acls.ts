@@ -43,13 +43,13 @@ export const aclsTool = {
     'delegation-token': ['value', 'Select a delegation token by its id'],
     'user-principal': [
       'value',
-      "Select a user, such as User:alice, for ACLs on creating or describing that user's " +
-        'delegation tokens',
+      'Select a user as the resource, such as User:alice. These ACLs control who can create ' +
+        "or describe that user's delegation tokens",
     ],
     'resource-pattern-type': [
       'value',
-      'Match resource names as literal or prefixed. --list and --remove also accept any and ' +
-        'match (default: literal)',
+      "Set the resource pattern type: 'literal' or 'prefixed'. With --list and --remove, " +
+        "'any' and 'match' are also allowed (default: literal)",
     ],
     operation: [
       'value',

@@ -44,7 +44,9 @@ export const mirrorDeclaration = {
       short: 'g',
       multiple: true,
       value: 'PATTERN',
-      doc: 'Copy the offsets of matching groups only (repeatable, default: all groups)',
+      doc:
+        'Copy committed offsets only for groups that match PATTERN (repeatable, default: all ' +
+        'groups)',
     },
     'no-groups': { type: 'boolean', doc: 'Do not copy committed offsets' },
     'max-age': {
@@ -56,8 +58,8 @@ export const mirrorDeclaration = {
       type: 'string',
       value: 'SIZE',
       doc:
-        'Keep only the newest SIZE of each partition, such as 500KB, 100MB or 2GB (default: ' +
-        'no limit)',
+        'Keep only the newest records of each partition, up to SIZE, such as 500KB, 100MB ' +
+        'or 2GB (default: no limit)',
     },
     once: { type: 'boolean', doc: 'Copy the current data and exit' },
     refresh: {

@@ -36,7 +36,9 @@ export const produceDeclaration = {
       type: 'string',
       short: 'k',
       value: 'TEXT',
-      doc: 'Split each line into key and value at the first TEXT. A line without TEXT has no key',
+      doc:
+        'Split each line into key and value at the first occurrence of TEXT. A line without ' +
+        'TEXT has no key',
     },
     header: {
       type: 'string',
@@ -283,9 +285,9 @@ function withPartitionHint(error: unknown, client: Client, topic: string): unkno
   const count = client.cachedTopic(topic)?.partitions.length
   if (count === undefined || !hasCode(error, errors.UNKNOWN_TOPIC_OR_PARTITION)) return error
   return new StartFailure(
-    `The input names a partition that topic ${topic} does not have (its highest is ` +
-      `${count - 1}). Add partitions with 'samsa topics alter', or pass --partition auto to ` +
-      'partition by key.',
+    `The input names a partition that topic ${topic} does not have (its highest partition ` +
+      `number is ${count - 1}). Add partitions with 'samsa topics alter', or pass --partition ` +
+      'auto to partition by key.',
     EXIT_FAILURE,
     error,
   )

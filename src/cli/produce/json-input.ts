@@ -57,8 +57,8 @@ function encodeField(
   if (writer === undefined && isDecoded) {
     const options = `--schema-registry URL${name === 'key' ? ' and --key-schema latest' : ''}`
     return new Error(
-      `The ${name} was decoded with a schema. Pass ${options} to encode it, or consume ` +
-        'without --schema-registry to copy the original bytes.',
+      `The ${name} was decoded with a schema when it was consumed. Pass ${options} to ` +
+        'encode it again, or consume without --schema-registry to copy the original bytes.',
     )
   }
   if (writer === undefined || json === undefined) return bytes

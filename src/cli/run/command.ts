@@ -35,7 +35,9 @@ export const runDeclaration = {
     seed: {
       type: 'string',
       value: 'DIR',
-      doc: 'Load a seed folder. A reset through the control API returns to it',
+      doc:
+        'Load a seed folder. Resetting the broker through the control API restores the seeded ' +
+        'data',
     },
     brokers: { type: 'string', value: 'N', doc: 'Start a cluster of N brokers (default: 1)' },
     set: { ...CONFIGURATION_OPTIONS.set, doc: 'Set a broker configuration key (repeatable)' },

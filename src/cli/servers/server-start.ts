@@ -84,9 +84,9 @@ export async function loginCluster(
   if (!(settings.asksForLogin ?? (isKnown && !checksCertificates))) return undefined
   if (login === undefined || login.mechanism === 'OAUTHBEARER') {
     throw usageFailure(
-      `The ${who} can check HTTP Basic credentials only if it connects to Kafka with ` +
-        'SASL PLAIN or SCRAM. To turn off authentication and allow anyone who can reach ' +
-        'its port, set authentication.method=NONE.',
+      `The ${who} can check HTTP Basic credentials only if it connects to Kafka with SASL ` +
+        'PLAIN or SCRAM. To turn off authentication, set authentication.method=NONE. Anyone ' +
+        'who can reach its port then has access.',
     )
   }
   const bootstrap = bootstrapOf(settings.servers)

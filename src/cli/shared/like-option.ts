@@ -6,8 +6,8 @@ export const LIKE_OPTION = {
   type: 'string',
   value: 'RELEASE',
   doc:
-    'Offer clients only the API versions and features of this Apache Kafka release, such as ' +
-    '3.9 (default: no limit)',
+    'Limit clients to the API versions and features of the given Apache Kafka release, such ' +
+    'as 3.9 (default: no limit)',
 } as const
 
 /** Returns the key=value settings for --like. Throws StartFailure for an unknown release. */

@@ -49,8 +49,8 @@ export const WRITING_OPTIONS = {
   ),
   'value-schema': text(
     'FILE',
-    'Encode values with this .avsc, .proto or .json schema. With --schema-registry, ' +
-      "the schema is also registered, and FILE can be a schema ID or 'latest'",
+    'Encode values with this .avsc, .proto or .json schema. With --schema-registry, the ' +
+      "schema is also registered, and you can pass a schema ID or 'latest' instead of a file",
   ),
   'key-schema': text('FILE', 'Like --value-schema, for keys (default: send keys as text)'),
   'value-subject': text('NAME', 'Use this subject for values (default: TOPIC-value)'),
@@ -58,8 +58,9 @@ export const WRITING_OPTIONS = {
   'value-reference': {
     ...text(
       'NAME=SUBJECT',
-      'Look up NAME (a type, import or $ref that the schema file uses) under SUBJECT or ' +
-        'SUBJECT:VERSION in the registry (repeatable, default version: latest)',
+      'Resolve a schema reference from the registry. NAME is a type, import or $ref in the ' +
+        'schema file, and SUBJECT or SUBJECT:VERSION is the schema that it refers to ' +
+        '(repeatable, default version: latest)',
     ),
     multiple: true,
   },

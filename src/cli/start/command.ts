@@ -92,7 +92,7 @@ export const startDeclaration = {
     },
     secure: {
       type: 'boolean',
-      doc: 'Add a listener with TLS and a password, and print the client settings for it',
+      doc: 'Add a listener that requires TLS and a password, and print the client settings for it',
     },
     'mqtt-port': {
       type: 'string',

@@ -144,7 +144,8 @@ async function list(
 ): Promise<Outcome> {
   if (names.length > 0)
     throw usageFailure(
-      "The list action takes no topic name. Use 'samsa topics describe' to see one topic.",
+      "The list action does not accept a topic name. To show a single topic, use 'samsa " +
+        "topics describe'.",
     )
   const reply = await client.metadata(null)
   const shown = reply.topics.filter((topic) => settings.withInternal || !topic.isInternal)

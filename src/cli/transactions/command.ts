@@ -59,7 +59,8 @@ export async function transactions(
   }
   if (action === 'list' && ids.length > 0) {
     throw usageFailure(
-      "The list action takes no transactional ID. Use 'samsa transactions describe' to see one.",
+      'The list action does not accept a transactional ID. To show a single transaction, ' +
+        "use 'samsa transactions describe'.",
     )
   }
   if (action !== 'list' && ids.length === 0) {

@@ -115,7 +115,7 @@ test.each([
 test.each([
   ['x.csv', 'value,timestamp\nv,01/02/2024', 'line 2: 01/02/2024 is not a valid timestamp'],
   ['x.csv', 'value,timestamp\nv,2024-02-30', 'not a valid timestamp'],
-  ['x.csv', 'value,timestamp\nv,1.70963E+12', 'A spreadsheet seems to have rounded it'],
+  ['x.csv', 'value,timestamp\nv,1.70963E+12', 'A spreadsheet seems to have rounded the number'],
   ['x.csv', 'key,value\na,"1\n2"\nb,1,5', 'line 4: the row has 3 cells, but the header has 2'],
   ['x.csv', 'key,value\na,1\nTotal: 1', 'line 3: the row ends before the "value" column'],
   ['x.csv', 'key,value\na,"1\nb,2', 'line 2: a quoted cell has no closing quote'],

@@ -170,7 +170,7 @@ describe('in free play', () => {
     expect(fates).toEqual(['acknowledged but lost'])
     expect(view.nodes.get('1')!.failedVotes).toBeGreaterThan(1)
     expect(
-      story.filter((text) => text.includes('other nodes already have a controller')),
+      story.filter((text) => text.includes('other nodes already follow a controller')),
     ).toHaveLength(1)
   })
 

@@ -148,7 +148,7 @@ test.each(['Ctrl-C', 'kill -9'])('resumes after %s, even inside a transaction', 
   else {
     expect(await first.stop()).toBe(0)
     expect(first.printed()).toContain(
-      'Aborted open transactions in the mirrored topics transactions=1',
+      'Aborted the transactions that were still open in the mirrored topics transactions=1',
     )
     expect(await bench.served((here) => readCommitted(here, 't'))).toEqual(['before', 'behind'])
   }
@@ -383,7 +383,7 @@ describe('tombstones that the source has removed', () => {
     hooks.intervene = ({ api }) => (api.name === 'Fetch' ? { delayMs: 10 } : null)
     const run = await bench.once()
     expect(run.outcome).toBe(0)
-    expect(run.printed().match(/WARN.*table-0 may keep deleted keys/g)).toHaveLength(1)
+    expect(run.printed().match(/WARN.*table-0 may keep keys that were deleted/g)).toHaveLength(1)
   })
 })
 

@@ -165,7 +165,7 @@ test('does not subscribe to filters that others cover, and warns about partial o
   await until(bench, () => mqtt.subscriptions().length > 0)
   expect(mqtt.subscriptions()).toEqual(['a/+', '+/c'])
   expect(said).toContain(
-    'The MQTT broker may deliver messages twice if their topic matches both of the filters a/+ and +/c',
+    'The MQTT broker may deliver messages twice if their MQTT topic matches both of the filters a/+ and +/c',
   )
 })
 

@@ -87,7 +87,7 @@ test.each<[string, Files, string]>([
   ['topics:\n  a:\n    config: {retention.m: 1}', {}, 'did you mean retention.ms?'],
   [WITH_RECORDS, {}, 'seed.yaml:3: topics.t.records: Cannot read /seed/a.jsonl: no such file.'],
   [WITH_RECORDS, { 'a.jsonl': '{"value":1}\n{"vlaue":1}' }, 'a.jsonl:2: The record has no "value"'],
-  [WITH_RECORDS, { 'a.jsonl': '{"value":1,"partition":1}' }, 'a.jsonl:1: partition: Invalid value'],
+  [WITH_RECORDS, { 'a.jsonl': '{"value":1,"partition":1}' }, 'a.jsonl:1: partition: Invalid partition'],
   [
     WITH_RECORDS,
     { 'a.jsonl': '\n{"value":1,"timestamp":"2h"}' },
@@ -105,12 +105,12 @@ test.each<[string, Files, string]>([
   [
     `${WITH_RECORDS}    config: {cleanup.policy: compact}`,
     { 'a.jsonl': '{"value":1}' },
-    'a.jsonl:1: key: The key is missing, but the topic is compacted.',
+    'a.jsonl:1: key: The record has no key, but the topic is compacted and requires one.',
   ],
   [
     `${WITH_RECORDS}    config: {max.message.bytes: 100}`,
     { 'a.jsonl': lines([{ value: 'x'.repeat(100) }]) },
-    'a.jsonl:1: value: The record takes 170 bytes, but the limit is 100.',
+    'a.jsonl:1: value: The record is 170 bytes, which exceeds the limit of 100 bytes.',
   ],
   [
     `${WITH_RECORDS}schemas:\n  t-value: o.avsc`,

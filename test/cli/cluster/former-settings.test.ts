@@ -33,7 +33,7 @@ test('rejects ACLs without an authorizer, even with --force', async () => {
   const text = await checked(bench.broker, ['--force'])
   expect(text).toMatch(/^obstacle +The broker has ACLs, but the node has no authorizer/m)
   expect(text).toMatch(
-    /^risk +The broker had listeners with SASL_PLAINTEXT, but would lose them as a cluster node/m,
+    /^risk +The broker had listeners with SASL_PLAINTEXT, but would lose them when it becomes a cluster node/m,
   )
   expect(text).toContain('No node was moved')
   await bench.broker.stop()

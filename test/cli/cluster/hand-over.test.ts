@@ -179,7 +179,7 @@ test('rolls back a node that fails to start with Apache Kafka, and can resume la
   state.failures.set(id, 'no memory.')
   await expect(done(roll(on, goal, []))).rejects.toThrow(
     `Node ${id} did not start with ${APACHE}: no memory. It is running with Samsa again.\n` +
-      `Left to move: node ${id}. To resume, run:\n  samsa cluster hand-over --to /kafka`,
+      `Not moved yet: node ${id}. To resume, run:\n  samsa cluster hand-over --to /kafka`,
   )
   expect((await programs())[id! - 1]).toBe('Samsa running')
   expect(Object.keys(readPlan(on.fs, '/c')!.apache!)).not.toContain(`${id}`)
@@ -273,7 +273,12 @@ test('reports topics that would go offline before stopping any node', async () =
   await bench.pass(100)
   expect(await done(clusterFindings(on, goal, [1]))).toEqual([])
   expect(await done(clusterFindings(on, goal, [2]))).toEqual([
-    { kind: 'risk', text: expect.stringContaining('offline while its node restarts: alone.') },
+    {
+      kind: 'risk',
+      text: expect.stringContaining(
+        'offline while the node that hosts that replica restarts: alone.',
+      ),
+    },
   ])
 })
 

@@ -100,7 +100,7 @@ export async function mishaps(trial: Trial): Promise<void> {
   await fails(
     'a node that does not start is put back',
     agent,
-    /It is running with Samsa again\.\nLeft to move/,
+    /It is running with Samsa again\.\nNot moved yet/,
   )
 
   const first = scene.begin(to)

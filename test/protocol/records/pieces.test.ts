@@ -194,7 +194,7 @@ describe('chunked record iteration', () => {
     expect(faultOf(Buffer.concat([inner, Buffer.alloc(3 * MB)]))).toMatch(/extra bytes/)
     for (const left of [1, 1000, 2 * MB, 5 * MB]) {
       expect(faultOf(inner.subarray(0, inner.length - left))).toMatch(
-        /remaining bytes|are truncated/,
+        /exceeds the bytes left|are truncated/,
       )
     }
     const wholeFault = (bytes: Uint8Array) => {

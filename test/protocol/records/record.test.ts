@@ -158,7 +158,7 @@ describe('RecordCursor', () => {
   // length, attributes, timestampDelta, offsetDelta, then key, value, headers as shown.
   test.each([
     ['a negative record size', '01', 'negative size'],
-    ['a record size of 2^31-1', 'feffffff0f', 'larger than'],
+    ['a record size of 2^31-1', 'feffffff0f', 'exceeds the bytes left'],
     ['a varint of six bytes', 'ffffffffff0f', 'too long'],
     ['a varlong of eleven bytes', '1c00ffffffffffffffffffff7f0000', 'too long'],
     [

@@ -146,5 +146,6 @@ function FileField({ part, decoder, set }: FieldProps<SchemaFile>) {
 
 const FILES = {
   avro: 'An .avsc file, for records that have no schema ID',
-  protobuf: 'The output of protoc --include_imports -o FILE, or a single .proto file',
+  protobuf:
+    'A single .proto file, or a descriptor set created with protoc --include_imports -o FILE',
 } as const

@@ -163,7 +163,9 @@ function Target({ form: { name, time, number }, set }: PartProps) {
         </label>
       ) : name === 'offset' || name === 'shift' ? (
         <label class="stacked">
-          <span>{name === 'offset' ? 'Offset' : 'Shift by (negative to go back)'}</span>
+          <span>
+            {name === 'offset' ? 'Offset' : 'Offsets to shift by (a negative number moves back)'}
+          </span>
           <input
             class="field"
             type="number"

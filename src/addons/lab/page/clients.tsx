@@ -198,7 +198,7 @@ function ConsumerActs({ name, act }: Pick<ClientsProps, 'act'> & { readonly name
         type="button"
         class="button danger"
         data-act={`crash ${name}`}
-        title={t`Kill the consumer without leaving the group, as kill -9 does`}
+        title={t`Kill the consumer, as kill -9 does. It does not notify the group`}
         onClick={() => act({ do: 'crash', name })}
       >
         {t`Crash`}

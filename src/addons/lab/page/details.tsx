@@ -58,7 +58,7 @@ export function MessageView({ player }: { readonly player: Player }) {
         <pre>{JSON.stringify(content.body, null, 1).replaceAll(/^ *[[\]{}],?\n/gm, '')}</pre>
       )}
       {content !== undefined && (
-        <p class="faint">{t`The fields as sent on the wire (API version ${content.version}).`}</p>
+        <p class="faint">{t`These are the message's fields as they were sent over the network (API version ${content.version}).`}</p>
       )}
     </section>
   )

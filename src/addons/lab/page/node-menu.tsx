@@ -24,7 +24,11 @@ const OF_A_PROCESS: readonly (readonly [NodeAction, string, string])[] = [
     phrase('Power off'),
     phrase('Kill the node and discard all data that was not flushed to disk'),
   ],
-  ['fill', phrase('Fill the disk'), phrase('Make all disk writes fail until you free the disk')],
+  [
+    'fill',
+    phrase('Fill the disk'),
+    phrase('Make all disk writes fail with a disk-full error until you free up disk space'),
+  ],
 ]
 
 export function NodeMenu({ act, id, node, view }: MenuProps) {

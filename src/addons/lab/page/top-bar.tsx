@@ -145,7 +145,7 @@ function Share({ course }: Pick<BarProps, 'course'>) {
   const share = (): void => {
     const { address } = course
     history.replaceState(null, '', address)
-    setShared(t`Link is in the address bar`)
+    setShared(t`Copy the link from the address bar`)
     // The clipboard is unavailable without HTTPS, and the user may deny access to it.
     navigator.clipboard?.writeText(address).then(
       () => setShared(t`Copied`),

@@ -195,14 +195,15 @@ function descriptorIn(text: string): Buffer | undefined {
 function checkSize(text: string, references: readonly ResolvedReference[]): void {
   if (text.trim() === '') throw new InvalidSchema('The schema is empty.')
   if (text.length > MAX_SCHEMA_LENGTH) {
-    throw new InvalidSchema(`The schema has more than ${MAX_SCHEMA_LENGTH} characters.`)
+    throw new InvalidSchema(`The schema exceeds the limit of ${MAX_SCHEMA_LENGTH} characters.`)
   }
   if (references.length > MAX_REFERENCES) {
-    throw new InvalidSchema(`The schema has more than ${MAX_REFERENCES} references.`)
+    throw new InvalidSchema(`The schema exceeds the limit of ${MAX_REFERENCES} references.`)
   }
   if (references.reduce((sum, each) => sum + each.text.length, text.length) > MAX_TOTAL_LENGTH) {
     throw new InvalidSchema(
-      `The schema and its references have more than ${MAX_TOTAL_LENGTH} characters together.`,
+      `The schema and its references together exceed the limit of ${MAX_TOTAL_LENGTH} ` +
+        'characters.',
     )
   }
 }

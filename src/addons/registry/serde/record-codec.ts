@@ -135,7 +135,8 @@ export function chooseMessage(
   all: readonly IndexedMessage[],
   name: string | undefined,
 ): IndexedMessage {
-  if (all.length === 0) throw new InvalidSchema('The Protobuf schema defines no message.')
+  if (all.length === 0)
+    throw new InvalidSchema('The Protobuf schema does not define a message type.')
   if (name === undefined) return all[0]!
   const exact = all.find(({ type }) => type.fullName === name.replace(/^\./, ''))
   const ending = all.filter(({ type }) => type.fullName.endsWith(`.${name}`))
@@ -158,7 +159,7 @@ function textCodec(codec: ValueCodec): RecordCodec {
 
 function protobufOf(bytes: Uint8Array): { schema: ProtoSchema; messages: IndexedMessage[] } {
   if (bytes.length > MAX_TOTAL_LENGTH)
-    throw new InvalidSchema(`The file has more than ${MAX_TOTAL_LENGTH} bytes.`)
+    throw new InvalidSchema(`The file exceeds the limit of ${MAX_TOTAL_LENGTH} bytes.`)
   // A descriptor has control characters in its tags and lengths, and a text has none.
   if (!bytes.some((byte) => byte < 0x09 || (byte > 0x0d && byte < 0x20))) {
     const schema = parseSchema({ type: 'PROTOBUF', text: asBuffer(bytes).toString() })

@@ -161,7 +161,7 @@ function indexedCodec(
   }
   if (container === undefined || count < 0) {
     throw new InvalidRecord(
-      'The record refers to a Protobuf message that its schema does not define.',
+      'The record refers to a Protobuf message type that its schema does not define.',
     )
   }
   return messageCodec(schema, schema.typeOf(container as Message), spelling)

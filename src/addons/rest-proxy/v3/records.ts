@@ -66,14 +66,17 @@ async function* produceStream(
       const reads = objects.map((bytes) => () => Fields.of(bytes).only(...RECORD_FIELDS))
       if (reads.length > 0) yield (await produceAll(call, topic, reads)).map(lineOf).join('')
       if (splitter.isLost)
-        reject(400, 'The body must be a sequence of JSON objects separated only by whitespace.')
+        reject(
+          400,
+          'The request body must be a sequence of JSON objects separated only by whitespace.',
+        )
       if (splitter.heldBytes > MAX_BODY_BYTES) {
         reject(413, `A record exceeds the limit of ${MAX_BODY_BYTES} bytes.`)
       }
       session.budget.take(splitter.heldBytes - takenBytes)
       takenBytes = splitter.heldBytes
     }
-    if (takenBytes > 0) reject(400, 'The body ends in the middle of a record.')
+    if (takenBytes > 0) reject(400, 'The request body ends in the middle of a record.')
   } catch (error) {
     if (!(error instanceof RestError)) throw error
     yield lineOf(error)
@@ -99,7 +102,8 @@ async function batch(call: ClusterCall, topic: string): Promise<ServedReply> {
   if (ids.length === 0 || ids.length > MAX_BATCH_ENTRIES) {
     reject(422, `A batch must have 1 to ${MAX_BATCH_ENTRIES} entries.`)
   }
-  if (new Set(ids).size < ids.length) reject(422, 'Two entries have the same id.')
+  if (new Set(ids).size < ids.length)
+    reject(422, 'Two entries in the batch have the same id. Each id must be unique.')
   const reads = entries.map((entry) => () => entry.only('id', ...RECORD_FIELDS))
   const successes: object[] = []
   const failures: object[] = []

@@ -165,7 +165,7 @@ function loginFindings(settings: Settings): Finding[] {
     .filter((name) => WITHOUT_MECHANISM.test(name))
     .map((name) =>
       obstacle(
-        `Apache Kafka ignores ${name}. It reads this key only in the form ` +
+        `Apache Kafka ignores ${name}. It reads this setting only if the key has the form ` +
           'listener.name.LISTENER.MECHANISM.KEY, for example ' +
           'listener.name.plaintext.plain.KEY.',
       ),

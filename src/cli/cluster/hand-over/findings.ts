@@ -71,8 +71,8 @@ export function levelFindings(release: string, levels: ReadonlyMap<string, numbe
     return [
       note(
         `Apache Kafka ${release} is newer than ${known}, the latest release that this ` +
-          'version of Samsa supports. You can move back to Samsa as long as you do not ' +
-          'upgrade any feature level.',
+          'version of Samsa supports. You can move the nodes back to Samsa as long as you do ' +
+          'not upgrade any feature level.',
       ),
     ]
   }
@@ -80,9 +80,9 @@ export function levelFindings(release: string, levels: ReadonlyMap<string, numbe
   if (level > newest) {
     return [
       obstacle(
-        `The cluster has metadata.version ${nameOfLevel(level) ?? level}, which cannot be ` +
-          `downgraded, but Apache Kafka ${release} supports only up to ` +
-          `${nameOfLevel(newest)}. Use Apache Kafka ${releaseOf(level)}.`,
+        `Apache Kafka ${release} is too old for this cluster: it supports metadata.version ` +
+          `only up to ${nameOfLevel(newest)}. The cluster uses ${nameOfLevel(level) ?? level} ` +
+          `and cannot be downgraded. Use Apache Kafka ${releaseOf(level)}.`,
       ),
     ]
   }
@@ -116,8 +116,9 @@ export function absenceFindings(
   if (alone.length > 0) {
     findings.push(
       risk(
-        'These topics have only one replica and will be offline while its node restarts: ' +
-          `${topicsOf(alone)}. Use kafka-reassign-partitions.sh to add replicas.`,
+        'These topics have only one replica and will be offline while the node that hosts ' +
+          `that replica restarts: ${topicsOf(alone)}. Use kafka-reassign-partitions.sh to add ` +
+          'replicas.',
       ),
     )
   }
@@ -125,7 +126,8 @@ export function absenceFindings(
     findings.push(
       risk(
         'These topics will reject writes with acks=all while a node restarts, because ' +
-          `min.insync.replicas requires all of their replicas: ${topicsOf(tight)}.`,
+          'min.insync.replicas requires all of their replicas to be in sync: ' +
+          `${topicsOf(tight)}.`,
       ),
     )
   }

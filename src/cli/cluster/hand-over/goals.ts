@@ -195,9 +195,9 @@ function editFindings(
   if (edits.length === 0) return []
   return [
     risk(
-      'Your edits to these Apache Kafka settings will be lost when the node moves back ' +
-        `to Samsa: ${named(edits)}. To keep them, pass them with --set while 'samsa ` +
-        "cluster start' is not running.",
+      'Your edits to these Apache Kafka settings will be lost when the node moves back to ' +
+        `Samsa: ${named(edits)}. To keep them, stop 'samsa cluster start' if it is running, ` +
+        'then pass them with --set.',
     ),
   ]
 }

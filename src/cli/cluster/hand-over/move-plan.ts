@@ -117,9 +117,9 @@ export function moveFindings(
     findings.push(
       risk(
         `The new nodes will have no ${SECURE_LISTENER} listener, because the certificate ` +
-          'of --secure does not include their host names. To keep that listener, add it to ' +
-          "`listeners` in each new node's properties file, with a certificate for that " +
-          'node.',
+          'that --secure generated does not include their host names. To keep that listener, ' +
+          "add it to `listeners` in each new node's properties file, with a certificate for " +
+          'that node.',
       ),
     )
   }

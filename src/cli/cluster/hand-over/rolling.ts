@@ -47,8 +47,9 @@ export async function clusterFindings(
   if (byHand.length > 0) {
     return [
       obstacle(
-        `Apache Kafka was started manually for ${nodesNamed(byHand)}. Stop it, then run ` +
-          `'samsa cluster restart ${byHand[0]}' so that Samsa manages the process again.`,
+        `Apache Kafka was started manually for ${nodesNamed(byHand)}. Stop that Apache ` +
+          `Kafka process, then run 'samsa cluster restart ${byHand[0]}' so that Samsa manages ` +
+          'the process again.',
       ),
     ]
   }
@@ -96,7 +97,7 @@ export async function roll(
     const stand =
       left().length === 0
         ? `All nodes have moved to ${goal.name}. Run 'samsa cluster status' to check them.`
-        : `Left to move: ${nodesNamed(left())}. To resume, run:\n  ${again}`
+        : `Not moved yet: ${nodesNamed(left())}. To resume, run:\n  ${again}`
     throw new StartFailure(`${error.message}\n${stand}`, error.exitCode, error.cause)
   }
 }

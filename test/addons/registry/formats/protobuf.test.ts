@@ -36,7 +36,7 @@ describe('Protobuf schema text', () => {
     const numbers = Array.from({ length: 60_000 }, (_, i) => i + 2).join(',')
     const schema = proto3(`enum E { A = 0; reserved ${numbers}; }`)
     expect(() => schema.formatted('serialized')).toThrow(
-      'Cannot convert the schema to a Protobuf descriptor: it has more than 60000 elements.',
+      'Cannot convert the schema to a Protobuf descriptor: it exceeds the limit of 60000 elements.',
     )
   })
 
@@ -86,7 +86,7 @@ test.each([
   ],
   ['message M {} enum M { A = 0; }', '"M" is defined twice.'],
   ['message M { constructor a = 1; }', 'The type "constructor" is not defined.'],
-  ['message M {'.repeat(1000), 'more than 32 levels of nesting'],
+  ['message M {'.repeat(1000), 'exceeds the limit of 32 levels of nested declarations'],
   ['/* ', 'Unterminated comment at line 1, column 20.'],
 ])('rejects an invalid Protobuf schema with an explanation (%#)', (text, sentence) => {
   expect(() => proto3(text)).toThrow(sentence)

@@ -174,7 +174,7 @@ class Parser {
       textOf(json, 'name') ?? this.#fail(`The ${textOf(json, 'type')} type has no "name" attribute`)
     const fullName = qualified(given, textOf(json, 'namespace') ?? enclosing)
     if (fullName.length > MAX_NAME_LENGTH) {
-      this.#fail(`The name ${quoted(fullName)} has more than ${MAX_NAME_LENGTH} characters`)
+      this.#fail(`The name ${quoted(fullName)} exceeds the limit of ${MAX_NAME_LENGTH} characters`)
     }
     const dot = fullName.lastIndexOf('.')
     const [namespace, name] = [fullName.slice(0, Math.max(dot, 0)), fullName.slice(dot + 1)]

@@ -30,7 +30,9 @@ class Writer {
 
   type(type: AvroType, namespace: string, depth: number): Json {
     if (depth > MAX_NESTING) {
-      throw new InvalidSchema(`The schema has more than ${MAX_NESTING} levels of nesting.`)
+      throw new InvalidSchema(
+        `The schema exceeds the limit of ${MAX_NESTING} levels of nested types.`,
+      )
     }
     if (type.kind === 'union') return type.branches.map((of) => this.type(of, namespace, depth + 1))
     if (isNamed(type)) return this.#named(type, namespace, depth)

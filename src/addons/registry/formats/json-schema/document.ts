@@ -101,7 +101,7 @@ export class JsonSchema {
   pattern(source: string): Pattern | undefined {
     if (!this.#patterns.has(source)) this.#patterns.set(source, compiled(source))
     if (this.#patterns.size > MAX_PATTERNS)
-      fail(`The schema has more than ${MAX_PATTERNS} patterns`)
+      fail(`The schema exceeds the limit of ${MAX_PATTERNS} patterns`)
     return this.#patterns.get(source)
   }
 
@@ -259,7 +259,7 @@ function read(text: string): Json {
 function absolute(path: string, base: string): string {
   const address = URL.canParse(path, base) ? new URL(path, base).href : path
   if (address.length > MAX_ADDRESS_LENGTH) {
-    fail(`The URI ${quoted(address)} has more than ${MAX_ADDRESS_LENGTH} characters`)
+    fail(`The URI ${quoted(address)} exceeds the limit of ${MAX_ADDRESS_LENGTH} characters`)
   }
   return address.replace(/#$/, '')
 }
@@ -275,7 +275,7 @@ function decoded(fragment: string): string {
 
 function compiled(source: string): Pattern | undefined {
   if (source.length > MAX_PATTERN_LENGTH) {
-    fail(`The pattern ${quoted(source)} has more than ${MAX_PATTERN_LENGTH} characters`)
+    fail(`The pattern ${quoted(source)} exceeds the limit of ${MAX_PATTERN_LENGTH} characters`)
   }
   try {
     return compilePattern(source)

@@ -268,8 +268,8 @@ class Writer {
     this.#parts += parts
     if (this.#parts <= MAX_DESCRIPTOR_ELEMENTS) return
     throw new InvalidSchema(
-      `Cannot convert the schema to a Protobuf descriptor: it has more than ${MAX_DESCRIPTOR_ELEMENTS} ` +
-        'elements.',
+      'Cannot convert the schema to a Protobuf descriptor: it exceeds the limit of ' +
+        `${MAX_DESCRIPTOR_ELEMENTS} elements.`,
     )
   }
 }

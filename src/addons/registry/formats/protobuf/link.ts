@@ -95,7 +95,7 @@ export class ProtoSchema {
     for (const each of ordered) {
       const parts = each.package === '' ? [] : each.package.split('.')
       if (parts.length > MAX_PACKAGE_PARTS)
-        fail(`The package name has more than ${MAX_PACKAGE_PARTS} parts`)
+        fail(`The package name exceeds the limit of ${MAX_PACKAGE_PARTS} dot-separated parts`)
       this.#declare(each, parts.reduce(childOf, this.#root), each)
     }
     for (const each of ordered) this.#link(each, each)
@@ -257,8 +257,8 @@ export class ProtoSchema {
     const key = field.mapKey!
     if (!SCALARS.has(key) || /^(double|float|bytes)$/.test(key) || field.oneof !== undefined) {
       fail(
-        `The map ${quoted(field.name)} must have an integer, bool or string key type and ` +
-          'cannot be part of a oneof',
+        `The map ${quoted(field.name)} must have an integer, bool or string key type. A map ` +
+          'also cannot be part of a oneof',
       )
     }
     const plain = { ...field, mapKey: undefined, options: [] }
@@ -305,7 +305,7 @@ function childOf(parent: Scope, name: string): Scope {
   if (child !== undefined) return child
   child = { parent, fullName: parent.fullName === '' ? name : `${parent.fullName}.${name}` }
   if (child.fullName.length > MAX_NAME_LENGTH) {
-    fail(`The name ${quoted(child.fullName)} has more than ${MAX_NAME_LENGTH} characters`)
+    fail(`The name ${quoted(child.fullName)} exceeds the limit of ${MAX_NAME_LENGTH} characters`)
   }
   parent.children = (parent.children ?? new Map<string, Scope>()).set(name, child)
   return child

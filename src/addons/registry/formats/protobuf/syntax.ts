@@ -199,7 +199,9 @@ class Parser {
 
   #nested(read: () => void): void {
     if (++this.#depth > MAX_DECLARATION_DEPTH) {
-      this.#tokens.fail(`There are more than ${MAX_DECLARATION_DEPTH} levels of nesting`)
+      this.#tokens.fail(
+        `The schema exceeds the limit of ${MAX_DECLARATION_DEPTH} levels of nested declarations`,
+      )
     }
     read()
     this.#depth--
@@ -332,7 +334,8 @@ class Parser {
       tokens.expect(')')
       return `(${extension})`
     }, '.')
-    if (name.length > MAX_DECLARATION_DEPTH) tokens.fail('The name of an option is too long')
+    if (name.length > MAX_DECLARATION_DEPTH)
+      tokens.fail('The name of a Protobuf option is too long')
     tokens.expect('=')
     return { name, value: this.#value() }
   }

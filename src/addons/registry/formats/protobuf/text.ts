@@ -308,7 +308,9 @@ class Writer {
     const line = this.#indent + text.replaceAll('\n', `\n${this.#indent}`) + end
     this.#length += line.length
     if (this.#length > MAX_TOTAL_LENGTH) {
-      throw new InvalidSchema(`The formatted schema has more than ${MAX_TOTAL_LENGTH} characters.`)
+      throw new InvalidSchema(
+        `The formatted schema exceeds the limit of ${MAX_TOTAL_LENGTH} characters.`,
+      )
     }
     this.#lines.push(line)
   }
@@ -332,7 +334,9 @@ function listText(opening: string, items: readonly string[], closing: string): s
 
 function indented(text: string): string {
   if (text.length > MAX_TOTAL_LENGTH) {
-    throw new InvalidSchema(`A formatted option has more than ${MAX_TOTAL_LENGTH} characters.`)
+    throw new InvalidSchema(
+      `A formatted Protobuf option exceeds the limit of ${MAX_TOTAL_LENGTH} characters.`,
+    )
   }
   return `  ${text.replaceAll('\n', '\n  ')}`
 }

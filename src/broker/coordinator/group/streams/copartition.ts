@@ -25,7 +25,7 @@ export function copartition(
       if (names === undefined) {
         return invalidTopology(
           `A copartition group of subtopology ${subtopology.subtopologyId} refers to a ` +
-            'topic that is not one of its source topics.',
+            'topic that is not a source topic of that subtopology.',
         )
       }
       if (names.length === 0) continue
