@@ -177,7 +177,9 @@ export class BatchFilter {
     return batch.isControl && batch.producerEpoch === entry.epoch
   }
 
-  /** Returns the delete horizon for new tombstones, or undefined if they are kept forever. */
+  /**
+   * Returns the delete horizon for tombstones and markers, or undefined if they are kept forever.
+   */
   #newHorizon(): number | undefined {
     const horizon = this.#rules.now + this.#rules.deleteRetentionMs
     return Number.isSafeInteger(horizon) ? horizon : undefined

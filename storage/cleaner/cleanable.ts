@@ -13,7 +13,7 @@ export interface CompactionLag {
 }
 
 export interface CleanablePart {
-  /** The start of the cleanable part. Its end, `upTo`, is the base offset of a segment. */
+  /** The cleanable offsets are [firstDirtyOffset, upTo). `upTo` is the base offset of a segment. */
   readonly firstDirtyOffset: number
   readonly upTo: number
   readonly cleanBytes: number

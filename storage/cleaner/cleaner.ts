@@ -46,7 +46,7 @@ export interface CleanerOptions {
   readonly resume: () => void
 }
 
-/** Counts of both passes. */
+/** Statistics of one compaction, summed over its two passes. */
 export interface CleanerStats extends FilterCounts {
   bytesRead: number
   bytesWritten: number
@@ -75,7 +75,9 @@ export class Cleaner {
   /** True while a read, write or fsync runs in the background. */
   #isWaiting = false
   #filter: BatchFilter | undefined
-  /** The end of the range that the offset map covers. Segments below `#nextBase` are done. */
+  /**
+   * The end (exclusive) of the offsets that the map covers. The next group starts at `#nextBase`.
+   */
   #endOffset: number
   #nextBase: number
   #failure: Error | undefined
@@ -163,7 +165,7 @@ export class Cleaner {
     })
   }
 
-  /** Continues with `next` once `done` was called. */
+  /** Starts the background I/O `begin`, and moves to the phase `next` when it completes. */
   #await(
     begin: (done: (error: Error | null) => void) => void,
     next: Phase = this.#phase,

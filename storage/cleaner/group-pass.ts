@@ -31,7 +31,7 @@ export class GroupPass {
   readonly #cleaned: CleanedSegment
   #index = 0
   #reader: BatchReader | undefined
-  /** The filtering of a large batch in progress. The reader keeps the batch valid until `next`. */
+  /** A large batch being filtered in chunks. It stays valid until the reader's `next` is called. */
   #large: Generator<void, Uint8Array | string | undefined> | undefined
   /** The write buffer is full. */
   #isFull = false
@@ -75,8 +75,8 @@ export class GroupPass {
   }
 
   /**
-   * Runs a step of the swap. After 'waiting', `resume` is called. If it throws, the log is either
-   * unchanged or failed.
+   * Runs one step of the swap. If the step returns 'waiting', `resume` is called later. If the step
+   * throws, the log is either unchanged or marked as failed.
    */
   swap(resume: () => void): 'more' | 'waiting' | 'done' {
     const { log, group } = this.#options

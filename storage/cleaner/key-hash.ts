@@ -31,8 +31,8 @@ export class KeyHash {
   }
 
   /**
-   * Writes the hash of bytes[start, start + length) to into[0..3]. It is one function so that the
-   * state stays in registers, because records are hashed in both passes.
+   * Writes the hash of bytes[start, start + length) to into[0..3]. Both compaction passes hash
+   * every key, so the algorithm is inlined into one function to keep its state in registers.
    */
   hash(bytes: Uint8Array, start: number, length: number, into: Int32Array): void {
     const initial = this.#initial

@@ -143,7 +143,7 @@ export class KeyPass {
     this.#noted(lastOffset)
   }
 
-  /** Records the keys of a large batch in chunks. The reader keeps the batch valid until `next`. */
+  /** Records a large batch's keys in chunks. The reader must not advance until this is done. */
   *#noteInPieces(batch: BatchView): Generator<void, void> {
     const cursor = new RecordCursor()
     const { maxDecompressedBytes: maxBytes } = this.#options

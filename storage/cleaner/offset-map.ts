@@ -33,7 +33,7 @@ export class OffsetMap {
   readonly #hash: KeyHash
   readonly #wanted = new Int32Array(4)
 
-  /** The last parameter is an upper bound on the number of keys, which limits the memory used. */
+  /** `maxKeys` is an upper bound on the number of keys, so that a small log gets a small table. */
   constructor(hash: KeyHash, limits: OffsetMapLimits, maxKeys: number) {
     const limit = Math.floor(Math.min(limits.bytes, MAX_BYTES) / OFFSET_MAP_ENTRY_BYTES)
     const wanted =

@@ -3,7 +3,7 @@
 
 export const CONTROL_SOCKET = '.samsa-control'
 export const BROKER_LOG = 'samsa.log'
-/** The older part of the log. */
+/** The older entries of samsa.log, which are moved here when it is rotated. */
 export const PREVIOUS_BROKER_LOG = 'samsa.log.1'
 
 export const BACKGROUND_FILES: readonly string[] = [

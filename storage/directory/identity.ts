@@ -37,8 +37,9 @@ export function readMetaProperties(
 }
 
 /**
- * Whether file names are case-insensitive in a data directory, which must have its meta.properties.
- * That is the default on macOS and Windows, and on their disks when Linux mounts them.
+ * Whether file names are case-insensitive in a data directory. The check needs the directory's
+ * meta.properties to exist. Names are case-insensitive by default on macOS and Windows, and on
+ * their disks when Linux mounts them.
  */
 export function ignoresCase(fs: FileSystem, directory: string): boolean {
   const other = META_PROPERTIES.toUpperCase()

@@ -26,7 +26,8 @@ export function futureName(topic: string, index: number, uniqueId: string): stri
 }
 
 /**
- * Whether the future replica's name fits. It cannot be shortened, because it identifies the topic.
+ * Whether the future replica's directory name is within the file name length limit. The name cannot
+ * be shortened, because it identifies the topic.
  */
 export function hasFutureName(topic: string, index: number): boolean {
   return futureName(topic, index, '0'.repeat(32)).length <= MAX_NAME_LENGTH

@@ -23,7 +23,10 @@ export class DiskReserve {
     this.#bytes = bytes
   }
 
-  /** Creates the file unless it exists. Returns false if there is not enough space. */
+  /**
+   * Creates the file unless it exists with the right size. Returns false if there is not enough
+   * space or an I/O error occurs.
+   */
   keep(): boolean {
     try {
       if (this.#fs.stat(this.#path)?.size === this.#bytes) return true

@@ -155,7 +155,8 @@ export class FaultyFileSystem implements FileSystem {
   }
 
   /**
-   * Fails asynchronously. Unlinking the empty name removes nothing and only defers the callback.
+   * Calls `done` with `failure` asynchronously. Unlinking the empty path removes nothing and serves
+   * only to defer the callback.
    */
   #fail(failure: Error, done: (error: Error | null) => void): void {
     this.#inner.unlinkLater('', () => done(failure))

@@ -44,8 +44,10 @@ export function codeOf(error: unknown): string {
   return typeof error.code === 'string' ? error.code : ''
 }
 
-/** Windows rejected an operation because a file is open. It may succeed later. Never thrown on
- * other platforms, where the same codes mean a permanent failure. */
+/**
+ * Thrown when Windows rejects an operation because a file is open. A retry may succeed. It is never
+ * thrown on other platforms, where the same error codes mean a permanent failure.
+ */
 export class FileInUseError extends Error {
   override readonly name = 'FileInUseError'
   readonly code: string

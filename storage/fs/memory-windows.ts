@@ -1,5 +1,5 @@
-// The restrictions of NTFS for the in-memory file system: which files are open, and which renames
-// and removals fail because of that or because of a virus scanner.
+// Simulates the restrictions of NTFS for the in-memory file system. It tracks open files, and fails
+// the renames and removals that an open handle or a virus scanner would block.
 import type { Random } from '../../base/random.ts'
 import { FsError } from './fs-error.ts'
 

@@ -172,7 +172,7 @@ function descriptorLimit(): number {
   return descriptorLimitOf(reportWithoutNetwork())
 }
 
-/** `excludeNetwork` came with Node 20.13. */
+/** The subset of `process.report` used here. `excludeNetwork` was added in Node 20.13. */
 interface Report {
   excludeNetwork?: boolean
   getReport(): object

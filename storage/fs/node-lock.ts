@@ -145,8 +145,8 @@ function held(lockSocket: LockSocket, server: Server, inode: bigint | undefined)
     release() {
       if (released) return
       released = true
-      // Closing synchronously unlinks the bound path. After a rename, the final name must be
-      // removed too.
+      // close() immediately unlinks the path that the server was bound to. If the socket was
+      // renamed, its new name must be unlinked separately.
       server.close(() => lockSocket.close())
       if (inodeOf(lockSocket.file) === inode) unlinkSync(lockSocket.file)
     },
@@ -200,7 +200,10 @@ function inodeOf(name: string): bigint | undefined {
 
 const LOCKS = '/proc/locks'
 
-/** Apache Kafka holds a POSIX record lock on `.lock`. Node cannot take it, but Linux lists it. */
+/**
+ * Apache Kafka holds a POSIX record lock on `.lock`. Node cannot take such a lock, but Linux lists
+ * the holders in /proc/locks.
+ */
 function isHeldByKafka(directory: string): boolean {
   if (process.platform !== 'linux' || !existsSync(LOCKS)) return false
   const file = statSync(`${directory}/.lock`, { bigint: true, throwIfNoEntry: false })

@@ -1,7 +1,7 @@
-// Path syntax for the FileSystem interface, and the only place that knows how it differs between
-// platforms. The functions look at spelling only: they follow neither links nor '..'.
-// Windows accepts '/' and '\' as separators, has drives and network shares, and ignores case.
-// node:path is not used, because it does not exist in a browser and its `join` resolves '..'.
+// Path functions for the FileSystem interface, which hide the syntax differences between platforms.
+// They work on the string alone and resolve neither links nor '..'. Windows accepts '/' and '\' as
+// separators, has drives and network shares, and ignores case. node:path is not used, because it
+// does not exist in a browser and its `join` resolves '..'.
 
 /** Browsers have no `process`. */
 const HOST: NodeJS.Platform = typeof process === 'undefined' ? 'linux' : process.platform
@@ -25,13 +25,13 @@ export function parentOf(path: string, platform = HOST): string {
   return withoutTrailingSeparators(parent, platform) || '.'
 }
 
-/** Returns the last name of `path`, or '' for a root. */
+/** Returns the last component of `path`, or '' for a root. */
 export function nameOf(path: string, platform = HOST): string {
   const trimmed = withoutTrailingSeparators(path, platform)
   return trimmed.slice(startOfName(trimmed, platform))
 }
 
-/** Returns the names after the root, without '.'. */
+/** Returns the path's components after the root, omitting '.'. */
 export function namesOf(path: string, platform = HOST): string[] {
   return path
     .slice(rootOf(path, platform).length)
@@ -86,7 +86,7 @@ export function isInside(path: string, directory: string, platform = HOST): bool
   return inner !== outer && inner.startsWith(join(outer, '', platform))
 }
 
-/** Whether the last names of `path` are those of the relative path `end`. */
+/** Whether the trailing components of `path` equal the relative path `end`. */
 export function endsWithPath(path: string, end: string, platform = HOST): boolean {
   return comparable(path, platform).endsWith(`/${comparable(end, platform)}`)
 }

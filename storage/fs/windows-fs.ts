@@ -22,7 +22,7 @@ export type AdaptedOperations = Pick<
 const RETRY_DELAYS_MS = [1, 2, 4, 8, 16, 32, 64, 125, 250, 500]
 const MAX_STUCK_PATHS = 10_000
 const IN_USE_CODES = ['EPERM', 'EACCES', 'EBUSY']
-/** Files with this suffix are garbage, which the next opening of their log removes. */
+/** Files with this suffix are awaiting deletion. A log removes any leftovers when it opens. */
 const DELETED_SUFFIX = '.deleted'
 
 /** Returns replacements for some operations of `inner`. `sleep` blocks the thread. */
@@ -62,7 +62,7 @@ class WindowsAdapter implements AdaptedOperations {
     const file: ReopenableFile = new ReopenableFile(open(path, mode), {
       reopen: (at) => open(at, mode === 'read' ? 'read' : 'read-write'),
       closed: () => this.#forget(file),
-      // No file has an empty name, so this removes nothing.
+      // Unlinking the empty path removes nothing and serves only to defer `run`.
       defer: (run) => this.#inner.unlinkLater('', run),
     })
     this.#remember(file)
@@ -74,7 +74,7 @@ class WindowsAdapter implements AdaptedOperations {
     if (contents !== undefined) return this.#renameDirectory(from, to, [...contents])
     const rename = (): void => this.#inner.rename(from, to)
     if (to.endsWith(DELETED_SUFFIX) && this.#openAt(to).length > 0) {
-      // Replacing in two steps is not atomic, which is harmless only for garbage.
+      // Unlink plus rename is not atomic, which is safe only for files awaiting deletion.
       this.unlink(to)
     }
     this.#retry(from, IN_USE_CODES, rename)
@@ -92,7 +92,7 @@ class WindowsAdapter implements AdaptedOperations {
     try {
       if (!this.#isUnlinked(path)) name = this.#vacate(path)
     } catch {
-      // The file is unlinked under its old name, which reports any lasting problem.
+      // Fall back to unlinking the original name. If the problem persists, that call reports it.
     }
     this.#inner.unlinkLater(name, (error) => {
       if (!IN_USE_CODES.includes(codeOf(error))) return done(error)
@@ -126,7 +126,10 @@ class WindowsAdapter implements AdaptedOperations {
     }
   }
 
-  /** Frees the name of a file that is about to be unlinked. Returns the name to unlink. */
+  /**
+   * Renames an open file to a unique name, so that its path can be reused at once. Returns the path
+   * to unlink, which is `path` itself if we do not have the file open.
+   */
   #vacate(path: string): string {
     const files = this.#openAt(path)
     if (files.length === 0) return path
@@ -139,7 +142,7 @@ class WindowsAdapter implements AdaptedOperations {
     return unique
   }
 
-  /** Whether the name only remains until we close the file. */
+  /** Whether the file was already unlinked and is listed only because we still have it open. */
   #isUnlinked(path: string): boolean {
     return this.#openAt(path).some((file) => this.#unlinked.has(file))
   }

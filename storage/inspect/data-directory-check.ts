@@ -1,5 +1,5 @@
-// Inspects a whole data directory without changing it: its identity files, its checkpoints, its
-// entries, and each partition in turn.
+// Inspects a whole data directory without changing it. It checks the identity files, the
+// checkpoints, the subdirectory names and each partition.
 import { CLEAN_SHUTDOWN, META_PROPERTIES, readMetaProperties } from '../directory/identity.ts'
 import * as checkpoints from '../directory/checkpoint.ts'
 import type { FileSystem } from '../fs/fs.ts'

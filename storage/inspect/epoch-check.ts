@@ -32,7 +32,10 @@ export class EpochCheck {
     this.#entries = bytes === undefined ? undefined : readEntries(bytes, report)
   }
 
-  /** The first epoch's start. Earlier records may be deleted but still present in their segment. */
+  /**
+   * The start offset of the first epoch. Records below it may have been deleted from the log while
+   * they are still present in the segment file.
+   */
   get startOffset(): number | undefined {
     return this.#entries?.[0]?.startOffset
   }

@@ -75,7 +75,7 @@ export class OffsetIndexCheck {
   }
 }
 
-/** Checks that each entry names a batch that has the largest timestamp so far. */
+/** Checks that each entry points to a batch with a larger timestamp than all earlier batches. */
 export class TimeIndexCheck {
   readonly #report: Report
   /** The entries, ordered by offset. */

@@ -399,9 +399,10 @@ class ReplayCheck {
   readonly #check: PartitionCheck
   readonly #producers = new Producers()
   /**
-   * A second replay that ignores the transactions that were open at the first segment. It matches a
-   * broker that reopened the log after its start had moved, for which a transaction starts at its
-   * first remaining record. Either replay's start offset, or any offset between, is valid.
+   * A second replay that ignores the transactions that were already open at the first segment. It
+   * models a broker that reopened the log after the log start offset had moved. Such a broker takes
+   * a transaction's first remaining record as its start. A transaction's start offset is valid if
+   * it is between the values of the two replays, inclusive.
    */
   readonly #restated = new Producers()
   /**

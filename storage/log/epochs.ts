@@ -1,7 +1,7 @@
-// The start offset of each leader epoch in a log (KIP-101), like Apache Kafka's
-// LeaderEpochFileCache. This file also parses and formats `leader-epoch-checkpoint`. The log writes
-// that file before the first batch of an epoch, so that a process crash never leaves a batch with
-// an unknown epoch.
+// Tracks the start offset of each leader epoch in a log (KIP-101), like Apache Kafka's
+// LeaderEpochFileCache, and parses and formats `leader-epoch-checkpoint`. The log writes that file
+// before the first batch of an epoch, so that a process crash never leaves a batch with an unknown
+// epoch.
 //
 //   "0" | number of entries | one line "epoch startOffset" each, both increasing
 import { formatCheckpoint, parseCheckpoint } from '../directory/checkpoint.ts'
@@ -65,7 +65,8 @@ export class LeaderEpochs {
   }
 
   /**
-   * Returns where `epoch`, or the last known epoch before it, ends. Returns undefined if unknown.
+   * Returns the end offset of `epoch`, or of the last known epoch before it. Returns undefined if
+   * `epoch` is -1 or later than the latest epoch, or if there are no entries.
    */
   endOffsetFor(
     epoch: number,

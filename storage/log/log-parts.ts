@@ -62,7 +62,7 @@ export interface PartsOptions extends LogSettings, StopState {
 
 /**
  * Reads and repairs a log's files, or throws LogFailure. `isChanged` means that the index files,
- * producer snapshot and leader epochs on disk are older than the log.
+ * producer snapshot or leader epochs on disk may be older than the log.
  */
 export function openParts(options: PartsOptions): LogParts & { readonly isChanged: boolean } {
   const context = contextOf(options)

@@ -74,7 +74,7 @@ export class Log {
   #undo: AppendUndo | undefined
   /** True if `resume` was called while the rollback was running. */
   #isResumeDue = false
-  /** True if the indexes, producer snapshot and leader epochs on disk are older than the log. */
+  /** True if the indexes, producer snapshot or leader epochs on disk may be out of date. */
   #isChanged: boolean
 
   /** Created by the first background fsync. */
@@ -366,8 +366,7 @@ export class Log {
   }
 
   /** Advances promisedEndOffset to writtenEndOffset. If flush.messages or more records are
-   * unsynced, that waits for a background fsync, which all records written in the meantime
-   * share. */
+   * unsynced, the advance waits for a background fsync, shared with records written meanwhile. */
   #advancePromisedEnd(): void {
     const { flushMessages } = this.#context.limits
     if (this.#offsets.writtenEndOffset - this.#offsets.recoveryPoint < flushMessages) {
@@ -456,15 +455,15 @@ export class Log {
     }
   }
 
-  /** Returns the end offset of a leader epoch, or undefined if the log does not know the epoch. */
+  /** Returns the end offset of a leader epoch. See `LeaderEpochs.endOffsetFor`. */
   endOffsetForEpoch(epoch: number): { epoch: number; endOffset: number } | undefined {
     return this.leaderEpochs.endOffsetFor(epoch, this.#offsets.logEndOffset)
   }
 
   // Delete from the start
 
-  /** Raises logStartOffset, at most to writtenEndOffset. The segments below it stay until
-   * `dropBelowStart`, so that the caller can first write the new start to its checkpoint. */
+  /** Raises logStartOffset to `offset`, which must not exceed writtenEndOffset. Older segments stay
+   * until `dropBelowStart`, so that the caller can checkpoint the new start first. */
   moveStartTo(offset: number): void {
     assert(
       offset <= this.#offsets.writtenEndOffset,
@@ -477,8 +476,8 @@ export class Log {
   }
 
   /** Deletes at most `maxSegments` segments below logStartOffset, oldest first. `isStartDurable`
-   * means that logStartOffset is checkpointed. If it is not, recovery takes the log start from the
-   * name of the first remaining segment, so that name is synced first. */
+   * means that logStartOffset is checkpointed. If it is not, the first remaining segment's file
+   * name is synced before the deletion, because recovery takes the log start from it. */
   dropBelowStart(maxSegments: number, isStartDurable = false): 'more' | 'done' | LogFailure {
     if (this.#state !== 'open') return this.#failure ?? 'done'
     if (this.#segments.floor(this.#offsets.logStartOffset) === 0) return 'done'
@@ -633,7 +632,7 @@ export class Log {
     return this.#state === 'open' || this.#state === 'truncating'
   }
 
-  /** Writes pending batches, then makes the change. Does nothing unless the log is open. */
+  /** Ends any truncation and writes pending batches, then runs `change` if the log is open. */
   #change(operation: LogOperation, change: () => void): LogFailure | undefined {
     const failure = this.#endTruncation() ?? this.flushWrites()
     if (failure !== undefined || this.#state !== 'open') return failure
@@ -682,14 +681,14 @@ export class Log {
     report({ directory, file: directory, what: 'clean-up failed', cause })
   }
 
-  /** Whether the log failed while renaming or truncating files, so that it must be reopened. */
+  /** Whether a truncation, deletion or segment swap failed, so that the log must be reopened. */
   get isHalfDone(): boolean {
     const operation = this.#failure?.operation
     return operation === 'truncate' || operation === 'delete' || operation === 'clean'
   }
 
   /** Accepts writes again after a shortage of disk space or file descriptors, without recovering
-   * the log from disk. Returns a failure if that is not possible, or not yet. */
+   * the log from disk. Returns a failure if it cannot resume or the rollback is still running. */
   resume(): LogFailure | undefined {
     if (this.#state !== 'failed') return this.#failure
     this.#finishSwap()

@@ -65,8 +65,8 @@ export class RecoveredEpochs {
   }
 
   /**
-   * Whether the file was truncated for a new logStartOffset that was never checkpointed, so that
-   * the log starts at the old offset again.
+   * Whether the epoch file starts later than the log. This happens if the file was truncated for a
+   * new logStartOffset that was never checkpointed.
    */
   #beginsLate(segments: SegmentList): boolean {
     const known = this.epochs.earliest()?.startOffset ?? Infinity

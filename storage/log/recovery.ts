@@ -35,7 +35,7 @@ export interface LoadedLog {
   readonly hasPartitionMetadata: boolean
   /** Index files of sealed segments that may be in the page cache only. */
   readonly indexPaths: readonly string[]
-  /** True if the derived files are older than the log, so that a clean close must write them. */
+  /** True if the derived files may be older than the log, so a clean close must write them. */
   readonly changed: boolean
 }
 
@@ -255,8 +255,8 @@ class LogLoader {
   }
 
   /**
-   * Returns the first segment with a corrupt transaction index. Recovery starts there to rebuild
-   * it.
+   * Returns the list position of the first segment whose transaction index is corrupt, if any.
+   * Recovery starts at that segment to rebuild the index.
    */
   #damagedTxnIndex(): number | undefined {
     const { fs } = this.#context

@@ -1,6 +1,6 @@
 // Decides which segments retention deletes: those below logStartOffset, beyond retention.bytes or
-// older than retention.ms, oldest first and only below the high watermark. This file advances
-// logStartOffset past them, and Log.dropBelowStart deletes them.
+// older than retention.ms, oldest first and only below the high watermark. `expireSegments`
+// advances logStartOffset past them, and Log.dropBelowStart deletes them.
 //
 // The rules are Apache Kafka's. A segment's age comes from its largest timestamp, or from its
 // file's modification time if no record has one. The active segment is deleted too once all its
@@ -23,7 +23,7 @@ interface RetainedLog {
 }
 
 export interface Expired {
-  /** Index of the first segment that stays, or the number of segments. */
+  /** Index of the first segment to keep, or the number of segments if all have expired. */
   readonly end: number
   /** The number of newly expired segments, excluding those already below logStartOffset. */
   readonly segments: number
@@ -55,7 +55,7 @@ export function expireSegments(
     return new LogFailure(directory, 'read', error)
   }
   if (expired.end === segments.length) {
-    // Do this first, so that the roll skips the index files of the expired segment.
+    // Move the log start before rolling, so that the expired segment gets no index files.
     log.moveStartTo(logEndOffset)
     return log.roll() ?? expired
   }

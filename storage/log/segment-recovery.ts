@@ -29,7 +29,8 @@ export interface StopState {
   readonly logStartOffset: number
   /**
    * If true, recovery after an unclean shutdown checks every batch and truncates the log at the
-   * first corrupt one, even if that loses synced records. Otherwise such a log fails to open.
+   * first corrupt one, even if that loses synced records. If false, only a torn write is truncated,
+   * and any other corruption fails the open.
    */
   readonly repair?: boolean
 }

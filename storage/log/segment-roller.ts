@@ -1,6 +1,6 @@
-// Rolls a log: seals the active segment and starts the next. The new segment accepts batches
+// Rolls a log by sealing the active segment and starting the next. The new segment accepts batches
 // immediately, while the sealed segment's index files and the producer snapshot are written with
-// the next write. This file tracks which of those files are still unwritten or unsynced.
+// the next write. SegmentRoller tracks which of those files are still unwritten or unsynced.
 import { pushAll } from '../../base/arrays.ts'
 import { removeFile } from '../fs/whole-file.ts'
 import type { ProducerStateManager } from '../producers/producer-state.ts'
@@ -122,7 +122,8 @@ export class SegmentRoller {
         segment.removeIndexFiles()
         removeFile(fs, segment.path)
       }
-      // If a power loss brought the removed file back, it would end the previous segment too early.
+      // If a power loss restored the removed file, its base offset would fall inside the previous
+      // segment, which is active again and keeps growing.
       fs.syncDirectory(directory)
     }
   }

@@ -68,7 +68,7 @@ function* firstReaching(
   decompression: Decompression,
 ): Generator<void, Found> {
   const segments = log.segments()
-  // In the segment that holds logStartOffset, the only matches may be deleted records.
+  // Search the first segment separately, because all its matches may be below logStartOffset.
   const start = segments.floor(log.logStartOffset)
   const found = yield* reaching(log, segments.at(start)!, target, decompression)
   if (found !== undefined) return found

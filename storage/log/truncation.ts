@@ -103,7 +103,8 @@ export class Truncation {
 }
 
 /**
- * Removes the records from `offset` on. `offset` is above logStartOffset or at least the log end.
+ * Removes the records from `offset` on. If `offset` is below the log end offset, it must be above
+ * logStartOffset. Use `restarting` to remove all records.
  */
 export function* truncating(parts: LogParts, offset: number): TruncationSteps {
   const { segments, offsets, producerState, directory, leaderEpochs } = parts

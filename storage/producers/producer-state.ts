@@ -37,7 +37,8 @@ export class ProducerStateManager {
   /** Snapshots taken at a roll. They are written together with the batches before them. */
   #prepared: { readonly offset: number; readonly bytes: Buffer }[] = []
   /**
-   * True if a snapshot was removed. If a power loss brought it back, it would not match the log.
+   * True if snapshots that no longer match the log were removed. The directory must then be synced,
+   * so that a power loss cannot restore them.
    */
   namesChanged = false
 
@@ -396,7 +397,10 @@ function isEntryPossible(entry: AbortedTxn, { segments, segment }: IndexOwnerSeg
   return isBegin !== false
 }
 
-/** Compares two entries. A lower stored last stable offset is fine: readers only search further. */
+/**
+ * Whether two entries hide the same records. The stored last stable offset may be lower than the
+ * replayed one, because that only makes a lookup scan more entries.
+ */
 function isEquivalent(stored: AbortedTxn, replayed: AbortedTxn, segments: SegmentList): boolean {
   if (stored.producerId !== replayed.producerId) return false
   if (stored.lastStableOffset > replayed.lastStableOffset) return false

@@ -211,7 +211,8 @@ export class Producers {
   }
 
   /**
-   * Resets each open transaction's first offset to the result of `firstOf`. undefined closes it.
+   * Sets each open transaction's first offset to the result of `firstOf`. If the result is
+   * undefined, the transaction is no longer open.
    */
   restateTxns(firstOf: (entry: ProducerEntry, firstOffset: number) => number | undefined): void {
     if (this.#ongoing.size === 0) return

@@ -28,7 +28,7 @@ export class CleanedSegment {
   #pending: Buffer
   #pendingBytes = 0
 
-  /** Replaces files that an earlier attempt has left. */
+  /** Deletes any files left by an earlier compaction attempt. */
   constructor(context: LogContext, baseOffset: number, bufferBytes: number) {
     this.baseOffset = baseOffset
     this.#context = context
@@ -122,7 +122,10 @@ export class CleanedSegment {
     this.#removeFiles()
   }
 
-  /** Renames the files first, because unlinking large files is slow and a new attempt may start. */
+  /**
+   * Renames the files and unlinks them in the background. Unlinking a large file is slow, and the
+   * rename frees the names for the next compaction attempt.
+   */
   #removeFiles(): void {
     const { fs } = this.#context
     const paths: string[] = []

@@ -37,8 +37,8 @@ export class FileRegion implements Region {
 
   /**
    * The file descriptor to use for zero-copy sending, or -1 if the bytes must be copied. A socket
-   * holds on to pages until its peer has read them, and a truncation modifies the page at the cut,
-   * so only final bytes are sent this way.
+   * references the file's pages until its peer has read them, and a truncation modifies the page at
+   * the new end of the file. So only bytes that can no longer be truncated are sent this way.
    */
   get descriptor(): number {
     return this.#origin.isFinal ? this.handle.fd : -1

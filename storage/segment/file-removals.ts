@@ -14,7 +14,7 @@ interface Waiting extends Pick<FileRemoval, 'remove'> {
   readonly due: number
 }
 
-/** One removal covers the files of one segment, usually about four. */
+/** The number of removals between two pauses. Each covers one segment's files, about four. */
 const REMOVALS_PER_SLICE = 20
 const PAUSE_MS = 1
 

@@ -9,7 +9,7 @@ import type { LogReport } from './log-failure.ts'
 import { OpenFiles } from './open-files.ts'
 import type { TailCache } from './tail-cache.ts'
 
-/** Settings of a log, in Kafka's names. */
+/** The settings of a log. Most correspond to Kafka's topic configuration keys. */
 export interface LogLimits {
   /**
    * True if `cleanup.policy` contains `delete`. Otherwise only segments below logStartOffset are
@@ -89,7 +89,10 @@ export function rollJitterMs({ random, limits }: LogContext): number {
   return below(random, Math.min(limits.segmentJitterMs, limits.segmentMs))
 }
 
-/** Budgets for open files and for indexes in memory, and fsyncs of the log directory. */
+/**
+ * State shared by a broker's logs: the open file and index memory budgets, and the tracking of log
+ * directory fsyncs.
+ */
 export interface LogShared {
   readonly files: OpenFiles
   readonly indexes: IndexBudget
