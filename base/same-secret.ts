@@ -1,7 +1,10 @@
 // Compares secrets in constant time, so that timing does not reveal how much of a guess is right.
 import { createHash, timingSafeEqual } from 'node:crypto'
 
-/** Compares SHA-256 digests, so the comparison itself does not depend on content or length. */
+/**
+ * Compares the SHA-256 digests of the two strings, so the time that the comparison takes does not
+ * depend on their content or length.
+ */
 export function isSameSecret(text: string, other: string): boolean {
   const digest = (value: string): Buffer => createHash('sha256').update(value).digest()
   return timingSafeEqual(digest(text), digest(other))

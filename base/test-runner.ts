@@ -18,7 +18,10 @@ export function isTestRunner(
   return builtins.some((name) => name.endsWith('internal/test_runner/harness'))
 }
 
-/** Lists the loaded built-in modules. Those of node:test appear only if it was imported. */
+/**
+ * Lists the loaded built-in modules. The internal modules of node:test appear only if node:test was
+ * imported.
+ */
 function builtinsInUse(): readonly string[] {
   return (process as { moduleLoadList?: readonly string[] }).moduleLoadList ?? []
 }

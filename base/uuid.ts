@@ -10,8 +10,9 @@ export const ZERO_UUID: Uuid = 'AAAAAAAAAAAAAAAAAAAAAA'
 export const ONE_UUID: Uuid = 'AAAAAAAAAAAAAAAAAAAAAQ'
 
 /**
- * Returns a random version 4 UUID, which is never a reserved value (top 64 bits zero). Like Kafka's
- * generator, it avoids a leading dash, which a command line would take for a flag.
+ * Returns a random version 4 UUID. It is never a reserved value, because those have zeros in their
+ * top 64 bits. Like Kafka's generator, it avoids a leading dash, which a command line would take
+ * for a flag.
  */
 export function randomUuid(random: Random): Uuid {
   for (;;) {

@@ -175,7 +175,7 @@ function createBroker(
     logDirectories: claimed.logDirectories,
     moves: () => directories,
     directoryFailed: (directory) => directories.failed(directory),
-    // No requests for a partition can arrive before the listeners are open.
+    // During startup, logs can be opened in later ticks, because the client listeners are closed.
     isStarting: () => components.state === 'starting',
     wasDeleted: (topicId) => metadata.wasDeleted(topicId),
     isRegistered: () => metadata.self.isKnown,

@@ -3,8 +3,8 @@ import type { LogContext } from './log-context.ts'
 import type { Segment } from './segment.ts'
 
 /**
- * Returns the largest timestamp, or the last arrival time if `agesByArrival` is set. Falls back on
- * the file's modification time.
+ * Returns the segment's largest timestamp, or the time of its last write if `agesByArrival` is set.
+ * If that value is unknown, returns the file's modification time, or `now` if there is no file.
  */
 export function newestTime(
   segment: Segment,

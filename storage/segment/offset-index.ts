@@ -1,10 +1,10 @@
 // The sparse offset index of a segment (`.index`), which maps an offset to the file position to
-// start scanning from. This file holds and encodes the entries, and the segment does the I/O.
+// start scanning from. This module holds and encodes the entries, and the segment does the I/O.
 //
 //   entry (8 bytes): i32 last offset of a batch minus the segment's base | i32 its position
 //
-// Offsets and positions both increase. A file may be padded with zeros, because Kafka preallocates
-// active indexes.
+// Offsets and positions both increase. An index file may be padded with zeros, because Kafka
+// preallocates active indexes.
 import { int32At, putInt32 } from '../../protocol/records/int.ts'
 
 export const OFFSET_INDEX_ENTRY_BYTES = 8

@@ -12,11 +12,17 @@ import type { FileHandle, FileSystem } from '../fs/fs.ts'
 import { DescriptorRetryFileSystem } from '../fs/descriptor-retry-fs.ts'
 import { type Evictable, SecondChance } from './second-chance.ts'
 
-/** An eviction closes one in this many open files, because finding them costs more than closing. */
+/**
+ * An eviction closes at least 1/SHARE of the open files, because finding files to close costs more
+ * than closing them.
+ */
 const SHARE = 16
 
 export class OpenFiles {
-  /** Wraps the given file system, and closes some of these files when descriptors run out. */
+  /**
+   * Wraps the given file system so that it closes some `.log` files and retries when file
+   * descriptors run out.
+   */
   readonly fs: FileSystem
   readonly budget: number
   readonly #files = new SecondChance<SharedFile>()
@@ -26,7 +32,7 @@ export class OpenFiles {
     this.budget = budget
   }
 
-  /** Does not count files of deleted segments that are still being read. */
+  /** The number of open files, excluding files of deleted segments that are still being read. */
   get size(): number {
     return this.#files.size
   }
@@ -55,7 +61,10 @@ export class OpenFiles {
 export interface FileOwner {
   /** True if a power loss could lose bytes of the file. */
   readonly hasUnsyncedBytes: boolean
-  /** The file was closed; its next use opens it again. `error` is what the close threw. */
+  /**
+   * Called when the file was closed by an eviction, or when closing it failed. `error` is the error
+   * that the close threw, if any. The owner reopens an evicted file on its next use.
+   */
   fileClosed(error: unknown): void
 }
 
@@ -78,7 +87,8 @@ export class SharedFile implements Evictable {
   }
 
   /**
-   * Drops a reference. A failed close still frees the descriptor, so only the owner is notified.
+   * Drops a reference, and closes the file if it was the last. A failed close still frees the
+   * descriptor, so the error is passed to the owner instead of being thrown.
    */
   release(): void {
     assert(this.#references > 0, 'a file is released once per reference')
@@ -88,7 +98,10 @@ export class SharedFile implements Evictable {
     if (error !== undefined) this.#owner.fileClosed(error)
   }
 
-  /** Closes the file unless someone besides its owner uses it. */
+  /**
+   * Closes the file and returns true, unless a read, write or fsync is using it. A file with
+   * unsynced bytes is closed only if `force` is set.
+   */
   evict(force: boolean): boolean {
     if (this.#references > 1 || (this.#owner.hasUnsyncedBytes && !force)) return false
     this.#references = 0

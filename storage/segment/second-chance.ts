@@ -2,7 +2,7 @@
 // item as used costs only one assignment.
 
 export interface Evictable {
-  /** Set by every use, cleared when an eviction passes the item. */
+  /** Set on every use, and cleared when an eviction round visits the item. */
   used: boolean
   /**
    * Frees the item if possible and returns whether it did. Unless forced, it may keep an item that
@@ -37,7 +37,10 @@ export class SecondChance<Item extends Evictable> {
     return gone
   }
 
-  /** Passes every item once. Items that stay move to the end. */
+  /**
+   * Visits each item at most once, until `wanted` items are evicted. Items that stay move to the
+   * end.
+   */
   #round(wanted: number, force: boolean): number {
     let gone = 0
     let left = this.#items.size

@@ -81,10 +81,16 @@ export class IndexBudget {
   }
 }
 
-/** A longer log file with an empty index either is one large batch or has lost its index. */
+/**
+ * If a `.log` file is larger than this and its offset index is empty, the index is rebuilt. Either
+ * the file holds one large batch, or the index entries were lost.
+ */
 export const SUSPICIOUS_BYTES = 64 * 1024
 export const EMPTY_INDEX = 'the offset index is empty'
-/** Either the batches have no timestamps or the index was lost. */
+/**
+ * The reason for rebuilding an empty time index. Either the batches have no timestamps, or the
+ * entries were lost.
+ */
 export const EMPTY_TIME_INDEX = 'the time index is empty'
 
 interface IndexedSegment {

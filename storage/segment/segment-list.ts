@@ -12,7 +12,7 @@ export class SegmentList {
   readonly #segments: Segment[]
   /** Size of the sealed segments; undefined until it is needed. */
   #sealedBytes: number | undefined
-  /** All segments before this index are synced, names included. */
+  /** All segments before this index are synced, including their directory entries. */
   #unsettledFrom = 0
   /** Created by the first timestamp search. */
   #times: TimeMaxima | undefined
@@ -112,7 +112,10 @@ export class SegmentList {
     return this.#unsettled().filter((segment) => segment.hasFile && !segment.nameSynced)
   }
 
-  /** Segments that may have something to sync. Sealed and synced ones do not change any more. */
+  /**
+   * Returns the segments that may need a sync. Leading segments that are sealed and synced are
+   * skipped, because they no longer change.
+   */
   #unsettled(): Segment[] {
     const last = this.#segments.length - 1
     while (this.#unsettledFrom < last) {

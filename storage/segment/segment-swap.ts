@@ -36,8 +36,8 @@ export interface SwappedLog {
   /** Replaces the segments `from` with the segments `to` for all further reads. */
   exchange(from: readonly Segment[], to: readonly Segment[]): void
   /**
-   * Called once at the end. A cause means that the swap was rolled back, unless it is an
-   * IncompleteSwapError.
+   * Called once when the swap ends. `cause` is the error if the swap failed. The swap was then
+   * rolled back, unless the error is an IncompleteSwapError.
    */
   ended(cause?: unknown): void
 }
@@ -79,7 +79,10 @@ export class SegmentSwap {
     return this.#state === 'undone'
   }
 
-  /** Renames a few files, or throws. After 'waiting', `resume` is called later. */
+  /**
+   * Runs the next step, which renames a few files, and throws if the swap fails. If it returns
+   * 'waiting', an fsync is running, and `resume` is called when the fsync ends.
+   */
   step(resume: () => void): 'more' | 'waiting' | 'done' {
     if (this.#state === 'done') return 'done'
     if (this.#state === 'syncing') return 'waiting'

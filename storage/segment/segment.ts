@@ -252,7 +252,7 @@ export class Segment implements IndexOwner {
       if (from >= this.writtenSize) return this.writtenSize
       // The batch that the entry names must end with the entry's offset.
       let trusted = entry < 0
-      // A batch whose damaged base offset is too low would otherwise be skipped.
+      // Without this check, a batch whose corrupt base offset is too low would be skipped.
       let isInOrder = true
       let end = this.baseOffset
       const { position, damaged } = this.#file.scan(from, LOOKUP_WINDOW_BYTES, (batch) => {
@@ -395,7 +395,7 @@ export class Segment implements IndexOwner {
   indexesToChange(): SegmentIndexes {
     const indexes = this.indexes()
     indexes.offset.changed = true
-    // Under memory pressure they may have been evicted as soon as they were loaded.
+    // Under memory pressure, the indexes may have been evicted as soon as they were loaded.
     this.#indexes = indexes
     return indexes
   }
@@ -412,7 +412,7 @@ export class Segment implements IndexOwner {
     }
     const indexes = this.#indexes
     assert(indexes !== undefined, 'a segment has its indexes')
-    // Under memory pressure this evicts them immediately, and only the caller keeps them.
+    // Under memory pressure, `add` evicts the indexes at once, and only the caller keeps them.
     if (indexes === loaded) this.#context.indexes.add(indexes)
     return indexes
   }
@@ -566,7 +566,7 @@ export class Segment implements IndexOwner {
     if (txn.count > 0) write(txnPath, txn.encode(), sync !== 'none')
     else if (this.hasTxnIndex) removeFile(fs, txnPath)
     this.hasTxnIndex = txn.count > 0
-    // Under memory pressure these may be new objects, loaded from the files just written.
+    // Under memory pressure, `indexes()` may return new objects, loaded from the new files.
     this.indexes().saved()
     this.#context.indexes.add(this.indexes())
     this.indexesDiffer = false
@@ -578,7 +578,7 @@ export class Segment implements IndexOwner {
    */
   removeIndexFiles(): void {
     if (this.#areIndexFilesRemoved) return
-    // Keeps the indexes in memory, where they would otherwise be dropped and read from the files.
+    // Keep the indexes in memory, because they cannot be reloaded once their files are removed.
     this.indexesToChange()
     for (const suffix of names.INDEX_SUFFIXES) removeFile(this.#context.fs, this.pathOf(suffix))
     this.#areIndexFilesRemoved = true
@@ -606,7 +606,7 @@ export class Segment implements IndexOwner {
     this.size = position
     this.#bytesSinceEntry = 0
     if (position === 0) {
-      // The age of the now empty segment counts from here.
+      // The segment is now empty, so its age is measured from this moment.
       this.#createdMs = this.#context.clock.now()
       this.#firstTimestamp = undefined
     }

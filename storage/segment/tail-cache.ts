@@ -201,7 +201,11 @@ export class TailCache {
   }
 }
 
-/** Picks the next size above the last block, unless that would take a large part of the budget. */
+/**
+ * Picks the smallest block size that holds `bytes` and is larger than the previous block. Blocks
+ * stop growing at the largest size, or once they exceed a quarter of the budget. A batch that fits
+ * no size gets a block of its own size.
+ */
 function blockBytesFor(bytes: number, previous: TailBlock | undefined, budget: number): number {
   const last = previous === undefined ? 0 : previous.buffer.length
   for (const size of BLOCK_BYTES) {

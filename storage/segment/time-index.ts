@@ -1,5 +1,5 @@
 // The sparse time index of a segment (`.timeindex`), which maps a timestamp to the offset to start
-// searching from. This file holds and encodes the entries, and the segment does the I/O.
+// searching from. This module holds and encodes the entries, and the segment does the I/O.
 //
 //   entry (12 bytes): i64 largest timestamp so far | i32 last offset of its batch minus the base
 //

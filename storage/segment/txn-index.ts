@@ -1,6 +1,6 @@
-// The aborted transactions of a segment (`.txnindex`), in the order of their markers. This file
+// The aborted transactions of a segment (`.txnindex`), in the order of their markers. This module
 // holds and encodes the entries, and the segment does the I/O. A segment without entries has no
-// file.
+// transaction index file.
 //
 //   entry (34 bytes): i16 version 0 | i64 producerId | i64 firstOffset | i64 lastOffset (the abort
 //   marker's) | i64 lastStableOffset (when the marker was written)
@@ -104,7 +104,7 @@ export class TxnIndex {
       this.#entries.pop()
       this.changed = true
     }
-    // Entries that are appended in their place will not come from the file.
+    // Entries that are appended later do not come from the file, so they need no verification.
     this.unchecked = Math.min(this.unchecked, this.count)
   }
 

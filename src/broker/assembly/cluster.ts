@@ -20,8 +20,8 @@ import type { Inspection } from './inspect-directory.ts'
  */
 const MAX_REPLY_BYTES = 64 * 1024 * 1024
 /**
- * The time that a broker gets to reconnect. A live broker sends a heartbeat immediately after
- * losing its connection.
+ * How long the controller keeps a broker's session after its heartbeat connection closes. A live
+ * broker reconnects and sends a heartbeat immediately.
  */
 const RECONNECT_MS = 300
 /** The maximum number of in-flight requests on one connection to a controller. */
@@ -48,7 +48,7 @@ export interface ClusterDeps {
 /** The addresses of the controllers. */
 export interface Controllers {
   /**
-   * The voters' addresses by node ID. Empty for a broker that finds them through bootstrap servers.
+   * The voters' addresses by node ID. Empty for a node that finds them through bootstrap servers.
    */
   readonly voters: ReadonlyMap<number, Address>
   readonly bootstrap: readonly Address[]
@@ -199,9 +199,9 @@ function linkTo(
 
 /**
  * Determines the controllers from controller.quorum.voters, or else from the voters stored in the
- * directory. If neither names any, a broker uses the bootstrap servers. A controller then runs
- * standalone, or waits to be added as a voter if its bootstrap servers are other nodes. Throws
- * StartFailure if the voters are contradictory or unknown.
+ * directory. Without that setting, a broker-only node uses the bootstrap servers. A controller that
+ * has no voters from either source runs standalone, or waits to be added as a voter through its
+ * bootstrap servers. Throws StartFailure if the voters are contradictory or unknown.
  */
 export function controllersOf(
   config: BrokerConfig,
@@ -257,9 +257,8 @@ function ownAddress({ listeners }: BrokerConfig): Address {
 }
 
 /**
- * Returns the host name by which other nodes reach this node: its entry in
- * controller.quorum.voters, or else the machine's host name. Returns undefined for a standalone
- * node.
+ * Returns the host name by which other nodes reach this node: the host of its voter address, or
+ * else the machine's host name. Returns undefined if the node started as the only voter.
  */
 export function ownHost(
   controllers: Controllers,

@@ -20,7 +20,7 @@ export class CoordinatorShards {
     this.#elections.set(topic, new ShardElections({ ...this.#env, shards }))
   }
 
-  /** Elects the shards of all partitions that this broker leads. */
+  /** Starts a shard for each partition of the coordinators' topics that this broker leads. */
   start(): void {
     this.follow(this.#elections.keys())
   }

@@ -32,7 +32,10 @@ export interface BrokerEnvironment extends HostInterfaces {
   readonly telemetry: Telemetry | undefined
   /** Logs a message at the given level. */
   readonly note: LogLine
-  /** Logs an unexpected exception so that it does not affect other components. */
+  /**
+   * Logs an unexpected exception. Components call this instead of rethrowing, so that other
+   * components keep running.
+   */
   readonly unexpected: (error: unknown) => void
   /** Wraps a promise that depends on other nodes, so that it rejects if startup is aborted. */
   readonly abortable: <Result>(waited: Promise<Result>) => Promise<Result>

@@ -66,8 +66,10 @@ export function createListenerSecurity(
   return securityByListener
 }
 
-/** Reads the key stores and SASL settings of all listeners as a start would, without opening a
- * port. Throws StartFailure. */
+/**
+ * Reads the key stores and SASL settings of all listeners as the broker does at startup, but
+ * without opening a port. Throws StartFailure.
+ */
 export function checkListeners(
   { fs, clock, random }: Pick<BrokerEnvironment, 'fs' | 'clock' | 'random'>,
   layers: ConfigLayers,

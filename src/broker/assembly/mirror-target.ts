@@ -118,7 +118,9 @@ export class MirroredLog {
     return this.isEmpty ? undefined : this.#partition.log.leaderEpochs.epochFor(this.end - 1)
   }
 
-  /** The first offset of the oldest open transaction. */
+  /**
+   * The first offset of the oldest transaction that is open or whose marker is not replicated yet.
+   */
   firstOpenOffset(): number | undefined {
     return this.#partition.log.producers.firstUnstableOffset()
   }

@@ -213,8 +213,8 @@ const UNREACHABLE = {
 }
 
 /**
- * Merges the writes that are queued directly after `first` into it. The coordinator would apply
- * them on top of each other anyway.
+ * Merges the writes that are queued directly after `first` into it, as long as their state epoch
+ * and leader epoch match. The coordinator would apply them in the same order anyway.
  */
 function mergeQueuedWrites(first: Call, queue: Call[]): Call {
   if (first.kind !== 'write') return first

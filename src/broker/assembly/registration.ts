@@ -27,9 +27,9 @@ import { registrationFailure } from './start-failures.ts'
  */
 const CONTROLLED_SHUTDOWN_TIMEOUT_MS = 3000
 /**
- * How many times a standalone broker repeats its controlled shutdown request without a delay.
- * Further requests are delayed while other brokers learn of the new leaders. Without other brokers,
- * the second request is the last.
+ * How many times a broker that is the only controller repeats its controlled shutdown request
+ * without a delay. Further requests are delayed while any other brokers learn of the new leaders.
+ * Without other brokers, the second request is the last.
  */
 const IMMEDIATE_RETRIES = 2
 const RETRY_BACKOFF_MS = 10
@@ -54,8 +54,8 @@ export interface MembershipOptions {
   /** Returns the error that made the local controller fail, if any. */
   readonly controllerFailure: () => unknown
   /**
-   * Called when another process has registered with this broker's ID. This broker must then stop
-   * serving.
+   * Called when this broker was unregistered, or another process has registered with its ID. This
+   * broker must then stop serving.
    */
   readonly replaced: () => void
 }

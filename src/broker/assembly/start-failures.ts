@@ -9,8 +9,8 @@ import type { Listener } from '../../config/listeners.ts'
 import { StartFailure } from '../../config/start-failure.ts'
 
 /**
- * `--port` affects only one listener, so the message suggests it only for that listener. The
- * command line matches the start of the "Port N is taken" message.
+ * `--port` affects only one listener, so the message suggests it only for that listener. The CLI
+ * (`start/secure.ts`) recognizes the "Port N is taken" message by its first words.
  */
 export function bindFailure(
   { name, host, port }: Listener,

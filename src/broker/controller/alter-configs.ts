@@ -1,6 +1,6 @@
-// Handles AlterConfigs and IncrementalAlterConfigs (KIP-339). The checks that Kafka's broker makes
-// before forwarding run first, followed by those of its controller. Results are in request order.
-// The request handler checks that a broker accepts changes only to its own configuration.
+// Handles AlterConfigs and IncrementalAlterConfigs (KIP-339). Validation follows Apache Kafka's
+// order: first the broker's checks, then the controller's. Results are in request order. Changes to
+// another broker's configuration are rejected by the request handler, not here.
 import { pushAll } from '../../../base/arrays.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { apiError, type ApiError, NO_ERROR } from './api-error.ts'

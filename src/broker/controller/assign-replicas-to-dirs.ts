@@ -60,9 +60,9 @@ function assigned(
 ): MetadataRecord | undefined {
   const { brokerId, directory, election } = to
   const { leader } = partition
-  // The missing directory may hold the only copy of acknowledged records, and it may come back, so
-  // keep the old assignment. Apache Kafka records the new, empty replica instead and may elect it
-  // as leader.
+  // If the replica's previous directory is gone and no other replica can be elected, keep the old
+  // assignment. That directory may hold the only copy of acknowledged records, and it may come
+  // back. Apache Kafka records the new, empty replica instead and may elect it as leader.
   const isGone = !hasDirectory(state, brokerId, directoryIn(partition, brokerId))
   if (isGone && leader !== brokerId && isOnlyElectable(partition, brokerId)) return undefined
   // If its previous directory is gone, the replica restarts with an empty log and must leave the

@@ -1,7 +1,7 @@
 // Tracks the brokers' heartbeat sessions on the active controller. This state is not replicated, so
 // a new controller gives each unfenced broker a fresh session. A session does not expire while its
-// heartbeat is unanswered, because the broker sends nothing during that time. Otherwise a
-// controller that could not commit for a while would then fence every broker.
+// heartbeat awaits a response, because the broker sends nothing during that time. Without this
+// rule, a controller that could not commit for a while would fence every broker.
 import type { MetadataState } from './state.ts'
 
 export interface SessionLimits {

@@ -29,8 +29,8 @@ export interface LifecycleOptions {
   /** How long registration is retried (initial.broker.registration.timeout.ms). */
   readonly registrationMs: number
   /**
-   * Called when another process has registered with this broker's ID. This broker must then stop
-   * serving.
+   * Called when this broker was unregistered, or another process has registered with its ID. This
+   * broker must then stop serving.
    */
   replaced(): void
 }

@@ -35,9 +35,10 @@ export interface ControllerResult<Reply> {
 }
 
 /**
- * Specifies who may send the request and which cluster permission it needs. Neither field has a
- * default, because both affect security: brokers forward requests from clients, and a request from
- * a node acts for a whole broker.
+ * Specifies who may send the request and which cluster permission it needs. 'on what it names'
+ * means that it needs no cluster permission and is authorized per resource instead. Neither field
+ * has a default, because both affect security: brokers forward requests from clients, and a request
+ * from a node acts for a whole broker.
  */
 export type Guard =
   | { readonly from: 'clients'; readonly right: Operation | 'on what it names' }

@@ -77,7 +77,10 @@ function described(partitionIndex: number, view: QuorumView): Partition {
   }
 }
 
-/** A voter whose disk was replaced fetches as an observer. */
+/**
+ * Whether a node with a voter's ID fetches with a different directory ID, for example after its
+ * disk was replaced. Such a node counts as an observer.
+ */
 function isOtherDisk({ voters }: QuorumView, id: number, directoryId: Uuid | undefined): boolean {
   const voter = voters?.find(({ voterId }) => voterId === id)
   return voter !== undefined && voter.voterDirectoryId !== directoryId

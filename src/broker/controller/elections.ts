@@ -13,7 +13,7 @@ import type { ConfigValidators } from './validators.ts'
 export const PREFERRED = 0
 export const UNCLEAN = 1
 
-/** The maximum number of elections per batch. The rest follow in the next pass. */
+/** The maximum number of periodic elections per batch. The rest follow in the next pass. */
 export const MAX_ELECTIONS = 1000
 
 export function electLeaders(
