@@ -261,10 +261,11 @@ export function rejectUnknownFiles(fs: FileSystem, directory: string): void {
 function isAllowedFile(fs: FileSystem, directory: string, name: string): boolean {
   if (ALLOWED_FILES.has(name) || name.startsWith('.samsa-lock')) return true
   const path = join(directory, name)
-  // macOS stores the extended attributes of NAME in the file ._NAME on foreign file systems. A
+  // On file systems without extended attributes, macOS stores those of NAME in the file ._NAME. A
   // directory with such a name may be a partition.
   if (name.startsWith('._')) return fs.stat(path)?.kind === 'file'
-  // The container image has this mount point in /bitnami/kafka, which log.dirs may name.
+  // The container image has an empty mount point at /bitnami/kafka/data, and log.dirs may be set to
+  // its parent.
   if (name === 'data') return fs.stat(path)?.kind === 'directory' && fs.readdir(path).length === 0
   if (name !== METADATA_DIRECTORY) return false
   // An interrupted format can leave a metadata directory that contains only the initial snapshot.

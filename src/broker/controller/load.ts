@@ -37,8 +37,8 @@ export interface ExpectedQuorum {
   /** True for a broker-only node, which does not vote and accepts any voter set. */
   readonly isObserver?: boolean
   /**
-   * True if the node has other log directories. The partitions of a missing directory are then
-   * offline.
+   * True if the node has other log directories. Partitions in a missing directory then go offline
+   * instead of failing the startup.
    */
   readonly hasSeveralDirectories?: boolean
 }

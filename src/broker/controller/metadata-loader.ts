@@ -66,8 +66,8 @@ export class MetadataLoader {
   }
 
   /**
-   * Returns the new image and its delta, or undefined if nothing was committed since the last
-   * image.
+   * Returns the new image and its delta, or undefined if the committed position has not advanced
+   * since the last image. It does not advance inside a metadata transaction.
    */
   publish(): Published | undefined {
     if (this.#offset === this.#image.offset) return undefined

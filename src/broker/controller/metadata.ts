@@ -492,7 +492,8 @@ export class Metadata {
     if (this.#options.mayForget?.() === false) return
     const image = this.image()
     const id = { endOffset: image.offset + 1, epoch: image.epoch }
-    // A voter that is still waiting for a majority has nothing newer than its latest snapshot.
+    // Skip the snapshot if the image is not newer than the latest snapshot, as on a voter that is
+    // still waiting for a majority.
     if (id.endOffset <= (this.#raft.log.newestSnapshot?.endOffset ?? 0)) return
     this.#raft.writeSnapshot(id, encoded(image), this.#log.lastTimestampMs())
   }
@@ -553,7 +554,9 @@ function brokerOf(request: object): number | undefined {
 }
 
 const NO_SESSIONS = { sessionMs: Infinity, reconnectMs: Infinity }
-/** A standalone broker already leads every partition. */
+/**
+ * Disables periodic leader elections, because a standalone broker already leads every partition.
+ */
 const NO_ELECTIONS = { balanceMs: Infinity, uncleanMs: Infinity }
 /** The quorum timeouts of a standalone node. */
 const ALONE = { electionTimeoutMs: 1000, electionBackoffMaxMs: 1000, fetchTimeoutMs: 2000 }

@@ -3,9 +3,9 @@
 // valid. Otherwise the first live replica that is in the ISR is elected, or any live replica if the
 // topic allows unclean elections.
 //
-// The last ISR member is never removed, because it holds the data. It cannot lead while its log
-// directory is offline. With eligible leader replicas (ELR), the ISR can become empty. An ELR
-// member is then elected, or the last leader if the ELR is empty too.
+// Without eligible leader replicas (ELR), the last ISR member is never removed, because it holds
+// the data. It cannot lead while its log directory is offline. With ELR, the ISR can become empty.
+// An ELR member is then elected, or the last leader if the ELR is empty too.
 import { type Uuid, ZERO_UUID } from '../../../base/uuid.ts'
 import { eligibleAfter, lastLeaderAfter, minInsyncOf } from './eligible-leaders.ts'
 import {

@@ -116,9 +116,9 @@ export class RemoteController {
   }
 
   /**
-   * Closes the connections to the previous controller, which may hang with them open, so that
-   * pending requests are retried on the new one. Also triggers a heartbeat, because the new
-   * controller detects the end of this process through the heartbeat connection.
+   * Closes the connections to the previous controller, which may be hanging, so that pending
+   * requests are retried on the new one. Also triggers a heartbeat, because the new controller
+   * needs an open heartbeat connection to detect that this process has exited.
    */
   leaderChanged(): void {
     const leaderId = this.#options.leaderId()

@@ -11,8 +11,8 @@ interface Brokers {
 export const LOST: Uuid = 'AAAAAAAAAAAAAAAAAAAAAg'
 
 /**
- * Returns the directory for a new replica on this broker. A broker with several directories gets
- * UNASSIGNED and chooses one itself.
+ * Returns the directory ID for a new replica on this broker. It is UNASSIGNED if the broker has
+ * several directories and chooses one itself, and MIGRATING if the broker registered none.
  */
 export function directoryOf({ brokers }: Brokers, id: number): Uuid {
   const directories = brokers.get(id)?.directories ?? []

@@ -8,7 +8,7 @@ interface EffectiveConfig {
   readonly name: string
   readonly value: string | null
   readonly readOnly: boolean
-  /** The config source code, as in DescribeConfigs. */
+  /** The numeric ID of the value's source, as in a DescribeConfigs response. */
   readonly configSource: number
   readonly isSensitive: boolean
 }

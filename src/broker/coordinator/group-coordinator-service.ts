@@ -12,9 +12,15 @@ import { type Outcome, type ShardDependencies, CoordinatorShards } from './shard
 export type { Outcome } from './shards.ts'
 
 export interface GroupCoordinatorOptions extends ShardDependencies {
-  /** Called for every decision, so that configuration changes take effect immediately. */
+  /**
+   * Called each time a shard handles a request or event, so that configuration changes take effect
+   * immediately.
+   */
   settings(): GroupCoordinatorConfig
-  /** Called for every decision, so that metadata changes take effect immediately. */
+  /**
+   * Called each time a shard handles a request or event, so that metadata changes take effect
+   * immediately.
+   */
   cluster(): ClusterView
   /**
    * Returns the partition count of __consumer_offsets, or the count that it would be created with.

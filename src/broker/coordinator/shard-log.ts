@@ -14,7 +14,7 @@ import type { AppendFailure, Appended, StateMachineLog } from '../machine/host.t
 
 /** Encodes and decodes the records of one state machine. */
 export interface ShardCodec<Stored> {
-  /** Encodes all records of one decision as a single batch. */
+  /** Encodes all records of one coordinator operation as a single batch. */
   encode(records: readonly Stored[], timestampMs: number): Buffer
   /**
    * Decodes a record, or returns null if the state machine ignores it. `producerId` is the producer
@@ -154,8 +154,8 @@ function replayBatch<Stored>(
   const records = decodeRecords(bytes, codecs, decompressedMaxBytes)
   if (!Array.isArray(records)) throw new MalformedFrame(records.reason)
   for (const { key, value, offset } of records) {
-    // Apache Kafka rejects records without a key in these topics, and nothing else writes such
-    // records.
+    // Coordinators never write records without a key, and Apache Kafka rejects them in these
+    // topics.
     if (key === null) continue
     const record = codec.decode(key, value, producerId)
     if (record !== null) replay.visit(record, offset)

@@ -39,7 +39,10 @@ export interface ShardDependencies {
 export interface ShardsOptions<T extends ShardTypes> extends ShardDependencies {
   readonly machine: StateMachine<T>
   readonly codec: ShardCodec<T['record']>
-  /** Called for every decision, so that configuration changes take effect immediately. */
+  /**
+   * Called each time a shard handles a request or event, so that configuration changes take effect
+   * immediately.
+   */
   image(): T['image']
   /**
    * Delivers a message that a shard emits. `leaderEpoch` is the leader epoch of the shard's

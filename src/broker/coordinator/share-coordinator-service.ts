@@ -17,7 +17,10 @@ import type { ShardLog } from './shard-log.ts'
 import { type ShardDependencies, CoordinatorShards } from './shards.ts'
 
 export interface ShareCoordinatorOptions extends ShardDependencies {
-  /** Called for every decision, so that configuration changes take effect immediately. */
+  /**
+   * Called each time a shard handles a request or event, so that configuration changes take effect
+   * immediately.
+   */
   image(): ShareImage
   /**
    * Returns the partition count of __share_group_state, or the count that it would be created with.

@@ -27,7 +27,10 @@ import { type TxnInput, txnMachine, type TxnTypes } from './txn/shard.ts'
 import { isEnding, type Transaction } from './txn/transaction.ts'
 
 export interface TransactionCoordinatorOptions extends ShardDependencies {
-  /** Called for every decision, so that configuration changes take effect immediately. */
+  /**
+   * Called each time a shard handles a request or event, so that configuration changes take effect
+   * immediately.
+   */
   image(): TxnImage
   /**
    * Returns the partition count of __transaction_state, or the count that it would be created with.

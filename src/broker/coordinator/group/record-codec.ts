@@ -36,8 +36,8 @@ export const groupCodec: ShardCodec<GroupRecord> = {
 }
 
 /**
- * Encodes the records of one decision as a batch. Transactional offsets and transaction markers
- * never share a decision with other records.
+ * Encodes the records of one coordinator operation as a batch. Transactional offsets and
+ * transaction markers never share a batch with other records.
  */
 function encodeDecision(records: readonly GroupRecord[], timestamp: number): Buffer {
   const [first] = records

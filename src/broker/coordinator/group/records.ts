@@ -42,7 +42,10 @@ export interface GroupMetadata {
 /** The group types other than classic, spelled as in ListGroups responses. */
 export type ProtocolType = 'consumer' | 'share' | 'streams'
 
-/** Returns an upper bound on the record's size in a batch, in bytes. */
+/**
+ * Returns a generous estimate of the record's size in a batch, in bytes. It is an upper bound
+ * unless a classic group has a very long protocol name, which is not counted.
+ */
 export function sizeBound(record: GroupRecord): number {
   if (record.kind === 'protocol') {
     const { bytes } = record

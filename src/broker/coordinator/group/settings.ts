@@ -8,7 +8,8 @@ export interface GroupCoordinatorConfig {
   /** Returns a group's configuration, with the broker's values as defaults. */
   of(groupId: string): GroupConfig
   /**
-   * The maximum size of one decision's records, which is max.message.bytes of __consumer_offsets.
+   * The maximum size of the batch that one coordinator operation writes, which is max.message.bytes
+   * of __consumer_offsets.
    */
   readonly maxBatchBytes: number
   /**
@@ -17,7 +18,8 @@ export interface GroupCoordinatorConfig {
    */
   readonly ghostEviction: boolean
   /**
-   * The entries of group.consumer.assignors that Samsa implements. The first one is the default.
+   * The entries of group.consumer.assignors that Samsa implements, or all built-in assignors if
+   * there are none. The first one is the default.
    */
   readonly consumerAssignors: readonly string[]
 }

@@ -1,6 +1,6 @@
 // The state of one group shard (a partition of __consumer_offsets), and the context in which it
-// makes a decision. Hard state is restored by replaying the log. Soft state exists only in memory
-// and is rebuilt after a load.
+// handles a request, timer or other event. Hard state is restored by replaying the log. Soft state
+// exists only in memory and is rebuilt after a load.
 import type { MetadataImage } from '../../controller/image.ts'
 import type { Effect, DecisionContext } from '../../machine/machine.ts'
 import { createOffsets } from '../offsets/committed-offsets.ts'
@@ -54,7 +54,7 @@ export interface MemberPresence {
   readonly connections: Set<number>
 }
 
-/** The configuration and cluster metadata that decisions can read. */
+/** The configuration and cluster metadata that a shard can read. */
 export interface ShardImage {
   readonly settings: GroupCoordinatorConfig
   /** The most recently published topics, brokers and feature levels. */
@@ -67,8 +67,8 @@ export type ClusterView = Pick<
 >
 
 /**
- * The context of one decision. It holds the shard's state and collects the records and effects that
- * the decision produces.
+ * The context of one coordinator operation, which handles a single request, timer or other event.
+ * It holds the shard's state and collects the records and effects that the operation produces.
  */
 export interface GroupContext {
   readonly state: ShardState
@@ -137,8 +137,8 @@ export function append(context: GroupContext, record: GroupRecord): void {
 }
 
 /**
- * Returns whether the records still fit into this decision's batch. If not, the log would reject
- * them, so they must not be written.
+ * Returns whether the records still fit into the batch that the current operation writes. If not,
+ * the log would reject them, so they must not be written.
  */
 export function fits(context: GroupContext, records: readonly GroupRecord[]): boolean {
   let bytes = context.bytes
@@ -148,7 +148,7 @@ export function fits(context: GroupContext, records: readonly GroupRecord[]): bo
 
 /**
  * Returns whether the batch is more than half full. Bulk work, such as offset expiry and cleanup
- * after topic deletion, then stops and resumes in a later decision.
+ * after topic deletion, then stops and continues later with a new batch.
  */
 export function isFull(context: GroupContext): boolean {
   return context.bytes > context.environment.image.settings.maxBatchBytes / 2

@@ -136,7 +136,7 @@ function isConsumerGroup(
   return context.state.hard.groups.get(groupId)?.type === 'consumer'
 }
 
-/** The requests that get their response in the same decision, without waiting for other members. */
+/** The requests whose response is computed immediately, without waiting for other members. */
 type ImmediateRequest = Exclude<GroupRequest, { kind: 'join' | 'sync' }>
 
 function handleImmediateRequest(context: GroupContext, input: ImmediateRequest): GroupReply {

@@ -39,7 +39,7 @@ export function commitTxnOffsets(
   request: TxnOffsetCommitRequest,
 ): OffsetCommitResponseTopic[] {
   const found = admitTxnCommit(context, request)
-  // Clients only understand these two error codes from version 6 on.
+  // Versions below 6 cannot return these two error codes.
   const isNewCode = found === errors.STALE_MEMBER_EPOCH || found === errors.GROUP_ID_NOT_FOUND
   const errorCode = isNewCode && apiVersion < 6 ? errors.ILLEGAL_GENERATION : found
   if (errorCode !== errors.NONE) return respondToAll(request, () => errorCode)
@@ -117,7 +117,8 @@ function recordOf(
 
 /**
  * Validates a commit and renews the session of a classic member. A commit without a generation is
- * also accepted for an unknown group, and its offset records then create a simple group.
+ * also accepted for an unknown group. Its offset records then create a group that has no members
+ * and only stores offsets.
  */
 function admitCommit(context: GroupContext, caller: Caller, request: OffsetCommitRequest): number {
   trackMemberConnection(context, caller, request, request.memberId)

@@ -121,9 +121,10 @@ function initialize(
 }
 
 /**
- * Returns the state to a new leader of the partition. If the leader's epoch differs from that of
- * the current state, it is written to the log, so that older leaders are fenced from now on. This
- * also happens after a reset, because the records from before the reset may be pruned.
+ * Returns the state to a new leader of the partition. If the request's leader epoch differs from
+ * the snapshot's, it is written to the log to fence older leaders. Reinitialization sets the
+ * snapshot's leader epoch to 0, so the epoch is then written again. That is necessary because the
+ * earlier records may be pruned.
  */
 function read(
   context: ShareContext,

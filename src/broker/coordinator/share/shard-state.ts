@@ -1,5 +1,5 @@
 // The state of one share coordinator shard (a partition of __share_group_state), and the context in
-// which it makes a decision.
+// which it handles a request, timer or other event.
 import type { Uuid } from '../../../../base/uuid.ts'
 import type { MetadataImage } from '../../controller/image.ts'
 import type { Effect, DecisionContext } from '../../machine/machine.ts'
@@ -40,14 +40,15 @@ export interface ShareState {
   }
 }
 
-/** The configuration and topic metadata that decisions can read. */
+/** The configuration and topic metadata that a shard can read. */
 export interface ShareImage {
   readonly topicsById: MetadataImage['topicsById']
   readonly updatesPerSnapshot: number
   readonly coldSnapshotIntervalMs: number
   readonly pruneIntervalMs: number
   /**
-   * The maximum size of one decision's records, which is max.message.bytes of __share_group_state.
+   * The maximum size of the batch that one coordinator operation writes, which is max.message.bytes
+   * of __share_group_state.
    */
   readonly maxBatchBytes: number
 }
@@ -74,8 +75,8 @@ export function createShareState(): ShareState {
 }
 
 /**
- * Returns whether another record with this many state batches fits into the decision's record
- * batch.
+ * Returns whether another record with this many state batches fits into the record batch that the
+ * current operation writes.
  */
 export function fits(context: ShareContext, of: SharePartition, batches: number): boolean {
   return context.bytes + sizeBound(of, batches) <= context.environment.image.maxBatchBytes

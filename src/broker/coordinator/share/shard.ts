@@ -156,8 +156,8 @@ function resetClearedTopics(context: ShareContext): void {
 }
 
 /**
- * Appends as many records as fit. Returns false if the batch is full, so that the next decision
- * must continue. A record that is too large for any batch is skipped.
+ * Appends as many records as fit. Returns false if the batch is full, so that the caller must
+ * continue later with a new batch. A record that is too large for any batch is skipped.
  */
 function appendAll(context: ShareContext, records: readonly ShareRecord[]): boolean {
   for (const record of records) {

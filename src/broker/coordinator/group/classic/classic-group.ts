@@ -232,8 +232,8 @@ export function metadataOf(member: Member, protocolName: string | null): Buffer 
 }
 
 /**
- * Copies the bytes into an unpooled buffer. Request bytes are only borrowed, and a pooled buffer
- * would keep its whole slab in memory.
+ * Copies the bytes into an unpooled buffer. The request's buffer cannot be retained, and a copy in
+ * Node's shared buffer pool would keep the pool's whole block in memory.
  */
 export function copyUnpooled(bytes: Uint8Array): Buffer {
   const copy = Buffer.allocUnsafeSlow(bytes.length)
@@ -253,9 +253,9 @@ export function sameProtocols(left: readonly Protocol[], right: readonly Protoco
 }
 
 /**
- * Returns whether a member with these protocols may join. An empty group accepts any protocol type
- * and at least one protocol. Otherwise the type must match, and every member must support one of
- * the protocols.
+ * Returns whether a member with these protocols may join. An empty group only requires a protocol
+ * type and at least one protocol. Otherwise the type must match, and at least one of the protocols
+ * must be supported by all members.
  */
 export function supportsProtocols(
   group: ClassicGroup,

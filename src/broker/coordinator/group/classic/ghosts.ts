@@ -44,7 +44,7 @@ export function trackMemberConnection(
 
 /**
  * Starts tracking the connection of a member that joins a consumer group. The member may not be in
- * the stored group yet, because the records of this decision have not been applied.
+ * the stored group yet, because the records of its join have not been applied.
  */
 export function trackNewMemberConnection(
   context: GroupContext,

@@ -108,7 +108,8 @@ function completeGeneration(
   for (const member of group.members.values()) {
     member.assignment = assignments.get(member.memberId) ?? EMPTY_ASSIGNMENT
   }
-  // As in Apache Kafka, the record has the timestamp of the state before Stable.
+  // As in Apache Kafka, the record holds the time when the group entered CompletingRebalance, not
+  // Stable.
   const record: GroupRecord = { kind: 'group', group: group.groupId, value: toMetadata(group) }
   if (!fits(context, [record])) {
     failSyncs(context, group, errors.UNKNOWN_SERVER_ERROR)

@@ -267,9 +267,9 @@ export function heartbeatToConsumerGroup(
 }
 
 /**
- * Updates the group epoch and the target assignment during a classic heartbeat. The group may have
- * no consumer-protocol member whose heartbeat would assign new partitions, or those of a departed
- * member. Apache Kafka leaves such partitions unassigned.
+ * Updates the group epoch and the target assignment during a classic heartbeat. Normally a
+ * ConsumerGroupHeartbeat does this, but the group may have only classic members. In that case
+ * Apache Kafka leaves new partitions, and the partitions of departed members, unassigned.
  */
 function withNewTarget(context: GroupContext, group: ConsumerGroup): ConsumerGroup {
   const done = attempt(context, () => {

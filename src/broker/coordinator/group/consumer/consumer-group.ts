@@ -87,8 +87,8 @@ export function createConsumerGroup(groupId: string): ConsumerGroup {
 }
 
 /**
- * Copies the group so that a decision with several records can work on the copy. The original
- * changes only when the records are applied.
+ * Copies the group, so that an operation that writes several records can work on the copy. The
+ * original changes only when the records are applied.
  */
 export function copyConsumerGroup(group: ConsumerGroup): ConsumerGroup {
   return {

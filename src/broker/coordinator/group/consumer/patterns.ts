@@ -1,6 +1,6 @@
 // Resolves regular expression subscriptions to topic names. All expressions of a group are
 // refreshed together from time to time, so that a new topic causes only one epoch bump. With many
-// topics, the work is spread over several consecutive decisions.
+// topics, the work is split into slices, each started by a timer.
 import { errors } from '../../../../../protocol/errors.ts'
 import { attempt } from '../modern/attempt.ts'
 import { draftOf } from '../modern/draft.ts'
@@ -60,8 +60,8 @@ export interface PatternSearch {
 
 const MIN_INTERVAL_MS = 10_000
 /**
- * The work limit for one decision, counted as regex instructions times characters. It amounts to a
- * few milliseconds at worst.
+ * The work limit for one slice of topics, counted as regex instructions times characters. It
+ * amounts to a few milliseconds at worst.
  */
 const MAX_STEPS_PER_SLICE = 200_000
 

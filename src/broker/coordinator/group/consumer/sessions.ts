@@ -12,8 +12,9 @@ export function renewSession(context: GroupContext, groupId: string, member: Con
 }
 
 /**
- * Runs the rebalance timeout while the member has partitions to revoke, because it blocks the
- * members that wait for them. A classic member revokes by rejoining, which has a separate timer.
+ * Keeps the rebalance timer running while the member has partitions to revoke, because other
+ * members may be waiting for them. A classic member revokes by rejoining, which has a separate
+ * timer.
  */
 export function watchRevocation(
   context: GroupContext,

@@ -43,8 +43,8 @@ export function upgradeGroup(context: GroupContext, classic: ClassicGroup): Draf
       )
     }
     writeMembers(draft, classic.generationId, members)
-    // Replacing a static member does not bump the epoch, so bump it here. Otherwise the unfinished
-    // rebalance would be lost.
+    // If the classic group had not finished rebalancing, bump the epoch to get a new assignment.
+    // The join itself does not bump it if it only replaces a static member.
     const isUnfinished =
       classic.state !== 'Stable' ||
       hasUnassignedPartitions(context.environment.image.cluster, classic)

@@ -1,5 +1,5 @@
-// Runs part of a decision so that it can be rolled back. If it returns an error, or writes more
-// than fits into one batch, its records and effects are discarded.
+// Runs part of a coordinator operation so that it can be rolled back. If it returns an error, or
+// writes more than fits into one batch, its records and effects are discarded.
 import { errors } from '../../../../../protocol/errors.ts'
 import { type GroupContext, fits } from '../shard-state.ts'
 import { isGroupError, type GroupError, groupError } from './group-error.ts'

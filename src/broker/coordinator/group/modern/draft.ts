@@ -1,6 +1,6 @@
-// A draft is a copy-on-write view of a group during one decision. Records written to the draft are
-// visible for the rest of the decision, while the stored group stays unchanged until the records
-// are in the log.
+// A draft is a copy-on-write view of a group during one coordinator operation. Records written to
+// the draft are visible for the rest of the operation, while the stored group stays unchanged until
+// the records are in the log.
 import type { ProtocolRecord } from '../protocol-record.ts'
 import { append, type GroupContext } from '../shard-state.ts'
 import type { ModernGroup } from './modern-group.ts'

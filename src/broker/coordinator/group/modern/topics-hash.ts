@@ -18,7 +18,10 @@ export function topicsHash(cluster: ClusterView, names: Iterable<string>): numbe
   return count === 0 ? 0 : endHash(hash)
 }
 
-/** Caches the hash of each topic image, which is immutable. */
+/**
+ * Caches the hash of each topic image, which is immutable. A change of a broker's rack therefore
+ * affects the hash only once the topic changes.
+ */
 const hashes = new WeakMap<TopicImage, number>()
 
 function hashOf(topic: TopicImage, { brokers }: ClusterView): number {

@@ -30,8 +30,8 @@ export function copartition(
       }
       if (names.length === 0) continue
       const external = names.filter((name) => !internal.has(name))
-      // Apache Kafka considers all fixed-size repartition topics here, including those of other
-      // copartition groups.
+      // External topics determine the count. If there are none, the repartition topics with a fixed
+      // count do. As in Apache Kafka, that includes those of other copartition groups.
       const leading = external.length > 0 ? external : [...fixed]
       const sizes = new Set(leading.map(countOf))
       if (sizes.size > 1) {

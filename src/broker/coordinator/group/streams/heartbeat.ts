@@ -91,8 +91,8 @@ function ownedTasks(request: StreamsHeartbeatRequest): Tasks | null {
 }
 
 /**
- * Returns the group's topology, which the first member provides. A later attempt to change it is
- * rejected.
+ * Returns the group's topology, which the first member provides. A different topology is rejected,
+ * unless its epoch is older than the group's, in which case it is ignored.
  */
 function topologyOf(
   context: GroupContext,

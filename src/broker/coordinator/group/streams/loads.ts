@@ -118,8 +118,8 @@ export class TaskLoads {
 }
 
 /**
- * The number of tasks per member, rounded up. When a member reaches the quota, the quota is
- * recomputed for the remaining tasks and members, so that it drops as soon as possible.
+ * The number of tasks per member, rounded up. When a member reaches the quota, it is recomputed for
+ * the remaining tasks and members. For example, 7 tasks on 3 members give quotas of 3, 2 and 2.
  */
 class Quota {
   perMember: number

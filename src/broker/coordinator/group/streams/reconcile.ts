@@ -18,8 +18,8 @@ export interface Target {
 }
 
 /**
- * Returns the member's next state, or the same object if nothing changes. `owned` holds the tasks
- * that the member reports, or null if the heartbeat omits them.
+ * Returns the member's next state, which may equal its current state. `owned` holds the tasks that
+ * the member reports, or null if the heartbeat omits them.
  */
 export function reconcile(
   group: StreamsGroup,
@@ -120,8 +120,8 @@ function compare(had: Keys, wanted: Keys, isFree: (task: TaskId) => boolean): Ch
 }
 
 /**
- * Moves the tasks in `had` that `into` would add to its kept tasks, so that they take the new role
- * immediately. If `from` is given, they are also no longer revoked in their old role.
+ * Moves each task that is in both `had` and `into.add` to `into.keep`, so that it takes its new
+ * role immediately. If `from` is given, the task is also removed from `from.revoke`.
  */
 function convert(had: Keys, into: Change, from?: Change): void {
   for (const task of had.keys()) {

@@ -9,8 +9,8 @@ export function renewSession(context: GroupContext, groupId: string, memberId: s
 }
 
 /**
- * Runs the rebalance timeout while the member has tasks to revoke, because other members are
- * waiting for them.
+ * Keeps the rebalance timer running while the member has tasks to revoke, because other members may
+ * be waiting for them.
  */
 export function watchRevocation(
   context: GroupContext,
