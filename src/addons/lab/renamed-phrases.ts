@@ -501,7 +501,7 @@ export const RENAMED_PHRASES: ReadonlyMap<string, string> = new Map([
   ['share group start', 'share-partition start offset'],
   [
     'Everything before it is done. Records behind it are given to members one by one, and may be done too.',
-    'The share group has finished all records before this offset. Later records are delivered to members individually, and some may be finished too.',
+    'The share group has finished processing all records before this offset. Later records are acknowledged one by one, so some of them may already be finished.',
   ],
   [
     'Counts the changes of members and topics. The partitions are shared out anew for each of them.',
