@@ -1,6 +1,6 @@
 // Produce: appends one record batch per partition. Batches are normally appended before the handler
-// returns, which fixes their order. A request with very many partitions is processed in slices and
-// blocks its connection meanwhile. The response waits for the write at the end of this tick
+// returns, which fixes their order. A request with very many partitions is processed in time slices
+// and blocks its connection meanwhile. The response waits for the write at the end of this tick
 // (acks=1) or for the high watermark (acks=all). The order of the checks and their error codes
 // match Apache Kafka (KIP-98 batches, KIP-467 record errors).
 
@@ -54,7 +54,7 @@ interface TopicReply {
 /** The client id with which Apache Kafka's own tools may append to internal topics. */
 const ADMIN_CLIENT_ID = '__admin_client'
 
-/** A request with more partitions than this is appended in slices, between other requests. */
+/** A request with more partitions is appended in time slices, between other requests. */
 const PARTITIONS_AT_ONCE = 100
 
 /**
@@ -206,8 +206,8 @@ class PendingProduce {
   }
 
   /**
-   * Validates batches with a large decompressed size in slices, between other requests, and then
-   * processes the request as usual.
+   * Validates batches with a large decompressed size in time slices, between other requests, and
+   * then processes the request as usual.
    */
   runPrevalidated(request: Request): DeferredResponse<Reply> {
     const { node } = this.#context
@@ -286,8 +286,8 @@ class PendingProduce {
   }
 
   /**
-   * Appends the first slice immediately and the others in later ticks. Later requests on the
-   * connection do not start until this one has its response.
+   * Appends to the partitions in time slices, starting now and continuing in later ticks. Later
+   * requests on the connection do not start until this one has its response.
    */
   runInSlices(
     topicData: readonly TopicData[],

@@ -358,8 +358,8 @@ class PendingFetch implements ReadWaiter {
   }
 
   /**
-   * Returns an empty result with a preferred read replica if the consumer has a replica in its own
-   * rack.
+   * Returns an empty result with a preferred read replica if a suitable follower is in the
+   * consumer's rack.
    */
   #redirectedResult(partition: Partition, asked: FetchPartition): ReadPartition | undefined {
     const { rackId } = this.#request

@@ -1,7 +1,7 @@
 // ListOffsets: looks up offsets by timestamp, or by a special negative timestamp such as "earliest"
-// or "latest". A search inside a batch with a large decompressed size runs in slices, between other
-// requests. The error codes and their order match Apache Kafka. Samsa has no tiered storage, so the
-// two lookups for it respond as if the remote tier were empty.
+// or "latest". A search inside a batch with a large decompressed size runs in time slices, between
+// other requests. The error codes and their order match Apache Kafka. Samsa has no tiered storage,
+// so the two tiered storage lookups respond as if the remote tier were empty.
 import { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
@@ -39,7 +39,7 @@ const MIN_VERSIONS: Record<number, number> = {
 }
 
 const CONSUMER = -1
-/** The replica id of tools that compare replicas. Followers respond to it too. */
+/** The replica id that debugging tools send. Followers serve such requests, not only the leader. */
 const DEBUGGING_REPLICA = -2
 
 export const listOffsets = handle(ListOffsets, '1-11', (context: Context, request: Request) => {

@@ -30,7 +30,7 @@ const TOPICS: ReadonlyMap<number, string> = new Map([
   [SHARE, SHARE_GROUP_STATE_TOPIC],
 ])
 
-/** The first version with key type 2. */
+/** The first version that supports the SHARE key type. */
 const SHARE_SINCE = 6
 
 export const findCoordinator = handle(

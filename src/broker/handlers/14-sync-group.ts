@@ -10,7 +10,7 @@ import { may } from './rights.ts'
 
 export const syncGroup = handle(SyncGroup, '0-5', (context, request) => {
   const { groupId, protocolType, protocolName } = request
-  // Version 5 made both mandatory without saying so in the schema (KIP-559).
+  // Version 5 requires the protocol type and name, although the schema allows null (KIP-559).
   if (context.version >= 5 && (protocolType === null || protocolName === null)) {
     return failure(errors.INCONSISTENT_GROUP_PROTOCOL)
   }

@@ -1,6 +1,6 @@
-// AddPartitionsToTxn: adds the partitions that a producer is about to write to its transaction.
-// Versions 4 and later are sent by brokers and can cover several transactions. With `verifyOnly`,
-// the coordinator only checks that the partitions were already added (KIP-890).
+// AddPartitionsToTxn: adds partitions to a producer's transaction before the producer writes to
+// them. Versions 4 and later are sent by brokers and can cover several transactions. With
+// `verifyOnly`, the coordinator only checks that the partitions were already added (KIP-890).
 import { AddPartitionsToTxn } from '../../../protocol/api/24-add-partitions-to-txn.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'

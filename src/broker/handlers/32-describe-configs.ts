@@ -59,7 +59,7 @@ function describe(context: Context, request: Request, resource: Resource): Resul
   // An empty list of keys means all of them, as null does.
   const isAll = keys === null || keys.length === 0
   const wanted = isAll ? found : found.filter(({ name }) => keys.includes(name))
-  // Apache Kafka gives a logger an empty documentation, whether or not the request asks for it.
+  // For a logger, Apache Kafka returns an empty documentation string even if none was requested.
   const includeDocumentation =
     request.includeDocumentation || resourceType === RESOURCE_BROKER_LOGGER
   const configs = wanted.map((config) => entry(config, { ...request, includeDocumentation }))

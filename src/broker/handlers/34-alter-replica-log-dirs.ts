@@ -23,7 +23,7 @@ export const alterReplicaLogDirs = handle(
     const isAllowed = mayOnCluster(context, 'ALTER')
     const later = context.later()
     const results: Result[] = []
-    // The work is done in slices, because each move creates a directory and fsyncs its parent.
+    // The work is done in time slices, because each move creates a directory and fsyncs its parent.
     function* steps(): Generator<void, void> {
       for (const { path, topics } of request.dirs) {
         for (const { name, partitions: indexes } of topics) {

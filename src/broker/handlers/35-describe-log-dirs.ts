@@ -1,5 +1,5 @@
 // DescribeLogDirs: returns partition sizes by log directory (KIP-113, KIP-827). The response is
-// built in slices, because there may be thousands of partitions.
+// built in time slices, because there may be thousands of partitions.
 import { inSlices } from '../../../base/slices.ts'
 import { DescribeLogDirs, LogDirPartition } from '../../../protocol/api/35-describe-log-dirs.ts'
 import { errors } from '../../../protocol/errors.ts'

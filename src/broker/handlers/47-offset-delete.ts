@@ -1,5 +1,6 @@
 // OffsetDelete: deletes the committed offsets of individual partitions. This handler rejects
-// unknown topics and partitions itself, but queries the group coordinator even if none remain.
+// unknown topics and partitions itself, but calls the group coordinator even if no valid partition
+// remains.
 import { OffsetDelete } from '../../../protocol/api/47-offset-delete.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf } from '../../../protocol/schema/message.ts'

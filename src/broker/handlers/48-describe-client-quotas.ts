@@ -93,7 +93,7 @@ function describe({ entity, values }: ClientQuotaImage): NonNullable<Reply['entr
 
 /**
  * Sorts the entries in the iteration order of a Java HashMap that was created with capacity 0 and
- * filled from one with the default capacity.
+ * then filled from another HashMap with the default capacity.
  */
 function inMapOrder<Entry extends { readonly key: string }>(entries: readonly Entry[]): Entry[] {
   const hashOf = ({ key }: Entry): number => stringHash(key)

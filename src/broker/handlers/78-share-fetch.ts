@@ -126,7 +126,7 @@ class PendingShareFetch {
     this.#partitions = [...partitions.slice(first), ...partitions.slice(0, first)]
   }
 
-  /** `later` is given if the request has already waited. */
+  /** `later` is the deferred response of a request that has already waited for a share session. */
   start(later: DeferredResponse<Reply> | null = null): Reply | DeferredResponse<Reply> {
     this.#later = later
     if (hasAcknowledgements(this.#request)) {

@@ -8,7 +8,10 @@ import { callerOf } from './group-caller.ts'
 import { handle } from './handler.ts'
 import { servesStreamsGroups } from './streams-topics.ts'
 
-/** Only a plug-in stores descriptions of topologies (KIP-1331), and Samsa has none. */
+/**
+ * The status of a topology description that is not stored. Storing descriptions requires a broker
+ * plug-in (KIP-1331), and Samsa has none.
+ */
 const NOT_STORED = 1
 
 export const streamsGroupDescribe = handle(StreamsGroupDescribe, '0-1', (context, request) => {

@@ -71,8 +71,8 @@ const REASON_WITHHELD =
   'request that changes only this broker.'
 
 /**
- * Returns the error only if the client is authorized, which the controller checks on a request that
- * changes nothing.
+ * Responds with the validation error only if the client is authorized to alter the resource. To
+ * find out, it sends the controller an empty validate-only request on the client's behalf.
  */
 function reportIfAuthorized(
   context: RequestContext<Reply>,

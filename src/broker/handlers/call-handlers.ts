@@ -30,8 +30,8 @@ export function handleCall<Kind extends CallKind>(
 }
 
 /**
- * Returns the given handlers plus a default handler for every other controller request from these
- * senders, sorted by API key.
+ * Returns the given handlers, sorted by API key, plus a default handler for each remaining
+ * controller request that clients or nodes send, depending on `from`.
  */
 export function withCalls(from: 'clients' | 'nodes', written: readonly Handler[]): Handler[] {
   const ask = from === 'clients' ? askController : askHere

@@ -124,8 +124,8 @@ export class RequestDispatcher {
     }
     let handler = this.#tableOf(connection.listenerName)[header.apiKey]
     if (!supports(handler, header.apiVersion)) {
-      // The table is capped by samsa.like. Exempt connections are recognized only here, so that
-      // requests within the cap do not pay for the check.
+      // samsa.like limits the versions in the table. Connections that are exempt from that limit
+      // are checked for only here, which keeps the check off the normal path.
       if (capOn(this.#node, connection) === null) handler = this.#uncapped(connection, header)
       if (!supports(handler, header.apiVersion)) {
         return this.#unsupported(slot, header, handler, refusal === undefined)

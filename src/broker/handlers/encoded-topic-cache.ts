@@ -126,8 +126,8 @@ class Search {
   readonly #topics: readonly TopicImage[]
   #next = 0
   /**
-   * The remaining budget for skipped entries, which limits all searches together to twice the
-   * length of the list.
+   * How many more entries the searches may skip. This limits the steps of all searches together to
+   * twice the length of the list.
    */
   #skipBudget: number
 

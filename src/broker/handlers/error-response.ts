@@ -1,7 +1,7 @@
 // Builds an error response for a whole request of any API, without calling its handler. The
-// response is derived from the schemas alone. As in Apache Kafka, it has one top-level error code
-// if the schema has that field, and otherwise an error for each topic, partition, group or resource
-// in the request.
+// response is derived from the schemas alone. As in Apache Kafka, it has a top-level error code if
+// the schema has that field, and otherwise an error for each topic, partition, group or resource in
+// the request. The APIs in REPEATING can have both.
 import { ERROR_CODES, isPresent, type Kind, type Member } from '../../../protocol/schema/kind.ts'
 import type { Api } from '../../../protocol/schema/message.ts'
 import { FAILED, type RequestError } from '../controller/request-errors.ts'

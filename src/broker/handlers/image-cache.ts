@@ -1,4 +1,5 @@
-// Caches values that handlers derive from a metadata image, until the next image is published.
+// Caches values that handlers derive from a metadata image. They are updated on first use after the
+// image has changed.
 import type { MetadataImage } from '../controller/image.ts'
 import { EncodedTopicCache } from './encoded-topic-cache.ts'
 

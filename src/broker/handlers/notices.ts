@@ -20,7 +20,7 @@ export class Notices {
     this.#warn = warn
   }
 
-  /** Logs the line unless it has been logged before. */
+  /** Logs the line unless it was logged before or MAX_REMEMBERED lines have been logged. */
   once(line: string): void {
     if (this.#logged.has(line) || this.#logged.size >= MAX_REMEMBERED) return
     this.#logged.add(line)

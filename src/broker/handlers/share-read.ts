@@ -52,7 +52,7 @@ interface Found {
 interface ReadAttempt {
   readonly refused: readonly SharedPartition[]
   readonly found: readonly Found[]
-  /** Partitions from which records could be acquired, but which have none. */
+  /** Partitions that the member may acquire from, but that have no new records. */
   readonly idle: readonly SharedPartition[]
   /** True if the group may acquire more records from at least one partition. */
   readonly isOpen: boolean
@@ -65,8 +65,8 @@ export class DelayedShareFetch implements ShareWaiter, ParkedRequest {
   readonly #maxBytes: number
   readonly #isolation: Isolation
   /**
-   * The share partitions are kept for the whole request, so that it can report why one of them
-   * failed.
+   * The share partitions that this request has opened. They are kept until it ends, so that its
+   * response can report why one of them failed.
    */
   readonly #leaders = new Map<SessionPartition, ShareLeader>()
   #isOver = false

@@ -7,8 +7,8 @@ import type { DeferredResponse } from './handler.ts'
 import type { Node } from './node.ts'
 
 /**
- * Longer than it takes to close a connection whose peer has disconnected, even if a request is
- * waiting on it.
+ * The minimum wait. It is longer than the broker needs to close a connection whose peer has
+ * disconnected, even if a request is pending on that connection.
  */
 const MIN_WAIT_MS = 250
 

@@ -105,7 +105,8 @@ export class StateMachineHost<T extends StateMachineTypes> {
   readonly #open = new Set<T['token']>()
   #held: Held<T>[] = []
   /**
-   * The timer that fails responses that were held too long. It is set while any response is held.
+   * The timer that fails responses that were held too long. It is set while any response is held,
+   * unless `maxHeldMs` is undefined.
    */
   #timeoutCheck: Deadline | undefined
   readonly #timers = new Map<string, Deadline>()

@@ -8,13 +8,13 @@
 export interface StateMachineTypes {
   state: unknown
   input: unknown
-  /** A record in its log. */
+  /** A record in the state machine's log. */
   record: unknown
   /** Identifies one pending request. */
   token: unknown
   reply: unknown
   image: unknown
-  /** A message that it sends to other components after a commit. */
+  /** A message that the state machine sends to other components after a commit. */
   message: unknown
 }
 

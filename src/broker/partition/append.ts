@@ -274,7 +274,10 @@ function checkHeader(
 const lastScan = {
   /** The largest timestamp of the records. */
   maxTimestamp: -1,
-  /** True if the batch must be re-encoded: it needs another codec, or its offsets have gaps. */
+  /**
+   * True if the batch must be re-encoded because it needs another codec, or because it is
+   * compressed and its offsets have gaps.
+   */
   rebuild: false,
 }
 

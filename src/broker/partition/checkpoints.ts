@@ -1,7 +1,7 @@
 // Manages the checkpoint files of one log directory: recovery points, high watermarks, log start
 // offsets, cleaner offsets and topic ids. The files are written together, either in the background
-// (one write serves all callers so far) or synchronously when nothing may happen in between. In
-// Apache Kafka this is part of LogManager.
+// (one write serves all waiting callers) or synchronously if the caller cannot continue before they
+// are on disk. In Apache Kafka this is part of LogManager.
 import type { Clock } from '../../../base/clock.ts'
 import { inSlices } from '../../../base/slices.ts'
 import type { Uuid } from '../../../base/uuid.ts'
@@ -62,8 +62,8 @@ export class OffsetCheckpoints {
   /** The name of a partition that is about to be moved into this directory. */
   #incoming: string | undefined
   /**
-   * The entries read at startup, by file and partition, without zeros. For partitions that are open
-   * now, the files hold newer values.
+   * The non-zero entries read at startup, by file and partition. For partitions that are open now,
+   * the files may hold newer values.
    */
   readonly #read: ReadonlyMap<string, Map<string, number>>
   /** True while partitions remain to be opened. Their entries are preserved until then. */
@@ -110,8 +110,8 @@ export class OffsetCheckpoints {
   }
 
   /**
-   * Drops the entries under this name, because they belong to an earlier partition. Returns true if
-   * the files may have any. They must be rewritten before the new partition is written to.
+   * Drops the entries of an earlier partition with the same topic and index. Returns true if the
+   * files may still have any, and so must be rewritten before the new partition is written to.
    */
   dropEntries(topic: string, index: number): boolean {
     let isNamed = this.#stale.has(topic)
@@ -393,7 +393,8 @@ export class OffsetCheckpoints {
       this.#written.delete(step)
       exchanged.push(step)
       const path = join(directory, step)
-      // A synchronous write may run in between, so each kind has its own temporary file.
+      // A synchronous write may run in the meantime, so background writes use a separate temporary
+      // file.
       const place = { path, temporary: `${path}.later.tmp` }
       exchangeFileLater(fs, place, texts.get(step)!, { isWanted, done: next })
     }

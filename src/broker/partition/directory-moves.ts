@@ -18,7 +18,7 @@ import { closeLog } from './shutdown-sync.ts'
 
 /** The metadata and configuration that a move depends on. */
 export interface MoveRules {
-  /** replica.alter.log.dirs.io.max.bytes.per.second */
+  /** Returns the current value of replica.alter.log.dirs.io.max.bytes.per.second. */
   bytesPerSecond(): number
   /**
    * Whether the metadata assigns the partition to this directory. Also true if the metadata version
@@ -48,7 +48,10 @@ interface Move {
   readonly partition: Partition
   readonly target: LogDirectory
   readonly future: FutureReplica
-  /** The copy is synced before each later step, so that the last step has little left to sync. */
+  /**
+   * The copy is synced before the controller is told and again afterwards, so that finishing the
+   * move has little left to sync.
+   */
   step: 'copying' | 'syncing' | 'assigning' | 'syncing again' | 'finishing'
   /** Set while both logs are closed and a rename is retried, because a file is in use (Windows). */
   blocked?: { readonly sinceMs: number; isSourceRemoved: boolean; isReported: boolean }

@@ -22,7 +22,7 @@ export class FencedPartitions {
   readonly #directories: LogDirectories
   /** Returns false if the partition was deleted or the broker has closed its logs. */
   readonly #isOurs: (partition: Partition) => boolean
-  /** Calls `reopen` through the owner, which knows how to open the partition's log. */
+  /** Calls `reopen` through the ReplicaManager, which knows how to open the partition's log. */
   readonly #openAgain: (partition: Partition) => void
   /** Fenced partitions that have replicas on other brokers. */
   readonly #replicated = new Set<Partition>()

@@ -330,7 +330,10 @@ interface EvictionRank {
   readonly partitions: { readonly size: number }
 }
 
-/** Is `left` worth more than `right`? Followers first, then the larger session. */
+/**
+ * Whether `left` ranks above `right` for keeping its slot. Followers rank above consumers, and then
+ * larger sessions above smaller ones.
+ */
 function moreValuable(left: EvictionRank, right: EvictionRank): boolean {
   if (left.isFollower !== right.isFollower) return left.isFollower
   return left.partitions.size > right.partitions.size

@@ -26,7 +26,7 @@ export interface LogDirectoriesOptions extends Omit<LogDirectoryOptions, 'topicI
   readonly logDirectories: readonly ConfiguredDirectory[]
   /** The base for relative paths (default: the root directory). */
   readonly workingDirectory?: string
-  /** cordoned.log.dirs */
+  /** Whether the directory is listed in cordoned.log.dirs. */
   isCordoned?(path: string): boolean
   topicIds(of: LogDirectory): Iterable<readonly [string, Uuid]>
   /** Called when a directory has just gone offline. */
@@ -315,7 +315,8 @@ export class LogDirectories {
     const open = this.online().filter(({ path }) => !this.isCordoned(path))
     const preferred = this.#preferences.get(name)
     if (preferred !== undefined && open.includes(preferred)) return preferred
-    // The controller may have assigned the replica before it learned that all are cordoned.
+    // The controller may have assigned the replica before it learned that all directories are
+    // cordoned.
     const allowed = open.length > 0 ? open : this.online()
     return allowed.reduce((best, each) => (each.count < best.count ? each : best))
   }

@@ -176,8 +176,9 @@ export class Partition implements AppendTarget {
     return this.#state === 'follower' || this.#state === 'truncating'
   }
   /**
-   * True once the partition has been anything other than a sole, leading replica. From then on
-   * every change must come through `takeRole`, because the role is restored after a failure.
+   * True if the partition has ever been a follower or had other replicas. From then on, every
+   * metadata change must go through `takeRole`, because the stored role is reapplied after a
+   * failure.
    */
   get hasRole(): boolean {
     return this.#role !== undefined
@@ -420,7 +421,8 @@ export class Partition implements AppendTarget {
     request: { offset: number; maxBytes: number; minOneMessage: boolean; isolation: Isolation },
   ): LogSlice | number {
     const { offset, maxBytes, minOneMessage } = request
-    // Committed records are final. A follower may also read records that a later leader lacks.
+    // Committed records never change, but a read up to the log end may return records that a later
+    // leader truncates.
     const isFinal = request.isolation !== 'log_end'
     return this.reading<LogSlice | number>(
       () => {
@@ -608,7 +610,7 @@ export class Partition implements AppendTarget {
   }
 }
 
-/** Whether no other replica could take over as the leader. */
+/** Whether this broker is the leader and the only in-sync replica. */
 export function isOnlyInSyncReplica(role: ReplicaRole | undefined): boolean {
   return role === undefined || (role.leads && role.assignment.isr.length <= 1)
 }

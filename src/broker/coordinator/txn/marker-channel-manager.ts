@@ -40,7 +40,8 @@ export interface MarkerChannelOptions {
 }
 
 /**
- * The partition of __transaction_state, and its leader epoch, in which the transaction was ended.
+ * Identifies the coordinator that ended a transaction, by its partition of __transaction_state and
+ * that partition's leader epoch.
  */
 export interface Coordinator {
   readonly partition: number

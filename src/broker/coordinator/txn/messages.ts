@@ -42,8 +42,8 @@ export function errorReply(errorCode: number): ProducerReply {
 }
 
 /**
- * A state machine cannot wait for a new producer id. It returns this string instead, and the caller
- * repeats the request with a fresh id.
+ * The state machine cannot wait for a new producer id. If it needs one, it replies with 'needs a
+ * producer id', and the caller repeats the request with a fresh id.
  */
 export type OrProducerId<Reply> = Reply | 'needs a producer id'
 

@@ -1,5 +1,5 @@
 // The state of one transaction coordinator shard (a partition of __transaction_state), and the
-// context in which it makes a decision.
+// context of one operation on it, such as handling a request or a timer.
 import type { Effect, DecisionContext } from '../../machine/machine.ts'
 import type { EndedTransaction, TxnReply } from './messages.ts'
 import type { TxnRecord } from './record-codec.ts'
@@ -25,14 +25,15 @@ export interface TxnState {
   }
 }
 
-/** The configuration and feature levels that decisions can read. */
+/** The configuration and feature levels that the coordinator's operations can read. */
 export interface TxnImage {
   readonly transactionVersion: number
   readonly timeoutCheckIntervalMs: number
   readonly expirationMs: number
   readonly expirationCheckIntervalMs: number
   /**
-   * The maximum size of one decision's records, which is max.message.bytes of __transaction_state.
+   * The maximum size of the records that one operation writes, which is max.message.bytes of
+   * __transaction_state.
    */
   readonly maxBatchBytes: number
 }
@@ -76,8 +77,8 @@ export function change(
 }
 
 /**
- * Returns whether another record fits into the decision's batch. The log rejects a batch that is
- * too large.
+ * Returns whether another record fits into the batch that the current operation writes. The log
+ * rejects a batch that is too large.
  */
 export function fits(
   { bytes, environment }: TxnContext,
@@ -120,7 +121,10 @@ export function previousProducer(
   return { producerId: stored ?? NO_PRODUCER_ID, epoch: NO_EPOCH }
 }
 
-/** Requests the transaction's markers. They are sent after the decision's records are committed. */
+/**
+ * Requests the markers of a transaction that is ending. They are sent after the records of the
+ * current operation are committed.
+ */
 export function sendMarkers(
   context: TxnContext,
   transactionalId: string,

@@ -93,8 +93,8 @@ function loaded(context: TxnContext): void {
 }
 
 /**
- * Aborts the transactions that have timed out. Those that do not fit into this batch are left to
- * another decision, which follows immediately.
+ * Aborts the transactions that have timed out. If their records do not all fit into one batch,
+ * another check is scheduled immediately for the rest.
  */
 function abortTimedOut(context: TxnContext): void {
   const { environment, state } = context
