@@ -50,7 +50,10 @@ export function zooKeeperNotice(config: BrokerConfig): ZooKeeperNotice | undefin
   return { level: 'error', lines }
 }
 
-/** Returns a function that writes a key in the style of `setting`: as a key or as a variable. */
+/**
+ * Returns a function that spells a key in the same style as `setting`: as a property name or as an
+ * environment variable.
+ */
 function spellingOf(setting: string): (key: string) => string {
   const prefix = /^KAFKA_(CFG_)?/.exec(setting)?.[0]
   return (key) => (prefix === undefined ? key : variableOf(key).replace('KAFKA_', prefix))

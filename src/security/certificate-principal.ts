@@ -28,9 +28,9 @@ const BMP_STRING = 0x1e
 const ONE_BYTE_STRINGS = [0x13, 0x14, 0x16, 0x1b]
 
 /**
- * Returns the subject of a DER certificate in Java's format, which starts with the last part.
- * OpenSSL's text form is not enough, because it loses the encoding of each value. Throws
- * StoreError.
+ * Returns the subject of a DER certificate in Java's format, which lists the name's components in
+ * reverse order. OpenSSL's text form is not enough, because it loses the encoding of each value.
+ * Throws StoreError.
  */
 export function distinguishedName(certificate: Uint8Array): string {
   const signed = part(parseValue(Buffer.from(certificate)), 0)
@@ -121,8 +121,8 @@ function compile(rule: RegExpExecArray): (name: string) => string | undefined {
     const replacement = replacementOf(template!, pattern)
     return (name) => {
       if (!pattern.matches(name)) return undefined
-      // As in Apache Kafka, the replacement runs a new search, so `(.*)` matches twice in each
-      // name.
+      // As in Apache Kafka, every match is replaced. `(.*)` therefore matches twice: the whole
+      // name, then the empty string at its end.
       const mapped = pattern.replaceAll(name, replacement)
       if (letters === 'L') return mapped.toLowerCase()
       return letters === 'U' ? mapped.toUpperCase() : mapped
@@ -153,8 +153,9 @@ function replacementOf(template: string, pattern: JavaPattern): (groups: Groups)
 }
 
 /**
- * Uses the longest prefix of the digits that is a valid group number. Like Apache Kafka, it keeps
- * the reference as text if there is none.
+ * Resolves a `$N` reference, using the longest prefix of the digits that is a valid group number.
+ * If there is none, the reference stays as text, as in Apache Kafka, or PatternError is thrown if
+ * the pattern has no groups.
  */
 function numberedGroup(digits: string, groupCount: number): (string | number)[] {
   for (let length = digits.length; length > 0; length--) {

@@ -1,5 +1,5 @@
-// Detects certificates that Java accepts but OpenSSL rejects: those signed with SHA-1 or with a
-// 1024-bit RSA key, which many test keystores contain. Java's own limits come from
+// Detects certificates that Java accepts but OpenSSL rejects: those that have a SHA-1 signature or
+// a 1024-bit RSA key, as in many test keystores. Java's own limits come from
 // `jdk.certpath.disabledAlgorithms`.
 import { type AsymmetricKeyDetails, X509Certificate } from 'node:crypto'
 import { identifier, parseValue, part } from './asn1.ts'

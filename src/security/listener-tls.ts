@@ -53,10 +53,10 @@ export function serverTls(tls: ListenerTls): ServerTls {
 }
 
 /**
- * Returns the TLS settings for startup. If a dynamic value made startup fail, nobody could revert
- * it. A dynamically configured store that cannot be read is therefore replaced by the static one,
- * while the other dynamic values stay. `passedOver` is the error that caused this. Throws
- * StoreError.
+ * Returns the TLS settings for startup. Dynamic configuration must not make startup fail, because
+ * it cannot be reverted while the node is down. A dynamically configured store that cannot be read
+ * is therefore replaced by the static one. If that fails too, all dynamic values are ignored.
+ * `passedOver` is the first error. Throws StoreError.
  */
 export function startingTls(
   layers: ConfigLayers,

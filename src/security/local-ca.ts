@@ -84,10 +84,10 @@ function certificate(
   extensions: readonly Buffer[],
 ): string {
   const algorithm = sequence(oid(ECDSA_WITH_SHA_256))
-  // Clocks of clients may be a little behind.
+  // The validity starts one day early, because a client's clock may be behind.
   const [from, until] = [now - DAY_MS, now + DAYS * DAY_MS]
   const content = sequence(
-    // Version 3.
+    // X.509 version 3 is encoded as 2.
     explicit(0, unsignedInteger(Buffer.of(2))),
     unsignedInteger(randomBytes(SERIAL_BYTES)),
     algorithm,

@@ -30,7 +30,7 @@ export interface SaslClientContext {
 
 /** The correlation ID of all SASL requests. Java's clients reserve it for that purpose too. */
 export const LOGIN_CORRELATION_ID = 0x7ffffff8
-/** A longer response cannot be a valid SASL response. */
+/** The size limit for a SASL response. A longer response is treated as invalid. */
 export const MAX_SASL_RESPONSE_BYTES = 64 * 1024
 
 export type LoginStep =

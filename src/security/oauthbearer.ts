@@ -4,7 +4,7 @@ import { isPromise } from '../../base/built-in-types.ts'
 import { type Exchange, failed, NO_TOKEN, refused, type Step } from './exchange.ts'
 import { InvalidToken, type ValidToken } from './jwt.ts'
 
-/** Throws or rejects with InvalidToken. */
+/** Validates a token. Throws or rejects with InvalidToken if the token is not accepted. */
 export type CheckToken = (token: string) => ValidToken | Promise<ValidToken>
 
 const SEPARATOR = '\u0001'

@@ -1,5 +1,6 @@
 // Logs a warning when another node is reachable but keeps rejecting this node's TLS handshake or
-// SASL authentication. The links themselves retry silently, as they do for a node that is down.
+// SASL authentication. Otherwise the failure would go unnoticed, because connections between nodes
+// are retried silently, as they are for a node that is down.
 import { isError } from '../../base/built-in-types.ts'
 import type { Clock } from '../../base/clock.ts'
 import type { Network, Socket, SocketEvents } from '../net/network.ts'

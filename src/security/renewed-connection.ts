@@ -1,6 +1,6 @@
-// A connection whose SASL session expires, and that re-authenticates transparently before the next
-// request when it is due (KIP-368). New requests wait during re-authentication, while responses to
-// earlier requests are still delivered.
+// A client connection whose SASL session expires. When re-authentication is due, it runs before the
+// next request is sent (KIP-368), invisibly to the owner (the code that uses the connection). New
+// requests wait during re-authentication, while responses to earlier requests are still delivered.
 import { isError } from '../../base/built-in-types.ts'
 import type { Part } from '../../protocol/wire/part.ts'
 import type { Address, Socket, SocketEvents } from '../net/network.ts'

@@ -143,8 +143,8 @@ function loginModules(
   if (modules.length === 0) throw moduleMissing(listener, mechanism)
   const known = Object.values(MODULES)
   const isUsable = ({ className }: LoginModule): boolean => known.includes(className)
-  // An unknown module is an error unless the mechanism has its own, because it may be intended for
-  // this mechanism.
+  // If this mechanism has no module of its own, an unknown module class is an error, because it may
+  // be a custom module for this mechanism.
   if (optionsOf(modules, mechanism) !== undefined || modules.every(isUsable)) return modules
   const foreign = modules.find((module) => !isUsable(module))!
   throw new SaslError(

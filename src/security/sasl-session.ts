@@ -101,8 +101,8 @@ export class SaslSession implements Session {
   }
 
   /**
-   * Selects the mechanism. Returns 'logged in' if the client is authenticated and either its
-   * session never expires or it re-authenticates too soon.
+   * Selects the mechanism. Returns 'logged in' to reject a re-authentication, either because the
+   * session never expires or because the previous one started less than a second ago.
    */
   handshake(mechanism: string, version: number): 'chosen' | 'not enabled' | 'logged in' {
     const { listener, clock } = this.#options

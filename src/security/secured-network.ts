@@ -1,5 +1,6 @@
-// Wraps a network so that its outgoing connections complete TLS and SASL authentication before
-// their owner gets them. Clients, followers and controller links therefore need no SASL code.
+// Wraps a network so that its outgoing connections complete TLS and SASL authentication before they
+// are handed to their owner, the caller of `connect`. Clients, followers and connections to the
+// controller therefore need no SASL code.
 import { isError } from '../../base/built-in-types.ts'
 import type { Alarm } from '../../base/clock.ts'
 import type { Address, Network, Socket, SocketEvents } from '../net/network.ts'
@@ -72,8 +73,8 @@ class Login implements SocketEvents {
   readonly #options: SaslClientOptions
   readonly #exchange: LoginExchange
   /**
-   * The owner's receiver. If the session has a limited lifetime, this becomes the RenewedConnection
-   * that wraps the receiver.
+   * The owner's event handlers. If the session has a limited lifetime, this becomes the
+   * RenewedConnection that wraps them.
    */
   #events: SocketEvents
   readonly #connected: Connected

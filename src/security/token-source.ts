@@ -42,8 +42,9 @@ const REQUEST_TIMEOUT_MS = 10_000
 /** While the cached token is still valid, authentication waits at most this long for a new one. */
 const RENEWAL_WAIT_MS = 1000
 /**
- * Java's default for sasl.login.refresh.window.factor. Connections re-authenticate later in the
- * token's lifetime, so they get a new token.
+ * The fraction of a token's lifetime after which it is renewed (Java's default for
+ * sasl.login.refresh.window.factor). Connections re-authenticate later than that, so they get a new
+ * token.
  */
 const RENEWAL_SHARE = 0.8
 

@@ -129,7 +129,7 @@ export type Sample = readonly [labels: Labels, value: number]
 
 export interface SegmentsReport {
   readonly nodeId: number
-  /** The segments of each partition that the node leads, by partition number. */
+  /** The segments of each partition that has a replica on the node, by partition number. */
   readonly partitions: Readonly<Record<number, PartitionSegments>>
 }
 

@@ -115,7 +115,7 @@ export class Telemetry {
     this.refusals.add({ ...closed, message: reason, client }, this.#clock.now())
   }
 
-  /** Counts a produced batch for an existing partition, with the error code of its append. */
+  /** Counts a produced batch for an existing topic, with the error code of its append. */
   produced(topic: string, errorCode: number): void {
     const traffic = this.trafficOf(topic)
     traffic.produced++

@@ -62,9 +62,9 @@ export class AdjustableClock implements Clock {
   }
 
   /**
-   * Advances monotonic time and runs the timers that become due. It moves in small steps, because a
-   * very late timer would look as if the machine had slept. It is synchronous, so no heartbeat can
-   * arrive in between.
+   * Advances monotonic time and runs the timers that become due. The first hour passes in small
+   * steps, because a very late timer would look as if the machine had slept, and the rest in one
+   * jump. The steps are synchronous, so no heartbeat can arrive in between.
    */
   advanceMonotonic(ms: number): void {
     const inSteps = Math.min(ms, MAX_SESSION_MS)

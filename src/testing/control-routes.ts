@@ -459,7 +459,10 @@ function matchesRecord(one: KafkaRecord, wanted: Readonly<Record<string, unknown
   }
 }
 
-/** Returns whether `whole` contains every field of `part`, with equal values. */
+/**
+ * Returns whether `whole` contains every field of `part`, comparing nested objects in the same way.
+ * Arrays must also have the same length.
+ */
 function containsFields(whole: unknown, part: unknown): boolean {
   if (typeof part !== 'object' || part === null) return whole === part
   if (typeof whole !== 'object' || whole === null) return false

@@ -405,7 +405,7 @@ export class TestKafka {
     this.#nextPartition = 0
   }
 
-  /** Returns the entries of the `topics` option. The seed takes precedence over them. */
+  /** Returns the entries of the `topics` option, except for topics that the seed also declares. */
   #declaredTopics(): [string, TopicDeclaration][] {
     const { seed } = this.#running()
     return Object.entries(this.#topics).filter(([name]) => seed?.declares(name) !== true)

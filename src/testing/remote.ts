@@ -17,7 +17,7 @@ export { type WaitOptions, WaitTimeout } from './waits.ts'
 export interface RemoteKafkaOptions {
   /** The URL of the control port. Default: SAMSA_CONTROL_URL, which `samsa run` sets. */
   readonly controlUrl?: string
-  /** The password of the control port. Default: SAMSA_TOKEN. `samsa run` needs none. */
+  /** The token that the control port requires. Default: SAMSA_TOKEN. `samsa run` needs none. */
   readonly token?: string
   /** The address for clients. Default: KAFKA_BOOTSTRAP_SERVERS, which `samsa run` sets. */
   readonly bootstrapServers?: string
@@ -86,6 +86,7 @@ export class RemoteKafka {
 
   /**
    * Empties the declared topics, and removes other topics, offsets, empty groups and fault rules.
+   * If the broker has a seed, its contents are then loaded again.
    */
   async reset(): Promise<void> {
     await this.#request('POST', '/reset')

@@ -39,7 +39,8 @@ export class FixtureSeed {
   extend(options: StartKafkaOptions): StartKafkaOptions {
     const { schemas, users: seeded } = this.#seed
     const { users = {} } = options
-    // Only the `users` option turns authentication on, and its first user stays the default.
+    // The seed's users alone do not enable authentication. `users` is spread twice, so that its
+    // first user stays the default and its passwords take precedence.
     const hasLogin = Object.keys(users).length > 0
     return {
       ...options,

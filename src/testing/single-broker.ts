@@ -49,8 +49,7 @@ export class SingleBroker {
   }
 
   /**
-   * Returns a function that reports whether the broker is stopped now or is stopped at any later
-   * time.
+   * Returns a function that reports whether the broker has been down at any time since this call.
    */
   watchOutage(): () => boolean {
     const [wasStopped, stops] = [this.#isStopped, this.#stops]

@@ -33,8 +33,8 @@ const DEFAULTS = [
 
 /**
  * Starts the brokers, and the schema registry if requested. Clients connect through `network`
- * (default: TCP). A given network may share its ports with other brokers, so those ports stay open
- * while the only broker is stopped. Rejects with StartFailure.
+ * (default: TCP). If `network` is given, stopping a single broker leaves its ports open, because
+ * other brokers may share them. Rejects with StartFailure.
  */
 export async function startBrokers(
   options: SeededKafkaOptions,

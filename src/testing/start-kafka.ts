@@ -39,8 +39,8 @@ export interface StartKafkaOptions {
  */
 export interface SeededKafkaOptions extends StartKafkaOptions {
   /**
-   * The path of a seed folder, whose topics, records, schemas and group offsets are loaded at the
-   * start. `reset()` returns to them. A relative path starts at the working directory.
+   * The path of a seed folder, whose topics, records, schemas and group offsets are loaded at
+   * startup and restored by `reset()`. A relative path is resolved against the working directory.
    */
   readonly seed?: string
 }

@@ -221,8 +221,8 @@ export interface SchemaFile {
 export type Decoder = { readonly as: PlainFormat } | SchemaFile
 
 /**
- * The decoders for keys and values. A part without a decoder is decoded through the schema registry
- * if it has a schema ID, and is shown unchanged otherwise.
+ * The decoders for keys and values. A key or value without a decoder is decoded through the schema
+ * registry if it has a schema ID, and is shown unchanged otherwise.
  */
 export interface Decoders {
   readonly key?: Decoder
@@ -289,7 +289,10 @@ export interface SubjectInfo {
 }
 
 export interface Referrers {
-  /** The versions that reference a version, or null if the registry rejected the request. */
+  /**
+   * The subject versions whose schemas reference the requested version, or null if the registry
+   * rejected the request.
+   */
   readonly versions: readonly VersionName[] | null
   /** The number of referencing schemas that are not in `versions`. */
   readonly omitted: number
@@ -564,7 +567,10 @@ export interface OffsetChange {
 
 export interface ResetPlan {
   readonly changes: readonly OffsetChange[]
-  /** Partitions that a shift skips because they have no committed offset to shift from. */
+  /**
+   * Partitions that a relative reset (shift by N) skips because they have no committed offset to
+   * shift from.
+   */
   readonly withoutOffset: readonly number[]
   /** Partitions that are skipped because they have no leader. */
   readonly leaderless: readonly number[]
