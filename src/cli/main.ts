@@ -10,6 +10,7 @@ import { thisMachine } from './process/machine.ts'
 import { programName } from './platform/shell.ts'
 import { launcherSignal } from './platform/signals.ts'
 import {
+  flushed,
   logLine,
   CLUSTER_NODE_VARIABLE,
   outliveTerminal,
@@ -45,7 +46,7 @@ function contextOfProcess(): CommandContext {
       process.stdout.write(text)
     },
     log: logLine,
-    flushed,
+    flushed: () => flushed(process.stdout),
     error: (text) => {
       process.stderr.write(text)
     },
@@ -73,11 +74,4 @@ function contextOfProcess(): CommandContext {
 
 function stopSignalOfNode(): Promise<string> {
   return Promise.race([launcherSignal(process.platform), stopSignal()])
-}
-
-function flushed(): Promise<void> {
-  if (!process.stdout.writableNeedDrain) return Promise.resolve()
-  return new Promise((resolve) => {
-    process.stdout.once('drain', resolve)
-  })
 }

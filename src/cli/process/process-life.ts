@@ -2,6 +2,7 @@
 // signals.
 import { readFileSync } from 'node:fs'
 import process from 'node:process'
+import type { Writable } from 'node:stream'
 import tty from 'node:tty'
 import type { Question } from '../../telemetry/report.ts'
 import { answerTo } from './asking.ts'
@@ -21,6 +22,18 @@ export function watchOutput(): void {
     process.exit(1)
   })
   process.stderr.on('error', () => undefined)
+}
+
+/**
+ * Resolves when the operating system has accepted all earlier writes. If one has failed, the
+ * stream's error event comes first. Waiting for `drain` would miss both a short buffered write and
+ * a failure, and a consumer would commit records that it has not printed.
+ */
+export function flushed(output: Writable): Promise<void> {
+  if (output.writableLength === 0 && output.errored === null) return Promise.resolve()
+  return new Promise((resolve) => {
+    output.write('', () => resolve())
+  })
 }
 
 /** Writes a log line. After the first call, failed writes no longer end the process. */
