@@ -150,6 +150,44 @@ test('--group commits exactly the printed records, and resumes after them', asyn
   expect((await run(harness, 'groups')).out).toMatch(/g +classic +Empty +0 +0\n/)
 })
 
+test('--group explains why a new group prints nothing', async () => {
+  append(harness.link(), 't', ['old'])
+  const reading = launch(harness, 'consume t -g g')
+  const later = harness.clock.monotonic() + 10_000
+  await until(harness, () => harness.clock.monotonic() > later)
+  expect((await reading.stop()).error).toMatch(/^Waiting for new records in t\..* groups reset/s)
+})
+
+test('--wait does not skip the records that arrive while another topic is missing', async () => {
+  append(harness.link(), 't', ['old'])
+  const reading = launch(harness, 'consume t late --wait')
+  await until(harness, () => reading.printed.error.includes('Waiting for topic late'))
+  append(harness.link(), 't', ['meanwhile'])
+  await run(harness, 'produce late', 'first')
+  await until(harness, () => reading.printed.out.includes('first'))
+  const { out } = await reading.stop()
+  expect(out.trim().split('\n').toSorted()).toEqual(['first', 'meanwhile'])
+})
+
+test('--last finds the records of a compacted partition', async () => {
+  createTopic(harness.link(), 'c')
+  await run(harness, 'topics alter c --config cleanup.policy=compact --config segment.ms=1000')
+  await run(harness, 'produce c -k :', `a:kept\n${'b:replaced\n'.repeat(50)}b:newest`)
+  harness.advance(5000)
+  await run(harness, 'produce c -k :', 'c:active')
+  const later = harness.clock.monotonic() + 60_000
+  await until(harness, () => harness.clock.monotonic() > later)
+  expect(await linesOf('consume c --last 3')).toEqual(['active', 'kept', 'newest'])
+})
+
+test('topics alter rejects a misspelled key in --delete-config', async () => {
+  expect(await run(harness, 'topics alter t --delete-config retention.sm')).toMatchObject({
+    code: 1,
+    out: '',
+    error: expect.stringContaining('Did you mean retention.ms?'),
+  })
+})
+
 test('topics alter changes the configuration and adds partitions', async () => {
   const { out } = await run(harness, 'topics alter t --partitions 3 --config retention.ms=5000')
   expect(out).toBe('set retention.ms=5000 on t\nincreased t from 2 to 3 partitions\n')
@@ -171,6 +209,7 @@ test.each([
   ['consume -r *', 'Invalid regular expression'],
   ['produce t -H a:b', 'expected NAME=VALUE'],
   ['produce t --json -k :', 'Cannot use --key-separator'],
+  ['topics alter t --partitions 4294967299', "Invalid value '4294967299' for --partitions"],
   ['topics alter t', 'requires --partitions'],
   ['topics delete t --delete-config retention.ms', 'takes --delete-config'],
 ])('rejects %s', async (line, message) => {

@@ -155,6 +155,7 @@ test.each([
   ['reset g --to-latest --to-earliest', 2, 'exactly one of'],
   ['reset g --to-latest --topic t:x', 2, "Invalid value 't:x'"],
   ['delete g --dry-run', 2, 'does not take --dry-run'],
+  ['reset  --topic t --to-latest', 2, 'must not be empty'],
   ['remove g', 2, "Unknown action 'remove'"],
 ])('rejects groups %s', async (line, code, message) => {
   const result = await run(harness, `groups ${line}`)

@@ -37,7 +37,8 @@ export async function followTopics(
   try {
     consumer.assign(partitionsIn(topics))
     for (const one of topics) {
-      const offsets = await findStartOffsets(context, client, { ...one, committed, signal })
+      const offsets =
+        one.offsets ?? (await findStartOffsets(context, client, { ...one, committed, signal }))
       for (const [partition, offset] of offsets) {
         consumer.seek({ topic: one.topic, partition }, offset)
       }
@@ -67,7 +68,7 @@ export async function readInGroup(
   topics: readonly SelectedTopic[],
   groupId: string,
 ): Promise<void> {
-  const { context, client, selection } = reading
+  const { context, client, printer, selection } = reading
   await checkGroupType(reading, groupId)
   const starts = new Map<string, StartingPoint>()
   for (const one of topics) {
@@ -95,6 +96,11 @@ export async function readInGroup(
       progress.outage = undefined
       if (consumer.assignment().length === 0) {
         context.error(`Group ${groupId} has assigned no partitions to this consumer.\n`)
+      } else if (reading.start === 'latest') {
+        printer.explainSilence(
+          `Waiting for new records in ${selection.names.join(', ')}. To read earlier ones, move ` +
+            `the group's offsets with '${context.program} groups reset'.`,
+        )
       }
       if (!reading.follow) await addEnds(reading, added, (progress.ends ??= new Map()))
     },

@@ -40,11 +40,12 @@ export class Printer {
     this.left -= shown.length
   }
 
-  /** Prints `message` to standard error if no record arrives within a second. */
+  /** Prints `message` to standard error if no record arrives within a second, at most once. */
   explainSilence(message: string): void {
     const { clock } = this.#context
     clock.at(clock.monotonic() + SILENCE_MS, () => {
       if (this.#isSilent) this.#context.error(`${message}\n`)
+      this.#isSilent = false
     })
   }
 

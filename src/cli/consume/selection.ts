@@ -1,4 +1,5 @@
 // Selects the topics and partitions that `samsa consume` reads, by name or by regular expression.
+import { startingOffsets } from '../../client/consume.ts'
 import type { Client } from '../../client/index.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
 import type { CommandContext } from '../context.ts'
@@ -36,6 +37,8 @@ export interface SelectedTopic {
    * waiting, because all of its records are new.
    */
   readonly start: Start
+  /** The end offsets from before the wait for another topic. They take precedence over `start`. */
+  readonly offsets?: Map<number, number>
 }
 
 /** Refresh metadata often, so that records in new topics and partitions appear soon. */
@@ -62,9 +65,10 @@ export function topicMatcher(patterns: readonly string[]): Selection['matches'] 
 /** Returns the topics to start with. With --wait, it waits for them. Rejects with StartFailure. */
 export async function selectTopics(reading: Reading): Promise<SelectedTopic[]> {
   if (reading.selection.matches !== undefined) return selectMatching(reading)
-  const { context, client, selection, wait, signal } = reading
+  const { context, client, selection, wait, committed, signal } = reading
   const selected = new Map<string, SelectedTopic>()
   for (let attempt = 0; ; attempt++) {
+    const missing: string[] = []
     for (const topic of selection.names.filter((name) => !selected.has(name))) {
       try {
         const partitions = partitionsOf(topic, (await client.topic(topic)).partitions, selection)
@@ -72,11 +76,18 @@ export async function selectTopics(reading: Reading): Promise<SelectedTopic[]> {
       } catch (error) {
         const failure = unknownTopic(error, topic, ', or use --wait to wait for it')
         if (failure === error || !wait) throw failure
-        if (attempt === 0) context.error(`Waiting for topic ${topic}\n`)
+        missing.push(topic)
       }
     }
-    if (selected.size === selection.names.length) {
-      return selection.names.map((name) => selected.get(name)!)
+    if (missing.length === 0) return selection.names.map((name) => selected.get(name)!)
+    if (attempt === 0) {
+      // Records that arrive in the existing topics during the wait are new, and must be printed.
+      for (const one of reading.start === 'latest' ? selected.values() : []) {
+        const end = { from: 'latest', committed } as const
+        const offsets = await startingOffsets(client, one.topic, one.partitions, end)
+        selected.set(one.topic, { ...one, offsets })
+      }
+      for (const topic of missing) context.error(`Waiting for topic ${topic}\n`)
     }
     await client.sleep(TOPIC_RETRY_MS)
     if (signal.aborted) return []

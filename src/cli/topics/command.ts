@@ -2,11 +2,12 @@
 import { pushAll } from '../../../base/arrays.ts'
 import { ownValue } from '../../../base/own-value.ts'
 import { createTopics, deleteTopics, increasePartitions } from '../../client/admin.ts'
-import { alterTopicConfigs } from '../../client/topic-configs.ts'
+import { alterTopicConfigs, describeTopicConfigs } from '../../client/topic-configs.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
 import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import { type Client, EARLIEST, LATEST, listOffsets } from '../../client/index.ts'
+import { nearest } from '../../config/nearest.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../arguments.ts'
 import { CONNECTION_OPTIONS, unknownTopic, withClient } from '../shared/connection.ts'
@@ -116,10 +117,14 @@ interface TopicOptions {
   readonly withInternal: boolean
 }
 
+/** The largest counts that the protocol can encode. */
+const MAX_INT32 = 2 ** 31 - 1
+const MAX_INT16 = 2 ** 15 - 1
+
 function topicOptionsOf(options: Options): TopicOptions {
   return {
-    numPartitions: countOf('--partitions', options.partitions),
-    replicationFactor: countOf('--replication-factor', options['replication-factor']),
+    numPartitions: countOf('--partitions', options.partitions, MAX_INT32),
+    replicationFactor: countOf('--replication-factor', options['replication-factor'], MAX_INT16),
     configs: options.config.map((text) => pairOption('--config', text, 'KEY=VALUE')),
     deletedConfigs: options['delete-config'],
     mayExist: options['if-not-exists'],
@@ -207,6 +212,7 @@ async function alterOne(
         'can only add partitions.',
     )
   }
+  await checkConfigKeys(client, name, deletedConfigs)
   const changes = [...configs, ...deletedConfigs.map((key) => ({ name: key, value: null }))]
   if (changes.length > 0) {
     const { errorCode, errorMessage } = await alterTopicConfigs(client, name, changes)
@@ -228,6 +234,25 @@ async function alterOne(
     )
   }
   done.push(`increased ${name} from ${count} to ${numPartitions} partitions`)
+}
+
+/** Brokers accept the deletion of any key, so a misspelled key would be reported as deleted. */
+async function checkConfigKeys(
+  client: Client,
+  topic: string,
+  keys: readonly string[],
+): Promise<void> {
+  if (keys.length === 0) return
+  const [described] = await describeTopicConfigs(client, [topic])
+  // If the configuration cannot be read, the request that changes it reports the cause.
+  if (described?.errorCode !== errors.NONE) return
+  const known = described.configs.map(({ name }) => name)
+  const unknown = keys.find((key) => !known.includes(key))
+  if (unknown === undefined) return
+  const near = nearest(unknown, known)
+  const advice =
+    near === undefined ? "Run 'samsa topics describe' to see its configs." : `Did you mean ${near}?`
+  throw new StartFailure(`Topic ${topic} was not changed: it has no config ${unknown}. ${advice}`)
 }
 
 async function remove(client: Client, names: readonly string[]): Promise<Outcome> {
@@ -295,12 +320,14 @@ async function changedConfigs(client: Client, name: string): Promise<[string, st
 }
 
 /** Parses a positive count. Without a value it returns -1, which selects the broker's default. */
-function countOf(option: string, text: string | undefined): number {
+function countOf(option: string, text: string | undefined, max: number): number {
   if (text === undefined) return -1
   const count = Number(text)
   if (!/^\d+$/.test(text) || count < 1) {
     throw usageFailure(`Invalid value '${text}' for ${option}: expected a positive integer.`)
   }
+  if (count > max)
+    throw usageFailure(`Invalid value '${text}' for ${option}: expected at most ${max}.`)
   return count
 }
 
