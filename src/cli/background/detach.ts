@@ -8,7 +8,7 @@ import { removeFile } from '../../../storage/fs/whole-file.ts'
 import { rejectUnknownFiles } from '../../broker/controller/format.ts'
 import { claimDataDirectory, directoryFailure } from '../../config/data-directory.ts'
 import type { BrokerConfig } from '../../config/load.ts'
-import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
+import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
 import { withPrivateFiles } from '../cluster/private-files.ts'
 import type { CommandContext } from '../context.ts'
 import { ControlTimeout } from '../process/control-channel.ts'
@@ -44,6 +44,7 @@ export async function detach(
   if (context.environment[BACKGROUND_VARIABLE] !== undefined) {
     return serveInBackground(context, { ...broker, directory })
   }
+  rejectInheritedFiles(words)
   const interrupted = context.stopSignal()
   let reader: LogReader
   let child: BrokerProcess
@@ -60,6 +61,21 @@ export async function detach(
     jsonLog(context).info('Running in the background', facts)
   } else context.log(nextSteps(context, directory, child))
   return 0
+}
+
+/** Standard input, or the path that a shell substitutes for `<(COMMAND)`. */
+const INHERITED_FILE = /(?<=^|=)\/(?:dev\/stdin|(?:dev|proc\/self)\/fd\/\d+)$/
+
+/** The background process would read such a file as empty, and start with the default settings. */
+function rejectInheritedFiles(words: readonly string[]): void {
+  for (const word of words) {
+    const [file] = INHERITED_FILE.exec(word) ?? []
+    if (file === undefined) continue
+    throw usageFailure(
+      `Cannot use ${file} with --detach, because the background process cannot read it. Save ` +
+        'its content to a file, and pass that file.',
+    )
+  }
 }
 
 /**
@@ -106,6 +122,9 @@ async function rejectIfRunning(context: CommandContext, directory: string): Prom
   )
 }
 
+/** The start of a log line in text or JSON format. After an error, it is another broker's. */
+const LOG_LINE = /^(?:\d\d:\d\d:\d\d\.\d{3} |\{")/m
+
 interface Startup {
   readonly directory: string
   readonly child: BrokerProcess
@@ -130,24 +149,30 @@ async function waitUntilReady(
   })
   const startedAt = context.uptime()
   let printedAt = startedAt
-  let hasErrorMessage = false
+  // A concurrent start writes to the same log, so an error counts only if this broker exits.
+  let errorText = ''
   let readiness = isReady(context, directory, child)
   for (;;) {
     const outcome = await Promise.race([child.exited, readiness, context.pause(POLL_INTERVAL_MS)])
     const text = reader.read()
     // The error message is the last thing that a broker prints, and it may have several lines.
-    const errorAt: number = hasErrorMessage ? 0 : text.search(/^samsa: /m)
-    hasErrorMessage = errorAt !== -1
-    if (text !== '') {
+    const errorAt: number = errorText === '' ? text.search(/^samsa: /m) : 0
+    const logText = errorAt === -1 ? text : text.slice(0, errorAt)
+    errorText += text.slice(logText.length)
+    if (logText !== '') {
       printedAt = context.uptime()
-      context.log(hasErrorMessage ? text.slice(0, errorAt) : text)
-      if (hasErrorMessage) context.error(text.slice(errorAt))
+      context.log(logText)
     }
-    if (outcome === true && !isInterrupted) return 0
+    if (outcome === true && !isInterrupted) {
+      context.log(errorText.replaceAll(/^samsa: .*\n/gm, ''))
+      return 0
+    }
     if (typeof outcome === 'boolean') readiness = isReady(context, directory, child)
     else if (outcome !== undefined) {
-      if (hasErrorMessage)
+      if (errorText !== '') {
+        context.error(errorText.split(LOG_LINE)[0]!)
         return typeof outcome === 'number' && outcome > 0 ? outcome : EXIT_FAILURE
+      }
       if (isInterrupted)
         throw new StartFailure('The start was interrupted. The broker has stopped.')
       const cause = typeof outcome === 'number' ? `exit code ${outcome}` : outcome

@@ -2,6 +2,7 @@
 // launcher of a cluster, or a broker in the background. Request and response are one line of JSON
 // each. They use a local socket. Requests are not authenticated, so the socket's permissions decide
 // who may send them.
+import { chmodSync } from 'node:fs'
 import { connect, createServer, type Server } from 'node:net'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
@@ -25,6 +26,7 @@ type ControlResponse =
 const MAX_BYTES = 64 * 1024
 /** The idle timeout for a connection that has not sent a complete request yet. */
 const IDLE_TIMEOUT_MS = 30_000
+const NAMED_PIPE_PREFIX = '\\\\.\\pipe\\'
 const NOT_LISTENING = new Set(['ENOENT', 'ECONNREFUSED', 'ENOTDIR', 'ENOTSOCK'])
 
 /**
@@ -70,7 +72,20 @@ export async function serveRequests(
     })
     server.listen(address, resolve)
   })
+  restrictToOwner(address)
   return server
+}
+
+/** A new socket file has the mode that the umask leaves, which often lets the group connect. */
+function restrictToOwner(address: string): void {
+  // Other users cannot write to a named pipe by default.
+  if (address.startsWith(NAMED_PIPE_PREFIX)) return
+  try {
+    chmodSync(address, 0o600)
+  } catch (error) {
+    // Some file systems, such as a folder shared with a container, have no modes for sockets.
+    if (codeOf(error) === '') throw error
+  }
 }
 
 /**

@@ -1,6 +1,6 @@
 // Tests `start --detach`, `status` and `stop` with real files and sockets. The background process is
 // simulated in this process. test/platforms/smoke.ts runs the real one.
-import { appendFileSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { appendFileSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { setImmediate } from 'node:timers/promises'
@@ -147,4 +147,42 @@ test('writes nothing into a directory that holds other files', async () => {
   writeFileSync(path.join(directory, 'notes.txt'), '')
   await expect(startDetached()).rejects.toThrow(/is not a data directory/)
   expect(readdirSync(directory)).toEqual(['notes.txt'])
+})
+
+test('only the owner can use the control socket, whatever the umask is', async (context) => {
+  skipWithout(context, 'file modes')
+  await startDetached()
+  expect(statSync(path.join(directory, '.samsa-control')).mode & 0o777).toBe(0o600)
+})
+
+test('does not report the error of a concurrent start that shares the log', async () => {
+  const context = contextOnDisk()
+  const winner: SpawnBroker = (words, environment, logFile) => {
+    appendFileSync(logFile, 'samsa: Another broker is starting in this directory.\n')
+    return spawnerOf(readyBroker)(words, environment, logFile)
+  }
+  expect(await startDetached(winner, context)).toBe(0)
+  expect(context.printed.error).toBe('')
+  expect(context.printed.out).toContain('is ready after')
+  expect(context.printed.out).not.toContain('Another broker')
+})
+
+test.each(['/dev/stdin', '/dev/fd/63'])(
+  'rejects %s, which the broker cannot read',
+  async (file) => {
+    const config = loadConfig({ set: [`log.dirs=${directory}`] })
+    const options = { words: [file, '--detach'], config, inMemory: false, run: async () => 0 }
+    const exiting: SpawnBroker = () => ({ pid: 1, exited: Promise.resolve(0), terminate() {} })
+    await expect(detach(contextOnDisk(), options, exiting)).rejects.toThrow(`Cannot use ${file}`)
+  },
+)
+
+test('does not append the log of a concurrent start to its own error', async () => {
+  const context = contextOnDisk()
+  const loser: SpawnBroker = (_words, _environment, logFile) => {
+    appendFileSync(logFile, 'samsa: Cannot listen.\n19:47:20.801 INFO  started\n\nSamsa is ready\n')
+    return { pid: 1, exited: Promise.resolve(1), terminate() {} }
+  }
+  expect(await startDetached(loser, context)).toBe(1)
+  expect(context.printed).toEqual({ out: '', error: 'samsa: Cannot listen.\n' })
 })
