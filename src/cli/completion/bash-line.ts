@@ -6,13 +6,19 @@ export interface BashLine {
   readonly words: readonly string[]
   /** The quote that is still open at the end of the line, or ''. */
   readonly openQuote: string
+  /** Set if the last word is the file of a redirection, such as `< orders.txt`. */
+  readonly isRedirection?: true
 }
 
-/** Splits a command line into words and removes their quotes. Nothing is expanded. */
+/**
+ * Splits a command line into words and removes their quotes. Nothing is expanded. Complete
+ * redirections are left out.
+ */
 export function splitBashLine(line: string): BashLine {
   const words: string[] = []
   let word: string | undefined
   let openQuote = ''
+  let isRedirection = false
   for (let at = 0; at < line.length; at++) {
     const char = line[at]!
     if (char === '\\' && openQuote !== "'") {
@@ -23,12 +29,15 @@ export function splitBashLine(line: string): BashLine {
     else if (openQuote === '' && (char === '"' || char === "'")) {
       openQuote = char
       word ??= ''
-    } else if (openQuote === '' && ' \t\n'.includes(char)) {
-      if (word !== undefined) words.push(word)
+    } else if (openQuote === '' && ' \t\n<>'.includes(char)) {
+      const isOperator = char === '<' || char === '>'
+      const isDescriptor = isOperator && /^(\d+|&)$/.test(word ?? '')
+      if (word !== undefined && !isRedirection && !isDescriptor) words.push(word)
+      isRedirection = isOperator || (isRedirection && word === undefined)
       word = undefined
     } else word = (word ?? '') + char
   }
-  return { words: [...words, word ?? ''], openQuote }
+  return { words: [...words, word ?? ''], openQuote, ...(isRedirection && { isRedirection }) }
 }
 
 /**

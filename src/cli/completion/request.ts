@@ -9,7 +9,12 @@
 // by a tab and its description. For bash, the candidates are filtered and quoted.
 import type { CommandContext } from '../context.ts'
 import { bashReplacements, splitBashLine } from './bash-line.ts'
-import { type Choice, type DeclaredCommand, expectationOf } from './expectation.ts'
+import {
+  type Choice,
+  type DeclaredCommand,
+  type Expectation,
+  expectationOf,
+} from './expectation.ts'
 
 export async function complete(
   context: CommandContext,
@@ -17,9 +22,12 @@ export async function complete(
   [shell, ...args]: readonly string[],
 ): Promise<number> {
   const [line = '', replaced = ''] = args
-  const words = shell === 'bash' ? splitBashLine(line).words.slice(1) : args
+  const bashLine = shell === 'bash' ? splitBashLine(line) : undefined
+  const words = bashLine?.words.slice(1) ?? args
   const current = words.at(-1) ?? ''
-  const expected = await expectationOf(commands, words.slice(0, -1), current)
+  const expected: Expectation = bashLine?.isRedirection
+    ? { kind: 'files' }
+    : await expectationOf(commands, words.slice(0, -1), current)
   let kind: string = expected.kind
   let choices: readonly Choice[] = expected.kind === 'words' ? expected.choices : []
   if (expected.kind === 'topics' || expected.kind === 'groups') {
