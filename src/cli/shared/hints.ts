@@ -13,8 +13,10 @@ export function withProgramName(text: string, program: string): string {
   return text.replace(COMMAND, () => program)
 }
 
+/** The names in commands.ts, which imports this module. A test checks that none is missing. */
 const COMMANDS =
-  'start|status|logs|stop|completion|run|cluster|ready|topics|produce|consume|transactions|mqtt|mirror|config|protocol|log|kafka|storage|schema-registry|rest-proxy'
+  'start|status|logs|stop|cluster|run|ready|topics|produce|consume|groups|transactions|export|' +
+  'schema-registry|rest-proxy|console|learn|completion|mqtt|mirror|config|protocol|log|kafka|storage'
 const COMMAND = new RegExp(`(?<![\\w/.-])samsa(?= (?:${COMMANDS})\\b)`, 'g')
 
 /** Returns a hint if the error says that the replication factor exceeds the number of brokers. */

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { COMMANDS } from '../../../src/cli/commands.ts'
 import { withProgramName, bootstrapOption } from '../../../src/cli/shared/hints.ts'
 import { loadConfig } from '../../../src/config/load.ts'
 
@@ -36,4 +37,9 @@ test.each([
   ],
 ])('rewrites the command in %j for a start through npx', (text, typed) => {
   expect(withProgramName(text, 'npx samsa')).toBe(typed)
+})
+
+test('rewrites every command of the program', () => {
+  const lines = COMMANDS.map(({ name }) => `samsa ${name}`)
+  expect(lines.filter((line) => withProgramName(line, 'npx samsa') === line)).toEqual([])
 })
