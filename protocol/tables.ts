@@ -1,5 +1,5 @@
-// The list of all messages with their kinds. `samsa protocol --json`, the schema check and the
-// tests of all messages use it.
+// Lists every message with its kind. The list is used by `samsa protocol --json`, the comparison
+// with Apache Kafka's schemas, and tests that iterate over all messages.
 import { apiByKey, apis } from './api/index.ts'
 import type { FieldTable, MessageTable } from './schema/compare.ts'
 import type { Member } from './schema/kind.ts'

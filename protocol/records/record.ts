@@ -63,7 +63,9 @@ export class RecordCursor {
    */
   #savedInput: Uint8Array | undefined
 
-  /** Starts with `count` records in `bytes` from `start` to `end`. */
+  /**
+   * Positions the cursor before the first of the `count` records in `bytes` from `start` to `end`.
+   */
   at(bytes: Uint8Array, start: number, end: number, count: number): this {
     this.bytes = bytes
     this.index = -1

@@ -5,7 +5,7 @@
 // types, nullability, tags, defaults, the ignorable flag, classic encoding, and flexible and header
 // versions. It does not compare struct names, map keys or entity types.
 
-/** A message as a table, as `samsa protocol --json` prints it. */
+/** The schema of one message as plain data, in the form that `samsa protocol --json` prints. */
 export interface MessageTable {
   readonly kind: string
   readonly name: string

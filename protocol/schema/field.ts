@@ -164,7 +164,7 @@ export const uuid = new Field<Leaf<string>>(scalars.uuidKind)
 export const string = new Field<Leaf<string>>(stringKind)
 /** Decoded as a view of the frame, without copying. */
 export const bytes = new Field<Leaf<Buffer, Uint8Array>>(bytesKind)
-/** Decoded as a view of the frame. It can also be written from parts. */
+/** Decoded as a view of the frame. It can be written from bytes or from RecordParts. */
 export const records = new Field<Leaf<Buffer, Uint8Array | RecordParts>>(recordsKind)
 
 export function array<T extends Slot>(item: Field<T, boolean>): Field<ListOf<T>>

@@ -96,7 +96,8 @@ export function isTagged(member: Member, version: number): boolean {
 }
 
 /**
- * The names of fields that hold error codes. Writers accumulate their values in Writer.errorCodes.
+ * The names of fields that hold error codes. Writers combine their values into Writer.errorCodes
+ * with bitwise OR.
  */
 export const ERROR_CODES: ReadonlySet<string> = new Set([
   'errorCode',

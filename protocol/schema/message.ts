@@ -8,7 +8,7 @@ import type { Kind, FieldContext } from './kind.ts'
 import type { VersionRange } from './versions.ts'
 import { parseFlexible, parseVersions } from './versions.ts'
 
-/** A declared message. `encode` and `decode` take it. */
+/** The declaration of a message, which is passed to `encode` and `decode`. */
 export interface Message<S extends Shape = Shape> {
   readonly name: string
   readonly versions: VersionRange

@@ -3,10 +3,8 @@
 import { array, bool, bytes, int32, message, string } from '../schema/index.ts'
 
 /**
- * Subscription of a consumer that joins a classic group. Readers treat unknown higher versions as
- * their highest.
- * Version 1 adds ownedPartitions.
- * Version 2 adds generationId.
+ * Subscription of a consumer that joins a classic group. A reader decodes a newer version as the
+ * highest version that it knows. Version 1 adds ownedPartitions. Version 2 adds generationId.
  * Version 3 adds rackId.
  */
 export const ConsumerProtocolSubscription = message('ConsumerProtocolSubscription', {
@@ -24,9 +22,8 @@ export const ConsumerProtocolSubscription = message('ConsumerProtocolSubscriptio
 })
 
 /**
- * Partitions that the leader of a classic group assigns to a member. Readers treat unknown higher
- * versions as their highest.
- * All versions have the same fields.
+ * Partitions that the leader of a classic group assigns to a member. A reader decodes a newer
+ * version as the highest version that it knows. All versions have the same fields.
  */
 export const ConsumerProtocolAssignment = message('ConsumerProtocolAssignment', {
   versions: '0-3',

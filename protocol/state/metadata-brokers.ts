@@ -84,7 +84,7 @@ export const RegisterControllerRecord = message('RegisterControllerRecord', {
   },
 })
 
-/** New in 4.4 (metadata.version 4.4-IV2). */
+/** Added in Apache Kafka 4.4 (metadata.version 4.4-IV2). */
 export const UnregisterControllerRecord = message('UnregisterControllerRecord', {
   versions: '0',
   flexible: '0+',

@@ -1,5 +1,5 @@
-// Records of __cluster_metadata about configuration, features, quotas, producer ids, and of the
-// log itself.
+// Records of __cluster_metadata about configuration, features, quotas, producer ids and ZooKeeper
+// migration, and the no-op and transaction records of the metadata log.
 import {
   array,
   bool,
@@ -48,7 +48,10 @@ export const NoOpRecord = message('NoOpRecord', {
   fields: {},
 })
 
-/** Written only by releases that could migrate from ZooKeeper (3.4 to 3.9); still parsed. */
+/**
+ * Written only by the Apache Kafka releases that could migrate from ZooKeeper (3.4 to 3.9). Samsa
+ * still parses it.
+ */
 export const ZkMigrationStateRecord = message('ZkMigrationStateRecord', {
   versions: '0',
   flexible: '0+',

@@ -1,12 +1,12 @@
-// Enforces max.connections and related limits across all listeners of a broker. Compare Apache
-// Kafka's `ConnectionQuotas`. As in Apache Kafka, a client over the limit waits until another one
-// disconnects, but a client whose address is over its own limit is rejected. Brokers and
-// controllers never wait for clients: a client connection is closed instead.
+// Enforces max.connections and related limits across all listeners of a broker, like Apache Kafka's
+// `ConnectionQuotas`. A client over the broker or listener limit waits until another client
+// disconnects. A client over the limit for its address is rejected. Connections from other nodes do
+// not wait for max.connections. The longest-idle client is disconnected to make room for them.
 import type { HostLimits, HostNames } from './host-names.ts'
 
 /**
- * Extra file descriptors for connections between nodes, because clients may have used up the
- * regular ones.
+ * Extra file descriptors for connections between nodes, so that a node can connect even if clients
+ * have used all the others.
  */
 const RESERVED_NODE_DESCRIPTORS = 16
 
@@ -160,8 +160,8 @@ export class ConnectionLimiter {
   }
 
   /**
-   * Closes the longest-idle client connections. This is needed when another node connects while all
-   * slots are taken, or when the limit is lowered.
+   * Closes the longest-idle client connections until max.connections is met. There is an excess if
+   * a node has connected while all slots were taken, or if the limit was lowered earlier.
    */
   #closeExcess({ total, internalListeners }: ConnectionLimits): void {
     const clients: CountedConnection[] = []

@@ -27,8 +27,8 @@ const PRODUCE_KEY = 0
 /** How long to wait after end() before disconnecting a peer that has stopped reading. */
 const LINGER_MS = 5000
 /**
- * How long a parked request may wait for its response after the peer has half-closed the
- * connection.
+ * How long a parked request (such as a Fetch that waits for records) may still wait for its
+ * response after the peer has half-closed the connection.
  */
 const HALF_CLOSED_MS = 100
 /**
@@ -59,7 +59,9 @@ export type OnRequest = (
 export interface ConnectionLimits {
   /** socket.request.max.bytes */
   readonly maxFrameBytes: number
-  /** The maximum number of received bytes that may be queued after a pending request. */
+  /**
+   * Reading stops if the next request cannot start yet and this many received bytes are buffered.
+   */
   readonly maxQueuedBytes: number
   /**
    * While more response bytes than this are unsent, the connection starts no request and reads
@@ -117,7 +119,7 @@ export class Connection implements SocketEvents, BudgetHolder {
   #state: State = 'open'
   readonly #replies = new ReplyQueue<Connection>()
   #startsInTick = 0
-  /** The number of pending requests whose order is fixed. */
+  /** The number of pending requests that were started as 'pending-order-fixed'. */
   #fixedPending = 0
   /** The pending request that blocks all later requests. */
   #blockedBy: ReplySlot<Connection> | null = null
@@ -521,7 +523,10 @@ export class Connection implements SocketEvents, BudgetHolder {
   }
 }
 
-/** Reads the API key of a request: the first two bytes of its header. */
+/**
+ * Returns whether the request is a Produce request. The API key is the first two bytes of its
+ * header.
+ */
 function isProduce(buffer: Buffer, start: number, end: number): boolean {
   return end - start >= 2 && buffer.readInt16BE(start) === PRODUCE_KEY
 }

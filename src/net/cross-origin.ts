@@ -40,8 +40,8 @@ export function mayBeJson({ headers }: Pick<IncomingMessage, 'headers'>): boolea
 }
 
 /**
- * Whether the request comes from a browser. Node's fetch sends Sec-Fetch-Mode too, but none of
- * these headers.
+ * Whether the request comes from a browser. Sec-Fetch-Mode is not checked, because Node's fetch
+ * also sends it.
  */
 export function isFromBrowser({ headers }: Pick<IncomingMessage, 'headers'>): boolean {
   return (
@@ -53,8 +53,8 @@ export function isFromBrowser({ headers }: Pick<IncomingMessage, 'headers'>): bo
 }
 
 /**
- * Whether the host name is safe. Anyone could own a name with a dot, whereas containers address
- * each other by names without one.
+ * Whether the Host header is safe from DNS rebinding: `ownName`, an IP address, a local name, or a
+ * name without a dot, as containers use. An attacker could own any other name.
  */
 function isOwnName(host: string, ownName: string | undefined): boolean {
   const name = host.replace(/:\d+$/, '').toLowerCase()

@@ -1,6 +1,7 @@
 // The connections that have responses to send or requests to start at the end of this tick. The
-// broker calls flush() after log writes, high watermark updates, state machines and waiting
-// requests, so that one socket write carries all of a connection's responses from the tick.
+// broker calls flush() last, after it has written the logs, advanced the high watermarks, run the
+// state machines and completed waiting requests. One socket write then carries all of a
+// connection's responses from the tick.
 
 export interface Flushable {
   flush(): void

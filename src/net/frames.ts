@@ -1,7 +1,8 @@
-// Splits the byte stream of one connection into length-prefixed frames. A frame that is complete
-// within the borrowed chunk is returned as a view of that chunk. Other frames are collected in a
-// receive buffer that grows with the bytes actually received, so the announced length serves only
-// as a limit. Bytes are never dropped or reordered.
+// Splits the byte stream of one connection into length-prefixed frames. Each chunk from the socket
+// is only borrowed, because the caller reuses its memory. A frame that is complete within a chunk
+// is returned as a view of that chunk. Other frames are collected in a receive buffer that grows
+// with the bytes actually received, so the announced length serves only as a limit. Bytes are never
+// dropped or reordered.
 import { assert } from '../../base/assert.ts'
 import type { BufferPool } from './buffer-pool.ts'
 

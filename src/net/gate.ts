@@ -25,7 +25,7 @@ export interface GateOptions {
   readonly context: { readonly clock: Clock; readonly deadlines: Deadlines; readonly log: PeerLog }
 }
 
-/** Takes over an admitted connection, and calls the callback once when it has closed. */
+/** Takes over an admitted connection. It must call `left` once, when the connection has closed. */
 export type Serve = (socket: Socket, left: () => void) => SocketEvents
 
 export class Gate {

@@ -7,8 +7,9 @@ export const HALF_CLOSED =
   'Keep the connection open until the response is complete.'
 
 /**
- * Resolves to undefined as soon as the body is known to exceed `maxBytes`, and discards the rest.
- * `reserve` is called with the size of each chunk. An error that it returns rejects the promise.
+ * Reads the request body. Resolves to undefined as soon as the body is known to exceed `maxBytes`,
+ * and discards the rest. `reserve` is called with the size of each chunk. If it returns an error,
+ * the promise rejects with that error.
  */
 export function readBody(
   request: IncomingMessage,
@@ -69,7 +70,10 @@ export function goneSignal({ socket }: IncomingMessage, response: ServerResponse
   return controller.signal
 }
 
-/** Node has already responded with 417 to any other expectation. HTTP/1.0 has no 100 Continue. */
+/**
+ * Whether the client is waiting for 100 Continue, which HTTP/1.0 does not have. The value of Expect
+ * is not checked, because Node has already rejected any other value with 417.
+ */
 function expectsContinue({ headers, httpVersion }: IncomingMessage): boolean {
   return headers.expect !== undefined && httpVersion === '1.1'
 }

@@ -1,6 +1,6 @@
 // An HTTP server that limits the number of connections and the time allowed for a request. Node's
-// own limits apply only to a server that listens itself, whereas the broker's console is handed its
-// connections.
+// own limits apply only after listen(), but the console's server never listens. It receives
+// connections that the broker has accepted.
 import { createServer, type IncomingMessage, type RequestListener, type Server } from 'node:http'
 import type { Alarm, Clock } from '../../base/clock.ts'
 
@@ -29,7 +29,10 @@ export interface HttpOptions {
 
 type Socket = IncomingMessage['socket']
 
-/** `serve` reads bodies with `readBody`, or calls `sendContinue`: 100 Continue is not automatic. */
+/**
+ * Creates the server. It does not send 100 Continue automatically, so `serve` must read bodies with
+ * `readBody` or call `sendContinue` first.
+ */
 export function httpServer(options: HttpOptions, serve: RequestListener): Server {
   const connections = new HttpConnections(options)
   // With `keepsIdle`, Node's own timeout covers headers that stall on an idle connection.
@@ -54,8 +57,9 @@ export function httpServer(options: HttpOptions, serve: RequestListener): Server
 }
 
 /**
- * Rewrites a target such as `http://host/path`, whose authority replaces the Host header
- * (RFC 9112, 3.2.2). Returns false if that authority is invalid.
+ * Rewrites an absolute request target such as `http://host/path` to `/path`, and replaces the Host
+ * header with its host (RFC 9112, 3.2.2). Returns false if the host is empty or includes a user
+ * name.
  */
 function toOriginForm(request: IncomingMessage): boolean {
   const [, host, rest] = /^https?:\/\/([^/?#]*)\/?(.*)$/is.exec(request.url ?? '') ?? []

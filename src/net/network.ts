@@ -1,6 +1,6 @@
-// The `Network` interface, one of four injected interfaces. `tcp-network.ts` implements it with
-// node:net. `memory-network.ts` carries the same bytes inside the process, for in-process clients,
-// tests and simulation.
+// The `Network` interface, which is injected like `FileSystem`, `Clock` and `Random`.
+// `tcp-network.ts` implements it with node:net. `memory-network.ts` carries the same bytes inside
+// the process, for in-process clients, tests and simulation.
 import type { Part, Region } from '../../protocol/wire/part.ts'
 import type { ClientTls } from './tls-network.ts'
 import type { Principal } from './session.ts'
@@ -27,7 +27,9 @@ export interface ReadableRegion extends Region {
    */
   readonly descriptor: number
   readonly position: number
-  /** True if reading may block on a device. Larger regions are then read with readLater. */
+  /**
+   * True if reading may block on a device. The socket may then use readLater instead of readInto.
+   */
   readonly mayWait: boolean
   /**
    * Like readInto, but reads asynchronously into the start of `buffer`. `done` is called once,
@@ -114,8 +116,8 @@ export interface Network {
   resolve?(name: string, found: (addresses: readonly string[]) => void): void
   /**
    * Listens on an address. `accept` returns the event receiver for a new socket, or undefined to
-   * reject it. Bytes follow unless it pauses the socket. Rejects with Node's error `code`, such as
-   * EADDRINUSE.
+   * reject it. The socket starts delivering bytes unless `accept` pauses it. The promise rejects
+   * with an error that has Node's `code`, such as EADDRINUSE.
    */
   listen(
     address: Address,
@@ -123,8 +125,8 @@ export interface Network {
     tls?: TlsListening,
   ): Promise<Listening>
   /**
-   * Calls `connected` with the socket or an error, never synchronously. Events follow after that
-   * call.
+   * Calls `connected` with the socket or an error, never synchronously. No callback in `events` is
+   * called before that.
    */
   connect(
     address: Address,

@@ -4,8 +4,8 @@
 // long the previous reads took.
 
 /**
- * A background read that is at most this slow counts as a cache hit. The time includes the switch
- * to another thread.
+ * A background read that takes at most this long counts as a page cache hit. The time includes the
+ * switch to another thread.
  */
 const FAST_ASYNC_READ_MS = 0.5
 /** A read on the event loop that is slower than this counts as a cache miss. */
@@ -33,8 +33,8 @@ export class ReadPace {
   }
 
   /**
-   * Records the duration of a read on the event loop. Each slow one raises the number of fast reads
-   * required before the next.
+   * Records the duration of a read on the event loop. After a slow read, more fast background reads
+   * are required before the event loop is used again.
    */
   now(ms: number): void {
     if (ms <= FAST_SYNC_READ_MS) return

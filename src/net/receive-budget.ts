@@ -14,14 +14,18 @@ export interface BudgetHolder {
   /** Called when the connection should check again whether it may read. */
   mayReadAgain(): void
   /**
-   * Called if this connection was allowed to continue, but did not complete its request in time.
+   * Called if this connection was the one allowed to keep reading over the limit, but did not
+   * complete a request in time.
    */
   tooSlow(): void
 }
 
 export interface ReceiveBudgetLimits {
   readonly maxBytes: number
-  /** The time in which the connection that continues must complete a request, in milliseconds. */
+  /**
+   * The time, in milliseconds, in which the connection that is allowed to keep reading over the
+   * limit must complete a request.
+   */
   readonly patienceMs: number
 }
 

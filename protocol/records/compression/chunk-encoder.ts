@@ -15,8 +15,8 @@ import { nativeZstdCompress } from './zstd-native.ts'
  */
 export const CHUNK_BYTES = 256 * 1024
 /**
- * Up to this much input is buffered for the zstd in node:zlib, which compresses better but cannot
- * work in chunks.
+ * The maximum input that is buffered for node:zlib's zstd encoder, which compresses better than
+ * ours but needs the whole input at once.
  */
 const NATIVE_ZSTD_BYTES = 8 * 1024 * 1024
 

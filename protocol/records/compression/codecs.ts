@@ -145,8 +145,9 @@ function* storedBytes(bytes: Uint8Array, scratch: Scratch): Decoding {
 const STORED_STEP_BYTES = 128 * 1024
 
 /**
- * Returns true if the input may decompress to more than `maxBytes`. It uses an upper bound that
- * holds for valid input and is much cheaper than decompressing.
+ * Returns true if the input may decompress to more than `maxBytes`. It estimates the size from the
+ * codec's headers, which is much cheaper than decompressing. Input that is invalid or has a
+ * skippable frame may be underestimated.
  */
 export function mayDecompressToMoreThan(
   codec: number,

@@ -53,7 +53,7 @@ function fixedCodes(): { lengths: Codes; distances: Codes } {
 
 /**
  * Builds the canonical Huffman code for these lengths. Returns undefined if the code is
- * over-subscribed, or incomplete with more than one symbol.
+ * over-subscribed, or if it is incomplete and has a code longer than one bit.
  */
 function codesOf(lengths: Uint8Array): Codes | undefined {
   const next = new Uint16Array(MAX_CODE_BITS + 2)

@@ -41,7 +41,10 @@ export function* lz4Blocks(bytes: Uint8Array, scratch: Scratch): Decoding {
   return undefined
 }
 
-/** Returns an upper bound on the decompressed size of valid frames. */
+/**
+ * Returns an upper bound on the decompressed size of the frames, stopping at the first invalid or
+ * skippable frame.
+ */
 export function lz4Bound(bytes: Uint8Array): number {
   const state = { bytes, at: 0 }
   let bound = 0

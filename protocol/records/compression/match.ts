@@ -6,7 +6,7 @@
 export const NATIVE_FROM_BYTES = 40
 const DOUBLE_FROM_BYTES = 1024
 
-/** Whether `copyMatch` beats a loop for such a match. */
+/** Returns whether `copyMatch` is faster than a byte-by-byte loop for this distance and length. */
 export function isLongMatch(distance: number, length: number): boolean {
   return length >= NATIVE_FROM_BYTES && (distance >= length || length >= DOUBLE_FROM_BYTES)
 }

@@ -7,8 +7,8 @@ const RETAINED_BYTES = 4 * 1024 * 1024
 const MIN_BYTES = 64 * 1024
 const GROWN_BYTES = 256 * 1024
 /**
- * Extra room when streaming, for one incomplete record and one block, in addition to the window and
- * the droppable output.
+ * A streaming buffer holds the window, the output that can be dropped, and this much more for one
+ * incomplete record and one block.
  */
 const STREAMING_EXTRA_BYTES = 1.25 * 1024 * 1024
 

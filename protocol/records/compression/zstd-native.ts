@@ -10,7 +10,7 @@ interface ZstdOptions {
   readonly params?: Readonly<Record<number, number>>
 }
 
-/** The zstd functions as newer type declarations of node:zlib declare them. */
+/** The zstd functions of node:zlib, which older versions of @types/node do not declare. */
 interface ZlibWithZstd {
   readonly zstdCompressSync?: (bytes: Uint8Array, options: ZstdOptions) => Uint8Array
   readonly zstdDecompressSync?: (bytes: Uint8Array, options: ZstdOptions) => Uint8Array

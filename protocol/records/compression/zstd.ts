@@ -146,7 +146,10 @@ export class ZstdDecoder {
   }
 }
 
-/** Returns an upper bound on the decompressed size of valid frames. */
+/**
+ * Returns an upper bound on the decompressed size of the frames, stopping at the first invalid or
+ * skippable frame.
+ */
 export function zstdBound(bytes: Uint8Array): number {
   let bound = 0
   for (let at = 0; ;) {

@@ -42,7 +42,7 @@ export interface ServedReply extends RestReply {
   readonly more?: AsyncIterable<string>
 }
 
-/** Throws or rejects with RestError. */
+/** Handles one request. To send an error response, it throws or rejects with a RestError. */
 export type RestHandler<User = RestUser> = (
   request: RestRequest<User>,
 ) => ServedReply | Promise<ServedReply>

@@ -21,7 +21,10 @@ export class SocketStream extends Duplex {
       else this.once('end', () => this.destroy()).push(null)
     },
   }
-  /** As on Node's sockets. The server uses it to detect whether a body is still arriving. */
+  /**
+   * The number of bytes received, like `net.Socket.bytesRead`. The HTTP server uses it to detect
+   * whether a body is still arriving.
+   */
   bytesRead = 0
   readonly #isServed: boolean
   #socket: Socket | undefined
