@@ -67,7 +67,7 @@ test('API error messages suggest options instead of command-line flags', async (
     )
   expect(flags.length).toBeGreaterThan(2)
   // A complete `samsa` command is valid advice no matter how the broker was started.
-  const advice = flags.filter((line) => !/'samsa [a-z]+ /.test(line))
+  const advice = flags.filter((line) => !/[' ]samsa [a-z]+ /.test(line))
   expect(advice.map(replaceFlagsWithOptions).filter((line) => /[ (]--[a-z]/.test(line))).toEqual([])
 })
 

@@ -138,7 +138,7 @@ export class JsonValues {
     } else if (this.#state === 'brackets') {
       if (char === '"') this.#state = 'string'
       else if (char === '{' || char === '[') this.#depth++
-      else if (char === '}' || char === ']') return --this.#depth === 0
+      else if (char === '}' || char === ']') return (this.#depth -= 1) === 0
     }
     return false
   }

@@ -43,5 +43,7 @@ export class ExportedFiles {
 }
 
 export function tooLarge(limit: string): StartFailure {
-  return new StartFailure(`The export exceeds the seed limit of ${limit}. Use --max or --topic.`)
+  return new StartFailure(
+    `The export exceeds the seed limit of ${limit}. Use samsa export --max or --topic.`,
+  )
 }

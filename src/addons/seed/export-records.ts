@@ -46,7 +46,7 @@ export async function recordLines(
   if (undecoded > 0) {
     const why =
       schemas === undefined
-        ? 'Pass --schema-registry to export these values with their schemas'
+        ? 'Use samsa export --schema-registry to export these values with their schemas'
         : 'The registry has no schema that can decode these values'
     warn(
       `${topic}: values that seem to have a schema ID were exported as raw bytes (count: ${undecoded}). ${why}.`,
