@@ -14,7 +14,7 @@ export class Backoff {
   #failingSince: number | undefined
   #isReported = false
 
-  /** The callback is called once for each outage that lasts about a second or longer. */
+  /** `trouble` is called once for each outage that lasts about a second or longer. */
   constructor(client: Client, trouble?: (error: Error) => void) {
     this.#client = client
     this.#trouble = trouble

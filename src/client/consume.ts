@@ -343,14 +343,18 @@ class TopicReader {
     )
   }
 
-  /** Returns the error of one partition, unless a reset of its offset has resolved it. */
+  /**
+   * Returns the partition's error, if any. An out-of-range offset is not an error if the reset
+   * policy provides a new offset.
+   */
   async #check(answer: FetchedBatches): Promise<Error | undefined> {
     const { partition, errorCode, bytes, highWatermark } = answer
     const what = `Failed to fetch ${this.#name}-${partition}`
     if (errorCode === errors.NONE) {
       const end = this.#ends?.get(partition) ?? -1
       if (bytes.length > 0 || highWatermark >= end) return undefined
-      // A new leader is catching up, or the log was truncated and will never reach that end.
+      // A new leader is still catching up, or the log was truncated and may never reach the offset
+      // at which reading should stop.
       const why = `${what}, which ends at offset ${highWatermark} instead of ${end}`
       return new KafkaError(errors.OFFSET_NOT_AVAILABLE, why)
     }

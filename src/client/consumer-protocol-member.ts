@@ -109,8 +109,9 @@ export class ConsumerProtocolMember {
   }
 
   /**
-   * Sends a heartbeat. Returns false if the assignment has changed and the caller must call `join`
-   * again. Rejects with KafkaError, PeerError or ClientError.
+   * Sends a heartbeat. Returns false if the assignment has changed or the member was removed from
+   * the group. The caller must then call `join` again. Rejects with KafkaError, PeerError or
+   * ClientError.
    */
   async heartbeat(): Promise<boolean> {
     await this.#sendHeartbeat()
@@ -134,8 +135,10 @@ export class ConsumerProtocolMember {
     return kept
   }
 
-  /** Resolves when a coordinator has accepted a heartbeat. Rejects with the last retriable error
-   * after the request timeout. */
+  /**
+   * Repeats the heartbeat until the coordinator accepts it or reports that the member was removed.
+   * Rejects with the last retriable error after the request timeout.
+   */
   async #sendHeartbeat(): Promise<void> {
     const { clock, requestTimeoutMs } = this.#client
     const deadline = clock.monotonic() + requestTimeoutMs

@@ -273,7 +273,7 @@ export class GroupMember {
   }
 }
 
-/** Sends LeaveGroup for one member to its coordinator, in any version. */
+/** Sends LeaveGroup for one member to its coordinator, in the format of the negotiated version. */
 export async function leaveGroup(
   client: Client,
   to: number,

@@ -123,7 +123,10 @@ interface OffsetQuery {
   readonly requireStable?: boolean
 }
 
-/** Sends one OffsetFetch for one group, in any version. Error codes are left in the result. */
+/**
+ * Sends one OffsetFetch for one group, in the format of the negotiated version. The caller must
+ * check the error codes in the result.
+ */
 async function fetchOffsets(
   client: Client,
   to: number,

@@ -52,8 +52,8 @@ export class Link {
   }
 
   /**
-   * Connects and negotiates API versions. Rejects with PeerError, KafkaError or ClientError. The
-   * callback receives the connection before it is established, so that the caller can close it
+   * Connects and negotiates API versions. Rejects with PeerError, KafkaError or ClientError.
+   * `onCreated` receives the connection before it is established, so that the caller can close it
    * early.
    */
   static async open(options: LinkOptions, onCreated?: (peer: Peer) => void): Promise<Link> {

@@ -84,7 +84,9 @@ const METADATA_MAX_AGE_MS = 60_000
 const FIRST_BY_ID = 13
 /** A throttle of at least this duration is reported to the `trouble` callback. */
 const LONG_THROTTLE_MS = 5000
-/** A batch is sent alone after the broker has closed the connection on it this many times. */
+/**
+ * A batch gets its own request once the broker has dropped the connection this many times for it.
+ */
 const SUSPECT_DROPS = 2
 /**
  * After this many closed connections, a batch with a single large record fails with
@@ -387,7 +389,7 @@ export class Producer {
     }
   }
 
-  /** Ends an attempt whose batch has already been failed. */
+  /** Ends an attempt whose records were failed while it was in progress. */
   #release(partitionQueue: PartitionQueue): void {
     partitionQueue.isSent = false
     this.#wake(partitionQueue)
@@ -443,7 +445,7 @@ export class Producer {
     if (partitionQueue.batch === null) return this.#release(partitionQueue)
     partitionQueue.isSent = false
     partitionQueue.batch.drops = 0
-    // Most retriable errors can also come after the append, while the leader waits for replicas.
+    // Most retriable errors can also occur after the append, so the batch may be in the log.
     partitionQueue.batch.isInDoubt ||= errorCode !== errors.UNKNOWN_TOPIC_ID
     const { records } = partitionQueue.batch
     // DUPLICATE_SEQUENCE_NUMBER means that an earlier attempt was appended but its response was
@@ -635,8 +637,8 @@ export class Producer {
           throw new KafkaError(reply.errorCode, 'Failed to get a producer id')
         this.#identity = reply
       } catch (error) {
-        // If the client may not get a producer id, continue without idempotence. The Produce
-        // responses then show which topics it may write to.
+        // If the client is not authorized to get a producer id, continue without idempotence. The
+        // Produce responses then show which topics it may write to.
         if (isClientUnusable(error) || hasCode(error, errors.CLUSTER_AUTHORIZATION_FAILED)) {
           this.#identity = NO_PRODUCER_ID
           break

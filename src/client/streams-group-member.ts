@@ -1,7 +1,7 @@
 // A member of a streams group (KIP-1071). The coordinator assigns tasks, and a member must release
-// a task before another member receives it. The caller sees each task as the same partition number
-// in one or more topics. The caller must send heartbeats on time and call `join` again when a
-// heartbeat returns false.
+// a task before another member receives it. Each task is reported to the caller as partitions: the
+// task's partition number in each of its source topics. The caller must send heartbeats on time and
+// call `join` again when a heartbeat returns false.
 import { StreamsGroupHeartbeat } from '../../protocol/api/88-streams-group-heartbeat.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../../protocol/schema/message.ts'
@@ -121,8 +121,9 @@ export class StreamsGroupMember {
   }
 
   /**
-   * Sends a heartbeat. Returns false if the tasks have changed and the caller must call `join`
-   * again. Rejects with KafkaError, PeerError or ClientError.
+   * Sends a heartbeat. Returns false if the tasks have changed or the member was removed from the
+   * group. The caller must then call `join` again. Rejects with KafkaError, PeerError or
+   * ClientError.
    */
   async heartbeat(): Promise<boolean> {
     await this.#sendHeartbeat()

@@ -51,7 +51,10 @@ const DescribeConfigsV0 = api(32, 'DescribeConfigs', {
   },
 })
 
-/** Returns the values of `configurationKeys` (null: all keys). Error codes are left in the result. */
+/**
+ * Returns the values of `configurationKeys` (null: all keys). The caller must check the error codes
+ * in the result.
+ */
 export async function describeTopicConfigs(
   client: Client,
   topics: readonly string[],

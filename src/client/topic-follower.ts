@@ -70,8 +70,8 @@ export class TopicFollower {
   /** The retry backoff for each leader. */
   readonly #backoffs = new Map<number, Backoff>()
   /**
-   * For each topic's position map and each partition, the value that the counter `#served` had when
-   * the partition last returned records. Fetches list the partitions in this order.
+   * When each partition last returned records, as a value of the `#served` counter. The outer key
+   * is the topic's map in `#topics`. A Fetch lists the least recently served partitions first.
    */
   readonly #servedAt = new WeakMap<Map<number, number>, Map<number, number>>()
   #served = 0

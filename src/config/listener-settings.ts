@@ -61,7 +61,10 @@ export function withClientPort(port: number, texts: ListenerTexts): ListenerText
   return { ...texts, listeners: entries.join(','), advertised }
 }
 
-/** Returns the first advertised entry whose port differs from the port that its listener binds. */
+/**
+ * Returns the first advertised entry whose port differs from the port that its listener binds. An
+ * advertised port of 0 is not a mismatch.
+ */
 export function findPortMismatch(
   listeners: string,
   advertised: string,

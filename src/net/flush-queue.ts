@@ -1,5 +1,5 @@
 // The connections that have responses to send or requests to start at the end of this tick. The
-// broker calls flush() last, after it has written the logs, advanced the high watermarks, run the
+// broker calls flush() after it has written the logs, advanced the high watermarks, run the
 // state machines and completed waiting requests. One socket write then carries all of a
 // connection's responses from the tick.
 

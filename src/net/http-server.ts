@@ -1,6 +1,6 @@
 // An HTTP server that limits the number of connections and the time allowed for a request. Node's
-// own limits apply only after listen(), but the console's server never listens. It receives
-// connections that the broker has accepted.
+// own limits apply only after listen(), and some of these servers never call it. For example, a
+// console inside a broker receives connections that the broker has accepted.
 import { createServer, type IncomingMessage, type RequestListener, type Server } from 'node:http'
 import type { Alarm, Clock } from '../../base/clock.ts'
 

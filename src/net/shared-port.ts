@@ -24,8 +24,9 @@ export function sharedPorts(inner: Network, router: ConnectionRouter): Network {
 }
 
 /**
- * Returns `inner` with ports that stay open until `release`. A listener that closes only stops
- * accepting connections, and the next listener on its port takes over.
+ * Wraps `inner` so that its ports stay bound until `release` is called. Closing a listener only
+ * stops it from accepting connections, and the next listener on the same port reuses the bound
+ * socket.
  */
 export function keptPorts(inner: Network): Network & { release(): Promise<void> } {
   const ports = new Map<number, { readonly listening: Listening; accept: Accept | undefined }>()

@@ -25,7 +25,10 @@ import { FileSendBudget } from './file-send-budget.ts'
 type Accept = (socket: Socket) => SocketEvents | undefined
 
 export interface TcpNetworkOptions {
-  /** How accepted sockets are read: into the shared scratch (default) or by 'data' events. */
+  /**
+   * How accepted sockets are read: into the shared scratch buffer (default), or through 'data'
+   * events.
+   */
   readonly reading?: 'scratch' | 'data'
   /** The pool of buffers for outgoing data. */
   readonly pool?: BufferPool

@@ -26,8 +26,8 @@ const READ_AT_ONCE_BYTES = 64 * 1024
 /** Smaller regions skip zero-copy and are sent in one write with the bytes before them. */
 const SEND_FILE_FROM_BYTES = 64 * 1024
 /**
- * This many bytes are written normally to a full socket, so that the write callback signals when
- * there is room again.
+ * sendfile cannot report when a full socket has room again. This many bytes are therefore written
+ * through Node, whose write callback does.
  */
 const PROBE_BYTES = 16 * 1024
 

@@ -133,7 +133,10 @@ export function long<D extends number | typeof LONG_MAX | null>(
   return key('long', defaultValue, options)
 }
 
-/** Pass the default as a string to keep Java's formatting of the number. */
+/**
+ * Defines a key of type double. Pass the default as a string if Java prints the number differently
+ * from JavaScript.
+ */
 export function double(defaultValue: number | string, options: KeyOptions): Key<number> {
   return key('double', defaultValue, options)
 }
