@@ -1,4 +1,4 @@
-// Describes the cluster: its id, controller, brokers or controllers.
+// Describes the cluster: its id, its controller id, and a list of its brokers or its controllers.
 //
 //   Version  Kafka   Change
 //   0        2.8     initial version

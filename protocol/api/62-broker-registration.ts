@@ -1,4 +1,5 @@
-// Registers a broker with the controller: incarnation, listeners, features, log directories.
+// Registers a broker with the controller, with its incarnation id, listeners, supported features
+// and log directories.
 //
 //   Version  Kafka   Change
 //   0        2.8     initial version

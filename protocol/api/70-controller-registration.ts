@@ -1,4 +1,4 @@
-// Registers a controller: incarnation, listeners, features.
+// Registers a controller node, with its incarnation id, listeners and supported features.
 //
 //   Version  Kafka   Change
 //   0        3.7     initial version

@@ -1,6 +1,6 @@
 // Runs periodic tasks for all partitions: it writes the offset checkpoints and expires inactive
-// producer ids, which would otherwise accumulate forever. The work runs in slices to keep ticks
-// short. In Apache Kafka these are background tasks of LogManager.
+// producer ids, which would otherwise accumulate forever. The work is spread over several ticks to
+// keep each tick short. In Apache Kafka these are background tasks of LogManager.
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
 import type { Partition } from './partition.ts'

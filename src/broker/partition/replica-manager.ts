@@ -41,7 +41,7 @@ export interface ReplicaManagerOptions extends LogOpenerOptions {
   readonly workingDirectory?: string
   /** If omitted, partitions are never moved between log directories. */
   readonly moves?: () => MoveRules
-  /** cordoned.log.dirs */
+  /** Whether the directory is listed in cordoned.log.dirs. */
   isCordoned?(path: string): boolean
   /** Called when a log directory has gone offline. Its partitions are then fenced. */
   directoryFailed?(directory: LogDirectory): void
@@ -184,7 +184,10 @@ export class ReplicaManager {
       : errors.NOT_LEADER_OR_FOLLOWER
   }
 
-  /** Returns the error code for consumers of such a partition. See `Partition.checkForReading`. */
+  /**
+   * Like `errorForMissing`, but for consumers, which get CORRUPT_MESSAGE if the only in-sync
+   * replica is damaged. See `Partition.checkForReading`.
+   */
   errorForMissingOnRead(topic: string, index: number): number {
     const isDamaged = this.#damaged.has(`${topic}-${index}`)
     return isDamaged ? errors.CORRUPT_MESSAGE : this.errorForMissing(topic, index)
@@ -581,7 +584,10 @@ export class ReplicaManager {
     return this.#fencing.hasReplicated()
   }
 
-  /** Reopens the log of a fenced partition. Throws LogFailure if that fails. */
+  /**
+   * Reopens the log of a fenced partition. Throws if that fails, or if the partition is replicated
+   * and may have lost acknowledged records.
+   */
   reopen(partition: Partition): void {
     const { limits } = partition.log
     this.#fencing.reopen(partition, (stop) => this.#logs.open(partition, limits, stop))

@@ -2,11 +2,11 @@
 
 /** Result of a retention round. */
 export interface RetentionRound {
-  /** Deleted segments. */
+  /** The number of deleted segments. */
   readonly segments: number
-  /** Deleted bytes. */
+  /** The total size of the deleted segments. */
   readonly bytes: number
-  /** Partitions whose log start offset moved. */
+  /** The number of partitions whose log start offset moved. */
   readonly partitions: number
 }
 

@@ -6,7 +6,10 @@ import type { Clock } from '../../../base/clock.ts'
 import { inSlices } from '../../../base/slices.ts'
 import type { Log } from '../../../storage/log/log.ts'
 
-/** Concurrent syncs can share a commit of the file system's journal. Each log has a few files. */
+/**
+ * The number of logs to sync concurrently. Each log has a few files, and concurrent syncs can share
+ * a commit of the file system's journal.
+ */
 const LOGS_AT_ONCE = 8
 
 export function syncTogether(logs: readonly Log[], clock: Clock): Promise<void> {

@@ -7,8 +7,8 @@ import { type ClientLimits, recordAndGetThrottleMs, percentSeconds } from './req
 import type { RateWindow } from './windowed-rate.ts'
 
 /**
- * These clients cannot receive THROTTLING_QUOTA_EXCEEDED. They are treated like old CreateTopics
- * clients, so the topic is created and the client is throttled afterwards.
+ * Clients of other protocols cannot receive THROTTLING_QUOTA_EXCEEDED. They are treated like old
+ * CreateTopics clients, so the topic is created and the client is throttled afterwards.
  */
 const THROTTLE_ONLY = { kind: 'createTopics', version: 0 }
 

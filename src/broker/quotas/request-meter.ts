@@ -139,8 +139,8 @@ export class RequestMeter {
   }
 
   /**
-   * Returns the throttle time for request_percentage. It is capped at one sample, so that a single
-   * slow request cannot stall the client for longer.
+   * Returns the throttle time for request_percentage. It is capped at quota.window.size.seconds, so
+   * that a single slow request cannot stall the client for longer.
    */
   #requestThrottle(now: number): number {
     const { request } = this.#limits

@@ -73,8 +73,8 @@ export class RaftFollower {
   #fetch(source: number, epoch: number): void {
     const { network } = this.#options
     const { rules: own } = this.#raft
-    // The leader treats the fetch offset as an acknowledgment, so never report records that are not
-    // on disk.
+    // The leader treats a voter's fetch offset as an acknowledgment, so a node that is or may
+    // become a voter reports only synced records.
     const end = this.#isUnsynced() ? this.#raft.log.syncedEnd : this.#raft.log.end
     const highWatermark = this.#raft.quorum.highWatermark
     const partition = {
@@ -142,7 +142,8 @@ export class RaftFollower {
     const isNoted = this.#raft.step((quorum, context) =>
       rules.handleFetchResponse(this.#raft.rules, quorum, highWatermark, context),
     )
-    // Back off, because the leader would immediately send the same response again.
+    // The new state could not be applied. Back off, because the leader would immediately send the
+    // same response again.
     if (!isNoted) return this.#later()
     // A snapshot may have delivered all committed records before the leader reported its high
     // watermark.

@@ -19,7 +19,7 @@ export interface QuorumNetwork {
    * (which have IDs below -1), or both.
    */
   readonly seeds: readonly number[]
-  /** Whether that node's address is known. */
+  /** Whether the address of the given node is known. */
   isKnown(nodeId: number): boolean
   /** Records a node's address as reported by another node. */
   learn(nodeId: number, address: { readonly host: string; readonly port: number }): void

@@ -160,8 +160,8 @@ export function openQuorum(
     const role = resignedRole(rules, [], context)
     return { ...quorum, leaderId: nodeId, votedId: nodeId, role }
   }
-  // A short timeout is safe. A live leader answers the first fetch sooner, and a pre-vote is not
-  // disruptive.
+  // A short timeout is safe, because a live leader responds to the first fetch before it expires,
+  // and a pre-vote does not disrupt the quorum.
   const until =
     rules.isRemoved === true
       ? context.now + electionTimeoutMs(rules, context)

@@ -316,7 +316,8 @@ export class KafkaRaftClient {
   }
 
   /**
-   * Treats a leader as unknown (-1) until its address is known. A later response will contain both.
+   * Treats a leader as unknown (-1) until its address is known. A later response will contain the
+   * leader's ID together with its address.
    */
   #reachable(leaderId: number): number {
     const { network, rules: own } = this.#options
@@ -435,7 +436,10 @@ export class KafkaRaftClient {
     return true
   }
 
-  /** Notifies the owner of one pending change. Returns false if there was none. */
+  /**
+   * Reports one pending change through `leaderChanged` or `committed`. Returns false if there was
+   * none.
+   */
   #notifyChange(): boolean {
     const { epoch, leaderId, role, highWatermark } = this.quorum
     const notified = this.#notified

@@ -41,7 +41,8 @@ export interface RaftLogOptions {
   readonly limits: LogLimits
   /**
    * A snapshot is due after this many bytes of new records, or after `snapshotIntervalMs` (0 for
-   * never) if there are any. One is also due shortly after a startup with a long replay.
+   * never) if there is at least one new record. A snapshot is also due shortly after a startup with
+   * a long replay.
    */
   readonly snapshotBytes: number
   readonly snapshotIntervalMs: number

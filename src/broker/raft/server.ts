@@ -79,8 +79,8 @@ export class RaftServer {
     const logEnd = { epoch: lastOffsetEpoch, offset }
     let errorCode: number = errors.NONE
     let voteGranted = false
-    // A candidate has started a new epoch, but a pre-vote may still be in the epoch of its last
-    // record.
+    // A candidate has started a new epoch, so its last record must be from an earlier one. A
+    // pre-vote does not start an epoch, so the two epochs may be equal.
     const isTooNew = preVote ? lastOffsetEpoch > epoch : lastOffsetEpoch >= epoch
     if (offset < 0 || lastOffsetEpoch < 0 || isTooNew) errorCode = errors.INVALID_REQUEST
     else if (epoch < raft.quorum.epoch) errorCode = errors.FENCED_LEADER_EPOCH

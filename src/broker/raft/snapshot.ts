@@ -19,15 +19,15 @@ import {
 } from './voter-history.ts'
 
 export interface SnapshotId {
-  /** The offset after the last record that it contains. */
+  /** The offset after the last record in the snapshot. */
   readonly endOffset: number
-  /** The epoch of the last record that it contains. */
+  /** The epoch of the last record in the snapshot. */
   readonly epoch: number
 }
 
 /**
- * The snapshot that formatting writes. It holds the initial voters and, from Apache Kafka 4.4 on,
- * the initial feature levels, but no replicated state.
+ * The snapshot that is written when a node's storage is formatted. It holds the initial voters and,
+ * from Apache Kafka 4.4 on, the initial feature levels, but no replicated state.
  */
 export const BOOTSTRAP_SNAPSHOT: SnapshotId = { endOffset: 0, epoch: 0 }
 

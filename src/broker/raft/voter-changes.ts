@@ -180,8 +180,8 @@ export class VoterChanges {
   }
 
   /**
-   * Whether this node is the leader and knows every configured voter well enough to write the voter
-   * set to the log.
+   * Whether this node is the leader and knows the directory ID and endpoint of every configured
+   * voter, which it needs to write the voter set to the log.
    */
   canUpgradeKraftVersion(): boolean {
     const { raft } = this.#options

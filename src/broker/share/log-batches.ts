@@ -17,7 +17,7 @@ import type { LoggedBatch } from './acquisition.ts'
 
 export interface SentBatch extends LoggedBatch {
   readonly part: number
-  /** The byte position of the batch within its part. */
+  /** The byte position of the batch in `parts[part]` of the log slice. */
   readonly position: number
   readonly bytes: number
 }
@@ -89,9 +89,7 @@ function isAborted(batch: BatchView, aborted: readonly AbortedTxn[]): boolean {
 
 const WINDOW_BYTES = 8 * 1024
 
-/**
- * Reads the batch headers of one part. If the part is a file region, it is read in small windows.
- */
+/** Reads the batch headers in one part of a log slice. A file region is read in small chunks. */
 class Headers {
   readonly #part: Part
   readonly #view = new BatchView(new Uint8Array(0))

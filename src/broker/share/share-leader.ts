@@ -35,7 +35,10 @@ export interface LedPartition extends SharePartitionKey {
   endOffset(): number
   /** Finds the group's start offset, for when the stored state has none. */
   findStart(found: (offset: number | PersisterError) => void): void
-  /** Returns whether a later leader would find a higher start offset, as it would with `latest`. */
+  /**
+   * Returns whether `findStart` may find a higher offset when it is called later, as it does with
+   * share.auto.offset.reset=latest.
+   */
   startMoves(): boolean
   /**
    * Called when this share leader can no longer be used, for example because a newer leader owns

@@ -15,7 +15,7 @@ import { startOffsetFor } from './start-offset.ts'
 export interface SharePartitionManagerOptions extends ShareLeaderDependencies {
   /** Returns the group's `share.auto.offset.reset` setting. */
   resetOf(groupId: string): string
-  /** The queue that runs long offset searches in slices. */
+  /** The queue that runs long offset searches in time slices. */
   readonly searches: Pick<SliceQueue, 'add'>
 }
 

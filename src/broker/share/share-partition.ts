@@ -212,8 +212,8 @@ export class SharePartition {
 
   /**
    * Records the result of writing `change`, and returns the records that must now go to the dead
-   * letter topic. If the write failed and the change is not final, members hold their locks as
-   * before, so the caller must `expire` those locks too.
+   * letter topic. If the write failed and the change is not final, the members get their locks
+   * back, so the caller must schedule the expiry of those locks again.
    */
   settled(change: StateChange, isWritten: boolean): readonly DeadLetters[] {
     const { id, isFinal, deadLetters, batches } = change
