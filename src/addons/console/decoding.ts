@@ -11,7 +11,7 @@ import { isSchemaError } from './errors.ts'
 
 export type Part = 'key' | 'value'
 
-/** The decoded key and value. A part that is undefined is shown unchanged. */
+/** The decoded key and value. If either is undefined, its raw content is shown instead. */
 export type DecodedParts = { readonly [Name in Part]?: Decoded | undefined }
 
 export type DecodedAt = (part: Part) => Decoded | undefined
@@ -28,7 +28,8 @@ const PARTS = ['key', 'value'] as const
 const FORMATS = { AVRO: 'Avro', PROTOBUF: 'Protobuf', JSON: 'JSON Schema' } as const
 /**
  * Other binary data can also start with a zero byte and look like a schema ID. After this many
- * unknown IDs in keys (or in values), no more schemas are fetched for that part.
+ * unknown IDs in keys, no more key schemas are fetched. The same limit applies separately to
+ * values.
  */
 const MAX_UNKNOWN_SCHEMAS = 50
 /**

@@ -18,8 +18,8 @@ export class ConsoleError extends Error {
 }
 
 /**
- * Creates the error for a Kafka error code. The message consists of `what` failed, the error name,
- * the broker's message and a hint.
+ * Creates the error for a Kafka error code. The message consists of `what` (such as "Could not list
+ * the ACLs"), the error name, the broker's message and a hint.
  */
 export function kafkaFailure(
   what: string,

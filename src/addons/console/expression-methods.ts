@@ -24,7 +24,8 @@ export function callMethod(on: unknown, name: string, given: readonly unknown[])
   if (isRegExp(on)) return name === 'test' ? isFound(on, given[0]) : undefined
   const known = typeof on === 'string' ? OF_TEXT : Array.isArray(on) ? OF_ARRAYS : []
   if (!(known as readonly string[]).includes(name)) return undefined
-  // JavaScript would convert the argument and search for the string 'undefined'.
+  // A missing field as the argument yields undefined. JavaScript would instead search for the
+  // string 'undefined'.
   if (typeof on === 'string' && given[0] === undefined && given.length > 0) return undefined
   try {
     return (on as Callable)[name]?.(...given)

@@ -48,7 +48,10 @@ interface StuckPartition extends PartitionLag {
 
 export class LagMonitor {
   readonly #session: ClusterSession
-  /** The small lags of the previous sample, keyed by their offsets. Undefined if not counted. */
+  /**
+   * The counted small lags of the previous sample, keyed by the JSON of their uncounted rows, which
+   * include the offsets. A value is undefined if that lag was not counted.
+   */
   #counts = new Map<string, readonly PartitionLag[] | undefined>()
   /** Keyed by `topic partition group`. */
   #standstills = new Map<string, Standstill>()
@@ -99,7 +102,8 @@ export class LagMonitor {
       })
     const counts = new Map(small.map(({ key }) => [key, before.get(key)]))
     const uncounted = small.filter(({ key }) => counts.get(key) === undefined)
-    // Unchanged offsets come first. Otherwise busy groups could use up the limit in every sample.
+    // Count lags whose offsets have not changed since the previous sample first. Otherwise busy
+    // groups could use up MAX_COUNTS_PER_SAMPLE in every sample.
     const next = [...new Map(uncounted.map(({ key, lag }) => [key, lag]))]
       .toSorted(([one], [other]) => Number(before.has(other)) - Number(before.has(one)))
       .slice(0, MAX_COUNTS_PER_SAMPLE)

@@ -84,7 +84,7 @@ class TextMatcher implements Matcher {
     return []
   }
 
-  /** Returns undefined if the part was not decoded. */
+  /** Returns whether the decoded key or value matches, or undefined if it was not decoded. */
   #isInText(decoded: Decoded | undefined): boolean | undefined {
     return decoded === undefined || 'problem' in decoded
       ? undefined

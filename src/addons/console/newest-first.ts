@@ -64,7 +64,10 @@ const RETRY_MS = 100
 /** A step size that reads each partition in a single pass, oldest record first. */
 export const IN_ONE_STEP = Infinity
 
-/** Rejects with KafkaError, PeerError, ClientError. */
+/**
+ * Yields the batches in the ranges, moving backward in steps of about `stepBytes` per partition.
+ * Rejects with KafkaError, PeerError or ClientError.
+ */
 export async function* readNewestFirst(
   client: Client,
   topic: string,

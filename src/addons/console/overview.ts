@@ -65,7 +65,7 @@ class ClusterMonitor {
     const metadata = await client.metadata(null)
     const topics = metadata.topics.filter(({ name, isInternal }) => name !== null && !isInternal)
     const failures: string[] = []
-    // One failed check must not hide the others, least of all while a broker is down.
+    // One failed check must not hide the results of the others, especially while a broker is down.
     const failed = (what: string) => (error: unknown) => {
       failures.push(`Could not check ${what}. ${errorMessageOf(error)}`)
       return undefined

@@ -38,7 +38,7 @@ export function runSearchThread(): void {
   parentPort?.once('message', (job: SearchJob) => void search(connecting, job, schemas))
 }
 
-/** Never rejects. */
+/** Runs the search and posts its progress or its error to the parent thread. Never rejects. */
 async function search(
   connecting: Promise<Client>,
   job: SearchJob,

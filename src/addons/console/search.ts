@@ -54,7 +54,10 @@ export async function* search(
 const PROGRESS_INTERVAL_MS = 100
 const MAX_DECOMPRESSED_BYTES = 256 * 1024 * 1024
 
-/** Rejects with KafkaError, PeerError, ClientError. */
+/**
+ * Scans the job's ranges and yields progress lines. Rejects with KafkaError, PeerError or
+ * ClientError.
+ */
 export async function* runSearch(
   client: Client,
   job: SearchJob,

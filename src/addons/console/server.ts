@@ -242,8 +242,9 @@ async function bodyOf(request: IncomingMessage, response: ServerResponse): Promi
 }
 
 /**
- * Streams one JSON value per line. The headers are sent first, because the first line can take a
- * long time, so an error is reported as the last line.
+ * Streams one JSON value per line. The headers are sent immediately, because the first line can
+ * take a long time. An error can then no longer change the HTTP status, so it is reported as the
+ * last line.
  */
 async function streamLines(
   response: ServerResponse,

@@ -67,7 +67,7 @@ export async function describeVersion(
   return { ...found, text: readableSchema(found.text), references }
 }
 
-/** Finds the versions that reference a version. */
+/** Finds the subject versions whose schemas reference the given version. */
 export async function findReferrers(
   { schemas }: ClusterSession,
   name: VersionName,
@@ -84,8 +84,9 @@ export async function findReferrers(
 }
 
 /**
- * Returns the versions that have a schema ID, or null if they do not reference `target`. IDs are
- * unique only within a context, so the ID of a referrer in another context finds a wrong schema.
+ * Returns the subject versions that use the schema `id`, or null if that schema does not reference
+ * `target`. The check is needed because IDs are unique only within a context, so the ID of a
+ * referrer in another context resolves to an unrelated schema.
  */
 async function referrersWithId(
   registry: RegistryClient,

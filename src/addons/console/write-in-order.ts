@@ -17,8 +17,8 @@ import { partitionsByLeader, noLeaderError } from './leaders.ts'
 import { errorMessageOf } from './errors.ts'
 
 /**
- * The size limit for the records of one `produce` call, not counting their headers. It is below the
- * batch size of `produce`, so the broker normally accepts or rejects these records together.
+ * The limit on the estimated size of the records in one `produce` call. It is below the batch size
+ * of `produce`, so the broker normally accepts or rejects these records together.
  */
 const BATCH_BYTES = 500_000
 

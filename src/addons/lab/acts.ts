@@ -75,7 +75,7 @@ export type Action =
     }
   /** Runs retention and compaction on all logs immediately. */
   | { readonly do: 'clean' }
-  /** Does nothing. A `do:` line produces this action if its work is already done. */
+  /** Does nothing. A lesson's `do:` line produces this action if its work is already done. */
   | { readonly do: 'nothing' }
 
 export interface PollSettings {
@@ -87,7 +87,10 @@ export interface PollSettings {
   readonly pollIntervalMs: number
 }
 
-/** Kafka's defaults (500 records per poll, five minutes between polls) are too large to watch. */
+/**
+ * With Kafka's defaults (500 records per poll, up to five minutes between polls), a learner could
+ * not follow what happens.
+ */
 export const DEFAULT_POLL_SETTINGS: PollSettings = {
   workMs: 300,
   pollRecords: 1,

@@ -1,5 +1,5 @@
-// Derives the state of a consumer group from the tables: its consumers, coordinator, lag and
-// processed records. Checks, narration and the page all use these functions.
+// Derives the state of a consumer group from the tables of a View: its consumers, coordinator, lag
+// and processed records. Lesson checks, narration and the page all use these functions.
 import { partitionFor } from '../../broker/coordinator/partition-for.ts'
 import type { ClientRow, LogRow, PartitionRow, View, WorkRow } from './tables.ts'
 

@@ -195,9 +195,9 @@ export function actOf(line: string, view: View): Action | undefined {
 }
 
 /**
- * Returns the group to offer for a new consumer during a step with these `do:` lines. If the step
- * adds consumers to several groups, it is the first one that has none yet. If the step adds no
- * consumer, it is the newest group.
+ * Returns the group to offer for a new consumer during a step with these `do:` lines. Of the groups
+ * to which the step adds consumers, it is the first without a running consumer, or else the last.
+ * If the step adds no consumer, it is the newest group.
  */
 export function suggestedGroup(does: readonly string[], view: View): string {
   const named = does.flatMap((line) => ADD.exec(CONDITION.exec(line)?.[1] ?? line)?.[2] ?? [])

@@ -380,7 +380,7 @@ export class Lab {
     const { group, topic } = act
     const isOfConsumerProtocol = act.protocol === 'consumer'
     changed({ group, ...(isOfConsumerProtocol && { protocol: 'consumer' }) })
-    // The admin client retries until the cluster has enabled the feature.
+    // The admin client retries until the cluster has enabled the consumer protocol.
     if (isOfConsumerProtocol) void this.#administrator().serveConsumerProtocol()
     const memberId = isOfConsumerProtocol ? randomUuid(randomOf(this.#setup.seed, name)) : undefined
     const tally =

@@ -161,7 +161,10 @@ export class Observer {
     for (const partition of parts?.partitions.opened() ?? []) this.#observeReplica(id, partition)
   }
 
-  /** Returns a node's election state. The last round's votes remain until it finds a controller. */
+  /**
+   * Returns a node's election state. The votes of its last election round are kept until the node
+   * finds a controller.
+   */
   #electionOf(
     id: number,
     role: Role,

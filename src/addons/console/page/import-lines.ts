@@ -39,7 +39,8 @@ async function* piecesOf(file: File, encoding: string): AsyncGenerator<string> {
       yield decoded(decoder, value)
     }
   } finally {
-    // If the stream has failed, the read above has already thrown the error.
+    // cancel() rejects if the stream has failed. That is ignored, because read() has already thrown
+    // the same error.
     await reader.cancel().catch(() => undefined)
   }
 }

@@ -10,7 +10,10 @@ export interface DiffSection {
   readonly lines: readonly DiffLine[]
 }
 
-/** The search needs memory quadratic in the number of edits. Beyond it, all lines are replaced. */
+/**
+ * The edit limit, because the search needs memory quadratic in the number of edits. With more
+ * edits, the diff shows all lines as replaced.
+ */
 const MAX_EDITS = 2000
 /** The number of unchanged lines that stay visible on each side of a change. */
 const CONTEXT_LINES = 6

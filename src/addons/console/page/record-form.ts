@@ -94,8 +94,8 @@ export function encoderOf(form: RecordForm, part: 'key' | 'value', formats: Topi
 }
 
 /**
- * Returns the encoders for the parts that are sent as typed text. Original content is already
- * serialized and needs none.
+ * Returns the encoders for the key and the value. A resent record's original content is already
+ * serialized and plain text needs no encoder, so these are omitted.
  */
 export function encodersOf(form: RecordForm, formats: TopicFormats): Encoders {
   const isTyped = {
@@ -109,8 +109,8 @@ export function encodersOf(form: RecordForm, formats: TopicFormats): Encoders {
 }
 
 /**
- * Changes a part's encoder. The visible text is then serialized again instead of sending the
- * original bytes.
+ * Changes the encoder of the key or the value. The visible text is then serialized again instead of
+ * sending the original bytes.
  */
 export function withEncoder(form: RecordForm, part: 'key' | 'value', encoder: Encoder): RecordForm {
   const entry = isHidden(form[part]) ? form[part] : { text: form[part].text }

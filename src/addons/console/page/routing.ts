@@ -73,7 +73,10 @@ export function pathToGroup(group: string): string {
   return `${pathTo('groups')}?group=${encodeURIComponent(group)}`
 }
 
-/** Like a group ID, a subject can be any string. Without a version, the latest one is shown. */
+/**
+ * Returns the path of a subject's page, which shows the latest version by default. The subject goes
+ * into the query, because it can be any string.
+ */
 export function pathToSubject(subject: string, version?: number): string {
   const path = `${pathTo('schemas')}?subject=${encodeURIComponent(subject)}`
   return version === undefined ? path : `${path}&version=${version}`

@@ -34,7 +34,7 @@ export class BookmarkStore {
     }
     if (this.#home !== 'file') return
     const send = (): Promise<Response> => fetch(FILE, { method: 'PUT', body, keepalive: true })
-    // The lab keeps working after `samsa learn` has exited.
+    // Errors are ignored, so that the lab keeps working after `samsa learn` has exited.
     this.#sent = this.#sent.then(send).catch(() => undefined)
   }
 }

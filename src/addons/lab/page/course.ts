@@ -203,7 +203,10 @@ export class Course {
     return this.#named?.steps[this.step]
   }
 
-  /** Replay time does not count, because a fast learner can act before the replay has finished. */
+  /**
+   * Returns whether the step is still incomplete STUCK_AFTER_MS after `time`. Replay time does not
+   * count, because a fast learner can act before the replay has finished.
+   */
   #hasWaitedSince(time: number): boolean {
     if (this.isDone || this.#jumping !== undefined) return false
     return this.#player.time > Math.max(time, this.#arrivedAt) + STUCK_AFTER_MS

@@ -36,7 +36,8 @@ export function listenToKeys(player: Player, course: Course): void {
     event.preventDefault()
     if (!event.repeat || key.startsWith('Arrow')) keys.get(key)!()
   })
-  // Firefox activates a button on keyup.
+  // Firefox clicks the focused button when Space is released, so that default must be prevented
+  // too.
   addEventListener('keyup', (event) => {
     if (event.key === ' ' && isOurs(' ', event.target)) event.preventDefault()
   })

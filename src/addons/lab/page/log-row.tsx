@@ -109,7 +109,10 @@ function Role({ leads, isInSync, isDown }: RoleProps) {
   return <span class="role behind badge bad">{t`out of sync`}</span>
 }
 
-/** Renders a placeholder for the older records that do not fit, with any markers among them. */
+/**
+ * Renders a placeholder for the older records that do not fit, with the consumer positions and
+ * committed offsets that point into them.
+ */
 function Older({
   count,
   signs,

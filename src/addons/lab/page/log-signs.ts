@@ -36,7 +36,10 @@ interface Row {
   readonly fitting: number
 }
 
-/** Signs before `from` share the cell of the older records, so their text includes the offset. */
+/**
+ * Positions the labels for consumer positions and committed offsets. Labels before `from` share the
+ * cell of the older records, so their text includes the offset.
+ */
 export function placeSigns(signs: readonly Sign[], row: Row): PlacedSign[] {
   const { from, to, hasOlder, fitting } = row
   const labels = signs

@@ -1,4 +1,5 @@
-// A button that opens a small panel. Escape, a click outside, or the panel's content closes it.
+// A button that opens a small panel. The panel closes on Escape, on a click outside, or when its
+// content calls `close`.
 import type { ComponentChildren } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 
