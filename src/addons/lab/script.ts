@@ -32,7 +32,8 @@ export async function playSteps(
       }
     }
     for (const line of does) {
-      // If the action has to wait for a condition, perform it as soon as the condition is met.
+      // Pause before an action that is already possible. An action that has to wait for a condition
+      // is performed as soon as the condition is met.
       if (actOf(line, lab.view) !== undefined) await playTo(lab, lab.now + BETWEEN_MS, played)
       await waitFor(
         () => actOf(line, lab.view) !== undefined,

@@ -10,7 +10,7 @@ type Flow = Extract<Action, { readonly do: 'flow' }>
 
 /** These keys spread evenly over both two and three partitions. */
 const KEYS = ['anna', 'bob', 'zoe', 'mia', 'dan', 'leo']
-/** With a hot key, only one in this many records cycles through the keys. */
+/** With a hot key, one in this many records takes the next key in KEYS. The rest use KEYS[0]. */
 const HOT_KEY_CYCLE = 10
 /** The producer stops after this many records, because the page keeps every record in memory. */
 const MAX_RECORDS = 500

@@ -254,8 +254,7 @@ function narrateNode(
       const text = t`Node ${id} got ${got} of ${all} votes. Without a majority, no metadata can be committed`
       say(text, 'bad', isFirst)
     } else if (isFirst) {
-      // The cluster keeps working, so narrate only the first failure. The node's ballot counts the
-      // rest.
+      // The cluster keeps working, so narrate only the node's first failed election round.
       say(
         t`Node ${id} got ${got} of ${all} votes. It was not elected, because the other nodes already follow a controller`,
         'bad',

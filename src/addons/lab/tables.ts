@@ -129,7 +129,7 @@ export interface WriteRow {
   readonly error: string | null
 }
 
-/** The `error` of a write that was not rejected, while the producer is looking for the leader. */
+/** The `error` of a write that could not reach the leader or was redirected to another broker. */
 export const UNREACHED = phrase('the producer cannot reach the leader')
 
 export interface Message {

@@ -14,7 +14,8 @@ const MARK = /^english: *(\w+) *$/m
 const MARKS = new RegExp(MARK, 'gm')
 
 /**
- * Translates a lesson, or throws BadLesson. Without `english:` lines, steps are matched by order.
+ * Translates a lesson, or throws BadLesson. Without `english:` lines, steps are matched by order,
+ * provided that both texts have the same number of steps.
  */
 export function translate(lesson: Lesson, text: string): Translation {
   const own = readLesson(text.replace(MARKS, ''))

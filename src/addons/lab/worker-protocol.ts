@@ -18,7 +18,7 @@ export type WorkerCommand =
     }
   /** Executes all events up to this virtual time. */
   | { readonly kind: 'play'; readonly to: number }
-  /** Executes events until something visible changes. */
+  /** Executes events until something visible changes, up to a fixed number of events. */
   | { readonly kind: 'step' }
   | { readonly kind: 'act'; readonly act: Action }
   | { readonly kind: 'decode'; readonly message: number }

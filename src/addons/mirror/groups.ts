@@ -1,5 +1,6 @@
 // Copies the committed offsets of consumer groups for the mirrored topics. Once local consumers
-// have committed offsets in a group, the mirror no longer changes that group.
+// have committed offsets in a group, the mirror no longer changes that group, except in the first
+// round of a run with `overwrites`.
 import { errorName, errors } from '../../../protocol/errors.ts'
 import { Coordinator, deleteGroup } from '../../client/admin.ts'
 import type { Client } from '../../client/client.ts'
@@ -73,8 +74,8 @@ export class MirroredGroups {
         warnOnce(`Skipping group ${groupId}: the source cluster returned ${errorName(errorCode)}`)
       }
     }
-    // If a different cluster had responded, the groups that it lacks would be deleted from the
-    // mirror.
+    // Verify the cluster ID. If a different cluster had responded, write() would delete the
+    // mirrored groups that this cluster lacks.
     await confirm(await source.clusterId('any'))
     return reading
   }
@@ -161,8 +162,9 @@ export class MirroredGroups {
   }
 
   /**
-   * Deletes a group that the source has deleted. If the group has local members, the broker rejects
-   * the deletion and the group stays.
+   * Stops tracking a group that the source has deleted, and deletes the local copy unless local
+   * consumers have committed offsets in it. The broker rejects the deletion if the group has
+   * members.
    */
   async #forget(groupId: string): Promise<void> {
     const { local, memory } = this.#options

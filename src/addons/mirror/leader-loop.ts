@@ -103,8 +103,8 @@ export class LeaderLoop {
     const starts = await ask(copies, EARLIEST)
     const aging = maxAgeMs < Infinity ? copies.filter(({ topic }) => topic.isLimited) : []
     const young = await ask(aging, Math.max(0, clock.now() - maxAgeMs))
-    // These requests identify topics by name, and offsets from a different cluster would truncate
-    // the local log.
+    // Verify the cluster ID, because these requests identify topics only by name. Offsets from a
+    // different cluster could truncate the local log.
     await confirm(await source.clusterId(leaderId))
     await withLogs(copies, async (copy, log) => {
       const [end, start] = [ends.get(copy.name), starts.get(copy.name)]

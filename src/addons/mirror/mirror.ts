@@ -279,7 +279,7 @@ export class Mirror {
     while (!this.#isStopped && !(await this.#attempt(about, work))) await this.#sleep(RETRY_MS)
   }
 
-  /** Runs `work`, and returns false if it failed with a retriable error. */
+  /** Runs `work`, and returns false if it failed with a retriable error or a LogFailure. */
   async #attempt(about: 'topics' | 'groups', work: () => Promise<void>): Promise<boolean> {
     try {
       await work()

@@ -90,7 +90,9 @@ export class PartitionCopy {
   #leader = { id: -1, epoch: -1 }
   #sourceStart = 0
   #sourceEnd = 0
-  /** The source's end offset when this process first saw it. */
+  /**
+   * The source's end offset when this process first saw it, or a lower one that it reported later.
+   */
   #goal = Infinity
   /**
    * The lowest offset to keep. Earlier records are deleted at the source or are outside the size or
@@ -332,8 +334,10 @@ export class PartitionCopy {
     log.moveStartTo(Math.max(this.#floor, isSized ? log.startWithin(maxBytes) : 0))
   }
 
-  /** True if the copy may have missed a tombstone. `batches` are all that the source has between the
-   * end of the copy and `to`. */
+  /**
+   * Returns true if the copy may have missed a tombstone. `batches` must hold every record that the
+   * source has between the local log end offset and `to`.
+   */
   #mayKeepDeletedKeys(log: MirroredLog, batches: readonly BatchView[], to: number): boolean {
     if (log.isEmpty || !hasGaps(batches, Math.max(log.end, this.#caughtUpTo), to)) return false
     const { topic, partition } = this

@@ -1,6 +1,6 @@
-// Decides whether the copy of a compacted partition may have missed a tombstone. The source keeps
-// a tombstone for at least delete.retention.ms. A copy that is behind for longer, and then finds
-// offsets that compaction has removed, cannot tell whether they deleted keys that it still has.
+// Decides whether the copy of a compacted partition may have missed a tombstone. The source keeps a
+// tombstone for at least delete.retention.ms. If a copy lags for longer and then finds records
+// removed by compaction, those records may have been tombstones for keys that the copy still has.
 import type { BatchView } from '../../../protocol/records/batch.ts'
 
 /**

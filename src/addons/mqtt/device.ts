@@ -464,8 +464,8 @@ export class Device implements CountedConnection {
 
   /**
    * Receives a QoS 2 message and ignores its duplicates. Receive Maximum is not enforced: MQTT.js
-   * ignores it, and after a disconnect it would publish everything again. The 65,535 packet
-   * identifiers limit `session.unreleased`.
+   * ignores it, and after a disconnect it would publish everything again. `session.unreleased` is
+   * still bounded, because there are only 65,535 packet identifiers.
    */
   #takeOnce(packet: Publish, session: Session): void {
     const { messageId } = packet
@@ -511,7 +511,7 @@ export class Device implements CountedConnection {
    */
   #admitCreation(topic: string): boolean {
     const { guard, forwarder } = this.#context
-    // The dead-letter topic belongs to the port, so its creation is not charged to the client.
+    // The MQTT server owns the dead-letter topic, so its creation is not charged to the client.
     const partitions = forwarder.isDeadLetterTopic(topic)
       ? 0
       : (guard?.partitionsToCreate?.(topic) ?? 0)

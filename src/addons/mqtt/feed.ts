@@ -55,7 +55,10 @@ export class Feed {
   readonly #backoff: Backoff
   /** Topics with a retaining route. They are read even if they have no subscribers. */
   readonly #retainedTopics: ReadonlySet<string>
-  /** The topics being read, by name. A topic stays here until no subscriptions remain at all. */
+  /**
+   * The topics being read, by name. Unsubscribing does not remove a topic from this map, unless the
+   * feed is left with no subscriptions and no retaining routes.
+   */
   readonly #topics = new Map<string, TopicState>()
   /**
    * The topics that existed at the last refresh. Any other topic is new and is read from its

@@ -16,7 +16,7 @@ const ERROR_HEADER = 'mqtt.error'
 
 export interface MqttMessage {
   readonly topic: string
-  /** The payload is valid only during the call. */
+  /** The payload. `forward` copies it, so it needs to stay valid only during that call. */
   readonly payload: Uint8Array
   readonly qos: 0 | 1 | 2
   readonly retain: boolean
@@ -95,7 +95,10 @@ export class Forwarder {
     return { received, delivered, refused, waiting: received - delivered - refused }
   }
 
-  /** Returns the Kafka topic for an MQTT topic, or the first one if there are several. */
+  /**
+   * Returns the Kafka topic for an MQTT topic, or the first one if there are several. Returns the
+   * dead-letter topic if no route yields a valid topic.
+   */
   topicOf(mqttTopic: string): string {
     return this.#destinations.of(mqttTopic)[0]!.topic ?? this.#options.deadLetterTopic
   }

@@ -1,5 +1,5 @@
-// The interface through which the MQTT port authenticates clients and enforces permissions and
-// quotas. The port itself knows nothing about certificates, users, ACLs or quota settings.
+// The interface through which the MQTT server authenticates clients and enforces permissions and
+// quotas. The MQTT server itself knows nothing about certificates, users, ACLs or quota settings.
 import type { GateOptions } from '../../net/gate.ts'
 import type { Principal } from '../../net/session.ts'
 import type { TlsListening } from '../../net/tls-server.ts'
@@ -64,7 +64,7 @@ export interface Guard {
    * exists.
    */
   partitionsToCreate?(topic: string): number
-  /** Returns the connection limits that the port shares with the broker. */
+  /** Returns the connection limits that the MQTT server shares with the Kafka broker. */
   gate?(): GateOptions
 }
 

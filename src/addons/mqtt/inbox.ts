@@ -98,7 +98,7 @@ export interface Subscriber {
   progress(): void
 }
 
-/** The total memory used by all subscriber queues of a port. */
+/** The total memory used by all subscriber queues of the MQTT server. */
 export interface InboxMemory {
   bytes: number
 }

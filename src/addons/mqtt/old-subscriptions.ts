@@ -58,7 +58,10 @@ export class OldSubscriptions {
   }
 }
 
-/** Returns the filters that match a topic, widest first. */
+/**
+ * Returns the filters that match a topic, widest first. If the topic has more than MAX_LEVELS
+ * levels, filters with '+' are omitted.
+ */
 function filtersOf(topic: string): string[] {
   const levels = topic.split('/')
   const isDeep = levels.length > MAX_LEVELS

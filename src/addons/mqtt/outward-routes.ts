@@ -31,8 +31,7 @@ export interface OutwardRoute {
 export type Fail = (at: number, why: string) => never
 
 /**
- * Parses an outbound route. The second argument returns the reason why a Kafka topic cannot be
- * used, if any.
+ * Parses an outbound route. `refuses` returns the reason why a Kafka topic cannot be used, if any.
  */
 export function parseOutwardRoute(
   text: string,

@@ -47,7 +47,7 @@ function readFields(
     case 'unsuback': {
       reader.packetId()
       const properties = isFive ? reader.properties(cmd) : undefined
-      // The codes of UNSUBACK are not used, so a server that omits them does no harm.
+      // SUBACK must have at least one code. UNSUBACK may have none, because its codes are not used.
       if (cmd === 'suback') reader.skip(1)
       while (!reader.isAtEnd()) {
         if (cmd.endsWith('subscribe')) reader.text()

@@ -101,7 +101,10 @@ const LEVELS: readonly number[] = [3, 4, 5]
 const BRIDGE_FLAG = 0x80
 const NAME = Buffer.from([0, 4, ...Buffer.from('MQTT')])
 
-/** An unknown protocol level gets a CONNACK before the connection is closed [MQTT-3.1.2-2]. */
+/**
+ * Throws MalformedPacket for an unknown protocol level. Its reason code makes the server send a
+ * CONNACK before it closes the connection [MQTT-3.1.2-2].
+ */
 function refuseLevel(bytes: Buffer): void {
   const name = bytes.indexOf(NAME)
   const level = bytes[name + NAME.length]

@@ -30,7 +30,10 @@ import { WebSocketSniffer } from './web-socket.ts'
 export interface MqttPortOptions extends KafkaSideOptions {
   readonly random: Random
   readonly address: Address
-  /** The ID of the broker that runs the port. Each broker has its own sessions. Default: 1. */
+  /**
+   * The ID of the Kafka broker that runs this MQTT server. Each broker has its own sessions.
+   * Default: 1.
+   */
   readonly nodeId?: number
   /** The product name and version, published under $SYS. */
   readonly version?: string

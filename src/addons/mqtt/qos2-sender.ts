@@ -98,7 +98,10 @@ export class Qos2Sender {
     })
   }
 
-  /** Schedules every PUBREL without a PUBCOMP for the next connection [MQTT-4.4.0-1]. */
+  /**
+   * Schedules each unconfirmed PUBREL for the next connection [MQTT-4.4.0-1]. Stale identifiers are
+   * left out if that connection skips their release.
+   */
   disconnect(): void {
     this.#timeout?.cancel()
     this.#timeout = null

@@ -300,8 +300,8 @@ export class RemoteBroker {
   }
 
   /**
-   * Sends PINGREQ twice per keep-alive interval, and closes the connection if nothing was received
-   * since the previous one.
+   * Sends PINGREQ twice per keep-alive interval. Closes the connection if nothing was received
+   * since the previous PINGREQ, unless reading is paused.
    */
   #keepAlive(): void {
     const { clock } = this.#options

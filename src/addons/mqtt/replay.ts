@@ -14,7 +14,10 @@ import { matchTopic } from './topic-filter.ts'
  * under $SYS.
  */
 export interface RetainedReplay {
-  /** Called when the feed reads every Kafka topic of the subscription, before `next`. */
+  /**
+   * Called once the feed is reading every Kafka topic that the subscription matches. Until then,
+   * `next` may return nothing.
+   */
   start?(): void
   /** Returns the next message, or undefined if there is none for now. */
   next(): OutgoingMessage | undefined

@@ -52,8 +52,8 @@ export interface RecordPosition extends TopicPartition {
    */
   readonly writtenAt: number
   /**
-   * The feed partition that the record was read from. Absent if the position comes from this
-   * bridge's own write.
+   * The feed partition that the record was read from. Absent if the position comes from the MQTT
+   * server's own write to Kafka.
    */
   readonly source?: FeedPartition
 }
@@ -154,8 +154,8 @@ export class RetainedMessages {
   }
 
   /**
-   * Retains a message. An empty payload deletes the topic's retained message. `done` is called once
-   * the write to Kafka has finished.
+   * Retains a message, unless that would exceed the limits. An empty payload deletes the topic's
+   * retained message. `done` is called once the write to Kafka has finished or was skipped.
    */
   keep(message: RetainedMessage, done: () => void): void {
     if (!this.#hasRoomFor(message)) {

@@ -58,7 +58,10 @@ export class SendWindow<Item> {
     return this.#lastId
   }
 
-  /** The peer has the message: it is not resent, but still counts against Receive Maximum. */
+  /**
+   * Marks a message as received by the peer. It is not resent, but still counts against Receive
+   * Maximum.
+   */
   skipResend(messageId: number): void {
     this.#again.delete(messageId)
   }

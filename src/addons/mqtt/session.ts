@@ -138,7 +138,8 @@ export class Session implements Subscriber {
     this.#replayRetry?.cancel()
     this.#replayRetry = null
     this.#qos2.disconnect()
-    // A QoS 2 message stays with the member that it was sent to [MQTT-4.8.2-4].
+    // Return unacknowledged QoS 1 messages to their shared subscriptions. A QoS 2 message stays
+    // with the member that it was sent to [MQTT-4.8.2-4].
     const shared = [...this.#window.items].filter(([, { share, qos }]) => share && qos === 1)
     for (const [messageId, delivery] of shared.toReversed()) {
       this.#window.remove(messageId)
@@ -149,7 +150,10 @@ export class Session implements Subscriber {
     this.#updateFullness()
   }
 
-  /** Discards all messages. A QoS 2 message does not go to another member [MQTT-4.8.2-5]. */
+  /**
+   * Discards all messages. A QoS 2 message of a shared subscription is not passed to another member
+   * [MQTT-4.8.2-5].
+   */
   end(): void {
     this.disconnect()
     for (const messageId of this.#window.items.keys()) this.#settle(messageId)

@@ -142,8 +142,8 @@ export class Sessions {
   }
 
   /**
-   * Ends the disconnected sessions of removed users. `before` holds the sessions whose users were
-   * missing at the previous check.
+   * Ends a disconnected session if its user is missing at two consecutive checks, and schedules the
+   * next check. `before` holds the sessions whose users were missing at the previous check.
    */
   #endSessionsOfRemovedUsers(before: ReadonlySet<Session>): void {
     const { clock, deadlines, isRemoved, warn } = this.#options

@@ -11,7 +11,7 @@ import { textOf } from './topic-filter.ts'
 export interface StateTopicOptions {
   readonly client: Client
   readonly producer: Producer
-  /** The broker's ID. It prefixes every key, because the ports of all brokers share the topic. */
+  /** The broker's ID. It prefixes every key, because all brokers share the topic. */
   readonly nodeId: number
   /**
    * Returns the complete current state. Changes are written in key order, and a crash can interrupt
@@ -32,8 +32,8 @@ const SAVE_MS = 1000
  */
 const SAVE_TIMEOUT_MS = 5000
 /**
- * The replication factor, if the cluster has that many brokers. It matters because no MQTT port can
- * start while the topic has no leader.
+ * The replication factor, if the cluster has that many brokers. Replication matters because no
+ * broker can open its MQTT port while the topic has no leader.
  */
 const REPLICAS = 3
 /**
@@ -144,7 +144,7 @@ export class StateTopic {
       const { message } = asError(error)
       const isDeleted = this.#isMissing
       this.#isMissing = false
-      // The topic was deleted, so the next save writes the whole state to a new topic.
+      // The topic may have been deleted, so the next save creates it and writes the whole state.
       if (hasCode(error, errors.UNKNOWN_TOPIC_OR_PARTITION, errors.TOPIC_AUTHORIZATION_FAILED)) {
         this.#isThere = false
         this.#saved.clear()

@@ -35,7 +35,7 @@ const PREFIX = '$SYS/broker/'
 const LOAD_MINUTES = [1, 5, 15]
 
 export class Statistics {
-  /** Totals since startup. The other components of the port increment them directly. */
+  /** Totals since startup. Other parts of the MQTT server increment them directly. */
   readonly counts: LinkCounts & { dropped: number; sockets: number; connections: number } = {
     bytesReceived: 0,
     bytesSent: 0,
