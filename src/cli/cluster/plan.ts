@@ -247,8 +247,9 @@ function settingsFor(
 function rejectAddressChange(before: ClusterPlan, port: number, host: string | undefined): void {
   if (host !== undefined && nodeIds(before).some((id) => hostOf(before, id) !== host)) {
     throw usageFailure(
-      `This cluster listens on ${hostOf(before, before.first)}. Start it without --host, ` +
-        `then run 'samsa cluster hand-over --host ${host}' to move the nodes one at a time.`,
+      `Cannot change the host of an existing cluster (${hostOf(before, before.first)}) at ` +
+        `startup. Start it without --host, then change the host while it runs: ` +
+        `samsa cluster hand-over --host ${host}`,
     )
   }
   if (port !== before.port && before.apache !== undefined) {

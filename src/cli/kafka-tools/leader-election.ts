@@ -14,8 +14,8 @@ export const leaderElectionTool = {
     'bootstrap-server': ['value', 'Connect to the broker at HOST:PORT (required)'],
     'election-type': [
       'value',
-      'Choose the election type (required). preferred elects the first replica. unclean ' +
-        'elects any live replica, which can lose records',
+      "Choose the election type (required): 'preferred' elects the first replica, and " +
+        "'unclean' elects any live replica, which can lose records",
     ],
     'all-topic-partitions': ['flag', 'Run the election for all partitions that need one'],
     topic: ['value', 'Run the election for this topic (requires --partition)'],

@@ -10,9 +10,10 @@ export const ROUTE_OPTIONS = {
     multiple: true,
     value: 'ROUTE',
     doc:
-      'Add a route (repeatable). From MQTT to Kafka: FILTER => TOPIC [key=KEY] ' +
-      '[value=$.FIELD] [empty=null] [continue]. From Kafka to MQTT: MQTT-TOPIC <= TOPIC ' +
-      "[retain] (default: '# => mqtt')",
+      "Add a route (repeatable). 'FILTER => TOPIC' sends MQTT messages to a Kafka topic, and " +
+      "'MQTT-TOPIC <= TOPIC' sends Kafka records to MQTT. A route can end with key=KEY, " +
+      'value=$.FIELD, empty=null, continue or retain; see docs/mqtt.md (default: send all ' +
+      'messages to the topic mqtt)',
   },
   routes: { type: 'string', value: 'FILE', doc: 'Read routes from FILE, one per line' },
   'dead-letter-topic': {
