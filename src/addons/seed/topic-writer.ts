@@ -24,7 +24,10 @@ import { applyDeferredConfig } from './topics.ts'
 export interface WriteOptions {
   readonly log: Logger
   readonly nowMs: number
-  /** Undefined if the broker's data cannot outlive the seeding. */
+  /**
+   * Undefined if the broker's data is not durable, because an interrupted seeding is then never
+   * resumed.
+   */
   readonly markers: Markers | undefined
   /** Called with the number of records in each acknowledged batch. */
   readonly written: (count: number) => void
@@ -100,8 +103,9 @@ export function endOffsetsOf(
 }
 
 /**
- * Returns how many seed records each partition has at most. Records that retention or compaction
- * has removed count as the seed's, so that an error can only skip records and never repeat them.
+ * Returns an upper bound on the number of seed records in each partition. Records that retention or
+ * compaction has removed count as the seed's, so that a miscount can only skip records and never
+ * repeat them.
  */
 async function resumePoints(
   client: Client,

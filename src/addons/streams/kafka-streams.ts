@@ -507,8 +507,8 @@ export class KafkaStreams {
       maxPollIntervalMs: Infinity,
       metadataMaxAgeMs,
       onlyCommitted: true,
-      // A source's `reset` applies only to a new application. Applying it later could skip existing
-      // records.
+      // A source's `reset` applies only if there is no committed offset. Applying it to an
+      // out-of-range offset could skip existing records.
       reset: () => 'earliest',
       trouble: (error) => this.#warn('Retrying consuming', error),
     })

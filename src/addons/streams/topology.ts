@@ -174,8 +174,8 @@ export class Topology {
   }
 
   /**
-   * Splits the topology into parts that share neither records nor stores. Each part has one task
-   * per partition.
+   * Splits the topology into sub-topologies, which share no nodes, stores or input topics. Each
+   * sub-topology has one task per partition.
    */
   subTopologies(): SubTopology[] {
     const root = new Map([...this.#nodes.keys()].map((name) => [name, name]))

@@ -18,7 +18,7 @@ export function showTheme(theme: Theme): void {
   try {
     localStorage.setItem(KEY, theme)
   } catch {
-    // If storage is unavailable, the theme lasts only until the page is closed.
+    // If storage is unavailable, the theme lasts only until the page is reloaded or closed.
   }
 }
 

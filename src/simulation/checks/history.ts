@@ -62,8 +62,8 @@ export class History implements CommittedLog {
 
   #recordOrCompare(batch: Batch, at: number, node: number): void {
     const known = this.#batches[at]
-    // Later batches may be recorded first if a replica's log starts at a snapshot, so earlier ones
-    // are inserted.
+    // A batch may belong before the recorded ones, if those came from a replica whose log starts at
+    // a snapshot.
     if (known === undefined || known.baseOffset >= batch.nextOffset) {
       this.#batches.splice(at, 0, batch)
       return

@@ -29,8 +29,8 @@ export class LivenessChecker {
   /** The time at which each unmet expectation was first observed. */
   readonly #stuck = new Map<string, number>()
   /**
-   * For each unfenced broker, the active controller and the time since which it has been unfenced
-   * under that controller.
+   * For each unfenced broker, the active controller and the time at which the broker was first seen
+   * unfenced under that controller.
    */
   readonly #serving = new Map<number, Serving>()
 

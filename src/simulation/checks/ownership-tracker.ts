@@ -29,7 +29,7 @@ export class OwnershipTracker {
 
   /**
    * Replaces a member's assignment. Returns an error message if another member still owns a newly
-   * assigned part.
+   * assigned partition or task.
    */
   change(name: string, places: readonly string[], now: number): string | undefined {
     const before = this.#places.get(name) ?? []

@@ -102,8 +102,8 @@ export class QuorumChecker {
   }
 
   /**
-   * Returns the voter sets that are in some node's log and have not been superseded by a committed
-   * set.
+   * Returns the latest voter set in each node's log, except for sets that a committed set has
+   * superseded.
    */
   #openSets(): (readonly Voter[])[] {
     const committedAt = this.#committed?.offset ?? -1

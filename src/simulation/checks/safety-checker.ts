@@ -65,8 +65,8 @@ export class SafetyChecker {
   }
 
   /**
-   * Records that a write or sync of this file failed for a reason other than a full disk. The
-   * checker tracks this itself because the broker might swallow the error.
+   * Marks a replica as damaged after a write or sync of its `.log` file failed for a reason other
+   * than a full disk. The checker tracks this itself because the broker might swallow the error.
    */
   diskFailed(id: number, path: string): void {
     const [, , name, file] = path.split('/')

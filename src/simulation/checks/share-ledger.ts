@@ -173,8 +173,8 @@ export class ShareLedger {
   }
 
   /**
-   * Records that these acknowledgements are being sent. From now on the member no longer holds
-   * their records.
+   * Called when a member sends these acknowledgements. From then on, the member no longer holds the
+   * acknowledged records.
    */
   speaks(stay: TrackedSession, acknowledgements: readonly Acknowledgement[]): void {
     for (const acknowledgement of acknowledgements) {
@@ -184,7 +184,7 @@ export class ShareLedger {
     }
   }
 
-  /** Records that the broker has confirmed the acknowledgements for these partitions. */
+  /** Called when the broker has confirmed the acknowledgements for these partitions. */
   settled(acknowledgements: readonly Acknowledgement[], partitions: ReadonlySet<number>): void {
     for (const acknowledgement of acknowledgements) {
       if (!partitions.has(acknowledgement.partition) || acknowledgement.said === 'release') continue

@@ -20,7 +20,10 @@ export interface AdministratorOptions {
    * node has lost.
    */
   readonly mayMove: () => boolean
-  /** Called when a reassignment starts, so that no node loses records for a while. */
+  /**
+   * Called when a reassignment is requested or canceled, so that the simulation can suspend the
+   * faults that lose records for a while.
+   */
   readonly moves: () => void
   readonly note: (line: string) => void
 }

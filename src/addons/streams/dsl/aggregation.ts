@@ -60,8 +60,8 @@ export function inWindows<K, VR>(
     const build = (retentionMs: number) =>
       windowStoreBuilder(name, serdes, { windowSizeMs, retentionMs })
     const retentionMs = Math.max(neededMs, wantedMs)
-    // Where it changes no result, entries are kept 1 ms longer than in Kafka Streams, so that
-    // queries can see the window that has just closed.
+    // Unshared time-window stores keep entries 1 ms longer than in Kafka Streams, so that queries
+    // can see the window that has just closed. For the other stores, that would change results.
     const store =
       isSliding || isShared ? withExclusiveRetention(retentionMs, build) : build(retentionMs)
     const view = new WindowView(store)

@@ -129,7 +129,8 @@ function namesOf({ graph }: Stage<unknown, unknown>, joined: TableJoined<unknown
   const resolver = next('subscription-response-resolver', of('RESPONSE-RESOLVER-PROCESSOR'))
   const result = next('result', 'KTABLE-FK-JOIN-OUTPUT-')
   const results = joined.as ?? graph.newStoreName('KTABLE-FK-JOIN-OUTPUT-')
-  // Kafka Streams has no such node. It takes no number, so that later stores keep their names.
+  // Kafka Streams has no such node. It does not consume a node number, so that the generated names
+  // of later stores are unaffected.
   const recheck = `${resolver}-recheck-sink`
   return {
     subscriber,

@@ -4,8 +4,11 @@ import { packed, preparedInParts, type Serde, Serdes, unpacked } from '../serdes
 import { keyHash } from '../state/key-hash.ts'
 import { keyOf } from '../state/state-store.ts'
 
-/** Instructions for the task that owns the foreign key. The index is sent, so add new ones at the
- * end. A release that does not know an instruction treats it as 'answer'. */
+/**
+ * Instructions for the task that owns the foreign key. They are serialized as their index in this
+ * array, so add new ones at the end. A release that does not know an instruction treats it as
+ * 'answer'.
+ */
 const INSTRUCTIONS = [
   'leave',
   'leave-and-answer',

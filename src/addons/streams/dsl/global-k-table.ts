@@ -25,8 +25,11 @@ export class GlobalKTable<K, V> {
   }
 }
 
-/** The store of a global table holds the bytes of its topic unchecked. An unreadable row is
- * therefore bad input, and the error names the topic instead of the store. */
+/**
+ * Wraps a serde of a global table. The table's store holds the topic's bytes without validating
+ * them, so a row that cannot be deserialized is bad input. The error therefore names the topic
+ * instead of the store.
+ */
 export function globalSerde<T>(topic: string, serde: Serde<T>): Serde<T> {
   return {
     ...(serde.prepare !== undefined && { prepare: (bytes) => serde.prepare!(bytes) }),

@@ -49,7 +49,7 @@ export interface Processed<K, V> extends SerdeOptions<K, V> {
   readonly stores?: readonly StoreBuilder[]
 }
 
-/** A stream of records. Each operator returns a new stream. */
+/** A stream of records. Operators do not modify the stream that they are called on. */
 export class KStream<K, V> {
   readonly #stage: Stage<K, V>
 

@@ -11,7 +11,10 @@ import { mapChange } from './table-changes.ts'
 import { type JoinKind, JoinedTable, MappedTable } from './table-operators.ts'
 import type { TableParts, TableView } from './table-view.ts'
 
-/** A table with the latest value of each key. Each operator returns a new table. */
+/**
+ * A table with the latest value of each key. Operators do not change the rows of the table that
+ * they are called on.
+ */
 export class KTable<K, V> {
   readonly #stage: Stage<K, V>
   readonly #view: TableView<K, V>

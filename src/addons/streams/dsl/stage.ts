@@ -204,8 +204,8 @@ export function addRepartitionNodes(
 }
 
 /**
- * Records that all sides of a join must be co-partitioned, which requires equal partition counts.
- * Returns all their source nodes.
+ * Registers the requirement that all sides of a join are co-partitioned, which needs equal
+ * partition counts. Returns the source nodes of all sides.
  */
 export function copartition(
   by: string,

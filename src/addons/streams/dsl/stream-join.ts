@@ -174,8 +174,8 @@ function reachOf(windows: JoinWindows, side: 'left' | 'right'): number {
 }
 
 /**
- * Joins the unmatched records whose window has closed with null. `latest` is the record that
- * advanced stream time.
+ * Emits a join with null for each unmatched record whose window has closed. `latest` is the record
+ * that advanced stream time.
  */
 function sendUnmatched<K>(
   { joiner, windows, stores, unmatched: store }: Parts<K>,

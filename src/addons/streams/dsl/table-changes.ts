@@ -4,7 +4,7 @@ import type { OperatorContext } from '../processor.ts'
 import type { Change } from '../record.ts'
 import type { TableView, ValueGetter } from './table-view.ts'
 
-/** The information about a table's changes that its downstream operators need. */
+/** What the downstream operators of a table need its changes to include. */
 export interface ChangeNeeds {
   sendsOldValues: boolean
   /**

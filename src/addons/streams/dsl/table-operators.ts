@@ -13,7 +13,10 @@ import type { TableView, ValueGetter } from './table-view.ts'
 export class MappedTable<K, V, VR> implements TableView<K, VR> {
   readonly #parent: TableView<K, V>
   readonly #map: (key: K, value: V) => VR | null
-  /** A filter does not forward an update if the row is filtered out both before and after it. */
+  /**
+   * If old values are available, a filter does not forward an update of a row that is filtered out
+   * both before and after the update.
+   */
   readonly #isFilter: boolean
   readonly #needs: ChangeNeeds
 

@@ -33,7 +33,10 @@ const CACHE_BYTES = 32 * 1024 * 1024
  * tombstones.
  */
 const TOMBSTONE_MS = 86_400_000
-/** The default of Kafka Streams' state.cleanup.delay.ms. */
+/**
+ * How long the local state of an unassigned store is kept. This is the default of Kafka Streams'
+ * state.cleanup.delay.ms.
+ */
 const UNUSED_MS = 600_000
 
 /**
@@ -125,8 +128,8 @@ export class Replica {
   }
 
   /**
-   * Records that the entries reflect all changelog records before `offset`. NaN means that the
-   * offset is unknown.
+   * Marks the entries as reflecting all changelog records before `offset`. Does nothing if the
+   * offset is NaN, which means unknown.
    */
   advance(partition: number, offset: number): void {
     if (this.#state === 'foreign' || Number.isNaN(offset)) return
@@ -205,8 +208,8 @@ export class Replicas {
   }
 
   /**
-   * Throws if a store's changelog was written by another kind of store, whose records and entries
-   * it would misread. The kind is remembered only if there is a state directory.
+   * Throws if a store's changelog was written by another kind of store, because the records and
+   * local entries would be misread. The kind is remembered only if there is a state directory.
    */
   requireKind(
     builder: StoreBuilder,

@@ -45,8 +45,8 @@ export class Standbys {
   }
 
   /**
-   * Replaces the set of standby tasks. Once it returns, the stores of other tasks are no longer
-   * modified.
+   * Replaces the set of standby tasks. After it returns, this class no longer modifies the stores
+   * of tasks that are not in `tasks`.
    */
   follow(tasks: readonly PlannedTask[]): void {
     const { client, codecs, names, warn } = this.#options

@@ -6,8 +6,8 @@ import { type Client, KafkaError } from '../../../client/index.ts'
 import { StreamsError } from '../errors.ts'
 
 /**
- * The number of metadata checks before a topic counts as deleted. One broker may not know about a
- * new topic yet, so others are asked too.
+ * The number of metadata checks before a topic counts as deleted in a multi-broker cluster. One
+ * broker may not know about a new topic yet, so others are asked too.
  */
 const LOOKS = 3
 const LOOK_AGAIN_MS = 500

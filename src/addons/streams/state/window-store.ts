@@ -29,7 +29,7 @@ export interface ReadOnlyWindowStore<K, V> {
    * inclusive.
    */
   fetchRange(key: K, from: number, to: number): IterableIterator<[number, V]>
-  /** Returns the windows of all keys that start between `from` and `to`, both inclusive. */
+  /** Returns the windows, for all keys, whose start is between `from` and `to`, both inclusive. */
   fetchAll(from: number, to: number): IterableIterator<[Windowed<K>, V]>
   all(): IterableIterator<[Windowed<K>, V]>
 }

@@ -69,8 +69,8 @@ export class DiskEntries implements Entries {
   #size = 0
   /**
    * All keys below this one are deleted. Without this bound, every iteration over a store that is
-   * emptied from the front would scan their tombstones until a merge with the oldest run drops
-   * them.
+   * emptied from the front would scan the tombstones of those keys, until a merge with the oldest
+   * run drops the tombstones.
    */
   #floor = ''
   #saved: Omit<Checkpoint, 'runs'> = { place: null, size: 0 }
