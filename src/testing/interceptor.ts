@@ -72,13 +72,34 @@ export class TestInterceptor implements Interceptor {
   }
 
   /**
-   * Makes consumers retry their offset lookups while the seed is incomplete. Otherwise 'latest'
-   * could be an offset in the middle of the seed's records.
+   * Makes clients retry while the seed is incomplete. Otherwise 'latest' could be an offset in the
+   * middle of the seed's records, and a topic that a client writes to first would not get them.
    */
   #holdBack(request: ArrivedRequest): Intervention | undefined {
-    if (!this.isSeeding || request.api.name !== 'ListOffsets') return undefined
+    if (!this.isSeeding) return undefined
+    const { name } = request.api
+    if (name === 'Metadata') return postponeAutoCreation(request)
+    if (name !== 'ListOffsets' && name !== 'Produce') return undefined
     const reply = rejectPartitions(request, {}, errors.LEADER_NOT_AVAILABLE)
     return reply && { reply }
+  }
+}
+
+/** Reports missing topics as having no leader yet, instead of creating them with default settings. */
+function postponeAutoCreation({ request }: ArrivedRequest): Intervention | undefined {
+  const asked = request as { allowAutoTopicCreation: boolean }
+  if (!asked.allowAutoTopicCreation) return undefined
+  asked.allowAutoTopicCreation = false
+  return {
+    reply: (reply) => {
+      const served = reply as { readonly topics: readonly { readonly errorCode: number }[] }
+      const topics = served.topics.map((topic) =>
+        topic.errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION
+          ? { ...topic, errorCode: errors.LEADER_NOT_AVAILABLE }
+          : topic,
+      )
+      return { ...served, topics }
+    },
   }
 }
 

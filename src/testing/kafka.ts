@@ -383,13 +383,13 @@ export class TestKafka {
     this.#survivors = new Set(
       groups.filter((group) => !empty.includes(group)).map(({ groupId }) => groupId),
     )
-    await Promise.all([
-      this.#deleteTopics(existing.filter((name) => !left.has(name))),
-      this.#deleteGroups(empty.map(({ groupId }) => groupId)),
-    ])
-    traffic.markOutdated()
     traffic.isSeeding = seed !== undefined
     try {
+      await Promise.all([
+        this.#deleteTopics(existing.filter((name) => !left.has(name))),
+        this.#deleteGroups(empty.map(({ groupId }) => groupId)),
+      ])
+      traffic.markOutdated()
       if (nodes === undefined) await runningBrokers(this.#running())[0]!.logs.clear()
       await this.#createTopics(
         Object.fromEntries([...declared].filter(([name]) => !left.has(name))),

@@ -2,7 +2,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { Kafka, logLevel } from 'kafkajs'
-import { afterAll, expect, onTestFinished, test } from 'vitest'
+import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
+import { systemClock } from '../../base/clock.ts'
+import { Client, produce } from '../../src/client/index.ts'
+import { tcpNetwork } from '../../src/net/tcp-network.ts'
+import { FixtureSeed } from '../../src/testing/seed.ts'
 import { startKafka } from '../../src/testing/index.ts'
 
 const seed = mkdtempSync(path.join(tmpdir(), 'samsa-seed-'))
@@ -82,4 +86,35 @@ test('rejects a folder without seed.yaml', async () => {
   await expect(startKafka({ seed: path.join(seed, 'missing') })).rejects.toThrow(
     'A seed is a folder that contains a file named seed.yaml.',
   )
+})
+
+test('a client cannot write to or create a seeded topic during a reset', async () => {
+  const kafka = await started()
+  const port = Number(kafka.clientSettings().kafkajs.brokers[0].split(':').at(-1))
+  const bootstrap = [{ host: '127.0.0.1', port }]
+  const client = new Client({ network: tcpNetwork(), clock: systemClock(), bootstrap })
+  onTestFinished(() => client.close())
+  const writes: Promise<unknown>[] = []
+  const sleep = client.sleep.bind(client)
+  const spy = vi.spyOn(FixtureSeed.prototype, 'apply')
+  onTestFinished(() => spy.mockRestore())
+  spy.mockImplementationOnce(async function (this: FixtureSeed, ...rest) {
+    // The reset empties 'orders' and deletes 'stamped'. Each write either succeeds or is retried.
+    for (const topic of ['orders', 'stamped']) {
+      await new Promise<void>((resolve) => {
+        const write = produce(client, topic, [{ key: null, value: Buffer.from('late') }])
+        writes.push(write.finally(resolve))
+        client.sleep = (ms) => {
+          resolve()
+          return sleep(ms)
+        }
+      })
+    }
+    return this.apply(...rest)
+  })
+  await kafka.reset()
+  await Promise.all(writes)
+  for (const topic of ['orders', 'stamped']) {
+    expect((await kafka.records(topic)).map(({ value }) => value)).toEqual(['a', 'b', 'c', 'late'])
+  }
 })
