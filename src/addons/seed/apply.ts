@@ -8,7 +8,7 @@ import type { RestHandler } from '../../net/rest/exchange.ts'
 import { idPrefix } from '../registry/serde/wire.ts'
 import { createAcls, createMissingUsers } from './access.ts'
 import { Markers } from './markers.ts'
-import { splitByPartition } from './partitioning.ts'
+import { fitsPartitions, splitByPartition } from './partitioning.ts'
 import { registerSchemas } from './registration.ts'
 import { withRetries } from './retry.ts'
 import type { Seed, SeedOffsets, SeedSchema } from './seed.ts'
@@ -62,7 +62,7 @@ export async function applySeed(
     const isWritten = await writeTopic(client, topic, topic.data, { log, nowMs, markers, written })
     if (!isWritten) keptTopics.push(topic.name)
   }
-  await markers?.removeAll()
+  await markers?.removeGroup()
   for (const offsets of seed.offsets) await commitMissing(client, offsets, options)
   await createMissingUsers(client, seed.users, options.random)
   // ACLs come last, because they may deny the steps above to this client.
@@ -90,8 +90,10 @@ async function commitMissing(
   const { name } = topic
   const committed = (await committedOffsets(client, group)).get(name)
   const { ends } = await endOffsetsOf(client, name)
-  const count = Math.max(ends.length, topic.partitions)
-  const parts = position === 'latest' ? splitByPartition(topic.data?.records ?? [], count) : []
+  const records = position === 'latest' ? (topic.data?.records ?? []) : []
+  // An existing topic can have another partition count than the seed declares.
+  const count = fitsPartitions(records, ends.length) ? ends.length : topic.partitions
+  const parts = splitByPartition(records, count)
   const missing = new Map<number, number>()
   for (const [partition, end] of ends.entries()) {
     const offset =

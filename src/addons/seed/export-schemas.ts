@@ -38,6 +38,11 @@ export class SchemaExport {
   /** Adds the subject to the export, and returns false if the registry does not have it. */
   async includeIfExists(subject: string): Promise<boolean> {
     if (this.#live.has(subject)) await this.#include(subject)
+    return this.has(subject)
+  }
+
+  /** Whether the export includes the subject so far. */
+  has(subject: string): boolean {
     return this.#subjects.has(subject)
   }
 

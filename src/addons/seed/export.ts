@@ -18,6 +18,7 @@ import { validateTopicConfig } from '../../config/topic.ts'
 import type { RegistryClient } from '../registry/serde/index.ts'
 import { exportAcls } from './export-acls.ts'
 import { ExportedFiles, tooLarge } from './export-files.ts'
+import { raisedLimits } from './export-limits.ts'
 import { recordLines } from './export-records.ts'
 import { SchemaExport } from './export-schemas.ts'
 import { MARKER_GROUP } from './markers.ts'
@@ -58,6 +59,7 @@ export async function exportSeed(
   const committed = await groupOffsetsOf(client, options.warn)
   const topics = new Map<string, object>()
   const groups = new Map<string, { readonly offsets: Map<string, Map<number, number>> }>()
+  const withoutSubject: (readonly [topic: string, part: 'key' | 'value'])[] = []
   let total = 0
   for (const name of options.topics.toSorted()) {
     const config = await configOf(client, name, options.warn)
@@ -65,10 +67,17 @@ export async function exportSeed(
     const records = parts.flat()
     total += records.length
     if (total > MAX_SEED_RECORDS) throw tooLarge(`${MAX_SEED_RECORDS} records`)
+    for (const [key, value] of raisedLimits(config, records, client.clock.now())) {
+      options.warn(`Setting ${key}=${value} for topic ${name}, so that its records can be seeded.`)
+      config.set(key, value)
+    }
+    for (const part of ['key', 'value'] as const) {
+      if (!(await schemas?.includeIfExists(`${name}-${part}`))) withoutSubject.push([name, part])
+    }
     const lines = await recordLines(name, records, schemas, options.warn)
     topics.set(name, {
       partitions: parts.length,
-      ...(config.size > 0 && { config }),
+      ...(config.size > 0 && { config: sortedByKey(config) }),
       ...(lines.length > 0 && { records: files.addLines(name, lines) }),
     })
     for (const [group, offsets] of committed) {
@@ -79,17 +88,27 @@ export async function exportSeed(
     }
     options.exported({ name, partitions: parts.length, records: records.length, isTruncated })
   }
+  // A record or a reference can bring in a topic's soft-deleted subject later. That subject must
+  // not encode the text that was exported without it.
+  for (const [name, part] of withoutSubject) {
+    if (schemas?.has(`${name}-${part}`))
+      topics.set(name, { ...topics.get(name), [`${part}Schema`]: null })
+  }
   const subjects = await schemas?.write(files)
   const acls = await exportAcls(client, { topic: [...topics.keys()], group: [...groups.keys()] })
   const { stringify } = await import('./bundled-yaml.ts')
   const manifest = {
     topics,
     ...(subjects?.size && { schemas: subjects }),
-    ...(groups.size > 0 && { groups: new Map([...groups].sort(([a], [b]) => (a < b ? -1 : 1))) }),
+    ...(groups.size > 0 && { groups: sortedByKey(groups) }),
     ...(acls.length > 0 && { acls }),
   }
   const text = stringify(manifest, { lineWidth: 0, aliasDuplicateObjects: false })
   return new Map([...files.texts, [MANIFEST, text]])
+}
+
+function sortedByKey<Value>(map: ReadonlyMap<string, Value>): Map<string, Value> {
+  return new Map([...map].sort(([a], [b]) => (a < b ? -1 : 1)))
 }
 
 async function groupOffsetsOf(
@@ -130,9 +149,7 @@ async function configOf(
     warn(`Skipping the configuration of ${topic}: the DescribeConfigs permission is missing.`)
   } else if (errorCode !== errors.NONE) throw new KafkaError(errorCode, `describe topic ${topic}`)
   const config = new Map<string, string | number>()
-  for (const { name, value, configSource } of configs.toSorted((a, b) =>
-    a.name < b.name ? -1 : 1,
-  )) {
+  for (const { name, value, configSource } of configs) {
     if (configSource !== DYNAMIC_TOPIC_CONFIG || value === null || CLUSTER_KEYS.test(name)) continue
     if (validateTopicConfig(name, value) !== undefined) {
       warn(`Skipping ${name} of topic ${topic}: Samsa does not support this setting.`)

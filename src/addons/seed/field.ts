@@ -12,6 +12,12 @@ interface Source {
   readonly lines: LineCounter
 }
 
+/** Replaces those messages of the parser that are unclear or could quote a password. */
+const YAML_ERRORS: Readonly<Record<string, string>> = {
+  MULTIPLE_DOCS: 'the file must contain only one document',
+  TAG_RESOLVE_FAILED: 'a seed cannot contain tags. Put quotes around text that starts with !',
+}
+
 /** Parses a YAML file and returns its root. Rejects with StartFailure. */
 export async function parseYaml(file: string, text: string): Promise<Field> {
   const yaml = await import('./bundled-yaml.ts')
@@ -19,12 +25,11 @@ export async function parseYaml(file: string, text: string): Promise<Field> {
   // The failsafe schema keeps scalars as written, so that 007 and 64-bit integers stay intact.
   const options = { schema: 'failsafe', lineCounter: lines, prettyErrors: false } as const
   const document = yaml.parseDocument(text.replaceAll(/\r\n?/g, '\n'), options)
-  const [error] = document.errors
+  // The parser drops an unknown tag, so `!env PASSWORD` would become the text PASSWORD.
+  const tags = document.warnings.filter(({ code }) => code === 'TAG_RESOLVE_FAILED')
+  const [error] = [...document.errors, ...tags]
   if (error === undefined) return new Field({ yaml, file, document, lines }, document.contents)
-  const why =
-    error.code === 'MULTIPLE_DOCS'
-      ? 'the file must contain only one document'
-      : error.message.replace(/\.$/, '')
+  const why = YAML_ERRORS[error.code] ?? error.message.replace(/\.$/, '')
   throw usageFailure(`${file}:${lines.linePos(error.pos[0]).line}: Invalid YAML: ${why}.`)
 }
 

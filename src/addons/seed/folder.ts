@@ -39,7 +39,12 @@ export class SeedFolder {
       field.fail(`Invalid path '${name}': expected a path relative to the seed folder.`)
     }
     // Accept both separators, so that a seed written on Windows loads everywhere.
-    const path = name.split(/[/\\]/).reduce((parent, part) => join(parent, part), this.#directory)
+    const parts = name.split(/[/\\]/)
+    // A container sees only the mounted folder, and a seed must not publish other files.
+    if (parts.includes('..')) {
+      field.fail(`Invalid path '${name}': expected a path inside the seed folder, without '..'.`)
+    }
+    const path = parts.reduce((parent, part) => join(parent, part), this.#directory)
     return this.#read(path, (message) => field.fail(message))
   }
 

@@ -2,7 +2,9 @@
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { collisionKey, invalidTopicName } from '../../broker/controller/topic-name.ts'
 import { topicKey } from '../../config/keys/index.ts'
-import { validateTopicConfig } from '../../config/topic.ts'
+import { type ConfigLayers, staticLayers } from '../../config/layers.ts'
+import { loadConfig } from '../../config/load.ts'
+import { validateTopicConfig, validateTopicConfigs } from '../../config/topic.ts'
 import { readAcls, readUsers } from './access-fields.ts'
 import { type Field, parseYaml, suggestion } from './field.ts'
 import { SeedFolder, textOfFile } from './folder.ts'
@@ -39,10 +41,11 @@ export async function loadSeed(options: LoadOptions): Promise<Seed> {
   const acls = readAcls(sections.acls)
   const catalog = await SchemaCatalog.read(sections.schemas, folder)
   const loader = new RecordLoader(folder, catalog, options)
+  const defaults = staticLayers(loadConfig())
   const names = new Map<string, string>()
   const topics = (sections.topics?.entries() ?? []).map(([name, field]) => {
     checkName(name, field, names)
-    return readTopic(name, field, { loader, catalog, options })
+    return readTopic(name, field, { loader, catalog, defaults, options })
   })
   const offsets = (sections.groups?.entries() ?? []).flatMap(([group, field]) =>
     readOffsets(group, field, topics),
@@ -67,26 +70,39 @@ function checkName(name: string, field: Field, names: Map<string, string>): void
 interface Readers {
   readonly loader: RecordLoader
   readonly catalog: SchemaCatalog
+  /** The default broker configuration. */
+  readonly defaults: ConfigLayers
   readonly options: LoadOptions
 }
 
-function readTopic(name: string, field: Field, { loader, catalog, options }: Readers): SeedTopic {
+function readTopic(
+  name: string,
+  field: Field,
+  { loader, catalog, defaults, options }: Readers,
+): SeedTopic {
   if (!field.isMap && !field.isEmpty) {
     return { name, partitions: field.integer(1, MAX_PARTITIONS), config: new Map() }
   }
   const fields = field.fields(TOPIC_FIELDS)
   const partitions = fields.partitions?.integer(1, MAX_PARTITIONS) ?? 1
   const config = new Map(fields.config?.entries().map(([key, value]) => readSetting(key, value)))
+  const conflict = config.size > 0 ? validateTopicConfigs(defaults, config) : undefined
+  if (conflict !== undefined) fields.config!.fail(conflict)
   const setting = (key: string): string => {
     const { from = [], defaultValue } = topicKey(key)!
     const inherited = from[0] && options.brokerSetting?.(from[0].name)
     return config.get(key) ?? inherited ?? defaultValue!
   }
+  // The topic's own timestamp settings take effect only after its records have been written.
+  const acceptsOld =
+    config.has('message.timestamp.before.max.ms') ||
+    (!config.has('message.timestamp.type') && setting('message.timestamp.type') === 'LogAppendTime')
   const rules: TopicRules = {
     partitions,
     isCompacted: setting('cleanup.policy').includes('compact'),
     maxBatchBytes: Number(setting('max.message.bytes')),
     maxFutureMs: Number(setting('message.timestamp.after.max.ms')),
+    maxPastMs: acceptsOld ? Infinity : Number(setting('message.timestamp.before.max.ms')),
     keySchema: catalog.topicDefault(fields.keySchema, `${name}-key`),
     valueSchema: catalog.topicDefault(fields.valueSchema, `${name}-value`),
   }

@@ -1,13 +1,15 @@
 // Records which topics are being seeded, so that the next start can resume after a crash.
 //
 // A marker is the metadata of an offset that a reserved group commits for partition 0. The broker
-// therefore replicates it, and removes it with the topic. The group exists only while seeding.
+// therefore replicates it, and removes it with the topic. The group exists only until all
+// topics are complete. This is a stored format: see the table in docs/moving.md.
 import { errors } from '../../../protocol/errors.ts'
 import { Coordinator, deleteGroup } from '../../client/admin.ts'
 import type { Client } from '../../client/client.ts'
 import { KafkaError } from '../../client/errors.ts'
 import {
   commitOffsetsAndMetadata,
+  committedOffsets,
   NO_EPOCH,
   fetchStableOffsets,
 } from '../../client/group-offsets.ts'
@@ -58,8 +60,12 @@ export class Markers {
     )
   }
 
-  async removeAll(): Promise<void> {
+  /** Deletes the group, unless a topic that another seed declares is still unfinished. */
+  async removeGroup(): Promise<void> {
     if (!this.#hasGroup) return
+    for (const topic of (await committedOffsets(this.#client, MARKER_GROUP)).keys()) {
+      if ((await this.get(topic)) !== undefined) return
+    }
     const { errorCode } = await deleteGroup(this.#client, MARKER_GROUP)
     if (errorCode === errors.NONE || errorCode === errors.GROUP_ID_NOT_FOUND) return
     throw new KafkaError(errorCode, `delete group ${MARKER_GROUP}`)

@@ -20,6 +20,11 @@ export function splitByPartition(records: readonly SeedRecord[], count: number):
   return parts
 }
 
+/** Whether a topic with `count` partitions has every partition that the records name. */
+export function fitsPartitions(records: readonly SeedRecord[], count: number): boolean {
+  return records.every(({ partition }) => (partition ?? 0) < count)
+}
+
 /** Returns the index of the first record of each batch, followed by the number of records. */
 export function batchBoundaries(records: readonly SeedRecord[], maxBatchBytes: number): number[] {
   const limit = Math.min(maxBatchBytes, MAX_BATCH_BYTES) - RECORD_BATCH_OVERHEAD
@@ -36,7 +41,11 @@ export function batchBoundaries(records: readonly SeedRecord[], maxBatchBytes: n
 }
 
 /** Returns an upper bound for the bytes that the record takes in a batch. */
-export function maxSizeOf({ key, value, headers }: SeedRecord): number {
+export function maxSizeOf({
+  key,
+  value,
+  headers,
+}: Pick<SeedRecord, 'key' | 'value' | 'headers'>): number {
   let size = RECORD_OVERHEAD + (key?.length ?? 0) + (value?.length ?? 0)
   for (const header of headers) {
     size += HEADER_OVERHEAD + Buffer.byteLength(header.key) + (header.value?.length ?? 0)

@@ -16,6 +16,8 @@ export interface TopicRules {
   readonly maxBatchBytes: number
   /** The topic's `message.timestamp.after.max.ms`. */
   readonly maxFutureMs: number
+  /** The `message.timestamp.before.max.ms` that applies while the records are written. */
+  readonly maxPastMs: number
   readonly keySchema: Encoder | undefined
   readonly valueSchema: Encoder | undefined
 }
@@ -153,7 +155,7 @@ function encode(entry: FileRecord, part: Part, encoder: Encoder): Buffer {
 }
 
 function check(entry: FileRecord, record: SeedRecord, rules: TopicRules, nowMs: number): void {
-  const { partitions, maxBatchBytes, maxFutureMs } = rules
+  const { partitions, maxBatchBytes, maxFutureMs, maxPastMs } = rules
   if (record.partition !== null && record.partition >= partitions) {
     fail(
       entry,
@@ -167,6 +169,14 @@ function check(entry: FileRecord, record: SeedRecord, rules: TopicRules, nowMs: 
   }
   const timestamp = record.timestamp + (record.isRelative ? nowMs : 0)
   if (timestamp < 0) fail(entry, 'timestamp', 'The time is before 1970.')
+  if (nowMs - timestamp > maxPastMs) {
+    fail(
+      entry,
+      'timestamp',
+      `The time is more than ${maxPastMs} ms in the past. Correct it, or set ` +
+        "message.timestamp.before.max.ms in the topic's config.",
+    )
+  }
   if (timestamp - nowMs > maxFutureMs) {
     fail(
       entry,

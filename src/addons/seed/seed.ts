@@ -9,6 +9,9 @@ export const MAX_FILE_BYTES = 256 * 1024 * 1024
 export const MAX_SEED_BYTES = 512 * 1024 * 1024
 export const MAX_SEED_RECORDS = 2_000_000
 
+/** The largest value of a topic's timestamp limits. */
+export const NO_TIME_LIMIT = '9223372036854775807'
+
 export interface Seed {
   readonly topics: readonly SeedTopic[]
   /** Each schema comes after the schemas that it references, and after its earlier versions. */

@@ -16,7 +16,7 @@ import { consume, LATEST, listOffsets } from '../../client/consume.ts'
 import { hasCode } from '../../client/errors.ts'
 import { produceBatches } from '../../client/produce.ts'
 import type { Markers } from './markers.ts'
-import { batchBoundaries, splitByPartition } from './partitioning.ts'
+import { batchBoundaries, fitsPartitions, splitByPartition } from './partitioning.ts'
 import { withRetries } from './retry.ts'
 import type { SeedRecord, SeedTopic, TopicData } from './seed.ts'
 import { applyDeferredConfig } from './topics.ts'
@@ -57,7 +57,7 @@ export async function writeTopic(
   const isEmpty = ends.every((end) => end === 0)
   const found = await markers?.get(name)
   if (!isEmpty && found === undefined) return false
-  const parts = data.records.every(({ partition }) => (partition ?? 0) < ends.length)
+  const parts = fitsPartitions(data.records, ends.length)
     ? splitByPartition(data.records, ends.length)
     : undefined
   if (parts === undefined) {

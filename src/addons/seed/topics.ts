@@ -5,10 +5,16 @@ import type { Logger } from '../../../base/logger.ts'
 import { createTopics } from '../../client/admin.ts'
 import type { Client } from '../../client/client.ts'
 import { StartFailure } from '../../config/start-failure.ts'
-import type { SeedTopic } from './seed.ts'
+import { NO_TIME_LIMIT, type SeedTopic } from './seed.ts'
 
-/** These keys would reject or replace the seed's timestamps, so they are set after its records. */
-const DEFERRED_KEYS = new Set(['message.timestamp.type', 'message.timestamp.before.max.ms'])
+/**
+ * These keys would reject or replace the seed's timestamps, so they are set after its records.
+ * Until then they have these values, which override the broker's defaults.
+ */
+const DEFERRED_KEYS: ReadonlyMap<string, string> = new Map([
+  ['message.timestamp.type', 'CreateTime'],
+  ['message.timestamp.before.max.ms', NO_TIME_LIMIT],
+])
 const TOPIC_RESOURCE = 2
 const SET = 0
 const RETRY_MS = 250
@@ -53,9 +59,10 @@ async function create(
 ): Promise<boolean> {
   const { name, partitions: numPartitions } = topic
   const deferred = deferredConfigOf(topic)
-  const configs = Array.from(topic.config, ([key, value]) => ({ name: key, value })).filter(
-    (config) => !deferred.has(config.name),
-  )
+  const configs = Array.from(topic.config, ([key, value]) => ({
+    name: key,
+    value: deferred.has(key) ? DEFERRED_KEYS.get(key)! : value,
+  }))
   let { replicationFactor = -1 } = topic
   for (let attempt = 0; ; attempt++) {
     const wanted = { name, numPartitions, replicationFactor, configs }

@@ -3,8 +3,9 @@ import { systemClock } from '../../../base/clock.ts'
 import { RegistryClient } from '../../../src/addons/registry/serde/index.ts'
 import { exportSeed } from '../../../src/addons/seed/export.ts'
 import { ExportedFiles } from '../../../src/addons/seed/export-files.ts'
+import { produce } from '../../../src/client/index.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
-import { avro, type Files, lines, load, startTarget } from './harness.ts'
+import { avro, type Files, lines, load, startTarget, text } from './harness.ts'
 
 const FILES = {
   'seed.yaml': `
@@ -96,4 +97,80 @@ test('gives files names that are valid and distinct on Windows', () => {
   const files = new ExportedFiles()
   const paths = ['a', 'A', 'con', '../b:c'].map((name) => files.add('f', name, '.x', ''))
   expect(paths).toEqual(['f/a.x', 'f/A-2.x', 'f/_con.x', 'f/_._b_c.x'])
+})
+
+type Target = Awaited<ReturnType<typeof startTarget>>
+
+async function exportOf({ client, started, warnings }: Target) {
+  const url = started.registry?.url
+  const exported = await exportSeed(client, {
+    topics: ['t'],
+    maxRecords: 100,
+    registry: url
+      ? new RegistryClient({ url, network: tcpNetwork(), clock: systemClock() })
+      : undefined,
+    warn: (message) => warnings.push(message),
+    exported: () => undefined,
+  })
+  return Object.fromEntries(exported)
+}
+
+test("an export loads although the source's brokers have higher limits", async () => {
+  const source = await startTarget({ config: { 'message.max.bytes': '2000000' } })
+  await source.apply(await load({ 'seed.yaml': 'topics: { t: 1 }' }))
+  const value = Buffer.alloc(1_100_000, 'x')
+  await produce(source.client, 't', [{ key: null, value, timestamp: Date.UTC(2200, 0) }])
+  const files = await exportOf(source)
+  expect(source.warnings).toHaveLength(2)
+  const copy = await startTarget()
+  await copy.apply(await load(files))
+  expect((await exportOf(copy))['seed.yaml']).toBe(files['seed.yaml'])
+})
+
+test('text stays text in a topic whose subject was soft-deleted', async () => {
+  const source = await startTarget({ schemaRegistry: true })
+  await source.apply(
+    await load({
+      'seed.yaml': 'topics: { t: { records: t.jsonl } }\nschemas: { t-value: s.avsc }',
+      's.avsc': '"string"',
+      't.jsonl': lines([{ value: 'a' }, { value: 'plain', valueSchema: null }]),
+    }),
+  )
+  await fetch(`${source.started.registry.url}/subjects/t-value`, { method: 'DELETE' })
+  const { records } = (await load(await exportOf(source))).topics[0].data
+  expect(records.map(({ value }) => text(value))).toEqual([expect.stringMatching(/a$/), 'plain'])
+})
+
+test('Avro values keep every bit, and trailing bytes are not dropped', async () => {
+  const logical = (type: string, logicalType: string, more = {}) => ({ type, logicalType, ...more })
+  const types = [
+    ['long', 'ffffffffffffffffff01'],
+    ['double', '0000000000000080'],
+    ['double', '000000000000f07f'],
+    ['float', 'cdcccc3d'],
+    [['int', 'long'], '0202'],
+    [['float', 'double'], '02000000000000f03f'],
+    [['string', 'bytes'], '020261'],
+    [logical('long', 'timestamp-micros'), 'feffffffffffffff7f'],
+    [logical('bytes', 'decimal', { precision: 38, scale: 2 }), '120102030405060708ff'],
+  ] as const
+  const source = await startTarget({ schemaRegistry: true })
+  const fields = types.map(([type], i) => ({ name: `f${i}`, type }))
+  await source.apply(
+    await load({
+      'seed.yaml': 'topics: { t: 1 }\nschemas: { t-value: s.avsc }',
+      's.avsc': avro('All', fields),
+    }),
+  )
+  const payload = types.map(([, hex]) => hex).join('')
+  const payloads = [payload, `${payload}01`]
+  const values = payloads.map((hex) => Buffer.from(`0000000001${hex}`, 'hex'))
+  await produce(
+    source.client,
+    't',
+    values.map((value) => ({ key: null, value, timestamp: 1 })),
+  )
+  const { records } = (await load(await exportOf(source))).topics[0].data
+  expect(records[0].valueSchema).toBeDefined()
+  expect(records.map(({ value }) => Buffer.from(value).toString('hex', 5))).toEqual(payloads)
 })

@@ -135,7 +135,25 @@ test.each<[string, Files, string]>([
   ['groups:\n  g:\n    offsets: {t: latest}', {}, 'groups.g.offsets.t: The seed has no topic t.'],
   ['topics: {t: 1}\ngroups: {g: {offsets: {t: {0: 1}}}}', {}, 'expected an integer from 0 to 0'],
   ['acls:\n  - {principal: a, topic: t}', {}, 'seed.yaml:2: acls[0].principal: Invalid value'],
+  [
+    'topics:\n  a:\n    config: {min.compaction.lag.ms: 9, max.compaction.lag.ms: 5}',
+    {},
+    'seed.yaml:3: topics.a.config: min.compaction.lag.ms (9) must not be greater',
+  ],
+  [
+    'topics:\n  t:\n    records: sub/../../a.jsonl',
+    {},
+    "seed.yaml:3: topics.t.records: Invalid path 'sub/../../a.jsonl'",
+  ],
+  ['users:\n  alice: !env PASSWORD', {}, 'seed.yaml:2: Invalid YAML: a seed cannot contain tags'],
   ['users:\n  alice:', {}, 'seed.yaml:2: users.alice: The value is missing.'],
 ])('names the place of an error (%#)', async (manifest, files, message) => {
   await expect(load({ 'seed.yaml': manifest, ...files })).rejects.toThrow(message)
+})
+
+test("rejects a timestamp that is older than the broker's configuration allows", async () => {
+  const files = { 'seed.yaml': WITH_RECORDS, 'a.jsonl': '{"value":1,"timestamp":"-2h"}' }
+  await expect(load(files, { 'log.message.timestamp.before.max.ms': '1000' })).rejects.toThrow(
+    'a.jsonl:1: timestamp: The time is more than 1000 ms in the past.',
+  )
 })

@@ -1,7 +1,7 @@
 // Seeding is interrupted at every request, and then repeated as after a restart.
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
-import { deleteTopics, listGroups } from '../../../src/client/admin.ts'
+import { createTopics, deleteTopics, listGroups } from '../../../src/client/admin.ts'
 import { commitOffsets, committedOffsets, Link, produce } from '../../../src/client/index.ts'
 import { describeTopicConfigs } from '../../../src/client/topic-configs.ts'
 import { lines, load, NOW, startTarget, text } from './harness.ts'
@@ -162,4 +162,41 @@ test('writes each record once if several nodes apply the same seed at the same t
   const seeds = [await seedOf(), await seedOf(), await seedOf()]
   await Promise.all(seeds.map((seed) => target.apply(seed)))
   expect(await valuesOf(target)).toEqual(VALUES)
+})
+
+test('still resumes a topic after a start with a seed that lacks it', async () => {
+  const target = await startTarget()
+  await killAt(target, afterProduce(2))
+  await target.apply(
+    await load({ 'seed.yaml': 'topics: { u: { records: u.csv } }', 'u.csv': 'value\na' }),
+  )
+  await target.apply(await seedOf())
+  expect(await valuesOf(target)).toEqual(VALUES)
+  expect((await listGroups(target.client)).map(({ groupId }) => groupId)).toEqual(['g'])
+})
+
+test("commits 'latest' after the last record if the topic has fewer partitions", async () => {
+  const target = await startTarget()
+  await createTopics(target.client, [{ name: 't', numPartitions: 1, configs: [] }])
+  const seed = await load({
+    'seed.yaml':
+      'topics: { t: { partitions: 3, records: t.csv } }\ngroups: { g: { offsets: { t: latest } } }',
+    't.csv': 'value\na\nb\nc',
+  })
+  await target.apply(seed)
+  expect((await committedOffsets(target.client, 'g')).get('t').get(0)).toBe(3)
+})
+
+test.each([
+  ['message.timestamp.before.max.ms', '1000'],
+  ['message.timestamp.type', 'LogAppendTime'],
+])('keeps old timestamps if both the topic and the broker set %s', async (key, value) => {
+  const config = { [`log.${key}`]: value }
+  const target = await startTarget({ config })
+  const files = {
+    'seed.yaml': `topics: { t: { records: t.csv, config: { ${key}: ${value} } } }`,
+    't.csv': 'value,timestamp\na,5',
+  }
+  await target.apply(await load(files, config))
+  expect((await target.records('t'))[0].timestamp).toBe(5)
 })
