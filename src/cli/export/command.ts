@@ -86,6 +86,8 @@ export async function runExport(
     throw isOfRegistry ? new StartFailure(message, EXIT_FAILURE, error) : error
   })
   inDirectory(directory, () => {
+    // Reading the cluster can take minutes, in which another program may have added files.
+    checkEmpty(context, directory)
     for (const [relative, text] of files) {
       const path = relative.split('/').reduce((parent, name) => join(parent, name), directory)
       context.fs.mkdir(parentOf(path))

@@ -35,6 +35,7 @@ import {
   openConsole,
   telemetryOf,
 } from './console.ts'
+import { seededSettings } from './seeded-directory.ts'
 import { secureSetup, type SecureOverrides } from './secure.ts'
 import { ROUTE_OPTIONS } from '../mqtt/options.ts'
 
@@ -242,11 +243,14 @@ async function loadSeeding(
   const { options } = parsed
   const log = logOf(context, config)
   const hasTopics = options.topic.length > 0 || Boolean(context.environment['KAFKA_CREATE_TOPICS'])
-  if (options.seed === undefined && !hasTopics) return { config, secure, log, seeding: undefined }
-  const { Seeding } = await import('./seed.ts')
-  const seeding = await Seeding.load({ context, config, log }, options)
-  const set = [...(seeding?.settings ?? []), ...options.set]
-  const seeded = { ...parsed, options: { ...options, set } }
+  const seeding =
+    options.seed === undefined && !hasTopics
+      ? undefined
+      : await (await import('./seed.ts')).Seeding.load({ context, config, log }, options)
+  const remembered = options.memory ? [] : seededSettings(context.fs, config)
+  const added = [...remembered, ...(seeding?.settings ?? [])]
+  if (added.length === 0) return { config, secure, log, seeding }
+  const seeded = { ...parsed, options: { ...options, set: [...added, ...options.set] } }
   return { config: configurationOf(context, seeded, secure?.overrides), secure, log, seeding }
 }
 

@@ -14,6 +14,7 @@ import type { CommandContext } from '../context.ts'
 import { retentionSettings, seedCluster } from '../shared/seeding.ts'
 import { parseTopicOption, topicsInEnvironment } from '../shared/topic-option.ts'
 import { type OwnBroker, toOwnCluster } from './own-broker.ts'
+import { markAsSeeded } from './seeded-directory.ts'
 
 interface SeedFlags {
   readonly seed: string | undefined
@@ -137,6 +138,10 @@ export class Seeding {
       config.get('controller.quorum.voters'),
       config.get('controller.quorum.bootstrap.servers'),
     ]
+    const agesByArrival = this.settings.length > 0 || config.get('samsa.record.age') === 'arrival'
+    if (this.#isDurable && agesByArrival && retentionSettings(this.seed).length > 0) {
+      markAsSeeded(context.fs, config)
+    }
     const summary = await seedCluster(context, this.seed, {
       cluster: { network, bootstrap: [here], prefersBootstrap: true },
       log,

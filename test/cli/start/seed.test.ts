@@ -1,13 +1,20 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { systemClock } from '../../../base/clock.ts'
 import { silentLogger } from '../../../base/logger.ts'
+import { startBroker } from '../../../src/broker/local-broker.ts'
 import { runExport } from '../../../src/cli/export/command.ts'
+import { start } from '../../../src/cli/start/command.ts'
 import { parseTopicOption, topicsInEnvironment } from '../../../src/cli/shared/topic-option.ts'
 import { OtherPorts } from '../../../src/cli/start/other-ports.ts'
 import { Seeding } from '../../../src/cli/start/seed.ts'
 import { Client } from '../../../src/client/index.ts'
 import { loadConfig } from '../../../src/config/load.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
+import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
+import { readFile } from '../../../storage/fs/whole-file.ts'
 import { fakeContext } from '../fake-context.ts'
 
 function entriesOf(text: string, separator?: string) {
@@ -78,4 +85,31 @@ test('the control port resets to the seed, and export writes only to an empty fo
     'orders: 1 record (raise --max to include older ones)\nplain: 0 records\n',
   )
   await expect(runExport(context, words)).rejects.toThrow('expected a new or empty folder')
+})
+
+test('export keeps a file that was created while the cluster was being read', async () => {
+  const { context, ports, listener } = await startUnseeded()
+  await ports.serve(listener)
+  const out = () => context.addFile('/out/seed.yaml', 'mine')
+  await expect(
+    runExport({ ...context, out }, ['/out', '-b', `127.0.0.1:${listener.port}`]),
+  ).rejects.toThrow('expected a new or empty folder')
+  expect(String(readFile(context.fs, '/out/seed.yaml'))).toBe('mine')
+})
+
+test('records keep aging by arrival after a restart without --seed', async () => {
+  const directory = mkdtempSync(path.join(tmpdir(), 'samsa-seed-'))
+  onTestFinished(() => rmSync(directory, { recursive: true }))
+  writeFileSync(path.join(directory, 'seed.yaml'), 'topics: { t: { records: t.csv } }')
+  writeFileSync(path.join(directory, 't.csv'), 'value,timestamp\na,2020-01-01')
+  const words = ['--data-dir', path.join(directory, 'data'), '--port', '0', '--no-console']
+  const machine = { fs: nodeFileSystem(), clock: systemClock(), network: async () => tcpNetwork() }
+  const seeding = fakeContext({ ...machine, ready: () => seeding.signal('SIGINT') })
+  await start(seeding, [...words, '--seed', directory], startBroker)
+  const ageWith = (...more: string[]) =>
+    start(fakeContext(machine), [...words, ...more], ({ config }) =>
+      Promise.reject(new Error(config.get('samsa.record.age'))),
+    )
+  await expect(ageWith()).rejects.toThrow('arrival')
+  await expect(ageWith('--set', 'samsa.record.age=timestamp')).rejects.toThrow('timestamp')
 })

@@ -1,0 +1,36 @@
+// Marks a data directory that has seed records. Their timestamps may be old, so retention would
+// delete them at the first start without --seed unless records continue to age by arrival.
+import { codeOf } from '../../../storage/fs/fs-error.ts'
+import type { FileSystem } from '../../../storage/fs/fs.ts'
+import { join } from '../../../storage/fs/path.ts'
+import { replaceFile } from '../../../storage/fs/whole-file.ts'
+import type { BrokerConfig } from '../../config/load.ts'
+import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
+
+/** Only the existence of this file matters. Its text explains it to users. */
+const FILE = 'samsa.seeded'
+const TEXT = 'While this file exists, the default of samsa.record.age is arrival.\n'
+
+/** Call this after the broker has formatted the directory. Throws StartFailure. */
+export function markAsSeeded(fs: FileSystem, { metadataDirectory }: BrokerConfig): void {
+  const path = join(metadataDirectory, FILE)
+  try {
+    if (fs.stat(path) === undefined) replaceFile(fs, path, TEXT)
+  } catch (error) {
+    if (codeOf(error) === '') throw error
+    throw new StartFailure(`Cannot write ${path}: ${codeOf(error)}.`, EXIT_FAILURE, error)
+  }
+}
+
+/** Returns the settings that a seeded directory needs and the user has not chosen. */
+export function seededSettings(fs: FileSystem, config: BrokerConfig): string[] {
+  if (config.explicit.has('samsa.record.age')) return []
+  try {
+    const isSeeded = fs.stat(join(config.metadataDirectory, FILE)) !== undefined
+    return isSeeded ? ['samsa.record.age=arrival'] : []
+  } catch (error) {
+    // The broker reports an unreadable directory when it opens it.
+    if (codeOf(error) === '') throw error
+    return []
+  }
+}
