@@ -85,7 +85,7 @@ export class TestInterceptor implements Interceptor {
   }
 }
 
-/** Reports missing topics as having no leader yet, instead of creating them with default settings. */
+/** Reports missing topics as having no leader yet, instead of creating them. */
 function postponeAutoCreation({ request }: ArrivedRequest): Intervention | undefined {
   const asked = request as { allowAutoTopicCreation: boolean }
   if (!asked.allowAutoTopicCreation) return undefined
