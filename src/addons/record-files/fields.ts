@@ -119,7 +119,10 @@ export function bytesIn(base64: string): Content {
   return { base64 }
 }
 
-/** Parses an integer, allowing the digit grouping and zero decimal places that spreadsheets add. */
+/**
+ * Parses a non-negative integer. Accepts the formats that spreadsheets produce, such as 1,234,567
+ * and 12.00.
+ */
 function wholeNumberIn(text: string): number | undefined {
   const digits = /^\d{1,3}([,.'\u2019\s]\d{3}){2,}$/.test(text) ? text.replaceAll(/\D/g, '') : text
   const number = Number(/^(\d+)([.,]0{1,2})?$/.exec(digits)?.[1])
@@ -143,7 +146,7 @@ const CLOCK = String.raw`(?:[T,\s]+(\d\d?)(:\d\d(?::\d\d(?:[.,]\d+)?)?)\s*(Z|UTC
 const YEAR_FIRST = new RegExp(String.raw`^(\d{4})[-/.](\d\d?)[-/.](\d\d?)${CLOCK}`, 'i')
 const DAY_FIRST = new RegExp(String.raw`^(\d\d?)\.(\d\d?)\.(\d{4})${CLOCK}`, 'i')
 
-/** Parses epoch milliseconds or a date. */
+/** Parses epoch milliseconds or a date. Returns null if the value is empty or -1. */
 export function timeIn(value: unknown, parseDate: DateParser): number | null {
   if (typeof value === 'number' && Number.isSafeInteger(value) && value >= 0) return value
   const text = textIn(value)

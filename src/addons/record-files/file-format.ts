@@ -12,8 +12,9 @@ export interface FileFormat {
   /** The header row, or undefined for JSON. */
   readonly head: CsvHead | undefined
   /**
-   * Whether the JSON starts like an array of records. A line can also be an array, so it is one
-   * array only if nothing follows the first. A .jsonl file with the line [1, 2] has one record.
+   * Whether the JSON starts like an array of records. In JSON Lines a record can itself be an
+   * array, so the file counts as an array of records only if nothing follows the first array. A
+   * .jsonl file with the line [1, 2] has one record.
    */
   readonly mayBeArray: boolean
 }

@@ -35,7 +35,9 @@ export interface KafkaStoreOptions extends TopicOptions, ElectionOptions {
  * leader failure.
  */
 const REQUEST_TIMEOUT_MS = 20_000
-/** How long to wait for new records when the registry could also respond from its current state. */
+/**
+ * How long to wait for new records in the schemas topic before responding from the current state.
+ */
 const CATCH_UP_MS = 1000
 const RETRY_MS = 250
 /** The header that marks a forwarded request. Confluent's registry sets it too. */

@@ -297,8 +297,8 @@ async function register(call: Call): Promise<RestReply> {
 }
 
 /**
- * Removes `force` from a request. The leader cannot check that permission itself, because client
- * certificates are not forwarded.
+ * Removes `force` from a request. A follower does this for a user who may not force a change. The
+ * leader cannot check the user's permission, because client certificates are not forwarded.
  */
 function withoutForce(request: RestRequest): RestRequest {
   if (!request.query.has('force')) return request

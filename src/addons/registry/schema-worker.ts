@@ -10,7 +10,7 @@ import { SerialQueue } from './serial-queue.ts'
 /**
  * The job timeout. The formats limit their own work, so this only guards against a bug in those
  * limits. It is long because starting the thread has taken ten seconds on an overloaded machine,
- * and an error fails a connector's task.
+ * and a registry error fails a Kafka Connect task.
  */
 const JOB_MS = 60_000
 const IDLE_MS = 30_000

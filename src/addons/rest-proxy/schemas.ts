@@ -107,8 +107,8 @@ export class Schemas {
   }
 
   /**
-   * Decodes a key or value to JSON text. On failure, the caller embeds the error's message in its
-   * own.
+   * Decodes a key or value to JSON text. Errors may be sentence fragments, which the caller appends
+   * to a message that names the record.
    */
   async decode(format: SchemaFormat, bytes: Uint8Array, header?: Uint8Array): Promise<string> {
     const decoded = await (await this.#loaded()).decode(bytes, header)

@@ -36,7 +36,7 @@ export interface SeedResult {
 
 const PROGRESS_INTERVAL_MS = 2000
 
-/** Rejects with StartFailure or an error of the client. */
+/** Rejects with StartFailure or a Kafka client error. */
 export async function applySeed(
   client: Client,
   seed: Seed,
@@ -105,7 +105,7 @@ async function commitMissing(
   try {
     await withRetries(client, name, () => commitOffsets(client, group, new Map([[name, missing]])))
   } catch (error) {
-    // The coordinator accepts offsets from outside only for a consumer group without members.
+    // The coordinator accepts a commit from a non-member only for a consumer group that is empty.
     if (!hasCode(error, errors.UNKNOWN_MEMBER_ID, errors.GROUP_ID_NOT_FOUND)) throw error
     log.warn(`Not seeding the offsets of group ${group} for topic ${name}: the group is in use`)
   }

@@ -115,7 +115,10 @@ export class SchemaExport {
     return this.#selectors.get(key)
   }
 
-  /** Returns NONE if the versions were registered under a more lenient level than today's. */
+  /**
+   * Returns the subject's compatibility level, or NONE if its versions violate that level, for
+   * example because the level was changed after they were registered.
+   */
   async #levelOf(subject: string, versions: readonly SubjectVersion[]): Promise<string> {
     const { level } = await this.#registry.effectiveCompatibility(subject)
     const schemas = versions.map(({ schema }) => schema)

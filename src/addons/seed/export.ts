@@ -125,7 +125,10 @@ async function groupOffsetsOf(
   return found
 }
 
-/** Seeded offsets count from 0, so the new offset is the number of exported records before it. */
+/**
+ * Converts committed offsets to offsets in the seeded topic. Seeded offsets count from 0, so each
+ * new offset is the number of exported records before the committed offset.
+ */
 function translate(
   offsets: ReadonlyMap<number, number> | undefined,
   parts: readonly (readonly ConsumedRecord[])[],

@@ -92,7 +92,10 @@ export class Field {
     return found ?? this.fail(`Invalid value '${text}': expected one of ${choices.join(', ')}.`)
   }
 
-  /** Returns the items of a list. Any other value counts as a list of one item. */
+  /**
+   * Returns the items of a list. An empty value has no items, and any other value counts as a list
+   * of one item.
+   */
   items(): Field[] {
     const node = this.#node
     if (!this.#source.yaml.isSeq(node)) return this.isEmpty ? [] : [this]

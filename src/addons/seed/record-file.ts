@@ -138,7 +138,7 @@ function relativeMsIn(text: string): number | undefined {
 function utcDateIn(text: string): number {
   const ms = parseInstant(isoDateIn(text)?.replace(/(\.\d{3})\d+/, '$1') ?? '', 3)
   if (ms !== undefined && ms >= 0) return Number(ms)
-  // The parser explains numbers that a spreadsheet has rounded.
+  // A spreadsheet has rounded this number. NaN makes `timeIn` throw an error that says so.
   if (/^[\d.,]+E\+?\d+$/i.test(text)) return NaN
   throw new ImportFormatError(
     `${text} is not a valid timestamp. Use epoch milliseconds, a date such as ` +

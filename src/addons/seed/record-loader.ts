@@ -143,7 +143,7 @@ function encode(entry: FileRecord, part: Part, encoder: Encoder): Buffer {
   const text = json.startsWith('"') ? (JSON.parse(json) as string) : undefined
   const readings = text === undefined ? [json] : [json, text]
   const looksLikeJson = /^\s*[[{]/.test(text ?? '')
-  // CSV has no other way to write an object, whereas a string in a JSON file is first a string.
+  // In CSV, try the text as JSON first, because a cell has no other way to hold an object.
   if (looksLikeJson && entry.isCsv) readings.reverse()
   let problem: string | undefined
   for (const reading of readings) {

@@ -72,7 +72,7 @@ function firstOfMarch(year: number): number {
   return 365 * year + Math.floor(year / 4) - Math.floor(year / 100) + Math.floor(year / 400)
 }
 
-/** March is month 0. */
+/** Returns the number of days from March 1 to the start of a month. March is month 0. */
 function daysBefore(month: number): number {
   return Math.floor((153 * month + 2) / 5)
 }

@@ -223,7 +223,10 @@ export class RegistryClient {
     }
   }
 
-  /** Returns a subject's compatibility level, and whether it comes from the registry's default. */
+  /**
+   * Returns a subject's compatibility level, and whether it is inherited from the subject's context
+   * or the registry's default.
+   */
   async effectiveCompatibility(subject: string): Promise<{ level: string; isInherited: boolean }> {
     const own = `/config/${encodeURIComponent(Buffer.from(subject).toString())}`
     // Only `defaultToGlobal` finds the level of a context, but not every registry supports it.

@@ -8,7 +8,10 @@ import type { AvroType } from './schema.ts'
 
 export interface TimeForm {
   readonly looks: string
-  /** Numeric strings that could be a date or time without separators, or the stored number. */
+  /**
+   * Matches numeric strings that could mean either a date or time without separators, or the stored
+   * number.
+   */
   readonly ambiguous: RegExp
   text(count: bigint): string | undefined
   parse(text: string): bigint | undefined

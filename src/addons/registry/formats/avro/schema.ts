@@ -110,7 +110,10 @@ const PLAIN = new Map<string, AvroType>(
 const NAME = /^[A-Za-z_]\w*$/
 /** Java's parser accepted any Unicode letter for years, so stored schemas can have such names. */
 const STORED_NAME = /^[\p{L}_][\p{L}\p{Nd}_]*$/u
-/** Names are limited because every type in a namespace repeats the namespace in its full name. */
+/**
+ * The length of a full name is limited, because every type in a namespace repeats the namespace in
+ * its full name.
+ */
 const MAX_NAME_LENGTH = 1000
 
 class Parser {

@@ -38,7 +38,10 @@ export function jsonIncompatibilities(
 interface Shared {
   readonly effort: WorkBudget
   readonly known: Map<Shape, Map<Shape, readonly Finding[]>>
-  /** The placeholder results that were used for pairs whose comparison was still in progress. */
+  /**
+   * The cached results that were reused. They include the empty placeholder of a pair whose
+   * comparison was still in progress.
+   */
   readonly assumed: Set<readonly Finding[]>
   isWrong: boolean
 }

@@ -32,8 +32,11 @@ interface Resource {
   readonly schema: Json
   readonly anchors: Map<string, JsonObject>
   readonly draft: Draft
-  /** Set if the draft ignores the identifier of this resource. A `$ref` is then resolved against
-   * this base first. The resource itself is the fallback, which earlier releases always used. */
+  /**
+   * The enclosing resource, set if the draft ignores this resource's `$id` or `id`. A `$ref` is
+   * then resolved against `base` first, and against this resource as a fallback, because earlier
+   * releases always used the ignored identifier.
+   */
   readonly base?: Resource | undefined
 }
 
@@ -237,7 +240,7 @@ export class JsonSchema {
           : Array.isArray(target)
             ? target[Number(key)]
             : undefined
-      // A member on the way may have an `$id`, which is the base URI of everything in it.
+      // The pointer may pass through an unread `$defs` member, whose `$id` sets the base URI.
       if (target instanceof Map) this.#readMember(target)
     }
     if (target === undefined) return undefined

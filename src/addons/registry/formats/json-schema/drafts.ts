@@ -35,9 +35,10 @@ export function isModern(draft: Draft): boolean {
   return draft !== undefined && draft >= 2019
 }
 
-/** Whether the keyword belongs to a later draft, and so has to be ignored. */
+/** Whether the keyword is ignored, because a later draft introduced it. */
 export function isUnknownIn(draft: Draft, key: string): boolean {
-  // `$defs` restricts no value, and a `$ref` finds its members anyway.
+  // Without a draft, only `$defs` is ignored. It restricts no value, and a `$ref` can still resolve
+  // its members.
   if (draft === undefined) return key === '$defs'
   return (INTRODUCED_IN.get(key) ?? 0) > draft
 }

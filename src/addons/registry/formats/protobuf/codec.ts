@@ -232,7 +232,8 @@ function narrowed(type: string, value: bigint): bigint {
 
 function isReadable(field: LinkedField, wire: number): boolean {
   const { type, isRepeated } = field
-  // Earlier releases chose the wrong one of a message's two encodings for some edition schemas.
+  // Accept a message as length-prefixed or as a group, because earlier releases wrote the wrong
+  // encoding for some schemas that use editions.
   if (typeof type !== 'string' && type.kind === 'message') return wire === LENGTH || wire === GROUP
   return wire === wireTypeOf(field) || (wire === LENGTH && isRepeated)
 }

@@ -156,7 +156,7 @@ class Comparison {
       return found
     }
     if (localName(read) !== localName(written)) return differs('FIELD_NAMED_TYPE_CHANGED')
-    // The messages of the two files themselves are compared where they are declared.
+    // Messages that are not imported are compared at their declaration, so skip them here.
     const isOwn = read.file === this.#reader.file && written.file === this.#writer.file
     return isOwn && !reader.isGroup ? [] : this.#message(read, written)
   }
