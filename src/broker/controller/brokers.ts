@@ -3,7 +3,7 @@
 // registration record.
 import { pushAll } from '../../../base/arrays.ts'
 import { assert } from '../../../base/assert.ts'
-import { ONE_UUID, type Uuid, ZERO_UUID } from '../../../base/uuid.ts'
+import type { Uuid } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
 import {
   assignsDirectories,
@@ -247,12 +247,17 @@ function registrationError(
   return 0
 }
 
+const RESERVED_DIRECTORY_IDS = 100n
+
 /**
- * Whether the directory ID is reserved. Kafka reserves the values below 100, and this check also
- * covers the values up to 255.
+ * Whether the directory ID is reserved, as in Apache Kafka's `DirectoryId.reserved`: its high 64
+ * bits are zero, and its low 64 bits, read as a signed integer, are below 100.
  */
 export function isReservedDirectory(id: Uuid): boolean {
-  return id === ZERO_UUID || id === ONE_UUID || id.startsWith('AAAAAAAAAAAAAAAAAAAA')
+  // Ten characters hold the first 60 bits, so ordinary IDs need not be decoded.
+  if (!id.startsWith('AAAAAAAAAA')) return false
+  const bytes = Buffer.from(id, 'base64url')
+  return bytes.readBigInt64BE(0) === 0n && bytes.readBigInt64BE(8) < RESERVED_DIRECTORY_IDS
 }
 
 export interface HeartbeatContext {

@@ -114,6 +114,18 @@ describe('brokers', () => {
     expect(controller.records.length).toBe(before)
   })
 
+  test.each([
+    ['00000000000000000000000000000063', 119],
+    ['00000000000000000000000000000064', 0],
+    ['00000000000000000000000000000100', 0],
+    ['00000000000000008000000000000000', 119],
+    ['00000000000000010000000000000000', 0],
+  ])('responds to a registration with directory ID %s with error code %i', (hex, errorCode) => {
+    const logDirs = [Buffer.from(hex, 'hex').toString('base64url')]
+    const request = { ...registration(1), logDirs }
+    expect(new ControllerUnderTest().call('registerBroker', request)).toMatchObject({ errorCode })
+  })
+
   test('allocates producer IDs in blocks of 1000 and rejects a wrong broker epoch', () => {
     const controller = new ControllerUnderTest()
     const brokerEpoch = controller.startBroker(1)
