@@ -77,6 +77,35 @@ test.each(['consumer', 'share', 'streams'])(
   },
 )
 
+async function restartWith(...set: string[]): Promise<void> {
+  await harness.stop()
+  await harness.start(set)
+}
+
+test.each([
+  ['3.9', 'consumer'],
+  ['3.9', 'share'],
+  ['4.1', 'streams'],
+])('samsa.like=%s hides an existing %s group, and keeps its offsets', async (release, type) => {
+  heartbeat(type, 0)
+  heartbeat(type, -1)
+  await run(harness, 'groups reset g --topic t --to-offset 1')
+  await run(harness, 'groups reset other --topic t --to-offset 1')
+  await restartWith(`samsa.like=${release}`)
+  expect((await run(harness, 'groups')).out).toMatch(/^GROUP.*\nother +classic +Empty +0 +2\n$/)
+  await restartWith()
+  expect(await offsetsOfGroup()).toEqual([1, 0])
+})
+
+test('a classic consumer resumes a consumer group that samsa.like hides', async () => {
+  heartbeat('consumer', 0)
+  heartbeat('consumer', -1)
+  await run(harness, 'groups reset g --topic t --to-offset 1')
+  await restartWith('samsa.like=3.9')
+  expect((await run(harness, 'consume t --group g --max 1')).out).toBe('b\n')
+  expect((await run(harness, 'groups')).out).toMatch(/\ng +classic +Empty +0 +1\n/)
+})
+
 test('resets only the input topics of a streams group by default', async () => {
   heartbeat('streams', 0)
   heartbeat('streams', -1)

@@ -47,12 +47,13 @@ function watched(network: Network, sent: number[], lost: number[]): Network {
 }
 
 describe.each([
-  [1, '3.9'],
-  [2, '4.4'],
-])('transaction protocol %i', (protocol, release) => {
+  [1, 'samsa.release.version=3.9'],
+  [1, 'samsa.like=3.6'],
+  [2, 'samsa.release.version=4.4'],
+])('transaction protocol %i with %s', (protocol, setting) => {
   async function start() {
     const set = ['transaction.state.log.num.partitions=1', 'message.max.bytes=1000']
-    const bench = await BrokerHarness.start({ set: [...set, `samsa.release.version=${release}`] })
+    const bench = await BrokerHarness.start({ set: [...set, setting] })
     const [sent, lost]: number[][] = [[], []]
     const client = await clientOf(bench, watched(bench.network, sent!, lost!))
     const pass = <Value>(work: Promise<Value>) => passing(bench, work)

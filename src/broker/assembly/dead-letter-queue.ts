@@ -132,7 +132,7 @@ export class DeadLetterWriter implements DeadLetterQueue {
     const topicData = [{ name: topic.name, topicId: topic.id, partitionData: [{ index, records }] }]
     const timeoutMs = config.get('request.timeout.ms')
     const draft = () => ({ transactionalId: null, acks: -1, timeoutMs, topicData })
-    const to = { brokerId: leader, purpose: 'dead-letters' }
+    const to = { brokerId: leader, purpose: 'dead-letters' } as const
     brokers.call(to, { api: Produce, draft }, (result) => {
       if (!('reply' in result)) return written(errors.NETWORK_EXCEPTION)
       const reply = result.reply.responses[0]?.partitionResponses[0]

@@ -3,13 +3,18 @@
 import { ListGroups } from '../../../protocol/api/16-list-groups.ts'
 import { callerOf } from './group-caller.ts'
 import { handle } from './handler.ts'
+import { capOn } from './release-cap.ts'
 import { has, hasOnCluster } from './rights.ts'
 
 export const listGroups = handle(ListGroups, '0-5', (context, request) => {
   const later = context.later()
   const question = { caller: callerOf(context), request }
   context.node.groups.list(question, ({ errorCode, reply }) => {
-    const groups = reply ?? []
+    // Groups from a run without samsa.like may have a type that clients can no longer describe.
+    const cap = capOn(context.node, context.connection)
+    const all = reply ?? []
+    const groups =
+      cap === null ? all : all.filter(({ groupType }) => cap.hasGroupType(groupType ?? ''))
     const isVisible = ({ groupId }: { readonly groupId: string }): boolean =>
       has(context, 'DESCRIBE', 'GROUP', groupId)
     const seesAll = hasOnCluster(context, 'DESCRIBE')

@@ -36,7 +36,7 @@ export function latestOffset(
     isolationLevel: 0,
     topics: [{ name: topic, partitions: [asked] }],
   })
-  const to = { brokerId: image.leader, purpose: 'offsets' }
+  const to = { brokerId: image.leader, purpose: 'offsets' } as const
   node.brokers.call(to, { api: ListOffsets, draft }, (result) => {
     const reply = 'reply' in result ? result.reply.topics[0]?.partitions[0] : undefined
     if (reply === undefined) failed(errors.NETWORK_EXCEPTION)

@@ -43,7 +43,7 @@ import type { ImageCache } from './image-cache.ts'
 import type { Notices } from './notices.ts'
 import type { ProducerIds } from './producer-ids.ts'
 import type { Handler } from './handler.ts'
-import type { ReleaseCap } from './release-cap.ts'
+import type { LinkPurpose, ReleaseCap } from './release-cap.ts'
 import type { Verifications } from './verifications.ts'
 
 /** A waiting request that must be completed when the node shuts down. */
@@ -61,7 +61,7 @@ interface FeatureRange {
 export interface BrokerCalls {
   /** `done` is called once, possibly before this returns. */
   call<Q extends Shape, R extends Shape>(
-    to: { readonly brokerId: number; readonly purpose: string },
+    to: { readonly brokerId: number; readonly purpose: LinkPurpose },
     call: LinkCall<Q, R>,
     done: (result: Replied<Read<R>>) => void,
   ): void

@@ -4,6 +4,7 @@ import type { KafkaRelease } from '../../config/kafka-releases.ts'
 import { releaseNamed } from '../../config/like.ts'
 import type { Connection } from '../../net/connection.ts'
 import { CLIENT_SOFTWARE } from '../../../base/version.ts'
+import { GROUP_VERSION, SHARE_VERSION, STREAMS_VERSION } from '../controller/features.ts'
 import type { Handler } from './handler.ts'
 import type { Node } from './node.ts'
 
@@ -41,19 +42,50 @@ export class ReleaseCap {
   maxLevel(feature: string): number {
     return this.#features[feature]?.level ?? 0
   }
+
+  /** Returns true if the release has groups of a type, as ListGroups names it. */
+  hasGroupType(type: string): boolean {
+    const feature = GROUP_FEATURES.get(type.toLowerCase())
+    return feature === undefined || this.maxLevel(feature) > 0
+  }
 }
 
+const GROUP_FEATURES = new Map([
+  ['consumer', GROUP_VERSION],
+  ['share', SHARE_VERSION],
+  ['streams', STREAMS_VERSION],
+])
+
+const LINK_PURPOSES = ['dead-letters', 'markers', 'offsets', 'share-state', 'transactions'] as const
+
+/** The last part of the client ID on a connection between brokers. */
+export type LinkPurpose = (typeof LINK_PURPOSES)[number]
+
 /**
- * The client IDs of brokers and of `samsa cluster`. Both use a client listener, and both act on the
- * cluster's real feature levels.
+ * The client IDs of Samsa's brokers and of `samsa cluster`. Both use a client listener, and both
+ * act on the cluster's real feature levels. The IDs must match exactly, because applications that
+ * use Samsa's client send the same software name.
  */
-const CLUSTER_CLIENT_ID = /^(broker-\d+-|samsa-cluster$)/
+const SAMSA_CLIENT_ID = new RegExp(
+  `^(broker-\\d+-(fetcher|${LINK_PURPOSES.join('|')})|samsa-cluster)$`,
+)
+
+/**
+ * The client ID of an Apache Kafka follower in a mixed cluster. It sends no ApiVersions request,
+ * and chooses its Fetch and ListOffsets versions from the stored metadata.version.
+ */
+const APACHE_FOLLOWER_ID = /^broker-\d+-fetcher-\d+$/
 
 /** Returns the cap that applies to a connection, or null if it is offered everything. */
 export function capOn(node: Node, connection: Connection): ReleaseCap | null {
   if (node.releaseCap === null || node.isControllerListener(connection.listenerName)) return null
-  const isSamsa = connection.softwareName === CLIENT_SOFTWARE.clientSoftwareName
-  return isSamsa && CLUSTER_CLIENT_ID.test(connection.clientId ?? '') ? null : node.releaseCap
+  return isPartOfCluster(connection) ? null : node.releaseCap
+}
+
+function isPartOfCluster({ softwareName, clientId }: Connection): boolean {
+  if (softwareName === CLIENT_SOFTWARE.clientSoftwareName)
+    return SAMSA_CLIENT_ID.test(clientId ?? '')
+  return softwareName === 'unknown' && APACHE_FOLLOWER_ID.test(clientId ?? '')
 }
 
 /** Returns true if a feature is enabled in the cluster and samsa.like does not hide it. */

@@ -97,6 +97,13 @@ test('excludes transaction markers from lag, and reports an old open transaction
   ])
 })
 
+test('runs all checks with samsa.like=3.6', async () => {
+  const { put, commit, after } = await start(['samsa.like=3.6'])
+  await put(5)
+  await commit('g', 2)
+  expect(await after(0)).toMatchObject({ groups: 1, lag: { lag: 3 }, problems: [], failures: [] })
+})
+
 test('lists a client error for 15 minutes', async () => {
   const { harness, after } = await start()
   const topic = { name: 'x', numPartitions: 1, replicationFactor: 3, assignments: [], configs: [] }

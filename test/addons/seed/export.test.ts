@@ -46,8 +46,12 @@ groups:
   ]),
 }
 
-async function seedAndExport(files: Files, { maxRecords = 100, shiftsIds = false } = {}) {
+async function seedAndExport(
+  files: Files,
+  { maxRecords = 100, shiftsIds = false, like = '' } = {},
+) {
   const config = {
+    ...(like !== '' && { 'samsa.like': like }),
     'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
   }
   const target = await startTarget({ schemaRegistry: true, config })
@@ -85,6 +89,11 @@ test('a second export equals the first, although the schema IDs differ', async (
   expect(first['seed.yaml']).toContain('compatibility: FULL')
   expect(first['seed.yaml']).toContain('topic: ord\n')
   expect(first['seed.yaml']).not.toMatch(/hunter2|users|topic: other/)
+})
+
+test('seeds and exports the same files with samsa.like=3.6', async () => {
+  const first = await seedAndExport(FILES)
+  expect(await seedAndExport(first, { like: '3.6' })).toEqual(first)
 })
 
 test('exports the newest records, and translates the offsets of groups', async () => {

@@ -1,6 +1,7 @@
 // Tests samsa.like. The expected responses were recorded from a running Apache Kafka 3.9.2.
 import { describe, expect, test } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
+import { Fetch } from '../../../protocol/api/01-fetch.ts'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { ApiVersions } from '../../../protocol/api/18-api-versions.ts'
 import { ConsumerGroupDescribe } from '../../../protocol/api/69-consumer-group-describe.ts'
@@ -115,7 +116,10 @@ test('names the key in the log when it closes a connection', async () => {
 test.each([
   ['broker-2-fetcher', SAMSA, true],
   ['samsa-cluster', SAMSA, true],
+  ['broker-2-markers', SAMSA, true],
   ['samsa-cli', SAMSA, false],
+  ['broker-2-statistics', SAMSA, false],
+  ['broker-2-fetcher-0', SOFTWARE, false],
   ['broker-2-fetcher', SOFTWARE, false],
 ])('client %s with software %j is exempt: %s', async (clientId, software, isExempt) => {
   const harness = await startLike('3.6')
@@ -124,6 +128,17 @@ test.each([
   const sent = link.send(Metadata, 13, { topics: [] })
   harness.settle()
   expect(sent.reply !== undefined).toBe(isExempt)
+})
+
+test('an Apache Kafka follower is exempt, because it does not negotiate versions', async () => {
+  const harness = await startLike('3.6')
+  const draft = { maxWaitMs: 0, minBytes: 0, topics: [], forgottenTopicsData: [] }
+  const [follower, consumer] = ['broker-2-fetcher-0', 'app'].map((clientId) =>
+    harness.link({ clientId }).send(Fetch, 18, draft),
+  )
+  harness.settle()
+  expect(follower!.reply?.errorCode).toBe(errors.NONE)
+  expect(consumer!.reply).toBeUndefined()
 })
 
 test('brokers replicate over the client listener', async () => {
