@@ -1,7 +1,7 @@
 // A short simulation run (`npm run sim -- --groups`) with real brokers, the clients of one scene,
 // and outages. Each round has a quick series of client actions and faults, followed by a quiet
 // phase in which everything must recover automatically. Without that phase, the next action could
-// unblock a stuck component and hide the bug. This file does not compare replicas or inject disk
+// unblock a stuck component and hide the bug. This module does not compare replicas or inject disk
 // faults. The full simulation in simulation.ts does both, at a much higher cost.
 import { isError } from '../../base/built-in-types.ts'
 import { below, type Random, randomOf } from '../../base/random.ts'

@@ -1,6 +1,6 @@
-// Drives a simulation with dynamic voters (KIP-853). It sets up the client that changes the voters
-// and the checker, and decides which disks may be lost. At the end it kills nodes, to verify that a
-// majority of the voters can commit and a minority cannot.
+// Drives a simulation with dynamic voters (KIP-853). It sets up the quorum checker and a client
+// that changes the voters, and decides which disks may be lost. At the end it kills nodes, to
+// verify that a majority of the voters can commit and a minority cannot.
 import { randomOf, shuffled } from '../../base/random.ts'
 import type { SimulatedClient } from './clients/client.ts'
 import type { Cluster } from './cluster.ts'

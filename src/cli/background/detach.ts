@@ -122,7 +122,10 @@ async function rejectIfRunning(context: CommandContext, directory: string): Prom
   )
 }
 
-/** The start of a log line in text or JSON format. After an error, it is another broker's. */
+/**
+ * Matches the start of a log line in text or JSON format. A log line that follows an error message
+ * comes from another broker that writes to the same file.
+ */
 const LOG_LINE = /^(?:\d\d:\d\d:\d\d\.\d{3} |\{")/m
 
 interface Startup {

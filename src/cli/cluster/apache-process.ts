@@ -132,8 +132,8 @@ function reasonSince(log: string, start: number): string {
 }
 
 /**
- * Extracts the reason for an exit from the output of Java or Apache Kafka: the root cause of the
- * last exception.
+ * Extracts the reason for an exit from the output of Java or Apache Kafka. The reason is the root
+ * cause of the last exception, or else the first error of the JVM or the shell.
  */
 export function javaReason(text: string): string | undefined {
   const lines = text.split('\n').map((line) => line.trimEnd())

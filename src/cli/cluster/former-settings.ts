@@ -1,6 +1,6 @@
 // A single broker loses its settings when it is converted into a cluster node, because they came
-// from a file, the environment or the command line. This file infers what it can from the broker's
-// metadata log and compares that with the node's settings.
+// from a file, the environment or the command line. This module infers what it can from the
+// broker's metadata log and compares that with the node's settings.
 import path from 'node:path'
 import type { Clock } from '../../../base/clock.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'

@@ -104,7 +104,8 @@ export async function launch(context: CommandContext, options: LaunchOptions): P
 
 /**
  * Like sendCommand, but if no launcher is running and Apache Kafka runs some nodes, this process
- * acts as the launcher for the duration of the command.
+ * acts as the launcher for the duration of the command. It does not do so for `add`, for a command
+ * on a Samsa node, or (except for `restart`) if no Apache Kafka process is running.
  */
 export async function executeCommand(
   context: CommandContext,
@@ -300,8 +301,8 @@ export class Launcher {
   }
 
   /**
-   * Executes a single command without opening the control socket. It starts no other nodes, and
-   * leaves all nodes running afterwards.
+   * Executes a single command without opening the control socket. Starts a node only if the command
+   * names it. Afterwards, detaches from the node processes without stopping them.
    */
   async executeOnce(command: Command): Promise<unknown> {
     try {
@@ -469,8 +470,8 @@ export class Launcher {
   }
 
   /**
-   * Returns the addresses of the nodes that receive the replicas when a single broker grows into a
-   * cluster.
+   * Returns the client addresses of the first voters (at most three), which are the bootstrap
+   * servers for the launcher's admin requests.
    */
   #addresses(): Address[] {
     return this.#copies().map((id) => clientAddress(this.#plan, id))

@@ -1,5 +1,5 @@
 // With eligible leader replicas (KIP-966), min.insync.replicas is stored in the metadata log and
-// the nodes' static setting is ignored. This file changes the value there.
+// the nodes' static setting is ignored. This module changes the value in the metadata log.
 import { CLIENT_SOFTWARE } from '../../../base/version.ts'
 import type { Clock } from '../../../base/clock.ts'
 import { ApiVersions } from '../../../protocol/api/18-api-versions.ts'

@@ -79,7 +79,8 @@ export interface ClusterPlan {
   readonly apache?: Readonly<Record<number, ApacheKafka>>
   /**
    * The listener that `samsa start --secure` added to the former single broker. The first node
-   * keeps its `port`. Every node gets its key=value settings, followed by those from --set.
+   * keeps listening on `port`. The key=value settings in `set` apply to every node, and those from
+   * --set override them.
    */
   readonly secure?: { readonly port: number; readonly set: readonly string[] }
   /** log.dirs is written unescaped, as by earlier releases: see unescaped-paths.ts. */

@@ -26,7 +26,8 @@ export function isDataAtUnescapedPath(fs: FileSystem, node: FirstNode): boolean 
   const line = `log.dirs=${dataDirectory}\n`
   const [first = '', ...others] = parseProperties(line)[0]!.value.split(',')
   if (first === dataDirectory) return false
-  // Several voters shared the directory before the comma, so they never formed a quorum.
+  // With a comma in the path, all nodes used the directory named by the text before the comma.
+  // Several voters could not share it, so they never formed a quorum.
   if (others.length > 0 && voters > 1) return false
   if (clusterIdIn(fs, first.trim()) !== clusterId) return false
   if (clusterIdIn(fs, dataDirectory) !== clusterId) return true

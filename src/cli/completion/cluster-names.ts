@@ -16,7 +16,10 @@ export const NAMES_TIMEOUT_MS = 1000
  */
 const UNSAFE_NAME = /^$|^-|[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/u
 
-/** Asks the cluster that the typed options select, and returns the names sorted. */
+/**
+ * Fetches the topic or group names from the cluster that `options` selects, and returns them
+ * sorted.
+ */
 export async function clusterNames(
   context: CommandContext,
   kind: 'topics' | 'groups',

@@ -46,7 +46,10 @@ export async function complete(
   return 0
 }
 
-/** Keeps the first sentence of a description, without its default. */
+/**
+ * Appends a tab and the description, cut at the end of its first sentence or line, or at a
+ * parenthesis such as "(default: 3)".
+ */
 function withDescription([word, description]: Choice): string {
   return description === '' ? word : `${word}\t${description.split(/\. | \(|\n/)[0]}`
 }

@@ -93,8 +93,8 @@ export class MemberSession {
   }
 
   /**
-   * Records that the last response renewed the session and that the member now owns these
-   * partitions.
+   * Called after a successful response. Sets the member's partitions, and extends `ownsUntil` if
+   * the response came from the current coordinator.
    */
   heard(owned = this.#owned): void {
     const { sentAt, isBinding } = this.#last

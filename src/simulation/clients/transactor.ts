@@ -27,7 +27,10 @@ const MAX_TRIES = 30
 const MIN_WRITE_TIMEOUT_MS = 200
 const WRITE_TIMEOUT_RANGE_MS = 2000
 
-/** With `unknown`, the transaction must be either fully committed or not at all. */
+/**
+ * With `unknown`, the producer did not learn the outcome, so the transaction's value may be
+ * committed in all partitions or in none.
+ */
 export type TxnOutcome = 'committed' | 'aborted' | 'unknown'
 
 export interface TransactorOptions {

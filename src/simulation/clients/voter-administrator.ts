@@ -55,8 +55,8 @@ export class VoterAdministrator {
   }
 
   /**
-   * Whether no removal is pending, so that the quorum can afford to lose a voter for another
-   * reason.
+   * Whether no removal of a voter with an intact disk is pending, so that the quorum can afford to
+   * lose a voter for another reason.
    */
   get isIdle(): boolean {
     return this.#options.now() >= this.#isTakenUntil
@@ -110,8 +110,8 @@ export class VoterAdministrator {
   }
 
   /**
-   * Returns the voters whose disk has been lost but whose pending addition may still be applied
-   * before the next request.
+   * Returns the voters whose addition was requested and may still be applied, although their disk
+   * has been lost since.
    */
   #lostOnTheirWay(): Voter[] {
     const { voting, watch, now } = this.#options

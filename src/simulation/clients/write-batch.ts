@@ -13,7 +13,8 @@ export async function writeBatch(
   batch: Uint8Array,
 ): Promise<number | undefined> {
   const draft = () => {
-    // The broker writes offsets into the bytes that it receives.
+    // Copy the batch for each attempt, because the broker writes offsets into the bytes that it
+    // receives.
     const partitionData = [{ index: 0, records: Buffer.from(batch) }]
     const topicData = [{ name: client.topic, partitionData }]
     return { transactionalId: null, acks: -1, timeoutMs: TIMEOUT_MS, topicData }

@@ -37,7 +37,7 @@ export class KTable<K, V> {
     return this.#follow('KTABLE-FILTER-', keep, this.#stage.value, true)
   }
 
-  /** Deletes the rows for which `predicate` returns true from the result. */
+  /** Keeps only the rows for which `predicate` returns false. */
   filterNot(predicate: (key: K, value: V) => boolean): KTable<K, V> {
     const isDropped = synchronous('filterNot', predicate)
     return this.filter((key, value) => !isDropped(key, value))

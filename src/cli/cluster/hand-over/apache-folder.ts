@@ -137,8 +137,8 @@ export async function settingsFindings(
 }
 
 /**
- * Reports which of `names`, all known to Samsa, this release would ignore because they were added
- * in a later one.
+ * Reports the configuration keys in `names` that this Apache Kafka release would ignore, because
+ * they were added in a later release. Samsa knows all of the keys in `names`.
  */
 export async function unknownKeyFindings(
   tools: Tools,

@@ -1,7 +1,7 @@
 // Generates the files for a migration to other machines: properties of the new nodes,
 // reassignments, and shell scripts that call Apache Kafka's tools. Every script can be run again
-// after an interruption. This file does not depend on the launcher, because the caller supplies the
-// commands that stop the old nodes.
+// after an interruption. This module does not depend on the launcher, because the caller supplies
+// the commands that stop the old nodes.
 import type { Address } from '../../../net/network.ts'
 import { posixWord } from '../../platform/shell.ts'
 import { size } from '../../log/print.ts'
