@@ -25,7 +25,9 @@ const OTHER_PORTS = [
   'rest-port',
 ] as const
 
-type PortOptions = Readonly<Record<'port' | (typeof OTHER_PORTS)[number], string | undefined>>
+type PortOptions = Readonly<
+  Partial<Record<'port' | (typeof OTHER_PORTS)[number], string | undefined>>
+>
 
 /** The changes that --secure makes when the configuration is loaded. */
 export interface SecureOverrides {

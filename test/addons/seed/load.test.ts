@@ -87,7 +87,11 @@ test.each<[string, Files, string]>([
   ['topics:\n  a:\n    config: {retention.m: 1}', {}, 'did you mean retention.ms?'],
   [WITH_RECORDS, {}, 'seed.yaml:3: topics.t.records: Cannot read /seed/a.jsonl: no such file.'],
   [WITH_RECORDS, { 'a.jsonl': '{"value":1}\n{"vlaue":1}' }, 'a.jsonl:2: The record has no "value"'],
-  [WITH_RECORDS, { 'a.jsonl': '{"value":1,"partition":1}' }, 'a.jsonl:1: partition: Invalid partition'],
+  [
+    WITH_RECORDS,
+    { 'a.jsonl': '{"value":1,"partition":1}' },
+    'a.jsonl:1: partition: Invalid partition',
+  ],
   [
     WITH_RECORDS,
     { 'a.jsonl': '\n{"value":1,"timestamp":"2h"}' },

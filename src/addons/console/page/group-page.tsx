@@ -71,7 +71,10 @@ export function GroupPage({ group }: { readonly group: string }) {
       {dialog === 'delete' ? (
         <Confirm
           title={`Delete ${group}`}
-          text="This deletes the committed offsets. Consumers that use this group ID later will start as a new group."
+          text={
+            'This deletes the committed offsets. Consumers that use this group ID ' +
+            'later will start as a new group.'
+          }
           action="Delete group"
           onClose={done}
           run={async () => {
