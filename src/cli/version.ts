@@ -1,4 +1,4 @@
-// Name and version of this package, for --version and the start message.
+// The name and version of this package, for --version and the startup banner.
 import { VERSION } from '../../base/version.ts'
 
 export function version(): string {

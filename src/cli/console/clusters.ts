@@ -129,9 +129,9 @@ function settingsIn(context: CommandContext, file: string | undefined) {
 }
 
 /**
- * Returns the credentials and TLS settings for the cluster's schema registry. They are read from
- * the client properties, under the keys that Confluent's serializers use. Rejects with
- * StartFailure.
+ * Returns the client options for the cluster's schema registry, or undefined if it has none. The
+ * credentials and TLS settings are read from the client properties, under the keys that Confluent's
+ * serializers use. Rejects with StartFailure.
  */
 export async function registryOf(
   context: CommandContext,

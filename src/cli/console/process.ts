@@ -9,7 +9,7 @@ import type { ConsolePortOptions } from './door.ts'
 /** The environment variable that tells a console to receive its connections from its parent. */
 export const HANDED_SOCKETS = 'CONSOLE_GETS_SOCKETS'
 
-/** The environment variable that passes the password to such a console. */
+/** The environment variable in which the parent process passes the console's password. */
 export const PAGE_TOKEN = 'CONSOLE_TOKEN'
 
 /** The IPC message that accompanies a socket. */

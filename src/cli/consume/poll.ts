@@ -48,7 +48,7 @@ export async function followTopics(
       await printNext(reading, consumer)
       if (client.clock.monotonic() < refreshAt) continue
       const current = await currentTopics(client, selection).catch((error: unknown) => {
-        // The consumer reports outages.
+        // Ignore a retriable error here, because the consumer already reports outages.
         if (isRetriableError(error)) return []
         throw error
       })

@@ -37,7 +37,10 @@ export interface SelectedTopic {
    * waiting, because all of its records are new.
    */
   readonly start: Start
-  /** The end offsets from before the wait for another topic. They take precedence over `start`. */
+  /**
+   * The topic's end offsets when the command began to wait for another, missing topic. If set,
+   * reading starts at these offsets instead of `start`.
+   */
   readonly offsets?: Map<number, number>
 }
 

@@ -108,7 +108,7 @@ function checkUsage(action: string, names: readonly string[], options: Options):
   if (action !== 'list' && names.length === 0) {
     throw usageFailure(`The ${action} action requires a group name.`)
   }
-  // An unset shell variable must not create a group.
+  // An empty name usually comes from an unset shell variable, and must not create a group.
   if (action === 'reset' && names[0] === '') throw usageFailure('The group name must not be empty.')
   if (action === 'reset' && names.length > 1) {
     throw usageFailure('The reset action accepts only one group name. Select topics with --topic.')

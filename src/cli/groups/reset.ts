@@ -135,7 +135,8 @@ async function defaultScopes(
   report: GroupReport | undefined,
 ): Promise<TopicScope[]> {
   if (report === undefined) throw unknownGroup(group, ', or pass --topic to create it')
-  // Rewinding a repartition topic as well as the input would process its records twice.
+  // For a streams group, reset only the input topics. Rewinding a repartition topic too would make
+  // the application process its records twice.
   const inputs = report.type === 'streams' ? await inputOffsets(client, group) : undefined
   const names = [...byTopic(report.partitions.filter(({ offset }) => offset !== null)).keys()]
   const topics = names.filter((topic) => inputs?.has(topic) ?? true)

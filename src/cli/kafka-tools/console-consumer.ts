@@ -91,7 +91,7 @@ export async function consoleConsumer(
   const from = options.has('partition') ? offsetOf(options) : undefined
   const printing = new RecordOutput(context, options, printerOf(context, options))
   const clientId = properties.get('client.id') ?? 'console-consumer'
-  // --timeout-ms and Ctrl-C end the wait for a broker through the signal.
+  // There is no connection timeout. --timeout-ms and Ctrl-C end the wait by aborting `signal`.
   const connection = { servers, clientId, timeoutMs: Infinity, signal: printing.signal }
   return withToolClient(context, connection, async (client) => {
     const reading = { signal: printing.signal, take: printing.take.bind(printing) }

@@ -35,7 +35,7 @@ export async function deleteGroups(
 
 interface Outcome {
   readonly topic: string
-  /** The partition, or -1 if the topic was not found. */
+  /** The partition, or -1 if the topic's partitions could not be looked up. */
   readonly partition: number
   readonly errorCode: number
 }
@@ -76,7 +76,7 @@ export async function deleteOffsets(
   print(outcomesText(outcomes))
 }
 
-/** Returns the topic's partitions, or an error code if the topic cannot be found. */
+/** Returns the topic's partitions, or the error code if the broker rejects the lookup. */
 async function partitionsOf(client: Client, topic: string): Promise<readonly number[] | number> {
   try {
     return (await client.topic(topic)).partitions.map(({ partitionIndex }) => partitionIndex)

@@ -30,8 +30,8 @@ export async function listedGroups(
 }
 
 /**
- * Returns the group type capitalized as in Java. A broker that is too old to report types only has
- * classic groups.
+ * Returns the group type capitalized as in Java. An empty type means Classic, because brokers that
+ * are too old to report types have only classic groups.
  */
 export function typeOf(groupType: string): string {
   const word = groupType || 'classic'

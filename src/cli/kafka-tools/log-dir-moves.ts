@@ -95,7 +95,8 @@ async function begin(client: Client, move: DirectoryMove): Promise<boolean> {
 }
 
 /**
- * Returns a status line for each move, and the reverse moves that would cancel those in progress.
+ * Returns a status line for each move, the reverse moves that would cancel the moves in progress,
+ * and whether all replicas exist and are no longer being moved.
  */
 export async function statesOf(
   client: Client,

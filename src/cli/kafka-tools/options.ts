@@ -1,6 +1,7 @@
-// Parses the options of Apache Kafka's command line tools, following the rules of the library that
-// they use. An option is written as `--name value` or `--name=value`, and a single dash is accepted
-// too. Arguments that belong to no option are collected as operands, which most tools ignore.
+// Parses the options of Apache Kafka's command line tools, following the rules of their parser,
+// JOpt Simple. An option is written as `--name value` or `--name=value`, and a single dash is
+// accepted too. Arguments that belong to no option are collected as operands, which most tools
+// ignore.
 import { ownValue } from '../../../base/own-value.ts'
 import { columns, wrapped } from '../arguments.ts'
 

@@ -76,8 +76,8 @@ export function recordPrinter(properties: ReadonlyMap<string, string>): RecordPr
       `${isLogAppendTime === true ? 'LogAppendTime' : 'CreateTime'}:${timestamp}`,
     partition: ({ partition }) => `Partition:${partition}`,
     offset: ({ offset }) => `Offset:${offset}`,
-    // Apache Kafka's console consumer does not pass these two values to its formatter, so they are
-    // never present.
+    // Apache Kafka's console consumer does not pass the delivery count or the leader epoch to its
+    // formatter, so both always print as NOT_PRESENT.
     delivery: () => 'Delivery:NOT_PRESENT',
     epoch: () => 'Epoch:NOT_PRESENT',
     headers: ({ headers }) => {

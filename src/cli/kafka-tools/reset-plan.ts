@@ -32,7 +32,7 @@ function cellOf(text: string): string {
 }
 
 /**
- * Reads the offsets by group. Lines without a group id belong to the group `only`. Throws
+ * Reads the offsets by group. `only` is the group for lines that have no group id. Throws
  * ToolFailure for a malformed line.
  */
 export function readPlan(

@@ -145,8 +145,8 @@ export async function newOffsets(
 }
 
 /**
- * Returns the position to look up in the log. Options that give a numeric offset look up the log
- * end.
+ * Returns the position to look up in the log. For options such as --to-offset and --shift-by, it is
+ * the log end, and the caller computes the new offset itself.
  */
 function lookupTargetOf(options: ToolOptions, name: TargetName, now: number): ResetTarget {
   if (name === 'to-earliest') return { to: 'earliest' }

@@ -44,7 +44,7 @@ interface ToolConnection {
 const DEFAULT_TIMEOUT_MS = 60_000
 const GROUP_TOOL_TIMEOUT_MS = 30_000
 
-/** Like withClient, but waits for a broker that is still starting, as Apache's tools do. */
+/** Like withClient, but waits for a broker that is still starting, as Apache Kafka's tools do. */
 export async function withToolClient<Result>(
   context: CommandContext,
   to: string | ToolConnection,
@@ -70,7 +70,7 @@ export function maxBlockMs(properties: ReadonlyMap<string, string>): number {
   return millisecondsOf(properties, 'max.block.ms') ?? DEFAULT_TIMEOUT_MS
 }
 
-/** Returns --timeout of the tools for consumer, share and streams groups. */
+/** Returns the value of --timeout (default: 30 seconds) for the tools that manage groups. */
 export function groupToolTimeoutMs(options: ToolOptions): number {
   return options.number('timeout') ?? GROUP_TOOL_TIMEOUT_MS
 }

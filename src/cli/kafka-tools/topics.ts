@@ -97,8 +97,8 @@ async function matchingTopics(client: Client, options: ToolOptions): Promise<Top
 }
 
 /**
- * Compiles a comma-separated list of regular expressions, each of which must match a whole topic
- * name.
+ * Compiles a comma-separated list of regular expressions into a predicate, which is true if any of
+ * them matches the whole topic name.
  */
 export function includeList(text: string): (name: string) => boolean {
   const pattern = text

@@ -115,8 +115,8 @@ class BatchDump {
   }
 
   /**
-   * Returns the records if --records is given or the batch is a control batch, and an empty list
-   * otherwise.
+   * Decodes the records if --records is given or the batch is a control batch. Returns an empty
+   * list otherwise, and also after reporting records that cannot be decoded.
    */
   #recordsOf(batch: BatchView): readonly DecodedRecord[] {
     if (!this.#options.records && !batch.isControl) return []

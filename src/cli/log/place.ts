@@ -56,8 +56,8 @@ export function resolveLogPath(fs: FileSystem, given: string, choice: Choice): L
 }
 
 /**
- * Rejects a directory without logs, which would otherwise pass verification. Its name is not enough
- * to decide, because `disk-1` also looks like a partition.
+ * Rejects a directory without logs, which would otherwise pass verification. It looks for nested
+ * data directories first, because a parent named like `disk-1` would pass for a partition.
  */
 function rejectIfNoLogs(fs: FileSystem, path: string): void {
   const names = fs.readdir(path)

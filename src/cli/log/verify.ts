@@ -72,7 +72,7 @@ function printFinding(printer: LinePrinter, { place }: LogRequest, finding: Find
   const { file, position, severity, what } = finding
   const prefix = join(place.path, '')
   const name = file.startsWith(prefix) ? file.slice(prefix.length) : file
-  // Position 0 can also refer to the file as a whole.
+  // Position 0 can also mean the whole file, so it is printed only for errors in a file.
   const isByte = position > 0 || (severity === 'error' && name.includes('.'))
   const byte = isByte ? `, byte ${position}` : ''
   printer.line(`${severity.padEnd(7)}  ${name}${byte}\n         ${what}`)

@@ -110,8 +110,8 @@ async function withBroker(run: Run, localBroker: LocalBroker, clusterId: string)
   void context.stopSignal().then(() => ended.abort('signal'))
   let made: MirrorTarget | undefined
   const here = localBroker((parts) => {
-    // Guard the mirrored topics now, because clients may connect before the mirror has contacted
-    // the source.
+    // Block local writes to the mirrored topics now, because clients may connect before the mirror
+    // has contacted the source.
     made = new MirrorTarget(parts)
     for (const name of memory.topics.keys()) if (wishes.topics.has(name)) made.guarded.add(name)
   })

@@ -27,7 +27,8 @@ export function localSocket(
   resolve = realDirectory,
 ): LocalSocket {
   if (platform === 'win32') {
-    // All pipes of a machine share one namespace, and paths are case-insensitive.
+    // All named pipes on a machine share one namespace, so the name is a hash of the full path. The
+    // path is lowercased because Windows paths are case-insensitive.
     const file = path.win32.join(resolve(directory), name).toLowerCase()
     const digest = createHash('sha256').update(file).digest('hex').slice(0, 32)
     return { address: `\\\\.\\pipe\\samsa-${digest}`, isFile: false }

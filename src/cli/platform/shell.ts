@@ -3,11 +3,14 @@
 import path from 'node:path'
 import type { Environment } from '../../config/environment.ts'
 
-/** Quotes a word if the platform's shells would split or change it. The Windows shells share only
- * double quotes, inside which they still expand their variables. */
+/**
+ * Quotes a word if the platform's shells would split or change it. On Windows it uses double
+ * quotes, the only kind that all shells there accept. Variables are still expanded inside them.
+ */
 export function quoted(platform: NodeJS.Platform, text: string): string {
   if (platform !== 'win32') return posixWord(text)
-  // Backslashes before the closing quote would escape it. File names cannot contain quotes.
+  // Double any trailing backslashes, which would escape the closing quote. Quotes need no escaping,
+  // because Windows file names cannot contain them.
   return /^[\w./:+=-]+$/u.test(text) ? text : `"${text.replace(/\\+$/, '$&$&')}"`
 }
 
@@ -74,7 +77,8 @@ function installedName(invocation: Invocation): string | undefined {
     const manager = environment['npm_config_user_agent']?.split('/')[0]
     // With Plug'n'Play the script is in an archive that only Yarn can run.
     if (manager === 'yarn' && /\.zip$|[\\/]\.yarn[\\/]/.test(project)) return `yarn ${name}`
-    // A package manager puts this folder on the PATH of its commands, but a terminal lacks it.
+    // node_modules/.bin is on the PATH only because a package manager started this process, so the
+    // user has to run the command through that package manager too.
     if (isOnPath(paths.join(project, 'node_modules', '.bin'))) {
       if (manager !== 'pnpm') return `npx ${name}`
       return /[\\/]pnpm[\w-]*[\\/]dlx[\\/]/.test(project) ? `pnpm dlx ${name}` : `pnpm exec ${name}`

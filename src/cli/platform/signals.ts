@@ -1,6 +1,7 @@
-// Stops, pauses and resumes other processes. Windows has no signals: `kill` terminates a process
-// whatever the signal's name. So a cluster node receives SIGTERM and SIGSTOP as messages from
-// its launcher. It pauses by blocking in a read of its standard input, which SIGCONT writes to.
+// Stops, pauses and resumes other processes. Windows has no signals, and `kill` terminates a
+// process whatever the signal's name. There, the launcher sends SIGTERM and SIGSTOP to a cluster
+// node as IPC messages. The node pauses by blocking on a read of its standard input, and the
+// launcher emulates SIGCONT by writing to that input.
 import type { ChildProcess } from 'node:child_process'
 import { readSync } from 'node:fs'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
@@ -65,7 +66,10 @@ export function nodeInput(platform: NodeJS.Platform): 'ignore' | 'pipe' {
   return hasSignals(platform) ? 'ignore' : 'pipe'
 }
 
-/** Returns the launcher's function for signalling a node that has an IPC channel and `nodeInput`. */
+/**
+ * Returns the function with which the launcher signals a node. The node must have been spawned with
+ * an IPC channel and with the standard input that `nodeInput` returns.
+ */
 export function nodeSignaller(
   platform: NodeJS.Platform,
   node: ChildProcess,

@@ -1,7 +1,7 @@
 // The channel through which a command reaches a process that runs elsewhere on this machine: the
-// launcher of a cluster, or a broker in the background. Request and response are one line of JSON
-// each. They use a local socket. Requests are not authenticated, so the socket's permissions decide
-// who may send them.
+// launcher of a cluster, or a broker in the background. The request and the response are each one
+// line of JSON, sent over a local socket. Requests are not authenticated, so the socket's
+// permissions decide who may send them.
 import { chmodSync } from 'node:fs'
 import { connect, createServer, type Server } from 'node:net'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
@@ -30,8 +30,8 @@ const NAMED_PIPE_PREFIX = '\\\\.\\pipe\\'
 const NOT_LISTENING = new Set(['ENOENT', 'ECONNREFUSED', 'ENOTDIR', 'ENOTSOCK'])
 
 /**
- * Listens for requests. Rejects with StartFailure if the socket cannot be created. `adviceIfTaken`
- * ends the message if another process is already listening.
+ * Listens for requests. Rejects with StartFailure if the socket cannot be created. If the address
+ * is already in use, `adviceIfTaken` is appended to the error message.
  */
 export async function serveRequests(
   { address, owner }: ControlChannel,
@@ -76,7 +76,7 @@ export async function serveRequests(
   return server
 }
 
-/** A new socket file has the mode that the umask leaves, which often lets the group connect. */
+/** Lets only the owner connect. The umask often leaves a new socket file open to the group. */
 function restrictToOwner(address: string): void {
   // Other users cannot write to a named pipe by default.
   if (address.startsWith(NAMED_PIPE_PREFIX)) return

@@ -108,8 +108,10 @@ function isChildOfNpm(): boolean {
   }
 }
 
-/** Whether a parent with these arguments is the shell in which npm runs `script`, and waits for its
- * commands. A command that the script puts into the background outlives the shell. */
+/**
+ * Whether a parent process with these arguments is the shell in which npm runs `script`. Returns
+ * false if the script uses `&`, because a background command is meant to outlive the shell.
+ */
 export function isWaitingShell([, flag, text = '']: readonly string[], script: string): boolean {
   return flag === '-c' && text.startsWith(script) && !/&/.test(text.replace(/&&|>&|&>/g, ''))
 }

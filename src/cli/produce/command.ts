@@ -227,8 +227,8 @@ class Sender {
       this.#context.error(`samsa: ${error.message}; waiting\n`)
       return
     }
-    // If another broker's advertised address worked, this broker is probably down rather than
-    // misconfigured, so keep retrying.
+    // Give up on an unreachable broker only if no advertised address has worked yet, which suggests
+    // a misconfiguration. Otherwise the broker is probably just down.
     const isUnreachable = error instanceof ClientError && error.code === 'UNREACHABLE'
     if (isUnreachable && !this.#client.hasReachedAdvertised) this.#giveUp(error)
     if (this.#deliveryTimer !== undefined || this.#failure !== undefined) return

@@ -54,8 +54,8 @@ class LinuxPrograms implements Programs {
   }
 
   /**
-   * Searches the descendants of this process first. Among the other processes, only a daemon that
-   * runs tests is likely to match.
+   * Finds the process that holds the socket. Descendants of this process are searched first,
+   * because any other holder is rare, such as a build daemon that runs tests.
    */
   #find(socket: string): number | undefined {
     const all = readdirSync('/proc').filter((name) => /^\d+$/.test(name))

@@ -19,7 +19,8 @@ export interface ServerSettings {
   readonly tls: ReadonlyMap<string, string>
   readonly hostName: string | undefined
   /**
-   * Whether callers must authenticate. By default they must if the cluster requires authentication.
+   * Whether callers must send a password. By default they must if this server authenticates to the
+   * cluster, unless all of its listeners require a client certificate.
    */
   readonly asksForLogin: boolean | undefined
   /** The keys that were set but are not supported. */

@@ -13,7 +13,10 @@ export function withProgramName(text: string, program: string): string {
   return text.replace(COMMAND, () => program)
 }
 
-/** The names in commands.ts, which imports this module. A test checks that none is missing. */
+/**
+ * A copy of the command names in commands.ts. They cannot be imported, because that file imports
+ * this one. A test checks that none is missing.
+ */
 const COMMANDS =
   'start|status|logs|stop|cluster|run|ready|topics|produce|consume|groups|transactions|export|' +
   'schema-registry|rest-proxy|console|learn|completion|mqtt|mirror|config|protocol|log|kafka|storage'
@@ -26,8 +29,8 @@ export function replicationFactorHint(refusal: string): string | undefined {
 }
 
 /**
- * The banner line for a new data directory with the default metadata.version. Users who need a
- * lower version must find out before they write records.
+ * The banner line for a new data directory with the default metadata.version. The version cannot be
+ * lowered later, so users need to see this before they write records.
  */
 export const LEVEL_LINE =
   `  metadata   version ${nameOfLevel(NEWEST_RELEASED_LEVEL)}, cannot be downgraded (see ` +

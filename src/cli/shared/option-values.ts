@@ -34,7 +34,10 @@ const UNIT_MS = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 } as co
 const DURATION_PART = /(\d+(?:\.\d+)?)(ms|s|m|h|d)/g
 const DURATION = new RegExp(`^-?(?:${DURATION_PART.source})+$`)
 const DATE = /^(\d{4}-\d\d-(\d\d))(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(Z|[+-]\d\d:\d\d)?)?$/
-/** A shorter number is more likely a duration without a unit, or a time in seconds. */
+/**
+ * Epoch milliseconds need at least 12 digits. A shorter number is more likely a duration without a
+ * unit, or a time in seconds.
+ */
 const EPOCH_MS = /^\d{12,15}$/
 
 /**

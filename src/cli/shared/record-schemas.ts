@@ -124,7 +124,7 @@ export async function recordReader(
       const found = await records
         ?.decode(bytes, schemaHeader(record.headers, part))
         .catch((error) => {
-          // Data without a schema ID prefix may happen to start like one.
+          // Fall back to the schema file, because plain data can start like a schema ID.
           const isUnknown = isSchemaError(error) && (error.status ?? 404) === 404
           if (file === undefined || !isUnknown) throw error
           return undefined
@@ -133,7 +133,7 @@ export async function recordReader(
       return { json: found.json, schema: { id: found.id, type: found.type, name: found.name } }
     } catch (error) {
       if (!isSchemaError(error) || (error.status ?? 404) !== 404) throw asFailure(error)
-      // An eight-byte key is often a number that only looks like a schema ID prefix.
+      // Not an error, because a numeric key often looks like it starts with a schema ID.
       if (part === 'key' && error.status === 404) return undefined
       exitCode = EXIT_FAILURE
       const what = `the ${part} at offset ${record.offset} of partition ${record.partition}`
@@ -265,7 +265,7 @@ export function encodedLine(
       encoded[part] = json.trim() === 'null' ? null : writer.encode(json)
     } catch (error) {
       if (!isSchemaError(error)) throw error
-      // The message is already prefixed with the input line number.
+      // Drop the parser's "line 1", because the caller prints the real input line number.
       const why = error.message.replace(' at line 1, column ', ' at column ')
       if (line.key === null) return new Error(why)
       const advice = isCutJson(Buffer.from(line.key).toString())

@@ -38,7 +38,7 @@ export function topicsInEnvironment(environment: Environment): SeedTopic[] {
     .map(parseEntry)
 }
 
-/** Docker Compose keeps the quotes of `- NAME="value"`. */
+/** Removes surrounding quotes, which Docker Compose keeps in `- NAME="value"`. */
 function unquoted(text: string): string {
   return /^(["'])(.*)\1$/s.exec(text.trim())?.[2] ?? text
 }

@@ -1,6 +1,6 @@
 // The non-Kafka ports of `samsa start`: MQTT, schema registry, REST proxy and control API. They are
-// opened before the broker starts, and connections to them wait. So all are available as soon as
-// the broker responds, which is all that `samsa ready` and health checks test.
+// opened before the broker starts, and early connections wait. Health checks and `samsa ready` test
+// only the broker, so these ports must accept connections by the time it responds.
 import type { BrokerConfig } from '../../config/load.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
 import type { Address } from '../../net/network.ts'

@@ -72,7 +72,7 @@ export function toOwnCluster(
 
 /**
  * Finds the other broker that advertises this address, and returns its address on `listener`.
- * Returns undefined if no other broker advertises it.
+ * Returns undefined if this broker advertises the address, or if no broker does.
  */
 export function otherBroker(
   { id, metadata }: BrokerInternals,

@@ -145,7 +145,8 @@ function orFailure(load: () => BrokerConfig): BrokerConfig | StartFailure {
 
 function directoryOf({ fs }: CommandContext, machine: Machine, config: BrokerConfig): string {
   const written = config.logDirectories[0]!
-  // If --data-dir ends with a slash, an earlier start may have created the directory inside it.
+  // If --data-dir ends with a slash, an earlier start may have stored the secrets inside the data
+  // directory, in `DIR/-secure`. Keep using them.
   const earlier = machine.absolute(`${written}-secure`)
   if (fs.stat(earlier) !== undefined) return earlier
   const beside = `${machine.absolute(written)}-secure`

@@ -1,7 +1,8 @@
 // Applies --seed, --topic and KAFKA_CREATE_TOPICS to the broker of `samsa start`.
 //
-// Clients are held back until the seed is complete. Otherwise a health check would pass too early,
-// and an application could create a seeded topic with other settings or write to it first.
+// As long as the cluster has a single broker, clients are held back until the seed is complete.
+// Otherwise a health check would pass too early, and an application could create a seeded topic
+// with other settings or write to it first.
 import type { Logger } from '../../../base/logger.ts'
 import { EMPTY_SEED, type Seed } from '../../addons/seed/seed.ts'
 import type { BrokerConfig } from '../../config/load.ts'
@@ -30,7 +31,7 @@ interface SeedingEnvironment {
   readonly log: Logger
 }
 
-/** Further connections are closed while the broker is being seeded. */
+/** The most connections that can wait for seeding to finish. Any further ones are closed. */
 const MAX_WAITING_CONNECTIONS = 1000
 
 export class Seeding {
@@ -54,7 +55,8 @@ export class Seeding {
   ): Promise<Seeding | undefined> {
     const { context, config, log } = environment
     if (config.get('process.roles')?.includes('broker') === false) {
-      // The containers of one cluster often share their variables and volumes.
+      // Ignore seed settings that are meant for the brokers, because the containers of one cluster
+      // often share their environment variables and volumes.
       const isShared = flags.seed === undefined || config.get('samsa.container')
       if (isShared && flags.topic.length === 0) return undefined
       throw usageFailure('--seed and --topic require a broker, but this node is only a controller.')
@@ -110,7 +112,8 @@ export class Seeding {
       listen: (address, accept, tls) => {
         const isController = controllers.some(({ port }) => port === address.port)
         const held: typeof accept = (socket) => {
-          // Other brokers must be able to replicate the records that are being seeded.
+          // Stop holding connections once a second broker has registered, because it must be able
+          // to replicate the records that are being seeded.
           if ((this.#own?.parts()?.metadata.image().brokers.size ?? 0) > 1) this.#release()
           const isOpen = this.#waiting === undefined
           return isOpen ? accept(socket) : new RoutedConnection(socket, accept, router)

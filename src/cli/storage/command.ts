@@ -208,8 +208,10 @@ function info(context: CommandContext, config: BrokerConfig): number {
   return problems.length > 0 ? 1 : 0
 }
 
-/** Throws StartFailure for foreign files and for data that Samsa does not support. It writes
- * nothing, and does not compare the node id or the voters with the configuration. */
+/**
+ * Throws StartFailure if a directory holds unknown files or data that Samsa does not support. It
+ * writes nothing, and does not compare the node id or the voters with the configuration.
+ */
 function check({ fs }: CommandContext, config: BrokerConfig): number {
   const anyLayout = { isObserver: true, hasSeveralDirectories: true }
   for (const directory of directoriesOf(config)) {

@@ -236,7 +236,10 @@ async function alterOne(
   done.push(`increased ${name} from ${count} to ${numPartitions} partitions`)
 }
 
-/** Brokers accept the deletion of any key, so a misspelled key would be reported as deleted. */
+/**
+ * Throws StartFailure if a key is not a topic config. Brokers accept the deletion of any key, so a
+ * misspelled key would otherwise be reported as deleted.
+ */
 async function checkConfigKeys(
   client: Client,
   topic: string,
