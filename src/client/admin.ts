@@ -226,6 +226,8 @@ export async function findGroup(client: Client, groupId: string): Promise<Listed
     },
     errorOf: (answer) => answer.reply.errorCode,
   })
+  if (reply.errorCode !== errors.NONE)
+    throw new KafkaError(reply.errorCode, 'Failed to list groups')
   const found = reply.groups.find((group) => group.groupId === groupId)
   return found === undefined ? undefined : { ...found, node }
 }

@@ -127,8 +127,8 @@ export async function describeConsumerGroup(
 }
 
 /**
- * Describes a group of any type. Returns undefined if the group does not exist, or if the describe
- * response has an error code.
+ * Describes a group of any type. Returns undefined if the group does not exist, and rejects with
+ * KafkaError on any other error code.
  */
 export async function describeGroup(
   client: Client,
@@ -136,13 +136,14 @@ export async function describeGroup(
 ): Promise<DescribedGroup | undefined> {
   const listed = await findGroup(client, groupId)
   if (listed === undefined) return undefined
-  const [found] = await describeGroups(
-    client,
-    groupTypeOf(listed.groupType),
-    [groupId],
-    listed.node,
-  )
-  return found!.errorCode === errors.NONE ? found : undefined
+  const type = groupTypeOf(listed.groupType)
+  const found = await askGroupCoordinator(client, groupId, {
+    send: async (to) => (await describeGroups(client, type, [groupId], to))[0]!,
+    errorOf: ({ errorCode }) => errorCode,
+  })
+  if (found.errorCode === errors.NONE) return found
+  if (found.errorCode === errors.GROUP_ID_NOT_FOUND) return undefined
+  throw new DescribeGroupError(found.errorCode, groupId, found.errorMessage)
 }
 
 /**

@@ -52,6 +52,13 @@ function heartbeat(type: string, memberEpoch: 0 | -1): void {
   harness.advance(1000)
 }
 
+test('reports a missing permission instead of a missing group', async () => {
+  const authorizer = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'
+  const denying = await BrokerHarness.start({ set: [`authorizer.class.name=${authorizer}`] })
+  const { error } = await run(denying, 'groups describe g')
+  expect(error).toContain('GROUP_AUTHORIZATION_FAILED')
+})
+
 async function offsetsOfGroup(): Promise<unknown[]> {
   const { out } = await run(harness, 'groups describe g --json')
   const { partitions } = JSON.parse(out) as { partitions: { offset: number | null }[] }

@@ -128,7 +128,12 @@ interface Progress {
 }
 
 async function checkGroupType({ client }: Reading, groupId: string): Promise<void> {
-  const type = groupTypeOf((await findGroup(client, groupId))?.groupType ?? '')
+  const listed = await findGroup(client, groupId).catch((error: unknown) => {
+    // Old brokers list groups only with a cluster permission, which joining does not require.
+    if (hasCode(error, errors.CLUSTER_AUTHORIZATION_FAILED)) return undefined
+    throw error
+  })
+  const type = groupTypeOf(listed?.groupType ?? '')
   if (type !== 'share' && type !== 'streams') return
   throw new StartFailure(
     `Cannot join ${groupId}: it is a ${type} group, and --group requires a consumer group.`,
