@@ -110,11 +110,11 @@ const RECORD_ERRORS: readonly number[] = [
   errors.MESSAGE_TOO_LARGE,
   errors.RECORD_LIST_TOO_LARGE,
   errors.INVALID_RECORD,
+  errors.INVALID_TIMESTAMP,
 ]
 /** Errors that a broker only returns before it appends the batch. */
 const PRE_APPEND_ERRORS: readonly number[] = [
   ...RECORD_ERRORS,
-  errors.INVALID_TIMESTAMP,
   errors.INVALID_TOPIC_EXCEPTION,
   errors.TOPIC_AUTHORIZATION_FAILED,
 ]

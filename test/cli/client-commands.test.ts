@@ -79,6 +79,25 @@ test('produce --json explains a missing partition, and --partition auto avoids i
   expect((await run(harness, 'produce t --json --partition auto', line)).code).toBe(0)
 })
 
+test('produce --json names a line with a rejected timestamp or partition, and sends the others', async () => {
+  const extras = [{}, { timestamp: '2200-01-01' }, {}, { partition: 9 }, {}]
+  const lines = extras.map((more, i) => JSON.stringify({ partition: 0, value: `${i}`, ...more }))
+  const { code, error } = await run(harness, 'produce t --json', `${lines.join('\n')}\n{"value":5}`)
+  expect(code).toBe(1)
+  expect(error).toMatch(/line 2 was not sent: .*INVALID_TIMESTAMP.*message.timestamp.after.max.ms/)
+  expect(error).toMatch(/line 4 was not sent: .*no partition 9.*--partition auto/)
+  expect(error).toMatch(/\n4 records sent to t\n$/)
+  expect(await linesOf('consume t --from-beginning')).toEqual(['0', '2', '4', '5'])
+})
+
+test('produce --json keeps timestamps that look like seconds, and warns once', async () => {
+  const lines = [0, 1798314315, 1798314316].map((time) => `{"value":"a","timestamp":${time}}\n`)
+  const { code, error } = await run(harness, 'produce t --json', lines.join(''))
+  expect(code).toBe(0)
+  expect(error).toMatch(/^samsa: line 2: .*1798314315 .*seconds.*\n3 records sent to t\n$/)
+  expect((await linesOf('consume t --from-beginning --json')).join()).toContain(':1798314316,')
+})
+
 test('--header is appended to the headers of each record', async () => {
   await run(harness, 'produce t --json -H a=b=c -H a=', '{"value":"v","headers":{"a":null}}')
   expect((await linesOf('consume t --from-beginning --json'))[0]).toContain(
@@ -206,6 +225,8 @@ test.each([
   ['consume t --since 10', "Invalid value '10' for --since"],
   ['consume t -g g --offset 1', 'samsa groups reset'],
   ['consume t -g g --partition 0', 'assigns partitions'],
+  ['consume ord*', 'pass --regex'],
+  ['consume orders,t', 'separate arguments'],
   ['consume -r *', 'Invalid regular expression'],
   ['produce t -H a:b', 'expected NAME=VALUE'],
   ['produce t --json -k :', 'Cannot use --key-separator'],

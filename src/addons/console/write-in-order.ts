@@ -119,8 +119,7 @@ function stopped(
 }
 
 function isAboutRecord(error: unknown): boolean {
-  if (!(error instanceof KafkaError)) return false
-  return isRecordError(error) || error.errorCode === errors.INVALID_TIMESTAMP
+  return error instanceof KafkaError && isRecordError(error)
 }
 
 /** Errors that a leader can also return after it has appended the batch. */

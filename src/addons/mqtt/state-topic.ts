@@ -183,6 +183,8 @@ export class StateTopic {
     return new Promise((resolve, reject) => {
       producer.send(SESSIONS_TOPIC, record, (error) => {
         if (error !== null && !isRecordError(error)) return reject(error)
+        // The timestamp comes from the clock, so a later write of the same state can succeed.
+        if (hasCode(error, errors.INVALID_TIMESTAMP)) return reject(error)
         if (error !== null)
           warn(
             `Cannot save the MQTT session state '${key}', so it will be lost on restart: ` +

@@ -102,6 +102,7 @@ export async function consume(context: CommandContext, words: readonly string[])
   checkGroupOptions(options)
   const start = parseStart(options, context.clock.now())
   const names = [...new Set(operands)]
+  if (!options.regex) for (const name of names) checkTopicName(name)
   const selection = {
     names,
     matches: options.regex ? topicMatcher(names) : undefined,
@@ -125,6 +126,22 @@ export async function consume(context: CommandContext, words: readonly string[])
     }
     return reader.finish()
   })
+}
+
+/** Explains a pattern or a list, for which the broker would only report an invalid name. */
+function checkTopicName(name: string): void {
+  if (/[*?+|^$()[\]{}\\]/.test(name)) {
+    throw usageFailure(
+      `Invalid topic name '${name}'. To select topics by pattern, pass --regex with a regular ` +
+        'expression, such as "orders.*".',
+    )
+  }
+  if (name.includes(',')) {
+    throw usageFailure(
+      `Invalid topic name '${name}'. To read several topics, pass them as separate arguments, ` +
+        'without commas.',
+    )
+  }
 }
 
 function checkGroupOptions(options: Options): void {

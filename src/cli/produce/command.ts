@@ -16,7 +16,7 @@ import {
   type ProducerOptions,
   type ProducerRecord,
 } from '../../client/index.ts'
-import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { EXIT_FAILURE, usageFailure } from '../../config/start-failure.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../arguments.ts'
 import { CONNECTION_OPTIONS, withClient } from '../shared/connection.ts'
 import type { CommandContext } from '../context.ts'
@@ -93,6 +93,7 @@ export async function produce(context: CommandContext, words: readonly string[])
     acks: acksOf(options.acks),
     compression: compressionOf(options.compression),
     codecs: new Codecs(),
+    hasOwnPartitions: options.partition === undefined,
   }
   return withClient(
     withCommandConfig(context, options['command-config']),
@@ -117,9 +118,6 @@ export async function produce(context: CommandContext, words: readonly string[])
           await sender.send(lines.take(chunk).map(toRecord))
         }
         await sender.send(lines.end().map(toRecord))
-      } catch (error) {
-        if (!json || options.partition !== undefined) throw error
-        throw withPartitionHint(error, client, topic)
       } finally {
         sender.finish()
       }
@@ -134,6 +132,13 @@ export async function produce(context: CommandContext, words: readonly string[])
  */
 const DELIVERY_TIMEOUT_MS = 120_000
 const MAX_REPORTED_LINES = 10
+/** As epoch seconds, these are the years 2001 to 2286. As milliseconds, they are all in 1970. */
+const EPOCH_SECONDS = { min: 1e9, max: 1e10 } as const
+
+interface SenderOptions extends Omit<ProducerOptions, 'client' | 'trouble'> {
+  /** Whether each line selects its partition, so that a missing one affects only that line. */
+  readonly hasOwnPartitions: boolean
+}
 
 class Sender {
   /**
@@ -145,6 +150,8 @@ class Sender {
   readonly #client: Client
   readonly #topic: string
   readonly #producer: Producer
+  readonly #hasOwnPartitions: boolean
+  #hasWarnedOfSeconds = false
   #sent = 0
   #line = 0
   #deliveryTimer: Alarm | undefined
@@ -156,11 +163,12 @@ class Sender {
     context: CommandContext,
     client: Client,
     topic: string,
-    sending: Omit<ProducerOptions, 'client' | 'trouble'>,
+    { hasOwnPartitions, ...sending }: SenderOptions,
   ) {
     this.#context = context
     this.#client = client
     this.#topic = topic
+    this.#hasOwnPartitions = hasOwnPartitions
     const trouble = (error: Error | null): void => this.#onRetriableError(error)
     this.#producer = new Producer({ client, ...sending, trouble })
   }
@@ -177,8 +185,9 @@ class Sender {
           if (--left === 0) resolve()
           continue
         }
+        this.#warnOfSeconds(line, record)
         this.#producer.send(this.#topic, record, (error) => {
-          this.#onResult(line, error)
+          this.#onResult(line, record, error)
           if (--left === 0) resolve()
         })
       }
@@ -199,19 +208,53 @@ class Sender {
     this.#context.error(`${more}${this.#sent} ${records} sent to ${this.#topic}${lost ?? ''}\n`)
   }
 
-  #onResult(line: number, error: Error | null): void {
-    if (error === null) this.#sent++
-    else if (!isRecordError(error)) {
-      this.#failure ??= error
-      this.#lostFrom = Math.min(this.#lostFrom, line)
-    } else this.#refuse(line, error)
+  /** The timestamp is not converted, because a copied record must keep it exactly. */
+  #warnOfSeconds(line: number, { timestamp = 0 }: ProducerRecord): void {
+    if (timestamp < EPOCH_SECONDS.min || timestamp >= EPOCH_SECONDS.max) return
+    if (this.#hasWarnedOfSeconds) return
+    this.#hasWarnedOfSeconds = true
+    this.#context.error(
+      `samsa: line ${line}: The timestamp ${timestamp} looks like seconds, but is read as ` +
+        'milliseconds. That is a time in 1970, so retention may soon delete the record. ' +
+        'Multiply timestamps in seconds by 1000.\n',
+    )
   }
 
-  #refuse(line: number, error: Error): void {
+  #onResult(line: number, record: ProducerRecord, error: Error | null): void {
+    if (error === null) {
+      this.#sent++
+      return
+    }
+    const advice = this.#adviceFor(record, error)
+    if (advice !== undefined) return this.#refuse(line, error, advice)
+    this.#failure ??= error
+    this.#lostFrom = Math.min(this.#lostFrom, line)
+  }
+
+  /** Returns the text to append to the error, or undefined if the error affects all lines. */
+  #adviceFor({ partition }: ProducerRecord, error: Error): string | undefined {
+    if (hasCode(error, errors.MESSAGE_TOO_LARGE)) {
+      return ". The record exceeds the topic's max.message.bytes."
+    }
+    if (hasCode(error, errors.INVALID_TIMESTAMP)) {
+      return (
+        ". Correct the timestamp, or raise the topic's message.timestamp.after.max.ms or " +
+        'message.timestamp.before.max.ms.'
+      )
+    }
+    if (isRecordError(error)) return ''
+    if (!this.#hasOwnPartitions || !hasCode(error, errors.UNKNOWN_TOPIC_OR_PARTITION))
+      return undefined
+    const count = this.#client.cachedTopic(this.#topic)?.partitions.length
+    if (count === undefined || (partition ?? 0) < count) return undefined
+    return (
+      ` (its highest partition number is ${count - 1}). Add partitions with 'samsa topics ` +
+      "alter', or pass --partition auto to partition by key."
+    )
+  }
+
+  #refuse(line: number, error: Error, advice = ''): void {
     if (++this.refused > MAX_REPORTED_LINES) return
-    const advice = hasCode(error, errors.MESSAGE_TOO_LARGE)
-      ? ". The record exceeds the topic's max.message.bytes."
-      : ''
     this.#context.error(`samsa: line ${line} was not sent: ${error.message}${advice}\n`)
   }
 
@@ -277,19 +320,6 @@ function partitionOf(text: string): number | null {
   if (/^\d{1,9}$/.test(text)) return Number(text)
   throw usageFailure(
     `Invalid value '${text}' for --partition: expected a non-negative integer or auto.`,
-  )
-}
-
-/** Explains the error of a JSON record whose partition does not exist in the target topic. */
-function withPartitionHint(error: unknown, client: Client, topic: string): unknown {
-  const count = client.cachedTopic(topic)?.partitions.length
-  if (count === undefined || !hasCode(error, errors.UNKNOWN_TOPIC_OR_PARTITION)) return error
-  return new StartFailure(
-    `The input names a partition that topic ${topic} does not have (its highest partition ` +
-      `number is ${count - 1}). Add partitions with 'samsa topics alter', or pass --partition ` +
-      'auto to partition by key.',
-    EXIT_FAILURE,
-    error,
   )
 }
 
