@@ -199,6 +199,13 @@ test('--last finds the records of a compacted partition', async () => {
   expect(await linesOf('consume c --last 3')).toEqual(['active', 'kept', 'newest'])
 })
 
+test('topics alter says whether a deleted key was set', async () => {
+  await run(harness, 'topics alter t --config retention.ms=5000')
+  expect(
+    await linesOf('topics alter t --delete-config retention.ms --delete-config segment.ms'),
+  ).toEqual(['deleted retention.ms from t', 'segment.ms was not set on t'])
+})
+
 test('topics alter rejects a misspelled key in --delete-config', async () => {
   expect(await run(harness, 'topics alter t --delete-config retention.sm')).toMatchObject({
     code: 1,

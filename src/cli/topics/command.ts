@@ -212,7 +212,7 @@ async function alterOne(
         'can only add partitions.',
     )
   }
-  await checkConfigKeys(client, name, deletedConfigs)
+  const unset = await checkConfigKeys(client, name, deletedConfigs)
   const changes = [...configs, ...deletedConfigs.map((key) => ({ name: key, value: null }))]
   if (changes.length > 0) {
     const { errorCode, errorMessage } = await alterTopicConfigs(client, name, changes)
@@ -222,7 +222,9 @@ async function alterOne(
       )
     }
     for (const { name: key, value } of changes) {
-      done.push(value === null ? `deleted ${key} from ${name}` : `set ${key}=${value} on ${name}`)
+      if (value !== null) done.push(`set ${key}=${value} on ${name}`)
+      else if (unset.includes(key)) done.push(`${key} was not set on ${name}`)
+      else done.push(`deleted ${key} from ${name}`)
     }
   }
   if (numPartitions === count) done.push(`${name} already has ${plural(count, 'partition')}`)
@@ -237,21 +239,24 @@ async function alterOne(
 }
 
 /**
- * Throws StartFailure if a key is not a topic config. Brokers accept the deletion of any key, so a
- * misspelled key would otherwise be reported as deleted.
+ * Returns the keys that are not set on the topic, and throws StartFailure for an unknown key.
+ * Brokers accept the deletion of any key, so both kinds would otherwise be reported as deleted.
  */
 async function checkConfigKeys(
   client: Client,
   topic: string,
   keys: readonly string[],
-): Promise<void> {
-  if (keys.length === 0) return
+): Promise<string[]> {
+  if (keys.length === 0) return []
   const [described] = await describeTopicConfigs(client, [topic])
   // If the configuration cannot be read, the request that changes it reports the cause.
-  if (described?.errorCode !== errors.NONE) return
+  if (described?.errorCode !== errors.NONE) return []
   const known = described.configs.map(({ name }) => name)
   const unknown = keys.find((key) => !known.includes(key))
-  if (unknown === undefined) return
+  if (unknown === undefined) {
+    const inherited = described.configs.filter(({ configSource }) => configSource !== SOURCE_TOPIC)
+    return inherited.map(({ name }) => name).filter((name) => keys.includes(name))
+  }
   const near = nearest(unknown, known)
   const advice =
     near === undefined ? "Run 'samsa topics describe' to see its configs." : `Did you mean ${near}?`
