@@ -73,6 +73,7 @@ export class GroupHarness {
     const context = {
       node: {
         groups: this.coordinator,
+        releaseCap: null,
         metadata: { image: () => ({ ...this.#image, features: FEATURES }) },
       },
       version,

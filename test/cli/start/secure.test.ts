@@ -3,6 +3,8 @@ import path from 'node:path'
 import { expect, test } from 'vitest'
 import { bindFailure } from '../../../src/broker/assembly/start-failures.ts'
 import { start } from '../../../src/cli/start/command.ts'
+import { secureSetup } from '../../../src/cli/start/secure.ts'
+import { loadConfig } from '../../../src/config/load.ts'
 import { readFile, writeFile } from '../../../storage/fs/whole-file.ts'
 import { fakeContext } from '../fake-context.ts'
 
@@ -38,7 +40,6 @@ test.each([
   [['--port', '9093'], 9093, 9094],
   [['--port', '0'], 0, 0],
   [['--port', '19092', '--console-port', '19093'], 19_092, 19_094],
-  [['--port', '19092', '--rest-port', '19093'], 19_092, 19_094],
   [['--set', 'samsa.profile=kafka'], 9092, 9093],
   [['--memory', '--no-console', '--strict-config', '--log-level', 'warn'], 9092, 9093],
 ])('%j opens the plaintext port %i and the secure port %i', async (words, plain, secure) => {
@@ -143,4 +144,12 @@ test('suggests a fix for a port in use and for a directory that cannot be create
   await expect(started(['--data-dir', '/srv/file/kafka'], context)).rejects.toThrow(
     'Cannot store the certificate and password for --secure in /srv/file/kafka-secure',
   )
+})
+
+test('the secure port avoids the ports of the schema registry and the REST proxy', async () => {
+  const options = { port: '19092', 'schema-registry-port': '19093', 'rest-port': '19094' }
+  const { overrides } = await secureSetup(machineContext(), options, ({ defaultListeners, set }) =>
+    loadConfig({ defaultListeners, set }),
+  )
+  expect(overrides.defaultListeners).toMatch(/:19095$/)
 })
