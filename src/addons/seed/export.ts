@@ -8,6 +8,7 @@ import {
   type ConsumedRecord,
   EARLIEST,
   LAST_STABLE,
+  LATEST,
   listOffsets,
 } from '../../client/consume.ts'
 import { KafkaError } from '../../client/errors.ts'
@@ -20,6 +21,7 @@ import { exportAcls } from './export-acls.ts'
 import { ExportedFiles, tooLarge } from './export-files.ts'
 import { raisedLimits } from './export-limits.ts'
 import { recordLines } from './export-records.ts'
+import { seedableRecords, warnOfOpenTransactions } from './export-omissions.ts'
 import { SchemaExport } from './export-schemas.ts'
 import { MARKER_GROUP } from './markers.ts'
 import { MANIFEST, MAX_SEED_BYTES, MAX_SEED_RECORDS } from './seed.ts'
@@ -63,7 +65,8 @@ export async function exportSeed(
   let total = 0
   for (const name of options.topics.toSorted()) {
     const config = await configOf(client, name, options.warn)
-    const { parts, isTruncated } = await newestRecords(client, name, options.maxRecords)
+    const { parts: read, isTruncated } = await newestRecords(client, name, options)
+    const parts = seedableRecords(name, config, read, options.warn)
     const records = parts.flat()
     total += records.length
     if (total > MAX_SEED_RECORDS) throw tooLarge(`${MAX_SEED_RECORDS} records`)
@@ -165,11 +168,13 @@ async function configOf(
 async function newestRecords(
   client: Client,
   topic: string,
-  max: number,
+  { maxRecords: max, warn }: ExportOptions,
 ): Promise<{ readonly parts: ConsumedRecord[][]; readonly isTruncated: boolean }> {
   const partitions = (await client.topic(topic)).partitions.map((_, partition) => partition)
   const starts = await listOffsets(client, topic, partitions, EARLIEST)
+  const latest = await listOffsets(client, topic, partitions, LATEST)
   const ends = await listOffsets(client, topic, partitions, LAST_STABLE)
+  warnOfOpenTransactions(topic, latest, ends, warn)
   const options = { codecs: new Codecs(), committed: true, reset: () => 'earliest' as const }
   const parts: ConsumedRecord[][] = []
   let [isTruncated, bytes] = [false, 0]
