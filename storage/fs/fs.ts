@@ -10,7 +10,10 @@ export interface FileHandle {
   /** File descriptor, or -1 for files in memory. For sendfile only. */
   readonly fd: number
   size(): number
-  /** Reads up to `length` bytes at `position`. Returns their number, 0 at the end of the file. */
+  /**
+   * Reads up to `length` bytes at `position`. Returns the number of bytes read, or 0 at the end of
+   * the file.
+   */
   read(into: Uint8Array, offset: number, length: number, position: number): number
   /** Writes all `length` bytes at `position`, or throws. */
   write(from: Uint8Array, offset: number, length: number, position: number): void

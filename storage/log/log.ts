@@ -770,7 +770,10 @@ export class Log {
     }
   }
 
-  /** Closes cleanly: writes and syncs what cannot be rebuilt. Reads in flight stay valid. */
+  /**
+   * Closes cleanly: writes pending records, indexes, leader epochs and the producer snapshot, and
+   * syncs the records. Reads in flight stay valid.
+   */
   close(): LogFailure | undefined {
     if (this.#state === 'closed') return this.#failure
     const unwritten = this.finish()

@@ -164,7 +164,8 @@ export class SegmentRecovery {
 }
 
 /**
- * Describes what is wrong with a batch that follows offset `end`, or returns undefined if valid.
+ * Describes what is wrong with a batch, or returns undefined if it is valid. `end` is the offset
+ * after the previous batch.
  */
 function whatIsWrong(batch: BatchView, segmentBase: number, end: number): string | undefined {
   if (batch.baseOffset < end) return `the batch has offset ${batch.baseOffset} instead of ${end}`

@@ -42,9 +42,9 @@ type TimeOf = (timestamp: number) => string
 class TextMatcher implements Matcher {
   readonly #pattern: RegExp
   /**
-   * The longest run of digits and certain punctuation in the search text, if any. It has no upper
-   * or lower case, so a byte search for it can be a first check, which is much faster than the
-   * regular expression.
+   * The longest run of two or more digits or `_.@#-` characters in the search text, if any. These
+   * have no case, so a fast byte search for the run can rule out records before the regular
+   * expression runs.
    */
   readonly #part: Buffer | undefined
   readonly #encoding: 'latin1' | 'utf8'

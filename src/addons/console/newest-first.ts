@@ -49,7 +49,10 @@ interface PartitionScan {
   /** All offsets from this one upward have been read. */
   top: number
   step: Step | null
-  /** The average size observed so far, used to estimate how many offsets fit into a step. */
+  /**
+   * The estimated bytes per offset, based on the last step. It determines how many offsets the next
+   * step covers.
+   */
   bytesPerOffset: number
 }
 

@@ -6,9 +6,7 @@ import { maxOf } from '../../../base/arrays.ts'
 import { StreamsError } from './errors.ts'
 import type { SubTopology, Topology } from './topology.ts'
 
-/**
- * A queued item. The type parameter identifies the input record or punctuation that it comes from.
- */
+/** A queued item. `recordContext` identifies the input record or punctuation that it comes from. */
 interface Waiting<RecordContext> {
   readonly recordContext: RecordContext
   readonly isCall: boolean

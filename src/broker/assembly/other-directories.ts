@@ -26,11 +26,10 @@ import type { Components } from './components.ts'
 import type { BrokerEnvironment } from './environment.ts'
 
 /**
- * Returns the directory for the metadata log. This is the configured directory, unless one of
- * log.dirs already holds the log, for example because their order changed or metadata.log.dir was
- * set later. If no directory holds the log yet, and metadata.log.dir and an entry of log.dirs are
- * nested, that entry is used. Otherwise the outer directory would reject the inner one as foreign
- * files.
+ * Returns the directory for the metadata log. This is the configured directory, unless an entry of
+ * log.dirs already holds the log, for example because log.dirs was reordered or metadata.log.dir
+ * was set later. For a new log, an entry of log.dirs is also used if it contains metadata.log.dir
+ * or lies inside it, because the outer directory would reject the inner one as an unknown file.
  */
 export function metadataDirectoryOf(fs: FileSystem, config: BrokerConfig): string {
   const { metadataDirectory: wanted, logDirectories } = config

@@ -261,8 +261,9 @@ export function rejectUnknownFiles(fs: FileSystem, directory: string): void {
 function isAllowedFile(fs: FileSystem, directory: string, name: string): boolean {
   if (ALLOWED_FILES.has(name) || name.startsWith('.samsa-lock')) return true
   const path = join(directory, name)
-  // On file systems without extended attributes, macOS stores those of NAME in the file ._NAME. A
-  // directory with such a name may be a partition.
+  // On file systems without extended attributes, macOS stores a file's attributes in a companion
+  // file named ._NAME. Only files are allowed, because a directory with such a name may be a
+  // partition.
   if (name.startsWith('._')) return fs.stat(path)?.kind === 'file'
   // The container image has an empty mount point at /bitnami/kafka/data, and log.dirs may be set to
   // its parent.

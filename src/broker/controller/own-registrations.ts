@@ -104,8 +104,9 @@ export class OwnRegistrations {
   }
 
   /**
-   * Registers and unfences a standalone node in one step. A single sync is enough, because no
-   * clients are served yet. `done` receives the error code, synchronously unless the disk is full.
+   * Registers and unfences a standalone node in one step. Both changes share one fsync of the
+   * metadata log, which is safe because no clients are served yet. `done` receives the error code
+   * before this method returns, unless the disk is full.
    */
   join(self: SelfRegistration, done: (errorCode: number) => void): void {
     const options = this.#options

@@ -427,8 +427,9 @@ class PendingProduce {
     if (this.#pendingAppends === 0 && this.#acks !== 0) return this.#reply()
     const later = this.#later ?? this.#context.later()
     this.#later = later
-    // Even with acks=0 the request stays pending until the write, so that a following Fetch on this
-    // connection can read the records.
+    // With acks=0, finish now only if no append is pending. Otherwise the request stays pending
+    // until its records are written to the log, so that a following Fetch on this connection can
+    // read them.
     if (this.#pendingAppends === 0) this.#finish()
     if (this.#acks === -1) {
       const { clock, deadlines } = this.#context.node

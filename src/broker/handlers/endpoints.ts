@@ -1,7 +1,8 @@
 // Chooses the address that a client is given for each broker. This is normally the address that the
-// broker registered. If this node's own listener is bound to a wildcard address and not advertised,
-// it is the address that the client connected to. In a container, a dynamic value of
-// advertised.listeners overrides this node's address.
+// broker registered. If this node's listener is bound to a wildcard address and not advertised,
+// this node's address is the one that the client connected to, or localhost for a client on the
+// container's host (samsa.container.host). In a container, a dynamic value of advertised.listeners
+// overrides this node's address.
 import { alteredAddress } from '../../config/altered-address.ts'
 import type { EndpointImage } from '../controller/image.ts'
 import { javaAddress } from '../../net/java-address.ts'

@@ -28,7 +28,8 @@ export class Notices {
   }
 
   /**
-   * Warns that a client from another network was given an address that it may be unable to reach.
+   * Warns that a client was given the address that its connection arrived at, rather than the
+   * registered one. The client may be unable to reach it.
    */
   warnOfAdvertisedAddress({ socket }: Connection, advertised: EndpointImage): void {
     this.once(

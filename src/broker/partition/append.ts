@@ -104,7 +104,10 @@ const MIN_MESSAGE_BYTES = 14
 
 /** The maximum decompressed size of an lz4 batch that the accelerator validates. */
 const ACCELERATED_BYTES = 8 * 1024 * 1024
-/** Records that decompress to more than this are recompressed incrementally, before the append. */
+/**
+ * A batch that may decompress to more than this counts as large. If it needs recompression, that is
+ * done incrementally before the append.
+ */
 const REBUILT_WHOLE_BYTES = 256 * 1024
 
 /** Smaller batches are copied instead of kept, so that the log holds them in few blocks. */

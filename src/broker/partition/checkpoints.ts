@@ -72,7 +72,10 @@ export class OffsetCheckpoints {
   readonly #written = new Map<string, string>()
   /** Topics that may have non-zero entries in the files. */
   #topicsWithEntries = new Set<string>()
-  /** Removed topics that may still appear in the files, with the round of their removal. */
+  /**
+   * Topics that may have stale entries in the files, because the topic was removed or a partition
+   * moved to another log directory. The value is `#round` at that time.
+   */
   readonly #stale = new Map<string, number>()
   readonly #changes = new ChangeDetector()
   /** Incremented for each write. Only the contents of the latest round may end up in the files. */

@@ -31,7 +31,10 @@ export interface FetcherOptions {
   readonly partitionMaxBytes: number
   readonly backoffMs: number
   readonly throttle: ReplicationQuotaManager
-  /** Schedules the partition to be written and settled at the end of the tick. */
+  /**
+   * Marks the partition as dirty, so that its appends are written and its waiting requests are
+   * completed at the end of the tick.
+   */
   settleSoon(partition: Partition): void
   /**
    * Removes the records from `offset` on, or all records, in the background. The partition is in

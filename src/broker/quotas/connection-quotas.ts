@@ -110,7 +110,8 @@ export class ConnectionQuotas {
   }
 
   /**
-   * Returns the queue for the scope as a one-element list, or an empty list if there is no limit.
+   * Returns the scope's pacer and rate limit as a one-element list, or an empty list if there is no
+   * limit.
    */
   #pace(scope: string, perSecond: number): { pace: ConnectionPacer; perSecond: number }[] {
     if (perSecond === Infinity) return []

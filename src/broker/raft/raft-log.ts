@@ -380,8 +380,8 @@ export class KafkaRaftLog {
 const SAME: Comparison = { kind: 'same' }
 
 /**
- * Limits the segment size to about `snapshotBytes`, because only whole segments are deleted after a
- * snapshot and startup reads the rest.
+ * Limits the segment size to about `snapshotBytes`. Only whole segments are deleted after a
+ * snapshot, and startup has to read every segment that remains.
  */
 function segmentBytesOf({ limits, snapshotBytes }: RaftLogOptions): number {
   return Math.min(limits.segmentBytes, Math.max(snapshotBytes, MIN_SEGMENT_BYTES))

@@ -8,7 +8,10 @@ import type { Logger } from '../../../base/logger.ts'
 import { imageFiles } from '../shared/configuration.ts'
 import type { CommandContext } from '../context.ts'
 
-/** Writes the files. A failure is only logged, and does not prevent the start. */
+/**
+ * Writes producer.properties and consumer.properties. A file system error is only logged, and does
+ * not prevent startup.
+ */
 export function writeClientFiles(
   { environment, fs }: CommandContext,
   log: Pick<Logger, 'warn'>,

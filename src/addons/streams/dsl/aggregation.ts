@@ -60,8 +60,9 @@ export function inWindows<K, VR>(
     const build = (retentionMs: number) =>
       windowStoreBuilder(name, serdes, { windowSizeMs, retentionMs })
     const retentionMs = Math.max(neededMs, wantedMs)
-    // Unshared time-window stores keep entries 1 ms longer than in Kafka Streams, so that queries
-    // can see the window that has just closed. For the other stores, that would change results.
+    // Retention is inclusive here, so a store keeps entries 1 ms longer than in Kafka Streams,
+    // which lets queries see the window that has just closed. Sliding-window and shared stores use
+    // exclusive retention, because the extra millisecond would change their results.
     const store =
       isSliding || isShared ? withExclusiveRetention(retentionMs, build) : build(retentionMs)
     const view = new WindowView(store)

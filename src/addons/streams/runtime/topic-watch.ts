@@ -34,9 +34,9 @@ export class TopicWatch {
   }
 
   /**
-   * The `mayCreate` callback of records for a watched topic. A broker would auto-create the topic
-   * with its default partition count and without compaction, so the producer waits or fails
-   * instead.
+   * The `mayCreate` callback to use when producing to a watched topic. It always rejects, so the
+   * producer retries or fails. Auto-creation would give the topic the broker's default partition
+   * count and no compaction.
    */
   readonly refuseCreation = async (topic: string): Promise<never> => {
     await this.check()
