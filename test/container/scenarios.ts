@@ -38,6 +38,24 @@ export const SCENARIOS: Readonly<Record<string, (engine: Engine) => Promise<void
     assert.ok(existsSync(path.join(volume.from, 'data', 'meta.properties')))
   },
 
+  async seed(engine) {
+    const seed = { from: mkdtempSync(path.join(engine.scratch, 'seed-')), to: '/seed' }
+    writeFileSync(
+      path.join(seed.from, 'seed.yaml'),
+      'topics:\n  orders:\n    records: orders.jsonl\n',
+    )
+    writeFileSync(path.join(seed.from, 'orders.jsonl'), '{"value":"tea"}\n')
+    runProgram('chmod', ['-R', 'a+rX', seed.from])
+    const service = {
+      binds: [seed, namedVolume(engine, '/bitnami/kafka')],
+      environment: { KAFKA_CREATE_TOPICS: 'payments:2:1' },
+    }
+    const check =
+      'test "$(samsa consume orders --from-beginning)" = tea && samsa topics list | grep payments'
+    // The second start must not duplicate the record.
+    for (let start = 0; start < 2; start++) await runAndRemove(engine, service, check)
+  },
+
   async 'released-data'(engine) {
     const metaProperties = readFileSync(path.join(RELEASED_DATA, 'meta.properties'), 'utf8')
     const clusterId = /^cluster\.id=(.+)$/m.exec(metaProperties)![1]!

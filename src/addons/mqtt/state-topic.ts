@@ -188,7 +188,7 @@ export class StateTopic {
         if (error !== null)
           warn(
             `Cannot save the MQTT session state '${key}', so it will be lost on restart: ` +
-              `${error.message}`,
+              error.message,
           )
         if (text === undefined) this.#saved.delete(key)
         else this.#saved.set(key, text)

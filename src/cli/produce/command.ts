@@ -209,7 +209,7 @@ class Sender {
   }
 
   /** The timestamp is not converted, because a copied record must keep it exactly. */
-  #warnOfSeconds(line: number, { timestamp = 0 }: ProducerRecord): void {
+  #warnOfSeconds(line: number, { timestamp }: ProducerRecord): void {
     if (timestamp < EPOCH_SECONDS.min || timestamp >= EPOCH_SECONDS.max) return
     if (this.#hasWarnedOfSeconds) return
     this.#hasWarnedOfSeconds = true

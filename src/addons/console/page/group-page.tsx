@@ -12,6 +12,10 @@ import { usePolled } from './hooks.ts'
 import { type Sample, LineChart } from './line-chart.tsx'
 import { ResetDialog } from './reset-dialog.tsx'
 
+const DELETE_WARNING =
+  'This deletes the committed offsets. Consumers that use this group ID later will start as a ' +
+  'new group.'
+
 const POLL_INTERVAL_MS = 1000
 const MAX_SAMPLES = 300
 
@@ -71,10 +75,7 @@ export function GroupPage({ group }: { readonly group: string }) {
       {dialog === 'delete' ? (
         <Confirm
           title={`Delete ${group}`}
-          text={
-            'This deletes the committed offsets. Consumers that use this group ID ' +
-            'later will start as a new group.'
-          }
+          text={DELETE_WARNING}
           action="Delete group"
           onClose={done}
           run={async () => {
