@@ -50,15 +50,14 @@ const SLOW_FILES = [
   'test/protocol/records/compression/codecs.test.ts',
   'test/protocol/records/pieces.test.ts',
   'test/protocol/records/record-walk.test.ts',
+  'test/storage/cleaner/cleaning-readers.test.ts',
   'test/storage/inspect/verify.test.ts',
   'test/storage/log/log-flips.test.ts',
   'test/storage/log/log-size.test.ts',
-  'test/testing/brokers.test.ts',
-  'test/testing/process.test.ts',
 ]
-/** `npm run test:quick` skips the add-ons, whole nodes and clusters, and randomized tests. */
+/** `npm run test:quick` skips code built on the broker, whole nodes, and randomized tests. */
 const SKIPPED_WHEN_QUICK = [
-  'test/{addons,bench,bin,container,release,simulation}/**',
+  'test/{addons,bench,bin,cli,container,release,simulation,testing}/**',
   'test/broker/{cluster,one-node}/**',
   'test/**/*{conformance,crash,model,random}*.test.ts',
   ...SLOW_FILES,

@@ -171,7 +171,8 @@ async function checkNotices(): Promise<void> {
     'acorn',
     'buffer',
   ]) {
-    assert.match(notices, new RegExp(`^${name} \\d.*\\(MIT\\)$`, 'm'))
+    const licence = name === 'yaml' ? 'ISC' : 'MIT'
+    assert.match(notices, new RegExp(`^${name} \\d.*\\(${licence}\\)$`, 'm'))
   }
   const site = path.join(scratch, 'site')
   await programOutput(process.execPath, [command, 'learn', '--site', site])
