@@ -15,7 +15,7 @@ function order(...fields: object[]): object {
 
 async function browseSubjects(visitor: Visitor, registry: string): Promise<void> {
   const { page } = visitor
-  await page.getByRole('link', { name: 'Schemas' }).click()
+  await page.getByRole('link', { name: 'Schemas', exact: true }).click()
   await page.getByText('No subjects yet.').waitFor()
   const money = { schema: '{"type":"fixed","name":"Money","size":8}' }
   await register(registry, encodeURIComponent(MARKUP), money)
