@@ -232,8 +232,6 @@ test.each([
   ['consume t --since 10', "Invalid value '10' for --since"],
   ['consume t -g g --offset 1', 'samsa groups reset'],
   ['consume t -g g --partition 0', 'assigns partitions'],
-  ['consume ord*', 'pass --regex'],
-  ['consume orders,t', 'separate arguments'],
   ['consume -r *', 'Invalid regular expression'],
   ['produce t -H a:b', 'expected NAME=VALUE'],
   ['produce t --json -k :', 'Cannot use --key-separator'],
@@ -243,6 +241,16 @@ test.each([
 ])('rejects %s', async (line, message) => {
   expect(await run(harness, line)).toMatchObject({
     code: 2,
+    error: expect.stringContaining(message),
+  })
+})
+
+test.each([
+  ['consume ord*', 'pass --regex'],
+  ['consume orders,t', 'separate arguments'],
+])('explains the invalid topic name in %s', async (line, message) => {
+  expect(await run(harness, line)).toMatchObject({
+    code: 1,
     error: expect.stringContaining(message),
   })
 })

@@ -3,7 +3,7 @@
 // joins a group and commits offsets only with --group.
 import { Codecs } from '../../../protocol/records/index.ts'
 import { consume as read } from '../../client/index.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { StartFailure, usageFailure } from '../../config/start-failure.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../arguments.ts'
 import type { CommandContext } from '../context.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
@@ -128,18 +128,23 @@ export async function consume(context: CommandContext, words: readonly string[])
   })
 }
 
-/** Explains a pattern or a list, for which the broker would only report an invalid name. */
+/**
+ * Explains a pattern or a list, for which the broker would only report an invalid name. The exit
+ * code is 1, as for any other topic name that the broker rejects.
+ */
 function checkTopicName(name: string): void {
   if (/[*?+|^$()[\]{}\\]/.test(name)) {
-    throw usageFailure(
+    throw new StartFailure(
       `Invalid topic name '${name}'. To select topics by pattern, pass --regex with a regular ` +
         'expression, such as "orders.*".',
+      1,
     )
   }
   if (name.includes(',')) {
-    throw usageFailure(
+    throw new StartFailure(
       `Invalid topic name '${name}'. To read several topics, pass them as separate arguments, ` +
         'without commas.',
+      1,
     )
   }
 }
