@@ -28,6 +28,7 @@ test('every release has a list of its public names', () => {
       'dd37133',
       '9f0bcf9e',
       '67f899a0',
+      'e3fb0cb1',
     ]),
   )
 })
