@@ -77,6 +77,13 @@ export const COMMANDS: readonly Command[] = [
     declaration: async () => (await import('./run/command.ts')).runDeclaration,
   },
   {
+    name: 'embed',
+    group: 'broker',
+    summary: 'Run a temporary broker as the child process of a test',
+    run: async (context, words) => (await import('./embed/command.ts')).embed(context, words),
+    declaration: async () => (await import('./embed/command.ts')).embedDeclaration,
+  },
+  {
     name: 'ready',
     group: 'broker',
     summary: 'Check whether a broker is ready, or wait until it is',

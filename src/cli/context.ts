@@ -65,6 +65,9 @@ export interface CommandContext {
    * SIGINT arrives again, it terminates the process.
    */
   readonly stopSignal: () => Promise<string>
+  /** Makes the process ignore Ctrl-C, unless its standard input is a terminal. */
+  readonly ignoreInterrupts?: () => void
+  readonly pid?: number
   /** Ends the process once its output is written, without waiting for timers or connections. */
   readonly exit?: (exitCode: number) => void
 }

@@ -11,6 +11,7 @@ import { programName } from './platform/shell.ts'
 import { launcherSignal } from './platform/signals.ts'
 import {
   flushed,
+  ignoreInterrupts,
   logLine,
   CLUSTER_NODE_VARIABLE,
   outliveTerminal,
@@ -66,6 +67,8 @@ function contextOfProcess(): CommandContext {
       (await import('./process/child.ts')).runProgram(words, environment),
     programs: async () => (await import('./run/programs.ts')).programsHere(),
     stopSignal: process.env[CLUSTER_NODE_VARIABLE] === undefined ? stopSignal : stopSignalOfNode,
+    ignoreInterrupts,
+    pid: process.pid,
     exit: (exitCode) => {
       process.stdout.write('', () => process.exit(exitCode))
     },

@@ -4,7 +4,7 @@ import { usageFailure } from '../config/start-failure.ts'
 import type { Socket, SocketEvents } from '../net/network.ts'
 import type { TestKafka } from './kafka.ts'
 import { startBrokers } from './start-brokers.ts'
-import { createKafkaOn, type StartKafkaOptions } from './start-kafka.ts'
+import { createKafkaOn, type SeededKafkaOptions } from './start-kafka.ts'
 import type { Started } from './started.ts'
 
 /** Limits memory use. Each cluster needs some megabytes. */
@@ -20,11 +20,11 @@ export interface Cluster {
 
 export class Clusters {
   readonly first: TestKafka
-  readonly #defaults: StartKafkaOptions
+  readonly #defaults: SeededKafkaOptions
   readonly #others = new Map<string, Promise<Cluster>>()
 
   /** `defaults` has the default options for additional clusters. */
-  constructor(first: TestKafka, defaults: StartKafkaOptions = {}) {
+  constructor(first: TestKafka, defaults: SeededKafkaOptions = {}) {
     this.first = first
     this.#defaults = defaults
   }
@@ -33,7 +33,7 @@ export class Clusters {
    * Resolves with the cluster of this name, and starts it if it does not exist. Throws StartFailure
    * for an invalid name or too many clusters, and rejects if the cluster fails to start.
    */
-  start(name: string, options: StartKafkaOptions = {}): Promise<Cluster> {
+  start(name: string, options: SeededKafkaOptions = {}): Promise<Cluster> {
     const running = this.#others.get(name)
     if (running !== undefined) return running
     if (!/^[\w.-]{1,100}$/.test(name)) {
@@ -83,7 +83,7 @@ export class Clusters {
   }
 }
 
-async function started(options: StartKafkaOptions): Promise<Cluster> {
+async function started(options: SeededKafkaOptions): Promise<Cluster> {
   let brokers: Started | undefined
   const kafka = createKafkaOn(async (checked) => {
     brokers = await startBrokers(checked)

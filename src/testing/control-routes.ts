@@ -4,6 +4,7 @@ import { isUtf8 } from 'node:buffer'
 import { usageFailure } from '../config/start-failure.ts'
 import { rejectName } from './arguments.ts'
 import type { Clusters } from './clusters.ts'
+import type { TopicDeclarations } from './declared-topics.ts'
 import type { Duration } from './duration.ts'
 import type { FaultRule } from './faults.ts'
 import type { TestKafka } from './kafka.ts'
@@ -47,6 +48,7 @@ export interface Route {
 }
 
 const text = { type: 'string' }
+const texts = { type: 'object', additionalProperties: text }
 const count = { type: 'integer', minimum: 0 }
 const duration = {
   oneOf: [text, count],
@@ -77,6 +79,10 @@ const record = object({
     ...text,
     description: 'The value in base64, present only if the value is not valid UTF-8',
   },
+  headersBase64: {
+    ...texts,
+    description: 'The headers whose values are not valid UTF-8, in base64',
+  },
 })
 const newRecord = object(
   {
@@ -87,12 +93,18 @@ const newRecord = object(
     },
     keyBase64: text,
     valueBase64: text,
-    headers: { type: 'object', additionalProperties: text },
+    headers: texts,
+    headersBase64: texts,
     partition: count,
     timestamp: count,
   },
   [],
 )
+const topicDeclarations = {
+  type: 'object',
+  additionalProperties: { oneOf: [count, object({ partitions: count, config: texts })] },
+  description: 'A map of topic names to partition counts, or to partitions and configuration',
+}
 const schemaRegistryUrl = {
   ...text,
   description: 'The URL of the schema registry, present only if one is running',
@@ -168,6 +180,32 @@ export const routes: readonly Route[] = [
   },
   {
     method: 'POST',
+    path: '/declared-topics',
+    summary:
+      'Declare and create topics that a reset keeps, replacing all declarations made since ' +
+      'startup',
+    body: object({ topics: topicDeclarations }, ['topics']),
+    run: (kafka, { body }) =>
+      kafka.declareTopics(fields(body, ['topics'])['topics'] as TopicDeclarations),
+  },
+  {
+    method: 'POST',
+    path: '/declared-topics/current',
+    summary: 'Declare all topics that exist now, so that a reset keeps them',
+    run: (kafka) => kafka.declareCurrentTopics(),
+  },
+  {
+    method: 'GET',
+    path: '/diagnostics',
+    summary: "Get a report for a failed test, with recent requests and the broker's log",
+    query: { topic: { ...text, description: 'Also list the last records of this topic' } },
+    answer: object({ text }),
+    run: async (kafka, { query }) => ({
+      text: await kafka.diagnostics(query.get('topic') ?? undefined),
+    }),
+  },
+  {
+    method: 'POST',
     path: '/topics/{topic}/records',
     summary: 'Produce one record or an array of records',
     body: { oneOf: [newRecord, { type: 'array', items: newRecord }] },
@@ -221,8 +259,13 @@ export const routes: readonly Route[] = [
     method: 'GET',
     path: '/groups/{group}/lag',
     summary: 'Get the lag of a group (the number of records that it has not committed yet)',
+    query: { timeoutMs },
     answer: object({ lag: count }),
-    run: async (kafka, { path }) => ({ lag: await kafka.lag(path['group']!) }),
+    run: async (kafka, { path, query, signal }) => {
+      const given = query.get('timeoutMs') ?? undefined
+      const timeout = timeoutIn(given !== undefined && /^\d+$/.test(given) ? Number(given) : given)
+      return { lag: await kafka.lag(path['group']!, { signal, ...timeout }) }
+    },
   },
   {
     method: 'POST',
@@ -278,7 +321,7 @@ export const routes: readonly Route[] = [
     method: 'POST',
     path: '/reset',
     summary:
-      'Reset the broker: empty the topics that were declared at startup, and delete all ' +
+      'Reset the broker: empty the topics that are declared, and delete all ' +
       'other topics, committed offsets, empty groups and fault rules',
     run: (kafka) => kafka.reset(),
   },
@@ -346,7 +389,8 @@ export const routes: readonly Route[] = [
     body: object(
       {
         name: text,
-        topics: { type: 'object', additionalProperties: count },
+        topics: topicDeclarations,
+        seed: { ...text, description: "The path of a seed folder on the broker's machine" },
         brokers: count,
         config: { type: 'object', additionalProperties: text },
         users: {
@@ -361,8 +405,8 @@ export const routes: readonly Route[] = [
     ),
     answer: cluster,
     run: async (_, { body, clusters, origin }) => {
-      const known = ['name', 'topics', 'brokers', 'config', 'users', 'tls', 'schemaRegistry']
-      const { name, ...options } = fields(body, known)
+      const known = ['topics', 'seed', 'brokers', 'config', 'users', 'tls', 'schemaRegistry']
+      const { name, ...options } = fields(body, ['name', ...known])
       const { kafka } = await clusters.start(textIn(name, 'name'), options)
       return clusterOut(origin, textIn(name, 'name'), kafka)
     },
@@ -412,6 +456,10 @@ async function* followed(kafka: TestKafka, topic: string, signal: AbortSignal): 
 function recordOut(one: KafkaRecord): Readonly<Record<string, unknown>> {
   const { topic, partition, offset, timestamp, key, value, headers } = one
   const [keyBytes, valueBytes] = [one.keyBytes(), one.valueBytes()]
+  const binaryHeaders = Object.keys(headers).flatMap((name) => {
+    const bytes = one.headerBytes(name)
+    return bytes && !isUtf8(bytes) ? [[name, base64(bytes)]] : []
+  })
   return {
     topic,
     partition,
@@ -422,6 +470,7 @@ function recordOut(one: KafkaRecord): Readonly<Record<string, unknown>> {
     headers,
     ...(keyBytes === null || isUtf8(keyBytes) ? {} : { keyBase64: base64(keyBytes) }),
     ...(valueBytes === null || isUtf8(valueBytes) ? {} : { valueBase64: base64(valueBytes) }),
+    ...(binaryHeaders.length > 0 && { headersBase64: Object.fromEntries(binaryHeaders) }),
   }
 }
 
@@ -432,17 +481,31 @@ function base64(bytes: Uint8Array): string {
 interface GivenRecord extends Partial<RecordToSend> {
   readonly keyBase64?: string
   readonly valueBase64?: string
+  readonly headersBase64?: unknown
 }
 
 function recordFrom(given: unknown): RecordToSend {
-  const names = ['key', 'value', 'keyBase64', 'valueBase64', 'headers', 'partition', 'timestamp']
-  const { keyBase64, valueBase64, key, value, ...rest }: GivenRecord = fields(given, names)
+  const record: GivenRecord = fields(given, Object.keys(newRecord.properties))
+  const { keyBase64, valueBase64, headersBase64, key, value, ...rest } = record
   if (value === undefined && valueBase64 === undefined) {
     throw usageFailure('A record needs a value. Pass null to send a tombstone.')
   }
   const content = (plain: Content | undefined, encoded: string | undefined): Content =>
     encoded === undefined ? (plain ?? null) : Buffer.from(encoded, 'base64')
-  return { ...rest, key: content(key, keyBase64), value: content(value, valueBase64) }
+  const binary = headersBase64 !== undefined && {
+    headers: { ...rest.headers, ...binaryHeadersFrom(headersBase64) },
+  }
+  return { ...rest, ...binary, key: content(key, keyBase64), value: content(value, valueBase64) }
+}
+
+function binaryHeadersFrom(given: unknown): Readonly<Record<string, Uint8Array>> {
+  const entries = Object.entries(fields(given)).map(([name, encoded]): [string, Uint8Array] => {
+    if (typeof encoded === 'string') return [name, Buffer.from(encoded, 'base64')]
+    throw usageFailure(
+      `Invalid header ${name} in headersBase64: expected a string, got ${JSON.stringify(encoded)}.`,
+    )
+  })
+  return Object.fromEntries(entries)
 }
 
 function matchesRecord(one: KafkaRecord, wanted: Readonly<Record<string, unknown>>): boolean {

@@ -17,12 +17,13 @@ import {
   checkGroupName,
   checkMatch,
   checkRecord,
-  checkTopic,
   checkTopicName,
+  checkTopics,
   checkWait,
   checkInteger,
   rejectValue,
 } from './arguments.ts'
+import { DeclaredTopics, settingsOfTopic } from './declared-topics.ts'
 import type { Faults } from './faults.ts'
 import { nextRecord, progressOf } from './group-lag.ts'
 import { type AwaitedGroup, lagOf, untilReading, untilUpToDate } from './group-waits.ts'
@@ -34,6 +35,7 @@ import type { SingleBroker } from './single-broker.ts'
 import { runningBrokers, type Started, stopBrokers } from './started.ts'
 import { TestClock } from './test-clock.ts'
 import { activityReport, recordsReport } from './timeout-report.ts'
+import { topicsOf } from './topics-of.ts'
 import { WaitDeadline, type WaitOptions, WaitTimeout } from './waits.ts'
 
 /** A topic's partition count, or an object with its partition count and Kafka configuration. */
@@ -55,7 +57,7 @@ export class TestKafka {
     () => this.#reconnect(),
   )
   readonly #start: () => Promise<Started>
-  readonly #topics: Readonly<Record<string, TopicDeclaration>>
+  readonly #topics: DeclaredTopics
   readonly #codecs = new Codecs()
   #started: Started | undefined
   #client: Client | undefined
@@ -69,7 +71,7 @@ export class TestKafka {
    * topics are created afterwards.
    */
   constructor(topics: Readonly<Record<string, TopicDeclaration>>, start: () => Promise<object>) {
-    this.#topics = topics
+    this.#topics = new DeclaredTopics(topics)
     this.#start = start as () => Promise<Started>
   }
 
@@ -175,6 +177,45 @@ export class TestKafka {
   }
 
   /**
+   * Declares topics that `reset()` empties instead of deleting, in addition to those of the `topics`
+   * option. Missing topics are created now, and the next reset recreates those with other settings.
+   * Each call replaces the declarations of earlier calls and of `declareCurrentTopics`. Like a
+   * reset, it first restarts stopped brokers.
+   */
+  async declareTopics(topics: Readonly<Record<string, TopicDeclaration>>): Promise<void> {
+    checkTopics(topics)
+    await this.#call('declareTopics()', async () => {
+      await this.#restartStopped()
+      const existing = await topicsOf(this.#running())
+      const missing = Object.entries(topics).filter(([name]) => !Object.hasOwn(existing, name))
+      await this.#createTopics(Object.fromEntries(missing))
+      this.#topics.replace(topics, existing)
+    })
+  }
+
+  /**
+   * Declares all topics that exist now, with their partition counts and configuration, so that
+   * `reset()` empties them instead of deleting them. Call it after the application has started.
+   */
+  async declareCurrentTopics(): Promise<void> {
+    await this.#request('declareCurrentTopics()', async () => {
+      this.#topics.addExisting(await topicsOf(this.#running()))
+    })
+  }
+
+  /**
+   * Returns a report for a failed test, with the recent client requests and the broker's log since
+   * the last reset. If a topic is given, the report starts with its last records.
+   */
+  async diagnostics(topic?: string): Promise<string> {
+    if (topic === undefined) return this.#report()
+    checkTopicName(topic)
+    if (this.#running().single?.isStopped === true) return this.#report()
+    const records = await this.#call(`diagnostics('${topic}')`, () => this.#recordsIfExists(topic))
+    return this.#report(recordsReport(topic, records))
+  }
+
+  /**
    * Produces records, in order within each partition. Strings and bytes are sent unchanged, and
    * other values as JSON. Creates the topic if it does not exist.
    */
@@ -203,6 +244,13 @@ export class TestKafka {
   async records(topic: string): Promise<KafkaRecord[]> {
     checkTopicName(topic)
     return this.#request(`records('${topic}')`, () => this.#records(topic))
+  }
+
+  #recordsIfExists(topic: string): Promise<KafkaRecord[] | undefined> {
+    return this.#records(topic).catch((error: unknown) => {
+      if (isMissingTopic(error)) return undefined
+      throw error
+    })
   }
 
   async #records(topic: string): Promise<KafkaRecord[]> {
@@ -265,10 +313,7 @@ export class TestKafka {
     const noMatch = `No record in topic ${topic} matched within ${deadline.timeoutMs} ms.`
     if (this.#running().single?.isStopped === true) throw this.#timeout(noMatch)
     // On a busy machine the wait can time out before its first read, so check once more.
-    const all = await this.#records(topic).catch((error: unknown) => {
-      if (isMissingTopic(error)) return undefined
-      throw error
-    })
+    const all = await this.#recordsIfExists(topic)
     const last = all?.find((record, i) => matches(record, all.slice(0, i + 1)))
     if (last !== undefined) return last
     throw this.#timeout(`${noMatch} ${recordsReport(topic, all)}`)
@@ -359,12 +404,10 @@ export class TestKafka {
   }
 
   async #reset(): Promise<void> {
-    const { nodes, single, instruments, seed } = this.#running()
+    const { nodes, instruments, seed } = this.#running()
     const { traffic } = instruments
     traffic.faults.clear()
-    const hadOutage = single?.watchOutage()
-    await (nodes ?? single)?.restartStopped()
-    if (this.#isOutage(hadOutage)) await this.#reconnect()
+    await this.#restartStopped()
     const client = this.#ownClient()
     const [{ topics }, groups] = await Promise.all([
       client.metadata(null),
@@ -376,6 +419,7 @@ export class TestKafka {
     const isKept = (name: string): boolean =>
       nodes === undefined &&
       !traffic.hasChangedTopics &&
+      !this.#topics.isOutdated(name) &&
       (declared.has(name) || seed?.canRefill(name) === true)
     const left = new Set(existing.filter(isKept))
     const empty = groups.filter(({ groupState }) => groupState === 'Empty' || groupState === 'Dead')
@@ -400,15 +444,23 @@ export class TestKafka {
       traffic.isSeeding = false
     }
     traffic.hasChangedTopics = false
+    this.#topics.markRestored()
     traffic.requests.clear()
     instruments.lines.clear()
     this.#nextPartition = 0
   }
 
-  /** Returns the entries of the `topics` option, except for topics that the seed also declares. */
+  async #restartStopped(): Promise<void> {
+    const { nodes, single } = this.#running()
+    const hadOutage = single?.watchOutage()
+    await (nodes ?? single)?.restartStopped()
+    if (this.#isOutage(hadOutage)) await this.#reconnect()
+  }
+
+  /** Returns the declared topics, except for topics that the seed also declares. */
   #declaredTopics(): [string, TopicDeclaration][] {
     const { seed } = this.#running()
-    return Object.entries(this.#topics).filter(([name]) => seed?.declares(name) !== true)
+    return Object.entries(this.#topics.all()).filter(([name]) => seed?.declares(name) !== true)
   }
 
   /** Stops the broker. Does nothing if it is not running. */
@@ -514,9 +566,7 @@ export class TestKafka {
 
   async #createTopics(topics: Readonly<Record<string, TopicDeclaration>>): Promise<void> {
     const asked = Object.entries(topics).map(([name, given]) => {
-      const topic = checkTopic(name, given)
-      const { partitions = 1, config = {} } =
-        typeof topic === 'number' ? { partitions: topic } : topic
+      const { partitions, config } = settingsOfTopic(name, given)
       const configs = Object.entries(config).map(([key, value]) => ({ name: key, value }))
       return { name, numPartitions: partitions, configs }
     })
@@ -547,10 +597,15 @@ export class TestKafka {
   }
 
   #timeout(message: string): WaitTimeout {
+    return new WaitTimeout(this.#report(message))
+  }
+
+  /** Returns the recent activity of the clients and the broker, below an optional message. */
+  #report(message = ''): string {
     const { instruments, single } = this.#running()
     const outage = single?.isStopped === true ? `Broker ${single.id} is stopped. ` : ''
     const activity = activityReport(instruments.traffic.requests.all(), instruments.lines)
-    return new WaitTimeout(`${outage}${message}\n${activity}`)
+    return `${`${outage}${message}`.trimEnd()}\n${activity}`.trimStart()
   }
 }
 

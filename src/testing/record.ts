@@ -51,6 +51,11 @@ export class KafkaRecord {
   valueBytes(): Uint8Array | null {
     return this.#record.value
   }
+
+  /** Returns the bytes of the last header with this name, or undefined if there is none. */
+  headerBytes(name: string): Uint8Array | null | undefined {
+    return this.#record.headers.findLast(({ key }) => key === name)?.value
+  }
 }
 
 function text(bytes: Uint8Array | null): string | null {

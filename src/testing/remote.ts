@@ -1,5 +1,6 @@
 // Public entry of samsa/testing/remote. It lets Node.js tests control the broker of `samsa run`
 // through its control port, with asynchronous versions of TestKafka's methods.
+import { isUtf8 } from 'node:buffer'
 import type { ConsumedRecord } from '../client/consume.ts'
 import type { ClientSettings, LoginChoice } from './access.ts'
 import type { Duration } from './duration.ts'
@@ -95,6 +96,22 @@ export class RemoteKafka {
   async createTopic(name: string, topic: TopicDeclaration = 1): Promise<void> {
     const declared = typeof topic === 'number' ? { partitions: topic } : topic
     await this.#request('POST', '/topics', { name, ...declared })
+  }
+
+  /** Declares and creates topics that a reset keeps. Replaces the declarations of earlier calls. */
+  async declareTopics(topics: Readonly<Record<string, TopicDeclaration>>): Promise<void> {
+    await this.#request('POST', '/declared-topics', { topics })
+  }
+
+  /** Declares all topics that exist now, so that a reset keeps them. */
+  async declareCurrentTopics(): Promise<void> {
+    await this.#request('POST', '/declared-topics/current')
+  }
+
+  /** Returns a report for a failed test. If a topic is given, it starts with its last records. */
+  async diagnostics(topic?: string): Promise<string> {
+    const query = topic === undefined ? '' : `?topic=${encodeURIComponent(topic)}`
+    return (await this.#requestJson<{ text: string }>('GET', `/diagnostics${query}`)).text
   }
 
   /** Produces records. Strings and bytes are sent unchanged, and other values as JSON. */
@@ -237,10 +254,17 @@ function inJson({ key, value, headers, ...rest }: RecordToSend): object {
     if (!ArrayBuffer.isView(content)) return content === undefined ? {} : { [name]: content }
     return { [`${name}Base64`]: Buffer.from(bytesOf(content)!).toString('base64') }
   }
-  const texts = Object.entries(headers ?? {}).map(([name, content]) => {
-    return [name, typeof content === 'string' ? content : Buffer.from(content).toString()]
-  })
-  const given = texts.length === 0 ? {} : { headers: Object.fromEntries(texts) }
+  const texts: Record<string, string> = {}
+  const encoded: Record<string, string> = {}
+  for (const [name, content] of Object.entries(headers ?? {})) {
+    if (typeof content === 'string') texts[name] = content
+    else if (isUtf8(content)) texts[name] = Buffer.from(content).toString()
+    else encoded[name] = Buffer.from(content).toString('base64')
+  }
+  const given = {
+    ...(Object.keys(texts).length > 0 && { headers: texts }),
+    ...(Object.keys(encoded).length > 0 && { headersBase64: encoded }),
+  }
   return { ...rest, ...given, ...named('key', key), ...named('value', value) }
 }
 
@@ -250,10 +274,13 @@ interface SentRecord extends Pick<ConsumedRecord, 'partition' | 'offset' | 'time
   readonly value: string | null
   readonly keyBase64?: string
   readonly valueBase64?: string
+  readonly headersBase64?: Readonly<Record<string, string>>
   readonly headers: Readonly<Record<string, string | null>>
 }
 
-function recordFrom({ topic, keyBase64, valueBase64, ...sent }: SentRecord): KafkaRecord {
+function recordFrom(given: SentRecord): KafkaRecord {
+  const { topic, keyBase64, valueBase64, headersBase64 = {}, ...sent } = given
+  const encodedHeaders = new Map(Object.entries(headersBase64))
   const bytes = (text: string | null, encoded?: string): Buffer | null => {
     if (encoded !== undefined) return Buffer.from(encoded, 'base64')
     return text === null ? null : Buffer.from(text)
@@ -262,7 +289,10 @@ function recordFrom({ topic, keyBase64, valueBase64, ...sent }: SentRecord): Kaf
     ...sent,
     key: bytes(sent.key, keyBase64),
     value: bytes(sent.value, valueBase64),
-    headers: Object.entries(sent.headers).map(([key, value]) => ({ key, value: bytes(value) })),
+    headers: Object.entries(sent.headers).map(([key, value]) => ({
+      key,
+      value: bytes(value, encodedHeaders.get(key)),
+    })),
     sequence: -1,
     producerId: -1,
     isTransactional: false,

@@ -50,6 +50,11 @@ export function outliveTerminal(): void {
   if (!isOfTerminal()) process.on('SIGHUP', () => undefined)
 }
 
+/** Ignores Ctrl-C, unless a user started this process with a terminal as its standard input. */
+export function ignoreInterrupts(): void {
+  if (!tty.isatty(0)) process.on('SIGINT', () => undefined)
+}
+
 /** The environment variable that marks a node of `samsa cluster`, which exits with its launcher. */
 export const CLUSTER_NODE_VARIABLE = 'NODE_OF_CLUSTER'
 

@@ -1,18 +1,16 @@
 // `samsa run -- COMMAND` runs a command with an in-memory broker that lives as long as the command.
 import { usageFailure } from '../../config/start-failure.ts'
-import { createLogger } from '../../../base/logger.ts'
 import { Clusters } from '../../testing/clusters.ts'
 import { type ControlTarget, openControlPort } from '../../testing/control-port.ts'
 import type { TestKafka } from '../../testing/kafka.ts'
-import { createKafka, type SeededKafkaOptions } from '../../testing/start-kafka.ts'
+import { createKafka } from '../../testing/start-kafka.ts'
 import { type CommandDeclaration, parseArguments } from '../arguments.ts'
-import { CONFIGURATION_OPTIONS } from '../shared/configuration.ts'
 import type { CommandContext } from '../context.ts'
 import { withProgramName } from '../shared/hints.ts'
-import { LIKE_OPTION, likeSettings } from '../shared/like-option.ts'
-import { parseTopicOption } from '../shared/topic-option.ts'
+import { TEST_BROKER_OPTIONS, testBrokerOptions } from '../shared/test-broker-options.ts'
 import { brokerForEach } from './broker-for-each.ts'
 import { RUN_COMMAND_CONFIG, RUN_SERVERS } from './enclosing-run.ts'
+import { frameworkVariables } from './framework-variables.ts'
 import { loginVariables, type LoginVariables } from './login-variables.ts'
 import { version } from '../version.ts'
 
@@ -23,29 +21,9 @@ export const runDeclaration = {
     'the broker in KAFKA_BOOTSTRAP_SERVERS',
   operands: ['--', 'COMMAND...'],
   options: {
-    topic: {
-      type: 'string',
-      short: 't',
-      multiple: true,
-      value: 'NAME[:PARTITIONS]',
-      doc:
-        'Create a topic (repeatable, default: 1 partition). Resetting the broker through ' +
-        'the control API deletes the records but keeps the topic',
-    },
-    seed: {
-      type: 'string',
-      value: 'DIR',
-      doc:
-        'Load a seed folder. Resetting the broker through the control API restores the seeded ' +
-        'data',
-    },
-    brokers: { type: 'string', value: 'N', doc: 'Start a cluster of N brokers (default: 1)' },
-    set: { ...CONFIGURATION_OPTIONS.set, doc: 'Set a broker configuration key (repeatable)' },
-    like: LIKE_OPTION,
+    ...TEST_BROKER_OPTIONS,
     user: {
-      type: 'string',
-      multiple: true,
-      value: 'NAME:PASSWORD',
+      ...TEST_BROKER_OPTIONS.user,
       doc:
         'Require SASL authentication and create this user (repeatable). The command gets the ' +
         'credentials in KAFKA_SASL_USERNAME and KAFKA_SASL_PASSWORD',
@@ -78,19 +56,7 @@ export async function run(context: CommandContext, words: readonly string[]): Pr
   }
   const own = { ...runDeclaration, operands: [] }
   const { options } = parseArguments(own, words.slice(0, end))
-  const kafkaOptions: SeededKafkaOptions = {
-    topics: Object.fromEntries(
-      options.topic.map(parseTopicOption).map(({ name, partitions }) => [name, partitions]),
-    ),
-    ...(options.seed !== undefined && { seed: options.seed }),
-    config: Object.fromEntries([...options.set, ...likeSettings(options.like)].map(setting)),
-    brokers: Number(options.brokers ?? 1),
-    ...(options.user.length > 0 && { users: Object.fromEntries(options.user.map(userIn)) }),
-    ...(options.tls && { tls: true }),
-    ...(options['schema-registry'] && { schemaRegistry: true }),
-    // Log only errors, because the terminal belongs to the command.
-    log: createLogger({ level: 'error', clock: context.clock, write: context.error }),
-  }
+  const kafkaOptions = testBrokerOptions(context, options)
   const programs = options.shared ? undefined : await context.programs?.()
   const target: ControlTarget =
     programs === undefined
@@ -117,7 +83,7 @@ export async function run(context: CommandContext, words: readonly string[]): Pr
         ...login.variables,
         [RUN_SERVERS]: servers,
         [RUN_COMMAND_CONFIG]: login.variables['KAFKA_CLIENT_PROPERTIES'],
-        ...(kafka.hasSchemaRegistry && registryVariables(kafka)),
+        ...clientVariables(kafka),
         SAMSA_CONTROL_URL: `http://127.0.0.1:${control.address.port}`,
       })
     } finally {
@@ -130,23 +96,17 @@ export async function run(context: CommandContext, words: readonly string[]): Pr
   }
 }
 
-function registryVariables(kafka: TestKafka): Record<string, string> {
-  const { 'sasl.username': user, 'sasl.password': password } = kafka.clientSettings().librdkafka
+/** Returns the variables for the schema registry and for application frameworks. */
+function clientVariables(kafka: TestKafka): Record<string, string> {
+  const { java, librdkafka } = kafka.clientSettings()
+  const { 'sasl.username': user, 'sasl.password': password } = librdkafka
+  const userInfo = user === undefined ? undefined : `${user}:${password}`
+  const registry = kafka.hasSchemaRegistry ? { url: kafka.schemaRegistryUrl, userInfo } : undefined
   return {
-    SCHEMA_REGISTRY_URL: kafka.schemaRegistryUrl,
-    ...(user !== undefined && { SCHEMA_REGISTRY_BASIC_AUTH_USER_INFO: `${user}:${password}` }),
+    ...(registry !== undefined && { SCHEMA_REGISTRY_URL: registry.url }),
+    ...(registry?.userInfo !== undefined && {
+      SCHEMA_REGISTRY_BASIC_AUTH_USER_INFO: registry.userInfo,
+    }),
+    ...frameworkVariables(java, registry),
   }
-}
-
-function setting(text: string): readonly [string, string] {
-  const at = text.indexOf('=')
-  if (at > 0) return [text.slice(0, at), text.slice(at + 1)]
-  throw usageFailure(`Invalid value '${text}' for --set: expected KEY=VALUE.`)
-}
-
-/** Parses NAME:PASSWORD. The error message omits the value, because it contains a password. */
-function userIn(text: string): readonly [string, string] {
-  const at = text.indexOf(':')
-  if (at > 0 && at < text.length - 1) return [text.slice(0, at), text.slice(at + 1)]
-  throw usageFailure('Invalid value for --user: expected NAME:PASSWORD, such as alice:secret.')
 }

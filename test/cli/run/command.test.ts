@@ -126,3 +126,24 @@ test('run --help shows the options before --', async () => {
   await runCommand(context, ['run', '--help'])
   expect(context.printed.out).toContain('Usage: samsa run [OPTIONS] -- COMMAND...\n')
 })
+
+test('exports the variables that Spring Boot and Quarkus read', async () => {
+  let own
+  const context = fakeContext({
+    run: async (_, environment) => {
+      own = environment
+      return 0
+    },
+  })
+  await runCommand(context, ['run', '--user', 'alice:secret', '--schema-registry', '--', 'mvn'])
+  expect(own.SPRING_KAFKA_BOOTSTRAP_SERVERS).toBe(own.KAFKA_BOOTSTRAP_SERVERS)
+  for (const prefix of ['SPRING_KAFKA_PROPERTIES', 'MP_MESSAGING_CONNECTOR_SMALLRYE_KAFKA']) {
+    expect(own).toMatchObject({
+      [`${prefix}_SECURITY_PROTOCOL`]: 'SASL_PLAINTEXT',
+      [`${prefix}_SASL_JAAS_CONFIG`]: expect.stringContaining('username="alice" password="secret"'),
+      [`${prefix}_SCHEMA_REGISTRY_URL`]: own.SCHEMA_REGISTRY_URL,
+      [`${prefix}_BASIC_AUTH_USER_INFO`]: 'alice:secret',
+    })
+  }
+  expect(environmentEntries(own)).toEqual([])
+})

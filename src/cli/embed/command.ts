@@ -1,0 +1,55 @@
+// `samsa embed` runs an in-memory broker as the child process of a test in any language. The parent
+// holds the child's standard input, which the operating system closes even if the parent is killed.
+import { Clusters } from '../../testing/clusters.ts'
+import { openControlPort } from '../../testing/control-port.ts'
+import { createKafka } from '../../testing/start-kafka.ts'
+import { type CommandDeclaration, parseArguments } from '../arguments.ts'
+import type { CommandContext } from '../context.ts'
+import { TEST_BROKER_OPTIONS, testBrokerOptions } from '../shared/test-broker-options.ts'
+import { version } from '../version.ts'
+
+export const embedDeclaration = {
+  name: 'embed',
+  summary:
+    'Run an in-memory broker as the child process of a test. Print its addresses as one line ' +
+    'of JSON when it is ready, and exit when standard input closes',
+  operands: [],
+  options: TEST_BROKER_OPTIONS,
+  examples: ['samsa embed --topic orders:3'],
+} as const satisfies CommandDeclaration
+
+export async function embed(context: CommandContext, words: readonly string[]): Promise<number> {
+  const options = testBrokerOptions(context, parseArguments(embedDeclaration, words).options)
+  // Ctrl-C reaches the whole process group, and the test's teardown still needs the broker.
+  context.ignoreInterrupts?.()
+  const kafka = createKafka(options)
+  const clusters = new Clusters(kafka, options)
+  try {
+    await kafka.start()
+    const control = await openControlPort({ clusters }, { host: '127.0.0.1', port: 0 }, version())
+    const addresses = {
+      bootstrapServers: kafka.bootstrapServers,
+      controlUrl: `http://127.0.0.1:${control.address.port}`,
+      ...(kafka.hasSchemaRegistry && { schemaRegistryUrl: kafka.schemaRegistryUrl }),
+    }
+    context.out(`${JSON.stringify({ ...addresses, version: version(), pid: context.pid })}\n`)
+    if (context.isInteractive === true) context.error('samsa: Press Ctrl-C to stop the broker.\n')
+    await endOfInput(context)
+    // Nothing is stored, so do not wait for the brokers to shut down.
+    context.exit?.(0)
+    await control.stop()
+    return 0
+  } finally {
+    await clusters.stopOthers()
+    await kafka.stop()
+  }
+}
+
+async function endOfInput(context: CommandContext): Promise<void> {
+  const chunks = context.input()[Symbol.asyncIterator]()
+  try {
+    while ((await chunks.next()).done !== true);
+  } catch {
+    // Windows reports the pipe of a killed parent as an error.
+  }
+}

@@ -1,0 +1,84 @@
+// The options that configure the in-memory broker of `samsa run` and `samsa embed`.
+import { createLogger } from '../../../base/logger.ts'
+import { usageFailure } from '../../config/start-failure.ts'
+import type { SeededKafkaOptions } from '../../testing/start-kafka.ts'
+import type { CommandDeclaration } from '../arguments.ts'
+import type { CommandContext } from '../context.ts'
+import { CONFIGURATION_OPTIONS } from './configuration.ts'
+import { LIKE_OPTION, likeSettings } from './like-option.ts'
+import { parseTopicOption } from './topic-option.ts'
+
+export const TEST_BROKER_OPTIONS = {
+  topic: {
+    type: 'string',
+    short: 't',
+    multiple: true,
+    value: 'NAME[:PARTITIONS]',
+    doc:
+      'Create a topic (repeatable, default: 1 partition). Resetting the broker through ' +
+      'the control API deletes the records but keeps the topic',
+  },
+  seed: {
+    type: 'string',
+    value: 'DIR',
+    doc:
+      'Load a seed folder. Resetting the broker through the control API restores the seeded ' +
+      'data',
+  },
+  brokers: { type: 'string', value: 'N', doc: 'Start a cluster of N brokers (default: 1)' },
+  set: { ...CONFIGURATION_OPTIONS.set, doc: 'Set a broker configuration key (repeatable)' },
+  like: LIKE_OPTION,
+  user: {
+    type: 'string',
+    multiple: true,
+    value: 'NAME:PASSWORD',
+    doc: 'Require SASL authentication and create this user (repeatable)',
+  },
+  tls: { type: 'boolean', doc: 'Require TLS, with a generated certificate' },
+  'schema-registry': { type: 'boolean', doc: 'Also start a schema registry' },
+} as const satisfies CommandDeclaration['options']
+
+/** The parsed values of TEST_BROKER_OPTIONS. */
+interface TestBrokerFlags {
+  readonly topic: readonly string[]
+  readonly seed: string | undefined
+  readonly brokers: string | undefined
+  readonly set: readonly string[]
+  readonly like: string | undefined
+  readonly user: readonly string[]
+  readonly tls: boolean
+  readonly 'schema-registry': boolean
+}
+
+/** Converts the flags to the fixture's options. Throws StartFailure. */
+export function testBrokerOptions(
+  context: CommandContext,
+  flags: TestBrokerFlags,
+): SeededKafkaOptions {
+  return {
+    topics: Object.fromEntries(
+      flags.topic.map(parseTopicOption).map(({ name, partitions }) => [name, partitions]),
+    ),
+    ...(flags.seed !== undefined && { seed: flags.seed }),
+    config: Object.fromEntries([...flags.set, ...likeSettings(flags.like)].map(setting)),
+    brokers: Number(flags.brokers ?? 1),
+    ...(flags.user.length > 0 && { users: Object.fromEntries(flags.user.map(userIn)) }),
+    ...(flags.tls && { tls: true }),
+    ...(flags['schema-registry'] && { schemaRegistry: true }),
+    // Log only errors, because the terminal belongs to the tests.
+    log: createLogger({ level: 'error', clock: context.clock, write: context.error }),
+  }
+}
+
+function setting(text: string): readonly [string, string] {
+  const at = text.indexOf('=')
+  if (at > 0) return [text.slice(0, at), text.slice(at + 1)]
+  throw usageFailure(`Invalid value '${text}' for --set: expected KEY=VALUE.`)
+}
+
+/** Parses NAME:PASSWORD. The error message omits the value, because it contains a password. */
+function userIn(text: string): readonly [string, string] {
+  const at = text.indexOf(':')
+  if (at > 0 && at < text.length - 1) return [text.slice(0, at), text.slice(at + 1)]
+  throw usageFailure('Invalid value for --user: expected NAME:PASSWORD, such as alice:secret.')
+}
