@@ -21,7 +21,7 @@ play() { # SUITE
   junit) "${run[@]}" mvn --quiet --batch-mode test ;;
   go)
     go mod tidy
-    "${run[@]}" go test -count=1 ./...
+    PATH="$here/../../bin:$PATH" go test -count=1 ./...
     ;;
   jest)
     # Pack Samsa, so that the suite installs it as it would from a registry.

@@ -2,17 +2,16 @@ package shop
 
 import (
 	"context"
-	"os"
 	"testing"
 )
 
 // start resets the broker and runs the service under test until the test finishes.
 func start(t *testing.T) {
 	t.Helper()
-	samsa(t, "POST", "/reset", nil)
+	resetBroker(t, fields{"orders": 1, "invoices": 1})
 	ctx, stop := context.WithCancel(context.Background())
 	stopped := make(chan error)
-	go func() { stopped <- Bill(ctx, os.Getenv("KAFKA_BOOTSTRAP_SERVERS")) }()
+	go func() { stopped <- Bill(ctx, broker.BootstrapServers) }()
 	t.Cleanup(func() {
 		stop()
 		if err := <-stopped; err != nil {

@@ -1,0 +1,43 @@
+// The directories and helpers that the steps of a release share.
+import { chmodSync, copyFileSync, mkdirSync } from 'node:fs'
+import path from 'node:path'
+import spawn from 'cross-spawn'
+import { ReleaseFailure } from './failure.ts'
+import type { NodeBinary } from './node-binary.ts'
+
+export interface Build {
+  /** The root of the checkout. */
+  readonly root: string
+  /** A temporary directory. */
+  readonly work: string
+  /** The directory that receives the finished files. */
+  readonly out: string
+  readonly version: string
+  /** Undefined if only the portable files are built. */
+  readonly node: NodeBinary | undefined
+  /** The environment of the programs that the steps run. */
+  readonly environment: NodeJS.ProcessEnv
+}
+
+/** Runs a program in the checkout, with its output on standard error. Throws ReleaseFailure. */
+export function runTool(build: Build, program: string, ...words: string[]): void {
+  const { status, error } = spawn.sync(program, words, {
+    cwd: build.root,
+    env: build.environment,
+    stdio: ['ignore', 2, 2],
+  })
+  if (status === 0) return
+  throw new ReleaseFailure(
+    error
+      ? `Cannot run ${program}: ${error.message}. A release needs Python 3, a JDK and Maven.`
+      : `${[program, ...words].join(' ')} failed with exit code ${status}.`,
+  )
+}
+
+/** Copies the Node binary and its licence into a directory. */
+export function copyNode(node: NodeBinary, directory: string): void {
+  mkdirSync(directory, { recursive: true })
+  copyFileSync(node.path, path.join(directory, node.fileName))
+  chmodSync(path.join(directory, node.fileName), 0o755)
+  copyFileSync(node.licensePath, path.join(directory, 'LICENSE'))
+}
