@@ -99,7 +99,7 @@ function factText(value: string | number | boolean | null): string {
 }
 
 /** Replaces control characters, bidirectional marks and line separators with \u escapes. */
-function printable(text: string): string {
+export function printable(text: string): string {
   return text.replace(
     // eslint-disable-next-line no-control-regex
     /[\u0000-\u001f\u007f-\u009f\u200e\u200f\u2028-\u202e\u2066-\u2069]/g,

@@ -1,8 +1,11 @@
 // Parses the arguments of `samsa COMMAND` into options and operands, using parseArgs from
 // node:util. The same declarations generate the help text and docs/cli.md.
 import { parseArgs } from 'node:util'
+import { TERMINAL_COLUMNS, wrapped } from '../../base/wrap.ts'
 import { nearest } from '../config/nearest.ts'
 import { usageFailure } from '../config/start-failure.ts'
+
+export { wrapped }
 
 export interface OptionDeclaration {
   readonly type: 'string' | 'boolean'
@@ -146,8 +149,6 @@ export function helpOf(declaration: CommandDeclaration): string {
   return parts.join('\n')
 }
 
-/** The help is wrapped to this width. */
-const TERMINAL_COLUMNS = 80
 /** A name that is longer than this is printed on a line of its own. */
 const MAX_NAME_COLUMNS = 30
 
@@ -164,15 +165,4 @@ export function columns(rows: readonly (readonly [string, string])[], indent = 2
       return `${first}${lines.join(`\n${margin}`)}\n`
     })
     .join('')
-}
-
-/** Wraps `text` at spaces into lines of at most `width` columns. A longer word is not split. */
-export function wrapped(text: string, width = TERMINAL_COLUMNS): string[] {
-  const lines: string[] = []
-  for (const word of text.split(' ')) {
-    const last = lines.at(-1)
-    if (last === undefined || last.length + 1 + word.length > width) lines.push(word)
-    else lines[lines.length - 1] = `${last} ${word}`
-  }
-  return lines
 }

@@ -18,6 +18,7 @@ export const DEVELOPMENT_VALUES: Partial<Record<BrokerKeyName, string>> = {
   // The first Metadata response for a new topic includes its leader, so that the first send does
   // not fail.
   'samsa.auto.create.wait': 'true',
+  'samsa.findings.enable': 'true',
   // With Kafka's default, every new group would wait three seconds before its first rebalance.
   'group.initial.rebalance.delay.ms': '0',
   'group.min.session.timeout.ms': '100',

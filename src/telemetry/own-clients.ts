@@ -7,6 +7,9 @@ export const CONSOLE_CLIENT_ID = 'samsa-console'
 /** The client ID of the schema registry, whether embedded in a broker or standalone. */
 export const REGISTRY_CLIENT_ID = 'samsa-registry'
 
+/** The client ID of the test fixture. */
+export const FIXTURE_CLIENT_ID = 'samsa-testing'
+
 /** Whether the client ID belongs to a broker or controller. */
 export function isOfNode(clientId: string | null): boolean {
   return clientId !== null && /^(node|broker)-\d+(-|$)/.test(clientId)

@@ -1,5 +1,6 @@
 // The diagnostic queries and reports that a node offers outside the Kafka protocol. They are plain
 // JSON, because the console runs in another process.
+import type { Finding } from './finding.ts'
 
 export type Question =
   | { readonly about: 'refused' }
@@ -45,6 +46,8 @@ export interface ClientsReport {
   readonly at: number
   readonly connections: readonly ConnectionReport[]
   readonly refusals: readonly Refusal[]
+  /** Absent in the report of a node that runs an earlier release. */
+  readonly findings?: readonly Finding[]
   readonly pushed: readonly PushedReport[]
 }
 

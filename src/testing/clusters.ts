@@ -2,7 +2,8 @@
 // clusters that tests start. Each has its own records, groups, faults and clock.
 import { usageFailure } from '../config/start-failure.ts'
 import type { Socket, SocketEvents } from '../net/network.ts'
-import type { TestKafka } from './kafka.ts'
+import { distinctFindings, type Finding } from '../telemetry/finding.ts'
+import { TestKafka } from './kafka.ts'
 import { startBrokers } from './start-brokers.ts'
 import { createKafkaOn, type SeededKafkaOptions } from './start-kafka.ts'
 import type { Started } from './started.ts'
@@ -22,6 +23,8 @@ export class Clusters {
   readonly first: TestKafka
   readonly #defaults: SeededKafkaOptions
   readonly #others = new Map<string, Promise<Cluster>>()
+  /** The findings of the clusters that have been stopped. */
+  #pastFindings: readonly Finding[] = []
 
   /** `defaults` has the default options for additional clusters. */
   constructor(first: TestKafka, defaults: SeededKafkaOptions = {}) {
@@ -65,7 +68,23 @@ export class Clusters {
   async stop(name: string): Promise<void> {
     const { kafka } = await this.named(name)
     this.#others.delete(name)
-    await kafka.stop()
+    await this.#stop(kafka)
+  }
+
+  /**
+   * Returns the distinct findings of all clusters across all resets, including those of stopped
+   * clusters. It also works after everything has been stopped.
+   */
+  async findings(): Promise<readonly Finding[]> {
+    const running = [this.first, ...(await this.list()).map(({ kafka }) => kafka)]
+    const found = running.flatMap((kafka) => TestKafka.findingsSinceStart(kafka))
+    return distinctFindings([...found, ...this.#pastFindings])
+  }
+
+  #stop(kafka: TestKafka): Promise<void> {
+    const found = TestKafka.findingsSinceStart(kafka)
+    this.#pastFindings = distinctFindings([...this.#pastFindings, ...found])
+    return kafka.stop()
   }
 
   list(): Promise<readonly { readonly name: string; readonly kafka: TestKafka }[]> {
@@ -79,7 +98,7 @@ export class Clusters {
   async stopOthers(): Promise<void> {
     const all = [...this.#others.values()]
     this.#others.clear()
-    await Promise.all(all.map(async (cluster) => (await cluster).kafka.stop()))
+    await Promise.all(all.map(async (cluster) => this.#stop((await cluster).kafka)))
   }
 }
 

@@ -2,6 +2,7 @@
 // and the OpenAPI document are derived from this table.
 import { isUtf8 } from 'node:buffer'
 import { usageFailure } from '../config/start-failure.ts'
+import { FINDING_KINDS } from '../telemetry/finding.ts'
 import { rejectName } from './arguments.ts'
 import type { Clusters } from './clusters.ts'
 import type { TopicDeclarations } from './declared-topics.ts'
@@ -111,6 +112,20 @@ const schemaRegistryUrl = {
 }
 const cluster = object({ name: text, bootstrapServers: text, controlUrl: text, schemaRegistryUrl })
 const fault = object({ id: count, fired: count, rule: { $ref: '#/components/schemas/Rule' } })
+const finding = object(
+  {
+    kind: { enum: FINDING_KINDS },
+    message: { ...text, description: 'What happened' },
+    fix: { ...text, description: 'What to change' },
+    clientId: { ...text, description: 'The client to change' },
+    group: text,
+    topic: text,
+    partition: count,
+    offset: count,
+    timestamp: { ...count, description: 'Milliseconds since the epoch' },
+  },
+  ['kind', 'message', 'fix', 'clientId', 'timestamp'],
+)
 
 export const ruleSchema = object(
   {
@@ -381,6 +396,13 @@ export const routes: readonly Route[] = [
       const all = api === null ? kafka.requests() : kafka.requests(api as ApiName)
       return new Lines(each(all as readonly unknown[]))
     },
+  },
+  {
+    method: 'GET',
+    path: '/findings',
+    summary: 'List the probable bugs that requests have shown since the start or the last reset',
+    answer: { type: 'array', items: finding },
+    run: (kafka) => kafka.findings(),
   },
   {
     method: 'POST',

@@ -11,6 +11,7 @@ import {
   type RunningBroker,
   startBrokerOn,
 } from '../broker/broker.ts'
+import { FindingDetectors } from '../broker/findings/detectors.ts'
 import { fetchText } from '../net/fetch-text.ts'
 import type { Network } from '../net/network.ts'
 import { tcpNetwork } from '../net/tcp-network.ts'
@@ -27,7 +28,11 @@ export class TestEnvironment {
   readonly machineClock = systemClock()
   readonly clock = new AdjustableClock(this.machineClock)
   readonly network: InsideNetwork
-  readonly traffic = new TestInterceptor((socket) => this.network.isInside(socket))
+  readonly detectors = new FindingDetectors(this.machineClock)
+  readonly traffic = new TestInterceptor(
+    (socket) => this.network.isInside(socket),
+    () => this.detectors.disturb(),
+  )
   /** The broker's most recent log lines since the last reset. */
   readonly lines = new FoldedLines()
 
@@ -45,13 +50,14 @@ export class TestEnvironment {
     return new MemoryFileSystem({ defer: (run) => clock.endOfTurn(run), now: () => clock.now() })
   }
 
-  startBroker(
+  async startBroker(
     options: BrokerOptions,
     fs = options.memory === true ? this.memoryFiles() : nodeFileSystem(),
     watch?: (parts: BrokerInternals) => void,
   ): Promise<RunningBroker> {
-    const { clock, network, traffic } = this
-    return startBrokerOn(
+    const { clock, network, traffic, detectors } = this
+    const observer = options.config.get('samsa.findings.enable') ? detectors : undefined
+    const broker = await startBrokerOn(
       {
         clock,
         random: systemRandom(),
@@ -63,12 +69,20 @@ export class TestEnvironment {
         security: () => import('../broker/assembly/listener-security.ts'),
         reports: () => import('../broker/assembly/node-report.ts'),
       },
-      { ...options, interceptor: traffic, log: this.#recordingLogger(options.log) },
+      { observer, ...options, interceptor: traffic, log: this.#recordingLogger(options.log) },
       (parts) => {
         traffic.shares.brokerStarts(parts)
         watch?.(parts)
       },
     )
+    detectors.brokerStarted(broker.nodeId)
+    return {
+      ...broker,
+      stop(ending) {
+        detectors.brokerStopped(broker.nodeId)
+        return broker.stop(ending)
+      },
+    }
   }
 
   #recordingLogger(log: Logger): Logger {

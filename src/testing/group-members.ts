@@ -4,20 +4,15 @@
 // offset.
 import type { StreamsGroupHeartbeat } from '../../protocol/api/88-streams-group-heartbeat.ts'
 import { errors } from '../../protocol/errors.ts'
-import { reader } from '../../protocol/schema/codec.ts'
 import type { RequestOf, ResponseOf } from '../../protocol/schema/message.ts'
-import {
-  ConsumerProtocolAssignment,
-  ConsumerProtocolSubscription,
-} from '../../protocol/state/blobs.ts'
+import { ConsumerProtocolAssignment } from '../../protocol/state/blobs.ts'
 import { decodeForward } from '../../protocol/state/prefixed.ts'
-import { MalformedFrame, Reader } from '../../protocol/wire/reader.ts'
+import { subscribedTopics } from '../../protocol/state/subscription.ts'
+import { MalformedFrame } from '../../protocol/wire/reader.ts'
 import type { ArrivedRequest } from '../broker/handlers/interceptor.ts'
 import type { DescribedMember } from '../client/describe-groups.ts'
 import type { Connection } from '../net/connection.ts'
 import { readerKey, type ConsumerPositions } from './consumer-positions.ts'
-
-const readSubscription = reader(ConsumerProtocolSubscription, 0)
 
 interface Member {
   readonly group: string
@@ -221,20 +216,15 @@ export class GroupMembers {
 
   #joined(group: string, { errorCode, members }: JoinReply): void {
     if (errorCode !== errors.NONE || members.length === 0) return
-    this.#subscribed.set(group, new Set(members.flatMap(({ metadata }) => topicsIn(metadata))))
+    this.#subscribed.set(
+      group,
+      new Set(members.flatMap(({ metadata }) => subscribedTopics(metadata))),
+    )
   }
 }
 
 /**
- * Returns the topics in a subscription. It reads version 0, because some assignors (kafkajs)
- * declare a later version but omit its fields.
- */
-function topicsIn(metadata: Uint8Array): readonly string[] {
-  return readable(() => readSubscription(new Reader(metadata, 2)).topics)
-}
-
-/**
- * Returns an empty list for malformed bytes. Subscriptions and assignments are opaque to the
+ * Returns an empty list for malformed bytes. Assignments are opaque to the
  * broker, so clients may send anything.
  */
 function readable<Part>(read: () => readonly Part[]): readonly Part[] {

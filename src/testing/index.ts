@@ -2,6 +2,7 @@
 export type { ClientSettings, LoginChoice } from './access.ts'
 export type { Duration } from './duration.ts'
 export type { Fault, FaultEffect, FaultRule, Faults } from './faults.ts'
+export type { Finding, FindingKind } from '../telemetry/finding.ts'
 export { type Hooks, kafkaInHooks, type UseKafkaOptions } from './hooks.ts'
 export type { TestKafka, TopicDeclaration } from './kafka.ts'
 export type { Content, KafkaRecord, RecordToSend } from './record.ts'

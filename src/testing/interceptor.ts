@@ -39,8 +39,11 @@ export class TestInterceptor implements Interceptor {
   /** Whether a reset is restoring the seed. */
   isSeeding = false
   readonly #isInside: (socket: Socket) => boolean
+  readonly #interferes: () => void
 
-  constructor(isInside: (socket: Socket) => boolean) {
+  /** `interferes` is called whenever a request is not handled as usual. */
+  constructor(isInside: (socket: Socket) => boolean, interferes: () => void) {
+    this.#interferes = interferes
     this.#isInside = isInside
   }
 
@@ -59,6 +62,7 @@ export class TestInterceptor implements Interceptor {
     const seen = this.members.observe(request) ?? this.shares.observe(request)
     if (FETCHES.has(request.api.name)) limitWait(request.request as { maxWaitMs: number })
     const fault = this.#holdBack(request) ?? this.faults.meet(request)
+    if (fault) this.#interferes()
     return {
       ...fault,
       reply: (reply) => {

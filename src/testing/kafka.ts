@@ -3,6 +3,7 @@
 import { keepProcessAlive } from '../../base/clock.ts'
 import { errors } from '../../protocol/errors.ts'
 import { Codecs } from '../../protocol/records/index.ts'
+import type { FindingDetectors } from '../broker/findings/detectors.ts'
 import { createTopics, deleteGroup, deleteTopics, listGroups } from '../client/admin.ts'
 import { Client, type ClientOptions } from '../client/client.ts'
 import { consume } from '../client/consume.ts'
@@ -10,6 +11,8 @@ import { ClientError, KafkaError } from '../client/errors.ts'
 import { produce } from '../client/produce.ts'
 import { usageFailure } from '../config/start-failure.ts'
 import { PeerError } from '../net/peer.ts'
+import type { Finding } from '../telemetry/finding.ts'
+import { FIXTURE_CLIENT_ID } from '../telemetry/own-clients.ts'
 import { type ClientSettings, type LoginChoice, settingsOf } from './access.ts'
 import { removeClientQuotas } from './client-quotas.ts'
 import {
@@ -34,7 +37,7 @@ import type { ApiName, SeenRequest, SeenRequestOf } from './request-log.ts'
 import type { SingleBroker } from './single-broker.ts'
 import { runningBrokers, type Started, stopBrokers } from './started.ts'
 import { TestClock } from './test-clock.ts'
-import { activityReport, recordsReport } from './timeout-report.ts'
+import { activityReport, findingsReport, recordsReport } from './timeout-report.ts'
 import { topicsOf } from './topics-of.ts'
 import { WaitDeadline, type WaitOptions, WaitTimeout } from './waits.ts'
 
@@ -61,6 +64,8 @@ export class TestKafka {
   readonly #codecs = new Codecs()
   #started: Started | undefined
   #client: Client | undefined
+  /** Unlike `#started`, this stays set after `stop()`. */
+  #detectors: FindingDetectors | undefined
   /** The round-robin counter for records without a key. It starts at partition 0. */
   #nextPartition = 0
   /** The groups that had members during the last reset. */
@@ -86,6 +91,8 @@ export class TestKafka {
       const { seed, isSeeded = false } = this.#started
       if (!isSeeded) await seed?.apply(this.#client, this.#started)
       await this.#started.nodes?.syncMetadata()
+      this.#detectors = this.#started.instruments.detectors
+      this.#detectors.clear()
     })
   }
 
@@ -168,6 +175,19 @@ export class TestKafka {
   requests(api?: ApiName): readonly SeenRequest[] {
     if (api !== undefined) checkApi(api)
     return this.#running().instruments.traffic.requests.all(api)
+  }
+
+  /**
+   * Returns the probable bugs that the clients' requests have shown since the start or the last
+   * reset, oldest first. A finding disappears if later requests disprove it.
+   */
+  findings(): readonly Finding[] {
+    return this.#running().instruments.detectors.findings()
+  }
+
+  /** For internal use. Returns the findings across all resets, even after `stop()`. */
+  static findingsSinceStart(kafka: TestKafka): readonly Finding[] {
+    return kafka.#detectors?.findingsSinceStart() ?? []
   }
 
   /** Creates a topic, which the next `reset()` deletes. Rejects if the topic already exists. */
@@ -406,6 +426,7 @@ export class TestKafka {
   async #reset(): Promise<void> {
     const { nodes, instruments, seed } = this.#running()
     const { traffic } = instruments
+    instruments.detectors.keepFindings()
     traffic.faults.clear()
     await this.#restartStopped()
     const client = this.#ownClient()
@@ -447,6 +468,7 @@ export class TestKafka {
     this.#topics.markRestored()
     traffic.requests.clear()
     instruments.lines.clear()
+    instruments.detectors.clear()
     this.#nextPartition = 0
   }
 
@@ -558,7 +580,7 @@ export class TestKafka {
       network: instruments.network.inner,
       clock: instruments.machineClock,
       bootstrap: this.#ports().map((port) => ({ host: '127.0.0.1', port })),
-      clientId: 'samsa-testing',
+      clientId: FIXTURE_CLIENT_ID,
       requestTimeoutMs: REQUEST_TIMEOUT_MS,
     }
     return new Client(options)
@@ -605,7 +627,8 @@ export class TestKafka {
     const { instruments, single } = this.#running()
     const outage = single?.isStopped === true ? `Broker ${single.id} is stopped. ` : ''
     const activity = activityReport(instruments.traffic.requests.all(), instruments.lines)
-    return `${`${outage}${message}`.trimEnd()}\n${activity}`.trimStart()
+    const findings = findingsReport(this.findings())
+    return `${`${outage}${message}`.trimEnd()}\n${findings}${activity}`.trimStart()
   }
 }
 

@@ -2,6 +2,7 @@
 // through its control port, with asynchronous versions of TestKafka's methods.
 import { isUtf8 } from 'node:buffer'
 import type { ConsumedRecord } from '../client/consume.ts'
+import type { Finding } from '../telemetry/finding.ts'
 import type { ClientSettings, LoginChoice } from './access.ts'
 import type { Duration } from './duration.ts'
 import type { FaultRule } from './faults.ts'
@@ -11,6 +12,7 @@ import type { ApiName, SeenRequestOf } from './request-log.ts'
 import { type WaitOptions, WaitTimeout } from './waits.ts'
 
 export type { ClientSettings, LoginChoice } from './access.ts'
+export type { Finding, FindingKind } from '../telemetry/finding.ts'
 export type { KafkaRecord, RecordToSend } from './record.ts'
 export { type WaitOptions, WaitTimeout } from './waits.ts'
 
@@ -192,6 +194,14 @@ export class RemoteKafka {
       found.push(one)
     }
     return found
+  }
+
+  /**
+   * Returns the probable bugs that the clients' requests have shown since the start or the last
+   * reset, oldest first.
+   */
+  findings(): Promise<readonly Finding[]> {
+    return this.#requestJson('GET', '/findings')
   }
 
   async #first(

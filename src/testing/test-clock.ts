@@ -57,6 +57,7 @@ export class TestClock {
     await expire()
     instruments.clock.advance(ms)
     if (sessions) {
+      instruments.detectors.disturb()
       instruments.clock.advanceMonotonic(ms)
       await this.#sessionsEnded()
     }

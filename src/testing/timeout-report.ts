@@ -1,5 +1,6 @@
 // The details in the message of a wait that timed out: records, the requests of clients and the
 // broker's log. Repeated lines are folded, so that polling does not hide what happened.
+import { type Finding, formatFinding } from '../telemetry/finding.ts'
 import type { KafkaRecord } from './record.ts'
 import type { SeenRequest } from './request-log.ts'
 
@@ -7,6 +8,7 @@ const MAX_RECORDS = 10
 const MAX_RECORD_CHARACTERS = 200
 const MAX_REQUEST_LINES = 15
 const MAX_LOG_LINES = 20
+const MAX_FINDINGS = 5
 
 /** Requests that write records or save a group's progress. */
 const WRITES: ReadonlySet<string> = new Set([
@@ -72,6 +74,15 @@ export function activityReport(requests: readonly SeenRequest[], log: FoldedLine
     logLines.length === 0 ? 'The broker has logged nothing.' : "Recent lines of the broker's log:",
     ...logLines,
   ].join('\n')
+}
+
+/** Lists the findings, with a final line break. Returns '' if there are none. */
+export function findingsReport(findings: readonly Finding[]): string {
+  if (findings.length === 0) return ''
+  const part =
+    findings.length > MAX_FINDINGS ? ` (the last ${MAX_FINDINGS} of ${findings.length})` : ''
+  const shown = findings.slice(-MAX_FINDINGS).map((finding) => formatFinding(finding))
+  return `Findings${part}:\n${shown.join('\n')}\n`
 }
 
 /** Lists the last records of a topic. `seen` is undefined if the topic does not exist. */

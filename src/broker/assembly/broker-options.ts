@@ -5,6 +5,7 @@ import type { Random } from '../../../base/random.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import type { BrokerConfig } from '../../config/load.ts'
 import type { Interceptor } from '../handlers/interceptor.ts'
+import type { RequestObserver } from '../handlers/observer.ts'
 import type { Network } from '../../net/network.ts'
 import type { Logger } from '../../../base/logger.ts'
 import type { Telemetry } from '../../telemetry/telemetry.ts'
@@ -26,6 +27,8 @@ export interface BrokerOptions {
   readonly givenUp?: Promise<unknown>
   /** Intercepts client requests before they reach their handlers. */
   readonly interceptor?: Interceptor
+  /** Watches client requests for findings. */
+  readonly observer?: RequestObserver | undefined
   /** Records client requests and errors for the console and for metrics. */
   readonly telemetry?: Telemetry | undefined
 }

@@ -30,6 +30,8 @@ export interface BrokerEnvironment extends HostInterfaces {
   readonly peers: PeerLog
   /** Undefined if telemetry is disabled. */
   readonly telemetry: Telemetry | undefined
+  /** Undefined if findings are off. */
+  readonly observer: BrokerOptions['observer']
   /** Logs a message at the given level. */
   readonly note: LogLine
   /**
@@ -66,6 +68,7 @@ export function createEnvironment(host: HostInterfaces, options: BrokerOptions):
     log,
     peers: new PeerLog(clock, note, (client) => telemetry?.connectionRejected(client)),
     telemetry,
+    observer: options.observer,
     note,
     unexpected,
     abortable: (waited) => (ended === undefined ? waited : Promise.race([waited, ended])),

@@ -57,6 +57,7 @@ function clientsOf({ node, telemetry }: ReportSources): ClientsReport {
     at: node.clock.monotonic(),
     connections: clients.map(connectionReport),
     refusals: telemetry.refusals.list(),
+    findings: node.observer?.findings() ?? [],
     pushed: telemetry.clientMetrics.list().map(({ metrics, ...pushed }) => {
       return { ...pushed, metrics: Buffer.from(metrics).toString('base64') }
     }),

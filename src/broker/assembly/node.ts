@@ -68,6 +68,7 @@ export function nodeOf(
     logger: env.log,
     notices: env.notices,
     telemetry: env.telemetry,
+    observer: env.observer,
     partitions,
     retention: maintenance.retention,
     groups,

@@ -417,6 +417,8 @@ class PendingProduce {
       traffic.bytesIn += bytes.length
       traffic.recordsIn += result.lastOffset - result.baseOffset + 1
     }
+    const { baseOffset } = result
+    node.observer?.appended(this.#context, { topic, partition: index, baseOffset, bytes })
     if (verification !== undefined) node.verifications.end(partition, verification.producerId)
     node.scheduler.dirty(partition)
     this.#pendingAppends++

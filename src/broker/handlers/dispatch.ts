@@ -30,6 +30,7 @@ import {
 import type { Handler, DeferredResponse, RequestContext } from './handler.ts'
 import type { Interceptor, Intervention } from './interceptor.ts'
 import type { Node } from './node.ts'
+import type { RequestObserver } from './observer.ts'
 import { capOn } from './release-cap.ts'
 import { failureInPlaceOf } from './error-response.ts'
 
@@ -147,6 +148,7 @@ export class RequestDispatcher {
     const { quotas } = this.#node.metadata.image()
     if (quotas.size > 0) pending.measure(end - start)
     if (this.#trace.isEnabled()) pending.trace(this.#trace, request)
+    if (this.#node.observer !== undefined) pending.observe(this.#node.observer, request)
     if (this.#interceptor !== null) return pending.intercept(this.#interceptor, request)
     return pending.serve(request)
   }
@@ -199,10 +201,11 @@ class PendingRequest implements RequestContext<unknown>, DeferredResponse<unknow
   /** The statistics for this connection and API, or null if telemetry is off. */
   #stats: RequestStats | null = null
   /**
-   * The request, kept for telemetry because an error response does not always name the affected
-   * topic or group.
+   * The request, kept for the observer, and for telemetry because an error response does not always
+   * name the affected topic or group.
    */
   #request: unknown = undefined
+  #isObserved = false
   /** Null for most requests, because only a sample is timed. */
   #timing: Timing | null = null
   #intervention: Intervention | null = null
@@ -243,6 +246,11 @@ class PendingRequest implements RequestContext<unknown>, DeferredResponse<unknow
     // Do not keep Produce and Fetch requests. Their responses name every topic, and records would
     // hold on to memory.
     if (api.key > FETCH_KEY) this.#request = request
+  }
+
+  observe(observer: RequestObserver, request: unknown): void {
+    this.#isObserved = observer.arrived(this, this.#handler.api, request)
+    if (this.#isObserved && this.#handler.api.key > FETCH_KEY) this.#request = request
   }
 
   /** Counts the request against the client's quotas. Called only if quotas are configured. */
@@ -344,6 +352,8 @@ class PendingRequest implements RequestContext<unknown>, DeferredResponse<unknow
     }
     if (this.#stats !== null)
       this.#recordResponse(this.#stats, reply, out.errorCodes !== errors.NONE)
+    if (this.#isObserved)
+      this.node.observer?.answered(this, this.#handler.api, this.#request, reply)
     fill(this.#slot, this.#whenSent)
     this.meter?.written()
     if (this.#traced !== null) this.#writeTrace(this.#traced, outcomeOf(reply))

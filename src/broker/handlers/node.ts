@@ -41,6 +41,7 @@ import type { ReplicationQuotaManager } from '../quotas/replication-throttle.ts'
 import type { SharePersister } from '../share/persister.ts'
 import type { ImageCache } from './image-cache.ts'
 import type { Notices } from './notices.ts'
+import type { RequestObserver } from './observer.ts'
 import type { ProducerIds } from './producer-ids.ts'
 import type { Handler } from './handler.ts'
 import type { LinkPurpose, ReleaseCap } from './release-cap.ts'
@@ -205,4 +206,6 @@ export interface Node {
   readonly notices: Notices
   /** Undefined if telemetry is off. */
   readonly telemetry?: Telemetry | undefined
+  /** Undefined if findings are off. */
+  readonly observer?: RequestObserver | undefined
 }

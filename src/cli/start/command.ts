@@ -8,6 +8,7 @@ import { EXIT_FAILURE } from '../../config/start-failure.ts'
 import { rejectUnsupported } from '../../config/supported.ts'
 import { zooKeeperNotice } from '../../config/zookeeper.ts'
 import { NEWEST_RELEASED_LEVEL } from '../../broker/controller/releases.ts'
+import type { RequestObserver } from '../../broker/handlers/observer.ts'
 import type { Question, Reports } from '../../telemetry/report.ts'
 import type { Telemetry } from '../../telemetry/telemetry.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../arguments.ts'
@@ -24,6 +25,7 @@ import {
   produceHello,
 } from '../shared/hints.ts'
 import { LIKE_OPTION, likeLine, likeSettings } from '../shared/like-option.ts'
+import { findingsObserver } from './findings.ts'
 import { writeClientFiles } from './image-clients.ts'
 import { OtherPorts, type PortEnvironment } from './other-ports.ts'
 import { type PortToken, portToken } from '../shared/port-token.ts'
@@ -63,6 +65,7 @@ export type StartBroker = (options: {
   failed(error: unknown): void
   readonly givenUp?: Promise<unknown>
   readonly telemetry?: Telemetry | undefined
+  readonly observer?: RequestObserver | undefined
 }) => Promise<RunningBroker>
 
 export const startDeclaration = {
@@ -189,7 +192,9 @@ export async function start(
     given = signal
   })
   const telemetry = telemetryOf(context, config, parsed.options)
-  const wishes = { config, memory, log, failed, givenUp, telemetry }
+  const isWatched = telemetry !== undefined || ports.control !== undefined
+  const observer = isWatched ? findingsObserver(context, config) : undefined
+  const wishes = { config, memory, log, failed, givenUp, telemetry, observer }
   let broker: RunningBroker
   try {
     broker = await (ports.startBroker ?? startBroker)(wishes)

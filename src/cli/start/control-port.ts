@@ -55,7 +55,9 @@ export async function openControlled(
   return {
     address: control.address,
     startBroker: async (options) => {
-      broker = await instruments.startBroker(options, undefined, (made) => {
+      // The console and the control port share the detectors that a reset clears.
+      const observer = options.observer && instruments.detectors
+      broker = await instruments.startBroker({ ...options, observer }, undefined, (made) => {
         parts = made
       })
       return broker

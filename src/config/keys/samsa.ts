@@ -38,6 +38,11 @@ export const samsaKeys = {
       "Apache Kafka's defaults (`kafka` is chosen automatically if several controllers are " +
       'configured).',
   }),
+  'samsa.findings.enable': boolean(false, {
+    doc:
+      'Whether to watch requests for probable bugs in applications, which the console, the test ' +
+      'fixture and `samsa run` show as findings.',
+  }),
   'samsa.container': boolean(false, {
     doc:
       'Whether to use container defaults: listen on all interfaces, store data in `/data`, ' +

@@ -1,0 +1,48 @@
+// Detects a group member that commits an offset that it cannot have reached. The limit is the
+// highest offset that any application has been told or has fetched, including high watermarks,
+// because clients rightly skip transaction markers, aborted records and compacted ranges.
+import type { Evidence } from './evidence.ts'
+import type { Reader, TrackedPartition } from './partitions.ts'
+import type { Peer } from './peer.ts'
+
+export interface Commit {
+  readonly peer: Peer
+  readonly group: string
+  /** Whether a producer sends the commit, in which case the consumer's client ID is unknown. */
+  readonly isTransactional: boolean
+}
+
+export class CommitBeyondFetched {
+  readonly #evidence: Evidence
+  readonly #suspects = new WeakMap<TrackedPartition, { offset: number; withdraw: () => void }>()
+
+  constructor(evidence: Evidence) {
+    this.#evidence = evidence
+  }
+
+  commits({ peer, group, isTransactional }: Commit, of: TrackedPartition, offset: number): void {
+    if (offset <= of.maxPosition) return
+    const isReading = of.readers.some(
+      (reader) =>
+        reader.servedFrom >= 0 && (isTransactional || reader.peer.clientId === peer.clientId),
+    )
+    if (!isReading) return
+    const { topic, index, maxPosition } = of
+    const message =
+      `Client ${peer.name} committed offset ${offset} of ${topic}-${index} for group ${group}, ` +
+      `but it can have read only up to offset ${maxPosition - 1}. After a restart or a ` +
+      'rebalance, the group skips records or resets its offset.'
+    const details = { message, group, topic, partition: index, offset }
+    const withdraw = this.#evidence.report('commit-beyond-fetched', peer, details)
+    if (withdraw !== undefined) this.#suspects.set(of, { offset, withdraw })
+  }
+
+  /**
+   * Called when a consumer has successfully fetched from an offset beyond the records that it has
+   * received. If that is the committed offset, it has skipped on purpose: kafkajs commits a seek.
+   */
+  skipped({ partition, fetchOffset }: Reader): void {
+    const suspect = this.#suspects.get(partition)
+    if (suspect?.offset === fetchOffset) suspect.withdraw()
+  }
+}

@@ -1,0 +1,84 @@
+// The advice for each kind of finding, in the settings of each client library.
+import type { FindingKind } from '../../telemetry/finding.ts'
+import type { Library } from './peer.ts'
+
+type Advice = Readonly<Partial<Record<Library, string>> & { unknown: string }>
+
+export function fixFor(kind: FindingKind, library: Library): string {
+  const [advice, more] = FIXES[kind]
+  return [advice[library] ?? advice.unknown, more].filter(Boolean).join(' ')
+}
+
+const PYTHON_EARLIEST = "Pass auto_offset_reset='earliest' to the consumer."
+const PYTHON_POLL = 'Raise max_poll_interval_ms, or lower max_poll_records.'
+const PYTHON_SEEK = 'Check where the application calls seek() after an error.'
+
+/** For each kind, the advice by library and a sentence that applies to all libraries. */
+const FIXES: Readonly<Record<FindingKind, readonly [Advice, string?]>> = {
+  'two-partitioners': [
+    {
+      java: 'Remove partitioner.class from this producer, so that it uses murmur2.',
+      librdkafka: 'Set partitioner=murmur2_random in this producer.',
+      kafkajs: 'Pass createPartitioner: Partitioners.DefaultPartitioner to kafka.producer().',
+      'franz-go': 'Remove kgo.RecordPartitioner from this producer, so that it uses murmur2.',
+      sarama: 'Set Producer.Partitioner = sarama.NewMurmur2Partitioner in this producer.',
+      'kafka-python': 'Remove the partitioner argument of this producer, so that it uses murmur2.',
+      aiokafka: 'Remove the partitioner argument of this producer, so that it uses murmur2.',
+      unknown: 'Configure this producer to partition keys with murmur2, like the Java client.',
+    },
+    'All producers of a topic must use the same partitioner.',
+  ],
+  'began-at-end': [
+    {
+      java: 'Set auto.offset.reset=earliest in the consumer.',
+      librdkafka: 'Set auto.offset.reset=earliest in the consumer.',
+      kafkajs: 'Pass fromBeginning: true to consumer.subscribe().',
+      'franz-go': 'Use kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()).',
+      sarama: 'Set Consumer.Offsets.Initial = sarama.OffsetOldest.',
+      'kafka-python': PYTHON_EARLIEST,
+      aiokafka: PYTHON_EARLIEST,
+      unknown:
+        'Configure the consumer to start at the earliest offset (auto.offset.reset in most clients).',
+    },
+    'Alternatively, produce only after the consumer has started fetching.',
+  ],
+  'mistyped-topic': [{ unknown: 'Use the same topic name in the producer and the consumer.' }],
+  'stuck-on-record': [
+    {
+      java:
+        'Check where the application or its error handler calls seek(), and catch ' +
+        'RecordDeserializationException.',
+      librdkafka: 'Check where the application seeks back after an error.',
+      kafkajs: 'Catch the error in eachMessage or eachBatch, because kafkajs retries if it throws.',
+      'franz-go': 'Check where the application calls SetOffsets after an error.',
+      'kafka-python': PYTHON_SEEK,
+      aiokafka: PYTHON_SEEK,
+      unknown: 'Check how the application handles an error for this record.',
+    },
+    'Limit the retries, then skip the record or send it to a dead-letter topic, and commit.',
+  ],
+  'too-slow': [
+    {
+      java: 'Raise max.poll.interval.ms, or lower max.poll.records.',
+      librdkafka: 'Raise max.poll.interval.ms, or do less work between two polls.',
+      kafkajs:
+        'Call heartbeat() during long work in eachMessage or eachBatch, or raise sessionTimeout.',
+      'franz-go': 'Raise kgo.SessionTimeout, and check what paused the process.',
+      sarama: 'Raise Consumer.Group.Session.Timeout, and check what paused the process.',
+      'kafka-python': PYTHON_POLL,
+      aiokafka: 'Raise max_poll_interval_ms, and do not block the event loop.',
+      unknown:
+        'Process fewer records at a time, or raise the poll interval and the session timeout.',
+    },
+  ],
+  'commit-beyond-fetched': [
+    {
+      java: 'Commit new OffsetAndMetadata(record.offset() + 1) for the last processed record.',
+      kafkajs: 'Pass String(Number(message.offset) + 1) to commitOffsets().',
+      'franz-go': 'Commit the last processed record with CommitRecords.',
+      sarama: 'Mark the last processed message with MarkMessage.',
+      unknown: 'Commit the offset of the last processed record plus 1.',
+    },
+    'Check that the offset belongs to this partition.',
+  ],
+}

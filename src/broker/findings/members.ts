@@ -1,0 +1,64 @@
+// Tracks the members of consumer groups by the connection to their coordinator, which stays the
+// same when a consumer rejoins under a new member ID.
+import type { Peer } from './peer.ts'
+
+const MAX_MEMBERS = 1000
+/** A longer subscription is treated like a pattern, which may match any topic. */
+const MAX_SUBSCRIBED_TOPICS = 100
+
+export interface Joining {
+  readonly group: string
+  /** Null for a subscription by pattern. */
+  readonly topics: readonly string[] | null
+  /** Infinity in the consumer protocol, where the broker sets it. */
+  readonly sessionTimeoutMs: number
+  /** Most clients send their max.poll.interval.ms here. */
+  readonly rebalanceTimeoutMs: number
+}
+
+/** All times are monotonic. */
+export interface Member extends Joining {
+  readonly peer: Peer
+  /** When the consumer joined. A rebalance does not change it. */
+  readonly joinedAt: number
+  /** The time of the last response that did not reject the member as unknown. */
+  acceptedAt: number
+  /** Set after the consumer has left. `busyMs` is set if slow processing would explain that. */
+  left: { readonly at: number; readonly busyMs: number | undefined } | undefined
+}
+
+export class Members {
+  readonly #members = new Map<Peer, Member>()
+
+  of(peer: Peer, group: string): Member | undefined {
+    const member = this.#members.get(peer)
+    return member?.group === group ? member : undefined
+  }
+
+  join(peer: Peer, joining: Joining, now: number): void {
+    if (!this.#members.has(peer) && this.#members.size >= MAX_MEMBERS) return
+    const before = this.of(peer, joining.group)
+    const isRebalance = before !== undefined && before.left === undefined
+    const { topics } = joining
+    this.#members.set(peer, {
+      ...joining,
+      topics: topics !== null && topics.length <= MAX_SUBSCRIBED_TOPICS ? topics : null,
+      peer,
+      joinedAt: isRebalance ? before.joinedAt : now,
+      acceptedAt: isRebalance ? before.acceptedAt : now,
+      left: undefined,
+    })
+  }
+
+  /** Returns the current members with this client ID that may be subscribed to the topic. */
+  reading(clientId: string, topic: string): Member[] {
+    return [...this.#members.values()].filter(
+      ({ peer, topics, left }) =>
+        peer.clientId === clientId && left === undefined && topics?.includes(topic) !== false,
+    )
+  }
+
+  closed(peer: Peer): void {
+    this.#members.delete(peer)
+  }
+}

@@ -1,0 +1,120 @@
+// Detects a topic that is only written and one that is only read, whose names differ by a typo.
+import type { Clock } from '../../../base/clock.ts'
+import type { Finding } from '../../telemetry/finding.ts'
+import { fixFor } from './fixes.ts'
+import { MAX_NAME_LENGTH, type Peer } from './peer.ts'
+
+/** Further topics are not tracked. */
+const MAX_TOPICS = 1000
+const MAX_CREATED_TOPICS = 10_000
+/** In a shorter word, one letter is usually the point, as in `topic-a` or `orders.de`. */
+const MIN_WORD_LENGTH = 4
+
+interface Use {
+  reader: Peer | undefined
+  writer: Peer | undefined
+  hasRecords: boolean
+  readonly since: number
+}
+
+export class MistypedTopic {
+  readonly #clock: Clock
+  readonly #uses = new Map<string, Use>()
+  /** The topics that were created with CreateTopics instead of automatically. */
+  readonly #created = new Set<string>()
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  created(topic: string): void {
+    if (this.#created.size >= MAX_CREATED_TOPICS) {
+      this.#created.delete(this.#created.values().next().value!)
+    }
+    this.#created.add(topic)
+  }
+
+  deleted(topic: string): void {
+    this.#created.delete(topic)
+    this.#uses.delete(topic)
+  }
+
+  /** Called when a client subscribes to the topic or fetches from it. */
+  read(peer: Peer, topic: string, hasRecords: boolean): void {
+    if (peer.isBystander) return
+    const use = this.#useOf(topic)
+    if (use === undefined) return
+    if (use.reader === undefined || use.reader.isTool) use.reader = peer
+    if (hasRecords) use.hasRecords = true
+  }
+
+  written(peer: Peer, topic: string): void {
+    const use = this.#useOf(topic)
+    if (use === undefined) return
+    use.hasRecords = true
+    if (peer.isBystander) return
+    if (use.writer === undefined || use.writer.isTool) use.writer = peer
+  }
+
+  *findings(): Generator<Finding> {
+    const uses = [...this.#uses]
+    const unread = uses.filter(([, use]) => use.writer !== undefined && use.reader === undefined)
+    for (const [read, { reader, hasRecords, since }] of uses) {
+      if (reader === undefined || hasRecords) continue
+      for (const [written, use] of unread) {
+        const writer = use.writer!
+        if ((reader.isTool && writer.isTool) || !isTypo(read, written)) continue
+        if (this.#created.has(read) && this.#created.has(written)) continue
+        const blamesReader = writer.isTool || (!reader.isTool && this.#created.has(written))
+        const [{ clientId, library }, topic] = blamesReader ? [reader, read] : [writer, written]
+        yield {
+          kind: 'mistyped-topic',
+          message:
+            `Client ${writer.name} writes to ${written}, which no client reads, and client ` +
+            `${reader.name} reads ${read}, which no client writes to.`,
+          topic,
+          fix: fixFor('mistyped-topic', library),
+          clientId,
+          timestamp: Math.max(since, use.since),
+        }
+      }
+    }
+  }
+
+  clear(): void {
+    this.#uses.clear()
+  }
+
+  #useOf(topic: string): Use | undefined {
+    let use = this.#uses.get(topic)
+    if (use === undefined && this.#uses.size < MAX_TOPICS && topic.length <= MAX_NAME_LENGTH) {
+      use = { reader: undefined, writer: undefined, hasRecords: false, since: this.#clock.now() }
+      this.#uses.set(topic, use)
+    }
+    return use
+  }
+}
+
+/**
+ * Whether two names differ by one inserted, deleted or replaced character, or by two swapped ones.
+ * A difference in a digit or in a short word does not count.
+ */
+export function isTypo(one: string, other: string): boolean {
+  const [long, short] = one.length >= other.length ? [one, other] : [other, one]
+  if (long.length - short.length > 1 || one === other) return false
+  let start = 0
+  while (long[start] === short[start]) start++
+  let [longEnd, shortEnd] = [long.length, short.length]
+  while (shortEnd > start && long[longEnd - 1] === short[shortEnd - 1]) {
+    longEnd--
+    shortEnd--
+  }
+  const [from, to] = [long.slice(start, longEnd), short.slice(start, shortEnd)]
+  const isSwap = from.length === 2 && to === from[1]! + from[0]!
+  if ((from.length > 1 && !isSwap) || /\d/.test(from + to)) return false
+  if (/^[._-]+$/.test(from + to)) return true
+  return Array.from(long.matchAll(/[A-Z]+(?![a-z])|[A-Z]?[a-z]+/g)).some(
+    ({ 0: word, index }) =>
+      index < longEnd && start < index + word.length && word.length >= MIN_WORD_LENGTH,
+  )
+}

@@ -1,0 +1,42 @@
+// A hook that watches requests without changing them, which the detectors of findings implement.
+// Without an observer, the cost is a few null checks per request.
+import type { Api } from '../../../protocol/schema/message.ts'
+import type { Connection } from '../../net/connection.ts'
+import type { Finding } from '../../telemetry/finding.ts'
+import type { MetadataImage } from '../controller/image.ts'
+
+/** The sender and the receiver of a request. */
+export interface Exchange {
+  readonly node: {
+    readonly id: number
+    readonly metadata: { image(): MetadataImage }
+    readonly unexpected: (error: unknown) => void
+  }
+  readonly clientId: string | null
+  readonly connection: Connection
+}
+
+export interface AppendedBatch {
+  readonly topic: string
+  readonly partition: number
+  readonly baseOffset: number
+  /** The batch as the client sent it. The bytes are valid only during the call. */
+  readonly bytes: Uint8Array
+}
+
+export interface RequestObserver {
+  /**
+   * Called before an interceptor or the handler sees the request. Returns whether `answered` should
+   * be called for it.
+   */
+  arrived(exchange: Exchange, api: Api, request: unknown): boolean
+  /**
+   * Called with the response that the client gets, after an interceptor has changed it. The byte
+   * fields of `request` are no longer valid, and it is undefined for Produce and Fetch.
+   */
+  answered(exchange: Exchange, api: Api, request: unknown, reply: unknown): void
+  /** Called for each batch that a Produce request has appended. */
+  appended(exchange: Exchange, batch: AppendedBatch): void
+  /** Returns the current findings, oldest first. */
+  findings(): readonly Finding[]
+}

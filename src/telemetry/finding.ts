@@ -1,0 +1,54 @@
+// A finding is a probable bug in an application, detected from its requests. The detectors are in
+// src/broker/findings, and docs/findings.md describes their rules.
+import { printable } from '../../base/logger.ts'
+import { TERMINAL_COLUMNS, wrapped } from '../../base/wrap.ts'
+
+export const FINDING_KINDS = [
+  'two-partitioners',
+  'began-at-end',
+  'mistyped-topic',
+  'stuck-on-record',
+  'too-slow',
+  'commit-beyond-fetched',
+] as const
+
+export type FindingKind = (typeof FINDING_KINDS)[number]
+
+/** A probable bug in an application, detected from its requests. */
+export interface Finding {
+  readonly kind: FindingKind
+  /** What happened. The wording may change between releases. */
+  readonly message: string
+  /** What to change, in the settings of the client's library if it was recognized. */
+  readonly fix: string
+  /** The ID of the client to change. It is empty if the client sent none. */
+  readonly clientId: string
+  readonly group?: string
+  readonly topic?: string
+  readonly partition?: number
+  readonly offset?: number
+  /** When it happened, in milliseconds since the epoch. Advancing a test's clock has no effect. */
+  readonly timestamp: number
+}
+
+export const MAX_FINDINGS = 100
+
+/** Keeps the first finding for each kind, client, group and topic, up to MAX_FINDINGS in total. */
+export function distinctFindings(findings: Iterable<Finding>): Finding[] {
+  const distinct = new Map<string, Finding>()
+  for (const finding of findings) {
+    const key = JSON.stringify([finding.kind, finding.clientId, finding.group, finding.topic])
+    if (!distinct.has(key) && distinct.size < MAX_FINDINGS) distinct.set(key, finding)
+  }
+  return [...distinct.values()]
+}
+
+/**
+ * Formats a finding for an 80-column terminal, without a final line break. Every line starts with
+ * `indent`. Control characters in names and keys are escaped.
+ */
+export function formatFinding({ kind, message, fix }: Finding, indent = '  '): string {
+  const width = TERMINAL_COLUMNS - indent.length - 2
+  const details = [message, `Fix: ${fix}`].flatMap((text) => wrapped(printable(text), width))
+  return [kind, ...details.map((line) => `  ${line}`)].map((line) => indent + line).join('\n')
+}

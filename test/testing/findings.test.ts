@@ -1,0 +1,161 @@
+// Findings in the fixture, with a real client. test/broker/findings has the rules of the detectors.
+import { Kafka, logLevel, Partitioners } from 'kafkajs'
+import { afterAll, afterEach, beforeAll, beforeEach, expect, test, vi } from 'vitest'
+import { Clusters } from '../../src/testing/clusters.ts'
+import { openControlPort } from '../../src/testing/control-port.ts'
+import { startKafka, type TestKafka } from '../../src/testing/index.ts'
+import { remoteKafka } from '../../src/testing/remote.ts'
+import { commitOffset } from './commit-offset.ts'
+
+const PATIENT = { timeoutMs: 20_000 }
+
+let kafka: TestKafka
+const open = []
+
+beforeAll(async () => {
+  kafka = await startKafka({ topics: { orders: 1 } })
+})
+beforeEach(() => kafka.reset())
+afterEach(async () => {
+  for (const each of open.splice(0)) await each.disconnect()
+})
+afterAll(() => kafka.stop())
+
+function clientOf(cluster: TestKafka) {
+  const brokers = cluster.bootstrapServers.split(',')
+  const retry = { initialRetryTime: 5, maxRetryTime: 20, retries: 50 }
+  return new Kafka({ brokers, clientId: 'shop', logLevel: logLevel.NOTHING, retry })
+}
+
+async function send(topic: string, cluster = kafka) {
+  const producer = clientOf(cluster).producer({
+    createPartitioner: Partitioners.DefaultPartitioner,
+  })
+  await producer.connect()
+  await producer.send({ topic, messages: [{ value: 'a' }] })
+  await producer.disconnect()
+}
+
+async function consume(
+  eachMessage,
+  { fromBeginning = true, cluster = kafka, autoCommit = true } = {},
+) {
+  const retry = { initialRetryTime: 5, maxRetryTime: 20, retries: 50 }
+  const consumer = clientOf(cluster).consumer({ groupId: 'billing', retry })
+  open.push(consumer)
+  await consumer.connect()
+  await consumer.subscribe({ topic: 'orders', fromBeginning })
+  await consumer.run({ autoCommit, eachMessage: async (each) => eachMessage(each, consumer) })
+}
+
+function untilFound(kinds: string[], cluster = kafka) {
+  return vi.waitFor(() => expect(cluster.findings().map(({ kind }) => kind)).toEqual(kinds), {
+    timeout: PATIENT.timeoutMs,
+    interval: 10,
+  })
+}
+
+test('reports a consumer that began at the end, until it receives a record', async () => {
+  await kafka.produce('orders', 'missed')
+  await consume(() => undefined, { fromBeginning: false })
+  await untilFound(['began-at-end'])
+  expect(kafka.findings()[0]).toMatchObject({
+    clientId: 'shop',
+    group: 'billing',
+    topic: 'orders',
+    partition: 0,
+    offset: 1,
+    fix: expect.stringContaining('fromBeginning: true'),
+  })
+  await kafka.produce('orders', 'received')
+  await untilFound([])
+})
+
+test('explains a failed wait and the diagnostics with a mistyped topic', async () => {
+  await send('ordres')
+  const finding = /Findings:\n {2}mistyped-topic\n {4}Client shop writes to ordres/
+  await expect(kafka.waitFor('orders', undefined, { timeoutMs: 20 })).rejects.toThrow(finding)
+  expect(await kafka.diagnostics()).toMatch(finding)
+  await kafka.reset()
+  expect(kafka.findings()).toEqual([])
+})
+
+test('reports a mistyped topic if the awaited topic does not exist', async () => {
+  await send('invoice')
+  await expect(kafka.waitFor('invoices', undefined, { timeoutMs: 20 })).rejects.toThrow(
+    'mistyped-topic',
+  )
+})
+
+test('reports a consumer that is stuck on a record, until it commits the record', async () => {
+  await kafka.produce('orders', 'poison')
+  let isFixed = false
+  await consume(() => {
+    if (!isFixed) throw new Error('cannot parse')
+  })
+  await untilFound(['stuck-on-record'])
+  isFixed = true
+  await untilFound([])
+})
+
+test('does not report the retries that a fault causes', async () => {
+  await kafka.produce('orders', 'a')
+  await kafka.createTopic('invoices')
+  const producer = clientOf(kafka).producer({
+    createPartitioner: Partitioners.DefaultPartitioner,
+    retry: { retries: 0 },
+  })
+  open.push(producer)
+  await producer.connect()
+  const fault = kafka.faults.add({ api: 'Produce', times: 8, then: { error: 'REQUEST_TIMED_OUT' } })
+  const seen = []
+  await consume(() => {
+    seen.push(...kafka.findings())
+    return producer.send({ topic: 'invoices', messages: [{ value: 'b' }] })
+  })
+  await kafka.waitForNoLag('billing', PATIENT)
+  expect([fault.fired, seen]).toEqual([8, []])
+})
+
+test('reports a commit beyond the fetched records in a cluster of several brokers', async () => {
+  await using cluster = await startKafka({ brokers: 3, topics: { orders: 1 } })
+  await cluster.produce('orders', 'a')
+  await commitOffset(cluster, 'set-by-a-tool', 'orders', 0)
+  const commit = ({ topic, partition, message }, consumer) =>
+    consumer.commitOffsets([{ topic, partition, offset: message.offset + 7 }])
+  await consume(commit, { cluster, autoCommit: false })
+  await untilFound(['commit-beyond-fetched'], cluster)
+  await open.pop().disconnect()
+})
+
+test.each([{ 'samsa.findings.enable': 'false' }, { 'samsa.profile': 'kafka' }])(
+  'reports nothing with %o',
+  async (config) => {
+    await using cluster = await startKafka({ config, topics: { orders: 1 } })
+    await send('ordres', cluster)
+    await cluster.records('orders')
+    expect(cluster.findings()).toEqual([])
+  },
+)
+
+test('serves findings on the control port, and collects them across resets and clusters', async () => {
+  const first = await startKafka({ topics: { orders: 1 } })
+  const clusters = new Clusters(first)
+  const port = await openControlPort({ clusters }, { host: '127.0.0.1', port: 0 }, '1.0.0')
+  const controlUrl = `http://127.0.0.1:${port.address.port}`
+  const remote = remoteKafka({ controlUrl, bootstrapServers: first.bootstrapServers })
+  for (let round = 0; round < 2; round++) {
+    await send('ordres', first)
+    await remote.records('orders')
+    expect(await remote.findings()).toEqual([expect.objectContaining({ topic: 'ordres' })])
+    await remote.reset()
+    expect(await remote.findings()).toEqual([])
+  }
+  const { kafka: other } = await clusters.start('other', { topics: { prices: 1 } })
+  await send('price', other)
+  await other.records('prices')
+  await port.stop()
+  await clusters.stopOthers()
+  await first.stop()
+  expect((await clusters.findings()).map(({ topic }) => topic)).toEqual(['ordres', 'price'])
+})
