@@ -537,7 +537,7 @@ export class Producer {
             this.#forget(topic)
             throw new KafkaError(
               errors.INCONSISTENT_TOPIC_ID,
-              `Received outdated metadata for topic ${topic.name}`,
+              `The broker returned outdated metadata for topic ${topic.name}`,
             )
           }
         }
@@ -623,7 +623,10 @@ export class Producer {
       if (!isMissing(error)) throw error
     }
     if (await mayBeCreated(topic)) return this.#client.availableTopic(name, true)
-    throw new KafkaError(errors.TOPIC_AUTHORIZATION_FAILED, `Not allowed to create topic ${name}`)
+    throw new KafkaError(
+      errors.TOPIC_AUTHORIZATION_FAILED,
+      `The producer is not allowed to create topic ${name}`,
+    )
   }
 
   async #initProducerId(): Promise<void> {

@@ -44,8 +44,8 @@ export function zooKeeperNotice(config: BrokerConfig): ZooKeeperNotice | undefin
     'To form one cluster, give each broker an empty data directory and the following KRaft ' +
       'settings. List the ids and host names of your brokers as the voters:',
     ...kraftSettings(config).map(([key, value]) => `    ${spell(key)}=${value}`),
-    `If this is the only broker, it will work normally. Remove ${setting} to silence ` +
-      'this error.',
+    `If this is the only broker, it works without ZooKeeper. Remove ${setting} to stop this ` +
+      'message.',
   ]
   return { level: 'error', lines }
 }

@@ -336,8 +336,8 @@ export const routes: readonly Route[] = [
     method: 'POST',
     path: '/reset',
     summary:
-      'Reset the broker: empty the topics that are declared, and delete all ' +
-      'other topics, committed offsets, empty groups and fault rules',
+      'Reset the broker: empty the declared topics, and delete all other topics, committed ' +
+      'offsets, empty groups and fault rules',
     run: (kafka) => kafka.reset(),
   },
   {

@@ -70,11 +70,13 @@ const BY_API: Readonly<Record<string, string>> = {
   'Metadata UNKNOWN_TOPIC_OR_PARTITION':
     'The topic does not exist. Create it, or check the topic name in the client.',
   'CreateTopics TOPIC_ALREADY_EXISTS':
-    'No action is needed if the client only wants to ensure that the topic exists.',
+    'The topic already exists. No action is needed if the client only wanted to make sure ' +
+    'of that.',
   'DescribeGroups GROUP_ID_NOT_FOUND':
     'The group does not exist, because it has no members and no committed offsets.',
   'FindCoordinator INVALID_REQUEST':
-    'The client has no group.id or transactional.id. Set one in its configuration.',
+    'The client did not send the group.id or transactional.id that this request requires. ' +
+    "Set it in the client's configuration.",
 }
 
 const ADVICE: Partial<Readonly<Record<ErrorName, string>>> = {
@@ -134,7 +136,8 @@ const ADVICE: Partial<Readonly<Record<ErrorName, string>>> = {
     'The client uses a request version or feature that this broker does not support. Update ' +
     'the client or the broker, whichever is older.',
   TOPIC_ALREADY_EXISTS:
-    'The topic already exists. Use it as it is, or delete it before you create it again.',
+    'The topic already exists. Use the existing topic, or delete it before you create it ' +
+    'again.',
   INVALID_PARTITIONS:
     'A topic needs at least one partition, and the number of partitions cannot be reduced.',
   INVALID_REPLICATION_FACTOR:

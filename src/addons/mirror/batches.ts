@@ -37,7 +37,7 @@ export function batchesOf(bytes: Uint8Array): BatchView[] | BatchFault {
 
 const OFFSETS_OUT_OF_ORDER: BatchFault = {
   error: 'CORRUPT_MESSAGE',
-  reason: 'The offsets are not in increasing order.',
+  reason: 'The source cluster returned records whose offsets are not in increasing order.',
 }
 const EMPTY_COMPRESSED_MESSAGE: BatchFault = {
   error: 'CORRUPT_MESSAGE',

@@ -111,7 +111,10 @@ export class MirroredGroups {
     if (offsets.length === 0) return undefined
     const present = await this.#localOffsets(groupId)
     if (!this.#overwrites && !this.#wasWrittenByMirror(groupId, present)) {
-      warnOnce(`Skipping group ${groupId}: local consumers have committed offsets in it`)
+      warnOnce(
+        `Not copying the offsets of group ${groupId}, because local consumers have committed ` +
+          'their own offsets for it',
+      )
       return undefined
     }
     const changes = offsets.filter((one) => present.get(nameOf(one)) !== one.offset)

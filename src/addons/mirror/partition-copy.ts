@@ -360,10 +360,9 @@ export class PartitionCopy {
     if (this.#firstPass === 'warned') return
     this.#firstPass = 'warned'
     this.#context.log.warn(
-      `The mirror of ${this.name} may keep keys that were deleted in the source cluster, ` +
-        "because compaction may remove tombstones before they are copied. The source topic's " +
-        'delete.retention.ms is unknown, or is shorter than the time needed to copy the ' +
-        'partition',
+      `The mirror of ${this.name} may miss deletions. The source topic's ` +
+        'delete.retention.ms is unknown or shorter than the time needed to copy the ' +
+        'partition, so compaction may remove tombstones before they are copied',
     )
   }
 }

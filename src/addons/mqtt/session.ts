@@ -212,8 +212,8 @@ export class Session implements Subscriber {
     if (!this.#hasWarnedOfQos1) {
       this.#hasWarnedOfQos1 = true
       this.#options.warn(
-        `Client ${this.clientId} has not responded to PUBREL with PUBCOMP. Until it ` +
-          'responds, QoS 2 messages are delivered to it at QoS 1',
+        `Client ${this.clientId} has not completed a QoS 2 delivery (no PUBCOMP after ` +
+          'PUBREL). Until it does, it receives QoS 2 messages at QoS 1',
       )
     }
     return 1

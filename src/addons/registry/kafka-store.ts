@@ -164,8 +164,8 @@ export class KafkaStore implements Store {
       this.#isCorrectionDue = false
       if (this.#state === 'closed') return
       this.#options.log.warn(
-        'The registry skipped a record in the schemas topic and could not write the record ' +
-          'that corrects it. The registry will retry before its next write',
+        'The registry could not write a correction for a skipped record in the schemas ' +
+          'topic. It will try again before its next write',
         { why: messageOf(error) },
       )
     }
@@ -238,7 +238,10 @@ export class KafkaStore implements Store {
     deadline: number,
   ): Promise<RestReply | undefined> {
     if (this.#after(0) >= deadline)
-      throw restError('timedOut', 'Timed out waiting for earlier changes to be written.')
+      throw restError(
+        'timedOut',
+        "Timed out waiting for the registry's earlier changes to be written to Kafka.",
+      )
     if (this.#election.term() !== term) return undefined
     await this.#stored(async () => {
       const isNew = await this.#topic.ensure(deadline)

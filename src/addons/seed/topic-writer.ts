@@ -86,7 +86,10 @@ export async function writeTopic(
 const ADVICE = 'Delete the topic and restart to seed it again'
 
 function warnOfGaps(log: Logger, topic: string, why: string): void {
-  log.warn(`Topic ${topic} may lack records: its seeding was interrupted, and ${why}. ${ADVICE}`)
+  log.warn(
+    `Topic ${topic} may be missing seed records, because seeding was interrupted and ${why}. ` +
+      `${ADVICE}`,
+  )
 }
 
 /** Returns the end offset of each partition. */

@@ -70,7 +70,7 @@ export async function discoverClusterId(deps: ClusterIdDeps): Promise<Uuid | und
   }
   throw new StartFailure(
     `Cannot format the new metadata directory ${config.metadataDirectory}, because no ` +
-      'controller reported the cluster ID. Start the controllers ' +
+      'controller responded with the cluster ID. Start the controllers ' +
       `${formatControllers(controllers)}, or correct their addresses.`,
   )
 }

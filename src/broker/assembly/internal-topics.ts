@@ -35,14 +35,14 @@ export function repairInternalTopics({ config, metadata, note }: RepairOptions):
       if (failure === 0)
         note(
           'info',
-          `The internal topic ${name} was configured like a regular topic. Repaired it by ` +
-            `setting ${settings}`,
+          `The internal topic ${name} had the configuration of a regular topic. Corrected ` +
+            `it by setting ${settings}`,
         )
       else
         note(
           'warn',
-          `Could not repair the internal topic ${name}, which is configured like a regular ` +
-            `topic. Set ${settings}`,
+          `The internal topic ${name} has the configuration of a regular topic, and ` +
+            `correcting it failed. Set ${settings} on this topic`,
         )
     })
   }

@@ -33,8 +33,8 @@ export async function nodeMetrics(of: MetricSources): Promise<MetricFamily[]> {
     ...(await groupMetrics(node)),
     gauge(
       'kafka_server_replicafetchermanager_minfetchrate',
-      'Lowest rate of fetch requests, per second, that this node sends as a follower to any ' +
-        'one leader',
+      'The lowest rate, in requests per second, at which this node fetches from any ' +
+        'partition leader',
       [[{ clientid: 'Replica' }, minFetchRate(telemetry, replicas, node.clock.monotonic())]],
     ),
     gauge(
@@ -193,10 +193,26 @@ const TRAFFIC: readonly (readonly [name: string, key: keyof TopicTraffic, help: 
   ['messagesin', 'recordsIn', 'Records written by clients'],
   ['bytesin', 'bytesIn', 'Bytes written by clients'],
   ['bytesout', 'bytesOut', 'Bytes read by clients'],
-  ['totalproducerequests', 'produced', 'Batches sent by clients, including rejected batches'],
-  ['totalfetchrequests', 'fetched', 'Fetches by clients and followers, including rejected fetches'],
-  ['failedproducerequests', 'failedProduced', 'Writes that failed with an unexpected error'],
-  ['failedfetchrequests', 'failedFetched', 'Fetches that failed with an unexpected error'],
+  [
+    'totalproducerequests',
+    'produced',
+    'Number of record batches that clients have sent, including rejected batches',
+  ],
+  [
+    'totalfetchrequests',
+    'fetched',
+    'Number of fetches by clients and followers, including rejected fetches',
+  ],
+  [
+    'failedproducerequests',
+    'failedProduced',
+    'Number of writes that failed with an unexpected error',
+  ],
+  [
+    'failedfetchrequests',
+    'failedFetched',
+    'Number of fetches that failed with an unexpected error',
+  ],
 ]
 
 function topicMetrics({ traffic }: Telemetry): MetricFamily[] {
@@ -314,10 +330,14 @@ async function groupMetrics({ groups }: Node): Promise<MetricFamily[]> {
   const one = (suffix: string, help: string, value: number): MetricFamily =>
     gauge(`kafka_coordinator_group_groupmetadatamanager_numgroups${suffix}`, help, [[{}, value]])
   return [
-    one('', 'Classic groups that this node coordinates', found.length),
+    one('', 'Number of classic consumer groups that this node coordinates', found.length),
     ...GROUP_STATES.map((state) => {
       const count = found.filter(({ groupState }) => groupState === state).length
-      return one(state.toLowerCase(), `Classic groups in the state ${state}`, count)
+      return one(
+        state.toLowerCase(),
+        `Number of classic consumer groups in the state ${state}`,
+        count,
+      )
     }),
   ]
 }

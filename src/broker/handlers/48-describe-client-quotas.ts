@@ -54,8 +54,8 @@ function faultOf(components: readonly Component[]): Fault | undefined {
     }
     if ((matchType === EXACT) !== (match !== null)) {
       return invalid(
-        'A quota filter must have an entity name if its match type is exact, and must not ' +
-          'have one otherwise.',
+        'Invalid quota filter: an entity name is required if the match type is exact, and ' +
+          'is not allowed otherwise.',
       )
     }
   }

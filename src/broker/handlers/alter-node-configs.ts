@@ -67,8 +67,8 @@ export function askToAlterConfigs<K extends Kind>(
 }
 
 const REASON_WITHHELD =
-  'The broker rejected this configuration change. To see the reason, send a separate ' +
-  'request that changes only this broker.'
+  'The broker rejected this configuration change. To see the reason, repeat the change for ' +
+  'this broker alone.'
 
 /**
  * Responds with the validation error only if the client is authorized to alter the resource. To

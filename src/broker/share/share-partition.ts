@@ -335,7 +335,9 @@ export class SharePartition {
     }
     if (!acknowledgement.acknowledgeTypes.includes(ACKNOWLEDGE.renew)) return undefined
     if (this.#rules().isRenewEnabled) return undefined
-    return invalidState('The group does not allow its members to renew their record locks.')
+    return invalidState(
+      "The share group's configuration does not allow members to renew record locks.",
+    )
   }
 
   #renew({ firstOffset, lastOffset }: DeliveryRange, now: number): void {

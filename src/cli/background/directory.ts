@@ -11,7 +11,7 @@ export const DIRECTORY_OPTION = {
     type: 'string',
     short: 'd',
     value: 'DIR',
-    doc: 'Select the broker that was started with this data directory (default: ./samsa-data)',
+    doc: 'Select the background broker by its data directory (default: ./samsa-data)',
   },
 } as const
 

@@ -54,9 +54,9 @@ export function formerFindings(
   if (former.directories > config.logDirectories.length) {
     findings.push(
       obstacle(
-        `The broker had ${former.directories} log directories. Pass all of them with ` +
-          "--set log.dirs=DIR,DIR. In that list, replace the broker's data directory with " +
-          `its new path, ${config.logDirectories[0]}.`,
+        `The broker used ${former.directories} log directories, and the cluster node needs ` +
+          "all of them. Pass them with --set log.dirs=DIR,DIR. The broker's data directory " +
+          `moves to ${config.logDirectories[0]}, so list that path in place of the old one.`,
       ),
     )
   }
@@ -126,9 +126,9 @@ function listenerFindings(
     if (!before.includes('SSL') || isSaid) return []
     return [
       risk(
-        'The broker may have required client certificates, but it will stop requiring them ' +
-          'when it becomes a cluster node. Pass either --set ssl.client.auth=required or ' +
-          '--set ssl.client.auth=none.',
+        'The broker may have required client certificates, and a cluster node does not ' +
+          'inherit that setting. Pass --set ssl.client.auth=required to require them, or ' +
+          '--set ssl.client.auth=none to accept clients without one.',
       ),
     ]
   }

@@ -498,8 +498,8 @@ export class Launcher {
       this.#plan = plan
       writePlan(fs, this.#options.directory, plan)
       const text =
-        `The ${count} existing partitions of node ${first} now have ${nodes.length} replicas ` +
-        'each.'
+        `The ${count} partitions that were on node ${first} now have ${nodes.length} ` +
+        'replicas each.'
       this.#tell({ event: 'grown', partitions: count, replicas: nodes.length }, text)
     } catch (error) {
       const why = isError(error) ? error.message : String(error)

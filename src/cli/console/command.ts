@@ -52,8 +52,8 @@ export const consoleDeclaration = {
       multiple: true,
       value: 'NAME=PLACE',
       doc:
-        'Add a cluster called NAME. PLACE is HOST:PORT or a Java client properties file ' +
-        '(repeatable)',
+        "Add a cluster named NAME, where PLACE is a broker's HOST:PORT or a Java client " +
+        'properties file (repeatable)',
     },
     'schema-registry': {
       type: 'string',

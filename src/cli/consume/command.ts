@@ -48,9 +48,9 @@ export const consumeDeclaration = {
       short: 'g',
       value: 'GROUP',
       doc:
-        'Join this consumer group, resume from its offsets and commit the offsets of the ' +
-        'printed records. --from-beginning and --since apply to partitions without a ' +
-        'committed offset',
+        'Join this consumer group, resume from its committed offsets, and commit the ' +
+        'printed records. For partitions without a committed offset, --from-beginning or ' +
+        '--since sets the start',
     },
     regex: {
       type: 'boolean',

@@ -10,10 +10,9 @@ export const ROUTE_OPTIONS = {
     multiple: true,
     value: 'ROUTE',
     doc:
-      "Add a route (repeatable). 'FILTER => TOPIC' sends MQTT messages to a Kafka topic, and " +
-      "'MQTT-TOPIC <= TOPIC' sends Kafka records to MQTT. A route can end with key=KEY, " +
-      'value=$.FIELD, empty=null, continue or retain; see docs/mqtt.md (default: send all ' +
-      'messages to the topic mqtt)',
+      "Add a route (repeatable, default: send all MQTT messages to the Kafka topic 'mqtt'). " +
+      "'FILTER => TOPIC' sends MQTT messages to a Kafka topic, and 'MQTT-TOPIC <= TOPIC' " +
+      'sends Kafka records to MQTT. See docs/mqtt.md for route options such as key=KEY',
   },
   routes: { type: 'string', value: 'FILE', doc: 'Read routes from FILE, one per line' },
   'dead-letter-topic': {

@@ -34,10 +34,14 @@ export function processMetrics(): MetricFamily[] {
     counter('process_cpu_seconds_total', 'CPU time used by this process', [
       [{}, (user + system) / 1e6],
     ]),
-    gauge('jvm_memory_used_bytes', 'Memory used by this process (V8 instead of a JVM)', [
-      [{ area: 'heap' }, heapUsed],
-      [{ area: 'nonheap' }, Math.max(0, rss - heapUsed)],
-    ]),
+    gauge(
+      'jvm_memory_used_bytes',
+      "Memory used by this process. The values describe Node's V8 heap, because Samsa has no JVM",
+      [
+        [{ area: 'heap' }, heapUsed],
+        [{ area: 'nonheap' }, Math.max(0, rss - heapUsed)],
+      ],
+    ),
     gauge('jvm_memory_bytes_max', 'Maximum heap size', [
       [{ area: 'heap' }, getHeapStatistics().heap_size_limit],
     ]),

@@ -56,7 +56,9 @@ export const produceDeclaration = {
     partition: {
       type: 'string',
       value: 'N',
-      doc: "Send all records to partition N. With 'auto', ignore the partitions in --json input",
+      doc:
+        'Send all records to partition N. Pass \'auto\' to ignore the "partition" field of ' +
+        '--json input',
     },
     compression: {
       type: 'string',

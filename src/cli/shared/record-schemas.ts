@@ -36,8 +36,8 @@ export const READING_OPTIONS = {
   'avro-length-prefix': {
     type: 'boolean',
     doc:
-      'Expect a length prefix in records whose Avro schema is "bytes". Use this for ' +
-      'records written by earlier versions of Samsa',
+      'Read records that earlier versions of Samsa wrote with the Avro schema "bytes". ' +
+      'Those records start with a length prefix',
   },
 } as const
 
@@ -58,9 +58,8 @@ export const WRITING_OPTIONS = {
   'value-reference': {
     ...text(
       'NAME=SUBJECT',
-      'Resolve a schema reference from the registry. NAME is a type, import or $ref in the ' +
-        'schema file, and SUBJECT or SUBJECT:VERSION is the schema that it refers to ' +
-        '(repeatable, default version: latest)',
+      'Resolve NAME, which the schema file refers to as a type, import or $ref, to a ' +
+        'subject in the registry (repeatable, default version: latest)',
     ),
     multiple: true,
   },

@@ -383,7 +383,7 @@ describe('tombstones that the source has removed', () => {
     hooks.intervene = ({ api }) => (api.name === 'Fetch' ? { delayMs: 10 } : null)
     const run = await bench.once()
     expect(run.outcome).toBe(0)
-    expect(run.printed().match(/WARN.*table-0 may keep keys that were deleted/g)).toHaveLength(1)
+    expect(run.printed().match(/WARN.*table-0 may miss deletions/g)).toHaveLength(1)
   })
 })
 

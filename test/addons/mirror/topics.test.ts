@@ -157,7 +157,7 @@ test('committed offsets follow the source until local consumers commit in their 
   expect(groups.map(({ groupId }) => groupId).toSorted()).toEqual(['app-1', 'app-2'])
   expect([committed(here, 'app-1'), committed(here, 'app-2')]).toEqual([['t 4 at t'], ['t 2 at t']])
   expect(second.printed()).toContain(
-    'Skipping group app-2: local consumers have committed offsets in it',
+    'Not copying the offsets of group app-2, because local consumers have committed',
   )
   await second.stop()
   await bench.once(...words, '--overwrite')

@@ -129,7 +129,7 @@ test('warns if deleted records hide how far the seeding got', async () => {
   await deleteAll(target)
   await target.apply(await seedOf())
   expect(await valuesOf(target)).toEqual(VALUES.slice(8))
-  expect(target.warnings).toEqual([expect.stringContaining('Topic t may lack records')])
+  expect(target.warnings).toEqual([expect.stringContaining('Topic t may be missing seed records')])
 })
 
 test('warns once, and writes nothing, if the seed changed after the kill', async () => {

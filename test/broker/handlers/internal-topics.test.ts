@@ -61,7 +61,7 @@ test.each(Object.entries(OWN_SETTINGS))(
     await bench.stop()
     await bench.start()
     const lines = bench.lines.filter((line) =>
-      line.includes(`The internal topic ${topic} was configured like a regular topic. Repaired it`),
+      line.includes(`The internal topic ${topic} had the configuration of a regular topic`),
     )
     expect(lines).toHaveLength(1)
   },

@@ -77,7 +77,7 @@ test('does not turn a broker that required authentication into an open one', asy
 test('reports environment variables and log directories that would be left behind', async () => {
   const bench = await BrokerHarness.start({ set: [`log.dirs=${DATA},/more`] })
   await bench.stop()
-  expect(await checked(bench, [])).toMatch(/^obstacle +The broker had 2 log directories/m)
+  expect(await checked(bench, [])).toMatch(/^obstacle +The broker used 2 log directories/m)
   const both = set(`log.dirs=${DATA}/node1,/more`)
   const environment = { KAFKA_LOG_RETENTION_MS: '-1', KAFKA_HEAP_OPTS: '-Xmx1G', KAFKA_HOME: '/k' }
   expect(await checked(bench, both, environment)).toMatch(

@@ -135,7 +135,7 @@ function Hex({ content, showsInteger }: HexProps) {
   return (
     <>
       {integer === undefined ? null : (
-        <p class="mono" title="These bytes, interpreted as a big-endian integer">
+        <p class="mono" title="The same bytes read as a big-endian integer">
           {integer}
         </p>
       )}

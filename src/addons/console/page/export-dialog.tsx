@@ -56,8 +56,9 @@ export function ExportDialog({ topic, query, decoders, onClose }: ExportProps) {
       ) : null}
       <p class="faint">
         {isDecoded
-          ? 'Importing this file produces the decoded text, not the original bytes.'
-          : 'Importing this file restores the original bytes.'}
+          ? 'If you import this file later, the records will contain the decoded text instead ' +
+            'of the original bytes.'
+          : 'If you import this file later, the records will contain the original bytes.'}
       </p>
       <Failure error={kept.error} />
       <footer>

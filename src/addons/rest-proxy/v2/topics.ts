@@ -116,9 +116,7 @@ async function encoderOf(
   const id = body.integer(`${of}_schema_id`)
   const text = body.longText(`${of}_schema`)
   if (id === undefined && text === undefined) {
-    const why =
-      `The request must include ${of}_schema or ${of}_schema_id because at least one of ` +
-      `its records has a ${of}.`
+    const why = `The request has no schema for the record ${of}s. Add ${of}_schema or ${of}_schema_id.`
     const code = of === 'key' ? 42201 : 42202
     return { id: null, bytes: (record, name) => (record.has(name) ? reject(code, why) : null) }
   }

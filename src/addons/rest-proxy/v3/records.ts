@@ -188,17 +188,21 @@ async function encoded(
   if (type !== undefined && !hasSchema(type)) {
     const [needless] = given(...SCHEMA_FIELDS)
     if (needless !== undefined)
-      reject(400, `The field ${needless} is not allowed in a record ${of} of type ${type}.`)
+      reject(
+        400,
+        `Remove the field ${needless} from the record's ${of}: it is not allowed with the ` +
+          `type ${type}.`,
+      )
     const bytes = plainBytes(type, fields, 'data')
     return { bytes, shown: { type, size: bytes?.length ?? 0 } }
   }
   for (const rivals of [given(...SCHEMA_FIELDS.slice(0, 2)), given(...SCHEMA_FIELDS.slice(2))]) {
     if (rivals.length > 1)
-      reject(400, `A record ${of} can have only one of the fields ${rivals.join(' and ')}.`)
+      reject(400, `The record's ${of} may have only one of the fields ${rivals.join(' and ')}.`)
   }
   const text = fields.longText('schema')
   if (text !== undefined && type === undefined)
-    reject(400, `A record ${of} that has a schema field must also have a type field.`)
+    reject(400, `The record's ${of} has a schema field, so it also needs a type field.`)
   const chosen = await session.schemas.choose({
     topic,
     of,

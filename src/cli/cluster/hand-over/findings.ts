@@ -135,7 +135,7 @@ export function absenceFindings(
     findings.push(
       risk(
         'The controller quorum has fewer than three voters, so no partition leader can be ' +
-          "elected while a voter restarts. Run 'samsa cluster add --voter' to add one.",
+          "elected while a voter restarts. Run 'samsa cluster add --voter' to add a voter.",
       ),
     )
   }

@@ -186,9 +186,9 @@ function editFindings(
   if (ofIdentity.length > 0) {
     return [
       obstacle(
-        'Cannot move back to Samsa, because settings that identify the node or its data ' +
-          `were edited: ${named(ofIdentity)}. Revert the edits, or stop the node and pass ` +
-          "the edited file to 'samsa start'.",
+        'Cannot move back to Samsa, because these Apache Kafka settings were edited, and ' +
+          `they identify the node or its data: ${named(ofIdentity)}. Revert the edits. ` +
+          "Alternatively, stop the node and run 'samsa start' with the edited properties file.",
       ),
     ]
   }

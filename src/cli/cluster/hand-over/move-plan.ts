@@ -83,7 +83,8 @@ export function moveFindings(
     findings.push(
       obstacle(
         'The nodes listen on a loopback address, which other machines cannot reach. First ' +
-          'move them to a host name of this machine: samsa cluster hand-over --host NAME',
+          'make them listen on a host name of this machine: samsa cluster hand-over --host ' +
+          'NAME',
       ),
     )
   }
