@@ -22,6 +22,10 @@ import { WORKLOADS } from './workloads/index.ts'
 process.exitCode = await main(process.argv.slice(2))
 
 async function main(args: readonly string[]): Promise<number> {
+  if (args.includes('--libraries')) {
+    const { compareLibraries } = await import('./libraries/main.ts')
+    return compareLibraries(args)
+  }
   if (args.includes('--help')) {
     process.stdout.write(USAGE)
     return 0

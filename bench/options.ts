@@ -23,6 +23,7 @@ export const USAGE = `npm run bench -- [options]
                      samsa-before is the built checkout in the directory $BENCH_BEFORE
   --rounds N         Measure N runs of each workload (default: set by the workload)
   --json             Print the results as JSON, and progress to stderr
+  --libraries        Compare streams, the client and schemas with other libraries (add --help)
   --work             Only count system calls and allocations, and compare with the last release
   --keep-work        Like --work, and save the counts as the new baseline
   --list             List the workloads and their durations

@@ -2,6 +2,7 @@
 // rewritten after each workload.
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
+import type { Area, Side, Size } from './libraries/workload.ts'
 import type { Commit, Machine } from './machine.ts'
 import { summary, type Summary } from './method/statistics.ts'
 import type { Curve, PeerName, Row } from './workload.ts'
@@ -29,6 +30,17 @@ export interface StoredWorkload {
   readonly later?: Pick<Results, 'date' | 'commit' | 'machine'>
 }
 
+/** The runs of one library workload, with the circumstances in which they were measured. */
+export interface StoredComparison extends Pick<Results, 'date' | 'commit' | 'machine'> {
+  readonly name: string
+  readonly area: Area
+  readonly label: string
+  readonly size: Size
+  /** The versions of the other libraries. */
+  readonly versions: Readonly<Partial<Record<Side, string>>>
+  readonly runs: Readonly<Partial<Record<Side, readonly StoredRun[]>>>
+}
+
 export interface Results {
   readonly format: 1
   readonly date: string
@@ -38,7 +50,9 @@ export interface Results {
   readonly before?: Commit
   readonly machine: Machine
   readonly workloads: StoredWorkload[]
-  /** Whether the run used `--workload` or `--rounds`, so that its results are incomplete. */
+  /** The results of `--libraries`. */
+  readonly libraries?: StoredComparison[]
+  /** Whether the results are incomplete, because of `--workload`, `--rounds` or `--libraries`. */
   readonly isPart: boolean
   /** The workloads that failed, with the reason. */
   failures: { readonly workload: string; readonly why: string }[]
@@ -61,7 +75,10 @@ export function withLater(results: Results, later: Results): Results {
   const { date, commit, machine } = later
   const added = later.workloads.map((one) => ({ ...one, later: { date, commit, machine } }))
   const kept = results.workloads.filter(({ name }) => added.every((one) => one.name !== name))
-  return { ...results, workloads: [...kept, ...added] }
+  // A map keeps a replaced comparison in its place, and so keeps the order of the page's rows.
+  const comparisons = [...(results.libraries ?? []), ...(later.libraries ?? [])]
+  const libraries = [...new Map(comparisons.map((one) => [one.name, one])).values()]
+  return { ...results, workloads: [...kept, ...added], ...(libraries.length > 0 && { libraries }) }
 }
 
 /** Writes the file atomically, with one line per run so that it is easy to read and diff. */

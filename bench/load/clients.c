@@ -250,7 +250,9 @@ static void *consume(void *unused) {
   }
   uint64_t records = 0, bytes = 0;
   while (records < (uint64_t)options.records) {
-    ssize_t count = rd_kafka_consume_batch_queue(queue, 100, messages, MOST_AT_ONCE);
+    // Asking for more records than are left would make the last call wait for its timeout.
+    uint64_t left = (uint64_t)options.records - records;
+    ssize_t count = rd_kafka_consume_batch_queue(queue, 100, messages, left < MOST_AT_ONCE ? left : MOST_AT_ONCE);
     for (ssize_t i = 0; i < count; i++) {
       bytes += takeMessage(positions, messages[i]);
       rd_kafka_message_destroy(messages[i]);

@@ -40,6 +40,17 @@ static inline double ownCpuSeconds(void) {
          (double)(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) / 1e6;
 }
 
+/** The peak resident memory of this process. getrusage would include the parent's before exec. */
+static inline double ownPeakMegabytes(void) {
+  FILE *status = fopen("/proc/self/status", "r");
+  if (status == NULL) fail("cannot open /proc/self/status");
+  char line[256];
+  double kilobytes = 0;
+  while (fgets(line, sizeof line, status) != NULL) sscanf(line, "VmHWM: %lf", &kilobytes);
+  fclose(status);
+  return kilobytes * 1024 / 1e6;
+}
+
 enum { SUB_BITS = 7, SUB_COUNT = 1 << SUB_BITS, BUCKETS = (64 - SUB_BITS + 1) * SUB_COUNT };
 
 typedef struct {
@@ -94,6 +105,7 @@ static inline void printResult(const Result *result) {
          quantileUs(&result->latency, 0.5), quantileUs(&result->latency, 0.99),
          quantileUs(&result->latency, 0.999), (double)result->latency.greatest / 1e3,
          ownCpuSeconds() - result->cpuBefore);
+  printf("\"peakMegabytes\":%.1f,", ownPeakMegabytes());
   printf("\"errors\":%llu,\"errorsByCode\":{", (unsigned long long)result->errors);
   const char *comma = "";
   for (int i = 0; i < 512; i++) {

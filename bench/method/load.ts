@@ -29,6 +29,7 @@ export interface LoadResult {
   readonly p99Us: number
   readonly p999Us: number
   readonly cpuSeconds: number
+  readonly peakMegabytes: number
   readonly errors: number
 }
 

@@ -1,6 +1,6 @@
 // Reads resource usage from Linux's /proc: the CPU time of all threads, resident memory, and the
 // time that the hypervisor stole.
-import { readdirSync, readFileSync } from 'node:fs'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 
 const TICKS_PER_SECOND = 100
 
@@ -39,8 +39,22 @@ export function cpuSeconds(before: CpuReading, after: CpuReading): number {
 }
 
 export function residentMegabytes(pid: number): number {
+  return statusMegabytes(pid, /VmRSS:\s+(\d+) kB/)
+}
+
+/** Returns the highest resident memory since the process started, or since `resetPeakMemory`. */
+export function peakMegabytes(pid: number): number {
+  return statusMegabytes(pid, /VmHWM:\s+(\d+) kB/)
+}
+
+/** Sets the peak to the current resident memory. See clear_refs in proc(5). */
+export function resetPeakMemory(pid: number): void {
+  writeFileSync(`/proc/${pid}/clear_refs`, '5')
+}
+
+function statusMegabytes(pid: number, field: RegExp): number {
   const status = readFileSync(`/proc/${pid}/status`, 'utf8')
-  return (Number(/VmRSS:\s+(\d+) kB/.exec(status)?.[1] ?? Number.NaN) * 1024) / 1e6
+  return (Number(field.exec(status)?.[1] ?? Number.NaN) * 1024) / 1e6
 }
 
 export interface StealReading {

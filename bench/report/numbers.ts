@@ -16,6 +16,17 @@ function grouped(text: string): string {
   return part === undefined ? spaced : `${spaced}.${part}`
 }
 
+/** Returns the median, followed by the lowest and highest run if there are several. */
+export function range({ median, min, max, count }: Summary, digits?: number): string {
+  const show = (value: number) => number(value, digits)
+  return count === 1 ? show(median) : `${show(median)} (${show(min)}-${show(max)})`
+}
+
+/** Formats the factor by which the better result leads. */
+export function timesText(factor: number): string {
+  return `${factor.toFixed(factor < 10 ? 1 : 0)}×`
+}
+
 /** A ratio to Apache Kafka, so that the reader need not divide: "1/31" is easier than "0.032". */
 export function ratio(value: number): string {
   if (value < 0.3) return `1/${(1 / value).toFixed(1 / value < 10 ? 1 : 0)}`

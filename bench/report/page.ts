@@ -3,7 +3,9 @@ import { FULL_WARM_UP } from '../method/run.ts'
 import { rowsOf, summaryOf, type Results, type StoredWorkload } from '../results.ts'
 import type { PeerName, Row } from '../workload.ts'
 import type { Picture } from './charts.ts'
-import { number, overlaps } from './numbers.ts'
+import { librariesPart } from './libraries.ts'
+import { markdownTable } from './markdown.ts'
+import { number, overlaps, timesText } from './numbers.ts'
 import { PROFILES, SECTIONS, type Section } from './sections.ts'
 import { cell } from './table.ts'
 
@@ -42,6 +44,7 @@ export function pageOf(results: Results, file: string, pictures: readonly Pictur
     ...SECTIONS.flatMap((one) => section(one, results, pictures)),
     ...otherServers(all),
     method(results, file),
+    ...librariesPart(results.libraries ?? []),
   ]
   return `${parts.join('\n\n')}\n`
 }
@@ -52,17 +55,21 @@ function measuredIn({ workloads }: Section, results: Results): Measured[] {
     .flatMap((workload) => rowsOf(workload).map((row) => ({ workload, row })))
 }
 
-function introduction({ machine }: Results, all: readonly Measured[]): string {
+function introduction({ machine, libraries = [] }: Results, all: readonly Measured[]): string {
   const headlines = HEADLINES.flatMap(([name, figure, what]) => {
     const found = all.find(({ workload, row }) => workload.name === name && row.figure === figure)
     return found === undefined ? [] : [cellsOf({ ...found, row: { ...found.row, what } })]
   })
+  const pointer =
+    libraries.length === 0
+      ? ''
+      : '\n[Libraries](#libraries) compares the code on top of the broker, such as samsa/streams, with its alternatives.'
   return `# Performance
 
 This page compares Samsa with Apache Kafka ${machine.apacheKafka}. Both ran the same workloads on one ${machine.isVirtual ? 'virtual ' : ''}machine with ${machine.cores} cores,
-which they shared with the clients. To measure your own machine, [run the benchmark](../bench/README.md).
+which they shared with the clients. To measure your own machine, [run the benchmark](../bench/README.md).${pointer}
 
-${table(COLUMNS, headlines)}
+${markdownTable(COLUMNS, headlines)}
 
 Each result is the median of several runs, followed by the lowest and highest run in parentheses. If the ranges of the
 two brokers overlap, the result is a tie. Otherwise the last column names the better broker and the ratio of the two
@@ -82,7 +89,7 @@ function apacheAhead({ machine }: Results, all: readonly Measured[]): string[] {
     '## Where Apache Kafka is ahead',
     wins.length === 0
       ? 'Apache Kafka was not clearly ahead in any measurement.'
-      : `Apache Kafka was clearly ahead in these measurements:\n\n${table([...COLUMNS, 'Details'], rows)}`,
+      : `Apache Kafka was clearly ahead in these measurements:\n\n${markdownTable([...COLUMNS, 'Details'], rows)}`,
     ...(ties.length === 0 ? [] : [tieText, places.join('\n')]),
     `Samsa handles all requests on one thread, whereas Apache Kafka uses many. These results from ${machine.cores} cores therefore do
 not predict how the brokers compare on a larger server.`,
@@ -99,7 +106,7 @@ function section(one: Section, results: Results, pictures: readonly Picture[]): 
   const charts = pictures
     .filter(({ name }) => one.pictures.includes(name))
     .map(({ name, says }) => `![${says}](performance/${name}.svg)`)
-  return [`## ${one.title}`, one.text, table(COLUMNS, rows), ...charts]
+  return [`## ${one.title}`, one.text, markdownTable(COLUMNS, rows), ...charts]
 }
 
 function cellsOf(measured: Measured): string[] {
@@ -116,7 +123,7 @@ function verdictOf(measured: Measured): string {
   const found = compare(measured)
   if (found === undefined) return 'Not compared'
   if (found.isTie) return 'Tie'
-  return `${found.leader}, ${found.factor.toFixed(found.factor < 10 ? 1 : 0)}×`
+  return `${found.leader}, ${timesText(found.factor)}`
 }
 
 /** Returns undefined if a side was not measured, or if the row is about the client. */
@@ -155,7 +162,7 @@ function otherServers(all: readonly Measured[]): string[] {
     `Some workloads also ran against three other servers. kfake is the test broker of franz-go, and the librdkafka mock is
 the test broker of librdkafka. Both keep records in memory or discard them. The minimal C server only receives, checks
 and writes records, so it shows the limit of the machine. The table shows medians. Empty cells were not measured.`,
-    table(['Measurement', 'Samsa', 'kfake', 'librdkafka mock', 'Minimal C server'], rows),
+    markdownTable(['Measurement', 'Samsa', 'kfake', 'librdkafka mock', 'Minimal C server'], rows),
   ]
 }
 
@@ -164,7 +171,7 @@ function method(results: Results, file: string): string {
   const discarded = workloads.reduce((sum, one) => sum + discardedOf(one), 0)
   return `## How the results were measured
 
-${table(['Item', 'Value'], environment(results))}
+${markdownTable(['Item', 'Value'], environment(results))}
 
 - Samsa runs with Apache Kafka's defaults (\`samsa.profile=kafka\`), unless a row or section says otherwise. The few
   settings that the benchmark changes on both brokers are in \`bench/servers/settings.ts\`.
@@ -215,9 +222,4 @@ function warmUpText(form: Results['form']): string {
 
 function discardedOf(workload: StoredWorkload): number {
   return Object.values(workload.peers).reduce((sum, { discarded }) => sum + discarded.length, 0)
-}
-
-function table(columns: readonly string[], rows: readonly (readonly string[])[]): string {
-  const lines = [columns, columns.map(() => '---'), ...rows]
-  return lines.map((cells) => `| ${cells.join(' | ')} |`).join('\n')
 }

@@ -2,7 +2,7 @@
 // whether each goal is met.
 import { goalText, isGoalMet, ratioOf, rowsOf, summaryOf, type StoredWorkload } from '../results.ts'
 import type { PeerName, Row } from '../workload.ts'
-import { number, ratio } from './numbers.ts'
+import { range, ratio } from './numbers.ts'
 
 const OTHERS: readonly PeerName[] = ['samsa-before', 'sink', 'mock', 'kfake']
 
@@ -40,8 +40,5 @@ function rowLines(workload: StoredWorkload, row: Row): string[] {
 
 export function cell(workload: StoredWorkload, row: Row, peer: PeerName): string {
   const found = summaryOf(workload, row, peer)
-  if (found === undefined) return ''
-  const show = (value: number) => number(value, row.digits)
-  if (found.count === 1) return show(found.median)
-  return `${show(found.median)} (${show(found.min)}-${show(found.max)})`
+  return found === undefined ? '' : range(found, row.digits)
 }
