@@ -14,6 +14,8 @@ interface Source {
 
 /** Replaces those messages of the parser that are unclear or could quote a password. */
 const YAML_ERRORS: Readonly<Record<string, string>> = {
+  BAD_DQ_ESCAPE: 'invalid escape sequence. Use single quotes around text with backslashes',
+  UNEXPECTED_TOKEN: 'unexpected text. Put quotes around values with special characters',
   MULTIPLE_DOCS: 'the file must contain only one document',
   TAG_RESOLVE_FAILED: 'a seed cannot contain tags. Put quotes around text that starts with !',
 }

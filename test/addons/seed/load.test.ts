@@ -149,6 +149,8 @@ test.each<[string, Files, string]>([
     {},
     "seed.yaml:3: topics.t.records: Invalid path 'sub/../../a.jsonl'",
   ],
+  ['users:\n  alice: |secret', {}, 'Invalid YAML: unexpected text. Put quotes around values'],
+  ['users:\n  alice: "\\xsecret"', {}, 'Invalid YAML: invalid escape sequence. Use single quotes'],
   ['users:\n  alice: !env PASSWORD', {}, 'seed.yaml:2: Invalid YAML: a seed cannot contain tags'],
   ['users:\n  alice:', {}, 'seed.yaml:2: users.alice: The value is missing.'],
 ])('names the place of an error (%#)', async (manifest, files, message) => {
