@@ -146,8 +146,8 @@ const STORED_STEP_BYTES = 128 * 1024
 
 /**
  * Returns true if the input may decompress to more than `maxBytes`. It estimates the size from the
- * codec's headers, which is much cheaper than decompressing. Input that is invalid or has a
- * skippable frame may be underestimated.
+ * codec's headers, which is much cheaper than decompressing. Invalid input may be
+ * underestimated.
  */
 export function mayDecompressToMoreThan(
   codec: number,

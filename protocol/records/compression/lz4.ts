@@ -42,14 +42,19 @@ export function* lz4Blocks(bytes: Uint8Array, scratch: Scratch): Decoding {
 }
 
 /**
- * Returns an upper bound on the decompressed size of the frames, stopping at the first invalid or
- * skippable frame.
+ * Returns an upper bound on the decompressed size of the frames, stopping at the first invalid
+ * frame.
  */
 export function lz4Bound(bytes: Uint8Array): number {
   const state = { bytes, at: 0 }
   let bound = 0
   while (state.at < bytes.length) {
-    const header = littleEndian(bytes, state.at) === FRAME_MAGIC ? readHeader(state) : undefined
+    const magic = littleEndian(bytes, state.at) ?? 0
+    if ((magic & 0xffff_fff0) === SKIPPABLE_MAGIC) {
+      state.at += 8 + (littleEndian(bytes, state.at + MAGIC_BYTES) ?? bytes.length)
+      continue
+    }
+    const header = magic === FRAME_MAGIC ? readHeader(state) : undefined
     if (header === undefined) return bound
     for (let word = -1; word !== 0;) {
       word = littleEndian(bytes, state.at) ?? 0

@@ -147,13 +147,18 @@ export class ZstdDecoder {
 }
 
 /**
- * Returns an upper bound on the decompressed size of the frames, stopping at the first invalid or
- * skippable frame.
+ * Returns an upper bound on the decompressed size of the frames, stopping at the first invalid
+ * frame.
  */
 export function zstdBound(bytes: Uint8Array): number {
   let bound = 0
   for (let at = 0; ;) {
-    const frame = littleEndian(bytes, at, 4) === FRAME_MAGIC ? readFrame(bytes, at) : undefined
+    const magic = littleEndian(bytes, at, 4) ?? 0
+    if ((magic & 0xffff_fff0) === SKIPPABLE_MAGIC) {
+      at += 8 + (littleEndian(bytes, at + 4, 4) ?? bytes.length)
+      continue
+    }
+    const frame = magic === FRAME_MAGIC ? readFrame(bytes, at) : undefined
     if (frame === undefined) return bound
     bound += frame.contentBytes ?? 0
     at = frame.start

@@ -93,6 +93,12 @@ describe('chunked decompression', () => {
     },
   )
 
+  test.each([3, 4])('estimates the frames after a skippable frame (codec %i)', (codec) => {
+    const skippable = Buffer.from('502a4d1802000000abcd', 'hex')
+    const packed = Buffer.concat([skippable, codecs.compress(codec, Buffer.alloc(2 * MB))])
+    expect(mayDecompressToMoreThan(codec, packed, MB)).toBe(true)
+  })
+
   test('buffers twice the window size of a zstd frame plus one block', () => {
     const packed = Buffer.from(zstdEncode(Buffer.alloc(24 * MB, 'some text, ')))
     // RFC 8878, 3.1.1.1.2: a window of 2^(10 + 11) bytes, which libzstd asks for at its default level.
