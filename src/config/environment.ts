@@ -27,6 +27,9 @@ const CLUSTER_ID_VARIABLES = ['CLUSTER_ID', 'KAFKA_CLUSTER_ID', 'KAFKA_KRAFT_CLU
  */
 const NATIVE_VARIABLE = 'SAMSA_NATIVE'
 
+/** Variables of the Python and Java packages. They are not configuration keys. */
+const PACKAGE_VARIABLES = ['SAMSA_NODE', 'SAMSA_PROGRAM_NAME', 'SAMSA_RUNTIME_DIR']
+
 /**
  * For these keys an empty variable counts as unset, as in the container images. Docker Compose
  * passes an unset variable on as an empty string.
@@ -98,7 +101,7 @@ function isServiceLink(variable: string, value: string): boolean {
 }
 
 function keyOf(variable: string): string | undefined {
-  if (variable === NATIVE_VARIABLE) return undefined
+  if (variable === NATIVE_VARIABLE || PACKAGE_VARIABLES.includes(variable)) return undefined
   if (CLUSTER_ID_VARIABLES.includes(variable)) return 'samsa.cluster.id'
   if (variable.startsWith(BITNAMI_PREFIX)) {
     // Restore the underscore in the listener names SASL_SSL and SASL_PLAINTEXT. Bitnami's image has

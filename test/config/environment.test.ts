@@ -14,6 +14,11 @@ test('reads Bitnami’s variable names, which take precedence over plain KAFKA_ 
   expect(config.warnings).toEqual([])
 })
 
+test('ignores the variables of the Python and Java packages', () => {
+  const environment = { SAMSA_NODE: '/n', SAMSA_PROGRAM_NAME: 'samsa', SAMSA_RUNTIME_DIR: '/r' }
+  expect(loadConfig({ environment }).warnings).toEqual([])
+})
+
 test('lists ignored KAFKA_ variables in one warning', () => {
   const config = loadConfig({
     environment: {

@@ -47,7 +47,10 @@ const RUNTIME_COMMANDS = { node: 'node', bun: 'bun', deno: 'deno run -A' } as co
  * Returns the command that a user would type in the working directory to run this program again.
  */
 export function programName(invocation: Invocation): string {
-  const { platform, runtime, script, workingDirectory } = invocation
+  const { platform, runtime, script, workingDirectory, environment } = invocation
+  // The Python package's `samsa` command passes its own name, because its users may not have Node.
+  const wrapper = environment['SAMSA_PROGRAM_NAME'] ?? ''
+  if (wrapper !== '') return wrapper
   const installed = runtime === 'node' ? installedName(invocation) : undefined
   if (installed !== undefined) return installed
   // The runtime must be named on Windows, which ignores the script's #! line, and for Bun and Deno,

@@ -21,6 +21,12 @@ test.each([
   expect(programName({ ...LINUX, script, workingDirectory, environment: { PATH } })).toBe(name)
 })
 
+test('a wrapper sets the program name with SAMSA_PROGRAM_NAME', () => {
+  const script = '/venv/site-packages/samsa_kafka/_runtime/bin/samsa'
+  const environment = { SAMSA_PROGRAM_NAME: 'samsa' }
+  expect(programName({ ...LINUX, script, environment })).toBe('samsa')
+})
+
 const IN_STORE = 'node_modules/.pnpm/samsa@0.1.0/node_modules/samsa/bin/samsa'
 
 test.each([
