@@ -206,8 +206,9 @@ export const routes: readonly Route[] = [
   {
     method: 'POST',
     path: '/declared-topics/current',
-    summary: 'Declare all topics that exist now, so that a reset keeps them',
-    run: (kafka) => kafka.declareCurrentTopics(),
+    summary: 'Declare all topics that exist now, so that a reset keeps them, and return them',
+    answer: object({ topics: topicDeclarations }),
+    run: async (kafka) => ({ topics: await kafka.declareCurrentTopics() }),
   },
   {
     method: 'GET',

@@ -216,10 +216,13 @@ export class TestKafka {
   /**
    * Declares all topics that exist now, with their partition counts and configuration, so that
    * `reset()` empties them instead of deleting them. Call it after the application has started.
+   * Resolves with their declarations.
    */
-  async declareCurrentTopics(): Promise<void> {
-    await this.#request('declareCurrentTopics()', async () => {
-      this.#topics.addExisting(await topicsOf(this.#running()))
+  async declareCurrentTopics(): Promise<Readonly<Record<string, TopicDeclaration>>> {
+    return this.#request('declareCurrentTopics()', async () => {
+      const existing = await topicsOf(this.#running())
+      this.#topics.addExisting(existing)
+      return existing
     })
   }
 

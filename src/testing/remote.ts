@@ -106,8 +106,9 @@ export class RemoteKafka {
   }
 
   /** Declares all topics that exist now, so that a reset keeps them. */
-  async declareCurrentTopics(): Promise<void> {
-    await this.#request('POST', '/declared-topics/current')
+  async declareCurrentTopics(): Promise<Readonly<Record<string, TopicDeclaration>>> {
+    type Answer = { readonly topics: Readonly<Record<string, TopicDeclaration>> }
+    return (await this.#requestJson<Answer>('POST', '/declared-topics/current')).topics
   }
 
   /** Returns a report for a failed test. If a topic is given, it starts with its last records. */

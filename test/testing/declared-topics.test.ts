@@ -40,7 +40,9 @@ test('a reset recreates a topic whose declaration has changed', async () => {
 test('declareCurrentTopics keeps the partitions and configuration of existing topics', async () => {
   kafka = await startKafka({ schemaRegistry: true })
   await kafka.createTopic('prices', { partitions: 2, config: { 'max.message.bytes': '200' } })
-  await kafka.declareCurrentTopics()
+  expect(await kafka.declareCurrentTopics()).toEqual({
+    prices: { partitions: 2, config: { 'max.message.bytes': '200' } },
+  })
   await kafka.createTopic('later')
   await kafka.produce('prices', 'old')
   await kafka.reset()
