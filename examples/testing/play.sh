@@ -15,8 +15,9 @@ play() { # SUITE
   case $1 in
   pytest)
     python3 -m venv "$work/venv"
-    "$work/venv/bin/pip" install --quiet --disable-pip-version-check --only-binary=:all: -r requirements.txt
-    "${run[@]}" "$work/venv/bin/pytest" -q -p no:cacheprovider
+    "$work/venv/bin/pip" install --quiet --disable-pip-version-check --only-binary=:all: -r requirements.txt \
+      --editable "$here/../../sdks/python"
+    "$work/venv/bin/pytest" -q -p no:cacheprovider
     ;;
   junit) "${run[@]}" mvn --quiet --batch-mode test ;;
   go)

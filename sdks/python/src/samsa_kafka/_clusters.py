@@ -1,0 +1,254 @@
+"""Assigns the clusters behind one control port to the fixtures of this process.
+
+The control port is that of `samsa run`, or of a child process that starts at first use. A fixture
+that sets only topics uses the port's first cluster, unless that is taken. Any other fixture gets
+an additional cluster.
+"""
+
+import atexit
+import contextlib
+import os
+import sys
+import threading
+from collections.abc import Mapping
+from typing import Any
+
+from ._control import ControlPort, Fields, PendingResponse
+from ._errors import SamsaError, WaitTimeout
+from ._options import Options
+from ._process import BrokerProcess
+
+__tracebackhide__ = True
+
+# Unused clusters are kept for later tests with the same options. Under `samsa run`, all workers
+# share a limit of 100 clusters.
+MAX_IDLE_CLUSTERS = 3
+
+
+class Cluster:
+    def __init__(self, port: ControlPort, path: str, options: Fields) -> None:
+        self.port = port
+        # The prefix of the cluster's routes, which is empty for the first cluster.
+        self.path = path
+        self.options = options
+        self.leases: list[Lease] = []
+        self._declared: Fields = {}
+
+    def call(self, method: str, path: str, body: object = None) -> Any:
+        return self.port.send(method, self.path + path, body).read()
+
+    def has_options(self, options: Fields) -> bool:
+        # The order of the users matters, because the first one is the default.
+        return self.options == options and _user_names(self.options) == _user_names(options)
+
+    def declare(self, *, is_forced: bool = False) -> None:
+        """Declares the topics of all leases. If two declare a topic, the later lease wins."""
+        topics = {name: topic for lease in self.leases for name, topic in lease.topics.items()}
+        if is_forced or topics != self._declared:
+            self.call("POST", "/declared-topics", {"topics": topics})
+            self._declared = topics
+
+    def declare_current(self) -> Fields:
+        """Declares the topics that exist now, and returns them."""
+        topics: Fields = self.call("POST", "/declared-topics/current")["topics"]
+        self._declared = {**self._declared, **topics}
+        return topics
+
+
+class Lease:
+    """One fixture's use of a cluster. Shared leases with equal options use the same cluster."""
+
+    def __init__(self, pool: "Pool", cluster: Cluster, options: Options, is_shared: bool) -> None:
+        self.pool = pool
+        self.cluster = cluster
+        self.is_shared = is_shared
+        self.topics = options.topics
+        self._option_topics = options.topics
+
+    def send(
+        self,
+        method: str,
+        path: str,
+        body: object = None,
+        *,
+        query: Fields | None = None,
+        wait_ms: int = 0,
+    ) -> PendingResponse:
+        cluster = self._open_cluster()
+        return cluster.port.send(method, cluster.path + path, body, query=query, wait_ms=wait_ms)
+
+    def call(
+        self,
+        method: str,
+        path: str,
+        body: object = None,
+        *,
+        query: Fields | None = None,
+        wait_ms: int = 0,
+    ) -> Any:
+        return self.send(method, path, body, query=query, wait_ms=wait_ms).read()
+
+    def declare(self, topics: Fields) -> None:
+        cluster = self._open_cluster()
+        before, self.topics = self.topics, {**self._option_topics, **topics}
+        try:
+            cluster.declare(is_forced=True)
+        except SamsaError:
+            self.topics = before
+            raise
+
+    def declare_current(self) -> None:
+        self.topics = {**self.topics, **self._open_cluster().declare_current()}
+
+    def reset(self) -> None:
+        cluster = self._open_cluster()
+        cluster.declare()
+        cluster.call("POST", "/reset")
+
+    def failure_report(self, error: BaseException | None) -> str:
+        """Returns the diagnostics that the error's own message lacks, which may be none."""
+        parts = []
+        if not isinstance(error, WaitTimeout):
+            try:
+                parts.append(self.cluster.call("GET", "/diagnostics")["text"])
+            except SamsaError as failure:
+                return str(failure)
+        if self.pool.process is not None and (output := self.pool.process.error_output()):
+            parts.append(f"Errors that the broker's process has printed:\n{output}")
+        return "\n".join(parts)
+
+    def _open_cluster(self) -> Cluster:
+        if self in self.cluster.leases:
+            return self.cluster
+        raise SamsaError(
+            "This Kafka fixture has been stopped. Use it only inside its `with` block, or within "
+            "the scope of its pytest fixture."
+        )
+
+
+class Pool:
+    def __init__(self) -> None:
+        self.process: BrokerProcess | None = None
+        if url := os.environ.get("SAMSA_CONTROL_URL"):
+            self._port = ControlPort(url, os.environ.get("SAMSA_TOKEN"), lambda: None)
+        else:
+            self.process = BrokerProcess()
+            self._port = ControlPort(self.process.control_url, None, self.process.describe_exit)
+        self._pid = os.getpid()
+        self._first = Cluster(self._port, "", {})
+        # The additional clusters, least recently used first.
+        self._others: list[Cluster] = []
+        self._name_prefix = f"python-{self._pid}-{os.urandom(4).hex()}-"
+        self._started = 0
+        atexit.register(self._close)
+
+    def open(self, options: Options, is_shared: bool) -> Lease:
+        cluster = self._find(options.cluster, is_shared) or self._start(options.cluster)
+        lease = Lease(self, cluster, options, is_shared)
+        cluster.leases.append(lease)
+        try:
+            lease.reset()
+        except BaseException:
+            self.release(lease)
+            raise
+        return lease
+
+    def release(self, lease: Lease) -> None:
+        cluster = lease.cluster
+        if lease not in cluster.leases:
+            return
+        cluster.leases.remove(lease)
+        if cluster is self._first or self._pid != os.getpid():
+            return
+        self._others.remove(cluster)
+        if not lease.is_shared:
+            self._stop(cluster)
+            return
+        self._others.append(cluster)
+        for idle in [other for other in self._others if not other.leases][:-MAX_IDLE_CLUSTERS]:
+            self._others.remove(idle)
+            self._stop(idle)
+
+    def needs_restart(self) -> bool:
+        """Whether the child process has died, and no fixture still depends on its addresses."""
+        is_used = any(cluster.leases for cluster in (self._first, *self._others))
+        return not is_used and not self._is_running()
+
+    def _is_running(self) -> bool:
+        return self.process is None or self.process.is_running()
+
+    def _find(self, options: Fields, is_shared: bool) -> Cluster | None:
+        matching = [each for each in (self._first, *self._others) if each.has_options(options)]
+        if is_shared:
+            for cluster in matching:
+                if cluster.leases and cluster.leases[0].is_shared:
+                    return cluster
+        elif options:
+            # A seed folder may have changed since an idle cluster read it.
+            return None
+        return next((cluster for cluster in matching if not cluster.leases), None)
+
+    def _start(self, options: Fields) -> Cluster:
+        self._started += 1
+        name = f"{self._name_prefix}{self._started}"
+        self._first.call("POST", "/clusters", {"name": name, **options})
+        self._others.append(Cluster(self._port, f"/clusters/{name}", options))
+        return self._others[-1]
+
+    def _stop(self, cluster: Cluster) -> None:
+        if self._is_running():
+            self._first.call("DELETE", cluster.path)
+
+    def _close(self) -> None:
+        if self._pid != os.getpid():
+            return
+        if self.process is not None:
+            self.process.stop()
+        else:
+            # The broker may have stopped already, in which case nothing is left to clean up.
+            with contextlib.suppress(SamsaError):
+                self._clean_up()
+        self._port.close()
+
+    def _clean_up(self) -> None:
+        """Removes this process's clusters and declarations from a broker that outlives it."""
+        if self._started > 0:
+            # The list also has a cluster whose start was interrupted before the response.
+            for cluster in self._first.call("GET", "/clusters"):
+                if cluster["name"].startswith(self._name_prefix):
+                    self._first.call("DELETE", f"/clusters/{cluster['name']}")
+        self._first.leases.clear()
+        self._first.declare()
+
+
+def _user_names(options: Fields) -> list[str]:
+    users = options.get("users")
+    return list(users) if isinstance(users, Mapping) else []
+
+
+_lock = threading.Lock()
+_pool: Pool | None = None
+
+
+def open_lease(options: Options, *, is_shared: bool) -> Lease:
+    """Returns a lease on a cluster that has been reset and has the options' topics."""
+    global _pool
+    with _lock:
+        if _pool is None or _pool.needs_restart():
+            _pool = Pool()
+        return _pool.open(options, is_shared)
+
+
+def release_lease(lease: Lease) -> None:
+    with _lock:
+        lease.pool.release(lease)
+
+
+def _forget_pool() -> None:
+    """Gives a forked process its own pool. The fixtures that it inherited keep working."""
+    global _lock, _pool
+    _lock, _pool = threading.Lock(), None
+
+
+if sys.platform != "win32":
+    os.register_at_fork(after_in_child=_forget_pool)

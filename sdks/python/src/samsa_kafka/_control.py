@@ -1,0 +1,171 @@
+"""The HTTP client for Samsa's control port. It ignores proxy variables."""
+
+import json
+import os
+import socket
+from collections.abc import Callable, Mapping
+from http.client import HTTPConnection, HTTPException
+from typing import Any
+from urllib.parse import quote, urlencode, urlsplit
+
+from ._errors import SamsaError, WaitTimeout
+
+__tracebackhide__ = True
+
+# The time for a response, in addition to the timeout of a wait. The broker extends a wait while a
+# hazard holds records back.
+RESPONSE_TIMEOUT_SECONDS = 60
+MAX_IDLE_CONNECTIONS = 4
+
+Fields = Mapping[str, object]
+
+
+class ControlPort:
+    """Several threads may use one instance at the same time."""
+
+    def __init__(self, url: str, token: str | None, describe_exit: Callable[[], str | None]):
+        self._url = url
+        self._host, self._port, self._prefix = _parse_url(url)
+        self._headers = {"Content-Type": "application/json"}
+        if token:
+            self._headers["Authorization"] = f"Bearer {token}"
+        self._describe_exit = describe_exit
+        # Connections are reused, because `samsa run` looks up the process behind each new one.
+        self._idle: list[HTTPConnection] = []
+        self._pid = os.getpid()
+
+    def send(
+        self,
+        method: str,
+        path: str,
+        body: object = None,
+        *,
+        query: Fields | None = None,
+        wait_ms: int = 0,
+    ) -> "PendingResponse":
+        """Sends a request without waiting for its response."""
+        data = None if body is None else json.dumps(body, allow_nan=False).encode()
+        parameters = urlencode(without_none(query or {}))
+        target = self._prefix + path + (f"?{parameters}" if parameters else "")
+        connection = self._take_connection()
+        pending = PendingResponse(self, connection, wait_ms / 1000 + RESPONSE_TIMEOUT_SECONDS)
+        try:
+            connection.request(method, target, data, self._headers)
+        except BaseException as error:
+            connection.close()
+            if isinstance(error, OSError | HTTPException):
+                raise self.unreachable(error) from None
+            raise
+        return pending
+
+    def close(self) -> None:
+        idle, self._idle = self._idle, []
+        for connection in idle:
+            connection.close()
+
+    def release(self, connection: HTTPConnection) -> None:
+        if len(self._idle) < MAX_IDLE_CONNECTIONS:
+            self._idle.append(connection)
+        else:
+            connection.close()
+
+    def unreachable(self, error: Exception) -> SamsaError:
+        if (reason := self._describe_exit()) is not None:
+            return SamsaError(f"Samsa is no longer running. {reason}")
+        if isinstance(error, TimeoutError):
+            return SamsaError(f"Samsa's control port at {self._url} did not respond in time.")
+        return SamsaError(
+            f"Cannot reach Samsa's control port at {self._url}: {error}. If SAMSA_CONTROL_URL is "
+            "left over from a broker that has stopped, unset it."
+        )
+
+    def _take_connection(self) -> HTTPConnection:
+        if self._pid != os.getpid():
+            # This is a forked process, and the parent still uses the connections.
+            self._pid = os.getpid()
+            self.close()
+        try:
+            return self._idle.pop()
+        except IndexError:
+            return HTTPConnection(self._host, self._port, timeout=RESPONSE_TIMEOUT_SECONDS)
+
+
+class PendingResponse:
+    """A request that has been sent. A selector reports it as readable when the response arrives."""
+
+    def __init__(self, port: ControlPort, connection: HTTPConnection, timeout_seconds: float):
+        self.timeout_seconds = timeout_seconds
+        self._port = port
+        self._connection: HTTPConnection | None = connection
+
+    def fileno(self) -> int:
+        return self._socket().fileno()
+
+    def read(self) -> Any:
+        """Returns the response's JSON value, a list for JSON lines, or None without a body."""
+        connection = self._connection
+        assert connection is not None
+        try:
+            self._socket().settimeout(self.timeout_seconds)
+            with connection.getresponse() as response:
+                data = response.read()
+            self._connection = None
+            self._port.release(connection)
+        except (OSError, HTTPException) as error:
+            raise self._port.unreachable(error) from None
+        finally:
+            self.close()
+        if response.status >= 300:
+            raise _error_of(response.status, data)
+        if response.getheader("Content-Type") == "application/x-ndjson":
+            return [json.loads(line) for line in data.splitlines()]
+        return json.loads(data) if data else None
+
+    def close(self) -> None:
+        """Cancels the request, unless its response has been read."""
+        if self._connection is not None:
+            self._connection.close()
+            self._connection = None
+
+    def _socket(self) -> socket.socket:
+        assert self._connection is not None
+        assert isinstance(self._connection.sock, socket.socket)
+        return self._connection.sock
+
+
+def segment(kind: str, name: str) -> str:
+    """Encodes a name as one segment of a path."""
+    if not isinstance(name, str):
+        raise TypeError(f"Invalid {kind}: expected a string, got {name!r}.")
+    # In a URL, the names "." and ".." refer to other paths, even if they are encoded.
+    if name in ("", ".", ".."):
+        raise ValueError(f"Invalid {kind}: expected a name, got {name!r}.")
+    return quote(name, safe="")
+
+
+def without_none(fields: Fields) -> dict[str, object]:
+    return {name: value for name, value in fields.items() if value is not None}
+
+
+def _parse_url(url: str) -> tuple[str, int | None, str]:
+    try:
+        parts = urlsplit(url)
+        if parts.scheme == "http" and parts.hostname:
+            return parts.hostname, parts.port, parts.path.rstrip("/")
+    except ValueError:
+        pass
+    raise SamsaError(
+        f"Invalid value {url!r} for SAMSA_CONTROL_URL: expected a URL such as "
+        "http://127.0.0.1:9094."
+    )
+
+
+def _error_of(status: int, data: bytes) -> SamsaError:
+    try:
+        message = json.loads(data)["error"]
+    except (ValueError, KeyError, TypeError):
+        return SamsaError(
+            f"The control port responded with status {status} and {data[:200]!r}. Check that "
+            "SAMSA_CONTROL_URL is the URL of Samsa's control port."
+        )
+    return WaitTimeout(message) if status == 408 else SamsaError(message)

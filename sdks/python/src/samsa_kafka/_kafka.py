@@ -1,0 +1,277 @@
+"""The fixture through which a test controls its broker."""
+
+import os
+import sys
+from collections.abc import Iterable, Mapping
+from pathlib import Path
+from types import TracebackType
+from typing import Literal
+
+from ._client_settings import ClientSettings
+from ._clock import Clock
+from ._clusters import Lease, open_lease, release_lease
+from ._control import segment, without_none
+from ._duration import DEFAULT_TIMEOUT, Timeout, timeout_to_ms
+from ._errors import SamsaError
+from ._faults import Faults
+from ._findings import Finding, finding_from_json
+from ._options import Config, Topics, config_to_json, parse_options, topics_to_json
+from ._records import NewRecord, Record, record_from_json, record_to_json
+from ._requests import Request, request_from_json
+from ._waits import Predicate, wait_for_match
+
+__tracebackhide__ = True
+
+
+def start_kafka(
+    *,
+    topics: Topics | None = None,
+    seed: str | os.PathLike[str] | None = None,
+    brokers: int | None = None,
+    config: Config | None = None,
+    users: Mapping[str, str] | None = None,
+    tls: bool | None = None,
+    schema_registry: bool | None = None,
+) -> "Kafka":
+    """Returns a running in-memory broker. Use it in a `with` statement, or call `stop()`.
+
+    Args:
+        topics: The topics that exist after each reset, such as `["orders"]` or `{"orders": 3}`.
+        seed: A seed folder, which is loaded now and after each reset.
+        brokers: The number of brokers, from 1 to 7 (default: 1).
+        config: Broker configuration keys, such as `{"auto.create.topics.enable": False}`.
+        users: SASL users and their passwords (default: no authentication).
+        tls: Whether clients must use TLS (default: no).
+        schema_registry: Whether to start a schema registry (default: if the seed has schemas).
+    """
+    given = {
+        "topics": topics,
+        "seed": seed,
+        "brokers": brokers,
+        "config": config,
+        "users": users,
+        "tls": tls,
+        "schema_registry": schema_registry,
+    }
+    return Kafka(open_lease(parse_options(given, Path()), is_shared=False))
+
+
+class Kafka:
+    """A running broker or cluster. Get one from the pytest fixture `kafka` or from `start_kafka`.
+
+    Methods raise SamsaError if the broker rejects a call, and waits raise WaitTimeout. Timeouts are
+    in seconds.
+    """
+
+    def __init__(self, lease: Lease) -> None:
+        self._lease = lease
+        status = lease.call("GET", "/status")
+        self.bootstrap_servers: str = status["bootstrapServers"]
+        """The address for clients. With several brokers, a comma-separated list."""
+        self._schema_registry_url: str | None = status.get("schemaRegistryUrl")
+        self.clock = Clock(lease)
+        """Reads and advances the broker's clock."""
+        self.faults = Faults(lease)
+        """The rules that make selected requests fail."""
+
+    @property
+    def schema_registry_url(self) -> str:
+        """The URL of the schema registry. Raises SamsaError if none is running."""
+        if self._schema_registry_url is None:
+            raise SamsaError("No schema registry is running. Set the option schema_registry.")
+        return self._schema_registry_url
+
+    def client_settings(
+        self,
+        user: str | None = None,
+        *,
+        mechanism: Literal["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"] = "PLAIN",
+    ) -> ClientSettings:
+        """Returns the settings that connect a client as `user`, by default the first user."""
+        query = {"user": user, "mechanism": mechanism}
+        settings = self._lease.call("GET", "/client-settings", query=query)
+        return ClientSettings(librdkafka=settings["librdkafka"], java=settings["java"])
+
+    def create_topic(self, name: str, partitions: int = 1, *, config: Config | None = None) -> None:
+        """Creates a topic, which the next reset deletes."""
+        body = {"name": name, "partitions": partitions, "config": config_to_json(config or {})}
+        self._lease.call("POST", "/topics", body)
+
+    def declare_topics(self, topics: Topics) -> None:
+        """Creates topics that a reset empties instead of deleting, like the `topics` option.
+
+        The call replaces the earlier declarations by this object's methods.
+        """
+        self._lease.declare(topics_to_json(topics))
+
+    def declare_current_topics(self) -> None:
+        """Declares all topics that exist now, such as those that the application has created."""
+        self._lease.declare_current()
+
+    def produce(
+        self,
+        topic: str,
+        value: object,
+        *,
+        key: object = None,
+        headers: Mapping[str, str | bytes] | None = None,
+        partition: int | None = None,
+        timestamp: int | None = None,
+    ) -> None:
+        """Produces one record, and creates the topic if it does not exist.
+
+        Strings and bytes are sent unchanged, and other keys and values as JSON. The value None is a
+        tombstone. `timestamp` is in milliseconds since the epoch (default: the broker's time).
+        """
+        record = NewRecord(
+            value, key=key, headers=headers, partition=partition, timestamp=timestamp
+        )
+        self.produce_many(topic, [record])
+
+    def produce_many(self, topic: str, records: Iterable[object]) -> None:
+        """Produces several records at once. Each item is a NewRecord, or just a value."""
+        if isinstance(records, str | bytes | bytearray | Mapping):
+            raise TypeError(
+                f"Invalid records: expected a list, got {type(records).__name__}. Use produce() "
+                "for a single record."
+            )
+        body = [
+            record_to_json(each if isinstance(each, NewRecord) else NewRecord(each))
+            for each in records
+        ]
+        self._lease.call("POST", f"{_topic_path(topic)}/records", body)
+
+    def records(self, topic: str) -> list[Record]:
+        """Returns the topic's committed records, sorted by partition and offset."""
+        lines = self._lease.call("GET", f"{_topic_path(topic)}/records")
+        return [record_from_json(fields) for fields in lines]
+
+    def wait_for(
+        self,
+        topic: str,
+        matches: Predicate | None = None,
+        *,
+        key: str | None = None,
+        value: str | None = None,
+        json: object = None,
+        headers: Mapping[str, str] | None = None,
+        count: int = 1,
+        timeout: Timeout = DEFAULT_TIMEOUT,
+    ) -> Record:
+        """Returns the first matching record, whether it was written before or after the call.
+
+        Select records either with the function `matches` or with fields: `key` and `value` must be
+        equal, and the record must contain the given `json` fields and `headers`. With `count`, the
+        call waits for that many matching records and returns the last of them.
+        """
+        path, timeout_ms = _topic_path(topic), timeout_to_ms(timeout)
+        fields = without_none({"key": key, "value": value, "json": json, "headers": headers})
+        if not isinstance(count, int) or count < 1:
+            raise ValueError(f"Invalid count: expected an integer of at least 1, got {count!r}.")
+        if matches is not None:
+            if fields:
+                raise TypeError(f"Pass either a predicate or {', '.join(fields)}, not both.")
+            return wait_for_match(self._lease, path, matches, count, timeout_ms)
+        for name, text in (("key", key), ("value", value), *(headers or {}).items()):
+            if text is not None and not isinstance(text, str):
+                raise TypeError(
+                    f"Invalid {name}: expected a string, got {text!r}. Use json= to match fields "
+                    "of the value, or a predicate to match bytes."
+                )
+        body = {**fields, "count": count, "timeoutMs": timeout_ms}
+        return record_from_json(self._lease.call("POST", f"{path}/wait", body, wait_ms=timeout_ms))
+
+    def wait_for_group(self, group: str, *, timeout: Timeout = DEFAULT_TIMEOUT) -> None:
+        """Waits until the group's consumers read from all their partitions, and miss no record."""
+        self._wait_for_group(group, "reading", timeout)
+
+    def wait_for_no_lag(self, group: str, *, timeout: Timeout = DEFAULT_TIMEOUT) -> None:
+        """Waits until the group has committed all records of its topics."""
+        self._wait_for_group(group, "committed", timeout)
+
+    def lag(self, group: str, *, timeout: Timeout = DEFAULT_TIMEOUT) -> int:
+        """Returns the number of records that the group has not committed.
+
+        Waits while the group is rebalancing or does not exist yet.
+        """
+        path, wait_ms = f"{_group_path(group)}/lag", timeout_to_ms(timeout)
+        response = self._lease.call("GET", path, query={"timeoutMs": wait_ms}, wait_ms=wait_ms)
+        return int(response["lag"])
+
+    def stop_broker(self, broker_id: int) -> None:
+        """Stops a broker. IDs start at 1. In a cluster, other brokers take over its partitions."""
+        self._lease.call("POST", f"{_broker_path(broker_id)}/stop")
+
+    def restart_broker(self, broker_id: int) -> None:
+        """Stops a broker if it is running, and starts it again with its data."""
+        self._lease.call("POST", f"{_broker_path(broker_id)}/restart")
+
+    def move_leader(self, topic: str, partition: int, to: int) -> None:
+        """Makes the broker `to` the leader of a partition, of which it must have a replica."""
+        self._lease.call("POST", f"{_topic_path(topic)}/leader", {"partition": partition, "to": to})
+
+    def requests(self, api: str | None = None) -> list[Request]:
+        """Returns the clients' latest 10,000 requests since the last reset, oldest first.
+
+        `api` selects one Kafka API, such as "Produce".
+        """
+        lines = self._lease.call("GET", "/requests", query={"api": api})
+        return [request_from_json(fields) for fields in lines]
+
+    def findings(self) -> list[Finding]:
+        """Returns the probable bugs that the clients' requests have shown since the last reset."""
+        return [finding_from_json(fields) for fields in self._lease.call("GET", "/findings")]
+
+    def diagnostics(self, topic: str | None = None) -> str:
+        """Returns a report for a failed test. With `topic`, it starts with the topic's records."""
+        return str(self._lease.call("GET", "/diagnostics", query={"topic": topic})["text"])
+
+    def reset(self) -> None:
+        """Empties the declared topics, removes all other state and restores the seed.
+
+        Clients stay connected, and the clock does not move back.
+        """
+        self._lease.reset()
+
+    def stop(self) -> None:
+        """Releases the broker. Does nothing if it was already released."""
+        release_lease(self._lease)
+
+    def __enter__(self) -> "Kafka":
+        return self
+
+    def __exit__(
+        self,
+        kind: type[BaseException] | None,
+        error: BaseException | None,
+        traceback: TracebackType | None,
+    ) -> None:
+        try:
+            if isinstance(error, Exception) and (report := self._lease.failure_report(error)):
+                note = f"Samsa diagnostics:\n{report}"
+                if sys.version_info >= (3, 11):
+                    error.add_note(note)
+                else:
+                    print(note, file=sys.stderr)
+        finally:
+            self.stop()
+
+    def __repr__(self) -> str:
+        return f"<Kafka {self.bootstrap_servers}>"
+
+    def _wait_for_group(self, group: str, until: str, timeout: Timeout) -> None:
+        wait_ms = timeout_to_ms(timeout)
+        body = {"until": until, "timeoutMs": wait_ms}
+        self._lease.call("POST", f"{_group_path(group)}/wait", body, wait_ms=wait_ms)
+
+
+def _topic_path(topic: str) -> str:
+    return f"/topics/{segment('topic name', topic)}"
+
+
+def _group_path(group: str) -> str:
+    return f"/groups/{segment('group ID', group)}"
+
+
+def _broker_path(broker_id: int) -> str:
+    return f"/brokers/{segment('broker ID', str(broker_id))}"

@@ -1,0 +1,114 @@
+"""Configures the pytest fixtures, and adds the broker's diagnostics to failed tests."""
+
+import sys
+from collections.abc import Generator, Iterator, Mapping
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from ._clusters import Lease, open_lease, release_lease
+from ._errors import SamsaError
+from ._kafka import Kafka
+from ._options import Options, parse_options
+
+if sys.version_info >= (3, 11):
+    import tomllib
+else:
+    # pytest depends on this package.
+    import tomli as tomllib
+
+__tracebackhide__ = True
+
+PLUGIN_NAME = "samsa_kafka.fixtures"
+TABLE_NAME = "samsa-kafka"
+
+
+class Fixtures:
+    """A plugin that is registered when the first test asks for a broker."""
+
+    @staticmethod
+    def of(config: pytest.Config) -> "Fixtures":
+        fixtures = config.pluginmanager.get_plugin(PLUGIN_NAME)
+        if not isinstance(fixtures, Fixtures):
+            fixtures = Fixtures(_project_options(config.rootpath))
+            config.pluginmanager.register(fixtures, PLUGIN_NAME)
+        return fixtures
+
+    def __init__(self, project_options: Options) -> None:
+        self._project_options = project_options
+        # The open leases, by fixture name.
+        self._open: dict[str, Lease] = {}
+        # The leases of the current test, including those that its teardown has released.
+        self._used: dict[str, Lease] = {}
+
+    def provide(self, request: pytest.FixtureRequest) -> Iterator[Kafka]:
+        name = str(request.fixturename)
+        options = self._project_options
+        # The closest marker comes first, and takes precedence.
+        for marker in reversed(list(request.node.iter_markers("samsa"))):
+            options = options.overridden_by(_marker_options(marker, request.node.path.parent))
+        lease = open_lease(options, is_shared=True)
+        self._open[name] = self._used[name] = lease
+        try:
+            yield Kafka(lease)
+        finally:
+            del self._open[name]
+            release_lease(lease)
+
+    @pytest.hookimpl(tryfirst=True)
+    def pytest_runtest_setup(self, item: pytest.Item) -> None:
+        names = getattr(item, "fixturenames", ())
+        self._used = {name: lease for name, lease in self._open.items() if name in names}
+
+    @pytest.hookimpl(hookwrapper=True)
+    def pytest_runtest_makereport(
+        self, call: "pytest.CallInfo[None]"
+    ) -> Generator[None, Any, None]:
+        report = (yield).get_result()
+        if not report.failed:
+            return
+        text = self._describe(None if call.excinfo is None else call.excinfo.value)
+        if not text:
+            return
+        if hasattr(report.longrepr, "addsection"):
+            # Unlike the report's own sections, this one also appears in JUnit XML.
+            report.longrepr.addsection("Samsa diagnostics", text)
+        else:
+            report.sections.append(("Samsa diagnostics", text))
+
+    def _describe(self, error: BaseException | None) -> str:
+        by_cluster = {lease.cluster: (name, lease) for name, lease in self._used.items()}
+        if len(by_cluster) <= 1:
+            return "".join(lease.failure_report(error) for _, lease in by_cluster.values())
+        names = " and ".join(name for name, _ in by_cluster.values())
+        parts = [
+            f"The fixtures {names} use different brokers, because a samsa marker sets options "
+            "other than topics."
+        ]
+        parts += [f"{name}:\n{lease.failure_report(None)}" for name, lease in by_cluster.values()]
+        return "\n\n".join(parts)
+
+
+def _project_options(root: Path) -> Options:
+    """Reads the closest pyproject.toml at or above pytest's root directory."""
+    files = (directory / "pyproject.toml" for directory in (root, *root.parents))
+    file = next((file for file in files if file.is_file()), None)
+    if file is None:
+        return Options()
+    try:
+        table = tomllib.loads(file.read_text(encoding="utf-8")).get("tool", {}).get(TABLE_NAME, {})
+        if not isinstance(table, Mapping):
+            raise TypeError(f"Expected a table, got {table!r}.")
+        return parse_options(table, file.parent)
+    except (TypeError, ValueError) as error:
+        raise SamsaError(f"Cannot read [tool.{TABLE_NAME}] in {file}. {error}") from None
+
+
+def _marker_options(marker: pytest.Mark, directory: Path) -> Options:
+    try:
+        if marker.args:
+            raise TypeError('It takes only keyword arguments, as in samsa(topics=["orders"]).')
+        return parse_options(marker.kwargs, directory)
+    except TypeError as error:
+        raise SamsaError(f"Invalid samsa marker. {error}") from None

@@ -1,0 +1,118 @@
+"""The records that tests read and produce, and their JSON form on the control port."""
+
+import base64
+import json
+from collections.abc import Mapping
+from dataclasses import KW_ONLY, dataclass, field
+from typing import Any
+
+from ._control import without_none
+
+__tracebackhide__ = True
+
+
+@dataclass(frozen=True)
+class Record:
+    """A record in a topic. `key`, `value` and `headers` are decoded as UTF-8."""
+
+    topic: str
+    partition: int
+    offset: int
+    timestamp: int
+    """Milliseconds since the epoch."""
+    key: str | None
+    value: str | None
+    """None for a tombstone."""
+    headers: Mapping[str, str | None] = field(hash=False)
+    """If a name occurs several times, the last value wins."""
+    key_bytes: bytes | None = field(repr=False)
+    value_bytes: bytes | None = field(repr=False)
+    header_bytes: Mapping[str, bytes | None] = field(repr=False, hash=False)
+
+    def json(self) -> Any:
+        """Parses the value as JSON, or raises ValueError. Returns None for a tombstone."""
+        if self.value is None:
+            return None
+        try:
+            return json.loads(self.value)
+        except ValueError:
+            raise ValueError(
+                f"The value of the record in {self.topic}-{self.partition} at offset "
+                f"{self.offset} is not valid JSON: {self.value[:200]!r}"
+            ) from None
+
+
+@dataclass(frozen=True)
+class NewRecord:
+    """A record for `Kafka.produce_many`. The fields are the arguments of `Kafka.produce`."""
+
+    value: object
+    _: KW_ONLY
+    key: object = None
+    headers: Mapping[str, str | bytes] | None = None
+    partition: int | None = None
+    timestamp: int | None = None
+
+
+def record_from_json(fields: Mapping[str, Any]) -> Record:
+    binary_headers = fields.get("headersBase64", {})
+    return Record(
+        topic=fields["topic"],
+        partition=fields["partition"],
+        offset=fields["offset"],
+        timestamp=fields["timestamp"],
+        key=fields["key"],
+        value=fields["value"],
+        headers=fields["headers"],
+        key_bytes=_decode(fields["key"], fields.get("keyBase64")),
+        value_bytes=_decode(fields["value"], fields.get("valueBase64")),
+        header_bytes={
+            name: _decode(text, binary_headers.get(name))
+            for name, text in fields["headers"].items()
+        },
+    )
+
+
+def record_to_json(record: NewRecord) -> dict[str, object]:
+    fields = without_none({"partition": record.partition, "timestamp": record.timestamp})
+    for name, content in (("key", record.key), ("value", record.value)):
+        if content is None:
+            fields[name] = None
+        else:
+            fields[f"{name}Base64"] = _encode(f"record {name}", content)
+    if record.headers is not None:
+        if not isinstance(record.headers, Mapping):
+            raise TypeError(f"Invalid headers: expected a mapping, got {record.headers!r}.")
+        fields["headersBase64"] = {
+            name: _encode_header(name, content) for name, content in record.headers.items()
+        }
+    return fields
+
+
+def _decode(text: str | None, encoded: str | None) -> bytes | None:
+    if encoded is not None:
+        return base64.b64decode(encoded)
+    return None if text is None else text.encode()
+
+
+def _encode_header(name: str, content: object) -> str:
+    if not isinstance(content, str | bytes | bytearray | memoryview):
+        raise TypeError(f"Invalid header {name}: expected str or bytes, got {content!r}.")
+    return _encode(f"header {name}", content)
+
+
+def _encode(name: str, content: object) -> str:
+    if isinstance(content, bytes | bytearray | memoryview):
+        return base64.b64encode(bytes(content)).decode()
+    text = content if isinstance(content, str) else _to_json(name, content)
+    return base64.b64encode(text.encode()).decode()
+
+
+def _to_json(name: str, content: object) -> str:
+    # The broker must not parse and serialize the value, because it would round large integers.
+    try:
+        return json.dumps(content, separators=(",", ":"), ensure_ascii=False, allow_nan=False)
+    except (TypeError, ValueError) as error:
+        raise TypeError(
+            f"Cannot send the {name} as JSON: {error}. Serialize it to str or bytes first."
+        ) from None

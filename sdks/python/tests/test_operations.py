@@ -1,0 +1,76 @@
+"""Checks that the package calls every operation of the control port."""
+
+import json
+import re
+import subprocess
+from collections.abc import Iterator
+from http.client import HTTPConnection
+from typing import Any
+from urllib.parse import urlsplit
+
+import pytest
+
+from samsa_kafka import Kafka, _clusters, start_kafka
+from support import PATIENCE, SAMSA, consuming
+
+
+@pytest.fixture
+def control_url() -> Iterator[str]:
+    with subprocess.Popen(
+        [SAMSA, "embed"], stdin=subprocess.PIPE, stdout=subprocess.PIPE
+    ) as broker:
+        assert broker.stdout is not None
+        yield json.loads(broker.stdout.readline())["controlUrl"]
+
+
+def use_everything(kafka: Kafka) -> None:
+    kafka.declare_current_topics()
+    kafka.create_topic("prices")
+    kafka.produce("orders", "x")
+    kafka.wait_for("orders")
+    kafka.records("orders")
+    with consuming(kafka) as consume:
+        consume("billing", "orders")
+        kafka.wait_for_no_lag("billing", timeout=PATIENCE)
+    kafka.lag("billing")
+    kafka.requests()
+    kafka.findings()
+    kafka.diagnostics()
+    kafka.clock.advance("1s")
+    kafka.faults.add("Produce", then="hang").remove()
+    kafka.faults.clear()
+    kafka.move_leader("orders", 0, to=1)
+    kafka.stop_broker(1)
+    kafka.restart_broker(1)
+
+
+def test_the_package_calls_every_operation(
+    control_url: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    connection = HTTPConnection(urlsplit(control_url).netloc)
+    connection.request("GET", "/openapi.json")
+    paths = json.load(connection.getresponse())["paths"]
+    connection.close()
+    operations = [f"{method.upper()} {path}" for path in paths for method in paths[path]]
+    assert "POST /reset" in operations
+
+    calls = set()
+    request = HTTPConnection.request
+
+    def record(self: HTTPConnection, method: str, target: str, *others: Any) -> None:
+        calls.add(f"{method} {urlsplit(target).path}")
+        request(self, method, target, *others)
+
+    monkeypatch.setattr(HTTPConnection, "request", record)
+    monkeypatch.setenv("SAMSA_CONTROL_URL", control_url)
+    monkeypatch.setattr(_clusters, "_pool", None)
+    monkeypatch.setattr("atexit.register", (exit_handlers := list[Any]()).append)
+    with start_kafka(topics=["orders"]) as kafka, start_kafka():
+        use_everything(kafka)
+    for handler in exit_handlers:
+        handler()
+
+    def is_called(operation: str) -> bool:
+        return any(re.fullmatch(re.sub(r"\{\w+\}", "[^/]+", operation), call) for call in calls)
+
+    assert [operation for operation in operations if not is_called(operation)] == []

@@ -1,0 +1,155 @@
+"""The broker's process, Node.js and the `samsa` command."""
+
+import os
+import select
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from support import PATIENCE, SAMSA, Project
+
+START = "from samsa_kafka import start_kafka\nstart_kafka()"
+NODE = str(shutil.which("node"))
+
+
+def test_kill_9_leaves_no_broker_even_if_a_forked_child_lives(project: Project) -> None:
+    script = project.write(
+        "script.py",
+        """
+        import os, sys
+        from samsa_kafka import start_kafka
+
+        kafka = start_kafka()
+        if os.fork() == 0:
+            print(kafka.bootstrap_servers, flush=True)
+        sys.stdin.read()
+        """,
+    )
+    command = [sys.executable, str(script)]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as test:
+        assert test.stdout is not None
+        host, port = test.stdout.readline().decode().split(":")
+        with socket.create_connection((host, int(port))) as client:
+            test.kill()
+            # The connection becomes readable when the broker's process exits.
+            assert select.select([client], [], [], PATIENCE)[0] == [client]
+        with pytest.raises(ConnectionError):
+            socket.create_connection((host, int(port)))
+
+
+def test_a_forked_child_uses_the_fixture_and_leaves_it_running(project: Project) -> None:
+    project.python(
+        """
+        import os, sys
+        from samsa_kafka import start_kafka
+
+        with start_kafka(topics=["orders"], config={"num.partitions": 2}) as kafka:
+            child = os.fork()
+            for _ in range(20):
+                kafka.produce("orders", child)
+            if child == 0:
+                sys.exit()
+            assert os.waitpid(child, 0)[1] == 0
+            assert len(kafka.records("orders")) == 40
+        """
+    )
+
+
+def test_a_dead_broker_is_reported_and_replaced(project: Project) -> None:
+    output = project.python(
+        """
+        from samsa_kafka import SamsaError, _clusters, start_kafka
+
+        with start_kafka(tls=True) as kafka:
+            _clusters._pool.process._child.kill()
+            try:
+                kafka.reset()
+            except SamsaError as error:
+                print(error)
+        start_kafka().reset()
+        """
+    )
+    assert output == "Samsa is no longer running. Its process was killed by signal 9.\n"
+
+
+def test_an_exception_in_the_block_gets_diagnostics(project: Project) -> None:
+    script = "from samsa_kafka import start_kafka\nwith start_kafka(): assert False"
+    assert "Samsa diagnostics:\nNo client has sent a request." in project.python(script, code=1)
+
+
+def test_proxy_variables_and_output_of_a_node_wrapper_are_ignored(project: Project) -> None:
+    node = project.fake_node(f'echo "Now using node"; echo 7; exec "{NODE}" "$@"')
+    with socket.create_server(("127.0.0.1", 0)) as unused:
+        proxy = f"http://127.0.0.1:{unused.getsockname()[1]}"
+        project.python(START, SAMSA_NODE=node, http_proxy=proxy, no_proxy="")
+
+
+@pytest.mark.parametrize(
+    ("script", "message"),
+    [
+        ("echo v20.18.3", "(from SAMSA_NODE) is Node.js 20.18.3, which is too old. Install Node"),
+        ("echo broken >&2; exit 1", "is not a working Node.js: `--version` printed 'broken'"),
+        (
+            '[ "$1" = --version ] && echo v22.0.0 || { echo "samsa: No memory." >&2; exit 3; }',
+            "Samsa failed to start. Its process exited with code 3.\nsamsa: No memory.",
+        ),
+    ],
+    ids=["too-old", "broken", "failed-start"],
+)
+def test_an_unusable_node_gets_a_clear_error(project: Project, script: str, message: str) -> None:
+    assert message in project.python(START, code=1, SAMSA_NODE=project.fake_node(script))
+
+
+def test_a_start_that_hangs_times_out(project: Project) -> None:
+    node = project.fake_node('[ "$1" = --version ] && echo v22.0.0 || read -r line')
+    script = f"from samsa_kafka import _process\n_process.START_TIMEOUT_SECONDS = 0\n{START}"
+    assert "It was not ready within 0 s." in project.python(script, code=1, SAMSA_NODE=node)
+
+
+def test_a_missing_node_gets_a_clear_error(project: Project) -> None:
+    empty = str(project.directory)
+    assert "no `node` on the PATH" in project.python(START, code=1, PATH=empty, SAMSA_NODE="")
+    output = project.run(SAMSA, "--version", code=1, SAMSA_NODE="nowhere/node")
+    assert output.startswith("samsa: SAMSA_NODE is nowhere/node, which is not an executable file.")
+
+
+def test_a_stale_control_url_gets_a_clear_error(project: Project) -> None:
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        url = f"http://127.0.0.1:{closed.getsockname()[1]}"
+        output = project.python(START, code=1, SAMSA_CONTROL_URL=url)
+    assert f"Cannot reach Samsa's control port at {url}" in output
+    assert "Invalid value '9094' for SAMSA" in project.python(START, 1, SAMSA_CONTROL_URL="9094")
+
+
+def test_the_command_passes_arguments_and_the_exit_code(project: Project) -> None:
+    script = "import sys; print(sys.argv[1]); sys.exit(7)"
+    output = project.run(SAMSA, "run", "--", sys.executable, "-c", script, "a 'b' $c", code=7)
+    assert output == "a 'b' $c\n"
+
+
+def test_hints_name_the_command_that_the_user_can_run(project: Project) -> None:
+    folder = str(Path(SAMSA).parent)
+    assert "example: samsa run" in project.run("samsa", "run", code=2, PATH=folder, SAMSA_NODE=NODE)
+    elsewhere = str(Path(NODE).parent)
+    assert f"example: {SAMSA} run" in project.run(SAMSA, "run", code=2, PATH=elsewhere)
+    assert " -m samsa_kafka run" in project.run(sys.executable, "-m", "samsa_kafka", "run", code=2)
+
+
+def test_samsa_start_accepts_samsa_node_and_stops_on_sigterm(project: Project) -> None:
+    command = [SAMSA, "start", "--memory", "--port", "0", "--no-console"]
+    variables = {**os.environ, "SAMSA_NODE": NODE}
+    with subprocess.Popen(
+        command, cwd=project.directory, env=variables, stdout=subprocess.PIPE
+    ) as broker:
+        assert broker.stdout is not None
+        try:
+            assert any(b"produce greetings" in line for line in broker.stdout)
+        finally:
+            broker.send_signal(signal.SIGTERM)
+        assert broker.wait(PATIENCE) == 0

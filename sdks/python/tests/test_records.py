@@ -1,0 +1,148 @@
+"""Producing, reading and waiting for records."""
+
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from datetime import timedelta
+from typing import Any
+
+import pytest
+
+from samsa_kafka import Kafka, NewRecord, Record, SamsaError, WaitTimeout
+from support import PATIENCE, Consume
+
+pytestmark = pytest.mark.samsa(topics={"orders": 1, "prices": 3})
+
+
+def test_a_record_keeps_its_fields(kafka: Kafka) -> None:
+    now = kafka.clock.now()
+    kafka.produce("prices", {"é": 1.0}, key=7, headers={"a": "ü"}, partition=2, timestamp=now - 5)
+    [record] = kafka.records("prices")
+    assert (record.topic, record.partition, record.offset) == ("prices", 2, 0)
+    assert (record.key, record.value, record.timestamp) == ("7", '{"é":1.0}', now - 5)
+    assert record.value_bytes == b'{"\xc3\xa9":1.0}'
+    assert record.headers == {"a": "ü"}
+    assert record in {record}
+
+
+def test_bytes_that_are_not_utf8_survive(kafka: Kafka, consume: Consume) -> None:
+    kafka.produce("orders", b"\xff\x00", key=bytearray(b"\xfe"), headers={"b": b"\x80", "t": "x"})
+    [record] = kafka.records("orders")
+    assert (record.key_bytes, record.value_bytes) == (b"\xfe", b"\xff\x00")
+    assert record.header_bytes == {"b": b"\x80", "t": b"x"}
+    values = consume("binary", "orders")
+    kafka.wait_for_no_lag("binary", timeout=PATIENCE)
+    assert values == [b"\xff\x00"]
+
+
+def test_tombstones_empty_values_and_large_integers_are_exact(kafka: Kafka) -> None:
+    kafka.produce_many("orders", [NewRecord(None, key="k"), "", 2**70 + 1, "a\u2028b\n"])
+    tombstone, empty, large, lines = kafka.records("orders")
+    assert (tombstone.key, tombstone.value_bytes, tombstone.json()) == ("k", None, None)
+    assert (empty.key, empty.value_bytes) == (None, b"")
+    assert large.json() == 2**70 + 1
+    assert lines.value == "a\u2028b\n"
+    with pytest.raises(ValueError, match="orders-0 at offset 3 is not valid JSON"):
+        lines.json()
+
+
+def test_wait_for_selects_by_fields(kafka: Kafka) -> None:
+    kafka.produce("orders", {"paid": False}, key="1")
+    kafka.produce("orders", {"paid": True, "total": 3}, key="2", headers={"source": "web"})
+    kafka.produce("orders", "text", key="2")
+    assert kafka.wait_for("orders").offset == 0
+    assert kafka.wait_for("orders", json={"paid": True}).offset == 1
+    assert kafka.wait_for("orders", headers={"source": "web"}).offset == 1
+    assert kafka.wait_for("orders", value="text").offset == 2
+    assert kafka.wait_for("orders", key="2", count=2).offset == 2
+    assert kafka.wait_for("orders", lambda record: record.key == "2", count=2).offset == 2
+
+
+def test_a_predicate_sees_records_that_arrive_later(kafka: Kafka) -> None:
+    def matches(record: Record) -> bool:
+        if record.value == "first" and len(kafka.records("new")) == 1:
+            kafka.produce("new", "second")
+        return record.value == "second"
+
+    with ThreadPoolExecutor() as threads:
+        found = threads.submit(kafka.wait_for, "new", matches, timeout=PATIENCE)
+        kafka.produce("new", "first")
+        assert found.result().offset == 1
+
+
+def test_a_predicate_finds_an_existing_record_without_any_time(kafka: Kafka) -> None:
+    kafka.produce("orders", "x")
+    assert kafka.wait_for("orders", lambda record: record.value == "x", timeout=0).offset == 0
+
+
+@pytest.mark.parametrize("criteria", [{"key": "8"}, {"matches": lambda record: False}])
+def test_a_timeout_lists_the_records(kafka: Kafka, criteria: dict[str, Any]) -> None:
+    kafka.produce("orders", "x", key="7")
+    with pytest.raises(WaitTimeout, match=r"(?s)within 50 ms.*orders-0@0 key=7 value=x"):
+        kafka.wait_for("orders", **criteria, timeout=timedelta(milliseconds=50))
+
+
+def test_a_predicate_times_out_on_a_missing_topic_or_a_stopped_broker(kafka: Kafka) -> None:
+    with pytest.raises(WaitTimeout, match="Topic missing does not exist"):
+        kafka.wait_for("missing", bool, timeout=0.01)
+    kafka.stop_broker(1)
+    with pytest.raises(WaitTimeout, match="Broker 1 is stopped"):
+        kafka.wait_for("orders", bool, timeout=0.01)
+
+
+def test_an_error_in_a_predicate_reaches_the_test(kafka: Kafka) -> None:
+    kafka.produce("orders", {})
+    with pytest.raises(KeyError):
+        kafka.wait_for("orders", lambda record: record.json()["paid"])
+    assert len(kafka.records("orders")) == 1
+
+
+def test_group_waits_and_lag(kafka: Kafka, consume: Consume) -> None:
+    group = "a/b ?%#ü"
+    with pytest.raises(WaitTimeout):
+        kafka.lag(group, timeout=0)
+    values = consume(group, "orders")
+    kafka.wait_for_group(group, timeout=PATIENCE)
+    kafka.faults.add("OffsetCommit", error="INVALID_COMMIT_OFFSET_SIZE")
+    kafka.produce("orders", "a")
+    assert kafka.lag(group) == 1
+    with pytest.raises(WaitTimeout):
+        kafka.wait_for_no_lag(group, timeout=0.01)
+    kafka.faults.clear()
+    kafka.produce("orders", "b")
+    kafka.wait_for_no_lag(group, timeout=PATIENCE)
+    assert (values, kafka.lag(group)) == ([b"a", b"b"], 0)
+
+
+async def is_paid(record: Record) -> bool:
+    return True
+
+
+@pytest.mark.parametrize(
+    ("call", "error", "message"),
+    [
+        (lambda k: k.produce("orders", {1}), TypeError, "Cannot send the record value as JSON"),
+        (lambda k: k.produce("orders", 1, headers={"a": 1}), TypeError, "Invalid header a"),
+        (lambda k: k.produce("orders", 1, partition=9), SamsaError, "partition"),
+        (lambda k: k.produce_many("orders", "abc"), TypeError, "expected a list, got str"),
+        (lambda k: k.records(".."), ValueError, "Invalid topic name"),
+        (lambda k: k.records("missing"), SamsaError, "UNKNOWN_TOPIC_OR_PARTITION"),
+        (lambda k: k.wait_for("orders", key=7), TypeError, "Invalid key: expected a string"),
+        (lambda k: k.wait_for("orders", "7"), TypeError, "Invalid predicate"),
+        (lambda k: k.wait_for("orders", is_paid), TypeError, "not async"),
+        (lambda k: k.wait_for("orders", bool, key="7"), TypeError, "not both"),
+        (lambda k: k.wait_for("orders", count=0), ValueError, "Invalid count"),
+        (lambda k: k.wait_for("orders", timeout=-1), ValueError, "Invalid timeout"),
+        (lambda k: k.wait_for("orders", timeout="4s"), TypeError, "expected seconds"),
+        (lambda k: k.faults.add("Produce"), TypeError, "exactly one of"),
+        (lambda k: k.faults.add("Produse", then="hang"), SamsaError, "did you mean Produce"),
+        (lambda k: k.clock.advance("soon"), SamsaError, "Invalid duration"),
+        (lambda k: k.declare_topics("orders"), TypeError, "Invalid topics"),
+        (lambda k: k.schema_registry_url, SamsaError, "Set the option schema_registry"),
+    ],
+)
+def test_bad_input_gets_a_clear_error(
+    kafka: Kafka, call: Callable[[Any], object], error: type[Exception], message: str
+) -> None:
+    with pytest.raises(error, match=message):
+        call(kafka)
+    assert kafka.records("orders") == []
