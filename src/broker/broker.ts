@@ -53,6 +53,7 @@ export type BrokerInternals = Pick<
   | 'gateOptions'
   | 'quotas'
   | 'groupConfig'
+  | 'groups'
   | 'id'
   | 'metadata'
   | 'partitions'

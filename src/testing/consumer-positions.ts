@@ -117,6 +117,11 @@ export class ConsumerPositions {
     return (this.#current.get(key) ?? []).filter(({ connection }) => connection.isServing())
   }
 
+  /** Returns the offset from which the connection last asked for the partition. */
+  fetchOffsetOf(key: string, connection: Connection): number | undefined {
+    return this.#current.get(key)?.find((one) => one.connection === connection)?.from
+  }
+
   /**
    * Observes a request before it is handled. Returns a function that observes or rewrites its
    * response, if that is needed.

@@ -8,6 +8,7 @@ import type { Clusters } from './clusters.ts'
 import type { TopicDeclarations } from './declared-topics.ts'
 import type { Duration } from './duration.ts'
 import type { FaultRule } from './faults.ts'
+import { hazardRoutes } from './hazards/hazard-routes.ts'
 import type { TestKafka } from './kafka.ts'
 import type { Content, KafkaRecord, RecordToSend } from './record.ts'
 import type { ApiName } from './request-log.ts'
@@ -338,7 +339,7 @@ export const routes: readonly Route[] = [
     path: '/reset',
     summary:
       'Reset the broker: empty the declared topics, and delete all other topics, committed ' +
-      'offsets, empty groups and fault rules',
+      'offsets, empty groups, fault rules and hazards',
     run: (kafka) => kafka.reset(),
   },
   {
@@ -385,6 +386,7 @@ export const routes: readonly Route[] = [
       found.remove()
     },
   },
+  ...hazardRoutes,
   {
     method: 'GET',
     path: '/requests',

@@ -32,6 +32,7 @@ export class TestEnvironment {
   readonly traffic = new TestInterceptor(
     (socket) => this.network.isInside(socket),
     () => this.detectors.disturb(),
+    this.clock,
   )
   /** The broker's most recent log lines since the last reset. */
   readonly lines = new FoldedLines()
@@ -72,6 +73,7 @@ export class TestEnvironment {
       { observer, ...options, interceptor: traffic, log: this.#recordingLogger(options.log) },
       (parts) => {
         traffic.shares.brokerStarts(parts)
+        traffic.hazards.brokerStarts(parts)
         watch?.(parts)
       },
     )

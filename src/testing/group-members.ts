@@ -14,8 +14,11 @@ import type { DescribedMember } from '../client/describe-groups.ts'
 import type { Connection } from '../net/connection.ts'
 import { readerKey, type ConsumerPositions } from './consumer-positions.ts'
 
-interface Member {
+export interface GroupMember {
   readonly group: string
+  readonly memberId: string
+  readonly clientId: string
+  readonly protocol: 'classic' | 'consumer' | 'streams'
   /** The connection of the member's most recent request. */
   connection: Connection
   /** The value of `ConsumerPositions.moment` when the member received its assignment. */
@@ -71,7 +74,7 @@ interface ConsumerHeartbeatReply {
 
 export class GroupMembers {
   readonly #readers: ConsumerPositions
-  readonly #members = new Map<string, Member>()
+  readonly #members = new Map<string, GroupMember>()
   /** For each group, the topics that the members of its last generation subscribed to. */
   readonly #subscribed = new Map<string, ReadonlySet<string>>()
 
@@ -84,6 +87,25 @@ export class GroupMembers {
    */
   topicsOf(group: string): ReadonlySet<string> {
     return this.#subscribed.get(group) ?? new Set()
+  }
+
+  /** Returns the connected members of a group. Some of them may have been removed from it. */
+  inGroup(group: string): GroupMember[] {
+    return this.#connected().filter((member) => member.group === group)
+  }
+
+  /** Like `inGroup`, for the members of all groups that have this client ID. */
+  withClientId(clientId: string | null): GroupMember[] {
+    return this.#connected().filter((member) => member.clientId === (clientId ?? ''))
+  }
+
+  #connected(): GroupMember[] {
+    return Array.from(this.#members.values()).filter(({ connection }) => connection.isServing())
+  }
+
+  #assign(member: Omit<GroupMember, 'clientId' | 'since'>): void {
+    const clientId = member.connection.clientId ?? ''
+    this.#members.set(member.memberId, { ...member, clientId, since: this.#readers.moment })
   }
 
   /** Forgets groups that were deleted. */
@@ -143,8 +165,7 @@ export class GroupMembers {
       const { errorCode, assignment } = reply as SyncReply
       if (errorCode !== errors.NONE) return
       const partitions = withReaders(clientId, assigned(assignment))
-      const since = this.#readers.moment
-      this.#members.set(memberId, { group: groupId, connection, since, partitions })
+      this.#assign({ group: groupId, memberId, protocol: 'classic', connection, partitions })
     }
   }
 
@@ -187,7 +208,7 @@ export class GroupMembers {
         group,
         topics.map(({ topic }) => topic),
       )
-      this.#members.set(id, { group, connection, since: this.#readers.moment, partitions })
+      this.#assign({ group, memberId: id, protocol: 'consumer', connection, partitions })
     }
   }
 
@@ -205,8 +226,7 @@ export class GroupMembers {
       ])
       this.#subscribe(groupId, sources ?? [])
       if (activeTasks === null) return
-      const since = this.#readers.moment
-      this.#members.set(memberId, { group: groupId, connection, since, partitions: null })
+      this.#assign({ group: groupId, memberId, protocol: 'streams', connection, partitions: null })
     }
   }
 
@@ -263,6 +283,6 @@ function partitionsIn(
   )
 }
 
-function reads({ partitions }: Member, reader: string): boolean {
+function reads({ partitions }: GroupMember, reader: string): boolean {
   return partitions?.some((one) => one.reader === reader) ?? false
 }

@@ -8,7 +8,7 @@ import {
 } from './group-lag.ts'
 import type { KafkaRecord } from './record.ts'
 import { recordLine } from './timeout-report.ts'
-import { until, type WaitOptions } from './waits.ts'
+import { until, type WaitLimits } from './waits.ts'
 
 export interface AwaitedGroup {
   readonly name: string
@@ -21,7 +21,7 @@ export interface AwaitedGroup {
 }
 
 /** Returns the group's lag once it is not rebalancing, or an error message on timeout. */
-export async function lagOf(group: AwaitedGroup, options: WaitOptions): Promise<number | string> {
+export async function lagOf(group: AwaitedGroup, options: WaitLimits): Promise<number | string> {
   const { isDone, last } = await watch(group, () => true, options, 'exact')
   return isDone ? totalOf(last!.lags) : noGroup(group)
 }
@@ -31,7 +31,7 @@ export async function lagOf(group: AwaitedGroup, options: WaitOptions): Promise<
  */
 export async function untilReading(
   group: AwaitedGroup,
-  options: WaitOptions,
+  options: WaitLimits,
 ): Promise<string | undefined> {
   const isReading = ({ isAssigned, unread }: GroupProgress): boolean =>
     isAssigned && unread.length === 0
@@ -53,7 +53,7 @@ export async function untilReading(
  */
 export async function untilUpToDate(
   group: AwaitedGroup,
-  options: WaitOptions,
+  options: WaitLimits,
 ): Promise<string | undefined> {
   const { isDone, last } = await watch(group, isUpToDate, options)
   if (isDone) return undefined
@@ -100,7 +100,7 @@ const SKIPPED_COMMIT_HINT =
 async function watch(
   { progress }: AwaitedGroup,
   isEnough: (progress: GroupProgress) => boolean,
-  options: WaitOptions,
+  options: WaitLimits,
   precision: Precision = 'upper bound',
 ): Promise<{ readonly isDone: boolean; readonly last: GroupProgress | undefined }> {
   let last: GroupProgress | undefined

@@ -3,6 +3,15 @@ export type { ClientSettings, LoginChoice } from './access.ts'
 export type { Duration } from './duration.ts'
 export type { Fault, FaultEffect, FaultRule, Faults } from './faults.ts'
 export type { Finding, FindingKind } from '../telemetry/finding.ts'
+export type {
+  Hazard,
+  HazardEvent,
+  HazardKind,
+  HazardOptions,
+  HazardOutcome,
+  Hazards,
+  HazardSkip,
+} from './hazards/hazard.ts'
 export { type Hooks, kafkaInHooks, type UseKafkaOptions } from './hooks.ts'
 export type { TestKafka, TopicDeclaration } from './kafka.ts'
 export type { Content, KafkaRecord, RecordToSend } from './record.ts'

@@ -1,11 +1,13 @@
 // Intercepts the requests of clients to a broker under test. It records them, injects faults,
-// handles consumers after a reset, and tracks group members. The fixture's own requests are not
-// recorded or changed.
+// runs hazards, handles consumers after a reset, and tracks group members. Only hazards see the
+// fixture's own requests.
+import type { Clock } from '../../base/clock.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { ArrivedRequest, Interceptor, Intervention } from '../broker/handlers/interceptor.ts'
 import type { Socket } from '../net/network.ts'
 import { Faults } from './faults.ts'
 import { GroupMembers } from './group-members.ts'
+import { HazardRunner } from './hazards/hazard-runner.ts'
 import { LateAcknowledgements } from './late-acknowledgements.ts'
 import { ConsumerPositions } from './consumer-positions.ts'
 import { RequestLog } from './request-log.ts'
@@ -33,6 +35,7 @@ export class TestInterceptor implements Interceptor {
   readonly readers = new ConsumerPositions()
   readonly members = new GroupMembers(this.readers)
   readonly shares = new ShareReaders()
+  readonly hazards: HazardRunner
   readonly #late = new LateAcknowledgements()
   /** Whether a request since the last reset may have deleted, extended or reconfigured a topic. */
   hasChangedTopics = false
@@ -42,7 +45,9 @@ export class TestInterceptor implements Interceptor {
   readonly #interferes: () => void
 
   /** `interferes` is called whenever a request is not handled as usual. */
-  constructor(isInside: (socket: Socket) => boolean, interferes: () => void) {
+  constructor(isInside: (socket: Socket) => boolean, interferes: () => void, clock: Clock) {
+    const { members, readers } = this
+    this.hazards = new HazardRunner(clock, { members, readers }, interferes)
     this.#interferes = interferes
     this.#isInside = isInside
   }
@@ -56,17 +61,20 @@ export class TestInterceptor implements Interceptor {
 
   arrived(request: ArrivedRequest): Intervention | null {
     if (CHANGE_TOPICS.has(request.api.name)) this.hasChangedTopics = true
-    if (this.#isInside(request.connection.socket)) return null
+    if (this.#isInside(request.connection.socket)) return this.hazards.meet(request, true) ?? null
     const answered = this.requests.add(request)
     const changed = this.readers.observe(request) ?? this.#late.observe(request)
     const seen = this.members.observe(request) ?? this.shares.observe(request)
     if (FETCHES.has(request.api.name)) limitWait(request.request as { maxWaitMs: number })
     const fault = this.#holdBack(request) ?? this.faults.meet(request)
     if (fault) this.#interferes()
+    const hazard = fault?.refuse === undefined ? this.hazards.meet(request, false) : undefined
     return {
       ...fault,
+      ...(hazard && { delivery: () => ({ ...hazard.delivery?.(), ...fault }) }),
       reply: (reply) => {
-        const served = changed === undefined ? reply : changed(reply)
+        const current = changed === undefined ? reply : changed(reply)
+        const served = hazard === undefined ? current : hazard.reply(current)
         const sent = fault?.reply === undefined ? served : fault.reply(served)
         seen?.(sent)
         answered(sent)

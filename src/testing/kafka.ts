@@ -30,6 +30,7 @@ import { DeclaredTopics, settingsOfTopic } from './declared-topics.ts'
 import type { Faults } from './faults.ts'
 import { nextRecord, progressOf } from './group-lag.ts'
 import { type AwaitedGroup, lagOf, untilReading, untilUpToDate } from './group-waits.ts'
+import type { Hazards } from './hazards/hazard.ts'
 import { moveLeader } from './move-leader.ts'
 import type { Nodes } from './nodes.ts'
 import { KafkaRecord, outgoing, type RecordToSend } from './record.ts'
@@ -39,7 +40,7 @@ import { runningBrokers, type Started, stopBrokers } from './started.ts'
 import { TestClock } from './test-clock.ts'
 import { activityReport, findingsReport, recordsReport } from './timeout-report.ts'
 import { topicsOf } from './topics-of.ts'
-import { WaitDeadline, type WaitOptions, WaitTimeout } from './waits.ts'
+import { WaitDeadline, type WaitLimits, type WaitOptions, WaitTimeout } from './waits.ts'
 
 /** A topic's partition count, or an object with its partition count and Kafka configuration. */
 export type TopicDeclaration =
@@ -93,6 +94,7 @@ export class TestKafka {
       await this.#started.nodes?.syncMetadata()
       this.#detectors = this.#started.instruments.detectors
       this.#detectors.clear()
+      this.#started.instruments.traffic.hazards.restart()
     })
   }
 
@@ -164,6 +166,11 @@ export class TestKafka {
   /** The fault injection rules, which make selected requests fail. */
   get faults(): Faults {
     return this.#running().instruments.traffic.faults
+  }
+
+  /** The hazards, which do to clients what a healthy Kafka cluster may do to them. */
+  get hazards(): Hazards {
+    return this.#running().instruments.traffic.hazards
   }
 
   /**
@@ -313,7 +320,7 @@ export class TestKafka {
     // Use a separate connection, because a waiting Fetch would block later requests on the shared
     // one.
     const client = this.#connect()
-    const deadline = new WaitDeadline(options)
+    const deadline = new WaitDeadline(this.#withHazards(options))
     deadline.onExpired(() => void client.close())
     try {
       while (!deadline.isOver) {
@@ -390,7 +397,7 @@ export class TestKafka {
 
   async #queryGroup<Answer>(
     call: string,
-    ask: (group: AwaitedGroup, options: WaitOptions) => Promise<Answer>,
+    ask: (group: AwaitedGroup, options: WaitLimits) => Promise<Answer>,
     name: string,
     options: WaitOptions,
   ): Promise<Answer> {
@@ -411,19 +418,27 @@ export class TestKafka {
       nextRecord: (lag) => nextRecord(source(), lag),
       isSurvivor: this.#survivors.has(name),
     }
-    return this.#call(call, () => ask(group, options))
+    return this.#call(call, () => ask(group, this.#withHazards(options)))
+  }
+
+  /** Extends a wait by the time for which hazards delay clients. */
+  #withHazards(options: WaitOptions): WaitLimits {
+    const { hazards } = this.#running().instruments.traffic
+    return { ...options, delayedMs: () => hazards.runningMs() }
   }
 
   /**
    * Restores the initial state. The declared topics become empty and start at offset 0. Other
-   * topics, committed offsets, empty groups, client quotas, schema subjects, fault rules and the
-   * request log are removed. A seed is then restored, with its records, schemas and offsets.
+   * topics, committed offsets, empty groups, client quotas, schema subjects, fault rules, hazards
+   * and the request log are removed. A seed is then restored, with its records, schemas and
+   * offsets. Running hazards get up to six seconds to finish first.
    *
    * Clients stay connected, consumers restart according to their `auto.offset.reset`, and schema
    * IDs stay valid.
    */
   async reset(): Promise<void> {
-    await this.#call('reset()', () => this.#reset())
+    const { hazards } = this.#running().instruments.traffic
+    await this.#call('reset()', () => this.#reset().finally(() => hazards.restart()))
   }
 
   async #reset(): Promise<void> {
@@ -432,6 +447,7 @@ export class TestKafka {
     instruments.detectors.keepFindings()
     traffic.faults.clear()
     await this.#restartStopped()
+    await traffic.hazards.settle()
     const client = this.#ownClient()
     const [{ topics }, groups] = await Promise.all([
       client.metadata(null),
@@ -631,7 +647,8 @@ export class TestKafka {
     const outage = single?.isStopped === true ? `Broker ${single.id} is stopped. ` : ''
     const activity = activityReport(instruments.traffic.requests.all(), instruments.lines)
     const findings = findingsReport(this.findings())
-    return `${`${outage}${message}`.trimEnd()}\n${findings}${activity}`.trimStart()
+    const hazards = instruments.traffic.hazards.recentEvents()
+    return `${`${outage}${message}`.trimEnd()}\n${findings}${hazards}${activity}`.trimStart()
   }
 }
 

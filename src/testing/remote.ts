@@ -6,6 +6,7 @@ import type { Finding } from '../telemetry/finding.ts'
 import type { ClientSettings, LoginChoice } from './access.ts'
 import type { Duration } from './duration.ts'
 import type { FaultRule } from './faults.ts'
+import type { HazardKind, HazardOptions, HazardReport } from './hazards/hazard.ts'
 import type { TopicDeclaration } from './kafka.ts'
 import { bytesOf, KafkaRecord, type RecordToSend } from './record.ts'
 import type { ApiName, SeenRequestOf } from './request-log.ts'
@@ -13,6 +14,7 @@ import { type WaitOptions, WaitTimeout } from './waits.ts'
 
 export type { ClientSettings, LoginChoice } from './access.ts'
 export type { Finding, FindingKind } from '../telemetry/finding.ts'
+export type { HazardEvent, HazardKind, HazardOptions } from './hazards/hazard.ts'
 export type { KafkaRecord, RecordToSend } from './record.ts'
 export { type WaitOptions, WaitTimeout } from './waits.ts'
 
@@ -32,6 +34,11 @@ export interface RemoteFault {
   /** How often the rule had fired when this object was fetched. */
   readonly fired: number
   readonly rule: FaultRule
+}
+
+/** An active hazard, as it was when this object was fetched. */
+export interface RemoteHazard extends HazardReport {
+  readonly id: number
 }
 
 /** A record count that no topic reaches, so that the wait ends only by timing out. */
@@ -68,6 +75,18 @@ export class RemoteKafka {
     add: (rule: FaultRule): Promise<RemoteFault> => this.#requestJson('POST', '/faults', rule),
     list: (): Promise<readonly RemoteFault[]> => this.#requestJson('GET', '/faults'),
     clear: async (): Promise<void> => void (await this.#request('DELETE', '/faults')),
+  }
+  /** The hazards, which do to clients what a healthy Kafka cluster may do to them. */
+  readonly hazards = {
+    add: (kind: HazardKind, options: HazardOptions = {}): Promise<RemoteHazard> =>
+      this.#requestJson('POST', '/hazards', { ...options, kind }),
+    /** Returns the current state of a hazard. */
+    get: (id: number): Promise<RemoteHazard> => this.#requestJson('GET', `/hazards/${id}`),
+    list: (): Promise<readonly RemoteHazard[]> => this.#requestJson('GET', '/hazards'),
+    remove: async (id: number): Promise<void> => {
+      await this.#request('DELETE', `/hazards/${id}`)
+    },
+    clear: async (): Promise<void> => void (await this.#request('DELETE', '/hazards')),
   }
   readonly #url: string
   readonly #headers: Readonly<Record<string, string>>

@@ -4,8 +4,10 @@ import { checkedOptions, replaceFlagsWithOptions } from '../config/start-options
 import type { Logger } from '../../base/logger.ts'
 import { checkUsers, type Users } from './access.ts'
 import { checkTopics } from './arguments.ts'
+import { standingHazardsIn } from './hazards/standing-hazards.ts'
 import { TestKafka, type TopicDeclaration } from './kafka.ts'
 import { startBrokers } from './start-brokers.ts'
+import type { Started } from './started.ts'
 
 /** Options of startKafka. */
 export interface StartKafkaOptions {
@@ -92,7 +94,9 @@ export function createKafkaOn(
   checkUsers(users)
   return new TestKafka(topics, async () => {
     try {
-      return await start(given)
+      const started = (await start(given)) as Started
+      started.instruments.traffic.hazards.standing = standingHazardsIn(options)
+      return started
     } catch (error) {
       if (!(error instanceof StartFailure)) throw error
       throw new StartFailure(replaceFlagsWithOptions(error.message), error.exitCode, error.cause)

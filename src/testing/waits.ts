@@ -21,13 +21,23 @@ export interface WaitOptions {
   readonly signal?: AbortSignal
 }
 
+/** The options of a wait inside the fixture. */
+export interface WaitLimits extends WaitOptions {
+  /**
+   * Returns the total time for which hazards have delayed clients. The timeout is extended by the
+   * amount that this grows during the wait, up to MAX_EXTENSION_MS.
+   */
+  readonly delayedMs?: () => number
+}
+
+const MAX_EXTENSION_MS = 30_000
 const DEFAULT_TIMEOUT_MS = 4000
 const POLL_INTERVAL_MS = 5
 
 export class WaitDeadline {
   readonly timeoutMs: number
   isOver = false
-  readonly #alarm: { cancel(): void }
+  #alarm: { cancel(): void }
   #ended: () => void = () => undefined
   readonly #signal: AbortSignal | undefined
   readonly #over = (): void => {
@@ -35,10 +45,19 @@ export class WaitDeadline {
     this.#ended()
   }
 
-  constructor({ timeoutMs = DEFAULT_TIMEOUT_MS, signal }: WaitOptions = {}) {
+  constructor({ timeoutMs = DEFAULT_TIMEOUT_MS, signal, delayedMs = () => 0 }: WaitLimits = {}) {
     signal?.throwIfAborted()
     this.timeoutMs = timeoutMs
-    this.#alarm = keepAliveAlarm(timeoutMs, this.#over)
+    const delayedBefore = delayedMs()
+    let extendedMs = 0
+    const expire = (): void => {
+      const owedMs = Math.min(delayedMs() - delayedBefore, MAX_EXTENSION_MS) - extendedMs
+      if (owedMs <= 0) return this.#over()
+      const stepMs = Math.ceil(owedMs)
+      extendedMs += stepMs
+      this.#alarm = keepAliveAlarm(stepMs, expire)
+    }
+    this.#alarm = keepAliveAlarm(timeoutMs, expire)
     this.#signal = signal
     signal?.addEventListener('abort', this.#over)
   }
@@ -62,7 +81,7 @@ export class WaitDeadline {
  */
 export async function until<Answer>(
   ask: () => Promise<Answer | undefined>,
-  options: WaitOptions = {},
+  options: WaitLimits = {},
 ): Promise<Answer | undefined> {
   const deadline = new WaitDeadline(options)
   try {

@@ -281,6 +281,7 @@ class PendingRequest implements RequestContext<unknown>, DeferredResponse<unknow
       version,
       clientId,
       connection,
+      nodeId: node.id,
       request,
       topicName: (id) => node.metadata.image().topicsById.get(id)?.name,
     })
@@ -309,11 +310,12 @@ class PendingRequest implements RequestContext<unknown>, DeferredResponse<unknow
     const intervention = this.#intervention
     if (intervention === null) return this.#send(reply)
     const changed = intervention.reply === undefined ? reply : intervention.reply(reply)
-    if (intervention.loseReply === true) {
+    const { loseReply, delayMs } = { ...intervention, ...intervention.delivery?.() }
+    if (loseReply === true) {
       this.#whenSent?.()
       this.close('a fault injection rule dropped the response')
-    } else if (intervention.delayMs === undefined) this.#send(changed)
-    else this.#hold(intervention.delayMs, () => this.#send(changed))
+    } else if (delayMs === undefined) this.#send(changed)
+    else this.#hold(delayMs, () => this.#send(changed))
   }
 
   /** Delays the response for `delayMs`, or until the broker shuts down. */

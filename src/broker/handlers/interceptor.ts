@@ -8,6 +8,8 @@ export interface ArrivedRequest {
   readonly version: number
   readonly clientId: string | null
   readonly connection: Connection
+  /** The ID of the node that received the request. */
+  readonly nodeId: number
   /**
    * The decoded request. Its bytes belong to the connection and are valid only during the call. The
    * handler sees any changes made to it.
@@ -32,7 +34,11 @@ export interface Intervention {
   readonly loseReply?: boolean
   /** Delays the response by this many milliseconds. */
   readonly delayMs?: number
+  /** Decides `loseReply` and `delayMs` after `reply` has seen the response. */
+  readonly delivery?: () => Delivery
 }
+
+export type Delivery = Pick<Intervention, 'loseReply' | 'delayMs'>
 
 export interface Interceptor {
   arrived(request: ArrivedRequest): Intervention | null

@@ -1,0 +1,113 @@
+// The interface between HazardRunner and the hazards, and the context that each hazard gets.
+import { Selection } from '../../addons/mirror/selection.ts'
+import type { BrokerInternals } from '../../broker/broker.ts'
+import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
+import type { ConsumerPositions } from '../consumer-positions.ts'
+import type { GroupMembers } from '../group-members.ts'
+import type { HazardLog, OpenEvent } from './hazard-log.ts'
+import type { HazardOptions, HazardSkip } from './hazard.ts'
+import type { PartitionRead } from './partition-read.ts'
+import type { PartitionWrite } from './partition-write.ts'
+
+/** How long a hazard waits for each reaction of a client. */
+export const PATIENCE_MS = 6000
+/** The most groups, producers or partitions that one hazard tracks between two resets. */
+export const MAX_TRACKED = 10_000
+
+export type ReplyChange = (reply: unknown) => unknown
+
+/** The state of one hazard on one cluster, until the next reset. */
+export interface Behavior {
+  /** Called before a request other than Produce, Fetch and ShareFetch is handled. */
+  request?(arrived: ArrivedRequest): ReplyChange | undefined
+  /** Called for each partition before a Produce request is handled. */
+  write?(write: PartitionWrite): void
+  /** Called for each partition in a response to a consumer, before all filters. */
+  preview?(read: PartitionRead): void
+  /** Called for each partition in a response to a consumer. It may change the records. */
+  filter?(read: PartitionRead): void
+  /** Called for each partition in a response to a consumer, after all filters. */
+  served?(read: PartitionRead): void
+  /** Returns the monotonic time until which the hazard delays a client, at the latest. */
+  runningUntil?(): number
+  /** Called when a reset begins. Afterwards a reset waits for `runningUntil`. */
+  end?(): void
+}
+
+/** The parts of the cluster that hazards use. */
+export interface ClusterView {
+  readonly members: GroupMembers
+  readonly readers: ConsumerPositions
+  /** Returns the brokers' monotonic time. */
+  now(): number
+  broker(nodeId: number): BrokerInternals
+  /** Whether a reset has begun, during which hazards must not fire. */
+  isEnding(): boolean
+  fired(event: OpenEvent): void
+}
+
+export class HazardContext {
+  readonly cluster: ClusterView
+  readonly options: HazardOptions
+  readonly #log: HazardLog
+  readonly #unspared: Selection
+
+  constructor(log: HazardLog, cluster: ClusterView) {
+    this.cluster = cluster
+    this.options = log.options
+    this.#log = log
+    this.#unspared = new Selection([], log.options.spare)
+  }
+
+  /** Topics such as _schemas belong to tools, so they are selected only by name. */
+  selectsTopic(topic: string): boolean {
+    const wanted = this.options.topic
+    return wanted === undefined ? !topic.startsWith('_') : topic === wanted
+  }
+
+  selectsGroup(group: string): boolean {
+    return (this.options.group ?? group) === group
+  }
+
+  selectsClient({ clientId, isInside }: Pick<PartitionRead, 'clientId' | 'isInside'>): boolean {
+    if (isInside || (this.options.clientId ?? clientId) !== clientId) return false
+    return this.#unspared.has(clientId)
+  }
+
+  /** Whether the options select the consumer. The topic is not checked. */
+  selectsReader(read: PartitionRead): boolean {
+    const { group } = this.options
+    return this.selectsClient(read) && (group === undefined || read.groups.includes(group))
+  }
+
+  /** Returns the `group` field for an event. Groups that share a client ID are ambiguous. */
+  groupOf({ groups }: PartitionRead): { readonly group?: string } {
+    const group = this.options.group ?? (groups.length === 1 ? groups[0] : undefined)
+    return group === undefined ? {} : { group }
+  }
+
+  /** Records an event, and returns it for later updates. */
+  fire(facts: Omit<OpenEvent, 'kind'>): OpenEvent {
+    const event = { kind: this.#log.kind, ...facts }
+    this.#log.add(event)
+    this.cluster.fired(event)
+    return event
+  }
+
+  /** Records a skip. Returns a function that takes it back. */
+  skip(skip: HazardSkip): () => void {
+    return this.#log.skip(skip)
+  }
+
+  /** Returns whether a hazard may track one more client, and records a skip if not. */
+  hasRoom(tracked: { readonly size: number }): boolean {
+    if (tracked.size < MAX_TRACKED) return true
+    const message = `The hazard has reached its limit of ${MAX_TRACKED} clients between resets.`
+    this.skip({ reason: 'limit', message })
+    return false
+  }
+
+  skipShareGroup(group: string, why: string): void {
+    this.skip({ reason: 'share-group', group, message: `Group ${group} is a share group, ${why}.` })
+  }
+}

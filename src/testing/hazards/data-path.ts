@@ -1,0 +1,156 @@
+// Presents Produce requests and the responses to Fetch and ShareFetch to hazards, one partition at
+// a time, and applies their changes.
+import type { Produce } from '../../../protocol/api/00-produce.ts'
+import type { Fetch } from '../../../protocol/api/01-fetch.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { Codecs } from '../../../protocol/records/index.ts'
+import type { RequestOf, ResponseOf } from '../../../protocol/schema/message.ts'
+import type { ArrivedRequest, Delivery } from '../../broker/handlers/interceptor.ts'
+import { readerKey } from '../consumer-positions.ts'
+import type { GroupMember } from '../group-members.ts'
+import type { Behavior, ClusterView, ReplyChange } from './behavior.ts'
+import { PartitionRead, type ReadSource } from './partition-read.ts'
+import { PartitionWrite } from './partition-write.ts'
+
+/** How hazards change a response and its delivery. */
+export interface HazardEffect {
+  readonly reply: ReplyChange
+  /** Called after `reply`. */
+  readonly delivery?: () => Delivery
+}
+
+/**
+ * The delay of a response whose records are all held back. The broker had records and so did not
+ * wait, and without a delay the consumer would fetch in a busy loop.
+ */
+const EMPTY_RESPONSE_DELAY_MS = 25
+
+interface FetchedPartition {
+  readonly partitionIndex: number
+  readonly errorCode: number
+  readonly highWatermark?: number
+  readonly abortedTransactions?: ReadSource['aborted'] | null
+  readonly records: ReadSource['records']
+}
+
+interface FetchReply {
+  readonly responses: readonly {
+    readonly topic?: string
+    readonly topicId: string
+    readonly partitions: readonly FetchedPartition[]
+  }[]
+}
+
+export class DataPath {
+  readonly #cluster: ClusterView
+  readonly #behaviors: () => readonly Behavior[]
+  readonly #codecs = new Codecs()
+
+  constructor(cluster: ClusterView, behaviors: () => readonly Behavior[]) {
+    this.#cluster = cluster
+    this.#behaviors = behaviors
+  }
+
+  produce(arrived: ArrivedRequest, isInside: boolean): HazardEffect {
+    const { acks, topicData } = arrived.request as RequestOf<typeof Produce>
+    const broker = this.#cluster.broker(arrived.nodeId)
+    const writes = new Map<string, PartitionWrite>()
+    for (const { name, topicId, partitionData } of topicData) {
+      const topic = name || (arrived.topicName(topicId) ?? '')
+      for (const { index, records: bytes } of partitionData) {
+        const target = broker.partitions.get(topic, index)
+        if (bytes === null || target?.check(-1) !== errors.NONE) continue
+        const source = { arrived, broker, target, isInside, acks, bytes }
+        const write = new PartitionWrite(source, this.#codecs)
+        writes.set(`${topic}-${index}`, write)
+        for (const behavior of this.#behaviors()) behavior.write?.(write)
+      }
+    }
+    const reply: ReplyChange = (reply) => {
+      const { responses } = reply as ResponseOf<typeof Produce>
+      for (const { name, topicId, partitionResponses } of responses) {
+        const topic = name || (arrived.topicName(topicId) ?? '')
+        for (const { index, errorCode, baseOffset } of partitionResponses) {
+          if (errorCode === errors.NONE) writes.get(`${topic}-${index}`)?.acknowledge(baseOffset)
+        }
+      }
+      return reply
+    }
+    const isLost = (): boolean => [...writes.values()].some((write) => write.losesResponse)
+    return { reply, delivery: () => (isLost() ? { loseReply: true } : {}) }
+  }
+
+  /** Returns undefined for the requests of followers, which must get the log as it is. */
+  fetch(arrived: ArrivedRequest, isInside: boolean): HazardEffect | undefined {
+    const { replicaId = -1, replicaState } = arrived.request as Partial<RequestOf<typeof Fetch>>
+    if (replicaId >= 0 || (replicaState?.replicaId ?? -1) >= 0) return undefined
+    let isWithheld = false
+    const reply: ReplyChange = (given) => {
+      if (this.#behaviors().length === 0) return given
+      const reply = given as FetchReply
+      const reads = this.#readsIn(arrived, isInside, reply)
+      const all = [...reads.values()]
+      const hadRecords = all.some((read) => !read.isEmpty)
+      for (const step of ['preview', 'filter', 'served'] as const) {
+        for (const behavior of this.#behaviors()) for (const read of all) behavior[step]?.(read)
+      }
+      isWithheld = hadRecords && all.every((read) => read.isEmpty)
+      const responses = reply.responses.map((topic) => ({
+        ...topic,
+        partitions: topic.partitions.map((one) => {
+          const read = reads.get(one)
+          return read === undefined ? one : { ...one, records: read.records }
+        }),
+      }))
+      return { ...reply, responses }
+    }
+    return { reply, delivery: () => (isWithheld ? { delayMs: EMPTY_RESPONSE_DELAY_MS } : {}) }
+  }
+
+  #readsIn(
+    { api, request, connection, clientId, topicName }: ArrivedRequest,
+    isInside: boolean,
+    { responses }: FetchReply,
+  ): Map<FetchedPartition, PartitionRead> {
+    const { members, readers } = this.#cluster
+    const { groupId } = request as { readonly groupId?: string | null }
+    const shareGroup = api.name === 'ShareFetch' ? (groupId ?? '') : undefined
+    const client = { clientId: clientId ?? '', connection, isInside, shareGroup }
+    const candidates = isInside || shareGroup !== undefined ? [] : members.withClientId(clientId)
+    const reads = new Map<FetchedPartition, PartitionRead>()
+    for (const { topic: name, topicId, partitions } of responses) {
+      const topic = name || topicName(topicId)
+      for (const one of partitions) {
+        if (topic === undefined || one.errorCode !== errors.NONE) continue
+        const key = readerKey(clientId, topic, one.partitionIndex)
+        const source: ReadSource = {
+          ...client,
+          topic,
+          partition: one.partitionIndex,
+          // The request does not repeat an unchanged offset within a fetch session.
+          fetchOffset: readers.fetchOffsetOf(key, connection) ?? 0,
+          highWatermark: one.highWatermark ?? -1,
+          records: one.records,
+          aborted: one.abortedTransactions ?? [],
+          members: ownersOf(key, candidates),
+        }
+        reads.set(one, new PartitionRead(source, this.#codecs))
+      }
+    }
+    return reads
+  }
+}
+
+/**
+ * Returns each group's member that was assigned the partition most recently. A removed member stays
+ * known for as long as its connection is open. The partitions of a streams group's members are
+ * unknown, so these members always count.
+ */
+function ownersOf(key: string, members: readonly GroupMember[]): GroupMember[] {
+  const owners = new Map<string, GroupMember>()
+  for (const member of members) {
+    if (member.partitions?.some(({ reader }) => reader === key) === false) continue
+    if (member.since >= (owners.get(member.group)?.since ?? 0)) owners.set(member.group, member)
+  }
+  return [...owners.values()]
+}

@@ -1,0 +1,64 @@
+// Collects what one hazard has done. The log of a standing hazard is shared by several clusters and
+// outlives their resets.
+import { checkRule } from './check-rule.ts'
+import type { HazardEvent, HazardKind, HazardOptions, HazardReport, HazardSkip } from './hazard.ts'
+import { describeEvent, describeIdleHazard, type EventFacts } from './wording.ts'
+
+const MAX_EVENTS = 1000
+const MAX_SKIPS = 100
+const MAX_SKIPS_IN_MESSAGE = 3
+
+/** An event that its hazard updates as the client reacts. */
+export type OpenEvent = { -readonly [Field in keyof EventFacts]: EventFacts[Field] }
+
+export class HazardLog {
+  readonly kind: HazardKind
+  readonly options: HazardOptions
+  #fired = 0
+  readonly #events: OpenEvent[] = []
+  /** The skips by their message. */
+  readonly #skips = new Map<string, HazardSkip>()
+
+  /** Throws StartFailure if the kind or an option is invalid. */
+  constructor(kind: HazardKind, options: HazardOptions) {
+    checkRule(kind, options)
+    this.kind = kind
+    this.options = { ...options, ...(options.spare && { spare: [...options.spare] }) }
+  }
+
+  get fired(): number {
+    return this.#fired
+  }
+
+  get events(): HazardEvent[] {
+    return this.#events.map((event) => ({ ...event, ...describeEvent(event) }))
+  }
+
+  get skipped(): HazardSkip[] {
+    return [...this.#skips.values()]
+  }
+
+  get notTried(): string | null {
+    if (this.#fired > 0) return null
+    const messages = [...this.#skips.keys()].slice(0, MAX_SKIPS_IN_MESSAGE)
+    return messages.length === 0 ? describeIdleHazard(this.kind, this.options) : messages.join(' ')
+  }
+
+  add(event: OpenEvent): void {
+    this.#fired++
+    if (this.#events.push(event) > MAX_EVENTS) this.#events.shift()
+  }
+
+  /** Records a skip, unless it is known. Returns a function that takes a new skip back. */
+  skip(skip: HazardSkip): () => void {
+    if (this.#skips.has(skip.message) || this.#skips.size >= MAX_SKIPS) return () => undefined
+    this.#skips.set(skip.message, skip)
+    return () => void this.#skips.delete(skip.message)
+  }
+
+  /** Returns a snapshot. */
+  report(): HazardReport {
+    const { kind, options, fired, events, skipped, notTried } = this
+    return { kind, options, fired, events, skipped, notTried }
+  }
+}

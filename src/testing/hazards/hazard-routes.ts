@@ -1,0 +1,110 @@
+// The control port's routes for hazards.
+import { usageFailure } from '../../config/start-failure.ts'
+import { rejectValue } from '../arguments.ts'
+import type { ControlRequest, Route } from '../control-routes.ts'
+import type { TestKafka } from '../kafka.ts'
+import { type Hazard, HAZARD_KINDS, type HazardRule } from './hazard.ts'
+
+const text = { type: 'string' }
+const count = { type: 'integer', minimum: 0 }
+const kind = { enum: HAZARD_KINDS }
+const position = { topic: text, partition: count, offset: count }
+
+const options = {
+  group: { ...text, description: 'Affect only the consumers of this group' },
+  topic: { ...text, description: 'Affect only this topic; required for tombstones and duplicates' },
+  clientId: { ...text, description: 'Affect only the clients with this client ID' },
+  spare: {
+    type: 'array',
+    items: text,
+    description: 'Exempt client IDs, with * and ? as wildcards',
+  },
+  hide: { enum: ['even', 'odd'], description: 'For skew: the partitions to hide (default: even)' },
+}
+
+const event = {
+  type: 'object',
+  properties: {
+    kind,
+    ...position,
+    clientId: text,
+    group: text,
+    outcome: { ...text, description: 'What has happened since, such as redelivered' },
+    commitError: { ...text, description: "The error that the removed member's commit got" },
+    isIdempotent: { type: 'boolean' },
+    other: {
+      type: 'object',
+      properties: position,
+      description: 'The second copy of the record, or the record that overtook it',
+    },
+    message: { ...text, description: 'What happened' },
+    advice: { ...text, description: 'What a failing application probably needs' },
+  },
+}
+
+const skip = {
+  type: 'object',
+  properties: { reason: text, group: text, clientId: text, topic: text, message: text },
+}
+
+const hazard = {
+  type: 'object',
+  properties: {
+    id: count,
+    kind,
+    options: { type: 'object', properties: options },
+    fired: count,
+    events: { type: 'array', items: event },
+    skipped: { type: 'array', items: skip },
+    notTried: { type: ['string', 'null'], description: 'Why the hazard has not fired, or null' },
+  },
+}
+
+export const hazardRoutes: readonly Route[] = [
+  {
+    method: 'POST',
+    path: '/hazards',
+    summary: 'Turn on a hazard: something that a healthy Kafka cluster may do to a client',
+    body: { type: 'object', properties: { kind, ...options }, required: ['kind'] },
+    answer: hazard,
+    run: (kafka, { body }) => {
+      if (typeof body !== 'object' || body === null || Array.isArray(body)) {
+        rejectValue('request body', body, 'a JSON object such as {"kind": "redeliver"}')
+      }
+      const { kind, ...options } = body as HazardRule
+      return kafka.hazards.add(kind, options)
+    },
+  },
+  {
+    method: 'GET',
+    path: '/hazards',
+    summary: 'List the active hazards and what each has done',
+    answer: { type: 'array', items: hazard },
+    run: (kafka) => kafka.hazards.list(),
+  },
+  {
+    method: 'DELETE',
+    path: '/hazards',
+    summary: 'Remove all hazards',
+    run: (kafka) => kafka.hazards.clear(),
+  },
+  {
+    method: 'GET',
+    path: '/hazards/{id}',
+    summary: 'Get a hazard and what it has done',
+    answer: hazard,
+    run: findHazard,
+  },
+  {
+    method: 'DELETE',
+    path: '/hazards/{id}',
+    summary: 'Remove a hazard',
+    run: (kafka, request) => findHazard(kafka, request).remove(),
+  },
+]
+
+function findHazard(kafka: TestKafka, { path }: ControlRequest): Hazard {
+  const found = kafka.hazards.list().find(({ id }) => String(id) === path['id'])
+  if (found !== undefined) return found
+  throw usageFailure(`Unknown hazard ${path['id']}. GET /hazards lists the active hazards.`)
+}

@@ -1,0 +1,206 @@
+// Runs the hazards of one cluster: those that a test adds, and the standing hazards of `samsa run`.
+// Hazards have no timers. They compare their deadlines with the clock when a request arrives.
+import type { Clock } from '../../../base/clock.ts'
+import type { BrokerInternals } from '../../broker/broker.ts'
+import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
+import { usageFailure } from '../../config/start-failure.ts'
+import { until } from '../waits.ts'
+import { type Behavior, type ClusterView, HazardContext, PATIENCE_MS } from './behavior.ts'
+import { DataPath, type HazardEffect } from './data-path.ts'
+import { HazardLog, type OpenEvent } from './hazard-log.ts'
+import type { Hazard, HazardKind, HazardOptions, Hazards } from './hazard.ts'
+import { ExtraRecords, Gaps } from './insertions.ts'
+import { LostAck } from './lost-ack.ts'
+import { Redeliver } from './redeliver.ts'
+import { Skew } from './skew.ts'
+import type { StandingHazards } from './standing-hazards.ts'
+import { describeEvent } from './wording.ts'
+
+const MAX_HAZARDS = 100
+const MAX_RECENT_EVENTS = 5
+
+/**
+ * The order in which hazards see a request. A tombstone comes before a duplicate in the log, and
+ * 'redeliver' chooses its record from those that the other hazards let through.
+ */
+const ORDER: readonly HazardKind[] = [
+  'tombstones',
+  'duplicates',
+  'gaps',
+  'lost-ack',
+  'skew',
+  'redeliver',
+]
+
+interface Active {
+  readonly kind: HazardKind
+  readonly behavior: Behavior
+  /** Undefined for a standing hazard. */
+  readonly hazard?: Hazard
+}
+
+export class HazardRunner implements Hazards {
+  /** The hazards that apply after the start and after each reset. */
+  standing: StandingHazards | undefined
+  readonly #clock: Clock
+  readonly #interferes: () => void
+  readonly #cluster: ClusterView
+  readonly #dataPath: DataPath
+  readonly #brokers = new Map<number, BrokerInternals>()
+  #active: readonly Active[] = []
+  #nextId = 1
+  #isEnding = false
+  #recent: OpenEvent[] = []
+  /** The total time for which hazards have been running, as of `at`. */
+  #running = { totalMs: 0, at: 0, until: 0 }
+
+  /** `interferes` is called repeatedly while a hazard delays a client. */
+  constructor(
+    clock: Clock,
+    seen: Pick<ClusterView, 'members' | 'readers'>,
+    interferes: () => void,
+  ) {
+    this.#interferes = interferes
+    this.#clock = clock
+    this.#cluster = {
+      ...seen,
+      now: () => clock.monotonic(),
+      broker: (nodeId) => this.#brokers.get(nodeId)!,
+      isEnding: () => this.#isEnding,
+      fired: (event) => {
+        if (this.#recent.push(event) > MAX_RECENT_EVENTS) this.#recent.shift()
+      },
+    }
+    this.#dataPath = new DataPath(this.#cluster, () => this.#behaviors())
+  }
+
+  add(kind: HazardKind, options: HazardOptions = {}): Hazard {
+    const log = new HazardLog(kind, options)
+    if (this.list().length >= MAX_HAZARDS) {
+      throw usageFailure(`The limit of ${MAX_HAZARDS} hazards is reached. Remove some, or reset.`)
+    }
+    const hazard = liveView(this.#nextId++, log, () => {
+      this.#active = this.#active.filter((one) => one.hazard !== hazard)
+    })
+    this.#activate(log, { hazard })
+    return hazard
+  }
+
+  list(): readonly Hazard[] {
+    return this.#active.flatMap(({ hazard }) => hazard ?? []).sort((a, b) => a.id - b.id)
+  }
+
+  clear(): void {
+    this.#active = this.#active.filter(({ hazard }) => hazard === undefined)
+  }
+
+  brokerStarts(parts: BrokerInternals): void {
+    this.#brokers.set(parts.id, parts)
+  }
+
+  /** Observes a request before it is handled. `isInside` is true for the fixture's own requests. */
+  meet(arrived: ArrivedRequest, isInside: boolean): HazardEffect | undefined {
+    const effect = this.#effectOn(arrived, isInside)
+    if (effect === undefined) return undefined
+    this.runningMs()
+    const reply = (given: unknown): unknown => {
+      const changed = effect.reply(given)
+      this.runningMs()
+      return changed
+    }
+    return { ...effect, reply }
+  }
+
+  /** Returns the total time for which hazards have delayed clients. Waits are extended by it. */
+  runningMs(): number {
+    const { totalMs, at, until } = this.#running
+    const now = this.#clock.monotonic()
+    const addedMs = Math.max(0, Math.min(now, until) - at)
+    this.#running = { totalMs: totalMs + addedMs, at: now, until: this.#runningUntil() }
+    if (addedMs > 0 || this.#running.until > now) this.#interferes()
+    return this.#running.totalMs
+  }
+
+  /** Describes the latest events since the last reset, for the report of a failed test. */
+  recentEvents(): string {
+    const lines = this.#recent.map((event) => `  ${event.kind}: ${describeEvent(event).message}\n`)
+    return lines.length === 0 ? '' : `Recent hazards:\n${lines.join('')}`
+  }
+
+  /**
+   * Stops hazards from firing, and waits until removed consumers have rejoined and lost batches
+   * have been retried. These would otherwise disturb the next test. Call `restart` afterwards.
+   */
+  async settle(): Promise<void> {
+    this.#isEnding = true
+    for (const behavior of this.#behaviors()) behavior.end?.()
+    const isIdle = (): boolean => this.#runningUntil() <= this.#clock.monotonic()
+    if (isIdle()) return
+    await until(() => Promise.resolve(isIdle() || undefined), { timeoutMs: PATIENCE_MS })
+  }
+
+  /** Removes the hazards that tests have added, and starts the standing hazards afresh. */
+  restart(): void {
+    this.#active = []
+    this.#recent = []
+    this.#isEnding = false
+    for (const log of this.standing?.logs ?? []) this.#activate(log, {})
+    this.runningMs()
+  }
+
+  #effectOn(arrived: ArrivedRequest, isInside: boolean): HazardEffect | undefined {
+    const { name } = arrived.api
+    // A hazard also applies to a Fetch that is already waiting when the hazard is added.
+    if (name === 'Fetch' || name === 'ShareFetch') return this.#dataPath.fetch(arrived, isInside)
+    if (this.#active.length === 0) return undefined
+    if (name === 'Produce') return this.#dataPath.produce(arrived, isInside)
+    if (isInside) return undefined
+    const changes = this.#behaviors().flatMap((behavior) => behavior.request?.(arrived) ?? [])
+    return { reply: (reply) => changes.reduce((changed, change) => change(changed), reply) }
+  }
+
+  #activate(log: HazardLog, owner: Pick<Active, 'hazard'>): void {
+    const { kind } = log
+    const behavior = createBehavior(kind, new HazardContext(log, this.#cluster))
+    this.#active = [...this.#active, { kind, behavior, ...owner }].sort(
+      (a, b) => ORDER.indexOf(a.kind) - ORDER.indexOf(b.kind),
+    )
+  }
+
+  #behaviors(): Behavior[] {
+    return this.#active.map(({ behavior }) => behavior)
+  }
+
+  #runningUntil(): number {
+    return this.#behaviors().reduce((latest, one) => Math.max(latest, one.runningUntil?.() ?? 0), 0)
+  }
+}
+
+function createBehavior(kind: HazardKind, context: HazardContext): Behavior {
+  if (kind === 'redeliver') return new Redeliver(context)
+  if (kind === 'lost-ack') return new LostAck(context)
+  if (kind === 'skew') return new Skew(context)
+  return kind === 'gaps' ? new Gaps(context) : new ExtraRecords(context, kind)
+}
+
+/** The getters are own properties, so that JSON and test matchers see them. */
+function liveView(id: number, log: HazardLog, remove: () => void): Hazard {
+  return {
+    id,
+    kind: log.kind,
+    options: log.options,
+    get fired() {
+      return log.fired
+    },
+    get events() {
+      return log.events
+    },
+    get skipped() {
+      return log.skipped
+    },
+    get notTried() {
+      return log.notTried
+    },
+    remove,
+  }
+}

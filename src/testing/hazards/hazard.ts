@@ -1,0 +1,136 @@
+// The public types of hazards. A hazard is something that a healthy Apache Kafka cluster may do to
+// a client, but that rarely happens in a test.
+
+export const HAZARD_KINDS = [
+  'redeliver',
+  'lost-ack',
+  'skew',
+  'gaps',
+  'tombstones',
+  'duplicates',
+] as const
+
+/**
+ * - `'redeliver'`: a consumer is removed from its group after a record, and reads it again.
+ * - `'lost-ack'`: a batch is written, but the producer's connection closes before the response.
+ * - `'skew'`: some partitions reach a consumer a second later than the others.
+ * - `'gaps'`: each batch is followed by an offset that has no record.
+ * - `'tombstones'`: each batch is preceded by a tombstone for its first key.
+ * - `'duplicates'`: each batch is preceded by a copy of its first record.
+ */
+export type HazardKind = (typeof HAZARD_KINDS)[number]
+
+/** Selects the clients and records that a hazard affects. An omitted field matches everything. */
+export interface HazardOptions {
+  /** Affects only the consumers of this group. Not available for 'lost-ack'. */
+  readonly group?: string
+  /** Affects only this topic. Required for 'tombstones' and 'duplicates'. */
+  readonly topic?: string
+  /** Affects only the clients with this client ID. */
+  readonly clientId?: string
+  /** Exempts client IDs. In these patterns, * matches any text and ? matches one character. */
+  readonly spare?: readonly string[]
+  /**
+   * For 'skew': the partitions to hide, by their position among all partitions that the consumer
+   * reads, sorted by topic and partition and counted from 0. Default: 'even'.
+   */
+  readonly hide?: 'even' | 'odd'
+}
+
+/** A hazard's kind together with its options. */
+export interface HazardRule extends HazardOptions {
+  readonly kind: HazardKind
+}
+
+/**
+ * What has happened since a hazard fired. It changes as the client reacts.
+ * - redeliver: `'never-came-back'`, then `'came-back'` when the consumer rejoins its group, then
+ *   `'redelivered'` when the group receives the record again.
+ * - lost-ack: `'not-retried'`, then `'written-twice'` or `'deduplicated'`.
+ * - skew: `'delayed'`, then `'overtaken'` if another partition delivers a record meanwhile.
+ * - gaps, tombstones and duplicates: `'delivered'`.
+ */
+export type HazardOutcome =
+  | 'never-came-back'
+  | 'came-back'
+  | 'redelivered'
+  | 'not-retried'
+  | 'written-twice'
+  | 'deduplicated'
+  | 'delayed'
+  | 'overtaken'
+  | 'delivered'
+
+export interface RecordPosition {
+  readonly topic: string
+  readonly partition: number
+  readonly offset: number
+}
+
+/** Describes one occasion on which a hazard fired. The position is that of the affected record. */
+export interface HazardEvent extends RecordPosition {
+  readonly kind: HazardKind
+  /** The affected client. It is empty if the client sends no client ID. */
+  readonly clientId: string
+  /** The consumer's group, if it has one and the broker can tell which. */
+  readonly group?: string
+  readonly outcome: HazardOutcome
+  /** For 'redeliver': the Kafka error with which the removed member's commit was rejected. */
+  readonly commitError?: string
+  /** For 'lost-ack': whether the producer was idempotent. */
+  readonly isIdempotent?: boolean
+  /** The record that is the second copy ('lost-ack'), or that was delivered first ('skew'). */
+  readonly other?: RecordPosition
+  /** What happened, in plain sentences. */
+  readonly message: string
+  /** What an application that fails after this event probably needs. */
+  readonly advice: string
+}
+
+export type HazardSkipReason =
+  | 'share-group'
+  | 'streams-group'
+  | 'manual-assignment'
+  | 'no-heartbeat'
+  | 'transactional'
+  | 'no-acks'
+  | 'single-partition'
+  | 'no-key'
+  | 'limit'
+
+/** Explains why a hazard did not affect a client or topic that its options select. */
+export interface HazardSkip {
+  readonly reason: HazardSkipReason
+  readonly group?: string
+  readonly clientId?: string
+  readonly topic?: string
+  readonly message: string
+}
+
+/** A hazard and what it has done so far. */
+export interface HazardReport {
+  readonly kind: HazardKind
+  readonly options: HazardOptions
+  /** The number of times that the hazard has fired. */
+  readonly fired: number
+  /** The latest 1,000 events, oldest first. */
+  readonly events: readonly HazardEvent[]
+  /** The clients and topics that the hazard could not affect, at most 100. */
+  readonly skipped: readonly HazardSkip[]
+  /** Why the hazard has not fired, or null if it has. */
+  readonly notTried: string | null
+}
+
+/** A hazard that a test has added. Its fields always show the current state. */
+export interface Hazard extends HazardReport {
+  readonly id: number
+  /** Turns the hazard off, and releases the records that it holds back. */
+  remove(): void
+}
+
+export interface Hazards {
+  /** Turns a hazard on until the next reset. Throws StartFailure if an argument is invalid. */
+  add(kind: HazardKind, options?: HazardOptions): Hazard
+  list(): readonly Hazard[]
+  clear(): void
+}

@@ -1,0 +1,107 @@
+// The hazard 'lost-ack' writes a producer's first batch, and closes the connection instead of
+// responding. The batch is never rejected: later batches that are in flight would then be accepted,
+// and the retry of an idempotent producer would fail with OUT_OF_ORDER_SEQUENCE_NUMBER.
+import { crc32c, type DecodedRecord } from '../../../protocol/records/index.ts'
+import type { Connection } from '../../net/connection.ts'
+import { type Behavior, type HazardContext, PATIENCE_MS } from './behavior.ts'
+import type { OpenEvent } from './hazard-log.ts'
+import type { PartitionWrite } from './partition-write.ts'
+import { readerName } from './wording.ts'
+
+/** The time after the first retry in which the producer retries its other batches. */
+const OTHER_RETRIES_MS = 250
+
+/** A batch whose response was lost, and that has not been retried yet. */
+interface Loss {
+  readonly event: OpenEvent
+  readonly connection: Connection
+  /** Identifies the first record. */
+  readonly fingerprint: string
+  readonly deadline: number
+}
+
+export class LostAck implements Behavior {
+  readonly #context: HazardContext
+  /**
+   * The producers that have lost a response. Those without a producer ID are identified by client
+   * ID and topic, because a retry arrives on a new connection.
+   */
+  readonly #tried = new Set<string>()
+  readonly #losses = new Set<Loss>()
+  /** The connections that are closing. Their other requests get no response either. */
+  readonly #closed = new WeakSet<Connection>()
+  #retriesEndAt = 0
+
+  constructor(context: HazardContext) {
+    this.#context = context
+  }
+
+  runningUntil(): number {
+    let latest = this.#retriesEndAt
+    for (const { deadline } of this.#losses) latest = Math.max(latest, deadline)
+    return latest
+  }
+
+  write(write: PartitionWrite): void {
+    const context = this.#context
+    if (!context.selectsClient(write) || !context.selectsTopic(write.topic)) return
+    const isRetry = this.#observeRetry(write)
+    const { clientId, topic } = write
+    if (write.source.acks === 0) {
+      const message = `${readerName(clientId)} produces with acks=0, so it gets no responses.`
+      context.skip({ reason: 'no-acks', clientId, message })
+      return
+    }
+    const batch = write.batch()
+    if (batch === undefined || isRetry) return
+    const isIdempotent = batch.hasProducerId
+    const producer = isIdempotent ? `${batch.producerId}` : `${topic}:${clientId}`
+    if (this.#tried.has(producer) || !context.hasRoom(this.#tried)) return
+    const [first] = write.records()
+    if (first === undefined) return
+    const fingerprint = fingerprintOf(first)
+    write.onAcknowledged((offset) => {
+      const { connection } = write.source.arrived
+      if (this.#tried.has(producer) || context.cluster.isEnding()) return
+      this.#tried.add(producer)
+      if (this.#closed.has(connection)) return
+      this.#closed.add(connection)
+      write.losesResponse = true
+      const position = { topic, partition: write.partition, offset }
+      const event = context.fire({ ...position, clientId, isIdempotent, outcome: 'not-retried' })
+      const deadline = context.cluster.now() + PATIENCE_MS
+      this.#losses.add({ event, connection, fingerprint, deadline })
+    })
+  }
+
+  /** Returns whether the batch repeats a record whose response was lost. */
+  #observeRetry(write: PartitionWrite): boolean {
+    const candidates = [...this.#losses].filter(
+      ({ event, connection }) =>
+        event.clientId === write.clientId &&
+        event.topic === write.topic &&
+        event.partition === write.partition &&
+        connection !== write.source.arrived.connection,
+    )
+    if (candidates.length === 0) return false
+    const fingerprints = write.records().map(fingerprintOf)
+    const loss = candidates.find(({ fingerprint }) => fingerprints.includes(fingerprint))
+    if (loss === undefined) return false
+    const index = fingerprints.indexOf(loss.fingerprint)
+    write.onAcknowledged((baseOffset) => {
+      if (!this.#losses.delete(loss)) return
+      const { event } = loss
+      const offset = baseOffset + index
+      this.#retriesEndAt = this.#context.cluster.now() + OTHER_RETRIES_MS
+      event.outcome = offset === event.offset ? 'deduplicated' : 'written-twice'
+      if (offset === event.offset) return
+      event.other = { topic: event.topic, partition: event.partition, offset }
+    })
+    return true
+  }
+}
+
+/** Ignores the timestamp, which some clients set again when they retry. */
+function fingerprintOf({ key, value }: DecodedRecord): string {
+  return [key, value].map((bytes) => bytes && crc32c(bytes, 0, bytes.length)).join(':')
+}

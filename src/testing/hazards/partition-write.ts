@@ -1,0 +1,96 @@
+// The batch for one partition in a Produce request, as hazards see it before the broker handles it.
+import { errors } from '../../../protocol/errors.ts'
+import {
+  BatchView,
+  checkBatch,
+  type Codecs,
+  type DecodedRecord,
+  decodeRecords,
+} from '../../../protocol/records/index.ts'
+import type { BrokerInternals } from '../../broker/broker.ts'
+import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
+import type { Partition } from '../../broker/partition/partition.ts'
+import { MAX_DECOMPRESSED_BYTES } from './partition-read.ts'
+
+export interface WriteSource {
+  readonly arrived: ArrivedRequest
+  readonly broker: BrokerInternals
+  /** The partition, which this broker leads. */
+  readonly target: Partition
+  /** Whether the fixture sent the request. */
+  readonly isInside: boolean
+  readonly acks: number
+  /** The batch. The bytes are valid only while the request is being intercepted. */
+  readonly bytes: Uint8Array
+}
+
+/** The newest Produce version, which allows every compression codec. */
+const PRODUCE_VERSION = 13
+
+export class PartitionWrite {
+  readonly topic: string
+  readonly partition: number
+  readonly clientId: string
+  readonly isInside: boolean
+  readonly source: WriteSource
+  /** Whether the connection closes in place of the response. */
+  losesResponse = false
+  readonly #codecs: Codecs
+  readonly #listeners: ((baseOffset: number) => void)[] = []
+
+  constructor(source: WriteSource, codecs: Codecs) {
+    this.topic = source.target.topic
+    this.partition = source.target.index
+    this.clientId = source.arrived.clientId ?? ''
+    this.isInside = source.isInside
+    this.source = source
+    this.#codecs = codecs
+  }
+
+  /** Returns the batch, or undefined if it is corrupt. */
+  batch(): BatchView | undefined {
+    const { bytes } = this.source
+    return checkBatch(bytes, 0, bytes.length) === undefined ? new BatchView(bytes) : undefined
+  }
+
+  /** Returns the records, or an empty list if the batch is corrupt. */
+  records(): readonly DecodedRecord[] {
+    const records = decodeRecords(this.source.bytes, this.#codecs, MAX_DECOMPRESSED_BYTES)
+    return Array.isArray(records) ? records : []
+  }
+
+  /** Registers a callback that runs before a successful response is sent. */
+  onAcknowledged(listener: (baseOffset: number) => void): void {
+    this.#listeners.push(listener)
+  }
+
+  acknowledge(baseOffset: number): void {
+    for (const listener of this.#listeners) listener(baseOffset)
+  }
+
+  /**
+   * Returns whether the broker is about to append this batch, which must not be transactional. It
+   * will not if the batch is invalid, unauthorized or a retry, or if too few replicas are in sync.
+   */
+  willBeAppended(): boolean {
+    const { arrived, broker, target, acks, bytes } = this.source
+    const permissions = broker.authorizer?.permissionsOn(arrived.connection)
+    if (permissions?.has('WRITE', 'TOPIC', this.topic) === false || Math.abs(acks) > 1) return false
+    const { isr = [], replicas = [] } = target.replicas?.assignment ?? {}
+    const { minInsyncReplicas, segmentBytes } = target.settings
+    if (acks === -1 && isr.length < Math.min(minInsyncReplicas, replicas.length)) return false
+    const steps = target.prevalidate({ bytes, version: arrived.version, origin: 'client' })
+    let step = steps.next()
+    while (step.done !== true) step = steps.next()
+    if (step.value === undefined || step.value.rejection !== undefined) return false
+    if (bytes.length > segmentBytes) return false
+    return target.log.producers.validate(new BatchView(bytes), 'client').kind === 'accepted'
+  }
+
+  /** Appends another batch to the partition now. It is replicated like any other. */
+  append(bytes: Uint8Array): void {
+    const { broker, target } = this.source
+    const { errorCode } = target.append({ bytes, version: PRODUCE_VERSION, origin: 'coordinator' })
+    if (errorCode === errors.NONE) broker.scheduler.dirty(target)
+  }
+}

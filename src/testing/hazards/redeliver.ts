@@ -1,0 +1,319 @@
+// The hazard 'redeliver' makes a group read a record twice, once for each group:
+//
+// 1. A member receives one record, and then empty Fetch responses. Otherwise the test would end
+//    before the record is delivered again.
+// 2. At the member's commit of that record, or at a later heartbeat, the coordinator removes it as
+//    if its session had expired. That request then fails with UNKNOWN_MEMBER_ID.
+// 3. When the consumer rejoins, it receives all records, starting at the committed offset.
+import { ConsumerGroupHeartbeat } from '../../../protocol/api/68-consumer-group-heartbeat.ts'
+import { errorName, errors } from '../../../protocol/errors.ts'
+import type { RequestOf } from '../../../protocol/schema/message.ts'
+import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
+import type { Connection } from '../../net/connection.ts'
+import { complete } from '../error-response.ts'
+import type { GroupMember } from '../group-members.ts'
+import { type Behavior, type HazardContext, PATIENCE_MS, type ReplyChange } from './behavior.ts'
+import type { OpenEvent } from './hazard-log.ts'
+import type { RecordPosition } from './hazard.ts'
+import type { PartitionRead } from './partition-read.ts'
+import { type Positions, ResumePositions } from './resume-positions.ts'
+import { readerName } from './wording.ts'
+
+/** The time that a consumer gets to process its record before a heartbeat removes it. */
+const PROCESSING_MS = 200
+
+const HEARTBEATS: ReadonlySet<string> = new Set(['Heartbeat', 'ConsumerGroupHeartbeat'])
+const COMMITS: ReadonlySet<string> = new Set(['OffsetCommit', 'TxnOffsetCommit'])
+
+/**
+ * The records that a client receives before the others are held back. Groups that share a client ID
+ * and a partition share this too, because their Fetch requests cannot be told apart.
+ */
+interface Allowance {
+  /** The number of connections that may still receive one record. */
+  left: number
+  readonly connections: WeakSet<Connection>
+  readonly served: RecordPosition[]
+}
+
+/** The progress of the hazard in one group. */
+interface Trial {
+  readonly member: GroupMember
+  readonly allowance: Allowance
+  /** The group's positions before records were held back. */
+  readonly positions: Positions
+  readonly startedAt: number
+  readonly retractSkip: () => void
+  state: 'holding' | 'removed' | 'rejoined' | 'over'
+  /** The monotonic time at which the hazard stops waiting in the current state. */
+  deadline: number
+  /** The value of `ConsumerPositions.moment` at the removal. */
+  removedAt: number
+  event?: OpenEvent
+}
+
+interface MemberRequest {
+  readonly groupId?: string
+  readonly memberId?: string
+  readonly memberEpoch?: number
+  /** The members of a LeaveGroup request. */
+  readonly members?: readonly { readonly memberId: string }[]
+}
+
+interface Commit<Partition> {
+  readonly topics: readonly {
+    readonly name: string
+    readonly topicId: string
+    readonly partitions: readonly Partition[]
+  }[]
+}
+
+export class Redeliver implements Behavior {
+  readonly #context: HazardContext
+  /** The trials by group, including those that are over. */
+  readonly #trials = new Map<string, Trial>()
+  readonly #running = new Set<Trial>()
+  /** The trials that were running when the reset began. Their records stay hidden. */
+  #interrupted: readonly Trial[] = []
+  readonly #resume: ResumePositions
+
+  constructor(context: HazardContext) {
+    this.#context = context
+    this.#resume = new ResumePositions(context.cluster)
+  }
+
+  runningUntil(): number {
+    return this.#stillRunning().reduce((latest, { deadline }) => Math.max(latest, deadline), 0)
+  }
+
+  /** A record that is delivered again now would have its effect during the next test. */
+  end(): void {
+    this.#interrupted = this.#stillRunning()
+    for (const trial of this.#interrupted) if (trial.state === 'holding') trial.state = 'over'
+  }
+
+  filter(read: PartitionRead): void {
+    if (read.isEmpty || !this.#context.selectsClient(read)) return
+    const { shareGroup, connection } = read.source
+    if (shareGroup !== undefined) return this.#skipShareGroup(read, shareGroup)
+    if (this.#interrupted.some((trial) => covers(trial, read))) return read.hide()
+    this.#begin(read)
+    const holding = this.#stillRunning().filter(
+      (trial) => trial.state !== 'rejoined' && covers(trial, read),
+    )
+    if (holding.length === 0) return
+    const allowance = holding
+      .map((trial) => trial.allowance)
+      .find(({ left, connections }) => left > 0 && !connections.has(connection))
+    if (allowance === undefined || !this.#context.selectsTopic(read.topic)) return read.hide()
+    const first = read.firstRecord()
+    if (first === undefined) return
+    first.keepOnly()
+    allowance.left--
+    allowance.connections.add(connection)
+    allowance.served.push({ topic: read.topic, partition: read.partition, offset: first.offset })
+  }
+
+  served(read: PartitionRead): void {
+    for (const member of read.source.members) {
+      const trial = this.#trials.get(member.group)
+      if (trial?.event === undefined || member.since < trial.removedAt) continue
+      const { event } = trial
+      if (event.topic !== read.topic || event.partition !== read.partition) continue
+      if (trial.state === 'rejoined') trial.state = 'over'
+      if (event.outcome === 'redelivered' || read.isEmpty) continue
+      if (read.source.fetchOffset <= event.offset) event.outcome = 'redelivered'
+    }
+  }
+
+  request(arrived: ArrivedRequest): ReplyChange | undefined {
+    const { name } = arrived.api
+    if (name === 'OffsetFetch' || name === 'ListOffsets') return this.#resume.observe(arrived)
+    const request = arrived.request as MemberRequest
+    const trial = this.#trials.get(request.groupId ?? '')
+    if (trial === undefined) return undefined
+    const { memberId, memberEpoch = 1, members = [] } = request
+    const isOwn = (id: string | undefined): boolean => id === trial.member.memberId
+    if (name === 'LeaveGroup' || memberEpoch < 0) {
+      if (isOwn(memberId) || members.some((one) => isOwn(one.memberId))) trial.state = 'over'
+    } else if (name === 'JoinGroup' || memberEpoch === 0) {
+      // Other members rejoin too, but keep their member IDs.
+      const isNew = memberId === '' || memberEpoch === 0 || isOwn(memberId)
+      if (isNew && (arrived.clientId ?? '') === trial.member.clientId) this.#rejoin(trial)
+    } else if (HEARTBEATS.has(name) && isOwn(memberId)) {
+      if (this.#hasProcessed(trial)) this.#remove(trial, arrived, trial.allowance.served[0])
+    } else if (COMMITS.has(name)) return this.#commit(trial, arrived)
+    return undefined
+  }
+
+  /** Starts a trial for each group to which the reader may belong, and that has not had one. */
+  #begin(read: PartitionRead): void {
+    const context = this.#context
+    const { cluster } = context
+    if (cluster.isEnding() || !context.selectsTopic(read.topic)) return
+    const { members } = read.source
+    if (members.length === 0) return this.#skipManualAssignment(read)
+    const fresh = members.filter((member) => this.#canTry(member))
+    if (fresh.length === 0 || read.firstRecord() === undefined) return
+    const allowance: Allowance = { left: members.length, connections: new WeakSet(), served: [] }
+    for (const member of fresh) {
+      const { clientId, group } = member
+      const message =
+        `${readerName(clientId, group)} sent no commit or heartbeat after its first record, ` +
+        `before it stopped, the test ended or ${PATIENCE_MS / 1000} seconds had passed.`
+      const trial: Trial = {
+        member,
+        allowance,
+        positions: this.#resume.current(group),
+        startedAt: cluster.now(),
+        retractSkip: context.skip({ reason: 'no-heartbeat', group, clientId, message }),
+        state: 'holding',
+        deadline: cluster.now() + PATIENCE_MS,
+        removedAt: Infinity,
+      }
+      this.#trials.set(group, trial)
+      this.#running.add(trial)
+    }
+  }
+
+  #canTry({ group, protocol }: GroupMember): boolean {
+    const context = this.#context
+    if (!context.selectsGroup(group) || this.#trials.has(group)) return false
+    if (protocol !== 'streams') return context.hasRoom(this.#trials)
+    const message = `Group ${group} uses the streams protocol, which redeliver does not support.`
+    context.skip({ reason: 'streams-group', group, message })
+    return false
+  }
+
+  #commit(trial: Trial, arrived: ArrivedRequest): ReplyChange | undefined {
+    const { memberId } = arrived.request as MemberRequest
+    const record = committedRecord(arrived, trial.allowance.served)
+    if (memberId !== trial.member.memberId) {
+      const isAnonymous = arrived.api.name === 'TxnOffsetCommit' && memberId === ''
+      if (isAnonymous && record !== undefined) this.#skipAnonymousCommit(trial)
+      return undefined
+    }
+    if (record !== undefined || this.#hasProcessed(trial)) {
+      this.#remove(trial, arrived, record ?? trial.allowance.served[0])
+    }
+    return (reply) => {
+      const { topics } = reply as Commit<{ readonly errorCode: number }>
+      const errorCode = topics[0]?.partitions[0]?.errorCode ?? errors.NONE
+      if (trial.event?.outcome === 'never-came-back' && errorCode !== errors.NONE) {
+        trial.event.commitError ??= errorName(errorCode)
+      }
+      return reply
+    }
+  }
+
+  #hasProcessed({ startedAt }: Trial): boolean {
+    return this.#context.cluster.now() - startedAt >= PROCESSING_MS
+  }
+
+  /**
+   * Removes the member. The coordinator handles requests in order, so the request that has just
+   * arrived finds the member gone.
+   */
+  #remove(trial: Trial, arrived: ArrivedRequest, record: RecordPosition | undefined): void {
+    if (trial.state !== 'holding' || record === undefined || !this.#isRunning(trial)) return
+    const { cluster } = this.#context
+    const { member } = trial
+    trial.state = 'removed'
+    trial.removedAt = cluster.readers.moment
+    this.#submitLeave(member, arrived, (isRemoved) => {
+      if (!isRemoved) {
+        if (trial.state === 'removed') trial.state = 'holding'
+        return
+      }
+      const { clientId, group } = member
+      trial.deadline = cluster.now() + PATIENCE_MS
+      this.#resume.expect(group, trial.positions)
+      trial.retractSkip()
+      trial.event = this.#context.fire({ ...record, clientId, group, outcome: 'never-came-back' })
+    })
+  }
+
+  #submitLeave(member: GroupMember, arrived: ArrivedRequest, done: (ok: boolean) => void): void {
+    const { groups } = this.#context.cluster.broker(arrived.nodeId)
+    const { group: groupId, memberId, clientId } = member
+    const caller = { apiVersion: 1, clientId, clientHost: '', connection: -1 }
+    if (member.protocol === 'classic') {
+      const request = { groupId, members: [{ memberId, groupInstanceId: null, reason: null }] }
+      groups.submit('leave', groupId, { caller, request }, ({ reply }) => {
+        done(reply?.members[0]?.errorCode === errors.NONE)
+      })
+      return
+    }
+    const fields = { groupId, memberId, memberEpoch: -1 }
+    const leave = complete(ConsumerGroupHeartbeat.request.kind, caller.apiVersion, fields)
+    const request = {
+      ...(leave as RequestOf<typeof ConsumerGroupHeartbeat>),
+      mayDescribe: () => true,
+    }
+    groups.submit('consumer-heartbeat', groupId, { caller, request }, ({ reply }) => {
+      done(reply?.errorCode === errors.NONE)
+    })
+  }
+
+  #rejoin(trial: Trial): void {
+    if (trial.event?.outcome === 'never-came-back') trial.event.outcome = 'came-back'
+    if (trial.state !== 'removed') return
+    trial.state = 'rejoined'
+    trial.deadline = this.#context.cluster.now() + PATIENCE_MS
+  }
+
+  #stillRunning(): Trial[] {
+    for (const trial of this.#running) if (!this.#isRunning(trial)) this.#running.delete(trial)
+    return [...this.#running]
+  }
+
+  #isRunning({ state, deadline, member }: Trial): boolean {
+    if (state === 'over' || this.#context.cluster.now() >= deadline) return false
+    return state === 'rejoined' || member.connection.isServing()
+  }
+
+  #skipShareGroup(read: PartitionRead, group: string): void {
+    if (!this.#context.selectsGroup(group) || !this.#context.selectsTopic(read.topic)) return
+    this.#context.skipShareGroup(group, 'whose members do not own partitions or commit offsets')
+  }
+
+  #skipManualAssignment({ clientId }: PartitionRead): void {
+    const { options, cluster } = this.#context
+    // A member may still fetch a partition that has just been revoked.
+    if (options.group !== undefined || cluster.members.withClientId(clientId).length > 0) return
+    const message = `${readerName(clientId)} assigns its partitions itself, so it never rebalances.`
+    this.#context.skip({ reason: 'manual-assignment', clientId, message })
+  }
+
+  #skipAnonymousCommit(trial: Trial): void {
+    if (trial.state !== 'holding') return
+    const { group, clientId } = trial.member
+    trial.state = 'over'
+    trial.retractSkip()
+    const message =
+      `Group ${group} commits in transactions without a member ID, so Kafka would accept the ` +
+      'commit of a removed member.'
+    this.#context.skip({ reason: 'transactional', group, clientId, message })
+  }
+}
+
+/** Returns whether the trial's member may be the reader. */
+function covers({ member }: Trial, { clientId, topic, partition }: PartitionRead): boolean {
+  if (member.clientId !== clientId) return false
+  return member.partitions!.some((one) => one.topic === topic && one.partition === partition)
+}
+
+/** Returns the last of the records that a commit includes. */
+function committedRecord(
+  { request, topicName }: ArrivedRequest,
+  records: readonly RecordPosition[],
+): RecordPosition | undefined {
+  const { topics } = request as Commit<{ partitionIndex: number; committedOffset: number }>
+  return records.findLast(({ topic, partition, offset }) =>
+    topics.some(
+      ({ name, topicId, partitions }) =>
+        (name || topicName(topicId)) === topic &&
+        partitions.some((one) => one.partitionIndex === partition && one.committedOffset > offset),
+    ),
+  )
+}

@@ -1,0 +1,37 @@
+// Hazards for a whole run of `samsa run --chaos`. They apply to every cluster of the run, and fire
+// again after each reset. Tests can neither list nor remove them.
+import { HazardLog } from './hazard-log.ts'
+import type { HazardReport, HazardRule } from './hazard.ts'
+
+/**
+ * The key is a symbol, so that the option survives `{ ...options }` but cannot be set through the
+ * control port.
+ */
+const OPTION = Symbol('standing hazards')
+
+export class StandingHazards {
+  /** The logs to which the clusters write, in the order of the rules. */
+  readonly logs: readonly HazardLog[]
+
+  /** Throws StartFailure if a rule is invalid. */
+  constructor(rules: readonly HazardRule[]) {
+    this.logs = rules.map(({ kind, ...options }) => new HazardLog(kind, options))
+  }
+
+  /** Returns what each rule has done on all clusters so far. It also works after they stop. */
+  reports(): HazardReport[] {
+    return this.logs.map((log) => log.report())
+  }
+}
+
+/** Returns options for `createKafka`, `createKafkaOn` and `Clusters` that install the hazards. */
+export function withStandingHazards<Options extends object>(
+  options: Options,
+  hazards: StandingHazards,
+): Options {
+  return { ...options, [OPTION]: hazards }
+}
+
+export function standingHazardsIn(options: object): StandingHazards | undefined {
+  return (options as { readonly [OPTION]?: StandingHazards })[OPTION]
+}

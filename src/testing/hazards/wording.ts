@@ -1,0 +1,137 @@
+// The messages that explain hazards to users.
+import type { HazardEvent, HazardKind, HazardOptions, RecordPosition } from './hazard.ts'
+
+/** An event without the messages that are derived from it. */
+export type EventFacts = Omit<HazardEvent, 'message' | 'advice'>
+
+type Wording = Pick<HazardEvent, 'message' | 'advice'>
+
+export function describeEvent(event: EventFacts): Wording {
+  const record = positionText(event)
+  const reader = readerName(event.clientId, event.group)
+  switch (event.kind) {
+    case 'redeliver':
+      return describeRedelivery(event)
+    case 'lost-ack':
+      return describeLostAck(event)
+    case 'skew':
+      return {
+        message:
+          `${reader} received no records from ${event.topic}-${event.partition} for a second, ` +
+          `starting with ${record}.` +
+          (event.other === undefined ? '' : ` It received ${positionText(event.other)} first.`),
+        advice:
+          'Kafka orders records only within a partition. Give related records the same key and ' +
+          'topic, or accept them in any order.',
+      }
+    case 'gaps':
+      return {
+        message: `${reader} read past ${record}, which is a transaction marker and not a record.`,
+        advice:
+          'Do not expect consecutive offsets, or a record just before the end offset. To detect ' +
+          "the end of a partition, compare the consumer's position with the end offset.",
+      }
+    case 'tombstones':
+      return {
+        message: `${reader} received a tombstone (a record with a null value) at ${record}.`,
+        advice: 'Check for a null value before parsing it, and treat it as a deletion of the key.',
+      }
+    case 'duplicates':
+      return {
+        message: `${reader} received ${record}, which is a duplicate of a later record.`,
+        advice: 'Make processing idempotent, using an ID in the record rather than its offset.',
+      }
+  }
+}
+
+function describeRedelivery(event: EventFacts): Wording {
+  const { clientId, group, commitError, outcome } = event
+  const record = positionText(event)
+  const removal =
+    `Group ${group} lost its member (${clientName(clientId)}) after ${record}, as it would ` +
+    'after a long pause.' +
+    (commitError === undefined ? '' : ` The member's commit was rejected with ${commitError}.`)
+  if (outcome === 'never-came-back') {
+    return {
+      message: `${removal} The consumer did not rejoin the group.`,
+      advice:
+        commitError === undefined
+          ? 'Keep polling after the consumer loses its partitions, and expect the record again.'
+          : 'Catch the failed commit, keep polling, and expect the record again.',
+    }
+  }
+  return {
+    message:
+      outcome === 'redelivered'
+        ? `${removal} The group then received ${record} again.`
+        : `${removal} The consumer rejoined, but did not receive the record again.`,
+    advice:
+      'Make processing idempotent, and discard buffered records when their partition is revoked ' +
+      'or lost.',
+  }
+}
+
+function describeLostAck(event: EventFacts): Wording {
+  const { clientId, isIdempotent, other, outcome } = event
+  const loss =
+    `The broker wrote ${positionText(event)}, but the connection of ${clientName(clientId)} ` +
+    'closed before the response.'
+  if (outcome === 'not-retried') {
+    return {
+      message: `${loss} The producer did not retry.`,
+      advice: 'Enable retries and idempotence. A send that fails may still have been written.',
+    }
+  }
+  if (other === undefined) {
+    return {
+      message: `${loss} The producer retried, and the broker discarded the duplicate.`,
+      advice: 'Treat a closed connection as temporary, and wait until the send has completed.',
+    }
+  }
+  const twice = `${loss} The record was written again as ${positionText(other)}`
+  if (isIdempotent === true) {
+    return {
+      message: `${twice}, because it was sent with a new sequence number.`,
+      advice: "Leave retries to the producer. Idempotence does not cover the application's own.",
+    }
+  }
+  return {
+    message: `${twice}, because the producer is not idempotent.`,
+    advice: 'Set enable.idempotence=true (in kafkajs, idempotent: true).',
+  }
+}
+
+/** Explains why a hazard has not fired if it has not skipped anything either. */
+export function describeIdleHazard(kind: HazardKind, options: HazardOptions): string {
+  const { group, topic, clientId, spare = [] } = options
+  const role = kind === 'lost-ack' ? 'producer' : 'consumer'
+  const subject =
+    `No ${role}` +
+    (group === undefined ? '' : ` of group ${group}`) +
+    (clientId === undefined ? '' : ` with client ID ${clientId}`)
+  const spared = spare.length === 0 ? '' : ', apart from spared clients'
+  const where = topic === undefined ? '' : ` ${kind === 'lost-ack' ? 'to' : 'from'} ${topic}`
+  const missing = {
+    redeliver: `received a record${where}`,
+    'lost-ack': `wrote a record${where}`,
+    skew: `received a record${where} in a partition that the hazard hides`,
+    gaps: `read a record${where} that was written while the hazard was on`,
+    tombstones: `read a record${where} that was written while the hazard was on`,
+    duplicates: `read a record${where} that was written while the hazard was on`,
+  }
+  return `${subject} ${missing[kind]}${spared}.`
+}
+
+/** Names a consumer at the start of a sentence. */
+export function readerName(clientId: string, group?: string): string {
+  if (group !== undefined) return `Group ${group} (${clientName(clientId)})`
+  return clientId === '' ? 'A client without an ID' : `Client ${clientId}`
+}
+
+function clientName(clientId: string): string {
+  return clientId === '' ? 'a client without an ID' : `client ${clientId}`
+}
+
+function positionText({ topic, partition, offset }: RecordPosition): string {
+  return `${topic}-${partition}@${offset}`
+}

@@ -1,0 +1,110 @@
+// Clients that reach the fixture over TCP, so that hazards affect them.
+import { systemClock } from '../../../base/clock.ts'
+import {
+  type Client,
+  connectClient,
+  Consumer,
+  type ConsumerOptions,
+  type Polled,
+  type TopicPartition,
+} from '../../../src/client/index.ts'
+import { tcpNetwork } from '../../../src/net/tcp-network.ts'
+import type { TestKafka } from '../../../src/testing/index.ts'
+import { until } from '../../../src/testing/waits.ts'
+import { codecs } from '../../support/batches.ts'
+
+const cleanups: (() => Promise<unknown>)[] = []
+
+/** Registers a cleanup for `closeAll`. */
+export function onClose(cleanup: () => Promise<unknown>): void {
+  cleanups.push(cleanup)
+}
+
+export async function closeAll(): Promise<void> {
+  for (const cleanup of cleanups.splice(0).reverse()) await cleanup()
+}
+
+export async function connect(
+  kafka: Pick<TestKafka, 'bootstrapServers'>,
+  clientId = 'app',
+): Promise<Client> {
+  const [host, port] = kafka.bootstrapServers.split(/[:,]/)
+  const bootstrap = [{ host, port: Number(port) }]
+  const around = { network: tcpNetwork(), clock: systemClock() }
+  const client = await connectClient({ ...around, bootstrap, clientId })
+  onClose(() => client.close())
+  return client
+}
+
+export async function eventually(isDone: () => boolean): Promise<void> {
+  const done = await until(async () => isDone() || undefined, { timeoutMs: 20_000 })
+  if (done === undefined) throw new Error(`Timed out waiting for ${String(isDone)}`)
+}
+
+interface AppOptions extends Partial<ConsumerOptions> {
+  readonly clientId?: string
+  readonly topics?: string[]
+  readonly assign?: TopicPartition[]
+  readonly commit?: false | ((consumer: Consumer, polled: Polled[]) => Promise<unknown>)
+}
+
+/**
+ * Starts a consumer of `orders` in the group `billing`. By default it commits after each poll and
+ * survives a rejected commit.
+ */
+export async function startConsumer(
+  kafka: Pick<TestKafka, 'bootstrapServers'>,
+  given: AppOptions = {},
+) {
+  const { clientId, topics = ['orders'], assign, commit, ...options } = given
+  const client = await connect(kafka, clientId)
+  const consumer = new Consumer({
+    client,
+    codecs,
+    groupId: 'billing',
+    reset: () => 'earliest',
+    heartbeatIntervalMs: 30,
+    ...options,
+  })
+  // Samsa's consumer keeps its position across a rebalance, whereas other clients go back.
+  const assigned = async (partitions: readonly TopicPartition[]) => {
+    const committed = await consumer.committed(partitions)
+    for (const one of partitions) {
+      const found = committed.find((c) => c.topic === one.topic && c.partition === one.partition)
+      consumer.seek(one, found?.offset ?? options.reset?.(one) ?? 'earliest')
+    }
+  }
+  if (assign === undefined) consumer.subscribe(topics, { assigned })
+  else consumer.assign(assign)
+  const values: (string | null)[] = []
+  const offsets: number[] = []
+  const stopped = new AbortController()
+  const run = async () => {
+    while (!stopped.signal.aborted) {
+      const polled = await consumer.poll({ timeoutMs: 100, signal: stopped.signal })
+      const records = polled.flatMap((one) => one.records)
+      for (const { value, offset } of records) {
+        values.push(value === null ? null : Buffer.from(value).toString())
+        offsets.push(offset)
+      }
+      if (records.length === 0 || commit === false) continue
+      await (commit?.(consumer, polled) ?? consumer.commit()).catch(() => undefined)
+    }
+  }
+  const running = run()
+  const stop = async () => {
+    stopped.abort()
+    await running
+    await consumer.close()
+  }
+  onClose(stop)
+  return { values, offsets, consumer, stop }
+}
+
+export function recordOf(value: string, key: string | null = null) {
+  return { key: key === null ? null : Buffer.from(key), value: Buffer.from(value), timestamp: 1000 }
+}
+
+export async function valuesIn(kafka: TestKafka, topic = 'orders'): Promise<(string | null)[]> {
+  return (await kafka.records(topic)).map(({ value }) => value)
+}

@@ -1,0 +1,251 @@
+// Tests the hazard 'redeliver' with consumers that are unaware of it.
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
+import { TransactionalProducer } from '../../../src/client/index.ts'
+import { startKafka } from '../../../src/testing/index.ts'
+import { codecs } from '../../support/batches.ts'
+import {
+  closeAll,
+  connect,
+  eventually,
+  onClose,
+  recordOf,
+  startConsumer,
+  valuesIn,
+} from './clients.ts'
+
+let kafka
+
+beforeAll(async () => {
+  kafka = await startKafka({ topics: { orders: 1, wide: 2 } })
+})
+beforeEach(() => kafka.reset())
+afterEach(closeAll)
+afterAll(() => kafka.stop())
+
+describe.each([
+  { name: 'classic' },
+  { name: 'consumer', memberId: 'bWVtYmVyLW9mLWJpbGxpbg' },
+] as const)('with the $name protocol', (protocol) => {
+  test('rejects the first commit and delivers the record again', async () => {
+    const hazard = kafka.hazards.add('redeliver', { group: 'billing' })
+    await kafka.produce('orders', 'a', 'b', 'c')
+    const { values } = await startConsumer(kafka, { protocol })
+    await kafka.waitForNoLag('billing')
+    expect(values).toEqual(['a', 'a', 'b', 'c'])
+    expect(hazard).toMatchObject({ fired: 1, skipped: [], notTried: null })
+    expect(hazard.events).toEqual([
+      {
+        kind: 'redeliver',
+        topic: 'orders',
+        partition: 0,
+        offset: 0,
+        group: 'billing',
+        clientId: 'app',
+        outcome: 'redelivered',
+        commitError: 'UNKNOWN_MEMBER_ID',
+        message:
+          'Group billing lost its member (client app) after orders-0@0, as it would after a long ' +
+          "pause. The member's commit was rejected with UNKNOWN_MEMBER_ID. The group then " +
+          'received orders-0@0 again.',
+        advice: expect.stringContaining('idempotent'),
+      },
+    ])
+  })
+
+  test('removes a member that does not commit at a heartbeat', async () => {
+    const hazard = kafka.hazards.add('redeliver')
+    await kafka.produce('orders', 'a', 'b')
+    const { values } = await startConsumer(kafka, { protocol, commit: false })
+    await eventually(() => values.includes('b'))
+    expect(values).toEqual(['a', 'a', 'b'])
+    expect(hazard.events[0].commitError).toBeUndefined()
+  })
+
+  test('loses no record of a group that resets to latest and has not committed', async () => {
+    await kafka.produce('wide', { partition: 0, value: 'old' }, { partition: 1, value: 'old' })
+    const options = { protocol, topics: ['wide'], reset: () => 'latest' as const }
+    const { values } = await startConsumer(kafka, options)
+    await kafka.waitForGroup('billing')
+    const hazard = kafka.hazards.add('redeliver')
+    const records = ['a', 'b', 'c', 'd'].map((value, i) => ({ value, partition: i % 2 }))
+    await kafka.produce('wide', ...records)
+    await eventually(() => values.length >= 5)
+    expect(values.slice(1).toSorted()).toEqual(['a', 'b', 'c', 'd'])
+    expect(hazard.events[0].outcome).toBe('redelivered')
+  })
+
+  test('makes a transactional application abort and process the record again', async () => {
+    const hazard = kafka.hazards.add('redeliver')
+    await kafka.createTopic('invoices')
+    const client = await connect(kafka, 'writer')
+    const producer = await TransactionalProducer.open({
+      client,
+      codecs,
+      transactionalId: protocol.name,
+    })
+    onClose(() => producer.close())
+    const commit = async (consumer, polled) => {
+      const [{ topic, partition, records, nextOffset }] = polled
+      try {
+        for (const { value } of records) producer.send('invoices', recordOf(String(value)))
+        await producer.sendOffsets(
+          'billing',
+          [{ topic, partition, offset: nextOffset }],
+          consumer.committer(),
+        )
+        await producer.commit()
+      } catch {
+        await producer.abort()
+      }
+    }
+    await kafka.produce('orders', 'a', 'b')
+    const { values } = await startConsumer(kafka, { protocol, commit })
+    await kafka.waitFor('invoices', ({ value }) => value === 'b')
+    expect(values).toEqual(['a', 'a', 'b'])
+    expect(await valuesIn(kafka, 'invoices')).toEqual(['a', 'b'])
+    expect(hazard.events).toMatchObject([{ commitError: 'UNKNOWN_MEMBER_ID' }])
+  })
+})
+
+test('fires once for each group, and starts in the middle of a batch', async () => {
+  await kafka.produce('orders', 'a', 'b', 'c')
+  const first = await startConsumer(kafka, { commit: false })
+  await eventually(() => first.values.length === 3)
+  await first.consumer.commit([{ topic: 'orders', partition: 0, offset: 1 }])
+  await first.stop()
+  const hazard = kafka.hazards.add('redeliver')
+  const { values } = await startConsumer(kafka)
+  await kafka.waitForNoLag('billing')
+  await kafka.produce('orders', 'd')
+  await kafka.waitForNoLag('billing')
+  expect(values).toEqual(['b', 'b', 'c', 'd'])
+  expect(hazard.events).toMatchObject([{ offset: 1 }])
+})
+
+test('affects both of two groups that share a client ID', async () => {
+  const one = await startConsumer(kafka, { groupId: 'one' })
+  const two = await startConsumer(kafka, { groupId: 'two' })
+  await Promise.all([kafka.waitForGroup('one'), kafka.waitForGroup('two')])
+  const hazard = kafka.hazards.add('redeliver')
+  await kafka.produce('orders', 'a', 'b')
+  await Promise.all([kafka.waitForNoLag('one'), kafka.waitForNoLag('two')])
+  expect([one.values, two.values]).toEqual([
+    ['a', 'a', 'b'],
+    ['a', 'a', 'b'],
+  ])
+  expect(hazard.fired).toBe(2)
+})
+
+test('skips aborted records and markers when it chooses the record', async () => {
+  const client = await connect(kafka, 'writer')
+  const producer = await TransactionalProducer.open({ client, codecs, transactionalId: 'tx' })
+  onClose(() => producer.close())
+  await new Promise((sent) => producer.send('orders', recordOf('x'), sent))
+  await producer.abort()
+  for (const value of ['a', 'b']) producer.send('orders', recordOf(value))
+  await producer.commit()
+  const hazard = kafka.hazards.add('redeliver')
+  const { values } = await startConsumer(kafka, { onlyCommitted: true })
+  await eventually(() => values.includes('b'))
+  expect(values).toEqual(['a', 'a', 'b'])
+  expect(hazard.events).toMatchObject([{ offset: 2 }])
+})
+
+test.each([
+  [{ spare: ['a?p', 'test-*'] }, 'No consumer received a record, apart from spared clients.'],
+  [{ group: 'other' }, 'No consumer of group other received a record.'],
+  [{ clientId: 'other' }, 'No consumer with client ID other received a record.'],
+  [{ topic: 'wide' }, 'No consumer received a record from wide.'],
+])('leaves a consumer alone that %j does not select', async (options, notTried) => {
+  const hazard = kafka.hazards.add('redeliver', options)
+  await kafka.produce('orders', 'a', 'b')
+  const { values } = await startConsumer(kafka)
+  await kafka.waitForNoLag('billing')
+  expect(values).toEqual(['a', 'b'])
+  expect(hazard).toMatchObject({ fired: 0, notTried })
+})
+
+test('reports a consumer with manual assignment as not tried', async () => {
+  const hazard = kafka.hazards.add('redeliver')
+  await kafka.produce('orders', 'a', 'b')
+  const { values } = await startConsumer(kafka, { assign: [{ topic: 'orders', partition: 0 }] })
+  await eventually(() => values.length === 2)
+  expect(hazard.skipped).toMatchObject([{ reason: 'manual-assignment', clientId: 'app' }])
+  expect(hazard.notTried).toBe('Client app assigns its partitions itself, so it never rebalances.')
+})
+
+test('reports a consumer that stops after its rejected commit', async () => {
+  const hazard = kafka.hazards.add('redeliver')
+  await kafka.produce('orders', 'a')
+  let hasFailed = false
+  let resume
+  const crash = new Promise((resolve) => (resume = resolve))
+  const commit = (consumer) =>
+    consumer.commit().catch(() => {
+      hasFailed = true
+      return crash
+    })
+  await startConsumer(kafka, { commit, heartbeatIntervalMs: 40_000 })
+  onClose(async () => resume())
+  await eventually(() => hasFailed)
+  expect(hazard.events).toMatchObject([
+    { outcome: 'never-came-back', advice: expect.stringContaining('Catch the failed commit') },
+  ])
+  expect(await kafka.diagnostics()).toContain('redeliver: Group billing lost its member')
+})
+
+describe('while records are held back', () => {
+  /** Starts a consumer that sends neither commits nor heartbeats. */
+  async function holding() {
+    const hazard = kafka.hazards.add('redeliver')
+    await kafka.produce('orders', 'a', 'b')
+    const app = await startConsumer(kafka, { commit: false, heartbeatIntervalMs: 40_000 })
+    await eventually(() => app.values.length > 0)
+    expect(app.values).toEqual(['a'])
+    return { hazard, ...app }
+  }
+
+  test('the hazard gives up after six seconds', async () => {
+    const { hazard, values } = await holding()
+    await kafka.clock.advance('6s', { sessions: true })
+    await eventually(() => values.length === 2)
+    expect(hazard).toMatchObject({ fired: 0, skipped: [{ reason: 'no-heartbeat' }] })
+  })
+
+  test('a wait outlasts its timeout, and removing the hazard releases the records', async () => {
+    const { hazard, values } = await holding()
+    let isSettled = false
+    const waiting = kafka.waitForNoLag('billing', { timeoutMs: 1 })
+    const settled = waiting.catch(() => undefined).then(() => (isSettled = true))
+    const fetches = kafka.requests('Fetch').length
+    await eventually(() => kafka.requests('Fetch').length > fetches + 3)
+    expect(isSettled).toBe(false)
+    hazard.remove()
+    await eventually(() => values.includes('b'))
+    await settled
+  })
+
+  test('a reset ends the hazard without removing the member', async () => {
+    const { hazard, values } = await holding()
+    await kafka.reset()
+    await kafka.produce('orders', 'next')
+    await eventually(() => values.length === 2)
+    expect(values).toEqual(['a', 'next'])
+    expect(hazard.fired).toBe(0)
+    expect(kafka.hazards.list()).toEqual([])
+  })
+})
+
+test('a reset waits for the removed member, which does not get the record again', async () => {
+  const hazard = kafka.hazards.add('redeliver')
+  await kafka.produce('orders', 'a')
+  let resetting
+  const commit = (consumer) => consumer.commit().catch(() => void (resetting ??= kafka.reset()))
+  const { values } = await startConsumer(kafka, { commit })
+  await eventually(() => resetting !== undefined)
+  await resetting
+  expect(hazard.events).toMatchObject([{ outcome: 'came-back' }])
+  await kafka.produce('orders', 'next')
+  await kafka.waitForNoLag('billing')
+  expect(values).toEqual(['a', 'next'])
+})
