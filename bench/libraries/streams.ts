@@ -31,15 +31,15 @@ interface Variant {
 }
 
 export const STREAMS_WORKLOADS: readonly LibraryWorkload[] = [
-  workloadOf('filter-map', 'Filter and map', 500_000, { topology: 'filter-map' }),
+  workloadOf('filter-map', 'Filter and map', 400_000, { topology: 'filter-map' }),
   ...[false, true].flatMap((isOnDisk) => [
     count({ isOnDisk, isCached: true }),
     count({ isOnDisk, isCached: true, isExactlyOnce: true }),
     count({ isOnDisk }),
     count({ isOnDisk, isExactlyOnce: true }),
   ]),
-  workloadOf('join-memory', 'Windowed join, in memory', 120_000, { topology: 'join' }),
-  workloadOf('join-disk', 'Windowed join, on disk', 60_000, { topology: 'join', isOnDisk: true }),
+  workloadOf('join-memory', 'Windowed join, in memory', 80_000, { topology: 'join' }),
+  workloadOf('join-disk', 'Windowed join, on disk', 50_000, { topology: 'join', isOnDisk: true }),
 ]
 
 function count(variant: Omit<Variant, 'topology'>): LibraryWorkload {

@@ -5,7 +5,7 @@ import type { StoredRun } from '../results.ts'
 import type { Run, Side, Size } from './workload.ts'
 
 /** The minimum warm-up of a new process, in seconds. */
-export const WARM_UP_SECONDS = { java: 15, node: 4, schemas: 1 }
+export const WARM_UP_SECONDS = { java: 20, node: 4, schemas: 1 }
 
 export interface TurnOptions {
   readonly sides: readonly Side[]

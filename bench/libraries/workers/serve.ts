@@ -16,7 +16,7 @@ export interface Finished {
   readonly close: () => unknown
 }
 
-export async function serve<Job>(run: (job: Job, start: () => void) => Promise<Finished>) {
+export async function serve(run: (job: never, start: () => void) => Promise<Finished>) {
   let finished: Finished | undefined
   try {
     for await (const line of createInterface({ input: process.stdin })) {
@@ -24,7 +24,9 @@ export async function serve<Job>(run: (job: Job, start: () => void) => Promise<F
         print({ event: 'closed', output: await finished?.close() })
         finished = undefined
       } else {
-        finished = await run(JSON.parse(line) as Job, () => print({ event: 'started', skipped: 0 }))
+        finished = await run(JSON.parse(line) as never, () =>
+          print({ event: 'started', skipped: 0 }),
+        )
         print({ event: 'finished', records: finished.records })
       }
     }
