@@ -1,0 +1,3 @@
+topics:
+  orders:
+    records: orders.jsonl
