@@ -3,6 +3,6 @@
 // The formats depend on no npm package (see docs/decisions/0013).
 export { examine } from './schema-jobs.ts'
 export { incompatibilities, parseSchema } from './formats/format.ts'
-export { readJson } from './serde/record-codec.ts'
+export { readJson } from './formats/json-payload.ts'
 export { framedEncoder } from './serde/schema-records.ts'
 export * from './serde/index.ts'

@@ -46,6 +46,6 @@ export function timeIn(fields: Fields, name: string): number | undefined {
   const text = fields.text(name)
   if (text === undefined) return undefined
   const nanoseconds = parseInstant(text, 9)
-  if (nanoseconds !== undefined && nanoseconds >= 0n) return Number(nanoseconds / 1_000_000n)
+  if (nanoseconds !== undefined && nanoseconds >= 0) return Number(BigInt(nanoseconds) / 1_000_000n)
   return fields.wrong(name, 'expected a timestamp in 1970 or later, such as 2030-01-31T12:00:00Z')
 }

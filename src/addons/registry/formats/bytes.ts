@@ -1,151 +1,176 @@
-// Helpers shared by the Avro and Protobuf binary encodings: varints, lossless conversion of numbers
-// to and from JSON, and the error for a record that does not match its schema.
-import { describeJson, type Json, JsonNumber } from './json.ts'
-import { MAX_NESTING, shortened } from './errors.ts'
+// Reads and writes what the Avro and Protobuf binary encodings have in common: varints,
+// little-endian numbers and UTF-8 strings.
+import type { RecordCursor } from './cursor.ts'
+import type { Datum } from './datum.ts'
+import type { Integer } from './numbers.ts'
 
-/**
- * The maximum number of values in one record. Without a limit, a few bytes could expand to billions
- * of nulls or defaults.
- */
-const MAX_RECORD_VALUES = 2_000_000
-
-/** Thrown for a record that does not match its schema. The message names the field. */
-export class InvalidRecord extends Error {
-  override readonly name = 'InvalidRecord'
-}
-
-/**
- * Tracks the current field path while a record is read or written, and limits the nesting depth and
- * number of values.
- */
-export class RecordCursor {
-  readonly #path: (string | number)[]
-  #values = 0
-
-  constructor(root: string) {
-    this.#path = [root]
-  }
-
-  enter(step: string | number): void {
-    this.#path.push(step)
-    if (this.#path.length > MAX_NESTING) this.#giveUp(`more than ${MAX_NESTING} levels of nesting`)
-    this.count()
-  }
-
-  leave(): void {
-    this.#path.pop()
-  }
-
-  /** Runs `work`. If it throws InvalidRecord, restores the path and returns the error. */
-  attempt(work: () => void): InvalidRecord | undefined {
-    const depth = this.#path.length
-    try {
-      work()
-      return undefined
-    } catch (error) {
-      if (!(error instanceof InvalidRecord)) throw error
-      this.#path.length = depth
-      // Creating an error with its stack trace costs about as much as processing a hundred values.
-      this.count(100)
-      return error
-    }
-  }
-
-  count(values = 1): void {
-    this.#values += values
-    if (this.#values > MAX_RECORD_VALUES) this.#giveUp(`more than ${MAX_RECORD_VALUES} values`)
-  }
-
-  /** Returns an error message that consists of the current path followed by the given text. */
-  describe(detail: string): string {
-    const [root, ...steps] = this.#path
-    const step = (each: string | number) =>
-      typeof each === 'number' ? `[${each}]` : `.${shortened(each)}`
-    return `${root}${steps.map(step).join('')} ${detail}.`
-  }
-
-  fail(detail: string): never {
-    throw new InvalidRecord(this.describe(detail))
-  }
-
-  expected(what: string, found: Json | undefined): never {
-    this.fail(`must be ${what}, but is ${describeJson(found)}`)
-  }
-
-  #giveUp(what: string): never {
-    throw new InvalidRecord(`The record has ${what}.`)
-  }
-}
+/** Up to this length, a loop is faster than a call into Node's native code. */
+const MAX_LOOP_LENGTH = 48
+const TWO_TO_32 = 0x1_0000_0000
 
 export class ByteReader {
   readonly bytes: Buffer
-  at = 0
-  readonly #cursor: RecordCursor
+  readonly cursor: RecordCursor
+  at: number
+  /** The end of the readable range, exclusive. */
+  end: number
+  /** The high 32 bits of the last varint. */
+  #high = 0
 
-  constructor(bytes: Uint8Array, cursor: RecordCursor) {
+  constructor(bytes: Uint8Array, cursor: RecordCursor, at = 0) {
     this.bytes = asBuffer(bytes)
-    this.#cursor = cursor
+    this.cursor = cursor
+    this.at = at
+    this.end = bytes.length
   }
 
   get left(): number {
-    return this.bytes.length - this.at
+    return this.end - this.at
   }
 
-  /** Reads an unsigned 64-bit varint. */
-  varint(): bigint {
-    let value = 0n
-    for (let shift = 0n; shift < 70n; shift += 7n) {
-      const byte = this.bytes[this.at++] ?? this.#cursor.fail('is truncated')
-      if (byte < 0x80 && shift === 0n) return BigInt(byte)
-      value |= BigInt(byte & 0x7f) << shift
-      if (byte < 0x80) return BigInt.asUintN(64, value)
+  /** Reads a varint and returns its low 32 bits as a signed integer. */
+  varint32(): number {
+    this.#high = 0
+    if (this.at < this.end) {
+      const byte = this.bytes[this.at]!
+      if (byte < 0x80) {
+        this.at++
+        return byte
+      }
     }
-    this.#cursor.fail('contains a varint longer than 10 bytes')
+    return this.#longVarint()
   }
 
-  zigzag(): bigint {
-    const value = this.varint()
-    return (value >> 1n) ^ -(value & 1n)
+  /** Reads a 64-bit varint. */
+  varint(isSigned = false): Integer {
+    const low = this.varint32()
+    return joined(low, isSigned ? this.#high : this.#high >>> 0)
+  }
+
+  zigzag(): Integer {
+    const low = this.varint32()
+    const high = this.#high
+    const sign = -(low & 1)
+    if (high === 0) return (low >>> 1) ^ sign
+    return joined(((low >>> 1) | (high << 31)) ^ sign, (high >>> 1) ^ sign)
+  }
+
+  /** Reads a little-endian integer of `size` bytes. */
+  fixed(size: 4 | 8, isSigned: boolean): Integer {
+    const start = this.skip(size)
+    const last = this.bytes.readInt32LE(start + size - 4)
+    const high = isSigned ? last : last >>> 0
+    return size === 4 ? high : joined(this.bytes.readInt32LE(start), high)
+  }
+
+  float(size: 4 | 8): number {
+    const start = this.skip(size)
+    return size === 4 ? this.bytes.readFloatLE(start) : this.bytes.readDoubleLE(start)
+  }
+
+  /** Reads `length` bytes as UTF-8. */
+  text(length: number): string {
+    const start = this.skip(length)
+    return shortAscii(this.bytes, start, length) ?? this.bytes.toString(undefined, start, this.at)
   }
 
   /** Reads `length` bytes and returns a view of them without copying. */
   take(length: number): Buffer {
-    if (length < 0 || length > this.left) this.#cursor.fail('is truncated')
-    this.at += length
-    return this.bytes.subarray(this.at - length, this.at)
+    const start = this.skip(length)
+    return this.bytes.subarray(start, this.at)
+  }
+
+  /** Advances by `length` bytes and returns the position of the first one. */
+  skip(length: number): number {
+    const start = this.at
+    if (length < 0 || length > this.end - start) this.cursor.fail('is truncated')
+    this.at = start + length
+    return start
+  }
+
+  #longVarint(): number {
+    const { bytes, end } = this
+    let { at } = this
+    let low = 0
+    let high = 0
+    for (let shift = 0; shift < 70; shift += 7) {
+      if (at >= end) this.cursor.fail('is truncated')
+      const byte = bytes[at++]!
+      const bits = byte & 0x7f
+      if (shift < 32) low |= bits << shift
+      if (shift >= 28) high |= shift === 28 ? bits >> 4 : bits << (shift - 32)
+      if (byte < 0x80) {
+        this.at = at
+        this.#high = high
+        return low
+      }
+    }
+    this.cursor.fail('contains a varint longer than 10 bytes')
   }
 }
 
+/** Joins the halves of a 64-bit integer. The result has the sign of `high`. */
+function joined(low: number, high: number): Integer {
+  if (high === low >> 31) return low
+  const value = high * TWO_TO_32 + (low >>> 0)
+  return Number.isSafeInteger(value) ? value : (BigInt(high) << 32n) + BigInt(low >>> 0)
+}
+
+/** Decodes up to 12 bytes of ASCII without a native call. Returns undefined for other input. */
+function shortAscii(bytes: Buffer, start: number, length: number): string | undefined {
+  if (length > 12) return undefined
+  const end = start + length
+  for (let at = start; at < end; at++) if (bytes[at]! >= 0x80) return undefined
+  let text = ''
+  let at = start
+  for (; at + 4 <= end; at += 4)
+    text += String.fromCharCode(bytes[at]!, bytes[at + 1]!, bytes[at + 2]!, bytes[at + 3]!)
+  if (at + 2 <= end) text += String.fromCharCode(bytes[at++]!, bytes[at++]!)
+  return at < end ? text + String.fromCharCode(bytes[at]!) : text
+}
+
+const INITIAL_BYTES = 1024
+const MAX_SPARE_BYTES = 64 * 1024
+/** The buffer of the last finished writer. The next writer takes it instead of allocating one. */
+let spare: Buffer | undefined
+
 export class ByteWriter {
-  #bytes = Buffer.allocUnsafe(64)
+  readonly cursor: RecordCursor
+  #bytes: Buffer
   #length = 0
 
+  constructor(cursor: RecordCursor, prefix?: Uint8Array) {
+    this.cursor = cursor
+    this.#bytes = spare ?? Buffer.alloc(INITIAL_BYTES)
+    spare = undefined
+    if (prefix !== undefined) this.put(prefix)
+  }
+
+  get length(): number {
+    return this.#length
+  }
+
   /** Writes a varint. A negative number takes ten bytes. */
-  varint(value: bigint | number): void {
-    this.#reserve(10)
-    if (value >= 0 && value < 0x80) {
-      this.#bytes[this.#length++] = Number(value)
-      return
-    }
-    let rest = BigInt.asUintN(64, BigInt(value))
-    for (; rest > 0x7fn; rest >>= 7n) this.#bytes[this.#length++] = Number(rest & 0x7fn) | 0x80
-    this.#bytes[this.#length++] = Number(rest)
+  varint(value: Integer): void {
+    if (typeof value !== 'number') this.#varint(lowHalf(value), highHalf(value))
+    else if ((value | 0) === value) this.#varint(value, value >> 31)
+    else this.#varint(value | 0, highHalf(value))
   }
 
-  zigzag(value: bigint | number): void {
-    this.varint((BigInt(value) << 1n) ^ (BigInt(value) >> 63n))
-  }
-
-  put(bytes: Uint8Array): void {
-    this.#reserve(bytes.length)
-    this.#bytes.set(bytes, this.#length)
-    this.#length += bytes.length
+  zigzag(value: Integer): void {
+    if (typeof value === 'number' && (value | 0) === value)
+      return this.#varint((value << 1) ^ (value >> 31), 0)
+    const low = lowHalf(value)
+    const high = highHalf(value)
+    const sign = high >> 31
+    this.#varint((low << 1) ^ sign, ((high << 1) | (low >>> 31)) ^ sign)
   }
 
   /** Writes a little-endian integer of `size` bytes. */
-  fixed(value: bigint, size: 4 | 8): void {
-    this.#reserve(8)
-    this.#bytes.writeBigUInt64LE(BigInt.asUintN(64, value), this.#length)
+  fixed(value: Integer, size: 4 | 8): void {
+    this.#reserve(size)
+    this.#bytes.writeInt32LE(lowHalf(value), this.#length)
+    if (size === 8) this.#bytes.writeInt32LE(highHalf(value), this.#length + 4)
     this.#length += size
   }
 
@@ -156,95 +181,123 @@ export class ByteWriter {
     this.#length += size
   }
 
-  get length(): number {
-    return this.#length
+  put(bytes: Uint8Array): void {
+    this.#reserve(bytes.length)
+    this.#bytes.set(bytes, this.#length)
+    this.#length += bytes.length
+  }
+
+  /** Writes a string as UTF-8, after its length in bytes. Returns that length. */
+  text(text: string, lengthAs: 'varint' | 'zigzag'): number {
+    const factor = lengthAs === 'zigzag' ? 2 : 1
+    if (text.length <= MAX_LOOP_LENGTH && this.#shortAscii(text, factor)) return text.length
+    const length = Buffer.byteLength(text)
+    this.varint(factor * length)
+    this.#reserve(length)
+    this.#length += this.#bytes.write(text, this.#length)
+    return length
+  }
+
+  /** Leaves room for the length of what is written next. Pass the result to `endSized`. */
+  startSized(): number {
+    this.#reserve(1)
+    return ++this.#length
+  }
+
+  /** Fills in the length as a varint, and moves the content if that takes more than one byte. */
+  endSized(start: number): void {
+    const size = this.#length - start
+    const extra = size < 0x80 ? 0 : Math.floor((31 - Math.clz32(size)) / 7)
+    if (extra > 0) {
+      this.#reserve(extra)
+      this.#bytes.copyWithin(start + extra, start, start + size)
+    }
+    this.#length = start - 1
+    this.varint(size)
+    this.#length += size
+  }
+
+  /** Whether all bytes from `start` on are zero. */
+  isZeroFrom(start: number): boolean {
+    for (let at = start; at < this.#length; at++) if (this.#bytes[at] !== 0) return false
+    return true
   }
 
   truncate(length: number): void {
     this.#length = length
   }
 
+  /** Returns a copy of the written bytes. The writer must not be used afterwards. */
   finish(): Buffer {
-    return this.#bytes.subarray(0, this.#length)
+    const bytes = this.#bytes
+    const length = this.#length
+    const copy = Buffer.allocUnsafe(length)
+    if (length > MAX_LOOP_LENGTH) copy.set(new Uint8Array(bytes.buffer, bytes.byteOffset, length))
+    else for (let at = 0; at < length; at++) copy[at] = bytes[at]!
+    if (bytes.length <= MAX_SPARE_BYTES) spare = bytes
+    return copy
+  }
+
+  #varint(low: number, high: number): void {
+    this.#reserve(10)
+    const bytes = this.#bytes
+    let at = this.#length
+    while (high !== 0 || (low & ~0x7f) !== 0) {
+      bytes[at++] = low | 0x80
+      low = (low >>> 7) | (high << 25)
+      high >>>= 7
+    }
+    bytes[at++] = low
+    this.#length = at
+  }
+
+  /** Writes a string whose length fits in one byte. Returns false if it is not ASCII. */
+  #shortAscii(text: string, factor: number): boolean {
+    const { length } = text
+    this.#reserve(length + 1)
+    const bytes = this.#bytes
+    let at = this.#length
+    bytes[at++] = factor * length
+    for (let i = 0; i < length; i++) {
+      const code = text.charCodeAt(i)
+      if (code >= 0x80) return false
+      bytes[at++] = code
+    }
+    this.#length = at
+    return true
   }
 
   #reserve(more: number): void {
-    if (this.#length + more <= this.#bytes.length) return
-    const larger = Buffer.allocUnsafe(2 * (this.#length + more))
-    this.#bytes.copy(larger, 0, 0, this.#length)
+    if (this.#length + more > this.#bytes.length) this.#grow(2 * (this.#length + more))
+  }
+
+  /** Copies the whole buffer, because `endSized` has content after the current length. */
+  #grow(size: number): void {
+    const larger = Buffer.allocUnsafe(size)
+    larger.set(this.#bytes)
     this.#bytes = larger
   }
 }
 
+function lowHalf(value: Integer): number {
+  return typeof value === 'number' ? value | 0 : Number(BigInt.asIntN(32, value))
+}
+
+function highHalf(value: Integer): number {
+  return typeof value === 'number' ? Math.floor(value / TWO_TO_32) | 0 : lowHalf(value >> 32n)
+}
+
 export function asBuffer(bytes: Uint8Array): Buffer {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-}
-
-export function integerJson(value: bigint | number): JsonNumber {
-  return new JsonNumber(String(value))
-}
-
-/**
- * Returns the shortest decimal that round-trips as a float of `size` bytes. NaN and the infinities
- * become strings, because JSON has no such numbers.
- */
-export function floatJson(value: number, size: 4 | 8): Json {
-  if (!Number.isFinite(value)) return String(value)
-  if (Object.is(value, -0)) return new JsonNumber('-0.0')
-  // Large values use exponent notation, so that they are not mistaken for exact integers.
-  const spelled = (number: number) =>
-    new JsonNumber(Math.abs(number) < 2 ** 53 ? String(number) : number.toExponential())
-  if (size === 8) return spelled(value)
-  for (let digits = 1; digits <= 9; digits++) {
-    const short = Number(value.toPrecision(digits))
-    if (Math.fround(short) === value) return spelled(short)
-  }
-  return spelled(value)
-}
-
-/**
- * Reads a float from a JSON number or a string. Other tools use strings for values such as NaN that
- * JSON numbers cannot express.
- */
-export function floatOf(json: Json | undefined, size: 4 | 8): number | undefined {
-  const text = json instanceof JsonNumber ? json.text : json
-  if (typeof text !== 'string') return undefined
-  if (/^(NaN|-?Infinity)$/.test(text)) return Number(text)
-  const value = DECIMAL.test(text) ? Number(text) : NaN
-  return Number.isFinite(size === 4 ? Math.fround(value) : value) ? value : undefined
-}
-
-const DECIMAL = /^(-?\d{1,1000})(?:\.(\d{1,1000}))?(?:[eE]([+-]?\d{1,3}))?$/
-
-/**
- * Returns a JSON number or numeric string multiplied by 10 to the power of `scale`, or undefined if
- * the result is not an integer.
- */
-export function scaledInteger(json: Json | undefined, scale = 0): bigint | undefined {
-  const text = json instanceof JsonNumber ? json.text : json
-  const [, whole, fraction = '', exponent = '0'] =
-    (typeof text === 'string' ? DECIMAL.exec(text) : null) ?? []
-  if (whole === undefined) return undefined
-  const digits = BigInt(whole + fraction)
-  const shift = scale + Number(exponent) - fraction.length
-  if (shift === 0) return digits
-  const power = 10n ** BigInt(Math.abs(shift))
-  if (shift > 0) return digits * power
-  return digits % power === 0n ? digits / power : undefined
-}
-
-/** The inverse of `scaledInteger`: 1250 with scale 2 becomes 12.50. */
-export function scaledText(value: bigint, scale: number): string {
-  if (scale === 0) return String(value)
-  const digits = String(value < 0n ? -value : value).padStart(scale + 1, '0')
-  return `${value < 0n ? '-' : ''}${digits.slice(0, -scale)}.${digits.slice(-scale)}`
+  return Buffer.isBuffer(bytes)
+    ? bytes
+    : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }
 
 /**
  * Decodes standard or URL-safe base64, with or without padding. Returns undefined for anything
  * else.
  */
-export function fromBase64(json: Json | undefined): Buffer | undefined {
-  if (typeof json !== 'string' || !/^[\w+/-]*={0,2}$/.test(json)) return undefined
-  return json.replaceAll('=', '').length % 4 === 1 ? undefined : Buffer.from(json, 'base64')
+export function fromBase64(datum: Datum): Buffer | undefined {
+  if (typeof datum !== 'string' || !/^[\w+/-]*={0,2}$/.test(datum)) return undefined
+  return datum.replaceAll('=', '').length % 4 === 1 ? undefined : Buffer.from(datum, 'base64')
 }

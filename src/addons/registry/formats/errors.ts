@@ -1,4 +1,4 @@
-// The error for an invalid schema, and the size limits that apply to all schema formats.
+// The errors for an invalid schema or record, and the size limits that apply to all schema formats.
 
 /** The maximum length of one schema, in characters. */
 export const MAX_SCHEMA_LENGTH = 2 * 1024 * 1024
@@ -12,6 +12,11 @@ export const MAX_NESTING = 200
 /** Thrown for an invalid schema. The message is written for the schema's author. */
 export class InvalidSchema extends Error {
   override readonly name = 'InvalidSchema'
+}
+
+/** Thrown for a record that does not match its schema. The message names the field. */
+export class InvalidRecord extends Error {
+  override readonly name = 'InvalidRecord'
 }
 
 const MAX_QUOTED_LENGTH = 120

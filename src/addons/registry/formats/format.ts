@@ -5,7 +5,6 @@
 import { avroIncompatibilities } from './avro/compatibility.ts'
 import { type AvroSchema, isNamed, parseAvro } from './avro/schema.ts'
 import { avroText } from './avro/text.ts'
-import { InvalidRecord } from './bytes.ts'
 import { ComparisonTooLarge, type Incompatibility, type ComparisonLabels } from './comparison.ts'
 import { jsonText } from './json.ts'
 import { jsonIncompatibilities } from './json-schema/compatibility.ts'
@@ -15,7 +14,13 @@ import { descriptorOf, readDescriptor, schemaOfDescriptor } from './protobuf/des
 import { ProtoSchema } from './protobuf/link.ts'
 import { parseProto } from './protobuf/syntax.ts'
 import { protoText } from './protobuf/text.ts'
-import { InvalidSchema, MAX_REFERENCES, MAX_SCHEMA_LENGTH, MAX_TOTAL_LENGTH } from './errors.ts'
+import {
+  InvalidRecord,
+  InvalidSchema,
+  MAX_REFERENCES,
+  MAX_SCHEMA_LENGTH,
+  MAX_TOTAL_LENGTH,
+} from './errors.ts'
 
 export type { Incompatibility, ComparisonLabels }
 export { InvalidSchema, MAX_REFERENCES, MAX_TOTAL_LENGTH }

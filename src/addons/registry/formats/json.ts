@@ -5,6 +5,10 @@ import { MAX_NESTING, quoted } from './errors.ts'
 export type Json = null | boolean | string | JsonNumber | Json[] | JsonObject
 export type JsonObject = Map<string, Json>
 
+const SPACE = 0x20
+const QUOTE = 0x22
+const BACKSLASH = 0x5c
+
 export class JsonNumber {
   readonly text: string
 
@@ -35,13 +39,33 @@ export interface JsonTextOptions {
 
 /** Serializes a value without whitespace. */
 export function jsonText(value: Json, options: JsonTextOptions = {}): string {
+  if (typeof value === 'string') return stringText(value)
+  if (typeof value !== 'object' || value === null) return String(value)
   if (value instanceof JsonNumber) return options.number?.(value) ?? value.text
-  if (Array.isArray(value)) return `[${value.map((each) => jsonText(each, options)).join(',')}]`
-  if (!(value instanceof Map)) return JSON.stringify(value)
-  const names = [...value.keys()]
-  if (options.isSorted === true) names.sort()
-  const member = (name: string) => `${JSON.stringify(name)}:${jsonText(value.get(name)!, options)}`
-  return `{${names.map(member).join(',')}}`
+  let text = ''
+  if (Array.isArray(value)) {
+    for (const item of value) text += (text === '' ? '[' : ',') + jsonText(item, options)
+    return text === '' ? '[]' : `${text}]`
+  }
+  const members = options.isSorted === true ? [...value].sort(byName) : value
+  for (const [name, member] of members)
+    text += `${text === '' ? '{' : ','}${stringText(name)}:${jsonText(member, options)}`
+  return text === '' ? '{}' : `${text}}`
+}
+
+function byName([left]: [string, Json], [right]: [string, Json]): number {
+  return left < right ? -1 : 1
+}
+
+/** The same as JSON.stringify, which is slow to call for a short string. */
+function stringText(text: string): string {
+  if (text.length > 64) return JSON.stringify(text)
+  for (let at = 0; at < text.length; at++) {
+    const code = text.charCodeAt(at)
+    const canNeedEscape = code < SPACE || code === QUOTE || code === BACKSLASH || code >= 0xd800
+    if (canNeedEscape) return JSON.stringify(text)
+  }
+  return `"${text}"`
 }
 
 /** Describes a value briefly, for an error message about a wrong type. */
@@ -62,7 +86,6 @@ export function describePosition(text: string, at: number): string {
 const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y
 /** The same limit as in Jackson. Converting digits to a bigint takes quadratic time. */
 const MAX_NUMBER_LENGTH = 1000
-const WORDS = [null, true, false]
 
 class Parser {
   readonly #text: string
@@ -83,16 +106,16 @@ class Parser {
       return char === '{' ? this.#object(depth + 1) : this.#array(depth + 1)
     }
     NUMBER.lastIndex = this.#at
-    const digits = NUMBER.exec(this.#text)?.[0]
-    if (digits !== undefined) {
+    if (NUMBER.test(this.#text)) {
+      const digits = this.#text.slice(this.#at, NUMBER.lastIndex)
       if (digits.length > MAX_NUMBER_LENGTH) this.fail(`at most ${MAX_NUMBER_LENGTH} digits`)
       this.#at += digits.length
       return new JsonNumber(digits)
     }
-    const word = WORDS.find((each) => this.#text.startsWith(String(each), this.#at))
-    if (word === undefined) this.fail('a value')
-    this.#at += String(word).length
-    return word
+    const word = char === 't' ? 'true' : char === 'f' ? 'false' : 'null'
+    if (!this.#text.startsWith(word, this.#at)) this.fail('a value')
+    this.#at += word.length
+    return word === 'null' ? null : word === 'true'
   }
 
   /** Skips whitespace and returns the next character without consuming it. */
@@ -150,9 +173,11 @@ class Parser {
     const start = this.#at
     let isPlain = true
     let at = start + 1
-    for (; at < text.length && text[at] !== '"'; at++) {
-      if (text[at] === '\\' || text.charCodeAt(at) < 0x20) isPlain = false
-      if (text[at] === '\\') at++
+    for (; at < text.length; at++) {
+      const code = text.charCodeAt(at)
+      if (code === QUOTE) break
+      if (code === BACKSLASH || code < SPACE) isPlain = false
+      if (code === BACKSLASH) at++
     }
     if (at >= text.length) this.fail('a string with a closing quote')
     let value: string

@@ -1,7 +1,7 @@
 // Converts records with schemas to and from JSON text, using either a registry (SchemaRecords with
 // a RegistryClient) or a schema file (codecOfFile). Text preserves every digit of 64-bit numbers.
 // To check only whether bytes carry a schema ID, import wire.ts, which does not load the formats.
-export { InvalidRecord } from '../formats/bytes.ts'
+export { InvalidRecord } from '../formats/errors.ts'
 export { InvalidSchema, type SchemaType } from '../formats/format.ts'
 export { readableSchema } from './readable-schema.ts'
 export { codecOfFile, messagesOfFile, type RecordCodec, type SchemaFile } from './record-codec.ts'

@@ -1,19 +1,19 @@
 // Converts a record's payload, without Confluent's wire format prefix, to and from JSON. The schema
 // comes from a registry or from a user's file.
-import { decodeAvro } from '../formats/avro/decoder.ts'
-import { type AvroJsonOptions, encodeAvro } from '../formats/avro/encoder.ts'
-import { asBuffer, InvalidRecord } from '../formats/bytes.ts'
+import { avroDecoder } from '../formats/avro/decoder.ts'
+import { avroEncoder, type AvroJsonOptions } from '../formats/avro/encoder.ts'
+import { asBuffer } from '../formats/bytes.ts'
 import { InvalidSchema, MAX_TOTAL_LENGTH, parseSchema, type Schema } from '../formats/format.ts'
-import { validateJson } from '../formats/json-schema/validation.ts'
-import { type Json, jsonText, parseJson } from '../formats/json.ts'
-import {
-  decodeProtobuf,
-  encodeProtobuf,
-  type ProtobufJsonOptions,
-} from '../formats/protobuf/codec.ts'
+import { readJson, readPlainJson, validatedJsonText } from '../formats/json-payload.ts'
+import type { JsonSchema } from '../formats/json-schema/document.ts'
+import { jsonValidator } from '../formats/json-schema/validation.ts'
+import { type Json, jsonText } from '../formats/json.ts'
+import { ProtobufDecoder } from '../formats/protobuf/decoder.ts'
+import { ProtobufEncoder } from '../formats/protobuf/encoder.ts'
 import { readDescriptorSet } from '../formats/protobuf/descriptor.ts'
 import { type MessageType, ProtoSchema } from '../formats/protobuf/link.ts'
 import type { Container } from '../formats/protobuf/syntax.ts'
+import { LOSSLESS, type Representation } from '../formats/representation.ts'
 import { quoted, shortened } from '../formats/errors.ts'
 
 /**
@@ -25,12 +25,13 @@ export interface RecordCodec {
   encode(json: string): Buffer
 }
 
-export interface ValueCodec {
-  /** The name of the Avro type or Protobuf message, or the JSON Schema title. */
-  readonly name: string | undefined
-  decode(bytes: Uint8Array): Json
-  encode(json: Json): Buffer
-}
+/** Encodes a value after `prefix`, if that is given. Throws InvalidRecord. */
+export type PayloadEncoder = (value: unknown, prefix?: Uint8Array) => Buffer
+/** Decodes the bytes from the position `start` on. Throws InvalidRecord. */
+export type PayloadDecoder<Value> = (bytes: Uint8Array, start?: number) => Value
+
+/** A schema with one root type. A Protobuf schema also needs the choice of a message. */
+export type RootedSchema = Exclude<Schema, { type: 'PROTOBUF' }>
 
 export interface SchemaFile {
   readonly type: Schema['type']
@@ -49,12 +50,14 @@ export interface SchemaFile {
 /** Returns a codec for records that have no schema ID prefix. Throws InvalidSchema. */
 export function codecOfFile(file: SchemaFile): RecordCodec {
   if (file.type !== 'PROTOBUF') {
-    return textCodec(
-      valueCodec(parseSchema({ type: file.type, text: asBuffer(file.bytes).toString() })),
-    )
+    const text = asBuffer(file.bytes).toString()
+    const schema = parseSchema({ type: file.type, text }) as RootedSchema
+    return textCodec(payloadEncoder(schema, LOSSLESS), payloadDecoder(schema, LOSSLESS))
   }
   const { schema, messages } = protobufOf(file.bytes)
-  return textCodec(messageCodec(schema, chooseMessage(messages, file.message).type))
+  const { type } = chooseMessage(messages, file.message)
+  const decoder = new ProtobufDecoder(schema, LOSSLESS)
+  return textCodec(messageEncoder(schema, type), (bytes) => decoder.decode(type, bytes))
 }
 
 /** Returns the full names of the messages in a Protobuf file. Throws InvalidSchema. */
@@ -67,46 +70,55 @@ export interface CodecOptions extends AvroJsonOptions {
   readonly reader?: Schema | undefined
 }
 
-export function valueCodec(schema: Schema, options: CodecOptions = {}): ValueCodec {
-  const { name } = schema
-  if (schema.type === 'PROTOBUF') {
-    return messageCodec(schema.model, chooseMessage(messagesOf(schema.model), undefined).type)
-  }
+/** Prepares an encoder for values of the given representation. */
+export function payloadEncoder(
+  schema: RootedSchema,
+  representation: Representation,
+  options: AvroJsonOptions = {},
+): PayloadEncoder {
+  return schema.type === 'AVRO'
+    ? avroEncoder(schema.model.root, options)
+    : jsonEncoder(schema.model, representation)
+}
+
+export function payloadDecoder<Value>(
+  schema: RootedSchema,
+  representation: Representation<Value>,
+  options: CodecOptions = {},
+): PayloadDecoder<Value> {
   if (schema.type === 'AVRO') {
     const reader = options.reader?.type === 'AVRO' ? options.reader.model.root : undefined
-    return {
-      name,
-      decode: (bytes) => decodeAvro(schema.model.root, bytes, { ...options, reader }),
-      encode: (json) => encodeAvro(schema.model.root, json, options),
-    }
+    return avroDecoder(schema.model.root, representation, { ...options, reader })
   }
-  return {
-    name,
-    decode: (bytes) => readJson(asBuffer(bytes).toString()),
-    encode(json) {
-      validateJson(schema.model, json)
-      return Buffer.from(jsonText(json))
-    },
-  }
+  const read = representation === LOSSLESS ? readJson : readPlainJson
+  return (bytes, start) => read(asBuffer(bytes).toString(undefined, start)) as Value
 }
 
-export function messageCodec(
-  schema: ProtoSchema,
-  type: MessageType,
-  spelling: ProtobufJsonOptions = {},
-): ValueCodec {
-  return {
-    name: type.fullName,
-    decode: (bytes) => decodeProtobuf(schema, type, bytes, spelling),
-    encode: (json) => encodeProtobuf(schema, type, json),
-  }
+// Some callers ask for an encoder for each record, so each schema keeps its prepared form.
+const protobufEncoders = new WeakMap<ProtoSchema, ProtobufEncoder>()
+const validators = new WeakMap<JsonSchema, (value: unknown) => void>()
+
+export function messageEncoder(schema: ProtoSchema, type: MessageType): PayloadEncoder {
+  const encoder = protobufEncoders.get(schema) ?? new ProtobufEncoder(schema)
+  protobufEncoders.set(schema, encoder)
+  return (value, prefix) => encoder.encode(type, value, prefix)
 }
 
-export function readJson(text: string): Json {
-  try {
-    return parseJson(text)
-  } catch (error) {
-    throw new InvalidRecord(`The text is not valid JSON: ${(error as Error).message}.`)
+function jsonEncoder(schema: JsonSchema, representation: Representation): PayloadEncoder {
+  const validate = validators.get(schema) ?? jsonValidator(schema)
+  validators.set(schema, validate)
+  const textOf = (value: unknown) => {
+    if (representation !== LOSSLESS) return validatedJsonText(value, validate)
+    validate(value)
+    return jsonText(value as Json)
+  }
+  return (value, prefix) => {
+    const text = textOf(value)
+    const start = prefix?.length ?? 0
+    const bytes = Buffer.allocUnsafe(start + Buffer.byteLength(text))
+    if (prefix !== undefined) bytes.set(prefix)
+    bytes.write(text, start)
+    return bytes
   }
 }
 
@@ -150,10 +162,10 @@ export function chooseMessage(
   )
 }
 
-function textCodec(codec: ValueCodec): RecordCodec {
+function textCodec(encode: PayloadEncoder, decode: PayloadDecoder<Json>): RecordCodec {
   return {
-    decode: (bytes) => jsonText(codec.decode(bytes)),
-    encode: (json) => codec.encode(readJson(json)),
+    decode: (bytes) => jsonText(decode(bytes)),
+    encode: (json) => encode(readJson(json)),
   }
 }
 

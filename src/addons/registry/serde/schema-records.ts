@@ -1,14 +1,18 @@
 // Converts records in Confluent's wire format to and from JSON, using schemas from a registry. In a
 // Protobuf record, the schema ID is followed by indexes that identify the message type.
 import type { AvroJsonOptions } from '../formats/avro/encoder.ts'
-import { ByteReader, ByteWriter, InvalidRecord, RecordCursor } from '../formats/bytes.ts'
+import { ByteReader, ByteWriter } from '../formats/bytes.ts'
+import { RecordCursor } from '../formats/cursor.ts'
+import { InvalidRecord } from '../formats/errors.ts'
 import type { Schema, SchemaType } from '../formats/format.ts'
+import { readJson } from '../formats/json-payload.ts'
 import { type Json, jsonText } from '../formats/json.ts'
-import type { ProtobufJsonOptions } from '../formats/protobuf/codec.ts'
-import type { ProtoSchema } from '../formats/protobuf/link.ts'
+import { ProtobufDecoder, type ProtobufJsonOptions } from '../formats/protobuf/decoder.ts'
+import type { MessageType, ProtoSchema } from '../formats/protobuf/link.ts'
 import type { Container, Message } from '../formats/protobuf/syntax.ts'
-import type { CodecOptions, ValueCodec } from './record-codec.ts'
-import { chooseMessage, messageCodec, messagesOf, readJson, valueCodec } from './record-codec.ts'
+import { LOSSLESS, type Representation } from '../formats/representation.ts'
+import { chooseMessage, type CodecOptions, messageEncoder, messagesOf } from './record-codec.ts'
+import { payloadDecoder, payloadEncoder } from './record-codec.ts'
 import type { RegisteredSchema, RegistryClient } from './registry-client.ts'
 import { idPrefix, prefixLength, schemaKeyOf } from './wire.ts'
 
@@ -41,6 +45,7 @@ export interface RecordOptions extends AvroJsonOptions {
 export class SchemaRecords {
   readonly registry: RegistryClient
   readonly #options: RecordOptions
+  readonly #decoders = new WeakMap<Schema, FramedDecoder<Json>>()
 
   constructor(registry: RegistryClient, options: RecordOptions = {}) {
     this.registry = registry
@@ -79,81 +84,88 @@ export class SchemaRecords {
   }
 
   #decode(
-    registered: RegisteredSchema,
+    { id, schema }: RegisteredSchema,
     bytes: Uint8Array,
     header?: Uint8Array | null,
   ): DecodedRecord {
-    const { name, value } = decodeFramed(registered, bytes, { ...this.#options, header })
-    return { id: registered.id, type: registered.schema.type, name, json: jsonText(value) }
+    let decode = this.#decoders.get(schema)
+    if (decode === undefined)
+      this.#decoders.set(schema, (decode = framedDecoder(schema, LOSSLESS, this.#options)))
+    const { name, value } = decode(bytes, header)
+    return { id, type: schema.type, name, json: jsonText(value) }
   }
 }
 
-export function decodeFramed(
-  { schema }: RegisteredSchema,
+/** Decodes a record that has a schema ID, in its first bytes or in `header`. */
+export type FramedDecoder<Value> = (
   bytes: Uint8Array,
-  options: CodecOptions & RecordOptions & { readonly header?: Uint8Array | null | undefined },
-): { name: string | undefined; value: Json } {
-  const prefix = new ByteReader(
-    options.header ?? bytes,
-    new RecordCursor("The record's schema ID prefix"),
-  )
-  prefix.take(prefixLength(schemaKeyOf(bytes, options.header)!))
-  const codec =
-    schema.type === 'PROTOBUF'
-      ? indexedCodec(schema.model, prefix, options.protobuf)
-      : payloadCodec(schema, options)
-  return {
-    name: codec.name,
-    value: codec.decode(options.header ? bytes : bytes.subarray(prefix.at)),
+  header?: Uint8Array | null,
+) => { name: string | undefined; value: Value }
+
+const PREFIX = "The record's schema ID prefix"
+
+export function framedDecoder<Value>(
+  schema: Schema,
+  representation: Representation<Value>,
+  options: CodecOptions & RecordOptions,
+): FramedDecoder<Value> {
+  if (schema.type === 'PROTOBUF') {
+    const { model } = schema
+    const decoder = new ProtobufDecoder(model, representation, options.protobuf)
+    return (bytes, header) => {
+      const start = prefixLength(schemaKeyOf(bytes, header)!)
+      const prefix = new ByteReader(header ?? bytes, new RecordCursor(PREFIX), start)
+      const type = indexedMessage(model, prefix)
+      return { name: type.fullName, value: decoder.decode(type, bytes, header ? 0 : prefix.at) }
+    }
+  }
+  const { name } = schema
+  const decode = payloadDecoder(schema, representation, options)
+  const omitsLength = isBareBytes(schema, options)
+  return (bytes, header) => {
+    const start = header ? 0 : prefixLength(schemaKeyOf(bytes)!)
+    if (!omitsLength) return { name, value: decode(bytes, start) }
+    const output = new ByteWriter(new RecordCursor('The value'))
+    output.zigzag(bytes.length - start)
+    output.put(bytes.subarray(start))
+    return { name, value: decode(output.finish()) }
   }
 }
 
+/** Prepares an encoder for values of the given representation. Throws InvalidSchema. */
 export function framedEncoder(
   { id, schema }: RegisteredSchema,
   message: string | undefined,
   options: RecordOptions,
-): (json: Json) => Buffer {
-  const prefix = new ByteWriter()
-  prefix.put(idPrefix(id))
-  let codec: ValueCodec
+  representation: Representation = LOSSLESS,
+): (value: unknown) => Buffer {
+  const prefix = idPrefix(id)
   if (schema.type === 'PROTOBUF') {
     const { type, indexes } = chooseMessage(messagesOf(schema.model), message)
     const isFirst = indexes.length === 1 && indexes[0] === 0
-    for (const number of isFirst ? [0] : [indexes.length, ...indexes]) prefix.zigzag(number)
-    codec = messageCodec(schema.model, type)
-  } else codec = payloadCodec(schema, options)
-  return (json) => Buffer.concat([prefix.finish(), codec.encode(json)])
-}
-
-/** Confluent's serializers write a top-level Avro "bytes" value without its length. */
-function payloadCodec(schema: Schema, options: CodecOptions & RecordOptions): ValueCodec {
-  const codec = valueCodec(schema, options)
-  const isBytes = schema.type === 'AVRO' && schema.model.root.kind === 'bytes'
-  if (!isBytes || options.avroLengthPrefix === true) return codec
-  return {
-    name: codec.name,
-    decode(bytes) {
-      const writer = new ByteWriter()
-      writer.zigzag(bytes.length)
-      writer.put(bytes)
-      return codec.decode(writer.finish())
-    },
-    encode(json) {
-      const reader = new ByteReader(codec.encode(json), new RecordCursor('The value'))
-      return reader.take(Number(reader.zigzag()))
-    },
+    const output = new ByteWriter(new RecordCursor(PREFIX), prefix)
+    for (const number of isFirst ? [0] : [indexes.length, ...indexes]) output.zigzag(number)
+    const [encode, indexed] = [messageEncoder(schema.model, type), output.finish()]
+    return (value) => encode(value, indexed)
+  }
+  const encode = payloadEncoder(schema, representation, options)
+  if (!isBareBytes(schema, options)) return (value) => encode(value, prefix)
+  return (value) => {
+    const input = new ByteReader(encode(value), new RecordCursor('The value'))
+    return Buffer.concat([prefix, input.take(Number(input.zigzag()))])
   }
 }
 
+/** Confluent's serializers write a top-level Avro "bytes" value without its length. */
+function isBareBytes(schema: Schema, { avroLengthPrefix }: RecordOptions): boolean {
+  return schema.type === 'AVRO' && schema.model.root.kind === 'bytes' && avroLengthPrefix !== true
+}
+
 /**
- * Reads the message indexes (a count followed by that many indexes) and returns the codec for that
- * message. A count of 0 means the first message.
+ * Reads the message indexes (a count followed by that many indexes) and returns that message. A
+ * count of 0 means the first message.
  */
-function indexedCodec(
-  schema: ProtoSchema,
-  prefix: ByteReader,
-  spelling?: ProtobufJsonOptions,
-): ValueCodec {
+function indexedMessage(schema: ProtoSchema, prefix: ByteReader): MessageType {
   const count = Number(prefix.zigzag())
   let container: Container | undefined = count === 0 ? schema.file.messages[0] : schema.file
   for (let i = 0; i < count && container !== undefined; i++) {
@@ -164,5 +176,5 @@ function indexedCodec(
       'The record refers to a Protobuf message type that its schema does not define.',
     )
   }
-  return messageCodec(schema, schema.typeOf(container as Message), spelling)
+  return schema.typeOf(container as Message)
 }

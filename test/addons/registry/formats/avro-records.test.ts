@@ -1,16 +1,17 @@
 import avsc from 'avsc'
 import { describe, expect, test } from 'vitest'
-import { decodeAvro } from '../../../../src/addons/registry/formats/avro/decoder.ts'
-import { encodeAvro } from '../../../../src/addons/registry/formats/avro/encoder.ts'
+import { avroDecoder } from '../../../../src/addons/registry/formats/avro/decoder.ts'
+import { avroEncoder } from '../../../../src/addons/registry/formats/avro/encoder.ts'
 import { parseAvro } from '../../../../src/addons/registry/formats/avro/schema.ts'
 import { dayText, parseDay } from '../../../../src/addons/registry/formats/calendar.ts'
 import { jsonText, parseJson } from '../../../../src/addons/registry/formats/json.ts'
+import { LOSSLESS } from '../../../../src/addons/registry/formats/representation.ts'
 
 const typeOf = (schema) => parseAvro(JSON.stringify(schema), [], true).root
 const encode = (schema, json, options = {}) =>
-  encodeAvro(typeOf(schema), parseJson(json), options).toString('hex')
+  avroEncoder(typeOf(schema), options)(parseJson(json)).toString('hex')
 const decode = (schema, hex, options = {}) =>
-  jsonText(decodeAvro(typeOf(schema), Buffer.from(hex, 'hex'), options))
+  jsonText(avroDecoder(typeOf(schema), LOSSLESS, options)(Buffer.from(hex, 'hex')))
 const record = (name, fields, more = {}) => ({
   type: 'record',
   name,

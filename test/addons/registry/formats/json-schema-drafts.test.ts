@@ -3,7 +3,7 @@ import assert from 'node:assert'
 import { describe, expect, test } from 'vitest'
 import { incompatibilities, parseSchema } from '../../../../src/addons/registry/formats/format.ts'
 import type { JsonSchema } from '../../../../src/addons/registry/formats/json-schema/document.ts'
-import { validateJson } from '../../../../src/addons/registry/formats/json-schema/validation.ts'
+import { jsonValidator } from '../../../../src/addons/registry/formats/json-schema/validation.ts'
 import { parseJson } from '../../../../src/addons/registry/formats/json.ts'
 
 const DRAFT_4 = { $schema: 'http://json-schema.org/draft-04/schema#' }
@@ -24,7 +24,7 @@ function verdicts(schema, values: unknown[], others = {}) {
   const model = parse(schema, others).model as JsonSchema
   return values.map((value) => {
     try {
-      validateJson(model, parseJson(JSON.stringify(value)))
+      jsonValidator(model)(parseJson(JSON.stringify(value)))
       return true
     } catch (error) {
       const { message } = error as Error
@@ -115,7 +115,7 @@ describe('a pattern', () => {
         expect(() => parse(schema)).not.toThrow()
       }
       const stored = parseSchema({ type: 'JSON', text: JSON.stringify({ pattern }) })
-      expect(() => validateJson(stored.model as JsonSchema, 'aRb')).toThrow('is not supported')
+      expect(() => jsonValidator(stored.model as JsonSchema)('aRb')).toThrow('is not supported')
       expect(verdicts({ $ref: 'a.json' }, [1], { 'a.json': { pattern } })).toEqual([true])
     },
   )

@@ -3,7 +3,7 @@ import { Ajv2020 } from 'ajv/dist/2020.js'
 import { describe, expect, test } from 'vitest'
 import { incompatibilities, parseSchema } from '../../../../src/addons/registry/formats/format.ts'
 import type { JsonSchema } from '../../../../src/addons/registry/formats/json-schema/document.ts'
-import { validateJson } from '../../../../src/addons/registry/formats/json-schema/validation.ts'
+import { jsonValidator } from '../../../../src/addons/registry/formats/json-schema/validation.ts'
 import { parseJson } from '../../../../src/addons/registry/formats/json.ts'
 
 const text = (schema) => (typeof schema === 'string' ? schema : JSON.stringify(schema))
@@ -14,7 +14,7 @@ const parse = (schema, others = {}, isNew = true) => {
 const problem = (schema, value, others = {}) => {
   const model = parse(schema, others).model as JsonSchema
   try {
-    validateJson(model, parseJson(value))
+    jsonValidator(model)(parseJson(value))
     return undefined
   } catch (error) {
     return (error as Error).message

@@ -3,10 +3,9 @@
 import { describe, expect, test } from 'vitest'
 import { parseSchema } from '../../../../src/addons/registry/formats/format.ts'
 import { jsonText, parseJson } from '../../../../src/addons/registry/formats/json.ts'
-import {
-  decodeProtobuf,
-  encodeProtobuf,
-} from '../../../../src/addons/registry/formats/protobuf/codec.ts'
+import { ProtobufDecoder } from '../../../../src/addons/registry/formats/protobuf/decoder.ts'
+import { ProtobufEncoder } from '../../../../src/addons/registry/formats/protobuf/encoder.ts'
+import { LOSSLESS } from '../../../../src/addons/registry/formats/representation.ts'
 import type {
   MessageType,
   ProtoSchema,
@@ -19,9 +18,11 @@ function codecOf(text: string) {
   const schema = parse(text).model as ProtoSchema
   const type = schema.find('A') as MessageType
   return {
-    encode: (json) => encodeProtobuf(schema, type, parseJson(json)).toString('hex'),
+    encode: (json) => new ProtobufEncoder(schema).encode(type, parseJson(json)).toString('hex'),
     decode: (hex, options = {}) =>
-      jsonText(decodeProtobuf(schema, type, Buffer.from(hex, 'hex'), options)),
+      jsonText(
+        new ProtobufDecoder(schema, LOSSLESS, options).decode(type, Buffer.from(hex, 'hex')),
+      ),
   }
 }
 

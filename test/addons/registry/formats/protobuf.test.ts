@@ -4,10 +4,9 @@ import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { incompatibilities, parseSchema } from '../../../../src/addons/registry/formats/format.ts'
 import { jsonText, parseJson } from '../../../../src/addons/registry/formats/json.ts'
-import {
-  decodeProtobuf,
-  encodeProtobuf,
-} from '../../../../src/addons/registry/formats/protobuf/codec.ts'
+import { ProtobufDecoder } from '../../../../src/addons/registry/formats/protobuf/decoder.ts'
+import { ProtobufEncoder } from '../../../../src/addons/registry/formats/protobuf/encoder.ts'
+import { LOSSLESS } from '../../../../src/addons/registry/formats/representation.ts'
 import type {
   MessageType,
   ProtoSchema,
@@ -174,8 +173,10 @@ describe('a Protobuf record', () => {
     '"state":"LOST","placed_at":"1969-12-31T23:59:59.250Z","extra":{"a":[1.5,null,{"b":"c"}]},' +
     '"cause":{"@type":"type.googleapis.com/shop.Order.Line","weight":2,"serial":0,"__proto__":false},' +
     '"wait":"-1.500s","count":0}'
-  const encode = (text) => encodeProtobuf(schema, order, parseJson(text)).toString('hex')
-  const decode = (text) => jsonText(decodeProtobuf(schema, order, Buffer.from(text, 'hex')))
+  const encode = (text) =>
+    new ProtobufEncoder(schema).encode(order, parseJson(text)).toString('hex')
+  const decode = (text) =>
+    jsonText(new ProtobufDecoder(schema, LOSSLESS).decode(order, Buffer.from(text, 'hex')))
 
   test("is decoded and encoded as in Google's library", () => {
     expect(decode(hex)).toBe(json)

@@ -1,200 +1,328 @@
-// Decodes Avro's binary encoding to JSON that the encoder converts back to the same value. If a
-// reader schema is given, fields are renamed, dropped or filled with defaults to match it.
-import { ByteReader, floatJson, integerJson, type RecordCursor } from '../bytes.ts'
-import type { Json, JsonObject } from '../json.ts'
+// Decodes Avro's binary encoding to values that the encoder converts back to the same data. If a
+// reader schema is given, fields are renamed, dropped or filled with defaults to match it. Each
+// pair of a writer's and a reader's type is prepared once, as a closure that calls those of its
+// parts.
+import { ByteReader } from '../bytes.ts'
+import { RecordCursor } from '../cursor.ts'
+import { datumOf } from '../datum.ts'
+import type { RecordBuilder, Representation } from '../representation.ts'
 import { promotes } from './compatibility.ts'
-import { type AvroJsonOptions, encodeAvro, cursorFor } from './encoder.ts'
+import { avroEncoder, type AvroJsonOptions, rootName } from './encoder.ts'
 import { decimalJson, decimalOf, isFixedUuid, timeFormOf, uuidText } from './logical.ts'
-import type { AvroEnum, AvroField, AvroRecord, AvroType } from './schema.ts'
+import type { AvroEnum, AvroField, AvroRecord, AvroType, AvroUnion } from './schema.ts'
 import { branchName, isNamed } from './schema.ts'
-import { canOmitBranchName } from './unions.ts'
+import { branchesOf, jsonKindOfType } from './unions.ts'
 
 /**
- * Decodes one value. Throws InvalidRecord if the bytes are invalid or if any are left over, which
- * indicates a different schema.
+ * The number of prepared types and fields above which a decoder starts again with an empty plan.
+ * Two schemas can form far more pairs of types than either has types.
  */
-export function decodeAvro(
+const MAX_PLAN_SIZE = 200_000
+/** The encoded form of a reader's default value is kept if it has at most this many bytes. */
+const MAX_KEPT_DEFAULT_BYTES = 256
+
+/**
+ * Returns a function that decodes one value, from the position `start` on. The function throws
+ * InvalidRecord if the bytes are invalid or if any are left over, which indicates a different
+ * schema.
+ */
+export function avroDecoder<Value>(
   writer: AvroType,
-  bytes: Uint8Array,
+  representation: Representation<Value>,
   {
     isStandard = false,
     reader = writer,
   }: AvroJsonOptions & { readonly reader?: AvroType | undefined } = {},
-): Json {
-  const cursor = cursorFor(reader)
-  const input = new ByteReader(bytes, cursor)
-  const json = new Decoder(input, cursor, isStandard).value(writer, reader)
-  if (input.left > 0)
-    cursor.fail(
-      `is followed by ${input.left} unread bytes, so the record may have been written with a ` +
-        'different schema',
-    )
-  return json
+): (bytes: Uint8Array, start?: number) => Value {
+  const root = rootName(reader)
+  let plan: Plan | undefined
+  let read: Read
+  return (bytes, start) => {
+    if (plan === undefined || plan.size > MAX_PLAN_SIZE) {
+      plan = new Plan(representation, isStandard)
+      read = plan.readerOf(writer, reader)
+    }
+    const input = new ByteReader(bytes, new RecordCursor(root), start)
+    const value = read(input)
+    if (input.left > 0)
+      input.cursor.fail(
+        `is followed by ${input.left} unread bytes, so the record may have been written with a ` +
+          'different schema',
+      )
+    return value as Value
+  }
 }
 
-class Decoder {
-  readonly #input: ByteReader
-  readonly #cursor: RecordCursor
-  readonly #isStandard: boolean
+type Read = (input: ByteReader) => unknown
 
-  constructor(input: ByteReader, cursor: RecordCursor, isStandard: boolean) {
-    this.#input = input
-    this.#cursor = cursor
+interface RecordPlan {
+  /** The writer's fields. `position` is the index among the reader's fields, or -1 if dropped. */
+  readonly written: readonly { name: string; position: number; read: Read }[]
+  /** The reader's fields that the writer does not have. */
+  readonly defaults: readonly { position: number; read: Read }[]
+  /** An array with one element for each of the reader's fields, to copy for each record. */
+  readonly blank: readonly unknown[]
+  readonly builder: RecordBuilder
+}
+
+/** Record fields and union branches are prepared on first use, because types can be recursive. */
+class Plan {
+  size = 0
+  readonly #representation: Representation
+  readonly #isStandard: boolean
+  readonly #readers = new Map<AvroType, Map<AvroType, Read>>()
+
+  constructor(representation: Representation, isStandard: boolean) {
+    this.#representation = representation
     this.#isStandard = isStandard
   }
 
-  value(writer: AvroType, reader: AvroType): Json {
-    let index = -1
-    let written = writer
-    if (writer.kind === 'union') {
-      index = Number(this.#input.zigzag())
-      written =
-        writer.branches[index] ??
-        this.#cursor.fail(`has the union branch index ${index}, which is out of range`)
+  readerOf(writer: AvroType, reader: AvroType): Read {
+    const known = this.#readers.get(writer) ?? new Map<AvroType, Read>()
+    this.#readers.set(writer, known)
+    if (!known.has(reader)) {
+      this.size++
+      known.set(reader, this.#prepare(writer, reader))
     }
-    if (reader.kind !== 'union') return this.#single(written, reader)
-    if (reader !== writer) {
-      this.#cursor.count(reader.branches.length / 8)
-      index = reader.branches.findIndex((branch) => branchName(branch) === branchName(written))
-      if (index === -1) index = reader.branches.findIndex((branch) => isSame(branch, written))
-      if (index === -1)
-        index = reader.branches.findIndex(({ kind }) => promotes(written.kind, kind))
-    }
-    const branch = reader.branches[index] ?? this.#unreadable(written)
-    const json = this.#single(written, branch)
-    const isBare = json === null || (!this.#isStandard && canOmitBranchName(reader, index, json))
-    return isBare ? json : new Map([[branchName(branch), json]])
+    return known.get(reader)!
   }
 
-  #single(writer: AvroType, reader: AvroType): Json {
-    const input = this.#input
-    if (writer.kind !== reader.kind && !promotes(writer.kind, reader.kind)) this.#unreadable(writer)
+  #prepare(writer: AvroType, reader: AvroType): Read {
+    if (writer.kind === 'union') return this.#fromUnion(writer, reader)
+    if (reader.kind === 'union') return this.#intoUnion(writer, reader)
+    if (writer.kind !== reader.kind && !promotes(writer.kind, reader.kind)) return mismatch(writer)
+    const representation = this.#representation
     switch (writer.kind) {
+      case 'null':
+        return () => null
       case 'boolean':
-        return input.take(1)[0] !== 0
+        return (input) => input.bytes[input.skip(1)] !== 0
       case 'int':
       case 'long': {
-        const value = input.zigzag()
-        return (
-          (this.#isStandard ? undefined : timeFormOf(reader)?.text(value)) ?? integerJson(value)
-        )
+        const form = this.#isStandard ? undefined : timeFormOf(reader)
+        if (form === undefined) return (input) => representation.integer(input.zigzag())
+        return (input) => {
+          const value = input.zigzag()
+          return form.text(value) ?? representation.integer(value)
+        }
       }
       case 'float':
-        return floatJson(input.take(4).readFloatLE(), 4)
+        return (input) => representation.float(input.float(4), 4)
       case 'double':
-        return floatJson(input.take(8).readDoubleLE(), 8)
+        return (input) => representation.float(input.float(8), 8)
       case 'string':
       case 'bytes':
-        return this.#bytes(input.take(Number(input.zigzag())), reader)
+        return reader.kind === 'string' ? readString : this.#bytes(reader, undefined)
       case 'fixed':
-        return this.#bytes(input.take(writer.size), reader)
+        return this.#bytes(reader, writer.size)
       case 'enum':
-        return this.#symbol(writer, reader as AvroEnum)
-      case 'array': {
-        const items: Json[] = []
-        this.#blocks(() =>
-          items.push(this.#below(items.length, writer.items, (reader as typeof writer).items)),
-        )
-        return items
-      }
-      case 'map': {
-        const members: JsonObject = new Map()
-        this.#blocks(() => {
-          const key = input.take(Number(input.zigzag())).toString()
-          members.set(key, this.#below(key, writer.values, (reader as typeof writer).values))
-        })
-        return members
-      }
+        return enumReader(writer, reader as AvroEnum)
+      case 'array':
+        return arrayReader(this.readerOf(writer.items, (reader as typeof writer).items))
+      case 'map':
+        return this.#map(this.readerOf(writer.values, (reader as typeof writer).values))
       case 'record':
         return this.#record(writer, reader as AvroRecord)
-      default:
-        return null
     }
   }
 
-  #bytes(bytes: Buffer, reader: AvroType): Json {
-    if (reader.kind === 'string') return bytes.toString()
-    if (this.#isStandard) return bytes.toString('latin1')
-    const decimal = decimalOf(reader)
-    if (decimal !== undefined) return decimalJson(bytes, decimal, this.#cursor)
-    return isFixedUuid(reader) ? uuidText(bytes) : bytes.toString('base64')
+  #fromUnion(writer: AvroUnion, reader: AvroType): Read {
+    const readers: Read[] = []
+    this.size += writer.branches.length
+    const prepare = (index: number, cursor: RecordCursor) => {
+      const written =
+        writer.branches[index] ??
+        cursor.fail(`has the union branch index ${index}, which is out of range`)
+      return (readers[index] =
+        reader === writer ? this.#branch(written, writer, index) : this.readerOf(written, reader))
+    }
+    return (input) => {
+      const index = Number(input.zigzag())
+      return (readers[index] ?? prepare(index, input.cursor))(input)
+    }
   }
 
-  #symbol(writer: AvroEnum, reader: AvroEnum): string {
-    const index = Number(this.#input.zigzag())
+  #intoUnion(writer: AvroType, reader: AvroUnion): Read {
+    const { branches } = reader
+    const prepare = () => {
+      let index = branches.findIndex((branch) => branchName(branch) === branchName(writer))
+      if (index === -1) index = branches.findIndex((branch) => isSame(branch, writer))
+      if (index === -1) index = branches.findIndex(({ kind }) => promotes(writer.kind, kind))
+      return index === -1 ? mismatch(writer) : this.#branch(writer, reader, index)
+    }
+    let read: Read | undefined
+    return (input) => {
+      input.cursor.count(branches.length / 8)
+      return (read ??= prepare())(input)
+    }
+  }
+
+  /** Reads a branch, and names it unless the bare value would be encoded as this branch again. */
+  #branch(writer: AvroType, union: AvroUnion, index: number): Read {
+    const branch = union.branches[index]!
+    const read = this.readerOf(writer, branch)
+    if (branch.kind === 'null') return read
+    const wrapper = this.#representation.record([branchName(branch)])
+    const wrapped: Read = (input) => wrapper.build([read(input)])
+    const branches = branchesOf(union)
+    const kind = jsonKindOfType(branch)
+    if (this.#isStandard || !branches.isOnly(kind, index)) return wrapped
+    const canBeBare = bareTest(branch, union)
+    if (canBeBare === undefined) return read
+    return (input) => {
+      const value = read(input)
+      return canBeBare(value) ? value : wrapper.build([value])
+    }
+  }
+
+  /** `size` is that of a fixed type. Other values start with their length. */
+  #bytes(reader: AvroType, size: number | undefined): Read {
+    const take = (input: ByteReader) => input.take(size ?? Number(input.zigzag()))
+    if (this.#isStandard) return (input) => take(input).toString('latin1')
+    const decimal = decimalOf(reader)
+    if (decimal !== undefined)
+      return (input) => this.#representation.json(decimalJson(take(input), decimal, input.cursor))
+    if (isFixedUuid(reader)) return (input) => uuidText(take(input))
+    return (input) => take(input).toString('base64')
+  }
+
+  #map(read: Read): Read {
+    const representation = this.#representation
+    return (input) => {
+      const names: string[] = []
+      const values: unknown[] = []
+      for (let left = blockCount(input); left > 0; left = left - 1 || blockCount(input)) {
+        const name = readString(input)
+        input.cursor.enter(name)
+        names.push(name)
+        values.push(read(input))
+        input.cursor.leave()
+      }
+      return representation.object(names, values)
+    }
+  }
+
+  #record(writer: AvroRecord, reader: AvroRecord): Read {
+    let plan: RecordPlan | undefined
+    return (input) => {
+      const { written, defaults, blank, builder } = (plan ??= this.#fields(writer, reader))
+      const { cursor } = input
+      const values = blank.slice()
+      for (let i = 0; i < written.length; i++) {
+        const { name, position, read } = written[i]!
+        cursor.count(name.length / 64)
+        cursor.enter(name)
+        const value = read(input)
+        if (position !== -1) values[position] = value
+        cursor.leave()
+      }
+      for (const { position, read } of defaults) values[position] = read(input)
+      return builder.build(values)
+    }
+  }
+
+  #fields(writer: AvroRecord, reader: AvroRecord): RecordPlan {
+    const fields = [...reader.fields.values()]
+    this.size += writer.fields.size + fields.length
+    const positions = new Map([
+      ...fields.flatMap(({ aliases }, i) => aliases.map((alias) => [alias, i] as const)),
+      ...fields.map(({ name }, i) => [name, i] as const),
+    ])
+    const written = Array.from(writer.fields.values(), ({ name, type }) => {
+      const position = positions.get(name) ?? -1
+      return { name, position, read: this.readerOf(type, fields[position]?.type ?? type) }
+    })
+    const filled = new Set(written.map(({ position }) => position))
+    return {
+      written,
+      defaults: fields.flatMap((field, position) =>
+        filled.has(position) ? [] : { position, read: this.#default(field) },
+      ),
+      blank: fields.map(() => null),
+      builder: this.#representation.record(fields.map(({ name }) => name)),
+    }
+  }
+
+  /** Decodes the default value again for each record, so that records share no objects. */
+  #default({ name, type, default: given }: AvroField): Read {
+    const read = this.readerOf(type, type)
+    let kept: Buffer | undefined
+    return ({ cursor }) => {
+      cursor.enter(name)
+      if (given === undefined)
+        cursor.fail("is not in the record and has no default in the reader's schema")
+      const bytes = kept ?? avroEncoder(type, { isStandard: true })(given)
+      if (bytes.length <= MAX_KEPT_DEFAULT_BYTES) kept = bytes
+      const value = read(new ByteReader(bytes, cursor))
+      cursor.leave()
+      return value
+    }
+  }
+}
+
+/**
+ * Returns a test for the values of a branch that can be written without the branch's name, or
+ * undefined if all can. No other branch may have the same JSON type.
+ */
+function bareTest(branch: AvroType, union: AvroUnion): ((value: unknown) => boolean) | undefined {
+  // NaN and the infinities are strings, and a time that is out of range is a number.
+  if (branch.kind === 'float' || branch.kind === 'double')
+    return (value) => typeof value !== 'string'
+  if (timeFormOf(branch) !== undefined) return (value) => typeof value === 'string'
+  // An object with one member could be mistaken for a value that names its branch.
+  if (branch.kind === 'map' || (branch.kind === 'record' && branch.fields.size === 1)) {
+    const branches = branchesOf(union)
+    return (value) => branches.namedBy(datumOf(value)) === undefined
+  }
+  return undefined
+}
+
+function readString(input: ByteReader): string {
+  return input.text(Number(input.zigzag()))
+}
+
+function enumReader(writer: AvroEnum, reader: AvroEnum): Read {
+  return (input) => {
+    const index = Number(input.zigzag())
     const symbol =
       writer.symbols[index] ??
-      this.#cursor.fail(`has the enum index ${index}, which is out of range`)
-    this.#cursor.count(symbol.length / 64)
-    if (reader.indexes.has(symbol)) return symbol
+      input.cursor.fail(`has the enum index ${index}, which is out of range`)
+    input.cursor.count(symbol.length / 64)
+    if (reader === writer || reader.indexes.has(symbol)) return symbol
     return (
       reader.default ??
-      this.#cursor.fail(`is ${symbol}, which is not a symbol of the enum in the reader's schema`)
+      input.cursor.fail(`is ${symbol}, which is not a symbol of the enum in the reader's schema`)
     )
   }
+}
 
-  #blocks(item: () => void): void {
-    for (let count = this.#input.zigzag(); count !== 0n; count = this.#input.zigzag()) {
-      // A negative count is followed by the size of the block.
-      if (count < 0n) this.#input.zigzag()
-      for (let left = Math.abs(Number(count)); left > 0; left--) item()
+function arrayReader(read: Read): Read {
+  return (input) => {
+    const items: unknown[] = []
+    for (let left = blockCount(input); left > 0; left = left - 1 || blockCount(input)) {
+      input.cursor.enter(items.length)
+      items.push(read(input))
+      input.cursor.leave()
     }
+    return items
   }
+}
 
-  #record(writer: AvroRecord, reader: AvroRecord): JsonObject {
-    const json: JsonObject = new Map()
-    const renamed = reader === writer ? undefined : aliasesOf(reader)
-    for (const { name, type } of writer.fields.values()) {
-      const field = reader.fields.get(name) ?? renamed?.get(name)
-      this.#cursor.count(name.length / 64)
-      const value = this.#below(name, type, field?.type ?? type)
-      if (field !== undefined) json.set(field.name, value)
-    }
-    if (reader === writer) return json
-    const value = (field: AvroField) =>
-      json.has(field.name) ? json.get(field.name)! : this.#default(field)
-    return new Map([...reader.fields.values()].map((field) => [field.name, value(field)]))
-  }
+/** Returns the number of items in the next block of an array or map. The last block has none. */
+function blockCount(input: ByteReader): number {
+  const count = Number(input.zigzag())
+  // A negative count is followed by the size of the block.
+  if (count < 0) input.zigzag()
+  return Math.abs(count)
+}
 
-  #default({ name, type, default: given }: AvroField): Json {
-    this.#cursor.enter(name)
-    if (given === undefined)
-      this.#cursor.fail("is not in the record and has no default in the reader's schema")
-    const input = new ByteReader(encodeAvro(type, given, { isStandard: true }), this.#cursor)
-    const json = new Decoder(input, this.#cursor, this.#isStandard).value(type, type)
-    this.#cursor.leave()
-    return json
-  }
-
-  #below(step: string | number, writer: AvroType, reader: AvroType): Json {
-    this.#cursor.enter(step)
-    const json = this.value(writer, reader)
-    this.#cursor.leave()
-    return json
-  }
-
-  #unreadable(written: AvroType): never {
-    this.#cursor.fail(
-      `has the type ${branchName(written)}, which does not match the reader's schema`,
-    )
-  }
+function mismatch(writer: AvroType): Read {
+  return ({ cursor }) =>
+    cursor.fail(`has the type ${branchName(writer)}, which does not match the reader's schema`)
 }
 
 function isSame(reader: AvroType, writer: AvroType): boolean {
   if (reader.kind !== writer.kind) return false
   if (!isNamed(reader) || !isNamed(writer)) return true
   return reader.name === writer.name || reader.aliases.includes(writer.fullName)
-}
-
-const byAlias = new WeakMap<AvroRecord, ReadonlyMap<string, AvroField>>()
-
-function aliasesOf(record: AvroRecord): ReadonlyMap<string, AvroField> {
-  if (!byAlias.has(record)) {
-    const fields = [...record.fields.values()]
-    byAlias.set(
-      record,
-      new Map(fields.flatMap((field) => field.aliases.map((alias) => [alias, field]))),
-    )
-  }
-  return byAlias.get(record)!
 }

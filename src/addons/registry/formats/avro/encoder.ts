@@ -1,11 +1,15 @@
-// Encodes JSON in Avro's binary encoding. An omitted field gets its default value, or null if it is
-// nullable.
-import { ByteWriter, floatOf, fromBase64, scaledInteger, RecordCursor } from '../bytes.ts'
-import type { Json } from '../json.ts'
-import { quoted, shortened } from '../errors.ts'
-import { decimalBytes, decimalOf, isFixedUuid, isUuid, timeFormOf, uuidBytes } from './logical.ts'
-import { type AvroRecord, type AvroType, type AvroUnion, branchName, isNamed } from './schema.ts'
-import { exactFirst, candidateBranches } from './unions.ts'
+// Encodes values in Avro's binary encoding. An omitted field gets its default value, or null if it
+// is nullable. Each type is prepared once, as a closure that calls those of its parts.
+import { ByteWriter, fromBase64 } from '../bytes.ts'
+import { RecordCursor } from '../cursor.ts'
+import { type Datum, datumOf, internedName, Members } from '../datum.ts'
+import { type InvalidRecord, quoted, shortened } from '../errors.ts'
+import { floatOf, integerOf, wrapInteger } from '../numbers.ts'
+import { decimalBytes, decimalOf, isFixedUuid, isUuid, isUuidText } from './logical.ts'
+import { timeFormOf, uuidBytes } from './logical.ts'
+import type { AvroEnum, AvroField, AvroRecord, AvroType, AvroUnion } from './schema.ts'
+import { branchName, isNamed } from './schema.ts'
+import { branchesOf } from './unions.ts'
 
 export interface AvroJsonOptions {
   /**
@@ -16,169 +20,272 @@ export interface AvroJsonOptions {
   readonly isStandard?: boolean
 }
 
-/** Encodes one value. Throws InvalidRecord if it does not match the type. */
-export function encodeAvro(
+/**
+ * Returns a function that encodes one value, after `prefix` if that is given. The function throws
+ * InvalidRecord if the value does not match the type.
+ */
+export function avroEncoder(
   type: AvroType,
-  json: Json,
   { isStandard = false }: AvroJsonOptions = {},
-): Buffer {
-  const writer = new ByteWriter()
-  new Encoder(writer, cursorFor(type), isStandard).value(type, json)
-  return writer.finish()
+): (value: unknown, prefix?: Uint8Array) => Buffer {
+  const write = writerOf(type, isStandard)
+  const root = rootName(type)
+  return (value, prefix) => {
+    const output = new ByteWriter(new RecordCursor(root), prefix)
+    write(datumOf(value), output)
+    return output.finish()
+  }
 }
 
-export function cursorFor(type: AvroType): RecordCursor {
-  return new RecordCursor(isNamed(type) ? type.name : 'The value')
+/** Returns the first part of the paths in error messages. */
+export function rootName(type: AvroType): string {
+  return isNamed(type) ? type.name : 'The value'
 }
 
-class Encoder {
-  readonly #writer: ByteWriter
-  readonly #cursor: RecordCursor
-  readonly #isStandard: boolean
+type Write = (datum: Datum, output: ByteWriter) => void
 
-  constructor(writer: ByteWriter, cursor: RecordCursor, isStandard: boolean) {
-    this.#writer = writer
-    this.#cursor = cursor
-    this.#isStandard = isStandard
-  }
+const standardWriters = new WeakMap<AvroType, Write>()
+const readableWriters = new WeakMap<AvroType, Write>()
 
-  value(type: AvroType, json: Json): void {
-    const cursor: RecordCursor = this.#cursor
-    const writer = this.#writer
-    switch (type.kind) {
-      case 'null':
-        return json === null ? undefined : cursor.expected('null', json)
-      case 'boolean':
-        return writer.varint(
-          typeof json === 'boolean' ? Number(json) : cursor.expected('true or false', json),
-        )
-      case 'int':
-      case 'long':
-        return writer.zigzag(this.#integer(type, json))
-      case 'float':
-      case 'double': {
-        const size = type.kind === 'float' ? 4 : 8
-        return writer.float(floatOf(json, size) ?? cursor.expected(`a ${type.kind}`, json), size)
+function writerOf(type: AvroType, isStandard: boolean): Write {
+  const writers = isStandard ? standardWriters : readableWriters
+  if (!writers.has(type)) writers.set(type, prepare(type, isStandard))
+  return writers.get(type)!
+}
+
+function prepare(type: AvroType, isStandard: boolean): Write {
+  switch (type.kind) {
+    case 'null':
+      return (datum, output) => {
+        if (datum !== null) output.cursor.expected('null', datum)
       }
-      case 'string':
-        if (!this.#isStandard && isUuid(type) && uuidBytes(json) === undefined)
-          cursor.expected('a UUID', json)
-        return this.#sized(
-          Buffer.from(typeof json === 'string' ? json : cursor.expected('a string', json)),
-        )
-      case 'bytes':
-        return this.#sized(this.#bytes(type, json, undefined))
-      case 'fixed':
-        return writer.put(this.#bytes(type, json, type.size))
-      case 'enum': {
-        const index = typeof json === 'string' ? type.indexes.get(json) : undefined
-        return writer.zigzag(
-          index ?? cursor.expected(`one of ${shortened(type.symbols.join(', '))}`, json),
+    case 'boolean':
+      return (datum, output) => {
+        if (typeof datum !== 'boolean') output.cursor.expected('true or false', datum)
+        output.varint(datum === true ? 1 : 0)
+      }
+    case 'int':
+    case 'long':
+      return integerWriter(type, isStandard)
+    case 'float':
+    case 'double': {
+      const size = type.kind === 'float' ? 4 : 8
+      return (datum, output) =>
+        output.float(floatOf(datum, size) ?? output.cursor.expected(`a ${type.kind}`, datum), size)
+    }
+    case 'string':
+      if (isStandard || !isUuid(type)) return writeString
+      return (datum, output) =>
+        writeString(isUuidText(datum) ? datum : output.cursor.expected('a UUID', datum), output)
+    case 'bytes': {
+      const bytesOf = bytesParser(type, undefined, isStandard)
+      return (datum, output) => {
+        const bytes = bytesOf(datum, output.cursor)
+        countBytes(bytes.length, output)
+        output.zigzag(bytes.length)
+        output.put(bytes)
+      }
+    }
+    case 'fixed': {
+      const bytesOf = bytesParser(type, type.size, isStandard)
+      return (datum, output) => output.put(bytesOf(datum, output.cursor))
+    }
+    case 'enum':
+      return enumWriter(type)
+    case 'array':
+      return arrayWriter(writerOf(type.items, isStandard))
+    case 'map':
+      return mapWriter(writerOf(type.values, isStandard))
+    case 'record':
+      return recordWriter(type, isStandard)
+    case 'union':
+      return unionWriter(type, isStandard)
+  }
+}
+
+function integerWriter(type: AvroType, isStandard: boolean): Write {
+  const bits = type.kind === 'int' ? 32 : 64
+  const time = timeFormOf(type)
+  const form = isStandard ? undefined : time
+  return (datum, output) => {
+    let value = typeof datum === 'string' ? form?.parse(datum) : undefined
+    if (value === undefined) {
+      value = integerOf(datum)
+      if (value !== undefined && typeof datum === 'string' && time?.ambiguous.test(datum)) {
+        const advice = form === undefined ? '' : `${form.looks} or `
+        output.cursor.fail(
+          `is ambiguous as ${quoted(datum)}: expected ${advice}the stored number without quotes`,
         )
       }
-      case 'array':
-        return this.#block(
-          type.items,
-          Array.isArray(json) ? [...json.entries()] : cursor.expected('an array', json),
-        )
-      case 'map':
-        return this.#block(
-          type.values,
-          json instanceof Map ? [...json] : cursor.expected('an object', json),
-        )
-      case 'record':
-        return this.#record(type, json)
-      case 'union':
-        return this.#union(type, json)
     }
+    if (value !== undefined && wrapInteger(value, bits, true) === value) output.zigzag(value)
+    else output.cursor.expected(form?.looks ?? `an integer (${type.kind})`, datum)
   }
+}
 
-  #integer(type: AvroType, json: Json): bigint {
-    const form = this.#isStandard ? undefined : timeFormOf(type)
-    const number = scaledInteger(json)
-    if (
-      number !== undefined &&
-      typeof json === 'string' &&
-      timeFormOf(type)?.ambiguous.test(json) === true
-    ) {
-      const advice = form === undefined ? '' : `${form.looks} or `
-      this.#cursor.fail(
-        `is ambiguous as ${quoted(json)}: expected ${advice}the stored number without quotes`,
-      )
-    }
-    const value = number ?? (typeof json === 'string' ? form?.parse(json) : undefined)
-    if (value !== undefined && BigInt.asIntN(type.kind === 'int' ? 32 : 64, value) === value)
-      return value
-    this.#cursor.expected(form?.looks ?? `an integer (${type.kind})`, json)
-  }
+function writeString(datum: Datum, output: ByteWriter): void {
+  if (typeof datum === 'string') countBytes(output.text(datum, 'zigzag'), output)
+  else output.cursor.expected('a string', datum)
+}
 
-  #bytes(type: AvroType, json: Json, size: number | undefined): Buffer {
-    const decimal = this.#isStandard ? undefined : decimalOf(type)
-    if (decimal !== undefined) return decimalBytes(json, decimal, size, this.#cursor)
-    if (!this.#isStandard && isFixedUuid(type))
-      return uuidBytes(json) ?? this.#cursor.expected('a UUID', json)
-    const isNarrow = typeof json === 'string' && !/[\u0100-\uffff]/.test(json)
-    const bytes = !this.#isStandard
-      ? fromBase64(json)
-      : isNarrow
-        ? Buffer.from(json, 'latin1')
-        : undefined
+/** Bytes count as values, because a small input can expand to a large default value many times. */
+function countBytes(length: number, output: ByteWriter): void {
+  output.cursor.count(length / 64)
+}
+
+function bytesParser(
+  type: AvroType,
+  size: number | undefined,
+  isStandard: boolean,
+): (datum: Datum, cursor: RecordCursor) => Buffer {
+  const decimal = isStandard ? undefined : decimalOf(type)
+  if (decimal !== undefined) return (datum, cursor) => decimalBytes(datum, decimal, size, cursor)
+  if (!isStandard && isFixedUuid(type))
+    return (datum, cursor) => uuidBytes(datum) ?? cursor.expected('a UUID', datum)
+  const how = isStandard ? 'as a string with one character per byte' : 'in base64'
+  return (datum, cursor) => {
+    const bytes = isStandard ? fromLatin1(datum) : fromBase64(datum)
     if (bytes !== undefined && bytes.length === (size ?? bytes.length)) return bytes
-    const how = this.#isStandard ? 'as a string with one character per byte' : 'in base64'
-    this.#cursor.expected(`${size === undefined ? '' : `${size} `}bytes ${how}`, json)
+    return cursor.expected(`${size === undefined ? '' : `${size} `}bytes ${how}`, datum)
   }
+}
 
-  #sized(bytes: Buffer): void {
-    // Count the bytes, because a small JSON input can expand to a large default value many times.
-    this.#cursor.count(bytes.length / 64)
-    this.#writer.zigzag(bytes.length)
-    this.#writer.put(bytes)
+function fromLatin1(datum: Datum): Buffer | undefined {
+  const isNarrow = typeof datum === 'string' && !/[\u0100-\uffff]/.test(datum)
+  return isNarrow ? Buffer.from(datum, 'latin1') : undefined
+}
+
+function enumWriter({ indexes, symbols }: AvroEnum): Write {
+  return (datum, output) => {
+    const index = typeof datum === 'string' ? indexes.get(datum) : undefined
+    output.zigzag(index ?? output.cursor.expected(`one of ${shortened(symbols.join(', '))}`, datum))
   }
+}
 
-  #block(type: AvroType, entries: readonly (readonly [string | number, Json])[]): void {
-    if (entries.length > 0) this.#writer.zigzag(entries.length)
-    for (const [key, json] of entries) {
-      if (typeof key === 'string') this.#sized(Buffer.from(key))
-      this.#cursor.enter(key)
-      this.value(type, json)
-      this.#cursor.leave()
+function arrayWriter(write: Write): Write {
+  return (datum, output) => {
+    const { cursor } = output
+    if (!Array.isArray(datum)) return cursor.expected('an array', datum)
+    const { length } = datum
+    if (length > 0) output.zigzag(length)
+    for (let i = 0; i < length; i++) {
+      cursor.enter(i)
+      write(datumOf(datum[i]), output)
+      cursor.leave()
     }
-    this.#writer.zigzag(0)
+    output.zigzag(0)
   }
+}
 
-  #record(type: AvroRecord, json: Json): void {
-    const cursor: RecordCursor = this.#cursor
-    if (!(json instanceof Map)) cursor.expected('an object', json)
-    for (const name of json.keys())
-      if (!type.fields.has(name)) cursor.fail(`has no field ${quoted(name)}`)
-    for (const field of type.fields.values()) {
-      cursor.enter(field.name)
-      if (json.has(field.name)) this.value(field.type, json.get(field.name)!)
-      else if (field.default !== undefined)
-        new Encoder(this.#writer, cursor, true).value(field.type, field.default)
-      else if (field.type.kind === 'union' && candidateBranches(field.type, null).length > 0)
-        this.value(field.type, null)
-      else cursor.fail('is missing and has no default')
+function mapWriter(write: Write): Write {
+  return (datum, output) => {
+    const { cursor } = output
+    if (!(datum instanceof Members)) return cursor.expected('an object', datum)
+    const { names, values } = datum
+    if (names.length > 0) output.zigzag(names.length)
+    for (let i = 0; i < names.length; i++) {
+      writeString(names[i]!, output)
+      cursor.enter(names[i]!)
+      write(datumOf(values[i]), output)
+      cursor.leave()
+    }
+    output.zigzag(0)
+  }
+}
+
+function recordWriter(type: AvroRecord, isStandard: boolean): Write {
+  // The fields are prepared on first use, because they can refer to the record itself.
+  let fields: RecordFields | undefined
+  return (datum, output) => {
+    const { cursor } = output
+    if (!(datum instanceof Members)) return cursor.expected('an object', datum)
+    fields ??= prepareFields(type, isStandard)
+    const { names, writers, omitted } = fields
+    const values = inFieldOrder(datum, fields, cursor)
+    for (let i = 0; i < names.length; i++) {
+      const value = values[i]
+      cursor.enter(names[i]!)
+      if (value === undefined) omitted[i]!(output)
+      else writers[i]!(datumOf(value), output)
       cursor.leave()
     }
   }
+}
 
-  #union(type: AvroUnion, json: Json): void {
-    const start = this.#writer.length
-    const all = candidateBranches(type, json)
+interface RecordFields {
+  readonly names: readonly string[]
+  readonly positions: ReadonlyMap<string, number>
+  readonly writers: readonly Write[]
+  /** For each field, the function that writes it if the value omits it. */
+  readonly omitted: readonly ((output: ByteWriter) => void)[]
+}
+
+function prepareFields(type: AvroRecord, isStandard: boolean): RecordFields {
+  const fields = [...type.fields.values()]
+  const names = fields.map(({ name }) => internedName(name))
+  return {
+    names,
+    positions: new Map(names.map((name, position) => [name, position])),
+    writers: fields.map((field) => writerOf(field.type, isStandard)),
+    omitted: fields.map(defaultWriter),
+  }
+}
+
+function defaultWriter({ type, default: given }: AvroField): (output: ByteWriter) => void {
+  const isNullable = type.kind === 'union' && type.branches.some(({ kind }) => kind === 'null')
+  if (given === undefined && !isNullable)
+    return (output) => output.cursor.fail('is missing and has no default')
+  const [write, datum] = [writerOf(type, true), datumOf(given)]
+  return (output) => write(datum, output)
+}
+
+/** Returns the value of each field, or undefined for an omitted one. */
+function inFieldOrder(
+  { names, values }: Members,
+  fields: RecordFields,
+  cursor: RecordCursor,
+): readonly unknown[] {
+  let same = 0
+  while (same < names.length && names[same] === fields.names[same]) same++
+  if (same === names.length) return values
+  const ordered = values.slice(0, same)
+  for (let i = same; i < names.length; i++) {
+    const name = names[i]!
+    ordered[fields.positions.get(name) ?? cursor.fail(`has no field ${quoted(name)}`)] = values[i]
+  }
+  return ordered
+}
+
+function unionWriter(type: AvroUnion, isStandard: boolean): Write {
+  const branches = branchesOf(type)
+  const writers = type.branches.map((branch) => writerOf(branch, isStandard))
+  const attempt = (index: number, datum: Datum, output: ByteWriter) => {
+    const start = output.length
+    const error = output.cursor.attempt(() => {
+      output.zigzag(index)
+      writers[index]!(datum, output)
+    })
+    if (error !== undefined) output.truncate(start)
+    return error
+  }
+  return (datum, output) => {
+    const named = branches.namedBy(datum)
     // A default value belongs to the first branch that it matches.
-    const candidates = this.#isStandard ? all : exactFirst(type, json, all)
-    let first: Error | undefined
-    for (const [index, value] of candidates) {
-      const error = this.#cursor.attempt(() => {
-        this.#writer.zigzag(index)
-        this.value(type.branches[index]!, value)
-      })
+    const candidates = branches.candidates(datum, !isStandard)
+    let first: InvalidRecord | undefined
+    if (named !== undefined) {
+      first = attempt(named, datumOf((datum as Members).values[0]), output)
+      if (first === undefined) return
+    } else if (candidates.length === 1) {
+      output.zigzag(candidates[0]!)
+      return writers[candidates[0]!]!(datum, output)
+    }
+    for (const index of candidates) {
+      const error = attempt(index, datum, output)
       if (error === undefined) return
-      this.#writer.truncate(start)
       first ??= error
     }
     if (first !== undefined) throw first
-    this.#cursor.expected(shortened(type.branches.map(branchName).join(' or ')), json)
+    output.cursor.expected(shortened(type.branches.map(branchName).join(' or ')), datum)
   }
 }

@@ -1,9 +1,11 @@
 // Converts Avro's logical types to and from readable JSON: decimals as exact numbers, dates and
 // times as ISO 8601, and UUIDs with dashes. A value that has no such form is represented by its
 // underlying type.
-import { scaledInteger, scaledText, type RecordCursor } from '../bytes.ts'
 import { dayText, instantText, parseDay, parseInstant, parseTime, timeText } from '../calendar.ts'
+import type { RecordCursor } from '../cursor.ts'
+import type { Datum } from '../datum.ts'
 import { type Json, JsonNumber } from '../json.ts'
+import { type Integer, scaledInteger, scaledText } from '../numbers.ts'
 import type { AvroType } from './schema.ts'
 
 export interface TimeForm {
@@ -13,8 +15,8 @@ export interface TimeForm {
    * number.
    */
   readonly ambiguous: RegExp
-  text(count: bigint): string | undefined
-  parse(text: string): bigint | undefined
+  text(count: Integer): string | undefined
+  parse(text: string): Integer | undefined
 }
 
 const instant = (digits: number, zone: string): TimeForm => ({
@@ -33,7 +35,7 @@ const DAY: TimeForm = {
   looks: 'a date such as "2030-01-31"',
   ambiguous: /^((19|2[01])\d\d|\d{6}|\d{8,})$|\./,
   text: (count) => dayText(Number(count)),
-  parse: (text) => scaledInteger(String(parseDay(text))),
+  parse: parseDay,
 }
 
 const TIME_FORMS = new Map<string, TimeForm>([
@@ -89,12 +91,12 @@ export function decimalJson(bytes: Buffer, { scale }: Decimal, cursor: RecordCur
  * possible.
  */
 export function decimalBytes(
-  json: Json,
+  datum: Datum,
   { precision, scale }: Decimal,
   size: number | undefined,
   cursor: RecordCursor,
 ): Buffer {
-  const value = scaledInteger(json, scale)
+  const value = scaledInteger(datum, scale)
   const fewest =
     value === undefined ? 0 : ((value < 0n ? ~value : value).toString(2).length >> 3) + 1
   if (
@@ -104,7 +106,7 @@ export function decimalBytes(
   ) {
     cursor.expected(
       `a decimal with at most ${precision} digits, ${scale} of them after the decimal point`,
-      json,
+      datum,
     )
   }
   const length = size ?? fewest
@@ -128,7 +130,10 @@ export function uuidText(bytes: Buffer): string {
   return bytes.toString('hex').replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
 }
 
-export function uuidBytes(json: Json): Buffer | undefined {
-  const fits = typeof json === 'string' && /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i.test(json)
-  return fits ? Buffer.from(json.replaceAll('-', ''), 'hex') : undefined
+export function isUuidText(datum: Datum): datum is string {
+  return typeof datum === 'string' && /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i.test(datum)
+}
+
+export function uuidBytes(datum: Datum): Buffer | undefined {
+  return isUuidText(datum) ? Buffer.from(datum.replaceAll('-', ''), 'hex') : undefined
 }

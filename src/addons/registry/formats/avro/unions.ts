@@ -1,82 +1,87 @@
 // Finds the branch of an Avro union that a JSON value belongs to. A value is written unwrapped if
 // that is unambiguous. Otherwise it is wrapped in an object that names its branch, as in Avro's
 // standard JSON encoding.
-import { type Json, JsonNumber } from '../json.ts'
+import { type Datum, type JsonKind, kindOf, Members } from '../datum.ts'
+import { JsonNumber } from '../json.ts'
 import { decimalOf, timeFormOf } from './logical.ts'
 import { type AvroType, type AvroUnion, branchName, isNamed } from './schema.ts'
 
-type JsonKind = 'null' | 'boolean' | 'number' | 'string' | 'array' | 'object'
+const indexed = new WeakMap<AvroUnion, UnionBranches>()
 
-interface Branches {
-  /** The branch indexes, by the JSON type of their values. */
-  readonly looks: Map<JsonKind, number[]>
-  readonly names: Map<string, number>
+export function branchesOf(union: AvroUnion): UnionBranches {
+  if (!indexed.has(union)) indexed.set(union, new UnionBranches(union.branches))
+  return indexed.get(union)!
 }
 
-const indexed = new WeakMap<AvroUnion, Branches>()
-
-/** Whether the unwrapped value would be read back as this branch and no other. */
-export function canOmitBranchName(union: AvroUnion, index: number, value: Json): boolean {
-  const alike = branchesOf(union).looks.get(jsonKindOfValue(value))
-  return alike?.length === 1 && alike[0] === index && namedBranch(union, value) === undefined
-}
-
-/** Returns the branches to try, most likely first, each with the value to encode for it. */
-export function candidateBranches(union: AvroUnion, value: Json): (readonly [number, Json])[] {
-  const { looks } = branchesOf(union)
-  const look = jsonKindOfValue(value)
-  // A long may be given as a string, and a timestamp as a number.
-  const other = look === 'string' ? 'number' : look === 'number' ? 'string' : undefined
-  const indexes = [
-    ...(looks.get(look) ?? []),
-    ...(other === undefined ? [] : (looks.get(other) ?? [])),
-  ]
-  const named = namedBranch(union, value)
-  return [
-    ...(named === undefined ? [] : [named]),
-    ...indexes.map((index) => [index, value] as const),
-  ]
-}
-
-/**
- * Sorts branches last if they would round the number or turn a value such as 5.0 into an integer.
- */
-export function exactFirst(
-  union: AvroUnion,
-  value: Json,
-  all: (readonly [number, Json])[],
-): (readonly [number, Json])[] {
-  if (!(value instanceof JsonNumber) || all.length < 2) return all
-  const later = value.isWrittenAsInteger ? ['double', 'float'] : ['float', 'int', 'long']
-  const rank = (index: number) => {
-    const branch = union.branches[index]!
-    return jsonKindOfType(branch) === 'number' ? later.indexOf(branch.kind) : later.length
+/** The indexes of a union's branches, by name and by the JSON type of their values. */
+export class UnionBranches {
+  readonly #names = new Map<string, number>()
+  readonly #kinds: Record<JsonKind, number[]> = {
+    null: [],
+    boolean: [],
+    number: [],
+    string: [],
+    array: [],
+    object: [],
   }
-  return all.toSorted(([left], [right]) => rank(left) - rank(right))
-}
+  readonly #forString: readonly number[]
+  readonly #forNumber: readonly number[]
+  readonly #forInteger: readonly number[]
+  readonly #forFraction: readonly number[]
 
-function namedBranch(union: AvroUnion, value: Json): readonly [number, Json] | undefined {
-  if (!(value instanceof Map) || value.size !== 1) return undefined
-  const [name, inner] = [...value][0]!
-  const index = branchesOf(union).names.get(name)
-  return index === undefined ? undefined : [index, inner]
-}
-
-function branchesOf(union: AvroUnion): Branches {
-  let found = indexed.get(union)
-  if (found !== undefined) return found
-  found = { looks: new Map(), names: new Map() }
-  for (const [index, branch] of union.branches.entries()) {
-    const look = jsonKindOfType(branch)
-    if (found.looks.get(look)?.push(index) === undefined) found.looks.set(look, [index])
-    if (isNamed(branch) && !found.names.has(branch.name)) found.names.set(branch.name, index)
-    found.names.set(branchName(branch), index)
+  constructor(branches: readonly AvroType[]) {
+    for (const [index, branch] of branches.entries()) {
+      this.#kinds[jsonKindOfType(branch)].push(index)
+      if (isNamed(branch) && !this.#names.has(branch.name)) this.#names.set(branch.name, index)
+      this.#names.set(branchName(branch), index)
+    }
+    // A long may be given as a string, and a timestamp as a number.
+    const { number, string } = this.#kinds
+    this.#forString = [...string, ...number]
+    this.#forNumber = [...number, ...string]
+    const withLast = (kinds: readonly string[]) => {
+      const rank = (index: number) => kinds.indexOf(branches[index]!.kind)
+      return [...number.toSorted((left, right) => rank(left) - rank(right)), ...string]
+    }
+    this.#forInteger = withLast(['double', 'float'])
+    this.#forFraction = withLast(['float', 'int', 'long'])
   }
-  indexed.set(union, found)
-  return found
+
+  /** Returns the branch that the value names, if it is an object with a single member. */
+  namedBy(datum: Datum): number | undefined {
+    return datum instanceof Members && datum.names.length === 1
+      ? this.#names.get(datum.names[0]!)
+      : undefined
+  }
+
+  /**
+   * Returns the branches to try for an unwrapped value, most likely first. With `isExactFirst`,
+   * branches come last if they would round a number or turn a value such as 5.0 into an integer.
+   */
+  candidates(datum: Datum, isExactFirst: boolean): readonly number[] {
+    if (datum === null) return this.#kinds.null
+    if (typeof datum === 'string') return this.#forString
+    if (typeof datum === 'number' || datum instanceof JsonNumber) {
+      if (!isExactFirst || this.#forNumber.length < 2) return this.#forNumber
+      return isWrittenAsInteger(datum) ? this.#forInteger : this.#forFraction
+    }
+    return datum instanceof Members ? this.#kinds.object : this.#kinds[kindOf(datum)]
+  }
+
+  /** Whether the branch is the only one whose values have this JSON type. */
+  isOnly(kind: JsonKind, index: number): boolean {
+    return this.#kinds[kind].length === 1 && this.#kinds[kind][0] === index
+  }
 }
 
-function jsonKindOfType(type: AvroType): JsonKind {
+function isWrittenAsInteger(number: number | JsonNumber): boolean {
+  // JavaScript uses exponent notation from 1e21 on.
+  return typeof number === 'number'
+    ? Number.isInteger(number) && Math.abs(number) < 1e21
+    : number.isWrittenAsInteger
+}
+
+export function jsonKindOfType(type: AvroType): JsonKind {
   switch (type.kind) {
     case 'null':
     case 'boolean':
@@ -93,10 +98,4 @@ function jsonKindOfType(type: AvroType): JsonKind {
     default:
       return decimalOf(type) === undefined ? 'string' : 'number'
   }
-}
-
-function jsonKindOfValue(value: Json): JsonKind {
-  if (value === null) return 'null'
-  if (value instanceof JsonNumber) return 'number'
-  return Array.isArray(value) ? 'array' : (typeof value as JsonKind)
 }

@@ -54,10 +54,8 @@ const range =
   (first: number, last: number): CharacterSet =>
   (code) =>
     code >= first && code <= last
-const matching =
-  (expression: RegExp): CharacterSet =>
-  (code) =>
-    expression.test(String.fromCodePoint(code))
+const matching = (expression: RegExp): CharacterSet =>
+  withAsciiCache((code) => expression.test(String.fromCodePoint(code)))
 
 export const WORD_CHARACTERS = matching(/\w/)
 
@@ -187,7 +185,7 @@ class Parser {
       } else if (first <= last) sets.push(range(first, last))
       else throw new PatternError('a range of characters is out of order')
     }
-    const set: CharacterSet = (code) => sets.some((one) => one(code)) !== isNegated
+    const set = withAsciiCache((code) => sets.some((one) => one(code)) !== isNegated)
     return { kind: 'character', set, cost: 1 + (sets.length >> 3) }
   }
 
@@ -242,6 +240,17 @@ class Parser {
 
 function character(member: number | CharacterSet): Character {
   return { kind: 'character', set: asSet(member), cost: 1 }
+}
+
+/** Remembers the result for each ASCII character that has been tested. */
+function withAsciiCache(set: CharacterSet): CharacterSet {
+  /** 0 for a character that has not been tested, 1 for a member and -1 for any other. */
+  let known: Int8Array | undefined
+  return (code) => {
+    if (code >= 0x80) return set(code)
+    known ??= new Int8Array(0x80)
+    return (known[code] ||= set(code) ? 1 : -1) === 1
+  }
 }
 
 function asSet(member: number | CharacterSet): CharacterSet {

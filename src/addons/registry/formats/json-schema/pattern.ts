@@ -32,14 +32,73 @@ const MAX_STEPS = 3_000_000
 
 function ecmaPattern(source: string, isLenient: boolean): Pattern {
   const parsed = parsePattern(source, isLenient)
+  const straight = straightPattern(parsed.term)
   return {
     finds(text, spend) {
+      const steps = straight === undefined ? undefined : stepsOfStraightMatch(straight, text)
+      if (steps !== undefined) {
+        spend?.(steps + text.length)
+        return true
+      }
       const search = new Search(parsed, text)
       const isFound = search.finds()
       spend?.(search.steps + text.length)
       return isFound
     },
   }
+}
+
+/** A pattern such as `^[A-Z]{3}-\d+$`: a start anchor, then only greedy runs of characters. */
+interface StraightPattern {
+  readonly runs: readonly (Pick<Character, 'set' | 'cost'> & Pick<Repeat, 'min' | 'max'>)[]
+  readonly hasEndAnchor: boolean
+}
+
+function straightPattern(term: Term): StraightPattern | undefined {
+  if (term.kind !== 'sequence' || term.terms[0]?.kind !== 'start') return undefined
+  const hasEndAnchor = term.terms.at(-1)?.kind === 'end'
+  const runs: StraightPattern['runs'][number][] = []
+  for (const each of term.terms.slice(1, hasEndAnchor ? -1 : undefined)) {
+    const { body, min, max } =
+      each.kind === 'repeat' && each.isGreedy ? each : { body: each, min: 1, max: 1 }
+    if (body.kind !== 'character') return undefined
+    runs.push({ set: body.set, cost: body.cost, min, max })
+  }
+  return { runs, hasEndAnchor }
+}
+
+/**
+ * Tries the first path that a Search would take, without its stack. Returns the steps that the
+ * Search would count if that path matches, or undefined if it fails or exceeds BASE_STEPS.
+ */
+function stepsOfStraightMatch(
+  { runs, hasEndAnchor }: StraightPattern,
+  text: string,
+): number | undefined {
+  let steps = 2 * (runs.length + (hasEndAnchor ? 2 : 1))
+  let at = 0
+  for (const { set, cost, min, max } of runs) {
+    let count = 0
+    for (; count < max && steps <= BASE_STEPS; count++) {
+      steps += cost
+      if (at === text.length) break
+      const code = text.codePointAt(at)!
+      if (!set(code)) break
+      at += code > 0xffff ? 2 : 1
+    }
+    if (count < min) return undefined
+  }
+  return steps > BASE_STEPS || (hasEndAnchor && at < text.length) ? undefined : steps
+}
+
+function codePointsOf(text: string): number[] {
+  const codes: number[] = []
+  for (let at = 0; at < text.length; at++) {
+    const code = text.codePointAt(at)!
+    if (code > 0xffff) at++
+    codes.push(code)
+  }
+  return codes
 }
 
 type Task =
@@ -87,7 +146,7 @@ class Search {
 
   constructor(pattern: ParsedPattern, text: string) {
     this.#pattern = pattern
-    this.#text = Array.from(text, (one) => one.codePointAt(0)!)
+    this.#text = codePointsOf(text)
     this.#maxSteps = Math.min(BASE_STEPS + STEPS_PER_CHARACTER * text.length, MAX_STEPS)
   }
 

@@ -1,17 +1,13 @@
 // Validates a value against a JSON Schema (drafts 4 to 2020-12). `format` is treated as an
-// annotation, as in the newer drafts, and `$dynamicRef` is followed like `$ref`.
-import { MatchTooCostly } from '../../../../../base/java-pattern.ts'
-import { InvalidRecord, RecordCursor } from '../bytes.ts'
-import { describeJson, type Json, JsonNumber, type JsonObject, jsonText } from '../json.ts'
-import { quoted, shortened } from '../errors.ts'
-import type { JsonSchema, Subschema } from './document.ts'
-import { compareNumbers, identityOf, isMultiple, isWhole } from './values.ts'
-
-/** Throws InvalidRecord for the first violation of the schema. */
-export function validateJson(schema: JsonSchema, value: Json): void {
-  const problem = new Validation(schema).check(schema.root, value, new Set())
-  if (problem !== undefined) throw new InvalidRecord(problem)
-}
+// annotation, as in the newer drafts, and `$dynamicRef` is followed like `$ref`. Each subschema is
+// prepared once, on first use, as a list of closures.
+import { datumOf, internedName, Members } from '../datum.ts'
+import { InvalidRecord, quoted, shortened } from '../errors.ts'
+import type { Json, JsonObject } from '../json.ts'
+import { countCheck, hasType, identityOfDatum, patternTest } from './assertions.ts'
+import { typeBits, valueChecks } from './assertions.ts'
+import type { JsonSchema } from './document.ts'
+import { type Check, type Problem, type Seen, ValidationRun } from './validation-run.ts'
 
 /**
  * The maximum nesting of subschemas during validation. The limit is needed because a `$ref` can be
@@ -19,218 +15,254 @@ export function validateJson(schema: JsonSchema, value: Json): void {
  */
 const MAX_SCHEMA_DEPTH = 500
 
-/**
- * The property names or item indexes that a schema has evaluated, for `unevaluatedProperties` and
- * `unevaluatedItems`.
- */
-type Seen = Set<string | number>
-/** An error message, or undefined if the value is valid. */
-type Problem = string | undefined
+/** Returns a function that throws InvalidRecord for the first violation of the schema. */
+export function jsonValidator(schema: JsonSchema): (value: unknown) => void {
+  const root = new Plan(schema).ruleOf(schema.root)
+  return (value) => {
+    const datum = datumOf(value)
+    // A valid value can fail many subschemas, such as those in anyOf, so messages are only built
+    // in a second run.
+    if (root.check(datum, new ValidationRun(false), undefined) === undefined) return
+    throw new InvalidRecord(root.check(datum, new ValidationRun(true), undefined))
+  }
+}
 
-class Validation {
+/** A subschema. Its first `check` prepares the real one and replaces itself with it. */
+interface Rule {
+  check: Check
+}
+
+const ACCEPT: Rule = { check: () => undefined }
+const REJECT: Rule = { check: (_, run) => run.problem('is not allowed') }
+
+class Plan {
   readonly #schema: JsonSchema
-  readonly #cursor: RecordCursor = new RecordCursor('$')
-  #depth = 0
+  readonly #rules = new Map<JsonObject, Rule>()
 
   constructor(schema: JsonSchema) {
     this.#schema = schema
   }
 
-  check(schema: Json, value: Json, outer: Seen): Problem {
-    if (!(schema instanceof Map))
-      return schema === false ? this.#cursor.describe('is not allowed') : undefined
-    if (++this.#depth > MAX_SCHEMA_DEPTH)
-      this.#cursor.fail(
-        'cannot be validated because its schema recurses too deeply (check for a circular $ref)',
-      )
-    this.#cursor.count()
-    const seen: Seen = new Set()
-    const target = this.#schema.targetOf(schema)
-    let problem = target === undefined ? undefined : this.check(target, value, seen)
-    if (target === undefined || this.#schema.isModern(schema)) {
-      problem ??= this.#plain(schema, value) ?? this.#combined(schema, value, seen)
-      if (value instanceof Map) problem ??= this.#object(schema, value, seen)
-      if (Array.isArray(value)) problem ??= this.#array(schema, value, seen)
+  ruleOf(schema: Json): Rule {
+    if (!(schema instanceof Map)) return schema === false ? REJECT : ACCEPT
+    const known = this.#rules.get(schema)
+    if (known !== undefined) return known
+    const rule: Rule = {
+      check: (datum, run, seen) => (rule.check = this.#prepare(schema))(datum, run, seen),
     }
-    if (problem === undefined) for (const key of seen) outer.add(key)
-    this.#depth--
-    return problem
+    this.#rules.set(schema, rule)
+    return rule
   }
 
-  #plain(schema: JsonObject, value: Json): Problem {
-    const wrong = (what: string) =>
-      this.#cursor.describe(`must be ${what}, but is ${describeJson(value)}`)
-    const types = [schema.get('type') ?? []].flat() as string[]
-    if (types.length > 0 && !types.some((type) => isOfType(value, type)))
-      return wrong(types.join(' or '))
-    for (const allowed of [
-      schema.get('enum'),
-      schema.has('const') ? [schema.get('const')!] : undefined,
-    ]) {
-      if (!Array.isArray(allowed)) continue
-      this.#cursor.count(allowed.length / 16)
-      const identity = identityOf(value)
-      const isAllowed =
-        typeof value === 'string'
-          ? allowed.includes(value)
-          : allowed.some((each) => identityOf(each) === identity)
-      if (!isAllowed) return wrong(`one of ${shortened(jsonText(allowed))}`)
-    }
-    if (typeof value === 'string') {
-      const pattern = schema.get('pattern')
-      if (typeof pattern === 'string' && !this.#matches(pattern, value))
-        return wrong(`a string that matches the pattern ${quoted(pattern)}`)
-      const isBounded = schema.has('minLength') || schema.has('maxLength')
-      return isBounded
-        ? this.#counted(schema, 'Length', Array.from(value).length, 'characters')
-        : undefined
-    }
-    if (!(value instanceof JsonNumber)) return undefined
-    for (const [key, sign, strictly, loosely] of NUMBER_BOUNDS) {
-      const [bound, strict] = [schema.get(key.toLowerCase()), schema.get(`exclusive${key}`)]
-      // In draft 4, exclusiveMinimum and exclusiveMaximum are booleans.
-      const limit = strict === true ? bound : strict
-      if (limit instanceof JsonNumber && compareNumbers(value, limit) !== sign)
-        return wrong(`${strictly} ${limit.text}`)
-      if (bound instanceof JsonNumber && compareNumbers(value, bound) === -sign)
-        return wrong(`${loosely} ${bound.text}`)
-    }
-    const divisor = schema.get('multipleOf')
-    return divisor instanceof JsonNumber && !isMultiple(value, divisor)
-      ? wrong(`a multiple of ${divisor.text}`)
-      : undefined
-  }
-
-  #combined(schema: JsonObject, value: Json, seen: Seen): Problem {
-    const all = (key: string) =>
-      ((schema.get(key) ?? []) as Json[]).map((part) => this.check(part, value, seen))
-    const broken = all('allOf').find((problem) => problem !== undefined)
-    if (broken !== undefined) return broken
-    for (const key of ['anyOf', 'oneOf'].filter((each) => schema.has(each))) {
-      const problems = all(key)
-      const fitting = problems.filter((problem) => problem === undefined).length
-      if (fitting > 1 && key === 'oneOf')
-        return this.#cursor.describe(
-          `must match exactly one schema in oneOf, but matches ${fitting}`,
+  #prepare(schema: JsonObject): Check {
+    const target = this.#optional(this.#schema.targetOf(schema))
+    const hasOwnKeywords = target === undefined || this.#schema.isModern(schema)
+    const types = hasOwnKeywords ? ([schema.get('type') ?? []].flat() as string[]) : []
+    const [allowedTypes, typeNames] = [typeBits(types), types.join(' or ')]
+    const checks = hasOwnKeywords ? this.#checks(schema) : []
+    const needsSeen = schema.has('unevaluatedProperties') || schema.has('unevaluatedItems')
+    return (datum, run, outer) => {
+      if (++run.depth > MAX_SCHEMA_DEPTH)
+        run.cursor.fail(
+          'cannot be validated because its schema recurses too deeply (check for a circular $ref)',
         )
-      if (fitting > 0) continue
-      const reasons = problems.slice(0, 3).map((problem) => shortened(problem!.slice(0, -1)))
-      return this.#cursor.describe(`does not match any schema in ${key} (${reasons.join('; ')})`)
+      run.cursor.count()
+      const seen: Seen = needsSeen || outer !== undefined ? new Set() : undefined
+      let problem = target?.check(datum, run, seen)
+      if (!hasType(datum, allowedTypes)) problem ??= run.expected(typeNames, datum)
+      for (let i = 0; i < checks.length && problem === undefined; i++)
+        problem = checks[i]!(datum, run, seen)
+      if (problem === undefined && outer !== undefined) for (const key of seen!) outer.add(key)
+      run.depth--
+      return problem
     }
-    if (schema.has('not') && this.check(schema.get('not')!, value, new Set()) === undefined) {
-      return this.#cursor.describe('must not match the schema in "not"')
-    }
-    if (!schema.has('if')) return undefined
-    const branch = this.check(schema.get('if')!, value, seen) === undefined ? 'then' : 'else'
-    return this.check(schema.get(branch) ?? true, value, seen)
   }
 
-  #object(schema: JsonObject, value: JsonObject, seen: Seen): Problem {
-    const named = (key: string) => (schema.get(key) ?? new Map()) as JsonObject
-    const needs: Json[] = [schema.get('required') ?? []]
-    for (const key of ['dependencies', 'dependentRequired', 'dependentSchemas']) {
-      for (const [name, need] of named(key)) if (value.has(name)) needs.push(need)
-    }
-    for (const need of needs) {
-      const missing = Array.isArray(need)
-        ? (need as string[]).find((name) => !value.has(name))
-        : undefined
-      if (missing !== undefined)
-        return this.#cursor.describe(`lacks the required property ${quoted(missing)}`)
-      const problem = Array.isArray(need) ? undefined : this.check(need, value, seen)
-      if (problem !== undefined) return problem
-    }
-    const [properties, patterns] = [named('properties'), [...named('patternProperties')]]
-    for (const [name, member] of value) {
-      const parts = patterns
-        .filter(([pattern]) => this.#matches(pattern, name))
-        .map(([, part]) => part)
-      if (properties.has(name)) parts.push(properties.get(name)!)
-      const rest =
-        schema.get('additionalProperties') ??
-        (seen.has(name) ? undefined : schema.get('unevaluatedProperties'))
-      if (parts.length === 0 && rest !== undefined) parts.push(rest)
-      if (parts.length > 0) seen.add(name)
-      let problem = this.#below(name, schema.get('propertyNames'), name)
-      for (const part of parts) problem ??= this.#below(name, part, member)
-      if (problem !== undefined) return problem
-    }
-    return this.#counted(schema, 'Properties', value.size, 'properties')
+  /** The order decides which violation is reported. */
+  #checks(schema: JsonObject): Check[] {
+    return [
+      ...valueChecks(schema, this.#schema),
+      this.#allOf(schema),
+      this.#choice(schema, 'anyOf'),
+      this.#choice(schema, 'oneOf'),
+      this.#not(schema),
+      this.#conditional(schema),
+      this.#needs(schema),
+      this.#members(schema),
+      countCheck(schema, 'Properties'),
+      this.#items(schema),
+      countCheck(schema, 'Items'),
+    ].filter((check) => check !== undefined)
   }
 
-  #array(schema: JsonObject, value: readonly Json[], seen: Seen): Problem {
-    const items = schema.get('items')
-    const first = Array.isArray(items) ? items : ((schema.get('prefixItems') ?? []) as Subschema[])
-    const rest = Array.isArray(items) ? schema.get('additionalItems') : items
-    let contained = 0
-    for (const [index, item] of value.entries()) {
-      if (
-        schema.has('contains') &&
-        this.#below(index, schema.get('contains'), item) === undefined
-      ) {
-        contained++
-        seen.add(index)
+  #optional(schema: Json | undefined): Rule | undefined {
+    return schema === undefined ? undefined : this.ruleOf(schema)
+  }
+
+  #list(schemas: Json | undefined): Rule[] {
+    return ((schemas ?? []) as Json[]).map((schema) => this.ruleOf(schema))
+  }
+
+  #allOf(schema: JsonObject): Check | undefined {
+    if (!schema.has('allOf')) return undefined
+    const rules = this.#list(schema.get('allOf'))
+    return (datum, run, seen) => {
+      let first: Problem
+      for (const rule of rules) {
+        const problem = rule.check(datum, run, seen)
+        first ??= problem
       }
-      const part =
-        first[index] ?? rest ?? (seen.has(index) ? undefined : schema.get('unevaluatedItems'))
-      if (part !== undefined) seen.add(index)
-      const problem = this.#below(index, part, item)
-      if (problem !== undefined) return problem
+      return first
     }
-    if (schema.get('uniqueItems') === true && new Set(value.map(identityOf)).size < value.length) {
-      return this.#cursor.describe('must not contain duplicate items')
-    }
-    const wanted = 'items that match "contains"'
-    if (schema.has('contains') && !schema.has('minContains') && contained === 0)
-      return this.#cursor.describe(`has no ${wanted}`)
-    const problem = schema.has('contains')
-      ? this.#counted(schema, 'Contains', contained, wanted)
-      : undefined
-    return problem ?? this.#counted(schema, 'Items', value.length, 'items')
   }
 
-  #below(step: string | number, schema: Json | undefined, value: Json): Problem {
-    if (schema === undefined) return undefined
-    this.#cursor.enter(step)
-    const problem = this.check(schema, value, new Set())
-    this.#cursor.leave()
-    return problem
-  }
-
-  #counted(schema: JsonObject, key: string, count: number, unit: string): Problem {
-    const [least, most] = [schema.get(`min${key}`), schema.get(`max${key}`)]
-    const wrong = (bound: string) =>
-      this.#cursor.describe(`must have at ${bound} ${unit}, but has ${count}`)
-    if (least instanceof JsonNumber && count < Number(least.text))
-      return wrong(`least ${least.text}`)
-    return most instanceof JsonNumber && count > Number(most.text)
-      ? wrong(`most ${most.text}`)
-      : undefined
-  }
-
-  #matches(source: string, text: string): boolean {
-    let reason = 'its syntax is not supported'
-    try {
-      const isFound = this.#schema
-        .pattern(source)
-        ?.finds(text, (steps) => this.#cursor.count(steps / 8))
-      if (isFound !== undefined) return isFound
-    } catch (error) {
-      if (!(error instanceof MatchTooCostly)) throw error
-      reason = error.message
+  #choice(schema: JsonObject, key: 'anyOf' | 'oneOf'): Check | undefined {
+    if (!schema.has(key)) return undefined
+    const rules = this.#list(schema.get(key))
+    return (datum, run, seen) => {
+      let fitting = 0
+      let reasons = ''
+      for (let i = 0; i < rules.length; i++) {
+        const problem = rules[i]!.check(datum, run, seen)
+        if (problem === undefined) fitting++
+        else if (run.explains && i < 3)
+          reasons += `${i === 0 ? '' : '; '}${shortened(problem.slice(0, -1))}`
+      }
+      if (fitting === 0) return run.problem(`does not match any schema in ${key} (${reasons})`)
+      return fitting > 1 && key === 'oneOf'
+        ? run.problem(`must match exactly one schema in oneOf, but matches ${fitting}`)
+        : undefined
     }
-    this.#cursor.fail(`cannot be checked against the pattern ${quoted(source)}: ${reason}`)
+  }
+
+  #not(schema: JsonObject): Check | undefined {
+    const rule = this.#optional(schema.get('not'))
+    if (rule === undefined) return undefined
+    return (datum, run) =>
+      rule.check(datum, run, undefined) === undefined
+        ? run.problem('must not match the schema in "not"')
+        : undefined
+  }
+
+  #conditional(schema: JsonObject): Check | undefined {
+    const condition = this.#optional(schema.get('if'))
+    if (condition === undefined) return undefined
+    const met = this.ruleOf(schema.get('then') ?? true)
+    const unmet = this.ruleOf(schema.get('else') ?? true)
+    return (datum, run, seen) =>
+      (condition.check(datum, run, seen) === undefined ? met : unmet).check(datum, run, seen)
+  }
+
+  /** Checks `required`, and the keywords that apply if the object has a certain property. */
+  #needs(schema: JsonObject): Check | undefined {
+    const required = schema.has('required') ? requiredRule(schema.get('required')!) : undefined
+    const dependents = ['dependencies', 'dependentRequired', 'dependentSchemas'].flatMap((key) =>
+      Array.from(named(schema, key), ([name, need]) => ({
+        name,
+        rule: Array.isArray(need) ? requiredRule(need) : this.ruleOf(need),
+      })),
+    )
+    if (dependents.length === 0) return required?.check
+    return (datum, run, seen) => {
+      if (!(datum instanceof Members)) return undefined
+      let problem = required?.check(datum, run, seen)
+      for (const { name, rule } of dependents)
+        if (datum.has(name)) problem ??= rule.check(datum, run, seen)
+      return problem
+    }
+  }
+
+  #members(schema: JsonObject): Check | undefined {
+    const names = Array.from(named(schema, 'properties').keys(), internedName)
+    const rules = this.#list([...named(schema, 'properties').values()])
+    const properties = new Map(names.map((name, i) => [name, rules[i]!]))
+    const patterns = Array.from(named(schema, 'patternProperties'), ([source, part]) => ({
+      matches: patternTest(source, this.#schema),
+      rule: this.ruleOf(part),
+    }))
+    const additional = this.#optional(schema.get('additionalProperties'))
+    const unevaluated = this.#optional(schema.get('unevaluatedProperties'))
+    const nameRule = this.#optional(schema.get('propertyNames'))
+    if (names.length + patterns.length === 0 && !(additional ?? unevaluated ?? nameRule))
+      return undefined
+    const matching = (name: string, run: ValidationRun) =>
+      patterns.filter(({ matches }) => matches(name, run))
+    return (datum, run, seen) => {
+      if (!(datum instanceof Members)) return undefined
+      let problem: Problem
+      for (let i = 0; i < datum.names.length && problem === undefined; i++) {
+        const name = datum.names[i]!
+        const value = datum.values[i]
+        const matched = patterns.length === 0 ? patterns : matching(name, run)
+        // Properties are usually in the order in which the schema declares them.
+        let rule = i < names.length && names[i] === name ? rules[i] : properties.get(name)
+        if (matched.length === 0) rule ??= additional ?? (seen?.has(name) ? undefined : unevaluated)
+        if (rule !== undefined || matched.length > 0) seen?.add(name)
+        if (nameRule !== undefined) problem = below(name, nameRule, name, run)
+        for (let k = 0; k < matched.length; k++)
+          problem ??= below(name, matched[k]!.rule, value, run)
+        if (rule !== undefined) problem ??= below(name, rule, value, run)
+      }
+      return problem
+    }
+  }
+
+  #items(schema: JsonObject): Check | undefined {
+    const items = schema.get('items')
+    const first = this.#list(Array.isArray(items) ? items : schema.get('prefixItems'))
+    const rest = this.#optional(Array.isArray(items) ? schema.get('additionalItems') : items)
+    const unevaluated = this.#optional(schema.get('unevaluatedItems'))
+    const contains = this.#optional(schema.get('contains'))
+    const isUnique = schema.get('uniqueItems') === true
+    if (first.length === 0 && !isUnique && !(rest ?? unevaluated ?? contains)) return undefined
+    const needsOne = !schema.has('minContains')
+    const checkContained = countCheck(schema, 'Contains')
+    return (datum, run, seen) => {
+      if (!Array.isArray(datum)) return undefined
+      let contained = 0
+      for (let i = 0; i < datum.length; i++) {
+        if (contains !== undefined && below(i, contains, datum[i], run) === undefined) {
+          contained++
+          seen?.add(i)
+        }
+        const rule =
+          i < first.length ? first[i] : (rest ?? (seen?.has(i) ? undefined : unevaluated))
+        if (rule === undefined) continue
+        seen?.add(i)
+        const problem = below(i, rule, datum[i], run)
+        if (problem !== undefined) return problem
+      }
+      if (isUnique && new Set(Array.from(datum, identityOfDatum)).size < datum.length)
+        return run.problem('must not contain duplicate items')
+      if (contains === undefined) return undefined
+      if (needsOne && contained === 0) return run.problem('has no items that match "contains"')
+      return checkContained?.(contained, run, undefined)
+    }
   }
 }
 
-const NUMBER_BOUNDS = [
-  ['Minimum', 1, 'more than', 'at least'],
-  ['Maximum', -1, 'less than', 'at most'],
-] as const
+function named(schema: JsonObject, key: string): JsonObject {
+  return (schema.get(key) ?? new Map()) as JsonObject
+}
 
-function isOfType(value: Json, type: string): boolean {
-  if (value instanceof JsonNumber)
-    return type === 'number' || (type === 'integer' && isWhole(value))
-  if (value === null) return type === 'null'
-  return type === (Array.isArray(value) ? 'array' : typeof value)
+function requiredRule(list: Json): Rule {
+  const names = (list as string[]).map(internedName)
+  return {
+    check(datum, run) {
+      if (!(datum instanceof Members)) return undefined
+      for (let i = 0; i < names.length; i++) {
+        const name = names[i]!
+        if (datum.names[i] !== name && !datum.has(name))
+          return run.problem(run.explains ? `lacks the required property ${quoted(name)}` : '')
+      }
+      return undefined
+    },
+  }
+}
+
+function below(step: string | number, rule: Rule, value: unknown, run: ValidationRun): Problem {
+  run.cursor.enter(step)
+  const problem = rule.check(datumOf(value), run, undefined)
+  run.cursor.leave()
+  return problem
 }

@@ -1,11 +1,12 @@
 // Helpers for the content of a google.protobuf.Any whose type the schema neither defines nor
 // imports.
-import { ByteReader, RecordCursor } from '../bytes.ts'
-import type { JsonObject } from '../json.ts'
+import { ByteReader } from '../bytes.ts'
+import { RecordCursor } from '../cursor.ts'
+import { datumOf, type Members } from '../datum.ts'
 import { type EnumType, type MessageType, ProtoSchema } from './link.ts'
 import { parseProto } from './syntax.ts'
 import { wellKnownTypePaths } from './well-known.ts'
-import { readField } from './wire.ts'
+import { FieldScanner } from './wire.ts'
 
 let builtIn: ProtoSchema | undefined
 
@@ -27,15 +28,19 @@ export function builtInType(fullName: string): MessageType | EnumType | undefine
  * prints for an unknown type: a single `value` with a well-formed message in padded base64. The
  * check is strict because many ordinary strings are valid base64 and could be mistaken for bytes.
  */
-export function serializedIn(members: JsonObject): Buffer | undefined {
-  if (members.size === 0) return Buffer.alloc(0)
-  const value = members.get('value')
-  if (members.size > 1 || typeof value !== 'string') return undefined
+export function serializedIn(members: Members): Buffer | undefined {
+  if (members.names.length === 0) return Buffer.alloc(0)
+  const value = datumOf(members.get('value'))
+  if (members.names.length > 1 || typeof value !== 'string') return undefined
   const bytes = Buffer.from(value, 'base64')
   if (bytes.toString('base64') !== value) return undefined
   const cursor = new RecordCursor('value')
   const error = cursor.attempt(() => {
-    for (const reader = new ByteReader(bytes, cursor); reader.left > 0;) readField(reader, cursor)
+    const scanner = new FieldScanner()
+    for (const input = new ByteReader(bytes, cursor); input.left > 0;) {
+      scanner.readTag(input)
+      scanner.skipContent(input)
+    }
   })
   return error === undefined ? bytes : undefined
 }

@@ -1,11 +1,21 @@
 // Converts between a .proto file and its FileDescriptorProto. The Python, Go and JavaScript
 // serializers send and request schemas in this form, and protoc uses it in descriptor files.
-import { floatOf, integerJson, InvalidRecord, RecordCursor } from '../bytes.ts'
+import { RecordCursor } from '../cursor.ts'
+import { floatOf, integerJson } from '../numbers.ts'
+import { LOSSLESS } from '../representation.ts'
 import { type Json, JsonNumber, type JsonObject } from '../json.ts'
-import { InvalidSchema, quoted } from '../errors.ts'
-import { decodeLiterally, encodeProtobuf, type TypeLookup } from './codec.ts'
+import { InvalidRecord, InvalidSchema, quoted } from '../errors.ts'
+import { ProtobufDecoder } from './decoder.ts'
+import { ProtobufEncoder } from './encoder.ts'
 import { fileOfDescriptor } from './descriptor-reader.ts'
-import { type LinkedField, mapEntryOf, messagesIn, type MessageType, ProtoSchema } from './link.ts'
+import {
+  type LinkedField,
+  mapEntryOf,
+  messagesIn,
+  type MessageType,
+  ProtoSchema,
+  type TypeLookup,
+} from './link.ts'
 import { bytesOfLiteral, escaped, literalOfBytes } from './string-literals.ts'
 import type { Container, Enum, Field, Message, Option, OptionValue, ProtoFile } from './syntax.ts'
 import { integerOf, optionText, type Range, type Reserved, type Service } from './syntax.ts'
@@ -45,7 +55,8 @@ export function readDescriptorSet(bytes: Uint8Array): Map<string, ProtoFile> {
  * omitted.
  */
 export function descriptorOf(schema: ProtoSchema): Buffer {
-  return encodeProtobuf(schema, descriptorType('FileDescriptorProto'), new Writer(schema).file())
+  const encoder = new ProtobufEncoder(schema)
+  return encoder.encode(descriptorType('FileDescriptorProto'), new Writer(schema, encoder).file())
 }
 
 let linked: ProtoSchema | undefined
@@ -60,7 +71,8 @@ function descriptorType(name: string): MessageType {
 
 function decode(lookup: TypeLookup, name: string, bytes: Uint8Array): JsonObject {
   try {
-    return decodeLiterally(lookup, descriptorType(name), bytes)
+    const decoder = new ProtobufDecoder(lookup, LOSSLESS, { isLiteral: true })
+    return decoder.decode(descriptorType(name), bytes) as JsonObject
   } catch (error) {
     if (!(error instanceof InvalidRecord)) throw error
     throw new InvalidSchema(`The bytes are not a Protobuf descriptor: ${quoted(error.message)}`)
@@ -75,12 +87,14 @@ const MAX_DESCRIPTOR_ELEMENTS = 60_000
 
 class Writer {
   readonly #schema: ProtoSchema
+  readonly #encoder: ProtobufEncoder
   /** Shared by all options, so that MAX_RECORD_VALUES limits their total. */
   readonly #cursor = new RecordCursor('options')
   #parts = 0
 
-  constructor(schema: ProtoSchema) {
+  constructor(schema: ProtoSchema, encoder: ProtobufEncoder) {
     this.#schema = schema
+    this.#encoder = encoder
   }
 
   file(): JsonObject {
@@ -213,7 +227,7 @@ class Writer {
       const alone = new Map([[field.name, value]])
       // An option with an invalid value is omitted, like an unknown option.
       const misfit = this.#cursor.attempt(() =>
-        encodeProtobuf(this.#schema, type, alone, this.#cursor),
+        this.#encoder.encode(type, alone, undefined, this.#cursor),
       )
       if (misfit === undefined) json.set(field.name, value)
     }

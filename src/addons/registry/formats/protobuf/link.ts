@@ -52,6 +52,12 @@ export interface LinkedField {
   readonly hasPresence: boolean
 }
 
+/**
+ * Looks up extensions and the types inside an Any, which the codecs need in addition to the message
+ * type.
+ */
+export type TypeLookup = Pick<ProtoSchema, 'extensions' | 'find'>
+
 /** A package or a type, with the names that are declared in it. */
 export interface Scope {
   readonly fullName: string

@@ -1,10 +1,15 @@
 // Converts the google.protobuf messages that have a special JSON form. For example, a Timestamp is
 // a string and a Struct is any object. The "plain" form is the object of fields that an ordinary
 // message would have.
-import { integerJson, scaledInteger, scaledText, type RecordCursor } from '../bytes.ts'
 import { instantText, parseInstant } from '../calendar.ts'
-import { type Json, JsonNumber, type JsonObject } from '../json.ts'
+import type { RecordCursor } from '../cursor.ts'
+import { type Datum, type JsonKind, kindOf, Members } from '../datum.ts'
+import type { Json, JsonObject } from '../json.ts'
+import { compactInteger, scaledInteger, scaledText } from '../numbers.ts'
 import { camelCase } from './link.ts'
+
+export const ANY = 'google.protobuf.Any'
+export const NULL_VALUE = 'google.protobuf.NullValue'
 
 interface Form {
   /** Describes the expected JSON, for error messages. */
@@ -14,7 +19,7 @@ interface Form {
    * timestamp in the year 10,000.
    */
   own(plain: JsonObject): Json | undefined
-  plain(own: Json): JsonObject | undefined
+  plain(own: Datum): Members | undefined
 }
 
 const SECOND = 1_000_000_000n
@@ -22,18 +27,19 @@ const SECOND = 1_000_000_000n
 const single = (field: string): Form => ({
   looks: 'its value',
   own: (plain) => plain.get(field),
-  plain: (own) => new Map([[field, own]]),
+  plain: (own) => new Members([field], [own]),
 })
 
 const TIMESTAMP: Form = {
   looks: 'a timestamp such as "2030-01-31T12:00:00Z"',
   own: (plain) => {
-    const text = instantText(nanosOf(plain), 9)
+    const text = instantText(compactInteger(nanosOf(plain)), 9)
     return text === undefined ? undefined : `${trimmed(text)}Z`
   },
   plain: (own) => {
     const count = typeof own === 'string' ? parseInstant(own, 9) : undefined
-    return count === undefined ? undefined : split(count, ((count % SECOND) + SECOND) % SECOND)
+    if (count === undefined) return undefined
+    return split(BigInt(count), ((BigInt(count) % SECOND) + SECOND) % SECOND)
   },
 }
 
@@ -57,14 +63,23 @@ const FIELD_MASK: Form = {
   plain: (own) => {
     if (typeof own !== 'string') return undefined
     const paths = own.replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)
-    return new Map([['paths', paths === '' ? [] : paths.split(',')]])
+    return new Members(['paths'], [paths === '' ? [] : paths.split(',')])
   },
+}
+
+const VALUE_FIELDS: Readonly<Record<JsonKind, string>> = {
+  null: 'null_value',
+  boolean: 'bool_value',
+  number: 'number_value',
+  string: 'string_value',
+  array: 'list_value',
+  object: 'struct_value',
 }
 
 const VALUE: Form = {
   looks: 'any value',
   own: (plain) => [...plain.values()][0] ?? null,
-  plain: (own) => new Map([[`${kindOf(own)}_value`, own]]),
+  plain: (own) => new Members([VALUE_FIELDS[kindOf(own)]], [own]),
 }
 
 const WRAPPERS = [
@@ -89,7 +104,7 @@ const FORMS = new Map<string, Form>([
 ])
 
 export function hasOwnForm(fullName: string): boolean {
-  return FORMS.has(fullName) || fullName === 'google.protobuf.Any'
+  return FORMS.has(fullName) || fullName === ANY
 }
 
 export function ownForm(fullName: string, plain: JsonObject): Json {
@@ -97,11 +112,11 @@ export function ownForm(fullName: string, plain: JsonObject): Json {
   return own === undefined ? plain : own
 }
 
-export function plainForm(fullName: string, json: Json, cursor: RecordCursor): Json {
+export function plainForm(fullName: string, datum: Datum, cursor: RecordCursor): Datum {
   const form = FORMS.get(fullName)
-  if (form === undefined) return json
-  const isPlain = json instanceof Map && !/\.(Value|Struct)$/.test(fullName)
-  return isPlain ? json : (form.plain(json) ?? cursor.expected(form.looks, json))
+  if (form === undefined) return datum
+  const isPlain = datum instanceof Members && !/\.(Value|Struct)$/.test(fullName)
+  return isPlain ? datum : (form.plain(datum) ?? cursor.expected(form.looks, datum))
 }
 
 function nanosOf(plain: JsonObject): bigint {
@@ -110,21 +125,14 @@ function nanosOf(plain: JsonObject): bigint {
   )
 }
 
-function split(count: bigint, nanos: bigint): JsonObject {
-  return new Map([
-    ['seconds', integerJson((count - nanos) / SECOND)],
-    ['nanos', integerJson(nanos)],
-  ])
+function split(count: bigint, nanos: bigint): Members {
+  return new Members(
+    ['seconds', 'nanos'],
+    [compactInteger((count - nanos) / SECOND), Number(nanos)],
+  )
 }
 
 /** Removes trailing zeros, leaving 0, 3, 6 or 9 fractional digits. */
 function trimmed(text: string): string {
   return text.replace(/(\.0{9}|0{6}|0{3})$/, '')
-}
-
-function kindOf(json: Json): string {
-  if (json === null) return 'null'
-  if (json instanceof JsonNumber) return 'number'
-  if (typeof json === 'object') return Array.isArray(json) ? 'list' : 'struct'
-  return typeof json === 'boolean' ? 'bool' : 'string'
 }

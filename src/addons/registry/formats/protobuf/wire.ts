@@ -1,39 +1,69 @@
 // The fields of a serialized Protobuf message, as far as they can be read without its schema.
-import type { ByteReader, RecordCursor } from '../bytes.ts'
+import type { ByteReader } from '../bytes.ts'
 import { MAX_NESTING } from '../errors.ts'
+import type { LinkedField } from './link.ts'
 
-export const [VARINT, FIXED64, LENGTH, GROUP, GROUP_END, FIXED32] = [0, 1, 2, 3, 4, 5]
+export const VARINT = 0
+export const FIXED64 = 1
+export const LENGTH = 2
+export const GROUP = 3
+export const GROUP_END = 4
+export const FIXED32 = 5
 
-/** Returns the next field's number, wire type and content. Throws InvalidRecord. */
-export function readField(
-  reader: ByteReader,
-  cursor: RecordCursor,
-): { number: number; wire: number; bytes: Buffer } {
-  const tag = Number(reader.varint())
-  const [number, wire] = [Math.floor(tag / 8), tag % 8]
-  if (number === 0) cursor.fail('is not valid Protobuf: it has a field with the number 0')
-  return { number, wire, bytes: readContent(reader, cursor, wire, 0) }
+/** Returns the wire type of one value of the field, if it is not packed. */
+export function wireTypeOf({ type, isGroup }: LinkedField): number {
+  if (typeof type !== 'string') return type.kind === 'enum' ? VARINT : isGroup ? GROUP : LENGTH
+  if (type === 'string' || type === 'bytes') return LENGTH
+  if (type === 'float' || type.endsWith('fixed32')) return FIXED32
+  return type === 'double' || type.endsWith('fixed64') ? FIXED64 : VARINT
 }
 
-function readContent(
-  reader: ByteReader,
-  cursor: RecordCursor,
-  wire: number,
-  depth: number,
-): Buffer {
-  const start = reader.at
-  if (wire === LENGTH) return reader.take(Number(reader.varint()))
-  if (wire === FIXED32 || wire === FIXED64) return reader.take(wire === FIXED32 ? 4 : 8)
-  if (wire === VARINT) {
-    reader.varint()
-    return reader.bytes.subarray(start, reader.at)
+/** Returns the range of an integer type, such as `sfixed32`. */
+export function integerRange(type: string): { bits: 32 | 64; isSigned: boolean } {
+  return { bits: type.endsWith('32') ? 32 : 64, isSigned: type[0] !== 'u' && type[0] !== 'f' }
+}
+
+/** Steps through the fields of a message. The properties describe the field that was read last. */
+export class FieldScanner {
+  number = 0
+  wire = 0
+  /** The range of the content, without the tag, the length or the end of a group. */
+  start = 0
+  end = 0
+
+  /** Throws InvalidRecord. */
+  readTag(input: ByteReader): void {
+    const tag = Number(input.varint())
+    this.wire = tag & 7
+    this.number = tag < 2 ** 31 ? tag >> 3 : Math.floor(tag / 8)
+    if (this.number === 0)
+      input.cursor.fail('is not valid Protobuf: it has a field with the number 0')
   }
-  if (wire !== GROUP || depth > MAX_NESTING) cursor.fail('is not valid Protobuf')
-  for (;;) {
-    const end = reader.at
-    const inner = Number(reader.varint() & 7n)
-    if (inner === GROUP_END) return reader.bytes.subarray(start, end)
-    cursor.count()
-    readContent(reader, cursor, inner, depth + 1)
+
+  /** Advances to the next tag, and sets `start` and `end`. Throws InvalidRecord. */
+  skipContent(input: ByteReader): void {
+    this.#skipContent(input, this.wire, 0)
+  }
+
+  #skipContent(input: ByteReader, wire: number, depth: number): void {
+    this.start = input.at
+    if (wire === VARINT) input.varint32()
+    else if (wire === LENGTH) this.start = input.skip(Number(input.varint()))
+    else if (wire === FIXED32 || wire === FIXED64) input.skip(wire === FIXED32 ? 4 : 8)
+    else if (wire === GROUP && depth <= MAX_NESTING) return this.#skipGroup(input, depth)
+    else input.cursor.fail('is not valid Protobuf')
+    this.end = input.at
+  }
+
+  #skipGroup(input: ByteReader, depth: number): void {
+    const start = input.at
+    for (;;) {
+      this.start = start
+      this.end = input.at
+      const wire = input.varint32() & 7
+      if (wire === GROUP_END) return
+      input.cursor.count()
+      this.#skipContent(input, wire, depth + 1)
+    }
   }
 }

@@ -1,0 +1,80 @@
+// The position in a record that is being read, written or validated.
+import { type Datum, describeDatum } from './datum.ts'
+import { InvalidRecord, MAX_NESTING, shortened } from './errors.ts'
+
+/**
+ * The maximum number of values in one record. Without a limit, a few bytes could expand to billions
+ * of nulls or defaults.
+ */
+const MAX_RECORD_VALUES = 2_000_000
+
+/**
+ * Tracks the current field path while a record is read or written, and limits the nesting depth and
+ * number of values.
+ */
+export class RecordCursor {
+  /** The current path is the first `#depth` steps. */
+  readonly #path: (string | number)[]
+  #depth = 1
+  #values = 0
+
+  constructor(root: string) {
+    // The spare elements save most records the cost of growing the array.
+    this.#path = [root, 0, 0, 0, 0, 0]
+  }
+
+  enter(step: string | number): void {
+    this.countChild()
+    this.#path[this.#depth++] = step
+  }
+
+  leave(): void {
+    this.#depth--
+  }
+
+  /** Applies the limits to a value below the current one, without adding a step to the path. */
+  countChild(): void {
+    if (this.#depth >= MAX_NESTING) this.#giveUp(`more than ${MAX_NESTING} levels of nesting`)
+    this.count()
+  }
+
+  /** Runs `work`. If it throws InvalidRecord, restores the path and returns the error. */
+  attempt(work: () => void): InvalidRecord | undefined {
+    const depth = this.#depth
+    try {
+      work()
+      return undefined
+    } catch (error) {
+      if (!(error instanceof InvalidRecord)) throw error
+      this.#depth = depth
+      // Creating an error with its stack trace costs about as much as processing a hundred values.
+      this.count(100)
+      return error
+    }
+  }
+
+  count(values = 1): void {
+    this.#values += values
+    if (this.#values > MAX_RECORD_VALUES) this.#giveUp(`more than ${MAX_RECORD_VALUES} values`)
+  }
+
+  /** Returns an error message that consists of the current path followed by the given text. */
+  describe(detail: string): string {
+    const [root, ...steps] = this.#path.slice(0, this.#depth)
+    const step = (each: string | number) =>
+      typeof each === 'number' ? `[${each}]` : `.${shortened(each)}`
+    return `${root}${steps.map(step).join('')} ${detail}.`
+  }
+
+  fail(detail: string): never {
+    throw new InvalidRecord(this.describe(detail))
+  }
+
+  expected(what: string, found: Datum): never {
+    this.fail(`must be ${what}, but is ${describeDatum(found)}`)
+  }
+
+  #giveUp(what: string): never {
+    throw new InvalidRecord(`The record has ${what}.`)
+  }
+}

@@ -1,0 +1,74 @@
+// Converts between an application's values and JSON text. The native JSON functions are used for
+// the values and texts for which they give the same result as the lossless ones.
+import { jsonOf } from './datum.ts'
+import { InvalidRecord, MAX_NESTING } from './errors.ts'
+import { type Json, jsonText, parseJson } from './json.ts'
+import { PLAIN } from './representation.ts'
+
+/** Throws InvalidRecord. */
+export function readJson(text: string): Json {
+  try {
+    return parseJson(text)
+  } catch (error) {
+    throw new InvalidRecord(`The text is not valid JSON: ${(error as Error).message}.`)
+  }
+}
+
+/**
+ * Matches each number that has an exponent or at least 16 characters. It can also match inside a
+ * string, which only costs time.
+ */
+const LONG_NUMBER = /(?:^|[:,[])\s*[\d-][\d.]*?(?:[eE]|[\d.]{15})/
+
+/** Parses JSON to the values of the PLAIN representation. Throws InvalidRecord. */
+export function readPlainJson(text: string): unknown {
+  if (!LONG_NUMBER.test(text) && !canBeTooDeep(text)) {
+    try {
+      return JSON.parse(text)
+    } catch {
+      // The lossless parser reports the line and column.
+    }
+  }
+  return PLAIN.json(readJson(text))
+}
+
+function canBeTooDeep(text: string): boolean {
+  if (text.length <= 2 * MAX_NESTING) return false
+  let depth = 0
+  for (let at = 0; at < text.length; at++) {
+    const char = text[at]
+    if (char === '"') {
+      for (at++; at < text.length && text[at] !== '"'; at++) if (text[at] === '\\') at++
+    } else if (char === '{' || char === '[') {
+      if (++depth > MAX_NESTING) return true
+    } else if (char === '}' || char === ']') depth--
+  }
+  return false
+}
+
+/** Serializes any value that `datumOf` accepts, after `validate` has accepted it. */
+export function validatedJsonText(value: unknown, validate: (value: unknown) => void): string {
+  if (isNativeJson(value, 0)) {
+    validate(value)
+    return JSON.stringify(value ?? null)
+  }
+  const json = jsonOf(value)
+  validate(json)
+  return jsonText(json)
+}
+
+/** Whether JSON.stringify writes the value as `datumOf` reads it. */
+function isNativeJson(value: unknown, depth: number): boolean {
+  if (typeof value === 'string' || typeof value === 'boolean') return true
+  if (typeof value !== 'object') return value === undefined || Number.isFinite(value)
+  if (value === null) return true
+  if (depth >= MAX_NESTING || 'toJSON' in value) return false
+  if (Array.isArray(value)) {
+    for (let i = 0; i < value.length; i++) if (!isNativeJson(value[i], depth + 1)) return false
+    return true
+  }
+  if (value.constructor !== Object) return false
+  for (const name in value)
+    if (!isNativeJson((value as Record<string, unknown>)[name], depth + 1)) return false
+  return true
+}
