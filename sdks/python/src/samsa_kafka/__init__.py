@@ -8,9 +8,14 @@ __all__ = [
     "Duration",
     "Fault",
     "Finding",
+    "Hazard",
+    "HazardEvent",
+    "HazardKind",
+    "HazardSkip",
     "Kafka",
     "NewRecord",
     "Record",
+    "RecordPosition",
     "Request",
     "SamsaError",
     "SentBatch",
@@ -25,6 +30,7 @@ if TYPE_CHECKING:
     from ._errors import SamsaError, WaitTimeout
     from ._faults import Fault
     from ._findings import Finding
+    from ._hazards import Hazard, HazardEvent, HazardKind, HazardSkip, RecordPosition
     from ._kafka import Kafka, start_kafka
     from ._options import Topic
     from ._records import NewRecord, Record
@@ -36,9 +42,14 @@ else:
         "Duration": "_duration",
         "Fault": "_faults",
         "Finding": "_findings",
+        "Hazard": "_hazards",
+        "HazardEvent": "_hazards",
+        "HazardKind": "_hazards",
+        "HazardSkip": "_hazards",
         "Kafka": "_kafka",
         "NewRecord": "_records",
         "Record": "_records",
+        "RecordPosition": "_hazards",
         "Request": "_requests",
         "SamsaError": "_errors",
         "SentBatch": "_requests",

@@ -15,6 +15,7 @@ from ._duration import DEFAULT_TIMEOUT, Timeout, timeout_to_ms
 from ._errors import SamsaError
 from ._faults import Faults
 from ._findings import Finding, finding_from_json
+from ._hazards import Hazards
 from ._options import Config, Topics, config_to_json, parse_options, topics_to_json
 from ._records import NewRecord, Record, record_from_json, record_to_json
 from ._requests import Request, request_from_json
@@ -73,6 +74,8 @@ class Kafka:
         """Reads and advances the broker's clock."""
         self.faults = Faults(lease)
         """The rules that make selected requests fail."""
+        self.hazards = Hazards(lease)
+        """Things that a healthy Kafka cluster may do to a client, such as redelivering a record."""
 
     @property
     def schema_registry_url(self) -> str:
