@@ -30,16 +30,24 @@ def test_kill_9_leaves_no_broker_even_if_a_forked_child_lives(project: Project) 
         sys.stdin.read()
         """,
     )
-    command = [sys.executable, str(script)]
-    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as test:
+    # The broker holds this pipe open, so the pipe reaches its end when the broker exits.
+    pipe = project.directory / "pipe"
+    os.mkfifo(pipe)
+    node = project.fake_node(f'[ "$1" = --version ] || exec 9>"{pipe}"\nexec "{NODE}" "$@"')
+    with (
+        os.fdopen(os.open(pipe, os.O_RDONLY | os.O_NONBLOCK), "rb") as broker,
+        subprocess.Popen(
+            [sys.executable, script],
+            env={**os.environ, "SAMSA_NODE": node},
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+        ) as test,
+    ):
         assert test.stdout is not None
-        host, port = test.stdout.readline().decode().split(":")
-        with socket.create_connection((host, int(port))) as client:
-            test.kill()
-            # The connection becomes readable when the broker's process exits.
-            assert select.select([client], [], [], PATIENCE)[0] == [client]
-        with pytest.raises(ConnectionError):
-            socket.create_connection((host, int(port)))
+        assert test.stdout.readline().startswith(b"127.0.0.1:")
+        assert select.select([broker], [], [], 0)[0] == []
+        test.kill()
+        assert select.select([broker], [], [], PATIENCE)[0] == [broker]
 
 
 def test_a_forked_child_uses_the_fixture_and_leaves_it_running(project: Project) -> None:
