@@ -2,6 +2,9 @@
 // and values may come from clients, so control characters are escaped: they can neither start a
 // new line nor control the terminal.
 import { type Clock, isoTime, systemClock } from './clock.ts'
+import { printable } from './printable.ts'
+
+export { printable }
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error'
 
@@ -96,15 +99,6 @@ function factText(value: string | number | boolean | null): string {
   if (typeof value !== 'string') return String(value)
   const text = printable(value)
   return /^[^\s"=]+$/.test(text) ? text : JSON.stringify(text)
-}
-
-/** Replaces control characters, bidirectional marks and line separators with \u escapes. */
-export function printable(text: string): string {
-  return text.replace(
-    // eslint-disable-next-line no-control-regex
-    /[\u0000-\u001f\u007f-\u009f\u200e\u200f\u2028-\u202e\u2066-\u2069]/g,
-    (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`,
-  )
 }
 
 function jsonLine(time: number, level: LogLevel, message: string, facts?: Facts): string {

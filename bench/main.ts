@@ -15,7 +15,7 @@ import { readResults, resultsPath, withLater, writeResults, type Results } from 
 import { APACHE_VERSION } from './servers/apache.ts'
 import { checkoutOf } from './servers/samsa.ts'
 import { Session } from './session.ts'
-import { compareWork } from './work/main.ts'
+import { compareFindingsWork, compareWork } from './work/main.ts'
 import type { Workload } from './workload.ts'
 import { WORKLOADS } from './workloads/index.ts'
 
@@ -49,7 +49,10 @@ async function main(args: readonly string[]): Promise<number> {
   if (options.mode === 'prepare') return prepare()
   if (!existsSync('dist/cli.cjs')) throw new Error('dist/ is missing: run `npm run build` first')
   if (options.mode === 'run') return run(options)
-  const counts = await compareWork(printer(options), options.mode === 'keep-work')
+  const counts =
+    options.mode === 'findings-work'
+      ? await compareFindingsWork(printer(options))
+      : await compareWork(printer(options), options.mode === 'keep-work')
   if (options.isJson) process.stdout.write(`${JSON.stringify(counts, null, 2)}\n`)
   return 0
 }

@@ -1,10 +1,12 @@
 // Parses and validates the benchmark's command line before anything starts.
 import { PEERS, type PeerName, type Workload } from './workload.ts'
 
+const MODES = ['list', 'prepare', 'keep-work', 'findings-work', 'work'] as const
+
 export interface Options {
   readonly isQuick: boolean
   readonly isJson: boolean
-  readonly mode: 'run' | 'list' | 'prepare' | 'report' | 'work' | 'keep-work'
+  readonly mode: 'run' | 'list' | 'prepare' | 'report' | 'work' | 'keep-work' | 'findings-work'
   readonly names: readonly string[]
   readonly peers: readonly PeerName[]
   /** The results file to generate the report from. */
@@ -26,6 +28,7 @@ export const USAGE = `npm run bench -- [options]
   --libraries        Compare streams, the client and schemas with other libraries (add --help)
   --work             Only count system calls and allocations, and compare with the last release
   --keep-work        Like --work, and save the counts as the new baseline
+  --findings-work    Like --work, but compare findings on with findings off
   --list             List the workloads and their durations
   --prepare          Compile and download everything that a run needs, then exit
   --report FILE      Generate docs/performance.md and its charts from a results file
@@ -46,7 +49,7 @@ export function parseOptions(args: readonly string[], workloads: readonly Worklo
   const values = new Map<string, string>()
   for (let i = 0; i < args.length; i++) {
     const name = args[i]!
-    if (['--quick', '--json', '--list', '--prepare', '--work', '--keep-work'].includes(name)) {
+    if (['--quick', '--json', ...MODES.map((mode) => `--${mode}`)].includes(name)) {
       flags.add(name)
       continue
     }
@@ -79,7 +82,7 @@ export function parseOptions(args: readonly string[], workloads: readonly Worklo
 
 function modeOf(flags: ReadonlySet<string>, isReport: boolean): Options['mode'] {
   if (isReport) return 'report'
-  for (const mode of ['list', 'prepare', 'keep-work', 'work'] as const) {
+  for (const mode of MODES) {
     if (flags.has(`--${mode}`)) return mode
   }
   return 'run'

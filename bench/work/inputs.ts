@@ -20,8 +20,10 @@ export interface Input {
    * code.
    */
   readonly times: number
+  /** The partition count of the input's topic (default: 1). */
+  readonly partitions?: number
   /**
-   * Returns a function that performs one step. The topic has the input's name and one partition.
+   * Returns a function that performs one step. The topic has the input's name.
    */
   prepare(client: Client, topic: string): Promise<() => Promise<unknown>>
 }
@@ -111,3 +113,14 @@ export const INPUTS: readonly Input[] = [
     },
   },
 ]
+
+/** Makes the detectors of findings sample keys, which they do only for several partitions. */
+export const KEYED_INPUT: Input = {
+  name: 'produce-keyed',
+  times: 200,
+  partitions: 3,
+  prepare(client, topic) {
+    const batch = records(100, 100).map((one, i) => ({ ...one, key: Buffer.from(`key-${i}`) }))
+    return Promise.resolve(() => produce(client, topic, batch))
+  },
+}

@@ -6,9 +6,10 @@ import { systemClock } from '../../base/clock.ts'
 import { createTopics } from '../../src/client/admin.ts'
 import { connectClient } from '../../src/client/index.ts'
 import { tcpNetwork } from '../../src/net/tcp-network.ts'
+import { stablePort } from '../../test/apache/port.ts'
 import { runProgram } from '../../test/kit/program.ts'
 import { allCalls, type Counts, dearer, perStep, type Work } from './counts.ts'
-import { INPUTS } from './inputs.ts'
+import { type Input, INPUTS, KEYED_INPUT } from './inputs.ts'
 import { startTraced } from './traced.ts'
 
 const RELEASED = path.join(import.meta.dirname, 'released.json')
@@ -34,19 +35,55 @@ export async function compareWork(print: (line: string) => void, isKept = false)
   return now
 }
 
+/**
+ * Counts the work with findings off and on. Both brokers have a console, because findings are
+ * detected only if something can show them.
+ */
+export async function compareFindingsWork(print: (line: string) => void): Promise<Counts> {
+  const setup = async (isOn: boolean): Promise<Setup> => ({
+    flags: ['--console-port', String(await stablePort()), '--set', `samsa.findings.enable=${isOn}`],
+    inputs: [...INPUTS, KEYED_INPUT],
+    // The detectors skip most of their work for the default client ID of Samsa's own tools.
+    clientId: 'bench',
+  })
+  const off = await countWork('.', () => undefined, await setup(false))
+  print('\nbytes allocated in one step')
+  print(`${'input'.padEnd(14)}${'findings off'.padStart(14)}${'findings on'.padStart(14)}`)
+  const printRow = (name: string, { bytes }: Work): void => {
+    const before = off.work[name]!.bytes
+    const percent = `${((100 * bytes) / before - 100).toFixed(1)} %`.padStart(10)
+    print(`${name.padEnd(14)}${String(before).padStart(14)}${String(bytes).padStart(14)}${percent}`)
+  }
+  const on = await countWork('.', printRow, await setup(true))
+  for (const line of dearer({ ...off, commit: 'findings off' }, on)) print(`slow   ${line}`)
+  return on
+}
+
+interface Setup {
+  readonly flags: readonly string[]
+  readonly inputs: readonly Input[]
+  readonly clientId: string
+}
+
 async function countWork(
   checkout: string,
   counted: (name: string, work: Work) => void,
+  { flags, inputs, clientId }: Setup = { flags: [], inputs: INPUTS, clientId: 'samsa' },
 ): Promise<Counts> {
   const work: Record<string, Work> = {}
-  const broker = await startTraced(checkout)
+  const broker = await startTraced(checkout, flags)
   try {
     counted('start', (work['start'] = perStep(await broker.done(), 1)))
     const bootstrap = [{ host: '127.0.0.1', port: broker.port }]
-    const client = await connectClient({ network: tcpNetwork(), clock: systemClock(), bootstrap })
-    for (const input of INPUTS) {
-      const { name, times } = input
-      await createTopics(client, [{ name, numPartitions: 1 }])
+    const client = await connectClient({
+      network: tcpNetwork(),
+      clock: systemClock(),
+      bootstrap,
+      clientId,
+    })
+    for (const input of inputs) {
+      const { name, times, partitions = 1 } = input
+      await createTopics(client, [{ name, numPartitions: partitions }])
       const step = await input.prepare(client, name)
       const round = async (): Promise<Work> => {
         for (let i = 0; i < times; i++) await step()

@@ -24,7 +24,11 @@ export interface Traced {
 const TRACED = 'trace=%file,%desc,%network'
 const NOT_COUNTED = /^(epoll_p?wait|mmap)/
 
-export async function startTraced(checkout: string): Promise<Traced> {
+/** `flags` are additional options of `samsa start`. */
+export async function startTraced(
+  checkout: string,
+  flags: readonly string[] = [],
+): Promise<Traced> {
   const home = mkdtempSync(path.join(tmpdir(), 'samsa-work-'))
   const [trace, address] = [path.join(home, 'trace'), path.join(home, 'probe')]
   const server = createServer().listen(address).unref()
@@ -40,6 +44,7 @@ export async function startTraced(checkout: string): Promise<Traced> {
     [path.join(checkout, 'bin/samsa'), 'start', '--port', String(port)],
     ['--data-dir', path.join(home, 'logs')],
     settings.flatMap(([key, value]) => ['--set', `${key}=${value}`]),
+    flags,
   ].flat()
   const program = startProgram('strace', args, {
     logFile: path.join(home, 'server.log'),

@@ -12,7 +12,7 @@ import { metricsIn } from './otlp.ts'
 export async function describeClients(session: ClusterSession): Promise<ClientsInfo> {
   const reports = await session.reports({ about: 'clients' })
   const at = session.options.clock.monotonic()
-  if (reports === undefined) return { clients: null, at, refusals: [], since: 0 }
+  if (reports === undefined) return { clients: null, at, refusals: [], findings: [], since: 0 }
   const refusals = reports
     .flatMap((each) => each.refusals)
     .map((refusal) => ({ ...refusal, advice: adviceFor(refusal) }))
@@ -24,6 +24,7 @@ export async function describeClients(session: ClusterSession): Promise<ClientsI
     ),
     at,
     refusals: refusals.toSorted((one, other) => other.lastAt - one.lastAt),
+    findings: reports.flatMap(({ findings = [] }) => findings).toReversed(),
     since: minOf(reports.map(({ startedAt }) => startedAt)),
   }
 }

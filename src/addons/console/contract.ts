@@ -1,6 +1,7 @@
 // The request and response types of the console's HTTP API, shared by the server and the page. To
 // add a call, add an entry to Calls and a handler in calls.ts, then use `ask` (or `listen`) in the
 // page.
+import type { Finding } from '../../telemetry/finding.ts'
 import type { Content, RecordDraft } from '../record-files/content.ts'
 import type { ResetTarget } from '../../client/reset-target.ts'
 import type { Refusal as ClientRefusal, SegmentReport } from '../../telemetry/report.ts'
@@ -593,6 +594,8 @@ export interface SegmentsInfo {
   readonly partitions: Readonly<Record<number, readonly Segment[]>> | null
 }
 
+export type { Finding }
+
 export interface ClientsInfo {
   /**
    * Null unless the console was started together with its brokers, because other brokers do not
@@ -603,6 +606,8 @@ export interface ClientsInfo {
   readonly at: number
   /** The recorded client errors, newest first. */
   readonly refusals: readonly ClientErrorInfo[]
+  /** The probable bugs in applications, newest first. */
+  readonly findings: readonly Finding[]
   /** The wall-clock time at which the brokers started to record errors. */
   readonly since: number
 }

@@ -1,4 +1,5 @@
 // The part of the console's HTTP API (contract.ts) that describes throughput, lag and problems.
+import type { Finding } from '../../telemetry/finding.ts'
 
 export interface Overview {
   /** The time until the next sample. It grows with the time that a sample takes. */
@@ -74,6 +75,7 @@ export type Problem =
       readonly ageMs: number
     }
   | { readonly kind: 'oldTransaction'; readonly transactionalId: string; readonly ageMs: number }
+  | { readonly kind: 'finding'; readonly finding: Finding }
   | {
       readonly kind: 'clientError'
       /** Kafka's name for the error, or null if the broker closed the connection. */

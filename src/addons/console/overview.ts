@@ -6,7 +6,13 @@ import type { ClusterSession } from './cluster-session.ts'
 import type { Overview, OverviewSample, TopicRate } from './contract.ts'
 import { errorMessageOf } from './errors.ts'
 import { LagMonitor } from './lag-monitor.ts'
-import { clientProblems, limited, partitionProblems, transactionProblems } from './problems.ts'
+import {
+  clientProblems,
+  findingProblems,
+  limited,
+  partitionProblems,
+  transactionProblems,
+} from './problems.ts'
 
 const MIN_INTERVAL_MS = 2000
 const MAX_INTERVAL_MS = 30_000
@@ -98,6 +104,7 @@ class ClusterMonitor {
         ...partitionProblems(metadata),
         ...(lags?.stalled ?? []),
         ...transactionProblems(transactions ?? [], at),
+        ...findingProblems(reports ?? [], at),
         ...clientProblems(reports ?? [], at),
       ]),
       checksClients: session.options.askNodes !== undefined,

@@ -7,7 +7,7 @@ import type { Overview, Problem } from './contract.ts'
 
 /** Half of the default transaction.timeout.ms, so a transaction is listed before it times out. */
 const OLD_TRANSACTION_MS = 30_000
-/** Client errors are listed for this long after they last occurred. */
+/** Findings and client errors are listed for this long after they occurred. */
 const RECENT_ERROR_MS = 15 * 60_000
 const MAX_PROBLEMS_PER_KIND = 5
 
@@ -65,6 +65,15 @@ export function clientProblems(reports: readonly ClientsReport[], now: number): 
       advice: adviceFor(refusal),
       ageMs: now - refusal.lastAt,
     }))
+}
+
+/** Returns the recent findings, newest first. */
+export function findingProblems(reports: readonly ClientsReport[], now: number): Problem[] {
+  return reports
+    .flatMap(({ findings = [] }) => findings)
+    .filter(({ timestamp }) => now - timestamp < RECENT_ERROR_MS)
+    .toReversed()
+    .map((finding) => ({ kind: 'finding', finding }))
 }
 
 /** Keeps the first few problems of each kind, and counts all of them. */

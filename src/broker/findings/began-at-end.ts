@@ -7,7 +7,7 @@ import type { Reader, TrackedPartition } from './partitions.ts'
 import type { Peer } from './peer.ts'
 
 /** Records that are older when the consumer starts were probably not meant for it. */
-export const RECENT_WRITE_MS = 10_000
+const RECENT_WRITE_MS = 10_000
 const MAX_STARTING_CLIENTS_PER_PARTITION = 16
 
 /** A client that has found no committed offset and has not fetched yet. */

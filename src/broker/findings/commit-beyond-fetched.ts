@@ -30,7 +30,7 @@ export class CommitBeyondFetched {
     const { topic, index, maxPosition } = of
     const message =
       `Client ${peer.name} committed offset ${offset} of ${topic}-${index} for group ${group}, ` +
-      `but it can have read only up to offset ${maxPosition - 1}. After a restart or a ` +
+      `but its position can be at most ${maxPosition}. After a restart or a ` +
       'rebalance, the group skips records or resets its offset.'
     const details = { message, group, topic, partition: index, offset }
     const withdraw = this.#evidence.report('commit-beyond-fetched', peer, details)

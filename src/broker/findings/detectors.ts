@@ -190,7 +190,7 @@ export class FindingDetectors implements RequestObserver {
         return false
       case 'ConsumerGroupHeartbeat':
         this.#groups.heartbeats(peer, request as never)
-        return false
+        return true
       case 'ShareGroupHeartbeat': {
         const { subscribedTopicNames } = request as RequestOf<typeof ShareGroupHeartbeat>
         this.#groups.subscribes(peer, subscribedTopicNames)
@@ -238,7 +238,8 @@ export class FindingDetectors implements RequestObserver {
         return
       default: {
         const { groupId } = request as { readonly groupId: string }
-        this.#groups.answered(peer, groupId, (reply as { readonly errorCode: number }).errorCode)
+        const { errorCode, heartbeatIntervalMs } = reply as MemberReply
+        this.#groups.answered(peer, groupId, errorCode, heartbeatIntervalMs)
       }
     }
   }
@@ -247,6 +248,12 @@ export class FindingDetectors implements RequestObserver {
 interface Answered {
   readonly request: unknown
   readonly reply: unknown
+}
+
+interface MemberReply {
+  readonly errorCode: number
+  /** Only in the consumer protocol. */
+  readonly heartbeatIntervalMs?: number
 }
 
 /** The other requests whose responses the detectors need. */

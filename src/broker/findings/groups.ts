@@ -53,10 +53,11 @@ export class Groups {
     if (topics !== null) for (const topic of topics) this.#shared.topics.read(peer, topic, false)
   }
 
-  /** Called with the error code of each response to a member of a classic group. */
-  answered(peer: Peer, group: string, errorCode: number): void {
+  /** Called with the error code of each response to a member. */
+  answered(peer: Peer, group: string, errorCode: number, heartbeatIntervalMs = 0): void {
     const member = this.#shared.members.of(peer, group)
     if (member === undefined) return
+    if (heartbeatIntervalMs > 0) member.heartbeatIntervalMs = heartbeatIntervalMs
     if (errorCode === errors.UNKNOWN_MEMBER_ID) this.#tooSlow.rejected(member)
     else member.acceptedAt = this.#shared.evidence.clock.monotonic()
   }

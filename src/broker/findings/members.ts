@@ -23,8 +23,17 @@ export interface Member extends Joining {
   readonly joinedAt: number
   /** The time of the last response that did not reject the member as unknown. */
   acceptedAt: number
-  /** Set after the consumer has left. `busyMs` is set if slow processing would explain that. */
-  left: { readonly at: number; readonly busyMs: number | undefined } | undefined
+  /** The interval that the broker has set. Infinity in the classic protocol. */
+  heartbeatIntervalMs: number
+  left: Departure | undefined
+}
+
+interface Departure {
+  readonly at: number
+  /** The time since the consumer received records, if slow processing would explain its leaving. */
+  readonly busyMs?: number
+  /** Whether it had stopped its heartbeats before it left. */
+  readonly wasSilent?: boolean
 }
 
 export class Members {
@@ -46,6 +55,7 @@ export class Members {
       peer,
       joinedAt: isRebalance ? before.joinedAt : now,
       acceptedAt: isRebalance ? before.acceptedAt : now,
+      heartbeatIntervalMs: Infinity,
       left: undefined,
     })
   }

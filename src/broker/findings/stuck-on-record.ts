@@ -4,7 +4,7 @@ import type { Evidence } from './evidence.ts'
 import type { Members } from './members.ts'
 import type { Reader } from './partitions.ts'
 
-export const STUCK_AFTER_DELIVERIES = 5
+const STUCK_AFTER_DELIVERIES = 5
 /**
  * Clients prefetch later records between two attempts. A consumer has moved on only if it stays
  * away for much longer than it paused between attempts, which allows for exponential backoff.

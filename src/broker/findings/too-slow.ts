@@ -9,8 +9,13 @@ const JAVA_REASON = 'consumer poll timeout has expired'
 /** A client's timer starts and fires at slightly different times than the broker can observe. */
 const EARLY_FACTOR = 0.9
 const MAX_LATE_MS = 1200
-/** A consumer that rejoins faster than this has unsubscribed and subscribed again on purpose. */
+/**
+ * A consumer that rejoins faster than this has unsubscribed and subscribed again on purpose, unless
+ * it has missed heartbeats. In the consumer protocol, librdkafka stops its heartbeats when the poll
+ * interval expires, and leaves and rejoins at the next poll.
+ */
 const MIN_ABSENCE_MS = 100
+const MISSED_HEARTBEATS = 2
 
 export class TooSlow {
   readonly #evidence: Evidence
@@ -24,7 +29,7 @@ export class TooSlow {
   left(member: Member, reason: string | null): void {
     if (member.left !== undefined) return
     const at = this.#evidence.clock.monotonic()
-    member.left = { at, busyMs: undefined }
+    member.left = { at }
     const readers = this.#servedReaders(member)
     const servedAt = readers.reduce((last, reader) => Math.max(last, reader.servedAt), -Infinity)
     if (readers.length === 0 || this.#evidence.isDisturbedSince(servedAt)) return
@@ -37,9 +42,9 @@ export class TooSlow {
     const busyMs = at - servedAt
     if (busyMs < limitMs * EARLY_FACTOR) return
     // A consumer that has committed everything and leaves much later was idle, not busy.
-    if (busyMs <= limitMs + MAX_LATE_MS || readers.some((one) => one.hasUncommittedRecords)) {
-      member.left = { at, busyMs }
-    }
+    if (busyMs > limitMs + MAX_LATE_MS && !readers.some((one) => one.hasUncommittedRecords)) return
+    const wasSilent = at - member.acceptedAt > MISSED_HEARTBEATS * member.heartbeatIntervalMs
+    member.left = { at, busyMs, wasSilent }
   }
 
   /** Call it before the member's state is replaced. A consumer that was closed does not rejoin. */
@@ -50,11 +55,12 @@ export class TooSlow {
       return
     }
     const absentMs = this.#evidence.clock.monotonic() - left.at
-    if (absentMs < MIN_ABSENCE_MS || this.#evidence.isDisturbedSince(left.at)) return
+    if (absentMs < MIN_ABSENCE_MS && left.wasSilent !== true) return
+    if (this.#evidence.isDisturbedSince(left.at)) return
     this.#report(
       member,
-      `left it ${seconds(left.busyMs)} after it received records and rejoined ` +
-        `${seconds(absentMs)} later, as clients do when they exceed their poll interval`,
+      `left it ${seconds(left.busyMs)} after it received records and then rejoined, as ` +
+        'clients do when they exceed their poll interval',
     )
   }
 

@@ -12,7 +12,7 @@ import { CLUSTER_NODE_VARIABLE } from '../process/process-life.ts'
  * sees only a part of the requests.
  */
 export function findingsObserver(
-  { clock, environment }: CommandContext,
+  { clock, environment }: Pick<CommandContext, 'clock' | 'environment'>,
   config: BrokerConfig,
 ): RequestObserver | undefined {
   if (!config.get('samsa.findings.enable')) return undefined

@@ -1,11 +1,12 @@
-// The Clients page. It shows client errors first, because they are the usual reason to open it, and
-// then the connected clients.
+// The Clients page. It shows findings and client errors first, because they are the usual reason to
+// open it, and then the connected clients.
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { Term } from '../../ui/term.tsx'
 import type { ApiUsage, ClientInfo, ClientsInfo, ClientErrorInfo } from '../contract.ts'
 import { pathTo, pathToGroup, withQuery } from './routing.ts'
 import { ask } from './ask.ts'
 import { Failure } from './dialog.tsx'
+import { FindingList } from './finding-list.tsx'
 import { age, count, fullTime, plural, rate, time } from './format.ts'
 import { usePolled } from './hooks.ts'
 
@@ -28,6 +29,7 @@ export function ClientsPage({ query }: { readonly query: URLSearchParams }) {
           <ClientsUnavailable />
         ) : (
           <>
+            <FindingList findings={answer.findings} />
             <ClientErrors facts={answer} withUsual={query.get('usual') === 'yes'} />
             <Connected clients={answer.clients} rates={rates} opened={query.get('client')} />
           </>

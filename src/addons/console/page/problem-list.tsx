@@ -1,5 +1,6 @@
 // The problems on the Overview page. Each one links to the page that has its details.
 import type { Overview, Problem } from '../contract.ts'
+import { FINDING_TITLES } from './finding-list.tsx'
 import { age, count, plural } from './format.ts'
 import { pathTo, pathToGroup } from './routing.ts'
 
@@ -22,6 +23,7 @@ const KINDS: Readonly<Record<Problem['kind'], Kind>> = {
     page: 'transactions',
     noun: 'transaction',
   },
+  finding: { label: 'Finding', severity: 'warn', page: 'clients', noun: 'finding' },
   clientError: { label: 'Client error', severity: 'bad', page: 'clients', noun: 'error' },
 }
 
@@ -102,6 +104,8 @@ function describe(problem: Problem): { name: string; to?: string; text: string }
       const text = `has been open for ${age(problem.ageMs)} and blocks read_committed consumers.`
       return { name: problem.transactionalId, text }
     }
+    case 'finding':
+      return { name: FINDING_TITLES[problem.finding.kind], text: problem.finding.message }
     case 'clientError': {
       const { error, clientId, ageMs, advice } = problem
       const text = `for ${clientId ?? 'a client without an ID'}, ${age(ageMs)} ago. ${advice}`

@@ -1,0 +1,10 @@
+// Makes text from clients safe to write to a terminal or a log.
+
+/** Replaces control characters, bidirectional marks and line separators with \u escapes. */
+export function printable(text: string): string {
+  return text.replace(
+    // eslint-disable-next-line no-control-regex
+    /[\u0000-\u001f\u007f-\u009f\u200e\u200f\u2028-\u202e\u2066-\u2069]/g,
+    (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  )
+}

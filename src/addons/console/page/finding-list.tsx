@@ -1,0 +1,55 @@
+// The findings on the Clients page: probable bugs in applications, each with its fix.
+import type { Finding } from '../contract.ts'
+import { age, fullTime } from './format.ts'
+import { pathTo, pathToGroup } from './routing.ts'
+
+export const FINDING_TITLES: Readonly<Record<Finding['kind'], string>> = {
+  'two-partitioners': 'Two partitioners',
+  'began-at-end': 'Began at the end',
+  'mistyped-topic': 'Mistyped topic',
+  'stuck-on-record': 'Stuck on a record',
+  'too-slow': 'Too slow for its group',
+  'commit-beyond-fetched': 'Commit beyond fetched records',
+}
+
+export function FindingList({ findings }: { readonly findings: readonly Finding[] }) {
+  if (findings.length === 0) return null
+  return (
+    <section class="refusals findings" aria-label="Findings">
+      <header>
+        <h2>Findings</h2>
+        <span class="faint">Probable bugs in applications</span>
+      </header>
+      <ul>
+        {findings.map((finding, i) => (
+          <Item key={i} of={finding} />
+        ))}
+      </ul>
+    </section>
+  )
+}
+
+function Item({ of }: { readonly of: Finding }) {
+  const { kind, message, fix, topic, group, timestamp } = of
+  return (
+    <li>
+      <p class="refused-what">
+        <strong>{FINDING_TITLES[kind]}</strong>
+        {topic === undefined ? null : <a href={pathTo('topics', topic)}>{topic}</a>}
+        {group === undefined ? null : (
+          <a href={pathToGroup(group)}>
+            <bdi>{group}</bdi>
+          </a>
+        )}
+        <span class="grow" />
+        <time class="faint" title={fullTime(timestamp)}>
+          {age(Date.now() - timestamp)} ago
+        </time>
+      </p>
+      <p>{message}</p>
+      <p>
+        <b>Fix:</b> {fix}
+      </p>
+    </li>
+  )
+}

@@ -1,0 +1,171 @@
+// Feeds the detectors with the requests of scripted clients, on a clock that the test advances.
+import type { Clock } from '../../../base/clock.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { buildBatch, Codecs } from '../../../protocol/records/index.ts'
+import { FindingDetectors } from '../../../src/broker/findings/detectors.ts'
+
+export const JAVA = 'apache-kafka-java'
+export const LIBRDKAFKA = 'confluent-kafka-python'
+
+export class Wire {
+  now = 0
+  readonly detectors = new FindingDetectors({
+    now: () => this.now,
+    monotonic: () => this.now,
+  } as Clock)
+  readonly image = {
+    offset: 0,
+    brokers: new Map([[1, {}]]),
+    topicsByName: new Map(),
+    topicsById: new Map(),
+  }
+
+  constructor(topics: Record<string, number> = { orders: 1 }) {
+    for (const [name, partitions] of Object.entries(topics)) this.setTopic(name, partitions)
+  }
+
+  setTopic(name: string, partitions: number, id = `id-of-${name}`): void {
+    const topic = { name, id, partitions: Array.from({ length: partitions }, () => ({})) }
+    this.image.topicsByName.set(name, topic)
+    this.image.topicsById.set(id, topic)
+    this.image.offset++
+  }
+
+  connect(clientId = 'shop', software = JAVA, nodeId = 1): ScriptedClient {
+    return new ScriptedClient(this, clientId, software, nodeId)
+  }
+
+  kinds(): string[] {
+    return this.detectors.findings().map(({ kind }) => kind)
+  }
+}
+
+interface Fetched {
+  topic?: string
+  partition?: number
+  /** The high watermark. Records are returned if it is above the fetch offset. */
+  end: number
+  logStartOffset?: number
+  replicaId?: number
+}
+
+export class ScriptedClient {
+  readonly #wire: Wire
+  readonly #exchange
+  readonly #whenClosed = []
+
+  constructor(wire: Wire, clientId: string, softwareName: string, id: number) {
+    this.#wire = wire
+    const unexpected = (error: unknown) => {
+      throw error
+    }
+    this.#exchange = {
+      clientId,
+      connection: { softwareName, whenClosed: (run) => this.#whenClosed.push(run) },
+      node: { id, metadata: { image: () => wire.image }, unexpected },
+    }
+  }
+
+  /** Sends a request. Each takes a millisecond. */
+  send(name: string, request: object, reply: object = { errorCode: errors.NONE }): this {
+    const { detectors } = this.#wire
+    const api = { name } as never
+    this.#wire.now++
+    if (detectors.arrived(this.#exchange, api, request)) {
+      detectors.answered(this.#exchange, api, request, reply)
+    }
+    return this
+  }
+
+  close(): void {
+    for (const run of this.#whenClosed) run()
+  }
+
+  produce(topic = 'orders', partition = 0, keys: readonly string[] = ['k'], codec = 0): this {
+    const records = keys.map((key) => ({ key: Buffer.from(key), value: SECRET, timestamp: 0 }))
+    const bytes = buildBatch(records, { codec }, new Codecs())
+    this.#wire.now++
+    this.#wire.detectors.appended(this.#exchange, { topic, partition, baseOffset: 0, bytes })
+    return this
+  }
+
+  fetch(fetchOffset: number, fetched: Fetched): this {
+    const { topic = 'orders', partition = 0, end, logStartOffset = 0, replicaId = -1 } = fetched
+    const topics = [{ topic, partitions: [{ partition, fetchOffset }] }]
+    const records = new Uint8Array(end > fetchOffset ? 100 : 0)
+    const answer = { partitionIndex: partition, errorCode: 0, highWatermark: end, logStartOffset }
+    return this.send(
+      'Fetch',
+      { replicaId, replicaState: { replicaId: -1 }, topics },
+      { responses: [{ topic, partitions: [{ ...answer, records }] }] },
+    )
+  }
+
+  findCommitted(committedOffset: number, groupId = 'billing'): this {
+    const topics = ofOrders({ committedOffset, errorCode: 0 })
+    return this.send('OffsetFetch', { groupId: '' }, { groups: [{ groupId, topics }] })
+  }
+
+  listOffset(timestamp: number, offset: number): this {
+    const reply = { topics: ofOrders({ offset, errorCode: 0 }) }
+    return this.send('ListOffsets', { topics: ofOrders({ timestamp }) }, reply)
+  }
+
+  commit(committedOffset: number, { api = 'OffsetCommit', memberId = 'm', errorCode = 0 } = {}) {
+    const request = { groupId: 'billing', memberId, topics: ofOrders({ committedOffset }) }
+    return this.send(api, request, { topics: ofOrders({ errorCode }) })
+  }
+
+  /** Joins a classic group, with a session timeout and a poll interval of 3 seconds. */
+  join(topic = 'orders', assignor = 'range'): this {
+    const metadata = Buffer.from([
+      0,
+      0,
+      0,
+      0,
+      0,
+      1,
+      0,
+      topic.length,
+      ...Buffer.from(topic),
+      0,
+      0,
+      0,
+      0,
+    ])
+    return this.send('JoinGroup', {
+      groupId: 'billing',
+      protocolType: 'consumer',
+      protocols: [{ name: assignor, metadata }],
+      sessionTimeoutMs: 3000,
+      rebalanceTimeoutMs: 3000,
+    })
+  }
+
+  leave(reason: string | null = null): this {
+    return this.send('LeaveGroup', { groupId: 'billing', members: [{ reason }] })
+  }
+
+  heartbeat(errorCode: number = errors.NONE): this {
+    return this.send('Heartbeat', { groupId: 'billing' }, { errorCode })
+  }
+
+  consumerHeartbeat(memberEpoch: number): this {
+    const subscribedTopicNames = memberEpoch === 0 ? ['orders'] : null
+    return this.send(
+      'ConsumerGroupHeartbeat',
+      { groupId: 'billing', memberEpoch, rebalanceTimeoutMs: 3000, subscribedTopicNames },
+      { errorCode: 0, heartbeatIntervalMs: 500 },
+    )
+  }
+
+  createTopics(...names: string[]): this {
+    return this.send('CreateTopics', {}, { topics: names.map((name) => ({ name, errorCode: 0 })) })
+  }
+}
+
+const SECRET = Buffer.from('secret value')
+
+function ofOrders(fields: object) {
+  return [{ name: 'orders', partitions: [{ partitionIndex: 0, ...fields }] }]
+}
