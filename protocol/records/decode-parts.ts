@@ -1,17 +1,22 @@
-// Decodes the batches of a log or a Fetch response into record objects. A small batch is decoded at
-// once. A large compressed batch is decoded in parts, so that it is never fully decompressed in
+// Validates and decompresses the batches of a log or a Fetch response. A small batch is read at
+// once. A large compressed batch is read in parts, so that it is never fully decompressed in
 // memory.
 import { type BatchFault, BatchView, checkBatch, nextBatch } from './batch.ts'
 import type { Codecs } from './compression/codecs.ts'
-import { type DecodedRecord, decodeRecord, decodeRecords } from './decode.ts'
+import { type DecodedRecord, decodeRecord, recordBytes } from './decode.ts'
 import { RecordCursor } from './record.ts'
 import { canDecompressAtOnce, streamRecords } from './record-stream.ts'
 
 /** The approximate decompressed size of one part of a large batch. */
 const PART_BYTES = 1024 * 1024
+const NO_BYTES = new Uint8Array(0)
 
-export interface DecodedPart {
-  readonly records: readonly DecodedRecord[]
+export interface RecordsPart {
+  /**
+   * A cursor before the first record of the part. The records are valid, and their bytes are not
+   * overwritten later.
+   */
+  readonly records: RecordCursor
   /** A reused view, valid only until the generator is resumed. */
   readonly batch: BatchView
   /**
@@ -21,26 +26,37 @@ export interface DecodedPart {
   readonly hasMore: boolean
 }
 
+export interface DecodedPart extends Omit<RecordsPart, 'records'> {
+  readonly records: readonly DecodedRecord[]
+}
+
+/** Decodes the records of a part to plain objects. */
+export function decodePart({ records: cursor, batch, hasMore }: RecordsPart): DecodedPart {
+  const records: DecodedRecord[] = []
+  while (cursor.next()) records.push(decodeRecord(batch, cursor))
+  return { records, batch, hasMore }
+}
+
 /**
  * Yields the records of every complete batch in `bytes`. A control batch is yielded without
  * records. Returns an error if a batch cannot be read.
  */
-export function* decodeParts(
+export function* readParts(
   bytes: Uint8Array,
   codecs: Codecs,
   maxBytes: number,
-): Generator<DecodedPart, BatchFault | undefined> {
+): Generator<RecordsPart, BatchFault | undefined> {
   const batch = new BatchView(bytes)
   let at = 0
   for (let size = nextBatch(bytes, 0, bytes.length); size > 0;) {
     batch.at(bytes, at)
-    if (batch.isControl) yield { records: [], batch, hasMore: false }
-    else if (canDecompressAtOnce(batch)) {
-      const records = decodeRecords(bytes, codecs, maxBytes, at)
-      if ('error' in records) return records
-      yield { records, batch, hasMore: false }
-    } else {
-      const fault = yield* decodeLarge(batch, maxBytes)
+    if (batch.isControl) yield { records: cursorOver(NO_BYTES, 0), batch, hasMore: false }
+    else {
+      const damage = checkBatch(bytes, at, bytes.length)
+      if (damage !== undefined) return damage
+      const fault = yield* canDecompressAtOnce(batch)
+        ? readSmall(batch, codecs, maxBytes)
+        : readLarge(batch, maxBytes)
       if (fault !== undefined) return fault
     }
     at += size
@@ -49,20 +65,36 @@ export function* decodeParts(
   return undefined
 }
 
-function* decodeLarge(
+function* readSmall(
+  batch: BatchView,
+  codecs: Codecs,
+  maxBytes: number,
+): Generator<RecordsPart, BatchFault | undefined> {
+  const inner = recordBytes(batch, codecs, maxBytes)
+  if (!ArrayBuffer.isView(inner)) return inner
+  // Copy decompressed bytes, because the codecs overwrite their buffer.
+  const bytes = batch.codec === 0 ? inner : Buffer.from(inner)
+  const check = cursorOver(bytes, batch.recordCount)
+  while (check.next()) continue
+  if (check.fault !== undefined) return { error: 'INVALID_RECORD', reason: check.fault }
+  yield { records: cursorOver(bytes, batch.recordCount), batch, hasMore: false }
+  return undefined
+}
+
+function* readLarge(
   batch: BatchView,
   maxBytes: number,
-): Generator<DecodedPart, BatchFault | undefined> {
-  const damage = checkBatch(batch.buffer, batch.start, batch.end)
-  if (damage !== undefined) return damage
+): Generator<RecordsPart, BatchFault | undefined> {
   const cursor = new RecordCursor()
-  let records: DecodedRecord[] = []
+  let chunks: Buffer[] = []
+  let count = 0
   let size = 0
   const steps = streamRecords(batch, cursor, { maxBytes, hasValues: true }, () => {
-    while (cursor.next()) {
-      records.push(copied(decodeRecord(batch, cursor)))
-      size += cursor.sizeInBytes
-    }
+    const start = cursor.position
+    while (cursor.next()) count++
+    // Copy the records, because the streaming decoder overwrites its buffer.
+    chunks.push(Buffer.from(cursor.bytes.subarray(start, cursor.position)))
+    size += cursor.position - start
     return true
   })
   for (;;) {
@@ -72,26 +104,16 @@ function* decodeLarge(
       if (fault !== undefined)
         return { error: fault, reason: 'The records of the batch cannot be decompressed.' }
       if (cursor.fault !== undefined) return { error: 'INVALID_RECORD', reason: cursor.fault }
-      yield { records, batch, hasMore: false }
+      yield { records: cursorOver(Buffer.concat(chunks), count), batch, hasMore: false }
       return undefined
     }
     if (size < PART_BYTES) continue
-    yield { records, batch, hasMore: true }
-    records = []
-    size = 0
+    yield { records: cursorOver(Buffer.concat(chunks), count), batch, hasMore: true }
+    chunks = []
+    count = size = 0
   }
 }
 
-/** Copies a record, because the streaming decoder overwrites its buffer. */
-function copied({ key, value, headers, ...rest }: DecodedRecord): DecodedRecord {
-  return {
-    ...rest,
-    key: copyOf(key),
-    value: copyOf(value),
-    headers: headers.map((header) => ({ key: header.key, value: copyOf(header.value) })),
-  }
-}
-
-function copyOf(bytes: Uint8Array | null): Uint8Array | null {
-  return bytes === null ? null : Buffer.from(bytes)
+function cursorOver(bytes: Uint8Array, count: number): RecordCursor {
+  return new RecordCursor().at(bytes, 0, bytes.length, count)
 }

@@ -89,6 +89,10 @@ export function decodeRecord(batch: BatchView, cursor: RecordCursor): DecodedRec
 
 /** Decodes the headers of the current record. The cursor has already checked their bounds. */
 export function decodeHeaders(cursor: RecordCursor): RecordHeader[] {
+  return cursor.headerCount === 0 ? [] : readHeaders(cursor)
+}
+
+function readHeaders(cursor: RecordCursor): RecordHeader[] {
   const headers: RecordHeader[] = []
   const { bytes } = cursor
   let at = cursor.headersStart
@@ -111,6 +115,7 @@ export function decodeHeaders(cursor: RecordCursor): RecordHeader[] {
   return headers
 }
 
-function slice(bytes: Uint8Array, start: number, length: number): Uint8Array | null {
+/** Returns a view of a key or value, or null if its length is negative. */
+export function slice(bytes: Uint8Array, start: number, length: number): Uint8Array | null {
   return length < 0 ? null : bytes.subarray(start, start + length)
 }

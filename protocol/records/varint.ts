@@ -25,6 +25,7 @@ export function putVarint(bytes: Uint8Array, at: number, value: number): number 
 
 /** Returns the encoded size of a safe integer. */
 export function sizeOfVarlong(value: number): number {
+  if ((value | 0) === value) return sizeOfVarint(value)
   let size = 1
   for (let rest = halfZigzag(value); rest >= 0x40; size++) rest = Math.floor(rest / 0x80)
   return size
@@ -32,6 +33,7 @@ export function sizeOfVarlong(value: number): number {
 
 /** Writes a safe integer as an int64 and returns the position after it. */
 export function putVarlong(bytes: Uint8Array, at: number, value: number): number {
+  if ((value | 0) === value) return putVarint(bytes, at, value)
   const half = halfZigzag(value)
   let to = at
   // The lowest bit of the first byte is the sign, which leaves six bits for the magnitude.

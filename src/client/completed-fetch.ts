@@ -1,10 +1,11 @@
 // Holds one partition's records from a Fetch response, like CompletedFetch in the Java client.
 // Batches are decoded lazily, so that a poll decodes little more than it returns.
-import type { DecodedPart } from '../../protocol/records/decode-parts.ts'
-import type { Codecs, DecodedRecord } from '../../protocol/records/index.ts'
+import type { RecordsPart } from '../../protocol/records/decode-parts.ts'
+import type { Codecs } from '../../protocol/records/index.ts'
 import { type AbortedTransaction, createAbortedFilter } from './aborted.ts'
-import { type ConsumedRecord, decodedParts } from './consume.ts'
+import { type ConsumedRecord, recordsParts } from './consume.ts'
 import type { OffsetAndMetadata } from './group-offsets.ts'
+import { headerOf, RecordView } from './record-view.ts'
 
 /** The number of records and bytes that a poll may still return. */
 export interface PollBudget {
@@ -13,6 +14,8 @@ export interface PollBudget {
   bytes: number
   /** True until the poll has its first record, which is returned regardless of its size. */
   isEmpty: boolean
+  /** If true, the records are returned as RecordView objects. */
+  readonly asViews?: boolean
 }
 
 export interface FetchedPartition {
@@ -31,16 +34,17 @@ export class CompletedFetch {
   position: OffsetAndMetadata
   isDrained = false
   readonly #partition: number
-  readonly #parts: Generator<DecodedPart, void>
+  readonly #parts: Generator<RecordsPart, void>
   readonly #isAborted: (offset: number) => boolean
-  #part: DecodedPart | undefined
-  #index = 0
+  #part: RecordsPart | undefined
+  /** A record of the current part that did not fit into the previous poll. */
+  #held: RecordView | undefined
 
   constructor(answer: FetchedPartition, from: OffsetAndMetadata, codecs: Codecs) {
     this.highWatermark = answer.highWatermark
     this.position = from
     this.#partition = answer.partition
-    this.#parts = decodedParts(answer.bytes, codecs)
+    this.#parts = recordsParts(answer.bytes, codecs)
     this.#isAborted = createAbortedFilter(answer.bytes, answer.aborted)
   }
 
@@ -61,55 +65,39 @@ export class CompletedFetch {
       if (!this.#isAborted(batch.baseOffset) && !this.#takeOf(this.#part, budget, taken)) return
       if (!hasMore) this.#moveTo(batch.nextOffset, batch.partitionLeaderEpoch)
       this.#part = undefined
-      this.#index = 0
     }
   }
 
   /**
    * Takes records from one decoded part. Returns false if it stopped because a record did not fit.
    */
-  #takeOf({ records, batch }: DecodedPart, budget: PollBudget, taken: ConsumedRecord[]): boolean {
-    const { producerId, isTransactional, isLogAppendTime } = batch
-    const partition = this.#partition
+  #takeOf(part: RecordsPart, budget: PollBudget, taken: ConsumedRecord[]): boolean {
+    const { records } = part
+    const header = headerOf(part, this.#partition)
     let next = this.position.offset
-    for (; this.#index < records.length; this.#index++) {
-      const record = records[this.#index]!
-      const { offset, timestamp, sequence, key, value, headers } = record
-      if (offset < next) continue
-      const size = sizeOf(record)
-      if (!budget.isEmpty && (budget.records <= 0 || size > budget.bytes)) break
+    let held = this.#held
+    while (held !== undefined || records.next()) {
+      const view = held ?? new RecordView(header, records)
+      held = undefined
+      if (view.offset < next) continue
+      // The minimum is 1, so that a byte limit also limits the number of empty records.
+      const size = Math.max(1, view.size)
+      if (!budget.isEmpty && (budget.records <= 0 || size > budget.bytes)) {
+        held = view
+        break
+      }
       budget.isEmpty = false
       budget.records--
       budget.bytes -= size
-      const one = {
-        partition,
-        offset,
-        timestamp,
-        sequence,
-        key,
-        value,
-        headers,
-        producerId,
-        isTransactional,
-      }
-      taken.push(isLogAppendTime ? { ...one, isLogAppendTime } : one)
-      next = offset + 1
+      taken.push(budget.asViews === true ? view : view.toRecord())
+      next = view.offset + 1
     }
-    this.#moveTo(next, batch.partitionLeaderEpoch)
-    return this.#index === records.length
+    this.#held = held
+    this.#moveTo(next, part.batch.partitionLeaderEpoch)
+    return held === undefined
   }
 
   #moveTo(offset: number, leaderEpoch: number): void {
     if (offset > this.position.offset) this.position = { offset, leaderEpoch }
   }
-}
-
-/**
- * Returns the record's size. The minimum is 1, so that a byte limit also limits the number of empty
- * records.
- */
-function sizeOf({ key, value, headers }: DecodedRecord): number {
-  let bytes = (key?.length ?? 0) + (value?.length ?? 0)
-  for (const header of headers) bytes += header.key.length + (header.value?.length ?? 0)
-  return Math.max(1, bytes)
 }

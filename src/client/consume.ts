@@ -3,7 +3,12 @@
 import { isMap } from '../../base/built-in-types.ts'
 import { ListOffsets } from '../../protocol/api/02-list-offsets.ts'
 import { errors } from '../../protocol/errors.ts'
-import { type DecodedPart, decodeParts } from '../../protocol/records/decode-parts.ts'
+import {
+  type DecodedPart,
+  decodePart,
+  readParts,
+  type RecordsPart,
+} from '../../protocol/records/decode-parts.ts'
 import type { Codecs, DecodedRecord } from '../../protocol/records/index.ts'
 import type { Client, TopicMetadata } from './client.ts'
 import { createAbortedFilter } from './aborted.ts'
@@ -11,6 +16,7 @@ import { asError, ClientError, isRetriableError, KafkaError, readError } from '.
 import { type FetchedBatches, fetchBatches } from './fetch-batches.ts'
 import { type OffsetAndMetadata, NO_EPOCH } from './group-offsets.ts'
 import { hasOlderEpoch } from './leader-epochs.ts'
+import { headerOf, RecordView } from './record-view.ts'
 
 export const LATEST = -1
 export const EARLIEST = -2
@@ -457,12 +463,13 @@ async function* recordsOf(
     const isAborted = createAbortedFilter(bytes, aborted)
     const from = wanted.get(partition)!
     const end = ends === null ? Infinity : (ends.get(partition) ?? 0)
-    for (const part of decodedParts(bytes, codecs)) {
-      const { producerId, isTransactional, nextOffset, partitionLeaderEpoch } = part.batch
-      const ofTime = part.batch.isLogAppendTime ? ({ isLogAppendTime: true } as const) : undefined
-      for (const record of part.records) {
-        if (record.offset < from || record.offset >= end || isAborted(record.offset)) continue
-        records.push({ partition, ...record, producerId, isTransactional, ...ofTime })
+    for (const part of recordsParts(bytes, codecs)) {
+      const { nextOffset, partitionLeaderEpoch } = part.batch
+      const header = headerOf(part, partition)
+      while (part.records.next()) {
+        const view = new RecordView(header, part.records)
+        if (view.offset < from || view.offset >= end || isAborted(view.offset)) continue
+        records.push(view.toRecord())
       }
       if (part.hasMore) {
         if (records.length > 0) yield records
@@ -486,7 +493,12 @@ async function* recordsOf(
  * batch is invalid.
  */
 export function* decodedParts(bytes: Uint8Array, codecs: Codecs): Generator<DecodedPart, void> {
-  const fault = yield* decodeParts(bytes, codecs, MAX_DECOMPRESSED_BYTES)
+  for (const part of recordsParts(bytes, codecs)) yield decodePart(part)
+}
+
+/** Like `decodedParts`, but leaves it to the caller to read the records from a cursor. */
+export function* recordsParts(bytes: Uint8Array, codecs: Codecs): Generator<RecordsPart, void> {
+  const fault = yield* readParts(bytes, codecs, MAX_DECOMPRESSED_BYTES)
   if (fault !== undefined) throw new ClientError('BAD_BATCH', fault.reason)
 }
 

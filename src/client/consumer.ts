@@ -7,6 +7,7 @@ import { Coordinator } from './admin.ts'
 import type { Assignment } from './assignor.ts'
 import { Notifier } from './notifier.ts'
 import type { Client } from './client.ts'
+import type { PollBudget } from './completed-fetch.ts'
 import type { StartingPoint } from './consume.ts'
 import { asError, ClientError, hasCode, KafkaError } from './errors.ts'
 import { Fetcher, type FetcherOptions, type Polled, type Position } from './fetcher.ts'
@@ -70,6 +71,8 @@ export interface PollOptions {
    */
   readonly maxBytes?: number | undefined
   readonly maxRecords?: number | undefined
+  /** Return the records as RecordView objects instead of plain objects. Default: false. */
+  readonly asViews?: boolean
   /** Makes the poll return early when aborted. */
   readonly signal?: AbortSignal
 }
@@ -209,13 +212,48 @@ export class Consumer {
    * non-retriable errors (KafkaError, ClientError, NoOffset). No records are lost in that case, and
    * the next poll tries again.
    */
-  async poll(options: PollOptions): Promise<Polled[]> {
+  poll(options: PollOptions): Promise<Polled[]> {
+    return this.#exclusively(() => this.#poll(options))
+  }
+
+  /**
+   * Returns true if records are buffered or known to be on a broker, in a partition that is not
+   * paused.
+   */
+  hasBacklog(): boolean {
+    return this.#fetcher.hasBacklog()
+  }
+
+  /**
+   * Like `poll`, but waits only for records that are already known to exist. It does not take part
+   * in a rebalance, so the caller may call it with uncommitted work. Resolves with an empty array
+   * if a rebalance or an error is pending, and leaves these to the next `poll`.
+   */
+  pollBacklog(options: PollOptions): Promise<Polled[]> {
+    const { clock } = this.#client
+    const deadline = clock.monotonic() + options.timeoutMs
+    return this.#exclusively(async () => {
+      while (this.#mayPoll(options) && this.isSettled() && this.#fetcher.hasBacklog()) {
+        const polled = this.#fetcher.take(budgetOf(options))
+        this.#fetcher.fetch()
+        if (polled.length > 0 || clock.monotonic() >= deadline) return polled
+        await this.#notifier.wait(deadline, options.signal)
+      }
+      return []
+    })
+  }
+
+  #mayPoll({ signal }: PollOptions): boolean {
+    return this.#state === 'polling' && signal?.aborted !== true
+  }
+
+  async #exclusively(poll: () => Promise<Polled[]>): Promise<Polled[]> {
     this.#ensureOpen()
     if (this.#state === 'polling')
       throw new RangeError('Another poll is already in progress on this consumer')
     this.#state = 'polling'
     try {
-      return await this.#poll(options)
+      return await poll()
     } finally {
       if (this.#state === 'polling') this.#state = 'idle'
       this.#membership?.polling(false)
@@ -223,10 +261,9 @@ export class Consumer {
   }
 
   async #poll(options: PollOptions): Promise<Polled[]> {
-    const { timeoutMs, maxBytes = POLL_BYTES, maxRecords = Infinity } = options
     const { clock } = this.#client
-    const deadline = clock.monotonic() + timeoutMs
-    while (this.#state === 'polling' && options.signal?.aborted !== true) {
+    const deadline = clock.monotonic() + options.timeoutMs
+    while (this.#mayPoll(options)) {
       this.#membership?.polling(true)
       const event = this.#membership?.nextEvent()
       if (event !== undefined) {
@@ -235,7 +272,7 @@ export class Consumer {
       }
       this.#fetcher.check()
       this.#commitIfDue()
-      const polled = this.#fetcher.take({ bytes: maxBytes, records: maxRecords, isEmpty: true })
+      const polled = this.#fetcher.take(budgetOf(options))
       if (polled.length === 0) this.#fetcher.check()
       this.#fetcher.locate()
       // Prefetch the next records while the caller processes these.
@@ -445,6 +482,11 @@ export class Consumer {
       throw new RangeError('The consumer needs a groupId to subscribe or to use committed offsets')
     return this.#group
   }
+}
+
+function budgetOf(options: PollOptions): PollBudget {
+  const { maxBytes = POLL_BYTES, maxRecords = Infinity, asViews = false } = options
+  return { bytes: maxBytes, records: maxRecords, isEmpty: true, asViews }
 }
 
 function listOf(assignment: Assignment): TopicPartition[] {

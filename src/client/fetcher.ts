@@ -102,6 +102,8 @@ interface PartitionState extends TopicPartition {
   /** Whether the position was reset or moved back and no poll has reported that yet. */
   hasJumped: boolean
   fetched: CompletedFetch | undefined
+  /** The offset up to which the leader could return records at the time of the last Fetch. */
+  readableEnd: number
 }
 
 type PartitionResponse = ResponseOf<typeof Fetch>['responses'][number]['partitions'][number]
@@ -156,7 +158,7 @@ export class Fetcher {
    */
   add({ topic, partition }: TopicPartition, earlier?: Position): void {
     const flags = { hasLeader: false, isPaused: false, hasJumped: false }
-    const unknown = { place: undefined, leader: undefined, fetched: undefined }
+    const unknown = { place: undefined, leader: undefined, fetched: undefined, readableEnd: 0 }
     const state = { topic, partition, start: 'committed', earlier, ...flags, ...unknown } as const
     this.#states.set(nameOf(state), state)
   }
@@ -209,6 +211,19 @@ export class Fetcher {
     const failure = this.#failure
     this.#failure = undefined
     if (failure !== undefined) throw failure
+  }
+
+  /**
+   * Returns true if a partition that is not paused has records that are buffered or are known to be
+   * on its leader. Returns false while an error is pending.
+   */
+  hasBacklog(): boolean {
+    if (this.#failure !== undefined) return false
+    for (const { isPaused, hasLeader, place, fetched, readableEnd } of this.#states.values()) {
+      if (isPaused || place === undefined) continue
+      if (fetched !== undefined || (hasLeader && place.offset < readableEnd)) return true
+    }
+    return false
   }
 
   /** Returns buffered records and advances the positions. */
@@ -475,6 +490,7 @@ export class Fetcher {
     if (errorCode === errors.NONE && divergingEpoch.endOffset >= 0) {
       this.#handleTruncation(state, divergingEpoch, partitionErrors)
     } else if (errorCode === errors.NONE) {
+      state.readableEnd = this.#options.onlyCommitted ? answer.lastStableOffset : highWatermark
       const bytes = records ?? new Uint8Array(0)
       if (bytes.length === 0 && !state.hasJumped) return
       const aborted = answer.abortedTransactions ?? []

@@ -1,12 +1,15 @@
 // Chooses a record's partition from the hash of its key. It uses the same hash as Apache Kafka's
 // Java client, so a key maps to the same partition with either client.
+import { type Binary, bytesOf, putBinary } from '../../protocol/records/binary.ts'
+import type { TopicMetadata } from './client.ts'
 
 const SEED = 0x9747b28c
 const MIX = 0x5bd1e995
+/** Holds the bytes of a key that is a binary string while it is hashed. */
+const scratch = Buffer.alloc(256)
 
-/** Returns the 32-bit murmur2 hash of the bytes as a signed integer. */
-export function murmur2(bytes: Uint8Array): number {
-  const length = bytes.length
+/** Returns the 32-bit murmur2 hash of the first `length` bytes as a signed integer. */
+export function murmur2(bytes: Uint8Array, length = bytes.length): number {
   let hash = SEED ^ length
   let at = 0
   for (; at + 4 <= length; at += 4) {
@@ -24,6 +27,33 @@ export function murmur2(bytes: Uint8Array): number {
   return hash ^ (hash >>> 15)
 }
 
-export function partitionOfKey(key: Uint8Array, partitionCount: number): number {
-  return (murmur2(key) & 0x7fffffff) % partitionCount
+export function partitionOfKey(key: Binary, partitionCount: number): number {
+  const hash =
+    typeof key === 'string' && key.length <= scratch.length
+      ? murmur2(scratch, putBinary(scratch, 0, key))
+      : murmur2(bytesOf(key))
+  return (hash & 0x7fffffff) % partitionCount
+}
+
+/** The round-robin counter of a topic, for records without a key. */
+export interface RoundRobin {
+  roundRobin: number
+}
+
+/**
+ * Returns the partition that a record asks for, or else that of its key. Records without a key get
+ * the partitions in round-robin order. Partitions without a leader are then skipped, unless none
+ * has a leader.
+ */
+export function partitionFor(
+  { key, partition }: { readonly key: Binary | null; readonly partition?: number | null },
+  { partitions }: TopicMetadata,
+  counter: RoundRobin,
+): number {
+  if (typeof partition === 'number') return partition
+  if (key !== null) return partitionOfKey(key, partitions.length)
+  for (let left = partitions.length; ; left--) {
+    const { partitionIndex, leaderId } = partitions[counter.roundRobin++ % partitions.length]!
+    if (leaderId >= 0 || left === 1) return partitionIndex
+  }
 }

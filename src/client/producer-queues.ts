@@ -1,33 +1,19 @@
 // The producer's record queues for each topic and partition, and the code that builds batches from
 // them. The counterpart in the Java client is RecordAccumulator.
-import { buildBatch, COMPRESSION_TYPES } from '../../protocol/records/index.ts'
-import type { Codecs, CompressionType, NewRecord } from '../../protocol/records/index.ts'
+import { COMPRESSION_TYPES } from '../../protocol/records/index.ts'
+import type { Codecs, CompressionType } from '../../protocol/records/index.ts'
 import type { TopicMetadata } from './client.ts'
+import type { RoundRobin } from './partitioner.ts'
+import {
+  BATCH_BYTES,
+  ProducerBatch,
+  type ProducerRecord,
+  type QueuedRecord,
+} from './producer-batch.ts'
+import type { RecordBuffer } from './record-buffer.ts'
 
-/** The approximate maximum size of a batch before compression. */
-export const BATCH_BYTES = 512 * 1024
-const RECORD_OVERHEAD = 32
-
-/**
- * Called once for each record, with null if Kafka has accepted it or with the error if delivery has
- * failed. The offset is -1 or undefined if the broker did not report one.
- */
-export type Delivered = (error: Error | null, offset?: number, partition?: number) => void
-
-export interface ProducerRecord extends NewRecord {
-  /** The target partition. Default: chosen by the key's hash, or round-robin if there is no key. */
-  readonly partition?: number | null
-  /**
-   * Called if the topic does not exist. Return false to prevent this record from auto-creating it.
-   * A rejected promise is treated as a failed topic lookup.
-   */
-  readonly mayCreate?: ((topic: string) => boolean | Promise<boolean>) | undefined
-}
-
-export interface QueuedRecord {
-  readonly record: ProducerRecord
-  readonly delivered: Delivered
-}
+/** How many bytes longer the deltas and the length of a record can become in another batch. */
+const MAX_DELTA_GROWTH = 12
 
 /** The id and epoch by which brokers track the sequence numbers of an idempotent producer. */
 export interface ProducerIdAndEpoch {
@@ -43,7 +29,7 @@ export const NO_PRODUCER_ID: ProducerIdAndEpoch = { producerId: -1, producerEpoc
 
 export interface Batch {
   readonly bytes: Buffer
-  readonly records: readonly QueuedRecord[]
+  readonly records: ProducerBatch
   /**
    * Whether an earlier attempt may have been appended. If so, the broker recognizes a retry only if
    * the batch is unchanged.
@@ -67,7 +53,7 @@ export interface Batch {
 export interface PartitionQueue {
   readonly topic: TopicState
   readonly partition: number
-  queue: QueuedRecord[]
+  queue: ProducerBatch[]
   batch: Batch | null
   /**
    * Whether a request for this partition is in flight. No other batch may be sent until it
@@ -84,7 +70,7 @@ export interface PartitionQueue {
   failures: number
 }
 
-export interface TopicState {
+export interface TopicState extends RoundRobin {
   readonly name: string
   /** The topic's metadata, or null if it needs to be fetched. */
   found: TopicMetadata | null
@@ -95,22 +81,20 @@ export interface TopicState {
   /** When the metadata was last fetched, in monotonic time. */
   foundAt: number
   isAsked: boolean
-  /** The round-robin counter for records without a key. */
-  roundRobin: number
   /** Records whose partition is not known yet. */
-  unplaced: QueuedRecord[]
+  unplaced: (QueuedRecord | RecordBuffer)[]
   readonly partitionQueues: Map<number, PartitionQueue>
 }
 
-/**
- * Returns the next partition in round-robin order for a record without a key. Partitions without a
- * leader are skipped, unless none has a leader.
- */
-export function nextRoundRobinPartition(topic: TopicState, { partitions }: TopicMetadata): number {
-  for (let left = partitions.length; ; left--) {
-    const { partitionIndex, leaderId } = partitions[topic.roundRobin++ % partitions.length]!
-    if (leaderId >= 0 || left === 1) return partitionIndex
+/** Returns the queue of a partition, and creates it if necessary. */
+export function queueOf(topic: TopicState, partition: number): PartitionQueue {
+  let partitionQueue = topic.partitionQueues.get(partition)
+  if (partitionQueue === undefined) {
+    const start = { queue: [], batch: null, isSent: false, identity: null }
+    partitionQueue = { topic, partition, ...start, sequence: 0, failures: 0, most: Infinity }
+    topic.partitionQueues.set(partition, partitionQueue)
   }
+  return partitionQueue
 }
 
 export function nextBatch(
@@ -123,26 +107,13 @@ export function nextBatch(
     partitionQueue.identity = identity
     partitionQueue.sequence = 0
   }
-  const { queue } = partitionQueue
-  let bytes = 0
-  let count = 0
-  while (count < queue.length && count < partitionQueue.most) {
-    bytes += sizeOf(queue[count]!.record)
-    if (count > 0 && bytes > BATCH_BYTES) break
-    count++
-  }
-  const records = count === queue.length ? queue : queue.splice(0, count)
-  if (records === queue) partitionQueue.queue = []
+  const records = takeFirst(partitionQueue)
   const { producerId, producerEpoch } = identity
   const baseSequence = identity === NO_PRODUCER_ID ? -1 : partitionQueue.sequence
   const codec = COMPRESSION_TYPES.indexOf(compression)
   const fields = { producerId, producerEpoch, baseSequence, codec, transactional }
   return {
-    bytes: buildBatch(
-      records.map(({ record }) => record),
-      fields,
-      codecs,
-    ),
+    bytes: records.builder.build(fields, codecs),
     records,
     isInDoubt: false,
     wasSentByName: false,
@@ -150,16 +121,43 @@ export function nextBatch(
   }
 }
 
+/**
+ * Removes the records for the next batch from a queue. A queue can hold several small batches, for
+ * example from different RecordBuffers. They are combined, because each batch takes a round trip.
+ */
+function takeFirst({ queue, most }: PartitionQueue): ProducerBatch {
+  const first = queue.shift()!
+  if (first.count > most) {
+    const [head, rest] = [new ProducerBatch(), new ProducerBatch()]
+    for (const { record, delivered } of first.records()) {
+      const half = head.count < most ? head : rest
+      half.append(record, delivered)
+    }
+    queue.unshift(rest)
+    return head
+  }
+  for (let next = queue[0]; next !== undefined; next = queue[0]) {
+    const size = first.builder.size + next.builder.size + MAX_DELTA_GROWTH * next.count
+    if (size > BATCH_BYTES || first.count + next.count > most) break
+    first.appendAll(queue.shift()!)
+  }
+  return first
+}
+
 /** Moves the records of a batch that was not appended back to the front of the queue. */
 export function unbatch(partitionQueue: PartitionQueue): void {
-  partitionQueue.queue = [...partitionQueue.batch!.records, ...partitionQueue.queue]
+  // Copy the records, because a connection may still refer to the bytes of an earlier attempt.
+  const copy = new ProducerBatch()
+  copy.appendAll(partitionQueue.batch!.records)
+  partitionQueue.queue.unshift(copy)
   partitionQueue.batch = null
 }
 
-function sizeOf({ key, value, headers }: NewRecord): number {
-  let bytes = RECORD_OVERHEAD + (key?.length ?? 0) + (value?.length ?? 0)
-  for (const header of headers ?? []) bytes += header.key.length + (header.value?.length ?? 0) + 8
-  return bytes
+/** Returns the records of batches, buffers and single records one by one. */
+export function recordsOf(
+  items: readonly (QueuedRecord | ProducerBatch | RecordBuffer)[],
+): QueuedRecord[] {
+  return items.flatMap((item) => ('record' in item ? [item] : [...item.records()]))
 }
 
 /** Returns the distinct `mayCreate` callbacks of the topic's pending records. */
@@ -167,11 +165,18 @@ export function creatorsOf({
   unplaced,
   partitionQueues,
 }: TopicState): Set<ProducerRecord['mayCreate']> {
-  const placed = [...partitionQueues.values()].flatMap(({ queue, batch }) => [
-    queue,
-    batch?.records ?? [],
-  ])
-  return new Set([unplaced, ...placed].flat().map(({ record }) => record.mayCreate))
+  const creators = new Set<ProducerRecord['mayCreate']>()
+  const addAll = (batches: readonly ProducerBatch[]): void => {
+    for (const { runs } of batches) for (const { mayCreate } of runs) creators.add(mayCreate)
+  }
+  for (const item of unplaced) {
+    if ('record' in item) creators.add(item.record.mayCreate)
+    else for (const queue of item.queues.values()) addAll(queue)
+  }
+  for (const { queue, batch } of partitionQueues.values()) {
+    addAll(batch === null ? queue : [...queue, batch.records])
+  }
+  return creators
 }
 
 export async function mayBeCreated(topic: TopicState): Promise<boolean> {

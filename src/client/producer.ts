@@ -13,23 +13,13 @@ import type { Codecs, CompressionType } from '../../protocol/records/index.ts'
 import type { Client, TopicMetadata } from './client.ts'
 import { asError, ClientError, hasCode, isRetriableError, KafkaError } from './errors.ts'
 import type { Link } from './link.ts'
-import { partitionOfKey } from './partitioner.ts'
-import {
-  NO_PRODUCER_ID,
-  BATCH_BYTES,
-  creatorsOf,
-  nextRoundRobinPartition,
-  mayBeCreated,
-} from './producer-queues.ts'
-import { nextBatch, unbatch } from './producer-queues.ts'
-import type {
-  Delivered,
-  ProducerIdAndEpoch,
-  PartitionQueue,
-  ProducerRecord,
-  QueuedRecord,
-  TopicState,
-} from './producer-queues.ts'
+import { partitionFor } from './partitioner.ts'
+import { appendTo, BATCH_BYTES } from './producer-batch.ts'
+import type { Delivered, ProducerBatch, ProducerRecord, QueuedRecord } from './producer-batch.ts'
+import { NO_PRODUCER_ID, creatorsOf, mayBeCreated } from './producer-queues.ts'
+import { nextBatch, queueOf, recordsOf, unbatch } from './producer-queues.ts'
+import type { ProducerIdAndEpoch, PartitionQueue, TopicState } from './producer-queues.ts'
+import { RecordBuffer } from './record-buffer.ts'
 import { splitIntoRequests } from './request-size.ts'
 import type { TopicPartition } from './topic-partition.ts'
 
@@ -172,11 +162,33 @@ export class Producer {
       return
     }
     const known = this.#topics.get(topic) ?? this.#addTopic(topic)
-    if (known.found !== null && this.#isOutdated(known, record)) this.#forget(known)
+    if (known.found !== null && this.#isOutdated(known, record.partition)) this.#forget(known)
     if (known.found === null) {
       known.unplaced.push({ record, delivered })
       void this.#fetchMetadata(known)
-    } else this.#enqueue(known, known.found, { record, delivered })
+    } else this.#enqueue(known, known.found, record, delivered)
+  }
+
+  /** Returns an empty buffer for `sendAll`. */
+  createBuffer(topic: string): RecordBuffer {
+    const known = this.#topics.get(topic) ?? this.#addTopic(topic)
+    return new RecordBuffer(topic, known.found, known)
+  }
+
+  /**
+   * Queues the records of a buffer that is not empty, as if each had been passed to `send`. The
+   * buffer must not be used afterwards. `delivered` is called once, as `whenDelivered` describes.
+   */
+  sendAll(buffer: RecordBuffer, delivered: Delivered): void {
+    if (this.#isClosed) return delivered(new ClientError('CLOSED', 'The producer is closed'))
+    buffer.whenDelivered(delivered)
+    const known = this.#topics.get(buffer.topic) ?? this.#addTopic(buffer.topic)
+    if (known.found !== null && this.#isOutdated(known, buffer.highestPartition))
+      this.#forget(known)
+    if (known.found === null) {
+      known.unplaced.push(buffer)
+      void this.#fetchMetadata(known)
+    } else this.#enqueueAll(known, known.found, buffer)
   }
 
   /**
@@ -193,7 +205,7 @@ export class Producer {
     this.#ready.clear()
   }
 
-  #isOutdated({ found, foundAt }: TopicState, { partition }: ProducerRecord): boolean {
+  #isOutdated({ found, foundAt }: TopicState, partition: number | null | undefined): boolean {
     if ((partition ?? 0) >= found!.partitions.length) return true
     const { metadataMaxAgeMs = METADATA_MAX_AGE_MS } = this.#options
     return this.#client.clock.monotonic() - foundAt >= metadataMaxAgeMs
@@ -217,24 +229,33 @@ export class Producer {
     return topic
   }
 
-  #enqueue(topic: TopicState, found: TopicMetadata, queued: QueuedRecord): void {
-    const count = found.partitions.length
-    const { key, partition: wanted } = queued.record
-    if ((wanted ?? 0) >= count) {
-      const what = `Topic ${topic.name} has no partition ${wanted}`
-      queued.delivered(new KafkaError(errors.UNKNOWN_TOPIC_OR_PARTITION, what))
+  #enqueue(
+    topic: TopicState,
+    found: TopicMetadata,
+    record: ProducerRecord,
+    delivered: Delivered,
+  ): void {
+    if ((record.partition ?? 0) >= found.partitions.length) {
+      const what = `Topic ${topic.name} has no partition ${record.partition}`
+      return delivered(new KafkaError(errors.UNKNOWN_TOPIC_OR_PARTITION, what))
+    }
+    const partitionQueue = queueOf(topic, partitionFor(record, found, topic))
+    appendTo(partitionQueue.queue, record, delivered)
+    if (partitionQueue.batch === null) this.#wake(partitionQueue)
+  }
+
+  #enqueueAll(topic: TopicState, found: TopicMetadata, buffer: RecordBuffer): void {
+    if (!buffer.fits(found)) {
+      for (const { record, delivered } of buffer.records()) {
+        this.#enqueue(topic, found, record, delivered)
+      }
       return
     }
-    const partition =
-      wanted ?? (key === null ? nextRoundRobinPartition(topic, found) : partitionOfKey(key, count))
-    let partitionQueue = topic.partitionQueues.get(partition)
-    if (partitionQueue === undefined) {
-      const start = { queue: [], batch: null, isSent: false, identity: null }
-      partitionQueue = { topic, partition, ...start, sequence: 0, failures: 0, most: Infinity }
-      topic.partitionQueues.set(partition, partitionQueue)
+    for (const [partition, batches] of buffer.queues) {
+      const partitionQueue = queueOf(topic, partition)
+      pushAll(partitionQueue.queue, batches)
+      if (partitionQueue.batch === null) this.#wake(partitionQueue)
     }
-    partitionQueue.queue.push(queued)
-    if (partitionQueue.batch === null) this.#wake(partitionQueue)
   }
 
   #wake(partitionQueue: PartitionQueue): void {
@@ -412,7 +433,7 @@ export class Producer {
       'socket.request.max.bytes on the broker'
     // A batch of several records is retried unchanged. An earlier attempt may have been appended,
     // so splitting the batch could duplicate its records.
-    if (batch.drops < MAX_DROPS || batch.records.length > 1 || batch.bytes.length <= BATCH_BYTES) {
+    if (batch.drops < MAX_DROPS || batch.records.count > 1 || batch.bytes.length <= BATCH_BYTES) {
       return this.#scheduleRetry(partitionQueue, new KafkaError(errors.NETWORK_EXCEPTION, what))
     }
     this.#resetProducerId(partitionQueue)
@@ -451,7 +472,7 @@ export class Producer {
     // DUPLICATE_SEQUENCE_NUMBER means that an earlier attempt was appended but its response was
     // lost.
     if (errorCode === errors.NONE || errorCode === errors.DUPLICATE_SEQUENCE_NUMBER) {
-      partitionQueue.sequence = addSequence(partitionQueue.sequence, records.length)
+      partitionQueue.sequence = addSequence(partitionQueue.sequence, records.count)
       partitionQueue.failures = 0
       partitionQueue.most = Infinity
       this.#finish(partitionQueue, null, baseOffset)
@@ -472,8 +493,8 @@ export class Producer {
     }
     const isNeverAppended = partitionQueue.failures === 0 && PRE_APPEND_ERRORS.includes(errorCode)
     if (!isNeverAppended) this.#resetProducerId(partitionQueue)
-    if (RECORD_ERRORS.includes(errorCode) && records.length > 1) {
-      partitionQueue.most = Math.ceil(records.length / 2)
+    if (RECORD_ERRORS.includes(errorCode) && records.count > 1) {
+      partitionQueue.most = Math.ceil(records.count / 2)
       unbatch(partitionQueue)
       this.#wake(partitionQueue)
     } else this.#finish(partitionQueue, error)
@@ -496,10 +517,7 @@ export class Producer {
     const isAnswer = error === null || isRecordError(error)
     if (isAnswer && this.#failing.size === 0) this.#recovered()
     if (partitionQueue.queue.length > 0) this.#wake(partitionQueue)
-    let offset = baseOffset
-    for (const { delivered } of records) {
-      delivered(error, baseOffset < 0 ? -1 : offset++, partitionQueue.partition)
-    }
+    records.complete(error, baseOffset, partitionQueue.partition)
   }
 
   /** Schedules a retry after a backoff, to whichever broker leads the partition by then. */
@@ -570,8 +588,10 @@ export class Producer {
       ? this.#takeForRepartitioning(topic, found)
       : []
     topic.placedBy = { topicId: found.topicId, count: found.partitions.length }
-    for (const queued of displaced.concat(topic.unplaced.splice(0)))
-      this.#enqueue(topic, found, queued)
+    for (const item of [...displaced, ...topic.unplaced.splice(0)]) {
+      if ('record' in item) this.#enqueue(topic, found, item.record, item.delivered)
+      else this.#enqueueAll(topic, found, item)
+    }
     this.#flushLater()
   }
 
@@ -602,7 +622,7 @@ export class Producer {
         if (batch.isInDoubt) this.#resetProducerId(partitionQueue)
         unbatch(partitionQueue)
       }
-      pushAll(records, partitionQueue.queue.splice(0))
+      pushAll(records, recordsOf(partitionQueue.queue.splice(0)))
       if (isKept) continue
       partitionQueue.failures = 0
       this.#ready.delete(partitionQueue)
@@ -656,16 +676,19 @@ export class Producer {
 
   /** Fails all pending records of a topic. */
   #failTopic(topic: TopicState, error: Error): void {
-    const lost = topic.unplaced.splice(0)
+    const lost: (QueuedRecord | ProducerBatch | RecordBuffer)[] = topic.unplaced.splice(0)
     for (const partitionQueue of topic.partitionQueues.values()) {
-      if (partitionQueue.batch !== null) this.#resetProducerId(partitionQueue)
-      pushAll(lost, [...(partitionQueue.batch?.records ?? []), ...partitionQueue.queue])
+      if (partitionQueue.batch !== null) {
+        this.#resetProducerId(partitionQueue)
+        lost.push(partitionQueue.batch.records)
+      }
+      pushAll(lost, partitionQueue.queue)
       partitionQueue.batch = null
       partitionQueue.queue = []
       this.#ready.delete(partitionQueue)
       this.#failing.delete(partitionQueue)
     }
-    for (const { delivered } of lost) delivered(error)
+    for (const { delivered } of recordsOf(lost)) delivered(error)
   }
 
   #reportError(error: Error): void {

@@ -22,6 +22,7 @@ import {
   type ProducerOptions,
   type ProducerRecord,
 } from './producer.ts'
+import { RecordBuffer } from './record-buffer.ts'
 import { byTopic, nameOf, numbersByTopic, type TopicPartition } from './topic-partition.ts'
 
 export interface TransactionalProducerOptions extends Omit<ProducerOptions, 'acks'> {
@@ -113,13 +114,33 @@ export class TransactionalProducer {
   send(topic: string, record: ProducerRecord, delivered?: Delivered): void {
     this.#begin()
     if (this.#failure !== undefined) return delivered?.(this.#failure)
-    this.#unanswered++
     this.#producer ??= this.#newProducer()
-    this.#producer.send(topic, record, (error, offset) => {
+    this.#producer.send(topic, record, this.#tracked(delivered))
+  }
+
+  /** Returns an empty buffer for `sendAll`. */
+  createBuffer(topic: string): RecordBuffer {
+    return this.#producer?.createBuffer(topic) ?? new RecordBuffer(topic, null, { roundRobin: 0 })
+  }
+
+  /** Like `send`, for the records of a buffer. See `Producer.sendAll`. */
+  sendAll(buffer: RecordBuffer, delivered: Delivered): void {
+    this.#begin()
+    if (this.#failure !== undefined) return delivered(this.#failure)
+    this.#producer ??= this.#newProducer()
+    // The first failure must stop the other records at once, not when they have been delivered.
+    buffer.whenFailed((error) => this.#fail(error))
+    this.#producer.sendAll(buffer, this.#tracked(delivered))
+  }
+
+  /** Wraps a callback, so that the transaction waits for its call and fails if it gets an error. */
+  #tracked(delivered: Delivered | undefined): Delivered {
+    this.#unanswered++
+    return (error, offset) => {
       if (error !== null) this.#fail(error)
       delivered?.(error === null ? null : this.#failure!, offset)
       if (--this.#unanswered === 0) for (const resolve of this.#flushed.splice(0)) resolve()
-    })
+    }
   }
 
   /**

@@ -1,0 +1,110 @@
+// The records of one partition that the producer has not delivered yet, together with their
+// callbacks. A record is encoded as soon as it is added, so a waiting record is only bytes and
+// costs the garbage collector nothing. The counterpart in the Java client is ProducerBatch.
+import { BatchBuilder, type BinaryRecord, maxSizeOf } from '../../protocol/records/builder.ts'
+import { decodeHeaders, slice } from '../../protocol/records/decode.ts'
+import type { NewRecord } from '../../protocol/records/index.ts'
+
+/** The maximum size of a batch before compression, unless it has only one record. */
+export const BATCH_BYTES = 512 * 1024
+const INITIAL_BYTES = 1024
+
+/**
+ * Called once for each record, with null if Kafka has accepted it or with the error if delivery has
+ * failed. The offset is -1 or undefined if the broker did not report one.
+ */
+export type Delivered = (error: Error | null, offset?: number, partition?: number) => void
+
+export interface Routing {
+  /** The target partition. Default: chosen by the key's hash, or round-robin if there is no key. */
+  readonly partition?: number | null
+  /**
+   * Called if the topic does not exist. Return false to prevent this record from auto-creating it.
+   * A rejected promise is treated as a failed topic lookup.
+   */
+  readonly mayCreate?: ((topic: string) => boolean | Promise<boolean>) | undefined
+}
+
+export interface ProducerRecord extends NewRecord, Routing {}
+
+/** A record that is not in a batch. */
+export interface QueuedRecord {
+  readonly record: ProducerRecord
+  readonly delivered: Delivered
+}
+
+/** Consecutive records of a batch that have the same callback and routing. */
+interface Run extends Required<Routing> {
+  readonly delivered: Delivered
+  count: number
+}
+
+export class ProducerBatch {
+  readonly builder: BatchBuilder
+  readonly runs: Run[] = []
+
+  constructor(capacity = INITIAL_BYTES) {
+    this.builder = new BatchBuilder(capacity)
+  }
+
+  get count(): number {
+    return this.builder.count
+  }
+
+  append(record: BinaryRecord & Routing, delivered: Delivered): void {
+    const { partition = null, mayCreate } = record
+    this.builder.append(record)
+    const last = this.runs.at(-1)
+    const isSame =
+      last?.delivered === delivered && last.partition === partition && last.mayCreate === mayCreate
+    if (isSame) last.count++
+    else this.runs.push({ delivered, partition, mayCreate, count: 1 })
+  }
+
+  appendAll(other: ProducerBatch): void {
+    this.builder.appendAll(other.builder)
+    for (const run of other.runs) this.runs.push({ ...run })
+  }
+
+  /** Decodes the records, so that they can be put into other batches. */
+  *records(): IterableIterator<QueuedRecord> {
+    const cursor = this.builder.cursor()
+    for (const { delivered, partition, mayCreate, count } of this.runs) {
+      for (let i = 0; i < count && cursor.next(); i++) {
+        const record = {
+          timestamp: this.builder.timestampAt(cursor),
+          key: slice(cursor.bytes, cursor.keyStart, cursor.keyLength),
+          value: slice(cursor.bytes, cursor.valueStart, cursor.valueLength),
+          headers: decodeHeaders(cursor),
+          partition,
+          mayCreate,
+        }
+        yield { record, delivered }
+      }
+    }
+  }
+
+  /** Calls the callback of each record. `baseOffset` is -1 if it is unknown. */
+  complete(error: Error | null, baseOffset: number, partition: number): void {
+    let offset = baseOffset
+    for (const { delivered, count } of this.runs) {
+      for (let i = 0; i < count; i++) delivered(error, baseOffset < 0 ? -1 : offset++, partition)
+    }
+  }
+}
+
+/** Appends a record to the last batch of a queue, or to a new batch if the last one is full. */
+export function appendTo(
+  queue: ProducerBatch[],
+  record: BinaryRecord & Routing,
+  delivered: Delivered,
+): void {
+  const last = queue.at(-1)
+  if (last !== undefined && last.builder.size + maxSizeOf(record) <= BATCH_BYTES) {
+    return last.append(record, delivered)
+  }
+  // A batch that follows a full one is likely to be filled too.
+  const batch = new ProducerBatch(last === undefined ? INITIAL_BYTES : BATCH_BYTES)
+  batch.append(record, delivered)
+  queue.push(batch)
+}

@@ -1,0 +1,90 @@
+// Collects records for one topic that must not be sent yet. It partitions and encodes them in
+// advance, so that `Producer.sendAll` only has to take over the finished batches.
+import type { BinaryRecord } from '../../protocol/records/builder.ts'
+import type { TopicMetadata } from './client.ts'
+import {
+  appendTo,
+  type Delivered,
+  type ProducerBatch,
+  type QueuedRecord,
+  type Routing,
+} from './producer-batch.ts'
+import { partitionFor, type RoundRobin } from './partitioner.ts'
+
+export class RecordBuffer {
+  readonly topic: string
+  /** The batches, by partition. */
+  readonly queues = new Map<number, ProducerBatch[]>()
+  readonly #metadata: TopicMetadata | null
+  readonly #counter: RoundRobin
+  #highestPartition = 0
+  #pending = 0
+  #failure: Error | null = null
+  #done: Delivered = () => undefined
+  #failed: (error: Error) => void = () => undefined
+
+  /** Internal: use `createBuffer` of a producer. `metadata` is null if it is not known yet. */
+  constructor(topic: string, metadata: TopicMetadata | null, counter: RoundRobin) {
+    this.topic = topic
+    this.#metadata = metadata
+    this.#counter = counter
+  }
+
+  get isEmpty(): boolean {
+    return this.queues.size === 0
+  }
+
+  /** The highest partition that a record has asked for, or 0. */
+  get highestPartition(): number {
+    return this.#highestPartition
+  }
+
+  /**
+   * False if the topic's partitions were unknown when the buffer was created. The producer then has
+   * to decode and partition each record, which is several times slower.
+   */
+  get isPartitioned(): boolean {
+    return this.#metadata !== null
+  }
+
+  /** Copies a record into the buffer. */
+  add(record: BinaryRecord & Routing): void {
+    const metadata = this.#metadata
+    const partition = metadata === null ? 0 : partitionFor(record, metadata, this.#counter)
+    const known = this.queues.get(partition)
+    const queue = known ?? []
+    appendTo(queue, record, this.#delivered)
+    if (known === undefined) this.queues.set(partition, queue)
+    this.#highestPartition = Math.max(this.#highestPartition, record.partition ?? 0)
+    this.#pending++
+  }
+
+  /** Returns true if the records are partitioned correctly for a topic with this metadata. */
+  fits({ partitions }: TopicMetadata): boolean {
+    const count = partitions.length
+    return this.#metadata?.partitions.length === count && this.#highestPartition < count
+  }
+
+  /** Decodes the records. Those with the same key or explicit partition stay in order. */
+  *records(): IterableIterator<QueuedRecord> {
+    for (const queue of this.queues.values()) for (const batch of queue) yield* batch.records()
+  }
+
+  /**
+   * Sets the function to call when every record has been delivered or has failed. It receives the
+   * first error, and the offset of the record that was acknowledged last.
+   */
+  whenDelivered(done: Delivered): void {
+    this.#done = done
+  }
+
+  /** Sets a function to call as soon as the first record has failed. */
+  whenFailed(failed: (error: Error) => void): void {
+    this.#failed = failed
+  }
+
+  readonly #delivered: Delivered = (error, offset) => {
+    if (error !== null && this.#failure === null) this.#failed((this.#failure = error))
+    if (--this.#pending === 0) this.#done(this.#failure, offset)
+  }
+}

@@ -1,0 +1,116 @@
+// A consumed record that refers to the bytes of its batch. Creating a Buffer costs more than
+// parsing a record, so a reader that can work on the bytes in place never has to create one.
+import { slice } from '../../protocol/records/decode.ts'
+import type { RecordsPart } from '../../protocol/records/decode-parts.ts'
+import {
+  addSequence,
+  addTimestamp,
+  decodeHeaders,
+  NO_SEQUENCE,
+  type RecordCursor,
+  type RecordHeader,
+} from '../../protocol/records/index.ts'
+import type { ConsumedRecord } from './consume.ts'
+
+/** The fields that the records of a batch share. */
+export interface BatchHeader {
+  readonly partition: number
+  readonly baseOffset: number
+  readonly baseTimestamp: number
+  readonly baseSequence: number
+  /** The timestamp of all records if the broker assigned it, otherwise null. */
+  readonly logAppendTime: number | null
+  readonly producerId: number
+  readonly isTransactional: boolean
+}
+
+export function headerOf({ batch }: RecordsPart, partition: number): BatchHeader {
+  const { baseOffset, baseTimestamp, baseSequence, producerId, isTransactional } = batch
+  const logAppendTime = batch.isLogAppendTime ? batch.maxTimestamp : null
+  return {
+    partition,
+    baseOffset,
+    baseTimestamp,
+    baseSequence,
+    logAppendTime,
+    producerId,
+    isTransactional,
+  }
+}
+
+/** Most fields are getters, so spreading a view does not copy them. Use `toRecord` for that. */
+export class RecordView implements ConsumedRecord {
+  readonly offset: number
+  readonly timestamp: number
+  readonly headers: readonly RecordHeader[]
+  /** The bytes that `keyStart` and `valueStart` point into. A length of -1 means null. */
+  readonly bytes: Uint8Array
+  readonly keyStart: number
+  readonly keyLength: number
+  readonly valueStart: number
+  readonly valueLength: number
+  readonly #batch: BatchHeader
+
+  /** Captures the current record of the cursor. */
+  constructor(batch: BatchHeader, cursor: RecordCursor) {
+    this.offset = batch.baseOffset + cursor.offsetDelta
+    this.timestamp = batch.logAppendTime ?? addTimestamp(batch.baseTimestamp, cursor.timestampDelta)
+    this.headers = decodeHeaders(cursor)
+    this.bytes = cursor.bytes
+    this.keyStart = cursor.keyStart
+    this.keyLength = cursor.keyLength
+    this.valueStart = cursor.valueStart
+    this.valueLength = cursor.valueLength
+    this.#batch = batch
+  }
+
+  get key(): Uint8Array | null {
+    return slice(this.bytes, this.keyStart, this.keyLength)
+  }
+
+  get value(): Uint8Array | null {
+    return slice(this.bytes, this.valueStart, this.valueLength)
+  }
+
+  get partition(): number {
+    return this.#batch.partition
+  }
+
+  get producerId(): number {
+    return this.#batch.producerId
+  }
+
+  get isTransactional(): boolean {
+    return this.#batch.isTransactional
+  }
+
+  get sequence(): number {
+    const { baseSequence, baseOffset } = this.#batch
+    return baseSequence < 0 ? NO_SEQUENCE : addSequence(baseSequence, this.offset - baseOffset)
+  }
+
+  /** The size of the key, the value and the headers. */
+  get size(): number {
+    let size = Math.max(0, this.keyLength) + Math.max(0, this.valueLength)
+    for (const header of this.headers) size += header.key.length + (header.value?.length ?? 0)
+    return size
+  }
+
+  /** Returns the record as a plain object. */
+  toRecord(): ConsumedRecord {
+    const { partition, offset, timestamp, sequence, key, value, headers } = this
+    const { producerId, isTransactional, logAppendTime } = this.#batch
+    const record = {
+      partition,
+      offset,
+      timestamp,
+      sequence,
+      key,
+      value,
+      headers,
+      producerId,
+      isTransactional,
+    }
+    return logAppendTime === null ? record : { ...record, isLogAppendTime: true }
+  }
+}
