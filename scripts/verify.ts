@@ -266,8 +266,9 @@ const STAGES: readonly Stage[] = [
   {
     name: 'streams',
     command:
-      'npm run interop -- streams-cluster streams-upgrade streams-kills streams-failures streams-cost --seed=$SEED --minutes=${MINUTES:-1}',
-    covers: 'checks samsa/streams while brokers or instances are killed, and across an upgrade',
+      'npm run interop -- streams-cluster streams-upgrade streams-kills streams-failures streams-cost --seed=$SEED --minutes=${MINUTES:-1} && npm run interop -- streams-cluster streams-kills --cache=3000 --seed=$SEED --minutes=${MINUTES:-1}',
+    covers:
+      'checks samsa/streams while brokers or instances are killed, with and without its cache, and across an upgrade',
     touchedBy: ['src/addons/streams/', 'src/client/'],
   },
   {
@@ -284,8 +285,14 @@ const STAGES: readonly Stage[] = [
   {
     name: 'operators',
     command: 'npx tsx test/apache/streams/seeds.ts --seed $SEED',
-    covers: "compares windows and joins with Java's TopologyTestDriver on 200 seeds",
-    touchedBy: ['src/addons/streams/dsl/', 'src/addons/streams/state/', 'test/apache/streams/'],
+    covers:
+      "compares windows and joins with Java's TopologyTestDriver on 200 seeds, and the final results with and without the cache",
+    touchedBy: [
+      'src/addons/streams/dsl/',
+      'src/addons/streams/state/',
+      'src/addons/streams/record-cache.ts',
+      'test/apache/streams/',
+    ],
   },
   {
     name: 'lab',

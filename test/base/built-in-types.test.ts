@@ -8,7 +8,7 @@ import { VirtualClock } from '../../base/virtual-clock.ts'
 import { Metadata } from '../../protocol/api/03-metadata.ts'
 import { BufferPool } from '../../src/net/buffer-pool.ts'
 import { Peer } from '../../src/net/peer.ts'
-import { encoded } from '../../src/addons/streams/serdes.ts'
+import { encoded } from '../../src/addons/streams/binary-serde.ts'
 import { shortageOf } from '../../storage/fs/shortage.ts'
 
 test.each([

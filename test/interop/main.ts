@@ -106,6 +106,7 @@ const unknown = [
     (name) =>
       ![
         'brokers',
+        'cache',
         'client',
         'keys',
         'kills',

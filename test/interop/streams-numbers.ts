@@ -29,12 +29,18 @@ export function startInstance(trial: Trial, brokers: string, name: Name, options
 }
 
 /** With `--state=disk` instances have a state directory and a standby; `--protocol=streams` chooses
- * the protocol of their group, whose standbys are the broker's affair. */
+ * the protocol of their group, whose standbys are the broker's affair. `--cache=BYTES` turns the
+ * record cache on. */
 export function stateOptions(trial: Trial): object {
   const groupProtocol = trial.settings.get('protocol') ?? 'classic'
-  if (trial.settings.get('state') !== 'disk') return { groupProtocol }
+  const bytes = trial.settings.get('cache')
+  const common = {
+    groupProtocol,
+    ...(bytes !== undefined && { stateStoreCacheMaxBytes: Number(bytes) }),
+  }
+  if (trial.settings.get('state') !== 'disk') return common
   const standbyReplicas = groupProtocol === 'classic' ? 1 : 0
-  return { groupProtocol, stateDir: trial.directory(), standbyReplicas }
+  return { ...common, stateDir: trial.directory(), standbyReplicas }
 }
 
 export function expectAlive(trial: Trial, instances: readonly Child[]): void {

@@ -42,6 +42,7 @@ export class AsyncQueues<RecordContext> {
 
   /** Returns true if the task should not take another record now. */
   isFull(): boolean {
+    if (this.#queues.length === 0) return false
     return this.#queues.some(
       ({ waiting, calls, isFull }) =>
         (calls > 0 && isFull(calls)) || waiting.length >= MAX_WAITING_RECORDS,

@@ -7,7 +7,16 @@ export type {
   ProcessorSupplier,
   PunctuationType,
 } from './processor.ts'
-export type * from './record.ts'
+export type {
+  AnyRecord,
+  Change,
+  Headers,
+  Receive,
+  RecordMetadata,
+  StreamRecord,
+  Window,
+  Windowed,
+} from './record.ts'
 export { type Serde, Serdes } from './serdes.ts'
 export { type SchemaSerde, schemaSerde, type SchemaSerdeOptions } from './schema-serde.ts'
 export { JoinWindows, SessionWindows, SlidingWindows, TimeWindows } from './windows.ts'

@@ -76,6 +76,12 @@ export interface KafkaStreamsOptions {
    */
   readonly stateDir?: string
   /**
+   * The size of the record cache in bytes, for all tasks of this instance together, like
+   * statestore.cache.max.bytes. With a cache, a table emits only the latest update of each row
+   * between two commits. Default: 0, which turns the cache off.
+   */
+  readonly stateStoreCacheMaxBytes?: number
+  /**
    * The number of standby copies of each store that other instances keep for fast failover.
    * Default: 0.
    */
@@ -123,6 +129,7 @@ const OPTION_NAMES: Readonly<Record<keyof KafkaStreamsOptions, true>> = {
   failedRecords: true,
   processingGuarantee: true,
   stateDir: true,
+  stateStoreCacheMaxBytes: true,
   standbyReplicas: true,
   groupProtocol: true,
   sessionTimeoutMs: true,
@@ -163,9 +170,10 @@ const WATCH_MS = 5000
  */
 const POLL_MS = 30_000
 /**
- * The maximum size of one polled batch. Its results stay in memory until they are written to Kafka.
+ * The limits of one poll. Small polls let the records die young, which makes their garbage
+ * collection almost free.
  */
-const POLL_BYTES = 1024 * 1024
+const POLL_LIMITS = { maxBytes: 1024 * 1024, maxRecords: 1000, asViews: true } as const
 
 interface Prepared {
   readonly names: Names
@@ -488,7 +496,7 @@ export class KafkaStreams {
   }
 
   #assemble(client: Client, { names, planner, replicas, watch }: Prepared): Running {
-    const { applicationId } = this.#options
+    const { applicationId, stateStoreCacheMaxBytes: maxBytes = 0 } = this.#options
     const [topology, codecs, warn] = [this.#topology, this.#codecs, this.#warn.bind(this)]
     const metadataMaxAgeMs = this.#metadataMaxAgeMs()
     const owned = () => worker.owned()
@@ -529,6 +537,7 @@ export class KafkaStreams {
       globalStores: this.#globalStores,
       unreadable: this.#options.unreadableRecords ?? 'fail',
       failed: this.#options.failedRecords ?? 'fail',
+      cache: maxBytes === 0 ? undefined : { maxBytes, usedBytes: 0 },
       openWriter:
         this.#options.processingGuarantee === 'exactly_once_v2'
           ? exactlyOnce(producing, consumer, applicationId)
@@ -568,8 +577,11 @@ export class KafkaStreams {
       this.#started?.()
     }
     const timeoutMs = Math.min(POLL_MS, Math.max(1, worker.nextWork() - this.#clock.now()))
-    const polled = await consumer.poll({ timeoutMs, maxBytes: POLL_BYTES, signal })
-    if (!this.#stopped.signal.aborted) await worker.work(polled)
+    const polled = await consumer.poll({ ...POLL_LIMITS, timeoutMs, signal })
+    if (this.#stopped.signal.aborted) return
+    await worker.work(polled, (ms) =>
+      consumer.pollBacklog({ ...POLL_LIMITS, timeoutMs: ms, signal }),
+    )
   }
 
   /**
@@ -721,6 +733,13 @@ function checkStateOptions(topology: Topology, options: KafkaStreamsOptions): vo
   if (typeof stateDir !== 'string' || stateDir === '') {
     throw invalid(
       `Invalid value for stateDir: expected the path of a directory, but got ${kindOf(stateDir)}`,
+    )
+  }
+  const { stateStoreCacheMaxBytes: cacheBytes = 0 } = options
+  if (!Number.isSafeInteger(cacheBytes) || cacheBytes < 0) {
+    throw invalid(
+      'Invalid value for stateStoreCacheMaxBytes: expected 0 or a positive integer, but got ' +
+        kindOf(cacheBytes),
     )
   }
   notNegative('standbyReplicas', standbyReplicas)

@@ -2,6 +2,7 @@
 // in stores and schedule punctuators. Processors are synchronous: use mapValuesAsync or
 // foreachAsync for requests and other asynchronous work.
 import type { RecordMetadata, StreamRecord } from './record.ts'
+import type { RowUpdate, TableCache } from './record-cache.ts'
 import type { StateStore, StoreBuilder } from './state/state-store.ts'
 
 /** 'stream-time' advances with the timestamps of the records, 'wall-clock-time' with the clock. */
@@ -112,6 +113,13 @@ export interface OperatorContext<KOut = unknown, VOut = unknown> extends Process
    * reports any failure. Dead letters for failures in `emit` or downstream identify `result`.
    */
   emitHeldResult(result: HeldResult, emit: () => void): void
+  /**
+   * Returns the record cache for a store that this processor writes, or null if its updates must be
+   * forwarded at once. The task calls `emit` when an update leaves the cache.
+   */
+  cacheFor(store: string, emit: (update: RowUpdate) => void): TableCache | null
+  /** Returns the updates of a store that are in the record cache, or null if the cache is off. */
+  cachedUpdates(store: string): ReadonlyMap<string, RowUpdate> | null
   /** Aborted when the task is closed. */
   readonly closed: AbortSignal
 }

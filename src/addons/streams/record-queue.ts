@@ -1,6 +1,7 @@
 // The queue of unprocessed records of one partition. Only the first record is deserialized, because
 // its timestamp determines which queue the task processes next.
-import { decoded } from './serdes.ts'
+import { RecordView } from '../../client/record-view.ts'
+import { type BinarySerde, binarySerdeOf } from './binary-serde.ts'
 import type { AnyRecord, Headers } from './record.ts'
 import type { SourceNode } from './topology.ts'
 
@@ -15,18 +16,33 @@ export interface RawRecord {
   readonly headers: Headers
 }
 
+/** A record in a queue, which knows the topic. */
+export type InputRecord = Omit<RawRecord, 'topic'>
+
 export interface QueuedRecord {
-  readonly raw: RawRecord
+  readonly topic: string
+  readonly input: InputRecord
   /**
-   * The record as deserialized by each source node of the queue. The timestamp of the first one
-   * determines the processing order.
+   * The record as deserialized by the first source node. Its timestamp determines the processing
+   * order.
    */
-  readonly records: readonly AnyRecord[]
+  readonly record: AnyRecord
+  /** The record as deserialized by the other source nodes of the queue, if there are any. */
+  readonly others: readonly AnyRecord[] | null
+}
+
+interface Decoder {
+  readonly key: BinarySerde<unknown>
+  readonly value: BinarySerde<unknown>
+  readonly timestamp: SourceNode['timestamp']
 }
 
 export class RecordQueue {
+  readonly topic: string
   readonly sources: readonly SourceNode[]
-  readonly #records: RawRecord[] = []
+  readonly #first: Decoder
+  readonly #others: readonly Decoder[] | null
+  #records: InputRecord[] = []
   #next = 0
   #head: QueuedRecord | null = null
   /**
@@ -36,10 +52,17 @@ export class RecordQueue {
   readonly #unreadable: (raw: RawRecord, error: unknown) => void
 
   constructor(
+    topic: string,
     sources: readonly SourceNode[],
     unreadable: (raw: RawRecord, error: unknown) => void,
   ) {
+    const [first, ...others] = sources.map(({ key, value, timestamp }) => {
+      return { key: binarySerdeOf(key), value: binarySerdeOf(value), timestamp }
+    })
+    this.topic = topic
     this.sources = sources
+    this.#first = first!
+    this.#others = others.length === 0 ? null : others
     this.#unreadable = unreadable
   }
 
@@ -47,19 +70,25 @@ export class RecordQueue {
     return this.#records.length - this.#next
   }
 
-  push(raw: RawRecord): void {
-    this.#records.push(raw)
+  /** The offset of the first record that has not been taken or skipped. */
+  get firstOffset(): number | undefined {
+    return this.#records[this.#next]?.offset
+  }
+
+  push(input: InputRecord): void {
+    this.#records.push(input)
   }
 
   /** Returns the first readable record without removing it, or null if there is none. */
   peek(): QueuedRecord | null {
     while (this.#head === null && this.#next < this.#records.length) {
-      const raw = this.#records[this.#next]!
+      const input = this.#records[this.#next]!
       try {
-        this.#head = { raw, records: this.sources.map((source) => decode(source, raw)) }
+        const record = decode(this.#first, input)
+        this.#head = { topic: this.topic, input, record, others: this.#decodeOthers(input) }
       } catch (error) {
         this.#drop()
-        this.#unreadable(raw, error)
+        this.#unreadable(rawOf(this.topic, input), error)
       }
     }
     return this.#head
@@ -71,20 +100,40 @@ export class RecordQueue {
     return head
   }
 
+  #decodeOthers(input: InputRecord): AnyRecord[] | null {
+    if (this.#others === null) return null
+    const records: AnyRecord[] = []
+    for (const decoder of this.#others) records.push(decode(decoder, input))
+    return records
+  }
+
   #drop(): void {
     this.#head = null
     this.#next++
-    if (this.#next < this.#records.length && this.#next < 1000) return
-    this.#records.splice(0, this.#next)
+    if (this.#next < this.#records.length && this.#next < Math.max(1000, this.length)) return
+    this.#records = this.#records.slice(this.#next)
     this.#next = 0
   }
 }
 
-function decode(source: SourceNode, raw: RawRecord): AnyRecord {
-  const key = raw.key === null ? null : decoded(source.key, raw.key)
-  const value = raw.value === null ? null : decoded(source.value, raw.value)
-  const timestamp = source.timestamp?.(key, value, raw.timestamp) ?? raw.timestamp
+export function rawOf(topic: string, input: InputRecord): RawRecord {
+  const { partition, offset, timestamp, key, value, headers } = input
+  return { topic, partition, offset, timestamp, key, value, headers }
+}
+
+function decode(source: Decoder, input: InputRecord): AnyRecord {
+  let key: unknown = null
+  let value: unknown = null
+  if (input instanceof RecordView) {
+    const { bytes, keyStart, keyLength, valueStart, valueLength } = input
+    if (keyLength >= 0) key = source.key.read(bytes, keyStart, keyStart + keyLength)
+    if (valueLength >= 0) value = source.value.read(bytes, valueStart, valueStart + valueLength)
+  } else {
+    if (input.key !== null) key = source.key.decode(input.key)
+    if (input.value !== null) value = source.value.decode(input.value)
+  }
+  const timestamp = source.timestamp?.(key, value, input.timestamp) ?? input.timestamp
   if (!(timestamp >= 0))
     throw new RangeError(`Invalid timestamp ${timestamp}: expected a number that is 0 or greater`)
-  return { key, value, timestamp, headers: raw.headers }
+  return { key, value, timestamp, headers: input.headers }
 }

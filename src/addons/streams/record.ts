@@ -45,3 +45,13 @@ export interface Windowed<K> {
 /** A record as the runtime sees it. Only the DSL knows the actual key and value types. */
 export type AnyRecord = StreamRecord<unknown, unknown>
 export type Receive = (record: AnyRecord) => void
+
+/** Returns a copy of a record with another value. It is several times faster than a spread. */
+export function withValue<K, V>(record: StreamRecord<K, unknown>, value: V): StreamRecord<K, V> {
+  return { key: record.key, value, timestamp: record.timestamp, headers: record.headers }
+}
+
+/** Like `withValue`, with another key too. */
+export function withKeyValue<K, V>(record: AnyRecord, key: K, value: V): StreamRecord<K, V> {
+  return { key, value, timestamp: record.timestamp, headers: record.headers }
+}

@@ -1,7 +1,7 @@
 // Serdes convert keys and values to bytes and back, in the formats of Apache Kafka's Java serdes.
 // A null key or value is null on the wire too and never reaches a serde.
-import { isBytes } from '../../../base/built-in-types.ts'
-import { invalid, isPromise } from './arguments.ts'
+import { asBuffer, binaryString, type Binary, putBinary } from '../../../protocol/records/binary.ts'
+import { int64In, int64String, notPromise, serdeOf, utf8 } from './binary-serde.ts'
 import type { Change, Windowed } from './record.ts'
 
 export interface Serde<T> {
@@ -15,12 +15,7 @@ export interface Serde<T> {
   prepare?(bytes: Uint8Array): Promise<unknown> | undefined
 }
 
-const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
-
-const string: Serde<string> = {
-  serialize: (value) => Buffer.from(value, 'utf8'),
-  deserialize: (bytes) => utf8.decode(bytes),
-}
+const string = serdeOf(utf8)
 
 const bytes: Serde<Uint8Array> = {
   serialize: (value) => value,
@@ -40,21 +35,28 @@ function fixed(
       return to
     },
     deserialize(from) {
-      if (from.length !== size) {
-        throw new RangeError(`expected ${size} bytes for ${name}, but got ${from.length}`)
-      }
+      requireSize(name, size, from.length)
       return read(asBuffer(from))
     },
   }
 }
 
+function requireSize(name: string, size: number, found: number): void {
+  if (found !== size) throw new RangeError(`expected ${size} bytes for ${name}, but got ${found}`)
+}
+
 /** Java's Long: 64 bits. Throws for numbers that JavaScript cannot represent exactly. */
-const long = fixed(
-  'a long',
-  8,
-  (to, value) => to.writeBigInt64BE(BigInt(safe(value))),
-  (from) => safe(Number(from.readBigInt64BE())),
-)
+const long = serdeOf<number>({
+  encode: (value) => int64String(safe(value)),
+  decode: decodeLong,
+  read: (from, start, end) => decodeLong(binaryString(from, start, end)),
+})
+
+function decodeLong(binary: Binary): number {
+  requireSize('a long', 8, binary.length)
+  return safe(int64In(typeof binary === 'string' ? binary : binaryString(binary), 0))
+}
+
 const integer = fixed(
   'an integer',
   4,
@@ -81,18 +83,20 @@ function json<T>(first: never, second: Serde<T>): () => T
  */
 function json<T = unknown>(check?: (value: unknown) => T): Serde<T>
 function json<T>(check?: (value: unknown) => T): Serde<T> | (() => T) {
-  return {
-    serialize(value) {
+  const parse = (text: string): T => {
+    const value: unknown = JSON.parse(text)
+    return check === undefined ? (value as T) : notPromise(check(value))
+  }
+  return serdeOf({
+    encode(value) {
       const text = JSON.stringify(value) as string | undefined
       if (text === undefined)
         throw new TypeError(`a value of type ${typeof value} cannot be serialized as JSON`)
-      return Buffer.from(text, 'utf8')
+      return utf8.encode(text)
     },
-    deserialize(from) {
-      const value: unknown = JSON.parse(utf8.decode(from))
-      return check === undefined ? (value as T) : check(value)
-    },
-  }
+    decode: (binary) => parse(utf8.decode(binary)),
+    read: (from, start, end) => parse(utf8.read(from, start, end)),
+  })
 }
 
 /** Returns a serde for time-windowed keys. It writes the key followed by the window's start. */
@@ -186,29 +190,6 @@ export const Serdes = {
 } as const
 
 /**
- * Serializes with a user's serde and checks that the result is bytes. A serde that calls a schema
- * registry might wrongly return a promise.
- */
-export function encoded<T>(serde: Serde<T>, value: T): Uint8Array {
-  const bytes: unknown = serde.serialize(value)
-  if (isBytes(bytes)) return bytes
-  throw refused('serialize', isPromise(bytes) ? 'a promise' : typeof bytes)
-}
-
-export function decoded<T>(serde: Serde<T>, bytes: Uint8Array): T {
-  const value = serde.deserialize(bytes)
-  if (isPromise(value)) throw refused('deserialize', 'a promise')
-  return value
-}
-
-function refused(method: string, result: string): Error {
-  return invalid(
-    `${method}() of a serde returned ${result}: serdes must be synchronous, and serialize() ` +
-      'must return a Uint8Array',
-  )
-}
-
-/**
  * Returns the serde for table updates in a repartition topic, in the format that Kafka Streams has
  * used since 3.5.
  */
@@ -245,7 +226,8 @@ export function changeSerde<V>(of: Serde<V>): Serde<Change<V>> {
 export function withTimes(key: Uint8Array, ...times: readonly number[]): Buffer {
   const to = Buffer.allocUnsafe(key.length + 8 * times.length)
   to.set(key)
-  for (const [i, time] of times.entries()) to.writeBigInt64BE(BigInt(time), key.length + 8 * i)
+  let at = key.length
+  for (const time of times) at = putBinary(to, at, int64String(time))
   return to
 }
 
@@ -253,7 +235,7 @@ export function withTimes(key: Uint8Array, ...times: readonly number[]): Buffer 
 export function splitTime(from: Uint8Array): [Uint8Array, number] {
   const at = from.length - 8
   if (at < 0) throw new RangeError('the windowed key is too short to contain a window timestamp')
-  return [from.subarray(0, at), Number(asBuffer(from).readBigInt64BE(at))]
+  return [from.subarray(0, at), int64In(binaryString(from, at), 0)]
 }
 
 function safe(value: number): number {
@@ -276,8 +258,4 @@ function readVarint(from: Uint8Array): [value: number, next: number] {
     if (from[at]! < 128) return [value / 2, at + 1]
   }
   throw new RangeError('a serialized table update does not start with a valid length')
-}
-
-function asBuffer(from: Uint8Array): Buffer {
-  return Buffer.from(from.buffer, from.byteOffset, from.byteLength)
 }

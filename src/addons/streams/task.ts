@@ -2,6 +2,7 @@
 // timestamp order, runs the processors and owns the stores. It knows nothing about brokers or
 // groups, and emits records through a callback. Only `release` is asynchronous, because it waits
 // for the user's asynchronous functions.
+import type { Binary } from '../../../protocol/records/binary.ts'
 import { Punctuation } from './punctuation.ts'
 import { invalid } from './arguments.ts'
 import { StreamsError } from './errors.ts'
@@ -22,10 +23,21 @@ import type {
   PunctuationType,
 } from './processor.ts'
 import type { AnyRecord, Headers, Receive } from './record.ts'
-import { encoded } from './serdes.ts'
-import { type QueuedRecord, type RawRecord, RecordQueue } from './record-queue.ts'
-import { writableUntil } from './state/entries.ts'
-import type { StateStore, StoreBuilder, StoreContext } from './state/state-store.ts'
+import { binarySerdeOf } from './binary-serde.ts'
+import { type CacheBudget, RecordCache } from './record-cache.ts'
+import {
+  type InputRecord,
+  type QueuedRecord,
+  rawOf,
+  type RawRecord,
+  RecordQueue,
+} from './record-queue.ts'
+import {
+  isResumable,
+  type StateStore,
+  type StoreBuilder,
+  type StoreContext,
+} from './state/state-store.ts'
 import type { ProcessorNode, SinkNode, SubTopology, Topology } from './topology.ts'
 import { depthsOf, AsyncQueues } from './async-queues.ts'
 
@@ -33,8 +45,8 @@ export interface OutgoingRecord {
   readonly topic: string
   /** The target partition, or null to partition by key. */
   readonly partition: number | null
-  readonly key: Uint8Array | null
-  readonly value: Uint8Array | null
+  readonly key: Binary | null
+  readonly value: Binary | null
   readonly timestamp: number
   readonly headers: Headers
 }
@@ -48,6 +60,10 @@ export interface TaskOptions {
   readonly send: (record: OutgoingRecord) => void
   readonly log: StoreContext['log']
   readonly entries?: StoreContext['entries']
+  /** Used instead of `log` by the built-in stores. Its writers must be closed with the task. */
+  readonly changelog?: StoreContext['changelog']
+  /** The memory for the record cache. Default: no cache. */
+  readonly cache?: CacheBudget | undefined
   readonly globalStores: ReadonlyMap<string, StateStore>
   readonly unreadable: ErrorPolicy
   readonly failed: ErrorPolicy
@@ -58,13 +74,21 @@ export interface TaskOptions {
  * it.
  */
 interface RecordContext {
-  /** Null for a punctuator. */
-  readonly queued: QueuedRecord | null
+  /** The input record, or null for a punctuator. */
+  readonly input: InputRecord | null
+  readonly topic: string
   readonly streamTime: number
   /** The timestamp of the record, or the time that the punctuator is called with. */
   readonly timestamp: number
   /** Set while the processors handle a buffered result of an earlier record. */
   readonly held?: HeldResult
+}
+
+/** An input topic of a task. */
+interface Input {
+  readonly queue: RecordQueue
+  /** For each source node of the queue, the function that forwards a record to its children. */
+  forwarders: readonly Receive[] | null
 }
 
 export class Task {
@@ -80,7 +104,8 @@ export class Task {
   }
   /** The observed stream times, by the names that the operators have given them. */
   readonly observedTimes = new Map<string, ObservedTime>()
-  readonly #queues = new Map<string, RecordQueue>()
+  readonly #inputs: Input[] = []
+  readonly #cache: RecordCache<RecordContext> | null
   readonly #options: TaskOptions
   readonly #receivers = new Map<string, Receive>()
   /** For each source node, the function that forwards a record to its children. */
@@ -94,35 +119,39 @@ export class Task {
   #streamTime = -1
 
   constructor(options: TaskOptions) {
-    const { part, partition, log, entries } = options
+    const { part, partition, log, entries, changelog, cache } = options
     this.id = `${part.id}_${partition}`
     this.#options = options
     this.#depths = depthsOf(options.topology, part)
-    // A timer in the user's code can outlive the task, and by then the entries may belong to its
-    // successor.
+    this.#cache = cache === undefined ? null : new RecordCache(cache, () => this.#recordContext!)
     const { closed } = this.#asyncQueues
     const context: StoreContext = {
       log(store, key, value, timestamp) {
+        // A timer in the user's code can outlive the task.
         if (!closed.aborted) log(store, key, value, timestamp)
       },
       timestamp: () => this.#timestamp(),
-      ...(entries && { entries: (store) => writableUntil(entries(store), closed) }),
+      ...(entries && { entries }),
     }
-    for (const store of part.stores) this.stores.set(store.name, store.build(context))
+    for (const store of part.stores) {
+      // A custom builder may replace `log`, so the stores that it wraps must not bypass that.
+      const isDirect = changelog !== undefined && isResumable(store)
+      this.stores.set(store.name, store.build(isDirect ? { ...context, changelog } : context))
+    }
     for (const topic of part.topics) this.queueOf(topic)
   }
 
   /** Returns the record queue of a topic, or undefined if the task does not read it. */
   queueOf(topic: string): RecordQueue | undefined {
-    const known = this.#queues.get(topic)
-    if (known !== undefined) return known
+    const known = this.#inputs.find(({ queue }) => queue.topic === topic)
+    if (known !== undefined) return known.queue
     const { topology, part } = this.#options
     const sources = topology
       .sources()
       .filter((source) => part.nodes.includes(source) && topology.reads(source, topic))
     if (sources.length === 0) return undefined
-    const queue = new RecordQueue(sources, (raw, error) => this.#refuse(raw, error))
-    this.#queues.set(topic, queue)
+    const queue = new RecordQueue(topic, sources, (raw, error) => this.#refuse(raw, error))
+    this.#inputs.push({ queue, forwarders: null })
     return queue
   }
 
@@ -142,28 +171,53 @@ export class Task {
     queue.push(raw)
   }
 
-  /**
-   * Processes the queued record with the lowest timestamp and returns it. Returns null if there is
-   * none.
-   */
-  process(): RawRecord | null {
-    let first: RecordQueue | null = null
+  /** Processes the queued record with the lowest timestamp. Returns false if there is none. */
+  process(): boolean {
+    let first: Input | null = null
     let lowest = Infinity
-    for (const queue of this.#queues.values()) {
-      const timestamp = queue.peek()?.records[0]!.timestamp ?? Infinity
+    for (const input of this.#inputs) {
+      const timestamp = input.queue.peek()?.record.timestamp ?? Infinity
       if (timestamp < lowest) {
         lowest = timestamp
-        first = queue
+        first = input
       }
     }
-    const taken = first?.take() ?? null
-    if (taken === null) return null
-    const streamTime = (this.#streamTime = Math.max(this.#streamTime, lowest))
-    const { sources } = first!
-    this.#run({ queued: taken, streamTime, timestamp: lowest }, () => {
-      for (let i = 0; i < sources.length; i++)
-        this.#sources.get(sources[i]!.name)!(taken.records[i]!)
-    })
+    if (first === null) return false
+    if (lowest > this.#streamTime) this.#streamTime = lowest
+    first.forwarders ??= this.#forwardersOf(first.queue)
+    this.#forwardInput(first.queue.take()!, first.forwarders)
+    if (this.#streamPunctuations.size > 0) this.#punctuateStreamTime()
+    this.#evict()
+    return true
+  }
+
+  #forwardersOf({ sources }: RecordQueue): Receive[] {
+    return sources.map(({ name }) => this.#sources.get(name)!)
+  }
+
+  /** Does the same as `#run`, without creating a closure for each record. */
+  #forwardInput(
+    { topic, input, record, others }: QueuedRecord,
+    forwarders: readonly Receive[],
+  ): void {
+    this.#recordContext = {
+      input,
+      topic,
+      streamTime: this.#streamTime,
+      timestamp: record.timestamp,
+    }
+    try {
+      forwarders[0]!(record)
+      for (let i = 1; i < forwarders.length; i++) forwarders[i]!(others![i - 1]!)
+    } catch (error) {
+      this.#handleFailure(error)
+    } finally {
+      this.#recordContext = null
+    }
+  }
+
+  #punctuateStreamTime(): void {
+    const streamTime = this.#streamTime
     for (const [depth, punctuation] of this.#streamPunctuations) {
       if (punctuation.next() > streamTime) continue
       const recordContext = this.#punctuatorContext(streamTime)
@@ -171,7 +225,22 @@ export class Task {
         this.#asyncQueues.pass(0, depth, recordContext, () => punctuation.run(streamTime)),
       )
     }
-    return taken.raw
+  }
+
+  /**
+   * Forwards the oldest update in the record cache, as a result of the input record that made it.
+   * Returns false if the cache is empty. It must be empty before offsets are committed.
+   */
+  emitCached(): boolean {
+    const entry = this.#cache?.take() ?? null
+    if (entry === null) return false
+    const { input, topic, timestamp } = entry.origin
+    this.#run({ input, topic, streamTime: this.#streamTime, timestamp }, () => entry.emit(entry))
+    return true
+  }
+
+  #evict(): void {
+    while (this.#cache?.mustEvict === true) this.emitCached()
   }
 
   /**
@@ -192,11 +261,15 @@ export class Task {
    * `process` throws, and after `close`.
    */
   release(): Promise<void> {
-    return this.#asyncQueues.release((recordContext, go) => this.#run(recordContext, go))
+    return this.#asyncQueues.release((recordContext, go) => {
+      this.#run(recordContext, go)
+      this.#evict()
+    })
   }
 
-  /** Aborts pending asynchronous calls. The task's stores ignore any further writes. */
+  /** Aborts pending asynchronous calls, and discards the record cache. */
   close(): void {
+    this.#cache?.clear()
     this.#asyncQueues.close()
   }
 
@@ -204,6 +277,7 @@ export class Task {
   punctuate(): void {
     const now = this.#options.now()
     this.#run(this.#punctuatorContext(now), () => this.#wallPunctuation.run(now))
+    this.#evict()
   }
 
   /** Returns the time at which the next wall-clock punctuator is due, or Infinity. */
@@ -212,7 +286,7 @@ export class Task {
   }
 
   #punctuatorContext(timestamp: number): RecordContext {
-    return { queued: null, streamTime: this.#streamTime, timestamp }
+    return { input: null, topic: '', streamTime: this.#streamTime, timestamp }
   }
 
   #run(recordContext: RecordContext, work: () => void): void {
@@ -220,19 +294,29 @@ export class Task {
     try {
       work()
     } catch (error) {
-      if (this.#options.failed === 'fail' && !isFatal(error)) {
-        throw processingError(this.id, recordContext.queued?.raw ?? null, error)
-      }
-      this.#reportFailure(error)
+      this.#handleFailure(error)
     } finally {
       this.#recordContext = null
     }
   }
 
+  /** Handles an error that no processor has handled. */
+  #handleFailure(error: unknown): void {
+    if (this.#options.failed === 'fail' && !isFatal(error)) {
+      throw processingError(this.id, this.#currentInput(), error)
+    }
+    this.#reportFailure(error)
+  }
+
+  /** Returns the input record that is being processed, or null if there is none. */
+  #currentInput(): RawRecord | null {
+    const recordContext = this.#recordContext
+    return recordContext?.input ? rawOf(recordContext.topic, recordContext.input) : null
+  }
+
   #timestamp(): number {
-    return (
-      this.#recordContext?.queued?.records[0]!.timestamp ?? Math.max(0, this.#currentStreamTime())
-    )
+    const recordContext = this.#recordContext
+    return recordContext?.input ? recordContext.timestamp : Math.max(0, this.#currentStreamTime())
   }
 
   #currentStreamTime(): number {
@@ -298,15 +382,34 @@ export class Task {
       schedule: (intervalMs, type, punctuate) => this.#schedule(depth, intervalMs, type, punctuate),
       currentStreamTimeMs: () => this.#currentStreamTime(),
       currentSystemTimeMs: now,
-      recordMetadata: () => this.#recordContext?.queued?.raw ?? null,
+      recordMetadata: () => this.#currentInput(),
       drop: (reason) => {
         this.dropped[reason]++
       },
       reportFailure: (error) => this.#reportFailure(error),
       ignoreFailure: (error) => this.#throwUnlessTolerated(error),
       emitHeldResult: (held, emit) => this.#emitHeldResult(held, emit),
+      cacheFor: (store, emit) =>
+        this.#leadsToAsyncCalls(node.name) ? null : (this.#cache?.forStore(store, emit) ?? null),
+      cachedUpdates: (store) => this.#cache?.rowsOf(store) ?? null,
     }
     return node.supplier(context)
+  }
+
+  /**
+   * Returns true if an asynchronous operator is downstream of a node. Such a node does not use the
+   * cache, because a commit would have to wait for one call per cached row, which could outlast a
+   * rebalance.
+   */
+  #leadsToAsyncCalls(from: string): boolean {
+    const { topology } = this.#options
+    const reached = new Set([from])
+    for (const name of reached) {
+      const node = topology.node(name)
+      if (node?.kind === 'processor' && node.waits === true) return true
+      for (const child of topology.childrenOf(name)) reached.add(child)
+    }
+    return false
   }
 
   #emitHeldResult(held: HeldResult, emit: () => void): void {
@@ -353,14 +456,14 @@ export class Task {
   }
 
   #sink(node: SinkNode): Receive {
+    const { topic } = node
+    const [keys, values] = [binarySerdeOf(node.key), binarySerdeOf(node.value)]
     return ({ key, value, timestamp, headers }) => {
-      const { topic } = node
-      const metadata = this.#recordContext?.queued?.raw ?? null
       this.#options.send({
-        topic: typeof topic === 'string' ? topic : topic(key, value, metadata),
+        topic: typeof topic === 'string' ? topic : topic(key, value, this.#currentInput()),
         partition: node.partitionOf?.(value) ?? null,
-        key: isMissing(key) ? null : encoded(node.key, key),
-        value: isMissing(value) ? null : encoded(node.value, value),
+        key: isMissing(key) ? null : keys.encode(key),
+        value: isMissing(value) ? null : values.encode(value),
         timestamp,
         headers,
       })
@@ -384,9 +487,10 @@ export class Task {
     this.#throwUnlessTolerated(cause)
     const { failed: policy, send } = this.#options
     if (typeof policy === 'object') {
-      const { queued, timestamp, held } = this.#recordContext!
-      const error = processingError(this.id, queued?.raw ?? null, cause)
-      const origin = queued?.raw ?? punctuatorOrigin(timestamp)
+      const { timestamp, held } = this.#recordContext!
+      const raw = this.#currentInput()
+      const error = processingError(this.id, raw, cause)
+      const origin = raw ?? punctuatorOrigin(timestamp)
       send(deadLetter(policy.deadLetterTopic, origin, error, held))
     }
     this.dropped.failed++

@@ -1,5 +1,6 @@
 // TopologyTestDriver runs a topology in memory, one record at a time, without a broker. Records
 // that the topology writes to its own input topics are fed back in, as they would be by a broker.
+import { bytesOf } from '../../../protocol/records/binary.ts'
 import { requirePolicies } from './arguments.ts'
 import type { ErrorPolicy } from './failure-policy.ts'
 import type { ReadOnlyKeyValueStore } from './state/key-value-store.ts'
@@ -40,13 +41,15 @@ export interface TestOutputTopic<K, V> {
   isEmpty(): boolean
 }
 
+type SentRecord = Omit<RawRecord, 'partition' | 'offset'>
+
 /** Runs a topology in a test, without a broker. */
 export class TopologyTestDriver {
   readonly #task: Task
   readonly #topology: Topology
   readonly #globalStores = new Map<string, StateStore>()
-  readonly #sent: OutgoingRecord[] = []
-  readonly #outputs = new Map<string, OutgoingRecord[]>()
+  readonly #sent: SentRecord[] = []
+  readonly #outputs = new Map<string, SentRecord[]>()
   readonly #ends = new Map<string, number>()
   /** The timers for the timeouts of asynchronous functions. */
   readonly #alarms = new Set<{ readonly at: number; readonly run: () => void }>()
@@ -67,7 +70,7 @@ export class TopologyTestDriver {
       partition: 0,
       now: () => this.#now,
       after: (ms, run) => this.#after(ms, run),
-      send: (record) => this.#sent.push(record),
+      send: (record) => this.#sent.push(withBytes(record)),
       log,
       globalStores: this.#globalStores,
       unreadable: options.unreadableRecords ?? 'fail',
@@ -89,7 +92,7 @@ export class TopologyTestDriver {
 
   createOutputTopic<K, V>(name: string, key: Serde<K>, value: Serde<V>): TestOutputTopic<K, V> {
     const queue = () => this.#outputs.get(name) ?? []
-    const read = ({ key: k, value: v, timestamp, headers }: OutgoingRecord) => ({
+    const read = ({ key: k, value: v, timestamp, headers }: SentRecord) => ({
       key: k === null ? null : key.deserialize(k),
       value: v === null ? null : value.deserialize(v),
       timestamp,
@@ -179,7 +182,7 @@ export class TopologyTestDriver {
 
   #work(): void {
     do this.#deliver()
-    while (this.#task.process() !== null || this.#sent.length > 0)
+    while (this.#task.process() || this.#sent.length > 0)
   }
 
   #deliver(): void {
@@ -194,4 +197,12 @@ export class TopologyTestDriver {
       this.#task.add({ ...record, partition: 0, offset })
     }
   }
+}
+
+function withBytes({ topic, key, value, timestamp, headers }: OutgoingRecord): SentRecord {
+  const bytes = {
+    key: key === null ? null : bytesOf(key),
+    value: value === null ? null : bytesOf(value),
+  }
+  return { topic, ...bytes, timestamp, headers }
 }

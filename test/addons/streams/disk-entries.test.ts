@@ -7,7 +7,7 @@ import { VirtualClock } from '../../../base/virtual-clock.ts'
 import { DiskEntries } from '../../../src/addons/streams/state/disk/disk-entries.ts'
 import { Page, PageCache } from '../../../src/addons/streams/state/disk/page.ts'
 import { type Entries, MemoryEntries } from '../../../src/addons/streams/state/entries.ts'
-import { TimedEntries } from '../../../src/addons/streams/state/timed-entries.ts'
+import { TimedEntries, type TimedEntry } from '../../../src/addons/streams/state/timed-entries.ts'
 import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
 import { memoryFiles } from '../../support/memory-files.ts'
 
@@ -163,8 +163,8 @@ test('deletes old windows, and keeps keys with a common prefix separate', () => 
     for (const id of ids) timed.set({ id, time, tie: 0 }, entry(1))
   }
   expect(entries.size).toBeLessThan(2 * ids.length * 14)
-  expect(Array.from(timed.ofKey('a', -Infinity, 991.5), ([{ time }]) => time)).toEqual([990, 991])
-  expect([...new Set(Array.from(timed.byKey(), ([{ id }]) => id))]).toEqual(ids)
+  expect(Array.from(timed.ofKey('a', -Infinity, 991.5), ({ time }) => time)).toEqual([990, 991])
+  expect([...new Set(Array.from(timed.byKey(), ({ id }) => id))]).toEqual(ids)
 })
 
 test('entries that were removed from the front are not scanned repeatedly', () => {
@@ -183,4 +183,88 @@ test('entries that were removed from the front are not scanned repeatedly', () =
   expect(looks.mock.calls.length).toBeLessThan(10 * keys.length)
   entries.set('0', entry(1))
   expect([take(), take()]).toEqual(['0', '1099'])
+})
+
+test.each([
+  ['memory', 20, 40],
+  ['disk', 20, 40],
+  // These values do not all fit into memory, so lookups combine memory and disk.
+  ['disk', 100_000, 150],
+])('windows in %s with %i bytes each behave like a sorted map', (kind, bytes, retentionMs) => {
+  const { clock, open } = machine()
+  const random = seededRandom(bytes)
+  let entries = kind === 'disk' ? open() : new MemoryEntries()
+  const model = new Map<string, { id: string; time: number; tie: number; number: number }>()
+  const values = [0, 1, 2].map((number) => entry(number, bytes))
+  const show = ({ id, time, tie }, number) => `${id} ${time} ${tie} ${number}`
+  const shown = (found) => Array.from(found, (one: TimedEntry) => show(one, one.stored.timestamp))
+  let newest = -Infinity
+  for (let step = 0; step < 900; step++) {
+    const timed = entries.timed(retentionMs)
+    const anyTime = () => Math.floor(step / 3) - below(random, below(random, 3) === 0 ? 170 : 4)
+    const key = { id: ['a', 'a\0', 'b'][below(random, 3)]!, time: anyTime(), tie: below(random, 2) }
+    const number = below(random, 4)
+    timed.set(key, values[number] ?? null)
+    if (number < 3) newest = Math.max(newest, key.time)
+    if (number < 3) model.set(show(key, ''), { ...key, number })
+    else model.delete(show(key, ''))
+    const from = anyTime()
+    const expected = (isWanted) =>
+      [...model.values()]
+        .filter((one) => one.time >= newest - retentionMs && isWanted(one))
+        .sort(
+          (one, other) =>
+            one.time - other.time ||
+            Number(one.id > other.id) - Number(one.id < other.id) ||
+            one.tie - other.tie,
+        )
+        .map((one) => show(one, one.number))
+    const ofKey = expected(({ id, time }) => id === key.id && time >= from && time <= from + 9)
+    assert.deepEqual(shown(timed.listOfKey(key.id, from, from + 9)), ofKey)
+    assert.deepEqual(shown(timed.ofKey(key.id, from, from + 9)), ofKey)
+    assert.equal(
+      timed.get(key)?.timestamp,
+      key.time < newest - retentionMs ? undefined : values[number]?.timestamp,
+    )
+    if (step % 100 !== 99) continue
+    const all = timed.byTime(-Infinity, Infinity)
+    const first = all.next().value
+    if (entries instanceof DiskEntries) entries.save(placeAt(step))
+    assert.deepEqual(
+      shown([first, ...all]),
+      expected(() => true),
+    )
+    assert.deepEqual(shown(timed.byKey()).sort(), expected(() => true).sort())
+    clock.settle()
+    if (!(entries instanceof DiskEntries) || step % 400 !== 399) continue
+    entries.close()
+    expect(() => [...timed.byTime(0, Infinity)]).toThrow('the store is closed')
+    entries = open()
+  }
+  expect(newest).toBeGreaterThan(290)
+})
+
+test('windows that expire before a save never reach the disk, and the numbering continues', () => {
+  const { open } = machine()
+  const entries = open()
+  const timed = entries.timed(10)
+  for (let time = 0; time < 5000; time++)
+    timed.set({ id: 'a', time, tie: ++timed.lastTie }, entry(1))
+  expect(entries.unsavedBytes).toBeLessThan(3000)
+  entries.save(placeAt(1))
+  expect(entries.size).toBe(2 * 11 + 2)
+  entries.close()
+  expect(open().timed(10).lastTie).toBe(5000)
+})
+
+test('an iteration over windows ends although each step adds a window', () => {
+  const timed = new MemoryEntries().timed(Infinity)
+  for (let time = 999; time >= 0; time--) timed.set({ id: 'a', time, tie: 0 }, entry(1))
+  const times: number[] = []
+  for (const { time } of timed.ofKey('a', 0, Infinity)) {
+    times.push(time)
+    timed.set({ id: 'a', time: time + 1, tie: 0 }, null)
+    timed.set({ id: 'a', time: time + 1000, tie: 0 }, entry(1))
+  }
+  expect(times).toEqual(Array.from({ length: 500 }, (_, i) => 2 * i))
 })

@@ -2,6 +2,7 @@
 import assert from 'node:assert'
 import { expect, test } from 'vitest'
 import { below, seededRandom } from '../../../base/random.ts'
+import { bytesOf } from '../../../protocol/records/binary.ts'
 import type { RawRecord } from '../../../src/addons/streams/record-queue.ts'
 import { type ErrorPolicy, StreamsBuilder } from '../../../src/addons/streams/index.ts'
 import { Task } from '../../../src/addons/streams/task.ts'
@@ -28,7 +29,7 @@ function delayed(kind: 'join' | 'leftJoin' = 'join', failed: ErrorPolicy = 'fail
   const results: [string, string | null][] = []
   const pending: (RawRecord & { lane: string })[] = []
   let lane = ''
-  const decode = (bytes) => bytes && Buffer.from(bytes).toString()
+  const decode = (bytes) => bytes && Buffer.from(bytesOf(bytes)).toString()
   const task = new Task({
     topology,
     part: topology.whole(),
@@ -39,7 +40,8 @@ function delayed(kind: 'join' | 'leftJoin' = 'join', failed: ErrorPolicy = 'fail
       if (record.topic === 'out') return results.push([decode(record.key), decode(record.value)])
       // A response is ordered with the others that the task of its foreign key sends.
       const of = record.topic.includes('RESPONSE') ? lane : decode(record.key)
-      pending.push({ ...record, partition: 0, offset: 0, lane: `${record.topic} ${of}` })
+      const bytes = { key: bytesOf(record.key), value: bytesOf(record.value) }
+      pending.push({ ...record, ...bytes, partition: 0, offset: 0, lane: `${record.topic} ${of}` })
     },
     log: () => undefined,
     globalStores: new Map(),

@@ -1,7 +1,9 @@
-// Samsa's operators beside those of Kafka Streams on fresh records, some of them late:
+// Samsa's operators beside those of Kafka Streams on fresh records, some of them late. It also
+// compares the final results of the operators with and without the record cache.
 //
 //   npx tsx test/apache/streams/seeds.ts [--seed FIRST] [--seeds COUNT] [--only PATTERN]
 import { parseArgs } from 'node:util'
+import { CACHE_SIZES, COMPARABLE, finalResults } from '../../addons/streams/cached-results.ts'
 import { transcriptFor } from '../../addons/streams/transcript.ts'
 import { input, runInJava } from './main.ts'
 
@@ -38,4 +40,18 @@ for (const [run, text] of results) {
   process.stdout.write(`FAILED: ${run}\n${before}\nJava:  ${expected[at]}\nSamsa: ${found[at]}\n\n`)
 }
 process.stdout.write(`${results.size} runs with ${records} results, ${different} runs differ\n`)
-process.exitCode = different === 0 && records > 0 ? 0 : 1
+
+let [cachedRuns, cachedDifferent] = [0, 0]
+for (const name of COMPARABLE) {
+  for (const seed of seeds) {
+    const [expected, ...cached] = [0, ...CACHE_SIZES].map((bytes) =>
+      finalResults(name, input(seed), bytes, seed).results.join('\n'),
+    )
+    cachedRuns += cached.length
+    if (cached.every((found) => found === expected)) continue
+    cachedDifferent++
+    process.stdout.write(`FAILED: ${name}.${seed} has other final results with a cache\n`)
+  }
+}
+process.stdout.write(`${cachedRuns} runs with a cache, ${cachedDifferent} differ\n`)
+process.exitCode = different + cachedDifferent === 0 && records > 0 ? 0 : 1

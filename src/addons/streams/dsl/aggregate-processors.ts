@@ -2,13 +2,14 @@
 // and tables. Late records are dropped and counted. A result has the highest timestamp of the
 // records that contributed to it.
 import { messageOf, StreamsError } from '../errors.ts'
-import type { OperatorContext, OperatorSupplier, ProcessorSupplier } from '../processor.ts'
+import type { OperatorContext, OperatorSupplier } from '../processor.ts'
 import type { Change, StreamRecord, Window, Windowed } from '../record.ts'
 import type { KeyValueStore } from '../state/key-value-store.ts'
 import type { SessionStore } from '../state/session-store.ts'
-import type { StoreBuilder } from '../state/state-store.ts'
+import type { StoreBuilder, Stored } from '../state/state-store.ts'
 import type { WindowStore } from '../state/window-store.ts'
 import type { SessionWindows, TimeWindows } from '../windows.ts'
+import { tableCache, type TableFlags, windowedCache, windowedId } from './table-cache.ts'
 
 /** Adds a value to an aggregate. `aggregate` is null for the first record of a key. */
 export type Fold<K, V, VR> = (key: K, value: V, aggregate: VR | null) => VR | null
@@ -20,10 +21,6 @@ export interface Input<K, V, VR> {
   /** The name under which the input's processor tracks its observed stream time. */
   readonly name: string
   readonly fold: Fold<K, V, VR>
-}
-
-export interface SendsOldValues {
-  readonly sendsOldValues: boolean
 }
 
 /**
@@ -48,19 +45,25 @@ export function windowUpdater(context: OperatorContext): (update: () => void) =>
 export function aggregateStream<K, V, VR>(
   store: StoreBuilder<KeyValueStore<K, VR>>,
   fold: Fold<K, V, VR>,
-  flags: SendsOldValues,
-): ProcessorSupplier<K, V, K, Change<VR>> {
+  flags: TableFlags,
+): OperatorSupplier<K, V, K, Change<VR>> {
   return (context) => {
     const kept = context.getStateStore(store)
+    const { codec } = kept
+    const cache = tableCache(context, codec, flags)
     return (record) => {
-      const { key, value } = record
+      const { key, value, headers } = record
       if (key === null || value === null) return context.drop('null-key-or-value')
-      const old = kept.getWithTimestamp(key)
-      const oldValue = flags.sendsOldValues && old !== null ? kept.get(key) : null
-      const newValue = fold(key, value, old?.value ?? null)
-      const timestamp = Math.max(record.timestamp, old?.timestamp ?? 0)
-      kept.put(key, newValue, timestamp)
-      context.forward({ ...record, value: { newValue, oldValue }, timestamp })
+      const id = codec.idOf(key)
+      const before = kept.read(id)
+      const newValue = fold(key, value, codec.valueOrNull(before) ?? null)
+      const timestamp = Math.max(record.timestamp, before?.timestamp ?? 0)
+      const after = codec.storedOf(newValue, timestamp)
+      kept.write(id, after, timestamp)
+      if (cache !== null) return cache.put({ id, before, after, timestamp, headers })
+      // The old value is deserialized again, because `fold` may have modified its aggregate.
+      const oldValue = flags.sendsOldValues ? codec.valueOrNull(before) : null
+      context.forward({ key, value: { newValue, oldValue }, timestamp, headers })
     }
   }
 }
@@ -69,20 +72,26 @@ export function aggregateWindows<K, V, VR>(
   store: StoreBuilder<WindowStore<K, VR>>,
   windows: TimeWindows,
   { name, fold }: Input<K, V, VR>,
-  flags: SendsOldValues,
+  flags: TableFlags,
 ): OperatorSupplier<K, V, Windowed<K>, Change<VR>> {
   return (context) => {
     const kept = context.getStateStore(store)
     const time = context.observedTime(name)
+    const { codec } = kept
+    const cache = windowedCache(context, codec, flags)
     const update = (record: StreamRecord<K, V>, window: Window) => {
-      const { key, value } = record
-      const old = kept.fetchWithTimestamp(key, window.start)
-      const oldValue = flags.sendsOldValues && old !== null ? kept.fetch(key, window.start) : null
-      const newValue = fold(key, value, old?.value ?? null)
-      const timestamp = Math.max(record.timestamp, old?.timestamp ?? 0)
-      kept.put(key, newValue, window.start, timestamp)
-      const change = { newValue, oldValue }
-      context.forward({ ...record, key: { key, window }, value: change, timestamp })
+      const { key, value, headers } = record
+      const id = codec.idOf(key)
+      const before = kept.read(id, window.start)
+      const newValue = fold(key, value, codec.valueOrNull(before) ?? null)
+      const timestamp = Math.max(record.timestamp, before?.timestamp ?? 0)
+      const after = codec.storedOf(newValue, timestamp)
+      kept.write(id, window.start, after, timestamp)
+      if (cache !== null) {
+        return cache.put({ id: windowedId(id, window), before, after, timestamp, headers })
+      }
+      const oldValue = flags.sendsOldValues ? codec.valueOrNull(before) : null
+      context.forward({ key: { key, window }, value: { newValue, oldValue }, timestamp, headers })
     }
     return (record) => {
       if (record.key === null) return context.drop('null-key-or-value')
@@ -100,14 +109,15 @@ export function aggregateSessions<K, V, VR>(
   store: StoreBuilder<SessionStore<K, VR>>,
   windows: SessionWindows,
   { name, fold }: Input<K, V, VR>,
-  { merge, flags }: { readonly merge: Merge<K, VR>; readonly flags: SendsOldValues },
+  { merge, flags }: { readonly merge: Merge<K, VR>; readonly flags: TableFlags },
 ): OperatorSupplier<K, V, Windowed<K>, Change<VR>> {
   const { gapMs, graceMs } = windows
   return (context) => {
     const kept = context.getStateStore(store)
     const time = context.observedTime(name)
+    const cache = windowedCache(context, kept.codec, flags)
     return (record) => {
-      const { key, value, timestamp } = record
+      const { key, value, timestamp, headers } = record
       if (key === null) return context.drop('null-key-or-value')
       time.ms = Math.max(time.ms, timestamp)
       let window: Window = { start: timestamp, end: timestamp }
@@ -119,28 +129,27 @@ export function aggregateSessions<K, V, VR>(
         window = spanning(window, session.window)
       }
       if (window.end < time.ms - graceMs - gapMs) return context.drop('late')
-      const send = (of: Windowed<K>, newValue: VR | null, oldValue: VR | null) =>
-        context.forward({
-          ...record,
-          key: of,
-          value: { newValue, oldValue },
-          timestamp: of.window.end,
-        })
+      const id = kept.codec.idOf(key)
+      const update = (of: Window, after: Stored | null, change: Change<VR>) => {
+        const before = cache === null ? null : kept.read(id, of)
+        kept.write(id, of, after)
+        if (cache !== null) {
+          cache.put({ id: windowedId(id, of), before, after, timestamp: of.end, headers })
+        } else
+          context.forward({ key: { key, window: of }, value: change, timestamp: of.end, headers })
+      }
       // The user's function and serde run before any session is removed, because they may throw.
       const newValue = fold(key, value, aggregate)
-      const bytes = newValue === null ? null : kept.serdes.value.serialize(newValue)
+      const stored = kept.codec.storedOf(newValue, window.end)
       // If the session consists only of this timestamp, it is updated in place.
       if (window.start !== timestamp || window.end !== timestamp) {
         // If old values are needed, read the sessions again, because the user's functions may have
         // modified the aggregates that they were given.
         for (const [session, sum] of flags.sendsOldValues ? find() : merged) {
-          kept.put(session, null)
-          send(session, null, sum)
+          update(session.window, null, { newValue: null, oldValue: sum })
         }
       }
-      const session = { key, window }
-      kept.putSerialized(session, bytes)
-      send(session, newValue, null)
+      update(window, stored, { newValue, oldValue: null })
     }
   }
 }
@@ -154,16 +163,18 @@ export function aggregateTable<K, V, VR>(
   store: StoreBuilder<KeyValueStore<K, VR>>,
   add: Fold<K, V, VR>,
   subtract: (key: K, value: V, aggregate: VR) => VR | null,
-  flags: SendsOldValues,
+  flags: TableFlags,
 ): OperatorSupplier<K, Change<V>, K, Change<VR>> {
   return (context) => {
     const kept = context.getStateStore(store)
+    const { codec } = kept
+    const cache = tableCache(context, codec, flags)
     return (record) => {
-      const { key, value: change } = record
-      const old = kept.getWithTimestamp(key)
-      const oldValue = flags.sendsOldValues && old !== null ? kept.get(key) : null
+      const { key, value: change, headers } = record
+      const id = codec.idOf(key)
+      const before = kept.read(id)
       // A function may modify the aggregate before it throws, so it is read again after a failure.
-      let newValue: VR | null = old?.value ?? null
+      let newValue: VR | null = codec.valueOrNull(before) ?? null
       let hasSubtracted = false
       try {
         if (change.oldValue !== null && newValue !== null) {
@@ -185,9 +196,12 @@ export function aggregateTable<K, V, VR>(
         if (!hasSubtracted) return
         newValue = subtract(key, change.oldValue!, kept.get(key)!)
       }
-      const timestamp = Math.max(record.timestamp, old?.timestamp ?? 0)
-      kept.put(key, newValue, timestamp)
-      context.forward({ ...record, value: { newValue, oldValue }, timestamp })
+      const timestamp = Math.max(record.timestamp, before?.timestamp ?? 0)
+      const after = codec.storedOf(newValue, timestamp)
+      kept.write(id, after, timestamp)
+      if (cache !== null) return cache.put({ id, before, after, timestamp, headers })
+      const oldValue = flags.sendsOldValues ? codec.valueOrNull(before) : null
+      context.forward({ key, value: { newValue, oldValue }, timestamp, headers })
     }
   }
 }

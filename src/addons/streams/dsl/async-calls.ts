@@ -1,10 +1,10 @@
 // The processor that implements mapValuesAsync and foreachAsync. Calls for the same key run
 // sequentially. Calls for different keys run concurrently, up to a limit. The task forwards the
 // results in the order of the input records.
+import { binaryString } from '../../../../protocol/records/binary.ts'
 import { callable } from '../arguments.ts'
 import type { OperatorContext, OperatorSupplier } from '../processor.ts'
 import type { Serde } from '../serdes.ts'
-import { keyOf } from '../state/state-store.ts'
 import { positive } from '../windows.ts'
 
 /** Options of `mapValuesAsync` and `foreachAsync`. */
@@ -52,7 +52,7 @@ export function asyncCalls<K, V, VR>(
   callable(operator, work)
   positive(`timeoutMs of ${operator}`, timeoutMs)
   const limited = limiter(positive(`concurrency of ${operator}`, concurrency))
-  const idOf = (key: K) => (keys === null ? textOf(key) : keyOf(keys.serialize(key)))
+  const idOf = (key: K) => (keys === null ? textOf(key) : binaryString(keys.serialize(key)))
   /** The decaying maximum duration of recent calls. Null until the first call has finished. */
   let slowestMs: number | null = null
   const tasks = new Set<{ unanswered: number }>()

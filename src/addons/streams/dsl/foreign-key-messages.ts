@@ -1,8 +1,8 @@
 // The subscription and response messages of a foreign-key join, and their serdes. Embedded keys and
 // values stay serialized if the receiver does not need to read them.
+import { binaryString } from '../../../../protocol/records/binary.ts'
 import { packed, preparedInParts, type Serde, Serdes, unpacked } from '../serdes.ts'
 import { keyHash } from '../state/key-hash.ts'
-import { keyOf } from '../state/state-store.ts'
 
 /**
  * Instructions for the task that owns the foreign key. They are serialized as their index in this
@@ -43,7 +43,7 @@ export interface SubscriptionResponse<VO> {
 }
 
 export function hashOf(value: Uint8Array): Uint8Array {
-  const text = keyOf(value)
+  const text = binaryString(value)
   const hash = Buffer.allocUnsafe(8)
   hash.writeUInt32BE(keyHash(text, 0), 0)
   hash.writeUInt32BE(keyHash(text, 1), 4)

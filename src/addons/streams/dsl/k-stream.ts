@@ -2,7 +2,7 @@
 // stream; the next aggregation or join then sends the records through a repartition topic first.
 import { callable, invalid, kindOf, requireIterable, synchronous } from '../arguments.ts'
 import type { OperatorSupplier, ProcessorContext, ProcessorSupplier } from '../processor.ts'
-import type { StreamRecord } from '../record.ts'
+import { type StreamRecord, withKeyValue, withValue } from '../record.ts'
 import type { Serde } from '../serdes.ts'
 import type { StoreBuilder } from '../state/state-store.ts'
 import type { TopicNameExtractor } from '../topology.ts'
@@ -91,7 +91,7 @@ export class KStream<K, V> {
       withNewKeysAndValues(this.#stage, serdes),
       (record, context) => {
         const [key, value] = map(record.key, record.value)
-        context.forward({ ...record, key, value })
+        context.forward(withKeyValue(record, key, value))
       },
     )
   }
@@ -101,7 +101,7 @@ export class KStream<K, V> {
     const map = synchronous('mapValues', mapper)
     const to = { ...this.#stage, value: value ?? null }
     return this.#follow<K, VR>('KSTREAM-MAPVALUES-', to, (record, context) =>
-      context.forward({ ...record, value: map(record.value, record.key) }),
+      context.forward(withValue(record, map(record.value, record.key))),
     )
   }
 
@@ -139,7 +139,7 @@ export class KStream<K, V> {
           'flatMap expects its mapper to return an array',
         )) {
           const [key, value] = requireIterable(pair, 'flatMap expects [key, value] pairs')
-          context.forward({ ...record, key, value })
+          context.forward(withKeyValue(record, key, value))
         }
       },
     )
@@ -155,7 +155,7 @@ export class KStream<K, V> {
     return this.#follow<K, VR>('KSTREAM-FLATMAPVALUES-', to, (record, context) => {
       const result = map(record.value, record.key)
       const values = requireIterable(result, 'flatMapValues expects its mapper to return an array')
-      for (const each of values) context.forward({ ...record, value: each })
+      for (const each of values) context.forward(withValue(record, each))
     })
   }
 
@@ -164,7 +164,7 @@ export class KStream<K, V> {
     const select = synchronous('selectKey', mapper)
     const to = { ...this.#stage, key: key ?? null, isMisplaced: true }
     return this.#follow<KR, V>('KSTREAM-KEY-SELECT-', to, (record, context) =>
-      context.forward({ ...record, key: select(record.key, record.value) }),
+      context.forward(withKeyValue(record, select(record.key, record.value), record.value)),
     )
   }
 
@@ -380,7 +380,8 @@ export class KStream<K, V> {
       stores = table.source.view.stores()
     }
     const supplier: OperatorSupplier<K, V, K> = (context) => {
-      const get = ('source' in table ? table.source.view : table).getter(context)
+      const get =
+        'source' in table ? table.source.view.getter(context, 'latest') : table.getter(context)
       return joinRecords(context, get as ValueGetter<unknown, unknown>, { select, joiner, isLeft })
     }
     graph.process(name, supplier, [from.name], stores)
@@ -456,6 +457,6 @@ function joinRecords<K, V>(
     }
     const other = of === null ? null : (get(of)?.value ?? null)
     if (other === null && !how.isLeft) return
-    context.forward({ ...record, value: how.joiner(value, other, key) })
+    context.forward(withValue(record, how.joiner(value, other, key)))
   }
 }

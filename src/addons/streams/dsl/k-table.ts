@@ -1,7 +1,7 @@
 // KTable: a table with the latest value of each key, and its operators.
 import { invalid, kindOf, synchronous } from '../arguments.ts'
 import { changeSerde, type Serde } from '../serdes.ts'
-import type { Change } from '../record.ts'
+import { type Change, withValue } from '../record.ts'
 import { joinByForeignKey, type TableJoined } from './foreign-key-join.ts'
 import { KGroupedTable } from './k-grouped-table.ts'
 import type { KStream } from './k-stream.ts'
@@ -59,7 +59,7 @@ export class KTable<K, V> {
     const name = graph.newName('KTABLE-TOSTREAM-')
     graph.process<K, Change<V>, K, V | null>(
       name,
-      (context) => (record) => context.forward({ ...record, value: record.value.newValue }),
+      (context) => (record) => context.forward(withValue(record, record.value.newValue)),
       [this.#stage.name],
     )
     // A serde is never called with null, so the value serde also works for a stream with

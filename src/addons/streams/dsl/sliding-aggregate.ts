@@ -5,10 +5,11 @@
 // as in Kafka Streams.
 import type { OperatorSupplier } from '../processor.ts'
 import type { Change, StreamRecord, Windowed } from '../record.ts'
-import { readStored, type StoreBuilder, type ValueAndTimestamp } from '../state/state-store.ts'
+import type { StoreBuilder, ValueAndTimestamp } from '../state/state-store.ts'
 import type { WindowStore } from '../state/window-store.ts'
 import type { SlidingWindows } from '../windows.ts'
-import { type Input, type SendsOldValues, windowUpdater } from './aggregate-processors.ts'
+import { type Input, windowUpdater } from './aggregate-processors.ts'
+import { type TableFlags, windowedCache, windowedId } from './table-cache.ts'
 
 /** The updates that one record can apply to the windows of its key. */
 interface WindowUpdates {
@@ -35,28 +36,32 @@ export function aggregateSliding<K, V, VR>(
   store: StoreBuilder<WindowStore<K, VR>>,
   { timeDifferenceMs: sizeMs, graceMs }: SlidingWindows,
   { name, fold }: Input<K, V, VR>,
-  flags: SendsOldValues,
+  flags: TableFlags,
 ): OperatorSupplier<K, V, Windowed<K>, Change<VR>> {
   return (context) => {
     const kept = context.getStateStore(store)
     const time = context.observedTime(name)
+    const { codec } = kept
+    const cache = windowedCache(context, codec, flags)
     const movesOf = (record: StreamRecord<K, V>): WindowUpdates => {
-      const { key, value, timestamp } = record
+      const { key, value, timestamp, headers } = record
+      const id = codec.idOf(key)
       // Aggregates stay serialized so that each use gets its own copy, which the user's function
       // may modify.
-      const before = new Map(kept.storedRange(key, timestamp - 2 * sizeMs, timestamp + 1))
+      const nearby = kept.readRange(id, timestamp - 2 * sizeMs, timestamp + 1)
+      const before = new Map(nearby.map(({ time, stored }) => [time, stored]))
       const write = (start: number, sum: ValueAndTimestamp<VR | null>, oldValue: VR | null) => {
-        kept.put(key, sum.value, start, sum.timestamp)
+        const { value: newValue, timestamp } = sum
+        const after = codec.storedOf(newValue, timestamp)
+        kept.write(id, start, after, timestamp)
         const window = { start, end: start + sizeMs }
-        const change = { newValue: sum.value, oldValue }
-        context.forward({
-          ...record,
-          key: { key, window },
-          value: change,
-          timestamp: sum.timestamp,
-        })
+        if (cache !== null) {
+          const old = before.get(start) ?? null
+          return cache.put({ id: windowedId(id, window), before: old, after, timestamp, headers })
+        }
+        context.forward({ key: { key, window }, value: { newValue, oldValue }, timestamp, headers })
       }
-      const read = (start: number) => readStored(kept, before.get(start)!.value)
+      const read = (start: number) => codec.value(before.get(start)!.value)
       let [hasAdded, hasFailed] = [false, false]
       const attempt = windowUpdater(context)
       return {

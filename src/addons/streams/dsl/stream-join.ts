@@ -5,7 +5,7 @@ import { invalid, kindOf, synchronous } from '../arguments.ts'
 import type { OperatorContext, OperatorSupplier } from '../processor.ts'
 import type { StreamRecord } from '../record.ts'
 import type { Serde } from '../serdes.ts'
-import { readStored, type StoreBuilder } from '../state/state-store.ts'
+import type { StoreBuilder, Stored } from '../state/state-store.ts'
 import { type Sides, type UnmatchedStore, unmatchedStoreBuilder } from '../state/unmatched-store.ts'
 import { type WindowStore, windowStoreBuilder } from '../state/window-store.ts'
 import { JoinWindows } from '../windows.ts'
@@ -131,16 +131,12 @@ function sideOf<K>(parts: Parts<K>, side: 'left' | 'right'): OperatorSupplier<K,
     const theirs = context.getStateStore(stores[opposite])
     const unmatched = parts.unmatched && context.getStateStore(parts.unmatched)
     const time = context.observedTime(stores.left.name)
-    const send = (
-      record: StreamRecord<K, unknown>,
-      bytes: Uint8Array | null,
-      timestamp: number,
-    ) => {
-      const { key, value } = record
+    const send = (record: StreamRecord<K, unknown>, stored: Stored | null, timestamp: number) => {
+      const { key, value, headers } = record
       try {
-        const partner = bytes === null ? null : readStored(theirs, bytes)
+        const partner = theirs.codec.valueOrNull(stored)
         const result = isLeft ? joiner(value, partner, key) : joiner(partner, value, key)
-        context.forward({ ...record, value: result, timestamp })
+        context.forward({ key, value: result, timestamp, headers })
       } catch (error) {
         context.reportFailure(error)
       }
@@ -151,15 +147,16 @@ function sideOf<K>(parts: Parts<K>, side: 'left' | 'right'): OperatorSupplier<K,
       if (key === null && value !== null && !needsPartner) return send(record, null, timestamp)
       if (key === null || value === null) return context.drop('null-key-or-value')
       // Store the record first, so that later records still find it if a downstream operator fails.
-      mine.put(key, value, timestamp, timestamp)
+      const id = mine.codec.idOf(key)
+      mine.write(id, timestamp, mine.codec.storedOf(value, timestamp), timestamp)
       const isDue = unmatched !== null && unmatched.lookedTo + aheadMs + windows.graceMs < time.ms
       if (isDue && timestamp === time.ms) sendUnmatched(parts, context, record)
       let isMatched = false
       const to = Math.max(0, timestamp + aheadMs)
-      for (const [at, partner] of theirs.storedRange(key, timestamp - backMs, to)) {
+      for (const { time: at, stored } of theirs.readRange(id, timestamp - backMs, to)) {
         isMatched = true
         unmatched?.take({ side: opposite, key, timestamp: at })
-        send(record, partner.value, Math.max(timestamp, at))
+        send(record, stored, Math.max(timestamp, at))
       }
       if (isMatched || needsPartner) return
       if (to < time.ms) send(record, null, timestamp)

@@ -75,6 +75,8 @@ export function suppress<K, V>({ stage, view }: TableParts<K, V>, how: Suppresse
     build: (context) => new SuppressBuffer(storeName, serdes, context),
   })
   view.sendOldValues(true)
+  // The buffer measures time by the updates that it receives, so a cache would change its results.
+  view.disableCache()
   graph.process(name, holdBack(store, serdes.key, how, waitMs), [stage.name], [store])
   return graph.factories.table({ ...stage, name }, viewOf(view, store))
 }
@@ -133,9 +135,10 @@ function viewOf<K, V>(
   return {
     stores: () => [store, ...parent.stores()],
     sendOldValues: () => true,
-    getter(context) {
+    disableCache: () => undefined,
+    getter(context, version) {
       const buffer = context.getStateStore(store)
-      const latest = parent.getter(context)
+      const latest = parent.getter(context, version)
       return (key) => {
         const value = buffer.oldValue(key)
         if (value === undefined) return latest(key)

@@ -2,7 +2,7 @@
 import { isStreamsError, messageOf, StreamsError } from '../errors.ts'
 import type { OperatorContext } from '../processor.ts'
 import type { Change } from '../record.ts'
-import type { TableView, ValueGetter } from './table-view.ts'
+import type { RowVersion, TableView, ValueGetter } from './table-view.ts'
 
 /** What the downstream operators of a table need its changes to include. */
 export interface ChangeNeeds {
@@ -65,8 +65,9 @@ export function computeRow<V>(context: OperatorContext, compute: () => V): V {
 export function tolerantGetter<K, V>(
   context: OperatorContext,
   table: TableView<K, V>,
+  version: RowVersion = 'emitted',
 ): ValueGetter<K, V> {
-  const get = table.getter(context)
+  const get = table.getter(context, version)
   return (key) => {
     try {
       return get(key)

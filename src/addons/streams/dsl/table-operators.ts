@@ -4,7 +4,7 @@ import type { OperatorContext, OperatorSupplier } from '../processor.ts'
 import type { Change } from '../record.ts'
 import type { StoreBuilder, ValueAndTimestamp } from '../state/state-store.ts'
 import { type ChangeNeeds, computeRow, mapChange, tolerantGetter } from './table-changes.ts'
-import type { TableView, ValueGetter } from './table-view.ts'
+import type { RowVersion, TableView, ValueGetter } from './table-view.ts'
 
 /**
  * Implements filter and mapValues. Each value is computed only from the parent table's row. Null
@@ -46,8 +46,12 @@ export class MappedTable<K, V, VR> implements TableView<K, VR> {
     this.#parent.retractFailedRows?.()
   }
 
-  getter(context: OperatorContext): ValueGetter<K, VR> {
-    const inner = this.#parent.getter(context)
+  disableCache(): void {
+    this.#parent.disableCache()
+  }
+
+  getter(context: OperatorContext, version: RowVersion): ValueGetter<K, VR> {
+    const inner = this.#parent.getter(context, version)
     return (key) => {
       const found = inner(key)
       const value = found === null ? null : computeRow(context, () => this.#map(key, found.value))
@@ -120,9 +124,14 @@ export class JoinedTable<K, V, VO, VR> implements TableView<K, VR> {
     this.#needs.retractsFailedRows = true
   }
 
-  getter(context: OperatorContext): ValueGetter<K, VR> {
-    const left = tolerantGetter(context, this.#left)
-    const right = tolerantGetter(context, this.#right)
+  disableCache(): void {
+    this.#left.disableCache()
+    this.#right.disableCache()
+  }
+
+  getter(context: OperatorContext, version: RowVersion): ValueGetter<K, VR> {
+    const left = tolerantGetter(context, this.#left, version)
+    const right = tolerantGetter(context, this.#right, version)
     return (key) => {
       const one = left(key)
       const other = right(key)

@@ -1,12 +1,13 @@
 // The first processor of a table. It converts the records of a topic or stream into table updates.
 // The table is materialized only if its store is named or a downstream operator needs lookups or
 // old values.
-import type { ProcessorContext, ProcessorSupplier } from '../processor.ts'
-import type { Change } from '../record.ts'
+import type { OperatorContext, OperatorSupplier } from '../processor.ts'
+import { type Change, withValue } from '../record.ts'
 import type { KeyValueStore } from '../state/key-value-store.ts'
 import type { StoreBuilder } from '../state/state-store.ts'
 import type { Topology } from '../topology.ts'
-import type { TableView, ValueGetter } from './table-view.ts'
+import { rowGetter, tableCache } from './table-cache.ts'
+import type { RowVersion, TableView, ValueGetter } from './table-view.ts'
 
 export class TableSource<K, V> implements TableView<K, V> {
   readonly #topology: Topology
@@ -14,7 +15,7 @@ export class TableSource<K, V> implements TableView<K, V> {
   readonly #declare: () => StoreBuilder<KeyValueStore<K, V>>
   /** Null until the table is materialized. */
   #store: StoreBuilder<KeyValueStore<K, V>> | null
-  #sendsOldValues = false
+  readonly #flags = { sendsOldValues: false, mayCache: true }
 
   constructor(
     topology: Topology,
@@ -35,26 +36,36 @@ export class TableSource<K, V> implements TableView<K, V> {
     return [this.#store]
   }
 
-  getter(context: ProcessorContext): ValueGetter<K, V> {
-    const store = context.getStateStore(this.#store!)
-    return (key) => store.getWithTimestamp(key)
+  getter(context: OperatorContext, version: RowVersion): ValueGetter<K, V> {
+    return rowGetter(context, context.getStateStore(this.#store!), version)
+  }
+
+  disableCache(): void {
+    this.#flags.mayCache = false
   }
 
   sendOldValues(force: boolean): boolean {
     if (this.#store === null && !force) return false
     this.stores()
-    this.#sendsOldValues = true
+    this.#flags.sendsOldValues = true
     return true
   }
 
-  readonly supplier: ProcessorSupplier<K, V | null, K, Change<V>> = (context) => {
+  readonly supplier: OperatorSupplier<K, V | null, K, Change<V>> = (context) => {
     const store = this.#store && context.getStateStore(this.#store)
+    const cache = store && tableCache(context, store.codec, this.#flags)
     return (record) => {
-      const { key, value } = record
+      const { key, value, timestamp, headers } = record
       if (key === null) return context.drop('null-key-or-value')
-      const oldValue = this.#sendsOldValues ? (store?.get(key) ?? null) : null
-      store?.put(key, value, record.timestamp)
-      context.forward({ ...record, value: { newValue: value, oldValue } })
+      if (cache !== null) {
+        const id = store!.codec.idOf(key)
+        const [before, after] = [store!.read(id), store!.codec.storedOf(value, timestamp)]
+        store!.write(id, after, timestamp)
+        return cache.put({ id, before, after, timestamp, headers })
+      }
+      const oldValue = this.#flags.sendsOldValues ? (store?.get(key) ?? null) : null
+      store?.put(key, value, timestamp)
+      context.forward(withValue(record, { newValue: value, oldValue }))
     }
   }
 }

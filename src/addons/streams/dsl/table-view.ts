@@ -1,9 +1,10 @@
 // The interface through which downstream processors look up rows of a table and request its old
 // values. A table needs no store unless something reads from it.
-import type { OperatorContext, ProcessorContext } from '../processor.ts'
+import type { OperatorContext } from '../processor.ts'
 import type { KeyValueStore } from '../state/key-value-store.ts'
 import type { StoreBuilder, ValueAndTimestamp } from '../state/state-store.ts'
 import type { Stage } from './stage.ts'
+import { rowGetter } from './table-cache.ts'
 
 /** A table as other operators see it. */
 export interface TableParts<K, V> {
@@ -13,10 +14,19 @@ export interface TableParts<K, V> {
 
 export type ValueGetter<K, V> = (key: K) => ValueAndTimestamp<V> | null
 
+/**
+ * The version of a row that a lookup returns. The two differ while an update is in the record
+ * cache. Streams join with the latest row. Tables join with the row as it was last emitted, because
+ * the old value of their result must be the one that downstream operators have seen.
+ */
+export type RowVersion = 'latest' | 'emitted'
+
 export interface TableView<K, V> {
   /** Returns the stores that the getter reads, and materializes the table if necessary. */
   stores(): readonly StoreBuilder[]
-  getter(context: OperatorContext): ValueGetter<K, V>
+  getter(context: OperatorContext, version: RowVersion): ValueGetter<K, V>
+  /** Requests every update at once, without the record cache. */
+  disableCache(): void
   /**
    * Requests that updates include the old value. Returns false if that would require a new store
    * and `force` is false.
@@ -34,6 +44,7 @@ export class StoredView<K, V> implements TableView<K, V> {
   readonly #store: StoreBuilder<KeyValueStore<K, V>>
   /** Whether changes carry the old value. */
   sendsOldValues = false
+  mayCache = true
 
   constructor(store: StoreBuilder<KeyValueStore<K, V>>) {
     this.#store = store
@@ -43,9 +54,12 @@ export class StoredView<K, V> implements TableView<K, V> {
     return [this.#store]
   }
 
-  getter(context: ProcessorContext): ValueGetter<K, V> {
-    const store = context.getStateStore(this.#store)
-    return (key) => store.getWithTimestamp(key)
+  getter(context: OperatorContext, version: RowVersion): ValueGetter<K, V> {
+    return rowGetter(context, context.getStateStore(this.#store), version)
+  }
+
+  disableCache(): void {
+    this.mayCache = false
   }
 
   sendOldValues(): boolean {

@@ -1,5 +1,6 @@
 // The table views through which other operators look up the results of windowed and session
-// aggregations.
+// aggregations. A windowed table that is looked up does not use the record cache, because a window
+// could expire from one table while the update that joins with it is still in the other's cache.
 import type { ProcessorContext } from '../processor.ts'
 import type { Windowed } from '../record.ts'
 import type { SessionStore } from '../state/session-store.ts'
@@ -11,13 +12,19 @@ export class WindowView<K, V> implements TableView<Windowed<K>, V> {
   readonly #store: StoreBuilder<WindowStore<K, V>>
   /** Whether changes carry the old value. */
   sendsOldValues = false
+  mayCache = true
 
   constructor(store: StoreBuilder<WindowStore<K, V>>) {
     this.#store = store
   }
 
   stores(): readonly StoreBuilder[] {
+    this.disableCache()
     return [this.#store]
+  }
+
+  disableCache(): void {
+    this.mayCache = false
   }
 
   getter(context: ProcessorContext): ValueGetter<Windowed<K>, V> {
@@ -39,13 +46,19 @@ export class SessionView<K, V> implements TableView<Windowed<K>, V> {
   readonly #store: StoreBuilder<SessionStore<K, V>>
   /** Whether a later operator uses the old value. */
   sendsOldValues = false
+  mayCache = true
 
   constructor(store: StoreBuilder<SessionStore<K, V>>) {
     this.#store = store
   }
 
   stores(): readonly StoreBuilder[] {
+    this.disableCache()
     return [this.#store]
+  }
+
+  disableCache(): void {
+    this.mayCache = false
   }
 
   getter(context: ProcessorContext): ValueGetter<Windowed<K>, V> {

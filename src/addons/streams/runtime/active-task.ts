@@ -22,16 +22,12 @@ import { type Changelog, endOf, restore } from './restore.ts'
 
 /** The task's position in one input partition. */
 interface InputPosition {
-  /** The topic name as the topology uses it, without the application ID. */
-  readonly name: string
   readonly queue: RecordQueue
   /** The ID of the topic that the offsets belong to. */
   topicId: string
   /** The next offset to receive. */
   next: number
-  /** The next offset to process. */
-  done: number
-  /** The last committed offset. The value -1 forces a commit of `done`. */
+  /** The last committed offset. The value -1 forces a commit. */
   committed: number
   /** The last known end offset of the partition. */
   end: number
@@ -61,6 +57,8 @@ export class ActiveTask {
   readonly topics: readonly string[]
   /** The position in each input topic, by the topic's name on the cluster. */
   readonly positions = new Map<string, InputPosition>()
+  /** The same positions, for the loop that runs for each record. */
+  readonly #inputs: InputPosition[] = []
   readonly #options: ActiveTaskOptions
   /** The end of each changelog after the last write of this instance. */
   readonly #changelogEnds = new Map<string, number>()
@@ -98,8 +96,10 @@ export class ActiveTask {
       // With reset 'latest', commit the start offset immediately. Otherwise a restarted task would
       // start at a later end offset.
       const known = edge === EARLIEST || committed.has(topic) ? start : -1
-      const offsets = { next: start, done: start, committed: known, end }
-      this.positions.set(topic, { name, queue, topicId: ids.get(topic)!, ...offsets })
+      const offsets = { next: start, committed: known, end }
+      const position = { queue, topicId: ids.get(topic)!, ...offsets }
+      this.positions.set(topic, position)
+      this.#inputs.push(position)
     }
     task.start()
   }
@@ -114,11 +114,11 @@ export class ActiveTask {
       const position = this.positions.get(topic)!
       if (topicId === position.topicId) continue
       if (position.queue.length > 0) return false
-      Object.assign(position, { topicId, next: 0, done: 0, committed: 0, end: 0 })
+      Object.assign(position, { topicId, next: 0, committed: 0, end: 0 })
     }
     try {
       for (const [topic, { offset }] of await this.#committedOffsets()) {
-        if (offset > this.positions.get(topic)!.done) return false
+        if (offset > nextToProcess(this.positions.get(topic)!)) return false
       }
     } catch (error) {
       // Reopening the task ends the open transaction.
@@ -213,12 +213,9 @@ export class ActiveTask {
     const position = this.positions.get(topic)!
     if (fromOffset < position.next) {
       // The partition was truncated or recreated, so lower offsets now count as progress.
-      position.done = fromOffset
       position.committed = -1
     }
-    for (const { partition, offset, timestamp, key, value, headers } of records) {
-      this.task.add({ topic: position.name, partition, offset, timestamp, key, value, headers })
-    }
+    for (const record of records) position.queue.push(record)
     position.topicId = topicId
     position.next = nextOffset
     position.end = Math.max(highWatermark, nextOffset)
@@ -226,15 +223,10 @@ export class ActiveTask {
 
   /** Processes one record. Returns false if no record can be processed now. */
   process(): boolean {
-    for (const { queue, next, end } of this.positions.values()) {
+    for (const { queue, next, end } of this.#inputs) {
       if (queue.length === 0 && next < end) return false
     }
-    const raw = this.task.process()
-    for (const position of this.positions.values()) {
-      if (position.name === raw?.topic) position.done = raw.offset + 1
-      if (position.queue.length === 0) position.done = position.next
-    }
-    return raw !== null
+    return this.task.process()
   }
 
   waiting(topic: string): number {
@@ -243,8 +235,12 @@ export class ActiveTask {
 
   /** Returns the offsets that need to be committed, by topic. */
   progress(): Map<string, number> {
-    const moved = [...this.positions].filter(([, { done, committed }]) => done > committed)
-    return new Map(moved.map(([topic, { done }]) => [topic, done]))
+    const moved = new Map<string, number>()
+    for (const [topic, position] of this.positions) {
+      const offset = nextToProcess(position)
+      if (offset > position.committed) moved.set(topic, offset)
+    }
+    return moved
   }
 
   committed(topic: string, offset: number): void {
@@ -254,4 +250,8 @@ export class ActiveTask {
   #changelog(store: string): Changelog {
     return { topic: this.#options.names.changelog(store), partition: this.partition }
   }
+}
+
+function nextToProcess({ queue, next }: InputPosition): number {
+  return queue.firstOffset ?? next
 }

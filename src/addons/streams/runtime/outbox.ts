@@ -1,69 +1,181 @@
 // Buffers the output of a task until it is flushed: the records for sink topics, and the latest
-// change of each key in each changelog.
-import type { ProducerRecord } from '../../../client/producer.ts'
+// change of each key in each changelog. Records are encoded into the producer's batches at once.
+import type { Binary } from '../../../../protocol/records/binary.ts'
+import type { RecordBuffer } from '../../../client/index.ts'
 import { invalid, kindOf } from '../arguments.ts'
-import { keyOf } from '../state/state-store.ts'
+import type { Headers } from '../record.ts'
+import type { ChangelogWriter } from '../state/state-store.ts'
 import type { OutgoingRecord } from '../task.ts'
+import type { Names } from './plan.ts'
 import type { TopicWatch } from './topic-watch.ts'
 
+export interface OutboxOptions {
+  readonly names: Names
+  readonly watch: TopicWatch
+  readonly partition: number
+  readonly createBuffer: (topic: string) => RecordBuffer
+  /** Called before a store is changed for the first time since the last `take`. */
+  readonly changing: (store: string) => void
+}
+
+interface Target {
+  readonly buffer: RecordBuffer
+  readonly mayCreate: TopicWatch['refuseCreation'] | undefined
+}
+
+interface PendingChange {
+  readonly key: string
+  value: Binary | null
+  timestamp: number
+  /** Numbers the changes of a store. */
+  serial: number
+}
+
+/** The estimated size of a record in a batch, in addition to its key and value. */
+const RECORD_BYTES = 12
+/** The estimated memory overhead of a change that has not been encoded yet. */
+const CHANGE_BYTES = 100
+/**
+ * The producer has to decode the records for a topic whose partitions it does not know yet, which
+ * takes much more memory. They count this many times their size, so that they are flushed sooner.
+ */
+const UNPARTITIONED_WEIGHT = 16
+
 export class Outbox {
-  readonly #watch: TopicWatch
-  #records: OutgoingRecord[] = []
-  readonly #changes = new Map<string, Map<string, OutgoingRecord>>()
-  #bytes = 0
+  /** The estimated memory that the buffered records take. It is 0 only if there are none. */
+  bytes = 0
+  isClosed = false
+  readonly options: OutboxOptions
+  /** The buffers of the sink topics, by their names in the topology. */
+  readonly #targets = new Map<string, Target>()
+  readonly #changelogs = new Map<string, ChangelogBuffer>()
 
-  constructor(watch: TopicWatch) {
-    this.#watch = watch
+  constructor(options: OutboxOptions) {
+    this.options = options
   }
 
-  get bytes(): number {
-    return this.#bytes
+  /** Buffers an output record. Throws StreamsError. */
+  add(record: OutgoingRecord): void {
+    let target = this.#targets.get(record.topic)
+    if (target === undefined) {
+      target = this.targetFor(this.options.names.topic(record.topic))
+      this.#targets.set(record.topic, target)
+    }
+    this.addTo(target, record)
   }
 
-  /** Buffers an output record. `topic` is the name on the cluster. Throws StreamsError. */
-  add(topic: string, record: OutgoingRecord): void {
-    this.#records.push(writable(topic, record, this.#watch))
-    this.#bytes += sizeOf(record)
+  /** Returns the writer for the changelog of a store. Its methods throw StreamsError. */
+  changelog(store: string): ChangelogWriter {
+    let changelog = this.#changelogs.get(store)
+    if (changelog === undefined)
+      this.#changelogs.set(store, (changelog = new ChangelogBuffer(this, store)))
+    return changelog
   }
 
-  /** Buffers a changelog record. It replaces any unflushed record with the same key. */
-  change(record: OutgoingRecord): void {
-    const place = `${record.topic} ${record.partition}`
-    let changes = this.#changes.get(place)
-    if (changes === undefined) this.#changes.set(place, (changes = new Map()))
-    const key = keyOf(record.key!)
-    // Delete first, so that the changelog is ordered by each key's latest change.
-    changes.delete(key)
-    changes.set(key, writable(record.topic, record, this.#watch))
-    this.#bytes += sizeOf(record)
+  /** Removes and returns the buffers that have records. */
+  take(): { results: RecordBuffer[]; changes: RecordBuffer[] } {
+    const results = Array.from(this.#targets.values(), ({ buffer }) => buffer)
+    const changes = [...this.#changelogs.values()].flatMap((changelog) => changelog.take() ?? [])
+    this.#targets.clear()
+    this.bytes = 0
+    return { results: results.filter(hasRecords), changes: changes.filter(hasRecords) }
   }
 
-  take(): { results: OutgoingRecord[]; changes: OutgoingRecord[] } {
-    const results = this.#records
-    const changes = [...this.#changes.values()].flatMap((ofStore) => [...ofStore.values()])
-    this.#records = []
-    this.#changes.clear()
-    this.#bytes = 0
-    return { results, changes }
+  targetFor(topic: string): Target {
+    const { watch, createBuffer } = this.options
+    return {
+      buffer: createBuffer(topic),
+      mayCreate: watch.has(topic) ? watch.refuseCreation : undefined,
+    }
+  }
+
+  addTo({ buffer, mayCreate }: Target, record: Omit<OutgoingRecord, 'topic'>): void {
+    const { partition, key, value, headers } = record
+    const timestamp = checkedTimestamp(buffer.topic, record.timestamp)
+    if (headers.length !== 0) checkHeaders(buffer.topic, headers)
+    buffer.add({ partition, key, value, timestamp, headers, mayCreate })
+    const bytes = (key?.length ?? 0) + (value?.length ?? 0) + RECORD_BYTES
+    this.bytes += buffer.isPartitioned ? bytes : UNPARTITIONED_WEIGHT * bytes
   }
 }
 
-/**
- * Validates a record and prepares it for the producer. Timestamps and headers come from the user's
- * code, which may be plain JavaScript.
- */
-function writable(
-  topic: string,
-  record: OutgoingRecord,
-  watch: TopicWatch,
-): OutgoingRecord & ProducerRecord {
-  const { partition, key, value, headers } = record
-  const timestamp = Math.trunc(record.timestamp) || 0
-  if (!Number.isSafeInteger(timestamp)) {
-    throw invalid(
-      `Invalid timestamp ${timestamp} in a record for topic ${topic}: expected a safe integer`,
-    )
+const NO_HEADERS: Headers = []
+
+class ChangelogBuffer implements ChangelogWriter {
+  readonly #outbox: Outbox
+  readonly #store: string
+  /** Null until the store is changed. */
+  #target: Target | null = null
+  readonly #latest = new Map<string, PendingChange>()
+  #serial = 0
+
+  constructor(outbox: Outbox, store: string) {
+    this.#outbox = outbox
+    this.#store = store
   }
+
+  get isClosed(): boolean {
+    return this.#outbox.isClosed
+  }
+
+  put(key: string, value: Binary | null, given: number): void {
+    const timestamp = checkedTimestamp(this.#begin().buffer.topic, given)
+    const serial = this.#serial++
+    const known = this.#latest.get(key)
+    this.#outbox.bytes += value?.length ?? 0
+    if (known === undefined) {
+      this.#latest.set(key, { key, value, timestamp, serial })
+      this.#outbox.bytes += key.length + CHANGE_BYTES
+      return
+    }
+    this.#outbox.bytes -= known.value?.length ?? 0
+    known.value = value
+    known.timestamp = timestamp
+    known.serial = serial
+  }
+
+  append(key: string, value: Binary | null, timestamp: number): void {
+    const { partition } = this.#outbox.options
+    this.#outbox.addTo(this.#begin(), { partition, key, value, timestamp, headers: NO_HEADERS })
+  }
+
+  /**
+   * Returns the buffered changes, ordered by each key's latest change, or null if there are none.
+   */
+  take(): RecordBuffer | null {
+    const changes = [...this.#latest.values()].sort((one, other) => one.serial - other.serial)
+    for (const { key, value, timestamp } of changes) this.append(key, value, timestamp)
+    const buffer = this.#target?.buffer ?? null
+    this.#latest.clear()
+    this.#serial = 0
+    this.#target = null
+    return buffer
+  }
+
+  #begin(): Target {
+    if (this.#target !== null) return this.#target
+    const { names, changing } = this.#outbox.options
+    changing(this.#store)
+    return (this.#target = this.#outbox.targetFor(names.changelog(this.#store)))
+  }
+}
+
+function hasRecords({ isEmpty }: RecordBuffer): boolean {
+  return !isEmpty
+}
+
+/**
+ * Returns a timestamp as an integer. It comes from the user's code, which may be plain JavaScript.
+ */
+function checkedTimestamp(topic: string, given: number): number {
+  const timestamp = Math.trunc(given) || 0
+  if (Number.isSafeInteger(timestamp)) return timestamp
+  throw invalid(
+    `Invalid timestamp ${timestamp} in a record for topic ${topic}: expected a safe integer`,
+  )
+}
+
+function checkHeaders(topic: string, headers: Headers): void {
   for (const header of headers) {
     const isBytes = header.value === null || ArrayBuffer.isView(header.value)
     if (typeof header.key === 'string' && isBytes) continue
@@ -73,10 +185,4 @@ function writable(
         `or null value, but got ${found}`,
     )
   }
-  const mayCreate = watch.has(topic) ? watch.refuseCreation : undefined
-  return { topic, partition, key, value, timestamp, headers, mayCreate }
-}
-
-function sizeOf({ key, value }: OutgoingRecord): number {
-  return (key?.length ?? 0) + (value?.length ?? 0) + 50
 }

@@ -4,29 +4,30 @@
 // task's next owner ends any transaction left open.
 import {
   type Consumer,
-  type Delivered,
   isRetriableError,
   type Producer,
   type ProducerOptions,
+  type RecordBuffer,
   type TopicPartitionOffset,
   TransactionalProducer,
 } from '../../../client/index.ts'
-import type { OutgoingRecord } from '../task.ts'
 
 interface Delivery {
-  readonly results: readonly OutgoingRecord[]
+  readonly results: readonly RecordBuffer[]
   /** The changelog records. */
-  readonly changes: readonly OutgoingRecord[]
+  readonly changes: readonly RecordBuffer[]
   readonly offsets: readonly TopicPartitionOffset[]
   /**
-   * Called once when all records are written and, if transactional, committed. For each topic,
-   * `ends` has the offset after the last record with an explicit partition, or NaN if unknown.
+   * Called once when all records are written and, if transactional, committed. For each
+   * changelog topic, `ends` has the offset after the last record, or NaN if unknown.
    * After a failure before this call, the task's state is ahead of its output.
    */
   readonly wrote: (ends: ReadonlyMap<string, number>) => void
 }
 
 export interface OutputWriter {
+  /** Returns an empty buffer for the records of a later delivery. */
+  createBuffer(topic: string): RecordBuffer
   deliver(delivery: Delivery): Promise<void>
   /** Closes the writer. A delivery in progress rejects. */
   close(): Promise<void>
@@ -37,6 +38,7 @@ export type OpenOutputWriter = (task: string) => Promise<OutputWriter>
 /** Implements at-least-once delivery. All tasks share one producer. */
 export function atLeastOnce(producer: Producer, consumer: Consumer): OpenOutputWriter {
   const writer: OutputWriter = {
+    createBuffer: (topic) => producer.createBuffer(topic),
     async deliver({ results, changes, offsets, wrote }) {
       // Write the results before the changelogs, so that a store does not forget a buffered record
       // before its result is written.
@@ -59,6 +61,7 @@ export function exactlyOnce(
     const transactionalId = `${group}-${task}`
     const producer = await TransactionalProducer.open({ ...options, transactionalId })
     return {
+      createBuffer: (topic) => producer.createBuffer(topic),
       async deliver({ results, changes, offsets, wrote }) {
         try {
           const ends = await sendAll(producer, results.concat(changes))
@@ -78,28 +81,27 @@ export function exactlyOnce(
   }
 }
 
-/** Sends the records and settles when all of them have a response. */
+/**
+ * Sends the buffers and settles when all records have a response. Resolves with the offset after
+ * the last acknowledged record of each topic.
+ */
 function sendAll(
   producer: Producer | TransactionalProducer,
-  records: readonly OutgoingRecord[],
+  buffers: readonly RecordBuffer[],
 ): Promise<Map<string, number>> {
   return new Promise((resolve, reject) => {
     const ends = new Map<string, number>()
-    let left = records.length
+    let left = buffers.length
     let failure: Error | null = null
-    const delivered: Delivered = (error) => {
-      failure ??= error
-      if (--left > 0) return
-      if (failure === null) resolve(ends)
-      else reject(failure)
-    }
     if (left === 0) resolve(ends)
-    for (const record of records) {
-      const noted: Delivered = (error, offset = -1) => {
-        ends.set(record.topic, offset < 0 ? NaN : offset + 1)
-        delivered(error)
-      }
-      producer.send(record.topic, record, record.partition === null ? delivered : noted)
+    for (const buffer of buffers) {
+      producer.sendAll(buffer, (error, offset = -1) => {
+        ends.set(buffer.topic, offset < 0 ? NaN : offset + 1)
+        failure ??= error
+        if (--left > 0) return
+        if (failure === null) resolve(ends)
+        else reject(failure)
+      })
     }
   })
 }

@@ -21,11 +21,10 @@ export interface TopicOffsets {
   readonly ends: ReadonlyMap<number, number>
 }
 
-/**
- * Unsaved changes are written to disk once they reach this size, which limits how much of the
- * changelog is reread after a crash.
- */
+/** Unsaved changes are written to disk once they take this much memory. */
 const SAVE_BYTES = 4 * 1024 * 1024
+/** This limit and SAVE_MS determine how much of the changelog is reread after a crash. */
+const SAVE_RECORDS = 250_000
 const SAVE_MS = 30_000
 const CACHE_BYTES = 32 * 1024 * 1024
 /**
@@ -69,6 +68,8 @@ export class Replica {
    */
   #state: 'saved' | 'unsaved' | 'ahead' | 'foreign' = 'saved'
   #savedAt: number
+  /** The number of changelog offsets since the last save. */
+  #unsavedRecords = 0
   /** The wall-clock time at which the offsets were last known to be current. */
   #readAt: number
 
@@ -134,9 +135,11 @@ export class Replica {
   advance(partition: number, offset: number): void {
     if (this.#state === 'foreign' || Number.isNaN(offset)) return
     if (this.#state === 'ahead' || offset !== this.offsets.get(partition)) this.#state = 'unsaved'
+    this.#unsavedRecords += offset - (this.offsets.get(partition) ?? offset)
     this.offsets.set(partition, offset)
     this.#readAt = this.#clock.now()
-    const isLarge = (this.#disk?.unsavedBytes ?? 0) >= SAVE_BYTES
+    const isLarge =
+      (this.#disk?.unsavedBytes ?? 0) >= SAVE_BYTES || this.#unsavedRecords >= SAVE_RECORDS
     if (isLarge || this.#clock.monotonic() - this.#savedAt >= SAVE_MS) this.save()
   }
 
@@ -149,6 +152,7 @@ export class Replica {
     if (this.#state !== 'unsaved') return
     this.#disk?.save({ topicId: this.#topicId, offsets: [...this.offsets], savedAt: this.#readAt })
     this.#state = 'saved'
+    this.#unsavedRecords = 0
     this.#savedAt = this.#clock.monotonic()
   }
 

@@ -3,6 +3,7 @@
 // not overlap the three steps: `open`, polling the consumer, and `work`.
 import { minOf } from '../../../../base/arrays.ts'
 import type { Clock } from '../../../../base/clock.ts'
+import { binaryString } from '../../../../protocol/records/binary.ts'
 import type { Codecs } from '../../../../protocol/records/index.ts'
 import {
   type Client,
@@ -11,7 +12,9 @@ import {
   type Polled,
   type TopicPartition,
 } from '../../../client/index.ts'
+import { StreamsError } from '../errors.ts'
 import type { ErrorPolicy } from '../failure-policy.ts'
+import type { CacheBudget } from '../record-cache.ts'
 import { MemoryEntries } from '../state/entries.ts'
 import type { StateStore } from '../state/state-store.ts'
 import { Task } from '../task.ts'
@@ -39,6 +42,8 @@ export interface WorkerOptions {
   readonly globalStores: ReadonlyMap<string, StateStore>
   readonly unreadable: ErrorPolicy
   readonly failed: ErrorPolicy
+  /** The memory for the record caches of all tasks. Undefined if the cache is off. */
+  readonly cache: CacheBudget | undefined
   readonly openWriter: OpenOutputWriter
   readonly prepare: Prepare
   readonly replicas: Replicas
@@ -67,7 +72,7 @@ interface Running {
   isBehind: boolean
 }
 
-/** A task's output is flushed when it reaches this size, even in the middle of a batch. */
+/** Output is flushed when it reaches this size, even in the middle of a poll's records. */
 const FLUSH_BYTES = 4 * 1024 * 1024
 /**
  * Fetching from a partition pauses while more than this many of its records wait for another topic.
@@ -79,6 +84,8 @@ const MAX_WAITING_RECORDS = 10_000
  * this time.
  */
 const BATCH_MS = 1000
+/** While more input is waiting, the work of several polls is committed together, for this long. */
+const COMMIT_MS = 100
 const PURGE_MS = 30_000
 
 export class Worker {
@@ -180,9 +187,53 @@ export class Worker {
 
   /**
    * Queues the records of a poll, runs due punctuators, and processes and commits as much as
-   * possible. Records for a task that is not open are dropped, and `open` later seeks back to them.
+   * possible. While the consumer has a backlog, it gets further records from `pollBacklog` before
+   * it commits. Records for a task that is not open are dropped, and `open` later seeks back to
+   * them.
    */
-  async work(polled: readonly Polled[]): Promise<void> {
+  async work(
+    first: readonly Polled[],
+    pollBacklog: (timeoutMs: number) => Promise<Polled[]>,
+  ): Promise<void> {
+    const { clock, consumer } = this.#options
+    const commitAt = clock.monotonic() + COMMIT_MS
+    const failures = new Map<Running, unknown>()
+    // Tasks wait for the cluster concurrently. A failure is thrown only after all of them have
+    // finished.
+    const forEachTask = async (step: (task: Running, shareMs: number) => Promise<void>) => {
+      const tasks = [...this.#tasks.values()].filter(
+        (task) => task.isVerified && !failures.has(task),
+      )
+      const shareMs = BATCH_MS / tasks.length
+      const attempt = (task: Running) =>
+        step(task, shareMs).catch((error: unknown) => failures.set(task, error))
+      await Promise.all(tasks.map(attempt))
+    }
+    for (let polled = first; ;) {
+      await this.#distribute(polled)
+      const isLast = polled.length === 0 || !consumer.hasBacklog()
+      await forEachTask((task, shareMs) => this.#run(task, shareMs, isLast ? -Infinity : commitAt))
+      if (isLast) break
+      const timeoutMs = commitAt - clock.monotonic()
+      const mayContinue = timeoutMs > 0 && failures.size === 0 && !this.#isOutputFull()
+      polled = mayContinue ? await pollBacklog(timeoutMs) : []
+      if (polled.length > 0) continue
+      await forEachTask((task) => this.#flush(task))
+      break
+    }
+    const errors = [...failures.values()]
+    if (errors.some(needsAssignment)) consumer.rejoin()
+    if (errors.length > 0) throw errors.find(isFinal) ?? errors[0]
+    await this.#purge()
+  }
+
+  #isOutputFull(): boolean {
+    let bytes = 0
+    for (const { outbox } of this.#tasks.values()) bytes += outbox.bytes
+    return bytes >= FLUSH_BYTES
+  }
+
+  async #distribute(polled: readonly Polled[]): Promise<void> {
     const { persist, watch } = this.#options
     if (polled.some((one) => this.#taskOf(one)?.active.isContinuedBy(one) === false)) {
       await persist('reading', () => watch.check())
@@ -192,17 +243,6 @@ export class Worker {
       await task?.active.prepare(one)
       if (task?.isVerified === true) this.#receive(task.active, one)
     }
-    const verified = [...this.#tasks.values()].filter(({ isVerified }) => isVerified)
-    const shareMs = BATCH_MS / verified.length
-    // Tasks wait for the cluster concurrently. A failure is thrown only after all of them have
-    // finished.
-    const ends = await Promise.allSettled(verified.map((task) => this.#run(task, shareMs)))
-    const failures = ends.flatMap((end): unknown[] =>
-      end.status === 'rejected' ? [end.reason] : [],
-    )
-    if (failures.some(needsAssignment)) this.#options.consumer.rejoin()
-    if (failures.length > 0) throw failures.find(isFinal) ?? failures[0]
-    await this.#purge()
   }
 
   #receive(task: ActiveTask, polled: Polled): void {
@@ -233,11 +273,16 @@ export class Worker {
   async #drop(id: string): Promise<void> {
     const task = this.#tasks.get(id)
     this.#tasks.delete(id)
-    task?.active.task.close()
-    await task?.writer.close()
+    if (task === undefined) return
+    task.outbox.isClosed = true
+    task.active.task.close()
+    await task.writer.close()
   }
 
-  async #run(task: Running, shareMs: number): Promise<void> {
+  /**
+   * Processes a task's records. If that ends before `commitAt`, the caller has to flush the task.
+   */
+  async #run(task: Running, shareMs: number, commitAt: number): Promise<void> {
     const { clock } = this.#options
     const { active } = task
     if (active.task.nextPunctuation() <= clock.now()) active.task.punctuate()
@@ -245,7 +290,7 @@ export class Worker {
     let end
     do {
       end = await this.#process(task, deadline, shareMs)
-      await this.#flush(task)
+      if (end !== 'all' || clock.monotonic() >= commitAt) await this.#flush(task)
     } while (end === 'large')
     task.isBehind = end === 'slow'
     this.#throttle(task)
@@ -289,8 +334,11 @@ export class Worker {
   async #flush(task: Running): Promise<void> {
     const { active, outbox, writer } = task
     const { partition } = active
+    while (!this.#emitCached(active.task)) await this.#options.client.pause()
+    // A task that was closed in the meantime has discarded the rest of its cache.
+    if (outbox.isClosed) throw new StreamsError('CLOSED', 'the task was closed')
     const { results, changes } = outbox.take()
-    const records = results.concat(changes)
+    const buffers = results.concat(changes)
     const metadata = active.observedTimes()
     const offsets = Array.from(active.progress(), ([topic, offset]) => ({
       topic,
@@ -298,14 +346,14 @@ export class Worker {
       offset,
       metadata,
     }))
-    if (records.length === 0 && offsets.length === 0) return
+    if (buffers.length === 0 && offsets.length === 0) return
     let isWritten = false
     const wrote = (ends: ReadonlyMap<string, number>): void => {
       isWritten = true
       for (const [topic, end] of ends) active.wrote(topic, end)
     }
     try {
-      for (const { topic } of records) if (!this.#targets.has(topic)) await this.#awaitTarget(topic)
+      for (const { topic } of buffers) if (!this.#targets.has(topic)) await this.#awaitTarget(topic)
       await writer.deliver({ results, changes, offsets, wrote })
     } catch (error) {
       // Drop the task, because its next flush would commit offsets past results that were never
@@ -322,6 +370,17 @@ export class Worker {
   }
 
   /**
+   * Empties the record cache of a task. Returns false if it stopped early, so that slow downstream
+   * processors do not block the heartbeats.
+   */
+  #emitCached(task: Task): boolean {
+    const { clock } = this.#options
+    const until = clock.monotonic() + BATCH_MS / this.#tasks.size
+    while (task.emitCached()) if (clock.monotonic() > until) return false
+    return true
+  }
+
+  /**
    * Waits until an output topic exists, and creates it if the cluster allows auto-creation. Nothing
    * is sent before that, because each failed attempt would duplicate the results for other topics.
    */
@@ -335,13 +394,19 @@ export class Worker {
   async #open(planned: PlannedTask): Promise<Running> {
     await this.#drop(planned.id)
     const { names, client, consumer, codecs, prepare } = this.#options
-    const outbox = new Outbox(this.#options.watch)
     // Open the output first, so that with exactly-once processing the previous owner is fenced
     // before the state is restored.
     const writer = await this.#options.openWriter(planned.id)
+    const replicas = new Map<string, Replica>()
+    const outbox = new Outbox({
+      names,
+      watch: this.#options.watch,
+      partition: planned.partition,
+      createBuffer: (topic) => writer.createBuffer(topic),
+      changing: (store) => replicas.get(store)?.change(),
+    })
     let active: ActiveTask
     try {
-      const replicas = new Map<string, Replica>()
       for (const builder of planned.part.stores) {
         const { name } = builder
         const extent = await fetchTopicOffsets(client, names.changelog(name), planned.partition)
@@ -363,7 +428,7 @@ export class Worker {
   }
 
   #newTask(planned: PlannedTask, outbox: Outbox, replicas: ReadonlyMap<string, Replica>): Task {
-    const { topology, clock, names, globalStores, unreadable, failed } = this.#options
+    const { topology, clock, cache, globalStores, unreadable, failed } = this.#options
     const { part, partition } = planned
     return new Task({
       topology,
@@ -371,12 +436,11 @@ export class Worker {
       partition,
       now: () => clock.now(),
       after: (ms, run) => clock.at(clock.monotonic() + ms, run),
-      send: (record) => outbox.add(names.topic(record.topic), record),
-      log: (store, key, value, timestamp) => {
-        replicas.get(store)?.change()
-        const topic = names.changelog(store)
-        outbox.change({ topic, partition, key, value, timestamp, headers: [] })
-      },
+      send: (record) => outbox.add(record),
+      log: (store, key, value, timestamp) =>
+        outbox.changelog(store).put(binaryString(key), value, timestamp),
+      changelog: (store) => outbox.changelog(store),
+      cache,
       entries: (store) => replicas.get(store)?.entries() ?? new MemoryEntries(),
       globalStores,
       unreadable,

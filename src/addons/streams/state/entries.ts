@@ -1,34 +1,29 @@
 // Entries is the sorted map from keys to values and timestamps in which all built-in stores keep
 // their state. This file has the interface and its in-memory implementation.
 import { replaceRange } from '../../../../base/arrays.ts'
+import { int32In, int32String } from '../binary-serde.ts'
+import { RecentEntries } from './recent-entries.ts'
 import { lowerBound, type Stored } from './state-store.ts'
 
-/** A map that is sorted by key. Keys are bytes encoded as strings by `keyOf`. */
+/** A map that is sorted by key. Keys are binary strings. */
 export interface Entries {
   readonly size: number
   get(key: string): Stored | null
   /** Sets an entry, or deletes it if `stored` is null. The value's bytes are not copied. */
   set(key: string, stored: Stored | null): void
+  /** A faster alternative to `set` for a key that is known to have no entry. */
+  add(key: string, stored: Stored): void
   /**
    * Iterates from `from` (inclusive) to `before` (exclusive), or to the end if `before` is null.
    * Entries deleted during the iteration are skipped. Entries added during the iteration may or may
    * not be returned.
    */
   range(from: string, before: string | null): IterableIterator<[string, Stored]>
-}
-
-/** Wraps entries so that writes are ignored once the signal is aborted. */
-export function writableUntil(entries: Entries, until: AbortSignal): Entries {
-  return {
-    get size() {
-      return entries.size
-    },
-    get: (key) => entries.get(key),
-    set(key, stored) {
-      if (!until.aborted) entries.set(key, stored)
-    },
-    range: (from, before) => entries.range(from, before),
-  }
+  /**
+   * Returns the storage for a window or session store. Every call returns the same object. Such a
+   * store uses none of the other methods.
+   */
+  timed(retentionMs: number): RecentEntries
 }
 
 const CHUNK_KEYS = 128
@@ -41,6 +36,7 @@ export class MemoryEntries implements Entries {
    * it.
    */
   #chunks: (readonly string[])[] | null = null
+  #timed: RecentEntries | null = null
 
   get size(): number {
     return this.#map.size
@@ -63,10 +59,18 @@ export class MemoryEntries implements Entries {
     else replaceRange(this.#chunks, at, 1, chunksOf(next))
   }
 
+  add(key: string, stored: Stored): void {
+    this.set(key, stored)
+  }
+
   range(from: string, before: string | null): IterableIterator<[string, Stored]> {
     const chunks = (this.#chunks ??= chunksOf([...this.#map.keys()].sort()))
     const end = before === null ? chunks.length : chunkOf(chunks, before) + 1
     return this.#entriesOf(chunks.slice(chunkOf(chunks, from), end), from, before)
+  }
+
+  timed(retentionMs: number): RecentEntries {
+    return (this.#timed ??= new RecentEntries(retentionMs, null))
   }
 
   *#entriesOf(
@@ -107,22 +111,10 @@ export const TIME_KEY_LENGTH = 8
 /** Encodes an integer as part of a key, so that the keys sort in numeric order. */
 export function timeKey(time: number): string {
   const safe = Math.max(Number.MIN_SAFE_INTEGER, Math.min(Number.MAX_SAFE_INTEGER, time))
-  const high = Math.floor(safe / 2 ** 32) + 2 ** 31
-  const low = safe >>> 0
-  return wordKey(high) + wordKey(low)
-}
-
-function wordKey(word: number): string {
-  return String.fromCharCode(word >>> 24, (word >>> 16) & 255, (word >>> 8) & 255, word & 255)
+  return int32String(Math.floor(safe / 2 ** 32) + 2 ** 31) + int32String(safe)
 }
 
 /** Decodes the number that `timeKey` wrote at index `at` of a key. */
 export function timeAt(key: string, at: number): number {
-  return (wordAt(key, at) - 2 ** 31) * 2 ** 32 + wordAt(key, at + 4)
-}
-
-function wordAt(key: string, at: number): number {
-  let word = 0
-  for (let i = at; i < at + 4; i++) word = word * 256 + key.charCodeAt(i)
-  return word
+  return ((int32In(key, at) >>> 0) - 2 ** 31) * 2 ** 32 + (int32In(key, at + 4) >>> 0)
 }

@@ -2,7 +2,7 @@
 // change. It does not resist deliberate collisions.
 
 /**
- * Returns an unsigned 32-bit hash. `key` is bytes encoded as a string. Each seed selects a
+ * Returns an unsigned 32-bit hash. `key` is a binary string. Each seed selects a
  * different hash function.
  */
 export function keyHash(key: string, seed: number): number {

@@ -1,14 +1,15 @@
 // A store with one value for each key and the timestamp of its last update.
+import { binaryString, bytesOf } from '../../../../protocol/records/binary.ts'
 import { type Entries, MemoryEntries } from './entries.ts'
 import {
-  bytesOf,
-  keyOf,
-  readStored,
-  readStoredKey,
+  type ChangelogWriter,
+  changelogOf,
+  detached,
   resumable,
   type Serialized,
   type StateStore,
   type StoreBuilder,
+  StoreCodec,
   type StoreContext,
   type Stored,
   storedOf,
@@ -32,13 +33,18 @@ export interface ReadOnlyKeyValueStore<K, V> {
 export class KeyValueStore<K, V> implements StateStore, ReadOnlyKeyValueStore<K, V> {
   readonly name: string
   readonly serdes: StoreSerdes<K, V>
+  /** Internal: used by the DSL, like the methods that take an `id`. */
+  readonly codec: StoreCodec<K, V>
   readonly #context: StoreContext
+  readonly #changelog: ChangelogWriter
   #entries: Entries
 
   constructor(name: string, serdes: StoreSerdes<K, V>, context: StoreContext) {
     this.name = name
     this.serdes = serdes
+    this.codec = new StoreCodec(name, serdes)
     this.#context = context
+    this.#changelog = changelogOf(context, name)
     this.#entries = context.entries?.(name) ?? new MemoryEntries()
   }
 
@@ -53,13 +59,22 @@ export class KeyValueStore<K, V> implements StateStore, ReadOnlyKeyValueStore<K,
   }
 
   get(key: K): V | null {
-    return this.getWithTimestamp(key)?.value ?? null
+    return this.codec.valueOrNull(this.read(this.codec.idOf(key))) ?? null
   }
 
   getWithTimestamp(key: K): ValueAndTimestamp<V> | null {
-    const found = this.#entries.get(keyOf(this.serdes.key.serialize(key)))
-    if (found === null) return null
-    return { value: readStored(this, found.value), timestamp: found.timestamp }
+    return this.codec.timestamped(this.read(this.codec.idOf(key)))
+  }
+
+  read(id: string): Stored | null {
+    return this.#entries.get(id)
+  }
+
+  write(id: string, stored: Stored | null, timestamp: number): void {
+    if (this.#changelog.isClosed) return
+    const kept = detached(id)
+    this.#changelog.put(kept, stored?.value ?? null, timestamp)
+    this.#entries.set(kept, stored)
   }
 
   /**
@@ -67,10 +82,7 @@ export class KeyValueStore<K, V> implements StateStore, ReadOnlyKeyValueStore<K,
    * that of the current record.
    */
   put(key: K, value: V | null, timestamp = this.#context.timestamp()): void {
-    const keyBytes = this.serdes.key.serialize(key)
-    const valueBytes = value === null ? null : this.serdes.value.serialize(value)
-    this.#context.log(this.name, keyBytes, valueBytes, timestamp)
-    this.restore(keyBytes, valueBytes, timestamp)
+    this.write(this.codec.idOf(key), this.codec.storedOf(value, timestamp), timestamp)
   }
 
   /** Sets the value of a key that has none. Returns the existing value, or null. */
@@ -87,8 +99,8 @@ export class KeyValueStore<K, V> implements StateStore, ReadOnlyKeyValueStore<K,
   }
 
   range(from: K, to: K): IterableIterator<[K, V]> {
-    const low = keyOf(this.serdes.key.serialize(from))
-    const high = keyOf(this.serdes.key.serialize(to))
+    const low = this.codec.idOf(from)
+    const high = this.codec.idOf(to)
     return this.#decoded(this.#entries.range(low, `${high}\0`))
   }
 
@@ -98,22 +110,23 @@ export class KeyValueStore<K, V> implements StateStore, ReadOnlyKeyValueStore<K,
 
   /** Returns the entries whose serialized key starts with these bytes. */
   prefixScan(prefix: Uint8Array): IterableIterator<[K, V]> {
-    const low = keyOf(prefix)
+    const low = binaryString(prefix)
     // This character sorts after every byte value.
     return this.#decoded(this.#entries.range(low, `${low}\u0100`))
   }
 
   restore(key: Uint8Array, value: Uint8Array | null, timestamp: number): void {
-    this.#entries.set(keyOf(key), storedOf(value, timestamp))
+    this.#entries.set(binaryString(key), storedOf(value, timestamp))
   }
 
   *serialized(): IterableIterator<Serialized> {
-    for (const [id, { value }] of this.#entries.range('', null)) yield { key: bytesOf(id), value }
+    for (const [id, { value }] of this.#entries.range('', null))
+      yield { key: bytesOf(id), value: bytesOf(value) }
   }
 
   *#decoded(entries: Iterable<[string, Stored]>): IterableIterator<[K, V]> {
     for (const [id, stored] of entries) {
-      yield [readStoredKey(this, id), readStored(this, stored.value)]
+      yield [this.codec.key(id), this.codec.value(stored.value)]
     }
   }
 }

@@ -1,22 +1,24 @@
 // A store with one value for each key and session. A session is deleted when another session ends
 // more than the retention time after it.
-import type { Windowed } from '../record.ts'
-import { splitTime, withTimes } from '../serdes.ts'
+import { binaryString, bytesOf } from '../../../../protocol/records/binary.ts'
+import { int64String } from '../binary-serde.ts'
+import type { Window, Windowed } from '../record.ts'
+import { splitTime } from '../serdes.ts'
 import { MemoryEntries } from './entries.ts'
+import type { RecentEntries } from './recent-entries.ts'
 import {
-  bytesOf,
-  keyOf,
-  readStored,
-  readStoredKey,
+  type ChangelogWriter,
+  changelogOf,
   resumable,
   type Serialized,
   type StateStore,
   type StoreBuilder,
+  StoreCodec,
   type StoreContext,
+  type Stored,
   storedOf,
   type StoreSerdes,
 } from './state-store.ts'
-import { TimedEntries } from './timed-entries.ts'
 
 /** Read access to a session store, from KafkaStreams.getSessionStore(). */
 export interface ReadOnlySessionStore<K, V> {
@@ -34,17 +36,22 @@ export interface ReadOnlySessionStore<K, V> {
 export class SessionStore<K, V> implements StateStore, ReadOnlySessionStore<K, V> {
   readonly name: string
   readonly serdes: StoreSerdes<K, V>
+  /** Internal: used by the DSL, like the methods that take an `id`. */
+  readonly codec: StoreCodec<K, V>
   readonly #retentionMs: number
   readonly #context: StoreContext
+  readonly #changelog: ChangelogWriter
   /** Each entry's time is the end of its session, and its tie-breaker is the start. */
-  #sessions: TimedEntries
+  #sessions: RecentEntries
 
   constructor(name: string, serdes: StoreSerdes<K, V>, retentionMs: number, context: StoreContext) {
     this.name = name
     this.serdes = serdes
     this.#retentionMs = retentionMs
+    this.codec = new StoreCodec(name, serdes)
     this.#context = context
-    this.#sessions = new TimedEntries(context.entries?.(name) ?? new MemoryEntries(), retentionMs)
+    this.#changelog = changelogOf(context, name)
+    this.#sessions = (context.entries?.(name) ?? new MemoryEntries()).timed(retentionMs)
   }
 
   reader<KR, VR>(serdes: StoreSerdes<KR, VR>): ReadOnlySessionStore<KR, VR> {
@@ -62,41 +69,51 @@ export class SessionStore<K, V> implements StateStore, ReadOnlySessionStore<K, V
     earliestEnd: number,
     latestStart: number,
   ): IterableIterator<[Windowed<K>, V]> {
-    const id = keyOf(this.serdes.key.serialize(key))
-    for (const [{ time, tie }, { value }] of this.#sessions.ofKey(id, earliestEnd, Infinity)) {
+    const id = this.codec.idOf(key)
+    for (const { time, tie, stored } of this.#sessions.ofKey(id, earliestEnd, Infinity)) {
       if (tie > latestStart) continue
-      yield [{ key, window: { start: tie, end: time } }, readStored(this, value)]
+      yield [{ key, window: { start: tie, end: time } }, this.codec.value(stored.value)]
     }
   }
 
   *all(): IterableIterator<[Windowed<K>, V]> {
-    for (const [{ id, time, tie }, stored] of this.#sessions.byKey()) {
+    for (const { id, time, tie, stored } of this.#sessions.byKey()) {
       const window = { start: tie, end: time }
-      yield [{ key: readStoredKey(this, id), window }, readStored(this, stored.value)]
+      yield [{ key: this.codec.key(id), window }, this.codec.value(stored.value)]
     }
   }
 
   /** Sets the value of a session; null deletes the session. */
-  put(session: Windowed<K>, value: V | null): void {
-    this.putSerialized(session, value === null ? null : this.serdes.value.serialize(value))
+  put({ key, window }: Windowed<K>, value: V | null): void {
+    this.write(this.codec.idOf(key), window, this.codec.storedOf(value, window.end))
   }
 
   /** Like `put`, with a value that is already serialized. */
   putSerialized({ key, window }: Windowed<K>, valueBytes: Uint8Array | null): void {
-    const keyBytes = this.serdes.key.serialize(key)
-    const logged = withTimes(keyBytes, window.end, window.start)
-    this.#context.log(this.name, logged, valueBytes, this.#context.timestamp())
-    this.restore(logged, valueBytes)
+    this.write(this.codec.idOf(key), window, storedOf(valueBytes, window.end))
+  }
+
+  read(id: string, { start, end }: Window): Stored | null {
+    return this.#sessions.get({ id, time: end, tie: start })
+  }
+
+  write(id: string, { start, end }: Window, stored: Stored | null): void {
+    if (this.#changelog.isClosed) return
+    const logged = id + int64String(end) + int64String(start)
+    this.#changelog.put(logged, stored?.value ?? null, this.#context.timestamp())
+    this.#sessions.set({ id, time: end, tie: start }, stored)
   }
 
   restore(key: Uint8Array, value: Uint8Array | null): void {
     const [withEnd, start] = splitTime(key)
     const [id, end] = splitTime(withEnd)
-    this.#sessions.set({ id: keyOf(id), time: end, tie: start }, storedOf(value, end))
+    this.#sessions.set({ id: binaryString(id), time: end, tie: start }, storedOf(value, end))
   }
 
   *serialized(): IterableIterator<Serialized> {
-    for (const [{ id }, { value }] of this.#sessions.byKey()) yield { key: bytesOf(id), value }
+    for (const { id, stored } of this.#sessions.byKey()) {
+      yield { key: bytesOf(id), value: bytesOf(stored.value) }
+    }
   }
 }
 

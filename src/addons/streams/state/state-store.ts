@@ -1,5 +1,12 @@
 // The interfaces that all state stores implement. A store keeps serialized entries and writes each
 // change to its changelog topic. After a restart, `restore` replays that topic.
+import {
+  type Binary,
+  binaryString,
+  bytesOf,
+  putBinary,
+} from '../../../../protocol/records/binary.ts'
+import { type BinarySerde, binarySerdeOf } from '../binary-serde.ts'
 import { messageOf, StreamsError } from '../errors.ts'
 import type { Serde } from '../serdes.ts'
 import type { Entries } from './entries.ts'
@@ -35,6 +42,30 @@ export interface StoreContext {
    * store starts empty in memory.
    */
   entries?(store: string): Entries
+  /** Internal: a faster alternative to `log` for the built-in stores. */
+  changelog?(store: string): ChangelogWriter
+}
+
+/** Writes the changes of one store to its changelog. */
+export interface ChangelogWriter {
+  /**
+   * True after the task was closed. The store must then ignore writes, because a timer in the
+   * user's code can outlive the task, and by then the entries may belong to its successor.
+   */
+  readonly isClosed: boolean
+  /**
+   * Logs a change. It replaces an earlier change of the key that has not been sent yet. The value
+   * is not copied.
+   */
+  put(key: string, value: Binary | null, timestamp: number): void
+  /** A faster alternative to `put` for a store that never writes the same key twice. */
+  append(key: string, value: Binary | null, timestamp: number): void
+}
+
+export function changelogOf(context: StoreContext, store: string): ChangelogWriter {
+  const put: ChangelogWriter['put'] = (key, value, timestamp) =>
+    context.log(store, bytesOf(key), value === null ? null : bytesOf(value), timestamp)
+  return context.changelog?.(store) ?? { isClosed: false, put, append: put }
 }
 
 /** Declares a state store. Each task builds its own instance. */
@@ -87,7 +118,7 @@ export interface StoreSerdes<K, V> {
 
 /** A serialized value and its timestamp, as a store keeps them. */
 export interface Stored {
-  readonly value: Uint8Array
+  readonly value: Binary
   readonly timestamp: number
 }
 
@@ -96,28 +127,57 @@ export interface ValueAndTimestamp<V> {
   readonly timestamp: number
 }
 
-/** Deserializes a value of a store. Throws StreamsError with the code UNREADABLE_RECORD, which
- * names the store, because the record that is being processed is not the cause. */
-export function readStored<V>(
-  store: { readonly name: string; readonly serdes: { readonly value: Serde<V> } },
-  bytes: Uint8Array,
-): V {
-  try {
-    return store.serdes.value.deserialize(bytes)
-  } catch (error) {
-    throw unreadableEntry(store.name, 'value', error)
-  }
-}
+/** Converts the keys and values of one store to their stored form and back. */
+export class StoreCodec<K, V> {
+  readonly store: string
+  readonly #key: BinarySerde<K>
+  readonly #value: BinarySerde<V>
 
-/** Like `readStored`, for a key. */
-export function readStoredKey<K>(
-  store: { readonly name: string; readonly serdes: { readonly key: Serde<K> } },
-  id: string,
-): K {
-  try {
-    return store.serdes.key.deserialize(bytesOf(id))
-  } catch (error) {
-    throw unreadableEntry(store.name, 'key', error)
+  constructor(store: string, { key, value }: StoreSerdes<K, V>) {
+    this.store = store
+    this.#key = binarySerdeOf(key)
+    this.#value = binarySerdeOf(value)
+  }
+
+  /** Returns the ID of a key, which is the serialized key as a binary string. */
+  idOf(key: K): string {
+    const binary = this.#key.encode(key)
+    return typeof binary === 'string' ? binary : binaryString(binary)
+  }
+
+  storedOf(value: V | null, timestamp: number): Stored | null {
+    return value === null ? null : storedOf(this.#value.encode(value), timestamp)
+  }
+
+  /**
+   * Deserializes a value. Throws StreamsError with the code UNREADABLE_RECORD, which names the
+   * store, because the record that is being processed is not the cause.
+   */
+  value(binary: Binary): V {
+    try {
+      return this.#value.decode(binary)
+    } catch (error) {
+      throw unreadableEntry(this.store, 'value', error)
+    }
+  }
+
+  /** Like `value`, for an entry that may be missing. */
+  valueOrNull(stored: Stored | null): V | null {
+    return stored === null ? null : this.value(stored.value)
+  }
+
+  /** Like `valueOrNull`, together with the timestamp. */
+  timestamped(stored: Stored | null): ValueAndTimestamp<V> | null {
+    return stored && { value: this.value(stored.value), timestamp: stored.timestamp }
+  }
+
+  /** Like `value`, for the ID of a key. */
+  key(id: string): K {
+    try {
+      return this.#key.decode(id)
+    } catch (error) {
+      throw unreadableEntry(this.store, 'key', error)
+    }
   }
 }
 
@@ -128,23 +188,30 @@ function unreadableEntry(store: string, part: 'key' | 'value', cause: unknown): 
   return new StreamsError('UNREADABLE_RECORD', `${what}; ${hint}`, cause)
 }
 
-/**
- * Encodes bytes as a string that can be a Map key. The strings sort in the same order as the bytes.
- */
-export function keyOf(bytes: Uint8Array): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1')
-}
-
-export function bytesOf(key: string): Uint8Array {
-  return Buffer.from(key, 'latin1')
-}
+/** Longer values are kept as arrays, whose bytes do not count towards the limit of V8's heap. */
+const MAX_STRING_BYTES = 256
+/** V8 represents shorter strings by their own characters, never as a slice of another string. */
+const MIN_SLICED_LENGTH = 13
+const scratch = Buffer.alloc(MAX_STRING_BYTES)
 
 /**
  * Creates a stored entry. The value is copied, because a long-lived view would keep the whole
  * receive buffer in memory.
  */
-export function storedOf(value: Uint8Array | null, timestamp: number): Stored | null {
-  return value === null ? null : { value: new Uint8Array(value), timestamp }
+export function storedOf(value: Binary | null, timestamp: number): Stored | null {
+  if (value === null) return null
+  if (value.length > MAX_STRING_BYTES) return { value: new Uint8Array(bytesOf(value)), timestamp }
+  return { value: typeof value === 'string' ? detached(value) : binaryString(value), timestamp }
+}
+
+/**
+ * Returns a binary string that is safe to keep. A string from the user's code may be a slice of a
+ * much longer one, which it would keep in memory.
+ */
+export function detached(text: string): string {
+  if (text.length < MIN_SLICED_LENGTH) return text
+  if (text.length > scratch.length) return binaryString(bytesOf(text))
+  return binaryString(scratch, 0, putBinary(scratch, 0, text))
 }
 
 /** Returns the index of the first element for which `isBelow` is false, using binary search. */

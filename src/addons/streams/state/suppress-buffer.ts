@@ -1,5 +1,6 @@
 // The buffer of `suppress`. It holds the latest update of each key, ordered by the time at which it
 // is due.
+import { binaryString, bytesOf } from '../../../../protocol/records/binary.ts'
 import type { Change, StreamRecord } from '../record.ts'
 import { packed, preparedInParts, Serdes, unpacked } from '../serdes.ts'
 import {
@@ -11,12 +12,9 @@ import {
   timeKey,
 } from './entries.ts'
 import {
-  bytesOf,
-  keyOf,
-  readStored,
-  readStoredKey,
   type Serialized,
   type StateStore,
+  StoreCodec,
   type StoreContext,
   type Stored,
   storedOf,
@@ -37,6 +35,7 @@ export class SuppressBuffer<K, V> implements StateStore {
   readonly name: string
   readonly serdes: NonNullable<StateStore['serdes']>
   readonly #of: StoreSerdes<K, V>
+  readonly #codec: StoreCodec<K, V>
   readonly #context: StoreContext
   readonly #entries: Entries
   /** A lower bound for the keys of the time index. */
@@ -45,6 +44,7 @@ export class SuppressBuffer<K, V> implements StateStore {
   constructor(name: string, serdes: StoreSerdes<K, V>, context: StoreContext) {
     this.name = name
     this.#of = serdes
+    this.#codec = new StoreCodec(name, serdes)
     this.#context = context
     this.#entries = context.entries?.(name) ?? new MemoryEntries()
     const value = preparedInParts([serdes.value], (bytes) =>
@@ -72,11 +72,11 @@ export class SuppressBuffer<K, V> implements StateStore {
   hold(time: number, { key, value, timestamp, headers }: StreamRecord<K, Change<V>>): void {
     const keyBytes = this.#of.key.serialize(key)
     const serialize = (of: V | null) => (of === null ? null : this.#of.value.serialize(of))
-    const held = this.#entries.get(BY_KEY + keyOf(keyBytes))
+    const held = this.#entries.get(BY_KEY + binaryString(keyBytes))
     const first =
       held === null
         ? [Serdes.long.serialize(Math.floor(time)), serialize(value.oldValue)]
-        : unpacked(held.value).slice(0, 2)
+        : unpacked(bytesOf(held.value)).slice(0, 2)
     const named = headers.flatMap((header) => [Buffer.from(header.key), header.value])
     this.#write(keyBytes, packed([...first, serialize(value.newValue), ...named]), timestamp)
   }
@@ -94,13 +94,13 @@ export class SuppressBuffer<K, V> implements StateStore {
     const id = this.#first.slice(1 + TIME_KEY_LENGTH)
     const { value, timestamp } = this.#entries.get(BY_KEY + id)!
     this.#write(bytesOf(id), null, this.#context.timestamp())
-    const [, old, fresh, ...named] = unpacked(value)
+    const [, old, fresh, ...named] = unpacked(bytesOf(value))
     const headers = Array.from({ length: named.length / 2 }, (_, i) => ({
       key: Serdes.string.deserialize(named[2 * i]!),
       value: named[2 * i + 1] ?? null,
     }))
     const change = { newValue: this.#read(fresh), oldValue: this.#read(old) }
-    const key = readStoredKey({ name: this.name, serdes: this.#of }, id)
+    const key = this.#codec.key(id)
     return { key, value: change, timestamp, headers }
   }
 
@@ -109,12 +109,12 @@ export class SuppressBuffer<K, V> implements StateStore {
    * update is buffered for the key.
    */
   oldValue(key: K): V | null | undefined {
-    const held = this.#entries.get(BY_KEY + keyOf(this.#of.key.serialize(key)))
-    return held === null ? undefined : this.#read(unpacked(held.value)[1])
+    const held = this.#entries.get(BY_KEY + binaryString(this.#of.key.serialize(key)))
+    return held === null ? undefined : this.#read(unpacked(bytesOf(held.value))[1])
   }
 
   restore(key: Uint8Array, value: Uint8Array | null, timestamp: number): void {
-    const id = keyOf(key)
+    const id = binaryString(key)
     const [before, after] = [this.#entries.get(BY_KEY + id), storedOf(value, timestamp)]
     const [oldPlace, place] = [timeIndexKey(id, before), timeIndexKey(id, after)]
     this.#entries.set(BY_KEY + id, after)
@@ -129,7 +129,7 @@ export class SuppressBuffer<K, V> implements StateStore {
 
   *serialized(): IterableIterator<Serialized> {
     for (const [key, { value }] of this.#entries.range(BY_KEY, BY_KEY_END)) {
-      yield { key: bytesOf(key.slice(1)), value }
+      yield { key: bytesOf(key.slice(1)), value: bytesOf(value) }
     }
   }
 
@@ -139,12 +139,12 @@ export class SuppressBuffer<K, V> implements StateStore {
   }
 
   #read(bytes: Uint8Array | null | undefined): V | null {
-    return bytes ? readStored({ name: this.name, serdes: this.#of }, bytes) : null
+    return bytes ? this.#codec.value(bytes) : null
   }
 }
 
 /** Returns an entry's key in the time index. */
 function timeIndexKey(id: string, stored: Stored | null): string | null {
   if (stored === null) return null
-  return BY_TIME + timeKey(Serdes.long.deserialize(unpacked(stored.value)[0]!)) + id
+  return BY_TIME + timeKey(Serdes.long.deserialize(unpacked(bytesOf(stored.value))[0]!)) + id
 }

@@ -1,15 +1,20 @@
-// The storage for window and session stores. Entries are looked up by key and time, and expire when
-// a later entry is more than the retention time ahead. Each entry is stored twice: with its value
-// in a key index, and without it in a time index.
+// The on-disk layout of window and session stores. Entries are looked up by key and time, and
+// expire when a later entry is more than the retention time ahead. Each entry is stored twice: with
+// its value in a key index, and without it in a time index. RecentEntries is in front of this
+// class.
 import { type Entries, numberEntry, TIME_KEY_LENGTH, timeAt, timeKey } from './entries.ts'
 import type { Stored } from './state-store.ts'
 
 export interface TimedKey {
-  /** The serialized key, encoded by `keyOf`. */
+  /** The serialized key, as a binary string. */
   readonly id: string
   readonly time: number
   /** A tie-breaker that distinguishes entries with the same key and time. */
   readonly tie: number
+}
+
+export interface TimedEntry extends TimedKey {
+  readonly stored: Stored
 }
 
 const BY_KEY = 'k'
@@ -40,6 +45,11 @@ export class TimedEntries {
     this.#newest = entries.get(NEWEST)?.timestamp ?? -Infinity
   }
 
+  /** The highest time that an entry has had, or -Infinity. */
+  get newest(): number {
+    return this.#newest
+  }
+
   /** The tie-breaker of the latest entry, for a store that numbers its entries. */
   get lastTie(): number {
     return this.#entries.get(LAST_TIE)?.timestamp ?? 0
@@ -55,43 +65,55 @@ export class TimedEntries {
 
   set(key: TimedKey, stored: Stored | null): void {
     if (key.time < this.#oldest()) return
-    if (stored !== null && key.time > this.#newest) {
-      this.#newest = key.time
-      this.#entries.set(NEWEST, numberEntry(key.time))
-    }
+    if (stored !== null) this.advanceTo(key.time)
     const { size } = this.#entries
     this.#entries.set(keyFirst(key), stored)
     if (this.#entries.size !== size) this.#entries.set(timeFirst(key), stored && MARK)
     if (this.#oldest() > this.#sweepAt) this.#sweep()
   }
 
+  /** A faster alternative to `set` for a key that is known to have no entry. */
+  add(key: TimedKey, stored: Stored): void {
+    this.advanceTo(key.time)
+    this.#entries.add(keyFirst(key), stored)
+    this.#entries.add(timeFirst(key), MARK)
+    if (this.#oldest() > this.#sweepAt) this.#sweep()
+  }
+
+  /** Raises the newest time, which lets older entries expire. */
+  advanceTo(time: number): void {
+    if (time <= this.#newest) return
+    this.#newest = time
+    this.#entries.set(NEWEST, numberEntry(time))
+  }
+
   /** Returns the entries of a key between two times, both inclusive, earliest first. */
-  *ofKey(id: string, from: number, to: number): IterableIterator<[TimedKey, Stored]> {
+  *ofKey(id: string, from: number, to: number): IterableIterator<TimedEntry> {
     const prefix = BY_KEY + closed(id)
     const [low, high] = this.#span(from, to)
     for (const [key, stored] of this.#entries.range(prefix + low, prefix + high)) {
       const time = timeAt(key, prefix.length)
-      yield [{ id, time, tie: timeAt(key, prefix.length + TIME_KEY_LENGTH) }, stored]
+      yield { id, time, tie: timeAt(key, prefix.length + TIME_KEY_LENGTH), stored }
     }
   }
 
   /** Returns all entries, ordered by key and then by time. */
-  *byKey(): IterableIterator<[TimedKey, Stored]> {
+  *byKey(): IterableIterator<TimedEntry> {
     for (const [key, stored] of this.#entries.range(BY_KEY, BY_KEY_END)) {
       const at = key.length - 2 * TIME_KEY_LENGTH
       const time = timeAt(key, at)
       if (time < this.#oldest()) continue
-      yield [{ id: opened(key.slice(1, at)), time, tie: timeAt(key, at + TIME_KEY_LENGTH) }, stored]
+      yield { id: opened(key.slice(1, at)), time, tie: timeAt(key, at + TIME_KEY_LENGTH), stored }
     }
   }
 
   /** Returns the entries between two times, both inclusive, ordered by time and then by key. */
-  *byTime(from: number, to: number): IterableIterator<[TimedKey, Stored]> {
+  *byTime(from: number, to: number): IterableIterator<TimedEntry> {
     const [low, high] = this.#span(from, to)
     for (const [text] of this.#entries.range(BY_TIME + low, BY_TIME + high)) {
       const key = ofTimeFirst(text)
       const stored = this.get(key)
-      if (stored !== null) yield [key, stored]
+      if (stored !== null) yield { ...key, stored }
     }
   }
 
@@ -135,7 +157,7 @@ function ofTimeFirst(key: string): TimedKey {
  * sort order.
  */
 function closed(id: string): string {
-  return `${id.replaceAll('\0', '\0\x01')}\0\0`
+  return `${id.includes('\0') ? id.replaceAll('\0', '\0\x01') : id}\0\0`
 }
 
 function opened(text: string): string {

@@ -3,11 +3,11 @@
 import { packed, preparedInParts, type Serde, Serdes, unpacked } from '../serdes.ts'
 import { KeyValueStore } from './key-value-store.ts'
 import {
-  readStored,
   resumable,
   type Serialized,
   type StateStore,
   type StoreBuilder,
+  StoreCodec,
   type StoreContext,
 } from './state-store.ts'
 
@@ -70,8 +70,8 @@ export class UnmatchedStore<K> implements StateStore {
   take(place: UnmatchedKey<K>): (() => unknown)[] {
     const found = this.#records.delete(place)
     if (found === null) return []
-    const store = { name: this.name, serdes: { value: this.#values[place.side] } }
-    return unpacked(found.subarray(1)).map((part) => () => readStored(store, part!))
+    const codec = new StoreCodec(this.name, { key: Serdes.bytes, value: this.#values[place.side] })
+    return unpacked(found.subarray(1)).map((part) => () => codec.value(part!))
   }
 
   /** Yields the keys whose window has closed, earliest first. */

@@ -1,24 +1,26 @@
 // A store with one value for each key and window, or with several if duplicates are retained. A
 // window is deleted when another window starts more than the retention time after it.
+import { binaryString, bytesOf } from '../../../../protocol/records/binary.ts'
+import { int32In, int32String, int64String } from '../binary-serde.ts'
 import type { Windowed } from '../record.ts'
-import { splitTime, withTimes } from '../serdes.ts'
+import { splitTime } from '../serdes.ts'
 import { MemoryEntries } from './entries.ts'
+import type { RecentEntries } from './recent-entries.ts'
 import {
-  bytesOf,
-  keyOf,
-  readStored,
-  readStoredKey,
+  type ChangelogWriter,
+  changelogOf,
   resumable,
   type Serialized,
   type StateStore,
   type StoreBuilder,
+  StoreCodec,
   type StoreContext,
   type Stored,
   storedOf,
   type StoreSerdes,
   type ValueAndTimestamp,
 } from './state-store.ts'
-import { TimedEntries } from './timed-entries.ts'
+import type { TimedEntry } from './timed-entries.ts'
 
 /** Read access to a window store, from KafkaStreams.getWindowStore(). */
 export interface ReadOnlyWindowStore<K, V> {
@@ -54,9 +56,12 @@ const SEQUENCE_BYTES = 4
 export class WindowStore<K, V> implements StateStore, ReadOnlyWindowStore<K, V> {
   readonly name: string
   readonly serdes: StoreSerdes<K, V>
+  /** Internal: used by the DSL, like the methods that take an `id`. */
+  readonly codec: StoreCodec<K, V>
   readonly #options: WindowStoreOptions
   readonly #context: StoreContext
-  #windows: TimedEntries
+  readonly #changelog: ChangelogWriter
+  #windows: RecentEntries
 
   constructor(
     name: string,
@@ -67,9 +72,11 @@ export class WindowStore<K, V> implements StateStore, ReadOnlyWindowStore<K, V> 
     this.name = name
     this.serdes = serdes
     this.#options = options
+    this.codec = new StoreCodec(name, serdes)
     this.#context = context
+    this.#changelog = changelogOf(context, name)
     const entries = context.entries?.(name) ?? new MemoryEntries()
-    this.#windows = new TimedEntries(entries, options.retentionMs)
+    this.#windows = entries.timed(options.retentionMs)
   }
 
   reader<KR, VR>(serdes: StoreSerdes<KR, VR>): ReadOnlyWindowStore<KR, VR> {
@@ -83,32 +90,42 @@ export class WindowStore<K, V> implements StateStore, ReadOnlyWindowStore<K, V> 
   }
 
   fetchWithTimestamp(key: K, start: number): ValueAndTimestamp<V> | null {
-    const found =
-      this.#options.retainDuplicates === true
-        ? ([...this.storedRange(key, start, start)].at(-1)?.[1] ?? null)
-        : this.#windows.get({ id: this.#idOf(key), time: start, tie: 0 })
-    if (found === null) return null
-    return { value: readStored(this, found.value), timestamp: found.timestamp }
+    return this.codec.timestamped(this.read(this.codec.idOf(key), start))
+  }
+
+  read(id: string, start: number): Stored | null {
+    if (this.#options.retainDuplicates !== true)
+      return this.#windows.get({ id, time: start, tie: 0 })
+    return this.readRange(id, start, start).at(-1)?.stored ?? null
+  }
+
+  /** Returns the entries of a key that start between `from` and `to`, both inclusive. */
+  readRange(id: string, from: number, to: number): TimedEntry[] {
+    return this.#windows.listOfKey(id, from, to)
   }
 
   *fetchRange(key: K, from: number, to: number): IterableIterator<[number, V]> {
-    for (const [start, { value }] of this.storedRange(key, from, to)) {
-      yield [start, readStored(this, value)]
+    for (const { time, stored } of this.#windows.ofKey(this.codec.idOf(key), from, to)) {
+      yield [time, this.codec.value(stored.value)]
     }
   }
 
   /** Like `fetchRange`, but returns the serialized bytes and the timestamp of each value. */
-  *storedRange(key: K, from: number, to: number): IterableIterator<[number, Stored]> {
-    for (const [{ time }, stored] of this.#windows.ofKey(this.#idOf(key), from, to)) {
-      yield [time, stored]
+  *storedRange(
+    key: K,
+    from: number,
+    to: number,
+  ): IterableIterator<[number, ValueAndTimestamp<Uint8Array>]> {
+    for (const { time, stored } of this.#windows.ofKey(this.codec.idOf(key), from, to)) {
+      yield [time, { value: bytesOf(stored.value), timestamp: stored.timestamp }]
     }
   }
 
   /** Returns the windows ordered by start time, then by serialized key. */
   *fetchAll(from: number, to: number): IterableIterator<[Windowed<K>, V]> {
-    for (const [{ id, time }, stored] of this.#windows.byTime(from, to)) {
+    for (const { id, time, stored } of this.#windows.byTime(from, to)) {
       const window = { start: time, end: time + this.#options.windowSizeMs }
-      yield [{ key: readStoredKey(this, id), window }, readStored(this, stored.value)]
+      yield [{ key: this.codec.key(id), window }, this.codec.value(stored.value)]
     }
   }
 
@@ -118,32 +135,35 @@ export class WindowStore<K, V> implements StateStore, ReadOnlyWindowStore<K, V> 
 
   /** Sets the value of a window; null deletes it. */
   put(key: K, value: V | null, start: number, timestamp = this.#context.timestamp()): void {
+    this.write(this.codec.idOf(key), start, this.codec.storedOf(value, timestamp), timestamp)
+  }
+
+  write(id: string, start: number, stored: Stored | null, timestamp: number): void {
     const { retainDuplicates = false } = this.#options
-    if (retainDuplicates && value === null) return
-    const sequence = Buffer.alloc(SEQUENCE_BYTES)
-    if (retainDuplicates) sequence.writeUInt32BE((this.#windows.lastTie + 1) >>> 0)
-    const logged = Buffer.concat([withTimes(this.serdes.key.serialize(key), start), sequence])
-    const valueBytes = value === null ? null : this.serdes.value.serialize(value)
-    this.#context.log(this.name, logged, valueBytes, timestamp)
-    this.restore(logged, valueBytes, timestamp)
+    if (this.#changelog.isClosed || (retainDuplicates && stored === null)) return
+    const tie = retainDuplicates ? (this.#windows.lastTie + 1) >>> 0 : 0
+    const logged = id + int64String(start) + int32String(tie)
+    if (retainDuplicates) {
+      this.#changelog.append(logged, stored!.value, timestamp)
+      this.#windows.lastTie = tie
+    } else this.#changelog.put(logged, stored?.value ?? null, timestamp)
+    this.#windows.set({ id, time: start, tie }, stored)
   }
 
   restore(key: Uint8Array, value: Uint8Array | null, timestamp: number): void {
     const [id, time] = splitTime(key.subarray(0, -SEQUENCE_BYTES))
     let tie = 0
     if (this.#options.retainDuplicates === true) {
-      tie = Buffer.from(key.subarray(-SEQUENCE_BYTES)).readUInt32BE()
+      tie = int32In(binaryString(key, key.length - SEQUENCE_BYTES), 0) >>> 0
       this.#windows.lastTie = tie
     }
-    this.#windows.set({ id: keyOf(id), time, tie }, storedOf(value, timestamp))
+    this.#windows.set({ id: binaryString(id), time, tie }, storedOf(value, timestamp))
   }
 
   *serialized(): IterableIterator<Serialized> {
-    for (const [{ id }, { value }] of this.#windows.byKey()) yield { key: bytesOf(id), value }
-  }
-
-  #idOf(key: K): string {
-    return keyOf(this.serdes.key.serialize(key))
+    for (const { id, stored } of this.#windows.byKey()) {
+      yield { key: bytesOf(id), value: bytesOf(stored.value) }
+    }
   }
 }
 

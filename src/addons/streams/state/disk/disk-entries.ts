@@ -13,7 +13,9 @@ import { join, nameOf } from '../../../../../storage/fs/path.ts'
 import { readFile, removeFile, replaceFile } from '../../../../../storage/fs/whole-file.ts'
 import { StreamsError } from '../../errors.ts'
 import { type Entries, MemoryEntries } from '../entries.ts'
+import { RecentEntries } from '../recent-entries.ts'
 import type { Stored } from '../state-store.ts'
+import { TimedEntries } from '../timed-entries.ts'
 import { DELETED, type PageCache } from './page.ts'
 import { hashesOf, merged, Run, type RunMetadata, RunWriter } from './run.ts'
 
@@ -65,6 +67,7 @@ export class DiskEntries implements Entries {
   readonly #disk: Disk
   readonly #directory: string
   #changes = new MemoryEntries()
+  #timed: RecentEntries | null = null
   #unsavedBytes = 0
   #size = 0
   /**
@@ -122,8 +125,9 @@ export class DiskEntries implements Entries {
     return this.#saved.place
   }
 
+  /** The estimated memory that the changes since the last `save` take. */
   get unsavedBytes(): number {
-    return this.#unsavedBytes
+    return this.#unsavedBytes + (this.#timed?.unsavedBytes ?? 0)
   }
 
   get(key: string): Stored | null {
@@ -138,7 +142,19 @@ export class DiskEntries implements Entries {
     if (stored !== null && key < this.#floor) this.#floor = key
     this.#size += Number(stored !== null) - Number(before !== null && before !== DELETED)
     this.#changes.set(key, stored ?? (saved === null || saved === DELETED ? null : DELETED))
-    this.#unsavedBytes += key.length + (stored?.value.length ?? 0) + ENTRY_BYTES
+    this.#unsavedBytes += stored?.value.length ?? 0
+    this.#unsavedBytes += changed === null ? key.length + ENTRY_BYTES : -changed.value.length
+  }
+
+  add(key: string, stored: Stored): void {
+    if (key < this.#floor) this.#floor = key
+    this.#size++
+    this.#changes.set(key, stored)
+    this.#unsavedBytes += key.length + stored.value.length + ENTRY_BYTES
+  }
+
+  timed(retentionMs: number): RecentEntries {
+    return (this.#timed ??= new RecentEntries(retentionMs, new TimedEntries(this, retentionMs)))
   }
 
   *range(from: string, before: string | null): IterableIterator<[string, Stored]> {
@@ -168,6 +184,7 @@ export class DiskEntries implements Entries {
   /** Writes the changes and their changelog position. Both are durable when it returns. */
   save(place: ChangelogPosition): void {
     this.#guarded(() => {
+      this.#timed?.writeBack()
       if (this.#changes.size > 0) {
         const file = this.#create()
         const writer = new RunWriter(file)
@@ -198,6 +215,7 @@ export class DiskEntries implements Entries {
       'the store is closed and is no longer available on this instance',
     )
     for (const file of [...this.#runs.map((run) => run.file), ...this.#outputs]) closeQuietly(file)
+    this.#timed?.close()
     this.#runs = []
     this.#outputs.clear()
     this.#wake()

@@ -3,12 +3,16 @@
 //
 //   entry    int32 key length, int32 value length (-1: deleted), float64 timestamp, key, value
 //   end      int32 position of each entry, int32 number of entries, CRC-32C of all before it
+import { putBinary } from '../../../../../protocol/records/binary.ts'
 import { crc32c } from '../../../../../protocol/records/crc32c.ts'
-import { numberEntry } from '../entries.ts'
 import type { Stored } from '../state-store.ts'
 
+export interface PageEntry extends Stored {
+  readonly value: Uint8Array
+}
+
 /** The tombstone, which hides the entries of its key in older runs. It is compared by identity. */
-export const DELETED: Stored = numberEntry(0)
+export const DELETED: PageEntry = { value: new Uint8Array(0), timestamp: 0 }
 
 const HEAD_BYTES = 16
 
@@ -29,8 +33,7 @@ export class PageWriter {
     this.#bytes.writeInt32BE(key.length, at)
     this.#bytes.writeInt32BE(stored === DELETED ? -1 : value.length, at + 4)
     this.#bytes.writeDoubleBE(timestamp, at + 8)
-    this.#bytes.write(key, at + HEAD_BYTES, 'latin1')
-    this.#bytes.set(value, at + HEAD_BYTES + key.length)
+    putBinary(this.#bytes, putBinary(this.#bytes, at + HEAD_BYTES, key), value)
   }
 
   /**
@@ -98,7 +101,7 @@ export class Page {
   }
 
   /** Returns the entry at an index. Its value is a view of the page, not a copy. */
-  stored(index: number): Stored {
+  stored(index: number): PageEntry {
     const at = this.#position(index)
     const length = this.#bytes.readInt32BE(at + 4)
     if (length < 0) return DELETED

@@ -6,7 +6,7 @@
 import type { FileHandle } from '../../../../../storage/fs/fs.ts'
 import { keyHash } from '../key-hash.ts'
 import type { Stored } from '../state-store.ts'
-import { Page, type PageCache, PageWriter } from './page.ts'
+import { Page, type PageCache, type PageEntry, PageWriter } from './page.ts'
 
 export interface RunMetadata {
   readonly bytes: number
@@ -111,7 +111,7 @@ function lengthsOf(...lengths: readonly number[]): Buffer {
   return bytes
 }
 
-function lengthIn({ value }: Stored, index: number): number {
+function lengthIn({ value }: PageEntry, index: number): number {
   const at = 4 * index
   return (value[at]! << 24) | (value[at + 1]! << 16) | (value[at + 2]! << 8) | value[at + 3]!
 }
@@ -160,7 +160,7 @@ export class Run {
    */
   *from(key: string): IterableIterator<[string, Stored]> {
     let isFirst = true
-    const pageOf = (named: Stored) =>
+    const pageOf = (named: PageEntry) =>
       isFirst
         ? this.#cached(named.timestamp, lengthIn(named, 0))
         : this.#read(named.timestamp, lengthIn(named, 0))

@@ -1,0 +1,127 @@
+// The form in which the runtime uses a serde. The built-in serdes read directly from a fetched
+// batch and write binary strings (see protocol/records/binary.ts), so a record can pass from a
+// source through stores to a sink without a Buffer being created. Other serdes are adapted.
+import { isBytes, isPromise } from '../../../base/built-in-types.ts'
+import { asBuffer, type Binary, binaryString, bytesOf } from '../../../protocol/records/binary.ts'
+import { invalid } from './arguments.ts'
+import type { Serde } from './serdes.ts'
+
+export interface BinarySerde<T> {
+  encode(value: T): Binary
+  decode(binary: Binary): T
+  /** Deserializes bytes[start, end). */
+  read(bytes: Uint8Array, start: number, end: number): T
+}
+
+const BINARY_FORMS = new WeakMap<object, BinarySerde<unknown>>()
+
+/** Returns a serde that is implemented by `binary`. */
+export function serdeOf<T>(binary: BinarySerde<T>): Serde<T> {
+  const serde: Serde<T> = {
+    serialize: (value) => bytesOf(binary.encode(value)),
+    deserialize: (bytes) => binary.read(bytes, 0, bytes.length),
+  }
+  BINARY_FORMS.set(serde, binary)
+  return serde
+}
+
+export function binarySerdeOf<T>(serde: Serde<T>): BinarySerde<T> {
+  const known = BINARY_FORMS.get(serde) as BinarySerde<T> | undefined
+  return (
+    known ?? {
+      encode: (value) => encoded(serde, value),
+      decode: (binary) => decoded(serde, bytesOf(binary)),
+      read: (bytes, start, end) => decoded(serde, bytes.subarray(start, end)),
+    }
+  )
+}
+
+/**
+ * Serializes with a user's serde and checks that the result is bytes. A serde that calls a schema
+ * registry might wrongly return a promise.
+ */
+export function encoded<T>(serde: Serde<T>, value: T): Uint8Array {
+  const bytes: unknown = serde.serialize(value)
+  if (isBytes(bytes)) return bytes
+  throw refused('serialize', isPromise(bytes) ? 'a promise' : typeof bytes)
+}
+
+function decoded<T>(serde: Serde<T>, bytes: Uint8Array): T {
+  return notPromise(serde.deserialize(bytes))
+}
+
+/** Rejects a deserialized value that is a promise. */
+export function notPromise<T>(value: T): T {
+  if (isPromise(value)) throw refused('deserialize', 'a promise')
+  return value
+}
+
+function refused(method: string, result: string): Error {
+  return invalid(
+    `${method}() of a serde returned ${result}: serdes must be synchronous, and serialize() ` +
+      'must return a Uint8Array',
+  )
+}
+
+const strictUtf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
+/** Up to this length, a loop is faster than a call to Node's native code. */
+const SHORT_LENGTH = 12
+
+/** UTF-8 text. Reading throws if the bytes are not valid UTF-8. */
+export const utf8: BinarySerde<string> = {
+  encode: (text) => (typeof text === 'string' && isAscii(text) ? text : Buffer.from(text, 'utf8')),
+  decode(binary) {
+    if (typeof binary === 'string' && isAscii(binary)) return binary
+    return utf8.read(bytesOf(binary), 0, binary.length)
+  },
+  read(bytes, start, end) {
+    if (end - start <= SHORT_LENGTH) {
+      let bits = 0
+      for (let at = start; at < end; at++) bits |= bytes[at]!
+      if (bits < 0x80) return binaryString(bytes, start, end)
+    }
+    // The strict decoder is slow, so it runs only if the lenient one may have replaced bytes.
+    const text = asBuffer(bytes).toString('utf8', start, end)
+    return text.includes('\ufffd') ? strictUtf8.decode(bytes.subarray(start, end)) : text
+  },
+}
+
+function isAscii(text: string): boolean {
+  if (text.length > SHORT_LENGTH) return Buffer.byteLength(text) === text.length
+  let bits = 0
+  for (let i = 0; i < text.length; i++) bits |= text.charCodeAt(i)
+  return bits < 0x80
+}
+
+/** Returns the low 32 bits of an integer as a big-endian binary string. */
+export function int32String(value: number): string {
+  return String.fromCharCode(value >>> 24, (value >>> 16) & 255, (value >>> 8) & 255, value & 255)
+}
+
+/** Returns an integer as a big-endian binary string of 8 bytes. */
+export function int64String(value: number): string {
+  if (!Number.isInteger(value)) throw new RangeError(`${value} is not an integer`)
+  const high = Math.floor(value / 2 ** 32)
+  // One call is several times faster than joining two halves.
+  return String.fromCharCode(
+    high >>> 24,
+    (high >>> 16) & 255,
+    (high >>> 8) & 255,
+    high & 255,
+    value >>> 24,
+    (value >>> 16) & 255,
+    (value >>> 8) & 255,
+    value & 255,
+  )
+}
+
+/** Reads a signed big-endian integer of 4 bytes from a binary string. */
+export function int32In(text: string, at: number): number {
+  const high = (text.charCodeAt(at) << 24) | (text.charCodeAt(at + 1) << 16)
+  return high | (text.charCodeAt(at + 2) << 8) | text.charCodeAt(at + 3)
+}
+
+/** Like `int32In`, for 8 bytes. Values beyond 2^53 are rounded. */
+export function int64In(text: string, at: number): number {
+  return int32In(text, at) * 2 ** 32 + (int32In(text, at + 4) >>> 0)
+}

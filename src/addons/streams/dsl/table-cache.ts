@@ -1,0 +1,74 @@
+// Connects the processors of tables to the record cache (record-cache.ts). A processor that has a
+// cache puts its updates there instead of forwarding them.
+import type { OperatorContext } from '../processor.ts'
+import type { RowUpdate, TableCache } from '../record-cache.ts'
+import type { Change, Window, Windowed } from '../record.ts'
+import { TIME_KEY_LENGTH, timeAt, timeKey } from '../state/entries.ts'
+import type { KeyValueStore } from '../state/key-value-store.ts'
+import type { StoreCodec } from '../state/state-store.ts'
+import type { RowVersion, ValueGetter } from './table-view.ts'
+
+/** What the downstream operators need from a materialized table. */
+export interface TableFlags {
+  readonly sendsOldValues: boolean
+  /** False if every update has to be forwarded at once. */
+  readonly mayCache: boolean
+}
+
+/**
+ * Returns the cache of a table, or null if it has none. Its rows are identified by `codec.idOf`.
+ */
+export function tableCache<K, V>(
+  context: OperatorContext<K, Change<V>>,
+  codec: StoreCodec<K, V>,
+  flags: TableFlags,
+): TableCache | null {
+  return cacheOf(context, codec, flags, (id) => codec.key(id))
+}
+
+/** Like `tableCache`, for windows or sessions. Its rows are identified by `windowedId`. */
+export function windowedCache<K, V>(
+  context: OperatorContext<Windowed<K>, Change<V>>,
+  codec: StoreCodec<K, V>,
+  flags: TableFlags,
+): TableCache | null {
+  return cacheOf(context, codec, flags, (id) => ({
+    key: codec.key(id.slice(2 * TIME_KEY_LENGTH)),
+    window: { start: timeAt(id, 0), end: timeAt(id, TIME_KEY_LENGTH) },
+  }))
+}
+
+export function windowedId(id: string, { start, end }: Window): string {
+  return timeKey(start) + timeKey(end) + id
+}
+
+function cacheOf<K, KR, V>(
+  context: OperatorContext<KR, Change<V>>,
+  codec: StoreCodec<K, V>,
+  flags: TableFlags,
+  keyOf: (id: string) => KR,
+): TableCache | null {
+  if (!flags.mayCache) return null
+  return context.cacheFor(codec.store, ({ id, before, after, timestamp, headers }: RowUpdate) => {
+    // Downstream operators have never seen this row, so there is nothing to delete.
+    if (before === null && after === null) return
+    const oldValue = flags.sendsOldValues ? codec.valueOrNull(before) : null
+    const value = { newValue: codec.valueOrNull(after), oldValue }
+    context.forward({ key: keyOf(id), value, timestamp, headers })
+  })
+}
+
+/** Returns a function that looks up the given version of a row in a store. */
+export function rowGetter<K, V>(
+  context: OperatorContext,
+  store: KeyValueStore<K, V>,
+  version: RowVersion,
+): ValueGetter<K, V> {
+  const cached = version === 'emitted' ? context.cachedUpdates(store.name) : null
+  if (cached === null) return (key) => store.getWithTimestamp(key)
+  return (key) => {
+    const id = store.codec.idOf(key)
+    const update = cached.get(id)
+    return store.codec.timestamped(update === undefined ? store.read(id) : update.before)
+  }
+}

@@ -1,0 +1,259 @@
+// The storage for window and session stores. Entries are looked up by key and time, and expire when
+// a later entry is more than the retention time ahead. An in-memory store keeps all its entries
+// here. An on-disk store keeps only the latest ones here, because most records use only those, and
+// the older ones in TimedEntries. An entry that expires before the next save never reaches the
+// disk.
+import { SortedList } from './sorted-list.ts'
+import { detached, type Stored } from './state-store.ts'
+import type { TimedEntries, TimedEntry, TimedKey } from './timed-entries.ts'
+
+interface RecentEntry extends TimedEntry {
+  stored: Stored
+  /** The entries with the same ID. */
+  readonly siblings: EntryList
+  /** Numbers the entries in the order in which they were added. */
+  readonly serial: number
+  /**
+   * 'new' and 'changed' entries have to be written to disk. 'changed' ones have an older value
+   * there.
+   */
+  state: 'new' | 'changed' | 'saved'
+}
+
+type EntryList = SortedList<TimedKey, RecentEntry>
+
+/** The estimated memory overhead of an entry, in addition to its key and value. */
+const ENTRY_BYTES = 150
+/** After a save, an on-disk store keeps at most this many bytes in memory. */
+const RECENT_BYTES = 4 * 1024 * 1024
+/**
+ * The maximum number of expired entries that one write removes, so that a large window goes in
+ * steps.
+ */
+const SWEEP_ENTRIES = 256
+
+export class RecentEntries {
+  /** The tie-breaker of the latest entry, for a store that numbers its entries. */
+  lastTie: number
+  readonly #retentionMs: number
+  readonly #older: TimedEntries | null
+  #byId = new Map<string, EntryList>()
+  #byTime = newList()
+  /** Entries from this time on are in memory. Earlier ones are only in `#older`. */
+  #since: number
+  #newest: number
+  #serial = 0
+  #bytes = 0
+  #unsavedBytes = 0
+
+  constructor(retentionMs: number, older: TimedEntries | null) {
+    this.#retentionMs = retentionMs
+    this.#older = older
+    this.#newest = older?.newest ?? -Infinity
+    this.#since = this.#newest + 1
+    this.lastTie = older?.lastTie ?? 0
+  }
+
+  /** The estimated size of the entries that `writeBack` would write. */
+  get unsavedBytes(): number {
+    return this.#unsavedBytes
+  }
+
+  get(key: TimedKey): Stored | null {
+    if (key.time < this.#oldest()) return null
+    return key.time < this.#since ? this.#older!.get(key) : (this.#find(key)?.stored ?? null)
+  }
+
+  /** Sets an entry, or deletes it if `stored` is null. Times and tie-breakers are integers. */
+  set(key: TimedKey, stored: Stored | null): void {
+    if (key.time < this.#oldest()) return
+    if (stored !== null && key.time > this.#newest) this.#newest = key.time
+    if (key.time < this.#since) return this.#older!.set(key, stored)
+    const siblings = this.#byId.get(key.id)
+    const known = siblings && exactly(siblings, key)
+    if (known === undefined) {
+      if (stored !== null) this.#add(key, stored, siblings)
+    } else if (stored === null) {
+      this.#remove(known)
+      if (known.state !== 'new') this.#older!.set(key, null)
+    } else {
+      this.#count(known, -1)
+      known.stored = stored
+      if (known.state === 'saved') known.state = 'changed'
+      this.#count(known, 1)
+    }
+    this.#removeBefore(this.#oldest(), SWEEP_ENTRIES)
+  }
+
+  /** Returns the entries of a key between two times, both inclusive, earliest first. */
+  listOfKey(id: string, from: number, to: number): TimedEntry[] {
+    const time = Math.max(from, this.#oldest())
+    const found =
+      time < this.#since ? [...this.#older!.ofKey(id, time, Math.min(to, this.#since - 1))] : []
+    const low = { id, time, tie: -Infinity }
+    this.#byId.get(id)?.collect(low, { id, time: to, tie: Infinity }, found)
+    return found
+  }
+
+  /** Like `listOfKey`, but lazily. Entries that are deleted in the meantime are skipped. */
+  ofKey(id: string, from: number, to: number): IterableIterator<TimedEntry> {
+    return this.#iterate({ id, time: from, tie: -Infinity }, to, {
+      older: (low, high) => this.#older!.ofKey(id, low, high),
+      recent: () => this.#byId.get(id),
+    })
+  }
+
+  /** Returns the entries between two times, both inclusive, ordered by time and then by key. */
+  byTime(from: number, to: number): IterableIterator<TimedEntry> {
+    return this.#iterate({ id: '', time: from, tie: -Infinity }, to, {
+      older: (low, high) => this.#older!.byTime(low, high),
+      recent: () => this.#byTime,
+    })
+  }
+
+  /** Returns all entries, ordered by key and then by time. */
+  *byKey(): IterableIterator<TimedEntry> {
+    if (this.#older === null) {
+      for (const id of [...this.#byId.keys()].sort()) yield* this.ofKey(id, -Infinity, Infinity)
+      return
+    }
+    this.writeBack()
+    for (const entry of this.#older.byKey()) {
+      const stored =
+        entry.time < this.#since && entry.time >= this.#oldest() ? entry.stored : this.get(entry)
+      if (stored !== null) yield { ...entry, stored }
+    }
+  }
+
+  /**
+   * Writes the changes to the entries of an on-disk store, then removes the oldest entries from
+   * memory until the rest fit into RECENT_BYTES.
+   */
+  writeBack(): void {
+    const older = this.#older!
+    this.#removeBefore(this.#oldest(), Infinity)
+    older.advanceTo(this.#newest)
+    if (older.lastTie !== this.lastTie) older.lastTie = this.lastTie
+    const all: RecentEntry[] = []
+    if (this.#unsavedBytes > 0) this.#byTime.collect(FIRST_KEY, LAST_KEY, all)
+    for (const entry of all) {
+      if (entry.state === 'new') older.add(entry, entry.stored)
+      else if (entry.state === 'changed') older.set(entry, entry.stored)
+      entry.state = 'saved'
+    }
+    this.#unsavedBytes = 0
+    while (this.#bytes > RECENT_BYTES) {
+      this.#since = this.#byTime.first()!.time + 1
+      this.#removeBefore(this.#since, Infinity)
+    }
+  }
+
+  /** Discards the entries in memory, so that all further calls go to the closed on-disk store. */
+  close(): void {
+    this.#since = Infinity
+    this.#byId = new Map()
+    this.#byTime = newList()
+    this.#bytes = this.#unsavedBytes = 0
+  }
+
+  /**
+   * Iterates from `start` up to the time `to`. It keeps only its position, because the caller may
+   * change the entries between two steps, and a save may move them to disk. Entries that are added
+   * in memory in the meantime are skipped, so that the iteration ends.
+   */
+  *#iterate(start: TimedKey, to: number, from: Sources): IterableIterator<TimedEntry> {
+    const serial = this.#serial
+    let next = { ...start, time: Math.max(start.time, this.#oldest()) }
+    while (next.time <= to) {
+      const since = this.#since
+      if (next.time < since) {
+        for (const entry of from.older(next.time, Math.min(to, since - 1))) {
+          if (compareKeys(entry, next) >= 0) yield entry
+        }
+        if (since === Infinity) return
+        next = { ...start, time: since }
+        continue
+      }
+      const entry = from.recent()?.ceiling(next)
+      if (entry === undefined || entry.time > to) return
+      next = { id: entry.id, time: entry.time, tie: entry.tie + 1 }
+      if (entry.serial < serial) yield entry
+    }
+  }
+
+  #oldest(): number {
+    return this.#newest - this.#retentionMs
+  }
+
+  #find(key: TimedKey): RecentEntry | undefined {
+    const siblings = this.#byId.get(key.id)
+    return siblings && exactly(siblings, key)
+  }
+
+  #add({ id: given, time, tie }: TimedKey, stored: Stored, known?: EntryList): void {
+    // The entries of a key share one string.
+    const id = known?.first()!.id ?? detached(given)
+    const siblings = known ?? newList()
+    if (known === undefined) this.#byId.set(id, siblings)
+    const entry: RecentEntry = {
+      id,
+      time,
+      tie,
+      stored,
+      siblings,
+      serial: this.#serial++,
+      state: 'new',
+    }
+    siblings.add(entry)
+    this.#byTime.add(entry)
+    this.#count(entry, 1)
+  }
+
+  #remove(entry: RecentEntry): void {
+    this.#byTime.delete(entry)
+    entry.siblings.delete(entry)
+    if (entry.siblings.first() === undefined) this.#byId.delete(entry.id)
+    this.#count(entry, -1)
+  }
+
+  /** Removes up to `limit` entries before `time` from memory. */
+  #removeBefore(time: number, limit: number): void {
+    for (let left = limit; left > 0; left--) {
+      const first = this.#byTime.first()
+      if (first === undefined || first.time >= time) return
+      this.#remove(first)
+    }
+  }
+
+  #count({ id, stored, state }: RecentEntry, sign: 1 | -1): void {
+    const bytes = sign * (id.length + stored.value.length + ENTRY_BYTES)
+    this.#bytes += bytes
+    if (state !== 'saved') this.#unsavedBytes += bytes
+  }
+}
+
+/** Where an iteration finds its entries. */
+interface Sources {
+  older(from: number, to: number): Iterable<TimedEntry>
+  recent(): EntryList | undefined
+}
+
+const FIRST_KEY: TimedKey = { id: '', time: -Infinity, tie: 0 }
+const LAST_KEY: TimedKey = { id: '', time: Infinity, tie: 0 }
+
+function newList(): EntryList {
+  return new SortedList(compareKeys)
+}
+
+function exactly(list: EntryList, key: TimedKey): RecentEntry | undefined {
+  const found = list.ceiling(key)
+  return found?.time === key.time && found.tie === key.tie ? found : undefined
+}
+
+/** Orders keys by time, then by ID, then by tie-breaker. */
+function compareKeys(one: TimedKey, other: TimedKey): number {
+  if (one.time !== other.time) return one.time < other.time ? -1 : 1
+  if (one.id !== other.id) return one.id < other.id ? -1 : 1
+  if (one.tie !== other.tie) return one.tie < other.tie ? -1 : 1
+  return 0
+}

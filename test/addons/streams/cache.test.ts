@@ -1,0 +1,163 @@
+// Tests the record cache, in a single task and on a broker.
+import { expect, test, vi } from 'vitest'
+import {
+  KafkaStreams,
+  Serdes,
+  SessionWindows,
+  StreamsBuilder,
+} from '../../../src/addons/streams/index.ts'
+import { input } from '../../apache/streams/main.ts'
+import { CACHE_SIZES, cachingTask, COMPARABLE, finalResults } from './cached-results.ts'
+import { GUARANTEES, PATIENT, stage, text } from './stage.ts'
+
+const CACHED = { stateStoreCacheMaxBytes: 1_000_000 }
+const pairs = (sent) => sent.splice(0).map(({ key, value }) => `${key}=${value}`)
+
+function counting(after = (stream) => stream) {
+  const builder = new StreamsBuilder()
+  const counts = builder.stream('in', text).groupByKey().count({ as: 'counts' })
+  after(counts.toStream().mapValues(String, Serdes.string)).to('out', text)
+  return builder
+}
+
+test.each(COMPARABLE)('%s: the final results are the same with and without a cache', (name) => {
+  let compared = 0
+  for (const seed of [1, 2, 3, 4]) {
+    const lines = input(seed)
+    const { results } = finalResults(name, lines, 0, seed)
+    compared += results.length
+    for (const bytes of CACHE_SIZES) {
+      expect(finalResults(name, lines, bytes, seed).results).toEqual(results)
+    }
+  }
+  expect(compared).toBeGreaterThan(0)
+})
+
+test.each(['count', 'hopping', 'session', 'sliding', 'cogroup', 'table-join', 'table-count'])(
+  '%s: a cache reduces the number of results',
+  (name) => {
+    const records = (bytes) => finalResults(name, input(1), bytes, 1).records
+    expect(records(Infinity)).toBeLessThan(records(0))
+  },
+)
+
+test('emits rows in the order of their last update, with its headers and the highest timestamp', () => {
+  const { pipe, commit, sent, budget } = cachingTask(counting().build(), Infinity)
+  const headers = [{ key: 'last', value: null }]
+  pipe('in', 'a', '', 30, [{ key: 'first', value: null }])
+  pipe('in', 'b', '', 10)
+  pipe('in', 'a', '', 20, headers)
+  expect(sent).toEqual([])
+  commit()
+  expect(sent).toMatchObject([
+    { timestamp: 10, headers: [] },
+    { timestamp: 30, headers },
+  ])
+  expect([pairs(sent), budget.usedBytes]).toEqual([['b=1', 'a=2'], 0])
+})
+
+test('evicts the least recently updated row, and returns its memory when the task is closed', () => {
+  const { pipe, sent, budget, task } = cachingTask(counting().build(), 700)
+  for (const key of 'abac') pipe('in', key, '')
+  expect(pairs(sent)).toEqual(['b=1'])
+  expect(budget.usedBytes).toBeGreaterThan(0)
+  task.close()
+  expect([sent, budget.usedBytes]).toEqual([[], 0])
+})
+
+test('emits nothing for a session that was merged away before it left the cache', () => {
+  const builder = new StreamsBuilder()
+  const windows = SessionWindows.ofInactivityGapAndGrace(5, 100)
+  const counts = builder.stream('in', text).groupByKey().windowedBy(windows).count()
+  counts
+    .toStream()
+    .map(({ window }, count) => [`${window.start}-${window.end}`, `${count}`], text)
+    .to('out')
+  const { pipe, commit, sent } = cachingTask(builder.build(), Infinity)
+  pipe('in', 'a', '', 0)
+  commit()
+  for (const time of [1, 2]) pipe('in', 'a', '', time)
+  commit()
+  expect(pairs(sent)).toEqual(['0-0=1', '0-0=null', '0-2=3'])
+})
+
+test('the dead letter for a cached update is the record that made the update', () => {
+  const builder = counting((stream) => stream.peek((key) => expect(key).not.toBe('a')))
+  const { pipe, commit, sent } = cachingTask(builder.build(), Infinity, {
+    failed: { deadLetterTopic: 'dead' },
+  })
+  for (const [key, value] of ['a1', 'a2', 'b3']) pipe('in', key, value)
+  commit()
+  expect(sent.map(({ topic }) => topic)).toEqual(['dead', 'out'])
+  expect(pairs(sent)).toEqual(['a=2', 'b=1'])
+})
+
+test('a table upstream of an asynchronous operator emits every update', async () => {
+  const builder = counting((stream) => stream.mapValuesAsync(async (count) => count))
+  const { pipe, task, sent } = cachingTask(builder.build(), Infinity)
+  for (const key of 'aa') pipe('in', key, '')
+  while (task.isWaiting()) await task.release()
+  expect(pairs(sent)).toEqual(['a=1', 'a=2'])
+})
+
+test.each(GUARANTEES)('a commit includes the cached updates (%s)', async (processingGuarantee) => {
+  const { kafka, run, results } = await stage({ in: 1, out: 1 })
+  await kafka.produce('in', ...Array.from('abaab', (key) => ({ key, value: '' })))
+  const first = await run(counting(), { ...CACHED, processingGuarantee })
+  await kafka.waitForNoLag('app', PATIENT)
+  expect(await results(2)).toEqual(['a=3', 'b=2'])
+  await first.close()
+  await kafka.produce('in', ...Array.from('aa', (key) => ({ key, value: '' })))
+  await run(counting(), { ...CACHED, processingGuarantee })
+  expect(await results(3)).toEqual(['a=3', 'b=2', 'a=5'])
+})
+
+test('a query sees an update that is still in the cache', async () => {
+  const { kafka, run, results } = await stage({ in: 1, out: 1 })
+  const builder = counting()
+  const seen: unknown[] = []
+  builder.stream('in', text).foreach(() => seen.push([counts.get('a'), [...counts.all()]]))
+  const streams = await run(builder, CACHED)
+  const counts = streams.getKeyValueStore('counts', Serdes.string, Serdes.long)
+  await kafka.produce('in', { key: 'a', value: '' }, { key: 'a', value: '' })
+  expect(await results(1)).toEqual(['a=2'])
+  expect(seen).toEqual([1, 2].map((count) => [count, [['a', count]]]))
+})
+
+test('the updates of an aborted transaction are emitted exactly once', async () => {
+  const { kafka, run, results } = await stage({ in: 1, out: 1 })
+  await kafka.produce('in', ...Array.from('aba', (key) => ({ key, value: '' })))
+  const fault = kafka.faults.add({
+    api: 'EndTxn',
+    times: 1,
+    then: { error: 'TRANSACTION_ABORTABLE' },
+  })
+  await run(counting(), { ...CACHED, processingGuarantee: 'exactly_once_v2' })
+  expect([await results(2), fault.fired]).toEqual([['b=1', 'a=2'], 1])
+})
+
+test('counts stay exact when a second instance takes over tasks during a backlog', async () => {
+  const { kafka, run } = await stage({ in: 2, out: 1 })
+  const records = Array.from({ length: 6000 }, (_, i) => ({
+    key: `${i % 6}`,
+    value: '',
+    partition: i % 2,
+  }))
+  const options = { ...CACHED, processingGuarantee: 'exactly_once_v2' } as const
+  const first = await run(counting(), options)
+  await Promise.all([run(counting(), options), kafka.produce('in', ...records)])
+  await vi.waitFor(() => expect(first.tasks().active).toHaveLength(1), { timeout: 60_000 })
+  await kafka.produce('in', ...records)
+  await kafka.waitForNoLag('app', PATIENT)
+  const isFinal = (all) => all.filter(({ value }) => value === '2000').length === 6
+  await kafka.waitFor('out', (_record, all) => isFinal(all), PATIENT)
+  const counts = new Map((await kafka.records('out')).map(({ key, value }) => [key, value]))
+  expect([...counts.values()]).toEqual(Array(6).fill('2000'))
+})
+
+test.each([-1, 1.5, '10MB', null])('rejects the cache size %s', (stateStoreCacheMaxBytes) => {
+  const options = { applicationId: 'app', bootstrapServers: 'localhost:1', stateStoreCacheMaxBytes }
+  expect(() => new KafkaStreams(counting().build(), options as never)).toThrow(
+    'Invalid value for stateStoreCacheMaxBytes: expected 0 or a positive integer',
+  )
+})
