@@ -120,6 +120,12 @@ const STAGES: readonly Stage[] = [
     touchedBy: ['src/testing/', 'src/cli/run/', 'test/fixture/'],
   },
   {
+    name: 'spring',
+    command: 'bash sdks/java/spring-tests/run.sh && bash examples/testing/play.sh spring',
+    covers: 'tests the Java package with Spring Boot 3 and 4, and runs the Spring example',
+    touchedBy: ['sdks/java/', 'src/testing/', 'src/cli/embed/', 'examples/testing/spring/'],
+  },
+  {
     name: 'container',
     command: 'npx tsx test/container/main.ts',
     covers: 'tests the image as a replacement for four other images (needs root)',

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Installs the dependencies of the test suites and runs them. Usage: ./play.sh [pytest] [junit] [go] [jest] (default:
-# all)
+# Installs the dependencies of the test suites and runs them. Usage: ./play.sh [pytest] [junit] [spring] [go]
+# [jest] (default: all)
 set -eu
 cd "$(dirname "$0")"
 here=$PWD
@@ -19,7 +19,10 @@ play() { # SUITE
       --editable "$here/../../sdks/python"
     "$work/venv/bin/pytest" -q -p no:cacheprovider
     ;;
-  junit) "${run[@]}" mvn --quiet --batch-mode test ;;
+  junit | spring)
+    mvn --quiet --batch-mode --file "$here/../../sdks/java/pom.xml" -Dmaven.test.skip install &&
+      mvn --quiet --batch-mode test
+    ;;
   go)
     go mod tidy
     PATH="$here/../../bin:$PATH" go test -count=1 ./...
@@ -30,12 +33,12 @@ play() { # SUITE
     npm install --silent --no-audit --no-fund --no-save "$work"/samsa-*.tgz kafkajs@2.2.4 jest@30.2.0
     npx jest
     ;;
-  *) echo "Unknown suite '$1': expected pytest, junit, go or jest." >&2; return 2 ;;
+  *) echo "Unknown suite '$1': expected pytest, junit, spring, go or jest." >&2; return 2 ;;
   esac
 }
 
 failed=()
-for suite in "${@:-pytest junit go jest}"; do
+for suite in "${@:-pytest junit spring go jest}"; do
   for name in $suite; do
     echo "$name:"
     (set -e; play "$name") || failed+=("$name")

@@ -2,20 +2,25 @@ package shop;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.samsa.kafka.FaultRule;
+import dev.samsa.kafka.SamsaKafka;
+import dev.samsa.kafka.TestKafka;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
+@SamsaKafka(topics = {"orders", "invoices"})
 class BillingTest {
-  private static final Billing billing = new Billing(Samsa.BOOTSTRAP_SERVERS);
-  private static final Thread thread = new Thread(billing);
+  private static TestKafka kafka;
+  private static Billing billing;
+  private static Thread thread;
 
   @BeforeAll
   static void start() {
+    billing = new Billing(kafka.bootstrapServers());
+    thread = new Thread(billing);
     thread.start();
   }
 
@@ -25,32 +30,28 @@ class BillingTest {
     thread.join();
   }
 
-  @BeforeEach
-  void reset() {
-    Samsa.reset();
-  }
-
   @Test
-  void aPaidOrderGetsAnInvoice() throws Exception {
-    Samsa.produce("orders", Map.of("id", 7, "total", 30, "paid", true));
-    var invoice = Samsa.waitFor("invoices", Map.of("key", "7", "timeoutMs", 20_000));
-    var value = new ObjectMapper().readValue(invoice.get("value").asText(), Map.class);
-    assertEquals(Map.of("order", 7, "total", 30), value);
+  void aPaidOrderGetsOneInvoice() {
+    kafka.produce("orders", "7", Map.of("id", 7, "total", 30, "paid", true));
+    var invoice = kafka.waitFor("invoices", record -> record.key().equals("7"));
+    assertEquals(Map.of("order", 7, "total", 30), invoice.json());
+    kafka.waitForNoLag("billing");
+    assertEquals(1, kafka.records("invoices").size());
   }
 
   @Test
   void anUnpaidOrderGetsNoInvoice() {
-    Samsa.produce("orders", Map.of("id", 8, "total", 30, "paid", false));
-    Samsa.waitForNoLag("billing");
-    assertEquals(List.of(), Samsa.records("invoices"));
+    kafka.produce("orders", "8", Map.of("id", 8, "total", 30, "paid", false));
+    kafka.waitForNoLag("billing");
+    assertEquals(List.of(), kafka.records("invoices"));
   }
 
   @Test
   void aLostResponseDoesNotDuplicateTheInvoice() {
-    Samsa.fail(Map.of("api", "Produce", "topic", "invoices", "times", 1, "then", "dropReply"));
-    Samsa.produce("orders", Map.of("id", 9, "total", 30, "paid", true));
-    Samsa.waitForNoLag("billing");
-    assertEquals(1, Samsa.records("invoices").size());
-    assertEquals(2, Samsa.requests("Produce").size());
+    var fault = kafka.faults().add(FaultRule.on("Produce").topic("invoices").times(1).dropReply());
+    kafka.produce("orders", "9", Map.of("id", 9, "total", 30, "paid", true));
+    kafka.waitForNoLag("billing");
+    assertEquals(1, fault.fired());
+    assertEquals(1, kafka.records("invoices").size());
   }
 }

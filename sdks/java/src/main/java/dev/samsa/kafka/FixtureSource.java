@@ -1,0 +1,88 @@
+package dev.samsa.kafka;
+
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * Gives each open fixture a cluster of its own. All clusters run in one process: that of
+ * `samsa run` if SAMSA_CONTROL_URL is set, and otherwise a child that starts on first use.
+ */
+final class FixtureSource {
+  private static final FixtureSource SHARED = new FixtureSource(System.getenv());
+
+  private final Map<String, String> environment;
+  /** Also keeps the child's standard input from being closed by the garbage collector. */
+  private BrokerProcess process;
+  private Host host;
+
+  /** A process's control port, and whether a fixture is using that process's first cluster. */
+  private record Host(ControlPort control, AtomicBoolean isFirstTaken) {}
+
+  FixtureSource(Map<String, String> environment) {
+    this.environment = environment;
+  }
+
+  static FixtureSource shared() {
+    return SHARED;
+  }
+
+  /** Opens a fixture. The options are fields of POST /clusters. */
+  TestKafka open(Map<String, Object> topics, Map<String, Object> options) {
+    Host current = host();
+    if (options.isEmpty() && current.isFirstTaken().compareAndSet(false, true)) {
+      return onFirstCluster(current, topics);
+    }
+    return onNewCluster(current.control(), topics, options);
+  }
+
+  private static TestKafka onFirstCluster(Host host, Map<String, Object> topics) {
+    ControlPort control = host.control();
+    try {
+      control.post("/declared-topics", Map.of("topics", topics));
+      control.post("/reset", null);
+      return new TestKafka(control.below(""), () -> host.isFirstTaken().set(false));
+    } catch (RuntimeException error) {
+      host.isFirstTaken().set(false);
+      throw error;
+    }
+  }
+
+  private static TestKafka onNewCluster(
+      ControlPort control, Map<String, Object> topics, Map<String, Object> options) {
+    // Several JVMs may share the control port.
+    String name = "java-" + ProcessHandle.current().pid() + "-"
+        + Long.toHexString(ThreadLocalRandom.current().nextLong());
+    Map<String, Object> body = new LinkedHashMap<>(options);
+    body.put("name", name);
+    body.put("topics", topics);
+    control.post("/clusters", body);
+    String path = "/clusters/" + name;
+    return new TestKafka(control.below(path), () -> control.delete(path));
+  }
+
+  private synchronized Host host() {
+    if (host == null || process != null && !process.isAlive()) {
+      host = new Host(connect(), new AtomicBoolean());
+    }
+    return host;
+  }
+
+  private ControlPort connect() {
+    String url = environment.getOrDefault("SAMSA_CONTROL_URL", "");
+    if (url.isEmpty()) {
+      process = BrokerProcess.start(environment);
+      return new ControlPort(process.controlUrl(), null, process::describeFailure);
+    }
+    if (!url.matches("https?://\\S+")) {
+      throw new SamsaException(
+          "Invalid value '" + url + "' for SAMSA_CONTROL_URL: expected a URL such as "
+              + "http://127.0.0.1:9094.");
+    }
+    String hint =
+        "Check that SAMSA_CONTROL_URL is the control port of a running Samsa, or unset the "
+            + "variable to let the tests start their own broker.";
+    return new ControlPort(url, environment.get("SAMSA_TOKEN"), () -> hint);
+  }
+}

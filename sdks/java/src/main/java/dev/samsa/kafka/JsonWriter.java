@@ -1,0 +1,110 @@
+package dev.samsa.kafka;
+
+import java.lang.reflect.Method;
+import java.lang.reflect.RecordComponent;
+import java.util.Collection;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.UUID;
+
+/** Serializes maps, collections, Java records and scalar values as JSON. */
+final class JsonWriter {
+  private final StringBuilder out = new StringBuilder();
+
+  private JsonWriter() {}
+
+  /** Throws IllegalArgumentException if the value contains something that has no JSON form. */
+  static String write(Object value) {
+    JsonWriter writer = new JsonWriter();
+    writer.value(value);
+    return writer.out.toString();
+  }
+
+  private void value(Object value) {
+    if (value == null || value instanceof Boolean) {
+      out.append(value);
+    } else if (value instanceof Number number) {
+      number(number);
+    } else if (value instanceof CharSequence || value instanceof UUID) {
+      string(value.toString());
+    } else if (value instanceof Enum<?> constant) {
+      string(constant.name());
+    } else if (value instanceof Map<?, ?> fields) {
+      object(fields);
+    } else if (value instanceof Collection<?> elements) {
+      array(elements);
+    } else if (value instanceof Record record) {
+      object(componentsOf(record));
+    } else {
+      throw new IllegalArgumentException(
+          "Cannot serialize a " + value.getClass().getTypeName() + " as JSON: expected a Map, a "
+              + "Collection, a Java record, a string, a number, a boolean, an enum or a UUID. "
+              + "Serialize the value yourself, and pass a String or a byte[].");
+    }
+  }
+
+  private void number(Number number) {
+    boolean isBinary = number instanceof Double || number instanceof Float;
+    if (isBinary && !Double.isFinite(number.doubleValue())) {
+      throw new IllegalArgumentException(
+          "Cannot serialize " + number + " as JSON: expected a finite number.");
+    }
+    out.append(number);
+  }
+
+  private void object(Map<?, ?> fields) {
+    String separator = "";
+    out.append('{');
+    for (Map.Entry<?, ?> field : fields.entrySet()) {
+      out.append(separator);
+      string(String.valueOf(field.getKey()));
+      out.append(':');
+      value(field.getValue());
+      separator = ",";
+    }
+    out.append('}');
+  }
+
+  private void array(Iterable<?> elements) {
+    String separator = "";
+    out.append('[');
+    for (Object element : elements) {
+      out.append(separator);
+      value(element);
+      separator = ",";
+    }
+    out.append(']');
+  }
+
+  private void string(String text) {
+    out.append('"');
+    for (int i = 0; i < text.length(); i++) {
+      char c = text.charAt(i);
+      int known = "\"\\\b\f\n\r\t".indexOf(c);
+      if (known >= 0) {
+        out.append('\\').append("\"\\bfnrt".charAt(known));
+      } else if (c < ' ') {
+        out.append("\\u").append(HexFormat.of().toHexDigits(c));
+      } else {
+        out.append(c);
+      }
+    }
+    out.append('"');
+  }
+
+  private static Map<String, Object> componentsOf(Record record) {
+    Map<String, Object> fields = new LinkedHashMap<>();
+    for (RecordComponent component : record.getClass().getRecordComponents()) {
+      Method accessor = component.getAccessor();
+      accessor.trySetAccessible();
+      try {
+        fields.put(component.getName(), accessor.invoke(record));
+      } catch (ReflectiveOperationException error) {
+        throw new IllegalArgumentException(
+            "Cannot serialize a " + record.getClass().getName() + " as JSON: " + error, error);
+      }
+    }
+    return fields;
+  }
+}

@@ -1,0 +1,226 @@
+package dev.samsa.kafka;
+
+import java.lang.reflect.Method;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.extension.AfterAllCallback;
+import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.AfterTestExecutionCallback;
+import org.junit.jupiter.api.extension.BeforeAllCallback;
+import org.junit.jupiter.api.extension.BeforeEachCallback;
+import org.junit.jupiter.api.extension.BeforeTestExecutionCallback;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.extension.InvocationInterceptor;
+import org.junit.jupiter.api.extension.ParameterContext;
+import org.junit.jupiter.api.extension.ParameterResolver;
+import org.junit.jupiter.api.extension.ReflectiveInvocationContext;
+import org.junit.jupiter.api.extension.TestInstancePostProcessor;
+import org.junit.platform.commons.support.AnnotationSupport;
+import org.opentest4j.TestAbortedException;
+
+/** The JUnit extension behind {@link SamsaKafka}. It uses only API that JUnit 5 and 6 share. */
+final class SamsaExtension
+    implements BeforeAllCallback,
+        TestInstancePostProcessor,
+        BeforeEachCallback,
+        InvocationInterceptor,
+        BeforeTestExecutionCallback,
+        ParameterResolver,
+        AfterTestExecutionCallback,
+        AfterEachCallback,
+        AfterAllCallback {
+  private static final ExtensionContext.Namespace NAMESPACE =
+      ExtensionContext.Namespace.create(SamsaExtension.class);
+  /** A name instead of a class literal, because Spring is optional. */
+  private static final String SPRING_EXTENSION =
+      "org.springframework.test.context.junit.jupiter.SpringExtension";
+
+  /** The keys in a test's store. */
+  private enum Key {
+    PREPARED,
+    LOCKED,
+    REPORTED
+  }
+
+  @Override
+  public void beforeAll(ExtensionContext context) {
+    FixtureFields.inject(context.getRequiredTestClass(), null, () -> fixtureOf(context).kafka());
+  }
+
+  @Override
+  public void postProcessTestInstance(Object instance, ExtensionContext context) {
+    FixtureFields.inject(instance.getClass(), instance, () -> fixtureOf(context).kafka());
+  }
+
+  @Override
+  public void beforeEach(ExtensionContext context) {
+    ManagedFixture fixture = fixtureOf(context);
+    if (fixture.resets()) {
+      fixture.kafka().testLock().lock();
+      context.getStore(NAMESPACE).put(Key.LOCKED, new Use(fixture));
+    }
+    prepare(context);
+  }
+
+  @Override
+  public void interceptBeforeEachMethod(
+      Invocation<Void> invocation,
+      ReflectiveInvocationContext<Method> method,
+      ExtensionContext context)
+      throws Throwable {
+    prepare(context);
+    invocation.proceed();
+  }
+
+  @Override
+  public void beforeTestExecution(ExtensionContext context) {
+    prepare(context);
+  }
+
+  @Override
+  public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
+    // JUnit rejects a parameter that two extensions support.
+    return parameter.getParameter().getType() == TestKafka.class
+        && !(usesSpring(context) && SpringJUnit.resolves(parameter, context));
+  }
+
+  @Override
+  public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
+    return fixtureOf(context).kafka();
+  }
+
+  @Override
+  public void afterTestExecution(ExtensionContext context) {
+    // Report now, before the test's teardown adds its own requests to the diagnostics.
+    reportFailure(context);
+  }
+
+  @Override
+  public void afterEach(ExtensionContext context) {
+    try {
+      reportFailure(context);
+    } finally {
+      Use locked = context.getStore(NAMESPACE).remove(Key.LOCKED, Use.class);
+      if (locked != null) {
+        locked.fixture().kafka().testLock().unlock();
+      }
+    }
+  }
+
+  /** After a nested class with its own fixture, gives the enclosing classes theirs back. */
+  @Override
+  public void afterAll(ExtensionContext context) {
+    ExtensionContext parent = context.getParent().orElseThrow();
+    if (annotationOf(context).isEmpty() || ownerOf(parent).isEmpty()) {
+      return;
+    }
+    classContexts(parent).forEach(outer -> FixtureFields.inject(
+        outer.getRequiredTestClass(),
+        outer.getTestInstance().orElse(null),
+        () -> fixtureOf(parent).kafka()));
+  }
+
+  /**
+   * Prepares the test's fixture, unless that is already done. It is called at several points,
+   * because @DirtiesContext can replace the fixture after this extension's beforeEach.
+   */
+  private static void prepare(ExtensionContext context) {
+    ManagedFixture fixture = fixtureOf(context);
+    ExtensionContext.Store store = context.getStore(NAMESPACE);
+    Use use = new Use(fixture);
+    if (use.equals(store.get(Key.PREPARED))) {
+      return;
+    }
+    store.put(Key.PREPARED, use);
+    for (Object instance : context.getRequiredTestInstances().getAllInstances()) {
+      FixtureFields.inject(instance.getClass(), instance, fixture::kafka);
+    }
+    fixture.beforeTest();
+  }
+
+  /** Attaches the broker's diagnostics to the test's failure, so that every report shows them. */
+  private static void reportFailure(ExtensionContext context) {
+    ExtensionContext.Store store = context.getStore(NAMESPACE);
+    Throwable failure = context.getExecutionException().orElse(null);
+    Use use = store.get(Key.PREPARED, Use.class);
+    if (failure == null || use == null || store.get(Key.REPORTED) != null) {
+      return;
+    }
+    store.put(Key.REPORTED, true);
+    TestKafka kafka = use.fixture().kafka();
+    // The message of a timeout already includes the diagnostics.
+    if (failure instanceof WaitTimeoutException
+        || failure instanceof TestAbortedException
+        || kafka.isClosed()) {
+      return;
+    }
+    try {
+      failure.addSuppressed(new BrokerDiagnostics(kafka.diagnostics()));
+    } catch (SamsaException unreachable) {
+      failure.addSuppressed(unreachable);
+    }
+  }
+
+  private static ManagedFixture fixtureOf(ExtensionContext context) {
+    ManagedFixture ofSpring = usesSpring(context) ? SpringJUnit.fixtureOf(context) : null;
+    if (ofSpring != null) {
+      return ofSpring;
+    }
+    ExtensionContext owner = ownerOf(context).orElseThrow();
+    ExtensionContext.Store store = owner.getStore(NAMESPACE);
+    // A store also returns the values of its ancestors, so the key names the owner.
+    String key = owner.getUniqueId();
+    synchronized (owner) {
+      if (store.get(key) == null) {
+        store.put(key, new Owned(new ManagedFixture(annotationOf(owner).orElseThrow())));
+      }
+      return store.get(key, Owned.class).fixture();
+    }
+  }
+
+  /** Returns the context of the innermost class that has the annotation. */
+  private static Optional<ExtensionContext> ownerOf(ExtensionContext context) {
+    return classContexts(context).filter(one -> annotationOf(one).isPresent()).findFirst();
+  }
+
+  private static Optional<SamsaKafka> annotationOf(ExtensionContext context) {
+    return AnnotationSupport.findAnnotation(context.getRequiredTestClass(), SamsaKafka.class);
+  }
+
+  private static boolean usesSpring(ExtensionContext context) {
+    return classContexts(context)
+        .flatMap(one -> extensionsOf(one.getRequiredTestClass()))
+        .anyMatch(type -> type.getName().equals(SPRING_EXTENSION));
+  }
+
+  /** Returns the extensions that a class registers with @ExtendWith or may register in a field. */
+  private static Stream<Class<?>> extensionsOf(Class<?> testClass) {
+    return Stream.concat(
+        AnnotationSupport.findRepeatableAnnotations(testClass, ExtendWith.class).stream()
+            .flatMap(annotation -> Arrays.stream(annotation.value())),
+        Stream.<Class<?>>iterate(testClass, type -> type != null, Class::getSuperclass)
+            .flatMap(type -> Arrays.stream(type.getDeclaredFields()))
+            .map(field -> field.getType()));
+  }
+
+  /** Returns the contexts of the test class and its enclosing classes, innermost first. */
+  private static Stream<ExtensionContext> classContexts(ExtensionContext context) {
+    return Stream.iterate(context, one -> one != null, one -> one.getParent().orElse(null))
+        .filter(one -> one.getTestClass().isPresent() && one.getTestMethod().isEmpty());
+  }
+
+  /** A test's reference to a fixture. JUnit would close a fixture that was stored directly. */
+  private record Use(ManagedFixture fixture) {}
+
+  /** Closes a fixture after its class. JUnit closes an AutoCloseable only since version 5.13. */
+  @SuppressWarnings("deprecation")
+  private record Owned(ManagedFixture fixture)
+      implements AutoCloseable, ExtensionContext.Store.CloseableResource {
+    @Override
+    public void close() {
+      fixture.close();
+    }
+  }
+}

@@ -1,0 +1,61 @@
+package dev.samsa.kafka;
+
+import java.lang.annotation.Documented;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Inherited;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/**
+ * Gives a JUnit test class an in-memory Kafka broker, and resets it before each test. Parameters
+ * and fields of type {@link TestKafka} receive the fixture.
+ *
+ * <pre>
+ * &#64;SamsaKafka(topics = "orders:3")
+ * class OrdersTest {
+ *   &#64;Test
+ *   void publishesAnOrder(TestKafka kafka) { ... }
+ * }
+ * </pre>
+ *
+ * <p>In a Spring test, the broker belongs to the application context. The annotation sets
+ * spring.kafka.bootstrap-servers and the other connection properties, registers the fixture as a
+ * bean, and is part of the key under which Spring caches the context.
+ *
+ * <p>Subclasses and nested classes inherit the annotation, and it works as a meta-annotation.
+ */
+@Documented
+@Inherited
+@Retention(RetentionPolicy.RUNTIME)
+@Target(ElementType.TYPE)
+@ExtendWith(SamsaExtension.class)
+public @interface SamsaKafka {
+  /** The topics, each as NAME or NAME:PARTITIONS. A reset empties them and keeps them. */
+  String[] topics() default {};
+
+  /** Configuration for the topics, each as TOPIC:KEY=VALUE: "prices:cleanup.policy=compact". */
+  String[] topicConfig() default {};
+
+  /** The number of brokers, from 1 to 7. */
+  int brokers() default 1;
+
+  /** Broker configuration, each as KEY=VALUE: "auto.create.topics.enable=false". */
+  String[] config() default {};
+
+  /** The SASL users, each as NAME:PASSWORD. If there are any, clients must authenticate. */
+  String[] users() default {};
+
+  /** Whether clients must connect over TLS. */
+  boolean tls() default false;
+
+  /** Whether to start a schema registry. A seed with schemas also starts one. */
+  boolean schemaRegistry() default false;
+
+  /** The path of a seed folder, relative to the working directory. Each reset restores it. */
+  String seed() default "";
+
+  /** Whether to reset the broker before each test. */
+  boolean reset() default true;
+}

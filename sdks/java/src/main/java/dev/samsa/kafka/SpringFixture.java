@@ -1,0 +1,71 @@
+package dev.samsa.kafka;
+
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.springframework.beans.factory.support.DefaultSingletonBeanRegistry;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.event.ContextRefreshedEvent;
+import org.springframework.util.ClassUtils;
+
+/** The fixture of a Spring application context. It is closed together with the context. */
+final class SpringFixture extends ManagedFixture {
+  private static final String KAFKA_BEAN = "samsaKafka";
+  private static final String FIXTURE_BEAN = SpringFixture.class.getName();
+  private static final boolean HAS_SPRING_KAFKA = ClassUtils.isPresent(
+      "org.springframework.kafka.listener.MessageListenerContainer",
+      SpringFixture.class.getClassLoader());
+
+  /** One entry for each context, because the levels of a @ContextHierarchy share the fixture. */
+  private final List<SpringListeners> listeners = new CopyOnWriteArrayList<>();
+
+  private SpringFixture(SamsaKafka annotation) {
+    super(annotation);
+  }
+
+  /** Returns the fixture of a context or of its ancestors, or null if there is none. */
+  static SpringFixture in(ApplicationContext context) {
+    return context != null && context.containsBean(FIXTURE_BEAN)
+        ? context.getBean(FIXTURE_BEAN, SpringFixture.class)
+        : null;
+  }
+
+  /** Connects a context that has not been refreshed yet to a fixture. */
+  static void install(ConfigurableApplicationContext context, SamsaKafka annotation) {
+    SpringFixture inherited = in(context.getParent());
+    SpringFixture fixture = inherited == null ? register(context, annotation) : inherited;
+    SpringKafkaProperties.apply(context, fixture.kafka());
+    if (HAS_SPRING_KAFKA) {
+      fixture.listeners.add(new SpringListeners(context, fixture.kafka()));
+    }
+    context.addApplicationListener(event -> {
+      // KafkaAdmin has now created the topics of the NewTopic beans.
+      if (event instanceof ContextRefreshedEvent && event.getSource() == context) {
+        fixture.kafka().declareCurrentTopics();
+      }
+    });
+  }
+
+  private static SpringFixture register(
+      ConfigurableApplicationContext context, SamsaKafka annotation) {
+    DefaultSingletonBeanRegistry beans = (DefaultSingletonBeanRegistry) context.getBeanFactory();
+    SpringFixture fixture = new SpringFixture(annotation);
+    beans.registerSingleton(KAFKA_BEAN, fixture.kafka());
+    beans.registerSingleton(FIXTURE_BEAN, fixture);
+    // Spring destroys beans in reverse order, so the cluster outlives the application's clients.
+    beans.registerDisposableBean(FIXTURE_BEAN, fixture::close);
+    return fixture;
+  }
+
+  @Override
+  synchronized void beforeTest() {
+    for (SpringListeners ofContext : listeners) {
+      if (ofContext.awaitStartup()) {
+        // Also keep the topics that the listeners have created by subscribing to them.
+        kafka().declareCurrentTopics();
+      }
+    }
+    super.beforeTest();
+    listeners.forEach(SpringListeners::awaitPositions);
+  }
+}

@@ -1,0 +1,77 @@
+package dev.samsa.kafka;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.MapPropertySource;
+
+/** The spring.kafka properties that connect a Spring Boot application to a fixture. */
+final class SpringKafkaProperties {
+  /** A client's own properties override the common ones, and could point to a real cluster. */
+  private static final List<String> PREFIXES = List.of(
+      "spring.kafka.",
+      "spring.kafka.consumer.",
+      "spring.kafka.producer.",
+      "spring.kafka.streams.",
+      "spring.kafka.admin.");
+
+  private SpringKafkaProperties() {}
+
+  static void apply(ConfigurableApplicationContext context, TestKafka kafka) {
+    ConfigurableEnvironment environment = context.getEnvironment();
+    environment.getPropertySources().addFirst(new MapPropertySource("samsa", overrides(kafka)));
+    // A post-processor runs after the files of @PropertySource have been added.
+    context.addBeanFactoryPostProcessor(beans -> defaultToEarliest(environment));
+  }
+
+  private static Map<String, Object> overrides(TestKafka kafka) {
+    JsonObject settings = kafka.clientSettings("");
+    Map<String, Object> client = new LinkedHashMap<>(settings.object("java").asMap());
+    client.putIfAbsent("security.protocol", "PLAINTEXT");
+    if (kafka.hasSchemaRegistry()) {
+      client.putAll(registryProperties(kafka.schemaRegistryUrl(), settings));
+    }
+    Map<String, Object> properties = new LinkedHashMap<>();
+    for (String prefix : PREFIXES) {
+      properties.put(prefix + "bootstrap-servers", kafka.bootstrapServers());
+      properties.put(prefix + "security.protocol", client.get("security.protocol"));
+      client.forEach((key, value) -> properties.put(prefix + "properties." + key, value));
+    }
+    return properties;
+  }
+
+  /** Returns the properties for Confluent's serializers. */
+  private static Map<String, Object> registryProperties(String url, JsonObject settings) {
+    Map<String, Object> properties = new LinkedHashMap<>();
+    properties.put("schema.registry.url", url);
+    settings.object("java").asMap().forEach((key, value) -> {
+      if (key.startsWith("ssl.")) {
+        properties.put("schema.registry." + key, value);
+      }
+    });
+    JsonObject login = settings.object("librdkafka");
+    if (login.string("sasl.username") != null) {
+      properties.put("basic.auth.credentials.source", "USER_INFO");
+      properties.put(
+          "basic.auth.user.info",
+          login.string("sasl.username") + ":" + login.string("sasl.password"));
+    }
+    return properties;
+  }
+
+  /**
+   * Makes consumers start at the first record, unless the application chooses otherwise. A reset
+   * deletes the committed offsets, so with Kafka's default a consumer would skip the records that
+   * arrive while it joins or rebalances.
+   */
+  private static void defaultToEarliest(ConfigurableEnvironment environment) {
+    if (environment.containsProperty("spring.kafka.properties.auto.offset.reset")
+        || environment.containsProperty("spring.kafka.properties[auto.offset.reset]")) {
+      return;
+    }
+    Map<String, Object> defaults = Map.of("spring.kafka.consumer.auto-offset-reset", "earliest");
+    environment.getPropertySources().addLast(new MapPropertySource("samsaDefaults", defaults));
+  }
+}

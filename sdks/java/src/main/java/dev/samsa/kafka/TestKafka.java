@@ -1,0 +1,427 @@
+package dev.samsa.kafka;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Predicate;
+
+/**
+ * The fixture through which a test controls an in-memory Kafka cluster. {@link SamsaKafka} injects
+ * one into JUnit and Spring Boot tests. Other code starts one with the builder:
+ *
+ * <pre>{@code
+ * try (TestKafka kafka = TestKafka.builder().topic("orders", 3).start()) {
+ *   kafka.produce("orders", "7", Map.of("paid", true));
+ * }
+ * }</pre>
+ *
+ * <p>Fixtures that are open at the same time have separate clusters. The methods are thread-safe,
+ * and throw {@link SamsaException} if the broker rejects a call. Waits time out after 20 seconds by
+ * default, with a {@link WaitTimeoutException}.
+ */
+public final class TestKafka implements AutoCloseable {
+  static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(20);
+  /** The longest delay that the broker's timers support. */
+  private static final Duration MAX_TIMEOUT = Duration.ofMillis(Integer.MAX_VALUE);
+
+  private final ControlPort control;
+  private final Runnable release;
+  private final JsonObject addresses;
+  private final ReentrantLock testLock = new ReentrantLock();
+
+  TestKafka(ControlPort control, Runnable release) {
+    this.control = control;
+    this.release = release;
+    addresses = control.get("/status");
+  }
+
+  /** Returns a builder for a fixture, which the caller must close. */
+  public static Builder builder() {
+    return new Builder(FixtureSource.shared());
+  }
+
+  /** Returns the address for clients. With several brokers, it is a comma-separated list. */
+  public String bootstrapServers() {
+    return addresses.string("bootstrapServers");
+  }
+
+  /** Returns whether the cluster has a schema registry. */
+  public boolean hasSchemaRegistry() {
+    return addresses.string("schemaRegistryUrl") != null;
+  }
+
+  /** Returns the URL of the schema registry. Throws if the cluster has none. */
+  public String schemaRegistryUrl() {
+    if (!hasSchemaRegistry()) {
+      throw new SamsaException(
+          "No schema registry is running. Start one with @SamsaKafka(schemaRegistry = true) or "
+              + "TestKafka.builder().schemaRegistry(true).");
+    }
+    return addresses.string("schemaRegistryUrl");
+  }
+
+  /** Returns the URL of the cluster's control port, for other processes that a test starts. */
+  public String controlUrl() {
+    return control.url();
+  }
+
+  /**
+   * Returns a new, modifiable map with the properties that a Java client needs to connect. If the
+   * broker has users, the client authenticates as the first user, with PLAIN.
+   */
+  public Map<String, Object> clientProperties() {
+    return new LinkedHashMap<>(clientSettings("").object("java").asMap());
+  }
+
+  /** Like {@link #clientProperties()}, for the given user. */
+  public Map<String, Object> clientProperties(String user) {
+    return clientProperties(user, "PLAIN");
+  }
+
+  /** Like {@link #clientProperties()}, for a user and PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512. */
+  public Map<String, Object> clientProperties(String user, String mechanism) {
+    String query =
+        "?user=" + ControlPort.encode(user) + "&mechanism=" + ControlPort.encode(mechanism);
+    return new LinkedHashMap<>(clientSettings(query).object("java").asMap());
+  }
+
+  /** Creates a topic, which the next reset deletes. Throws if the topic already exists. */
+  public void createTopic(String name, int partitions) {
+    createTopic(name, partitions, Map.of());
+  }
+
+  /** Like {@link #createTopic(String, int)}, with topic configuration such as cleanup.policy. */
+  public void createTopic(String name, int partitions, Map<String, String> config) {
+    control.post("/topics", Map.of("name", name, "partitions", partitions, "config", config));
+  }
+
+  /** Makes later resets keep the topics that exist now, with their partitions and configuration. */
+  public void declareCurrentTopics() {
+    control.post("/declared-topics/current", null);
+  }
+
+  /** Produces a record without a key. Creates the topic if it does not exist. */
+  public void produce(String topic, String value) {
+    produce(topic, NewRecord.of(value));
+  }
+
+  /** Produces a record. {@link NewRecord} describes how the value is serialized. */
+  public void produce(String topic, String key, Object value) {
+    produce(topic, NewRecord.of(key, value));
+  }
+
+  /** Produces records, in order within each partition. */
+  public void produce(String topic, NewRecord... records) {
+    produce(topic, List.of(records));
+  }
+
+  /** Produces records, in order within each partition. */
+  public void produce(String topic, List<NewRecord> records) {
+    control.post(topicPath(topic) + "/records", records.stream().map(NewRecord::toJson).toList());
+  }
+
+  /**
+   * Returns all records of a topic, sorted by partition and offset. The records of open and aborted
+   * transactions are skipped. Throws if the topic does not exist.
+   */
+  public List<KafkaRecord> records(String topic) {
+    return control.getLines(topicPath(topic) + "/records").stream().map(KafkaRecord::new).toList();
+  }
+
+  /** Waits until the topic has a record, and returns it. The topic does not have to exist yet. */
+  public KafkaRecord waitFor(String topic) {
+    return waitFor(topic, DEFAULT_TIMEOUT);
+  }
+
+  /** Like {@link #waitFor(String)}, with a timeout. */
+  public KafkaRecord waitFor(String topic, Duration timeout) {
+    Map<String, Object> body = Map.of("timeoutMs", checked(timeout).toMillis());
+    String found = control.send("POST", topicPath(topic) + "/wait", body, timeout);
+    return new KafkaRecord(JsonObject.parse(found));
+  }
+
+  /**
+   * Returns a record that matches, whether it was written before or after the call. The predicate
+   * may be called several times for the same record.
+   */
+  public KafkaRecord waitFor(String topic, Predicate<? super KafkaRecord> matches) {
+    return waitFor(topic, matches, DEFAULT_TIMEOUT);
+  }
+
+  /** Like {@link #waitFor(String, Predicate)}, with a timeout. */
+  public KafkaRecord waitFor(
+      String topic, Predicate<? super KafkaRecord> matches, Duration timeout) {
+    return new RecordWait(this, control, topic, checked(timeout)).until(
+        records -> records.stream().filter(matches).findFirst(),
+        "No record in topic " + topic + " matched");
+  }
+
+  /** Waits until the topic has at least this many records, and returns all of its records. */
+  public List<KafkaRecord> waitForRecords(String topic, int count) {
+    return waitForRecords(topic, count, DEFAULT_TIMEOUT);
+  }
+
+  /** Like {@link #waitForRecords(String, int)}, with a timeout. */
+  public List<KafkaRecord> waitForRecords(String topic, int count, Duration timeout) {
+    if (count < 1) {
+      throw new IllegalArgumentException("Invalid count " + count + ": expected at least 1.");
+    }
+    return new RecordWait(this, control, topic, checked(timeout)).until(
+        records -> records.size() >= count ? Optional.of(records) : Optional.empty(),
+        "Topic " + topic + " did not have " + count + (count == 1 ? " record" : " records"));
+  }
+
+  /**
+   * Waits until the group's consumers are fetching from all their partitions. From then on they
+   * miss no record, even with auto.offset.reset=latest.
+   */
+  public void waitForGroup(String group) {
+    waitForGroup(group, DEFAULT_TIMEOUT);
+  }
+
+  /** Like {@link #waitForGroup(String)}, with a timeout. */
+  public void waitForGroup(String group, Duration timeout) {
+    awaitGroup(group, "reading", timeout);
+  }
+
+  /** Waits until the group has committed every record of its topics. */
+  public void waitForNoLag(String group) {
+    waitForNoLag(group, DEFAULT_TIMEOUT);
+  }
+
+  /** Like {@link #waitForNoLag(String)}, with a timeout. */
+  public void waitForNoLag(String group, Duration timeout) {
+    awaitGroup(group, "committed", timeout);
+  }
+
+  /**
+   * Returns the number of records that the group can still read and has not committed. Waits while
+   * the group does not exist or is rebalancing.
+   */
+  public long lag(String group) {
+    return lag(group, DEFAULT_TIMEOUT);
+  }
+
+  /** Like {@link #lag(String)}, with a timeout. */
+  public long lag(String group, Duration timeout) {
+    String path = groupPath(group) + "/lag?timeoutMs=" + checked(timeout).toMillis();
+    return JsonObject.parse(control.send("GET", path, null, timeout)).longValue("lag");
+  }
+
+  /**
+   * Empties the declared topics, restarts stopped brokers and restores the seed. Other topics,
+   * committed offsets, empty groups, schemas, fault rules, hazards, findings and recorded requests
+   * are removed. Clients stay connected, and consumers apply their auto.offset.reset.
+   */
+  public void reset() {
+    control.post("/reset", null);
+  }
+
+  /** Returns the broker's clock, which a test can move forward. */
+  public BrokerClock clock() {
+    return new BrokerClock(control);
+  }
+
+  /** Returns the fault injection rules, which make selected requests fail. */
+  public Faults faults() {
+    return new Faults(control);
+  }
+
+  /** Returns the hazards, which do to clients what a healthy Kafka cluster occasionally does. */
+  public Hazards hazards() {
+    return new Hazards(control);
+  }
+
+  /** Returns the probable bugs that the clients' requests have shown since the last reset. */
+  public List<Finding> findings() {
+    return control.getArray("/findings").stream().map(Finding::new).toList();
+  }
+
+  /** Returns the latest 10,000 requests that clients sent since the last reset, oldest first. */
+  public List<SeenRequest> requests() {
+    return control.getLines("/requests").stream().map(SeenRequest::new).toList();
+  }
+
+  /** Like {@link #requests()}, for one Kafka API such as Produce. */
+  public List<SeenRequest> requests(String api) {
+    String path = "/requests?api=" + ControlPort.encode(api);
+    return control.getLines(path).stream().map(SeenRequest::new).toList();
+  }
+
+  /** Returns a description of recent client activity and broker warnings, for a failed test. */
+  public String diagnostics() {
+    return control.get("/diagnostics").string("text");
+  }
+
+  /** Stops a broker. IDs start at 1. In a cluster, other brokers take over its partitions. */
+  public void stopBroker(int id) {
+    control.post("/brokers/" + id + "/stop", null);
+  }
+
+  /** Stops a broker if it is running, and starts it again on the same port with its data. */
+  public void restartBroker(int id) {
+    control.post("/brokers/" + id + "/restart", null);
+  }
+
+  /** Makes a broker the leader of a partition. The broker must have a replica of the partition. */
+  public void moveLeader(String topic, int partition, int brokerId) {
+    control.post(topicPath(topic) + "/leader", Map.of("partition", partition, "to", brokerId));
+  }
+
+  /**
+   * Returns the bootstrap servers of the additional clusters in the broker's process, by cluster
+   * name. The process's first cluster has no name and is not included.
+   */
+  public Map<String, String> additionalClusters() {
+    Map<String, String> clusters = new LinkedHashMap<>();
+    for (JsonObject cluster : control.getArray("/clusters")) {
+      clusters.put(cluster.string("name"), cluster.string("bootstrapServers"));
+    }
+    return clusters;
+  }
+
+  /**
+   * Releases the cluster, which is stopped or reused for a later fixture. Close your clients first.
+   * Does nothing if the fixture is already closed.
+   */
+  @Override
+  public synchronized void close() {
+    if (!control.isClosed()) {
+      control.close();
+      release.run();
+    }
+  }
+
+  @Override
+  public String toString() {
+    return "TestKafka at " + bootstrapServers();
+  }
+
+  boolean isClosed() {
+    return control.isClosed();
+  }
+
+  /** Held during a test, so that a parallel test does not reset the cluster meanwhile. */
+  ReentrantLock testLock() {
+    return testLock;
+  }
+
+  JsonObject clientSettings(String query) {
+    return control.get("/client-settings" + query);
+  }
+
+  static String topicPath(String topic) {
+    return "/topics/" + segment("topic", topic);
+  }
+
+  private static String groupPath(String group) {
+    return "/groups/" + segment("group", group);
+  }
+
+  private static String segment(String kind, String name) {
+    if (name == null || name.isEmpty() || name.equals(".") || name.equals("..")) {
+      throw new IllegalArgumentException(
+          "Invalid " + kind + " name " + JsonWriter.write(name) + ": expected a name that is not "
+              + "empty, \".\" or \"..\".");
+    }
+    return ControlPort.encode(name);
+  }
+
+  private void awaitGroup(String group, String until, Duration timeout) {
+    Map<String, Object> body = Map.of("until", until, "timeoutMs", checked(timeout).toMillis());
+    control.send("POST", groupPath(group) + "/wait", body, timeout);
+  }
+
+  private static Duration checked(Duration timeout) {
+    if (timeout.isNegative() || timeout.compareTo(MAX_TIMEOUT) > 0) {
+      throw new IllegalArgumentException(
+          "Invalid timeout " + timeout + ": expected a duration from zero to 24 days.");
+    }
+    return timeout;
+  }
+
+  /** The options of a fixture. Under `samsa run`, they add to the options of that command. */
+  public static final class Builder {
+    private final FixtureSource source;
+    private final Map<String, Object> topics = new LinkedHashMap<>();
+    private final Map<String, String> config = new LinkedHashMap<>();
+    private final Map<String, String> users = new LinkedHashMap<>();
+    /** The other options that differ from their defaults. */
+    private final Map<String, Object> options = new LinkedHashMap<>();
+
+    Builder(FixtureSource source) {
+      this.source = source;
+    }
+
+    /** Declares a topic with one partition. A reset empties a declared topic and keeps it. */
+    public Builder topic(String name) {
+      return topic(name, 1);
+    }
+
+    /** Declares a topic with this many partitions. */
+    public Builder topic(String name, int partitions) {
+      return topic(name, partitions, Map.of());
+    }
+
+    /** Declares a topic with topic configuration such as cleanup.policy. */
+    public Builder topic(String name, int partitions, Map<String, String> topicConfig) {
+      Objects.requireNonNull(name, "name");
+      topics.put(name, Map.of("partitions", partitions, "config", Map.copyOf(topicConfig)));
+      return this;
+    }
+
+    /** Sets the number of brokers, from 1 to 7. Default: 1. */
+    public Builder brokers(int count) {
+      return option("brokers", count, 1);
+    }
+
+    /** Sets a broker configuration key, such as auto.create.topics.enable. */
+    public Builder config(String key, String value) {
+      config.put(Objects.requireNonNull(key, "key"), value);
+      return this;
+    }
+
+    /** Adds a SASL user, and requires clients to authenticate. */
+    public Builder user(String name, String password) {
+      users.put(Objects.requireNonNull(name, "name"), password);
+      return this;
+    }
+
+    /** Requires clients to connect over TLS, with a generated certificate. Default: false. */
+    public Builder tls(boolean isEnabled) {
+      return option("tls", isEnabled, false);
+    }
+
+    /** Also starts a schema registry. Default: only if the seed has schemas. */
+    public Builder schemaRegistry(boolean isEnabled) {
+      return option("schemaRegistry", isEnabled, false);
+    }
+
+    /** Loads a seed folder, which each reset restores. */
+    public Builder seed(Path folder) {
+      return option("seed", folder.toAbsolutePath().toString(), null);
+    }
+
+    /** Starts the cluster, and returns when clients can connect. */
+    public TestKafka start() {
+      Map<String, Object> all = new LinkedHashMap<>(options);
+      if (!config.isEmpty()) {
+        all.put("config", config);
+      }
+      if (!users.isEmpty()) {
+        all.put("users", users);
+      }
+      return source.open(topics, all);
+    }
+
+    private Builder option(String name, Object value, Object defaultValue) {
+      options.compute(name, (same, earlier) -> value.equals(defaultValue) ? null : value);
+      return this;
+    }
+  }
+}

@@ -1,0 +1,61 @@
+package dev.samsa.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import java.math.BigInteger;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class JsonTest {
+  private record Order(long id, List<Thread.State> states) {}
+
+  @Test
+  void readsEachNumberAsTheSmallestType() {
+    assertEquals(
+        List.of(-2147483648, 2147483648L, new BigInteger("9223372036854775808"), 1.5, 100.0),
+        JsonReader.parse("[-2147483648, 2147483648, 9223372036854775808, 1.5, 1e2]"));
+  }
+
+  @Test
+  void readsNestedValuesAndEscapes() {
+    assertEquals(
+        Map.of("a", Arrays.asList(true, false, null, Map.of(), List.of()), "b", " \"/\n\té😀"),
+        JsonReader.parse(
+            " {\"a\": [true,false,null,{},[]],\n\"b\":\" \\\"\\/\\n\\t\\u00e9\\ud83d\\ude00\"} "));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {
+    "", "{", "[1,]", "{\"a\"}", "{a:1}", "01", "1.", "tru", "\"a", "\"\\x\"", "\"\\u12g4\"",
+    "\"\\u1\"", "\"\n\"", "1 2"
+  })
+  void rejectsInvalidJson(String text) {
+    assertThrows(IllegalArgumentException.class, () -> JsonReader.parse(text));
+  }
+
+  @Test
+  void rejectsNestingThatWouldOverflowTheStack() {
+    Checks.assertFails(
+        IllegalArgumentException.class, "nesting", () -> JsonReader.parse("[".repeat(100_000)));
+  }
+
+  @Test
+  void writesRecordsCollectionsAndEscapes() {
+    assertEquals(
+        "[{\"id\":9007199254740993,\"states\":[\"NEW\"]},\"\\\"\\\\\\n\\u0001é\",null,true]",
+        JsonWriter.write(Arrays.asList(
+            new Order(9007199254740993L, List.of(Thread.State.NEW)), "\"\\\n\1é", null, true)));
+  }
+
+  @Test
+  void rejectsValuesWithoutAJsonForm() {
+    Checks.assertFails(
+        IllegalArgumentException.class, "java.lang.Object", () -> JsonWriter.write(new Object()));
+    Checks.assertFails(IllegalArgumentException.class, "NaN", () -> JsonWriter.write(Double.NaN));
+  }
+}

@@ -1,0 +1,3 @@
+package dev.samsa.kafka;
+
+class SecondFork extends ForkScenario {}
