@@ -4,8 +4,10 @@ package shop
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"strconv"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -32,6 +34,8 @@ func Bill(ctx context.Context, servers string) error {
 		return err
 	}
 	defer client.Close()
+	// Kafka can deliver an order twice. A real service keeps these IDs in its database.
+	billed := map[int]bool{}
 	for {
 		fetches := client.PollFetches(ctx)
 		if ctx.Err() != nil {
@@ -42,7 +46,7 @@ func Bill(ctx context.Context, servers string) error {
 			if err := json.Unmarshal(record.Value, &paid); err != nil {
 				return err
 			}
-			if !paid.Paid {
+			if !paid.Paid || billed[paid.ID] {
 				continue
 			}
 			value, _ := json.Marshal(invoice{Order: paid.ID, Total: paid.Total})
@@ -51,9 +55,19 @@ func Bill(ctx context.Context, servers string) error {
 			if err := client.ProduceSync(ctx, written).FirstErr(); err != nil {
 				return err
 			}
+			billed[paid.ID] = true
 		}
-		if err := client.CommitUncommittedOffsets(ctx); err != nil && ctx.Err() == nil {
+		// After a rebalance, the partition's next owner reads the uncommitted orders again.
+		err := client.CommitUncommittedOffsets(ctx)
+		if err != nil && ctx.Err() == nil && !isRebalance(err) {
 			return err
 		}
 	}
+}
+
+// isRebalance reports whether a commit failed because the group has rebalanced.
+func isRebalance(err error) bool {
+	return errors.Is(err, kerr.UnknownMemberID) ||
+		errors.Is(err, kerr.IllegalGeneration) ||
+		errors.Is(err, kerr.RebalanceInProgress)
 }

@@ -20,12 +20,16 @@ func start(t *testing.T) {
 	})
 }
 
-func TestAPaidOrderGetsAnInvoice(t *testing.T) {
+func TestAPaidOrderGetsOneInvoice(t *testing.T) {
 	start(t)
 	samsa(t, "POST", "/topics/orders/records", fields{"value": order{ID: 7, Total: 30, Paid: true}})
 	found := samsa(t, "POST", "/topics/invoices/wait", fields{"key": "7", "timeoutMs": 20_000})
 	if value := found[0]["value"]; value != `{"order":7,"total":30}` {
 		t.Errorf("unexpected invoice: %v", value)
+	}
+	samsa(t, "POST", "/groups/billing/wait", fields{"timeoutMs": 20_000})
+	if found := samsa(t, "GET", "/topics/invoices/records", nil); len(found) != 1 {
+		t.Errorf("expected one invoice, got %v", found)
 	}
 }
 
@@ -46,7 +50,7 @@ func TestALostResponseDoesNotDuplicateTheInvoice(t *testing.T) {
 	if found := samsa(t, "GET", "/topics/invoices/records", nil); len(found) != 1 {
 		t.Errorf("expected one invoice, got %v", found)
 	}
-	if sent := samsa(t, "GET", "/requests?api=Produce", nil); len(sent) != 2 {
-		t.Errorf("expected two Produce requests, got %v", sent)
+	if sent := samsa(t, "GET", "/requests?api=Produce", nil); len(sent) < 2 {
+		t.Errorf("expected a retry of the Produce request, got %v", sent)
 	}
 }

@@ -10,15 +10,18 @@ async function startBilling(servers) {
   })
   const producer = kafka.producer({ idempotent: true, maxInFlightRequests: 1 })
   const consumer = kafka.consumer({ groupId: 'billing' })
+  // Kafka can deliver an order twice. A real service keeps these IDs in its database.
+  const billed = new Set()
   await producer.connect()
   await consumer.connect()
   await consumer.subscribe({ topics: ['orders'], fromBeginning: true })
   await consumer.run({
     eachMessage: async ({ message }) => {
       const { id, total, paid } = JSON.parse(message.value)
-      if (!paid) return
+      if (!paid || billed.has(id)) return
       const value = JSON.stringify({ order: id, total })
       await producer.send({ topic: 'invoices', messages: [{ key: String(id), value }] })
+      billed.add(id)
     },
   })
   return async () => {

@@ -10,10 +10,12 @@ beforeAll(async () => {
   stopBilling = await startBilling(kafka.bootstrapServers)
 })
 
-test('a paid order gets an invoice', async () => {
+test('a paid order gets one invoice', async () => {
   await kafka.produce('orders', { value: { id: 7, total: 30, paid: true } })
   const invoice = await kafka.waitFor('invoices', ({ key }) => key === '7')
   expect(invoice.json()).toEqual({ order: 7, total: 30 })
+  await kafka.waitForNoLag('billing')
+  expect(await kafka.records('invoices')).toHaveLength(1)
 })
 
 test('an unpaid order gets no invoice', async () => {

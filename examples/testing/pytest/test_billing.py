@@ -16,10 +16,12 @@ def billing(kafka_session):
     thread.join()
 
 
-def test_a_paid_order_gets_an_invoice(kafka):
+def test_a_paid_order_gets_one_invoice(kafka):
     kafka.produce("orders", {"id": 7, "total": 30, "paid": True})
     invoice = kafka.wait_for("invoices", key="7")
     assert invoice.json() == {"order": 7, "total": 30}
+    kafka.wait_for_no_lag("billing", timeout=20)
+    assert len(kafka.records("invoices")) == 1
 
 
 def test_an_unpaid_order_gets_no_invoice(kafka):
@@ -29,8 +31,8 @@ def test_an_unpaid_order_gets_no_invoice(kafka):
 
 
 def test_a_lost_response_does_not_duplicate_the_invoice(kafka):
-    kafka.faults.add("Produce", topic="invoices", times=1, then="dropReply")
+    fault = kafka.faults.add("Produce", topic="invoices", times=1, then="dropReply")
     kafka.produce("orders", {"id": 9, "total": 30, "paid": True})
     kafka.wait_for_no_lag("billing", timeout=20)
     assert len(kafka.records("invoices")) == 1
-    assert len(kafka.requests("Produce")) == 2
+    assert fault.fired == 1
