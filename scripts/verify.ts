@@ -126,6 +126,19 @@ const STAGES: readonly Stage[] = [
     touchedBy: ['sdks/java/', 'src/testing/', 'src/cli/embed/', 'examples/testing/spring/'],
   },
   {
+    name: 'chaos',
+    command: 'npx tsx test/chaos/main.ts',
+    covers: 'checks that samsa run --chaos fails wrong applications and passes right ones',
+    touchedBy: [
+      'src/testing/',
+      'src/cli/run/',
+      'src/broker/findings/',
+      'docs/chaos.md',
+      'examples/testing/',
+      'test/chaos/',
+    ],
+  },
+  {
     name: 'container',
     command: 'npx tsx test/container/main.ts',
     covers: 'tests the image as a replacement for four other images (needs root)',

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Installs the dependencies of the test suites and runs them. Usage: ./play.sh [pytest] [junit] [spring] [go]
-# [jest] (default: all)
+# Installs the dependencies of the test suites and runs them (default: all). With options after --, each suite runs
+# under `samsa run` with these options.
+# Usage: ./play.sh [pytest] [junit] [spring] [go] [jest] [-- --chaos]
 set -eu
 cd "$(dirname "$0")"
 here=$PWD
@@ -8,40 +9,43 @@ samsa="$here/../../bin/samsa"
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
+suites=()
+while [ $# -gt 0 ] && [ "$1" != -- ]; do suites+=("$1") && shift; done
+[ ${#suites[@]} -gt 0 ] || suites=(pytest junit spring go jest)
+run=(env)
+[ $# -le 1 ] || run=("$samsa" run "${@:2}" --)
+
 play() { # SUITE
   cp -R "$here/$1" "$work/$1" # work on a copy, so that downloads and build output are discarded
   cd "$work/$1"
-  local run=("$samsa" run --topic orders --topic invoices --)
   case $1 in
   pytest)
     python3 -m venv "$work/venv"
     "$work/venv/bin/pip" install --quiet --disable-pip-version-check --only-binary=:all: -r requirements.txt \
       --editable "$here/../../sdks/python"
-    "$work/venv/bin/pytest" -q -p no:cacheprovider
+    "${run[@]}" "$work/venv/bin/pytest" -q -p no:cacheprovider
     ;;
   junit | spring)
     mvn --quiet --batch-mode --file "$here/../../sdks/java/pom.xml" -Dmaven.test.skip install &&
-      mvn --quiet --batch-mode test
+      "${run[@]}" mvn --quiet --batch-mode test
     ;;
   go)
     go mod tidy
-    PATH="$here/../../bin:$PATH" go test -count=1 ./...
+    PATH="$here/../../bin:$PATH" "${run[@]}" go test -count=1 ./...
     ;;
   jest)
     # Pack Samsa, so that the suite installs it as it would from a registry.
     npm pack --silent --ignore-scripts --pack-destination "$work" "$here/../.." >/dev/null
     npm install --silent --no-audit --no-fund --no-save "$work"/samsa-*.tgz kafkajs@2.2.4 jest@30.2.0
-    npx jest
+    "${run[@]}" npx jest
     ;;
   *) echo "Unknown suite '$1': expected pytest, junit, spring, go or jest." >&2; return 2 ;;
   esac
 }
 
 failed=()
-for suite in "${@:-pytest junit spring go jest}"; do
-  for name in $suite; do
-    echo "$name:"
-    (set -e; play "$name") || failed+=("$name")
-  done
+for name in "${suites[@]}"; do
+  echo "$name:"
+  (set -e; play "$name") || failed+=("$name")
 done
 [ ${#failed[@]} -eq 0 ] || { echo "FAILED: ${failed[*]}"; exit 1; }

@@ -55,9 +55,14 @@ export interface CommandContext {
   readonly openConsole?: (options: ConsolePortOptions) => Promise<ConsolePort>
   /**
    * Runs a program on this terminal, forwards signals to it, and resolves with its exit code.
-   * Rejects with StartFailure if the program does not exist.
+   * Rejects with StartFailure if the program does not exist. Aborting `stop` ends the program and
+   * the processes that it has started.
    */
-  readonly run: (words: readonly string[], environment: Environment) => Promise<number>
+  readonly run: (
+    words: readonly string[],
+    environment: Environment,
+    stop?: AbortSignal,
+  ) => Promise<number>
   /** Loads the lookup that finds which local process opened a connection to this one. */
   readonly programs?: () => Promise<Programs>
   /**

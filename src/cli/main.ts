@@ -63,8 +63,8 @@ function contextOfProcess(): CommandContext {
     openConsole: async (options) => {
       return (await import('./console/door.ts')).openConsolePort(options)
     },
-    run: async (words, environment) =>
-      (await import('./process/child.ts')).runProgram(words, environment),
+    run: async (words, environment, stop) =>
+      (await import('./process/child.ts')).runProgram(words, environment, stop),
     programs: async () => (await import('./run/programs.ts')).programsHere(),
     stopSignal: process.env[CLUSTER_NODE_VARIABLE] === undefined ? stopSignal : stopSignalOfNode,
     ignoreInterrupts,

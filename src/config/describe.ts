@@ -259,7 +259,7 @@ function brokerSynonyms(layers: ConfigLayers, name: string): DescribedSynonym[] 
   return first < 0 ? [] : found.slice(first)
 }
 
-function isSecret(name: string): boolean {
+export function isSecret(name: string): boolean {
   const key = brokerKey(withoutListenerPrefix(name))
   return key === undefined || key.kind === 'password'
 }

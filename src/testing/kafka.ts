@@ -515,6 +515,7 @@ export class TestKafka {
       await started.registry?.stop()
       await stopBrokers(started)
       started.instruments.clock.stop()
+      started.onStopped?.()
     })
   }
 

@@ -4,7 +4,8 @@ import { checkedOptions, replaceFlagsWithOptions } from '../config/start-options
 import type { Logger } from '../../base/logger.ts'
 import { checkUsers, type Users } from './access.ts'
 import { checkTopics } from './arguments.ts'
-import { standingHazardsIn } from './hazards/standing-hazards.ts'
+import { enclosingRound, RoundMember } from './enclosing-round.ts'
+import { type StandingHazards, standingHazardsIn } from './hazards/standing-hazards.ts'
 import { TestKafka, type TopicDeclaration } from './kafka.ts'
 import { startBrokers } from './start-brokers.ts'
 import type { Started } from './started.ts'
@@ -94,12 +95,22 @@ export function createKafkaOn(
   checkUsers(users)
   return new TestKafka(topics, async () => {
     try {
-      const started = (await start(given)) as Started
-      started.instruments.traffic.hazards.standing = standingHazardsIn(options)
-      return started
+      return joinRound((await start(given)) as Started, standingHazardsIn(options))
     } catch (error) {
       if (!(error instanceof StartFailure)) throw error
       throw new StartFailure(replaceFlagsWithOptions(error.message), error.exitCode, error.cause)
     }
   })
+}
+
+/**
+ * Installs the hazards of `samsa run`. Its own brokers pass them in `hazards`. Any other broker
+ * joins the round of the `samsa run` that started this process, if there is one.
+ */
+function joinRound(started: Started, hazards: StandingHazards | undefined): Started {
+  const { traffic, detectors } = started.instruments
+  const round = hazards === undefined ? enclosingRound() : undefined
+  const member = round && new RoundMember(round, () => detectors.findingsSinceStart())
+  traffic.hazards.standing = hazards ?? member?.hazards
+  return member === undefined ? started : { ...started, onStopped: () => member.leave() }
 }

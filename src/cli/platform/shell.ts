@@ -9,9 +9,10 @@ import type { Environment } from '../../config/environment.ts'
  */
 export function quoted(platform: NodeJS.Platform, text: string): string {
   if (platform !== 'win32') return posixWord(text)
-  // Double any trailing backslashes, which would escape the closing quote. Quotes need no escaping,
-  // because Windows file names cannot contain them.
-  return /^[\w./:+=-]+$/u.test(text) ? text : `"${text.replace(/\\+$/, '$&$&')}"`
+  if (/^[\w./:+=-]+$/u.test(text)) return text
+  // Backslashes are doubled only before a quote, including the closing one. PowerShell does not
+  // accept an escaped quote in this form, and no other form works in all three shells.
+  return `"${text.replaceAll(/(\\*)"/g, '$1$1\\"').replace(/\\+$/, '$&$&')}"`
 }
 
 /** Quotes a word for a `sh` script. */

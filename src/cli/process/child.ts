@@ -16,11 +16,13 @@ const EXIT_SIGNAL = 128
 
 /**
  * Resolves with the exit code, or 128 plus the signal number, as a shell does. Rejects with
- * StartFailure if the program cannot be started.
+ * StartFailure if the program cannot be started. Aborting `stop` ends the program and its
+ * descendants.
  */
 export async function runProgram(
   words: readonly string[],
   environment: Environment,
+  stop?: AbortSignal,
   platform = process.platform,
 ): Promise<number> {
   const spawn = await commandSpawner(platform)
@@ -38,10 +40,21 @@ export async function runProgram(
     isOnTerminal: tty.isatty(0),
     signal: (name) => signalChild(child, name),
   })
-  return new Promise<number>((resolve, reject) => {
-    child.once('error', (error) => reject(failure(error)))
-    child.once('close', (code, signal) => {
-      resolve(code ?? EXIT_SIGNAL + (signal === null ? 0 : constants.signals[signal]))
+  let ending: Promise<void> | undefined
+  const end = (): void => {
+    ending = import('./process-tree.ts').then(({ endProcessTree }) => endProcessTree(child))
+  }
+  stop?.addEventListener('abort', end)
+  try {
+    return await new Promise<number>((resolve, reject) => {
+      child.once('error', (error) => reject(failure(error)))
+      child.once('close', (code, signal) => {
+        resolve(code ?? EXIT_SIGNAL + (signal === null ? 0 : constants.signals[signal]))
+      })
     })
-  }).finally(stopForwarding)
+  } finally {
+    stop?.removeEventListener('abort', end)
+    await ending
+    stopForwarding()
+  }
 }

@@ -1,18 +1,18 @@
 // `samsa run -- COMMAND` runs a command with an in-memory broker that lives as long as the command.
-import { usageFailure } from '../../config/start-failure.ts'
-import { Clusters } from '../../testing/clusters.ts'
-import { type ControlTarget, openControlPort } from '../../testing/control-port.ts'
-import type { TestKafka } from '../../testing/kafka.ts'
-import { createKafka } from '../../testing/start-kafka.ts'
+// With --chaos, it runs the command again for each hazard.
+import process from 'node:process'
+import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
 import { type CommandDeclaration, parseArguments } from '../arguments.ts'
 import type { CommandContext } from '../context.ts'
-import { withProgramName } from '../shared/hints.ts'
 import { TEST_BROKER_OPTIONS, testBrokerOptions } from '../shared/test-broker-options.ts'
-import { brokerForEach } from './broker-for-each.ts'
-import { RUN_COMMAND_CONFIG, RUN_SERVERS } from './enclosing-run.ts'
-import { frameworkVariables } from './framework-variables.ts'
-import { loginVariables, type LoginVariables } from './login-variables.ts'
 import { version } from '../version.ts'
+import { runAttempt, type RunSettings } from './attempt.ts'
+import { CHAOS_OPTIONS, type ChaosPlan, chaosPlan } from './chaos-options.ts'
+import { ChaosRounds } from './chaos-rounds.ts'
+import { repeatCommand, type RunArguments, withoutPasswords } from './repeat-command.ts'
+import { type RunReport, writeReport } from './report-file.ts'
+import { attemptOf, calmResult, type RoundResult } from './round-result.ts'
+import { findingsText, notice, roundsText } from './summary.ts'
 
 export const runDeclaration = {
   name: 'run',
@@ -40,73 +40,132 @@ export const runDeclaration = {
       type: 'boolean',
       doc: 'Share one broker among parallel test workers (default: one broker per worker)',
     },
+    ...CHAOS_OPTIONS,
+    'fail-on-findings': {
+      type: 'boolean',
+      doc:
+        'Exit with 1 if the command passes but the broker has found probable bugs in its ' +
+        'clients (default: only print the findings)',
+    },
+    report: {
+      type: 'string',
+      value: 'FILE',
+      doc: 'Write the results and findings to FILE as JSON',
+    },
   },
   examples: [
     'samsa run -- npm test',
     'samsa run --topic orders:3 -- pytest -x',
     'samsa run --user alice:secret --tls -- npm test',
+    'samsa run --chaos --topic orders:3 -- pytest',
+    'samsa run --chaos --may-hold prices:tombstones,duplicates -- pytest',
   ],
 } as const satisfies CommandDeclaration
 
+interface Run extends RunSettings {
+  readonly given: RunArguments
+  readonly plan: ChaosPlan | undefined
+  readonly failsOnFindings: boolean
+  readonly reportFile: string | undefined
+}
+
+type Ending = Pick<RunReport, 'outcome' | 'error'> & { readonly exitCode: number }
+
 export async function run(context: CommandContext, words: readonly string[]): Promise<number> {
+  const asked = parseRun(context, words)
+  const rounds: RoundResult[] = []
+  const report = (ending?: Ending): void => {
+    if (asked.reportFile === undefined) return
+    writeReport(context, asked.reportFile, {
+      version: version(),
+      command: withoutPasswords(asked.given).command,
+      ...(ending ?? { outcome: 'running', exitCode: null }),
+      rounds,
+      findings: rounds[0]?.attempts[0]?.findings ?? [],
+    })
+  }
+  // Write the report now, to reject a bad path early and to replace the report of an earlier run.
+  report()
+  let interruption: number | undefined
+  try {
+    interruption = await runRounds(context, asked, (result) => {
+      rounds.push(result)
+      if (asked.plan !== undefined) report()
+    })
+  } catch (error) {
+    if (error instanceof StartFailure) {
+      report({ outcome: 'error', exitCode: error.exitCode, error: error.message })
+    }
+    throw error
+  }
+  const ending = conclude(context, asked, rounds, interruption)
+  report(ending)
+  return ending.exitCode
+}
+
+/** Throws StartFailure. */
+function parseRun(context: CommandContext, words: readonly string[]): Run {
   const end = words.indexOf('--')
   const command = end === -1 ? [] : words.slice(end + 1)
   if (command.length === 0) {
     throw usageFailure('Missing command. Pass it after --, for example: samsa run -- npm test')
   }
-  const own = { ...runDeclaration, operands: [] }
-  const { options } = parseArguments(own, words.slice(0, end))
+  const flags = words.slice(0, end)
+  const { options } = parseArguments({ ...runDeclaration, operands: [] }, flags)
   const kafkaOptions = testBrokerOptions(context, options)
-  const programs = options.shared ? undefined : await context.programs?.()
-  const target: ControlTarget =
-    programs === undefined
-      ? { clusters: new Clusters(createKafka(kafkaOptions), kafkaOptions) }
-      : brokerForEach(kafkaOptions, {
-          programs,
-          network: await context.network(),
-          say: (sentence) =>
-            context.error(`samsa: ${withProgramName(sentence, context.program)}\n`),
-        })
-  const kafka = target.clusters.first
-  await kafka.start()
-  let login: LoginVariables | undefined
-  try {
-    const control = await openControlPort(target, { host: '127.0.0.1', port: 0 }, version())
-    try {
-      const servers = kafka.bootstrapServers
-      login = loginVariables(context, kafka.clientSettings())
-      return await context.run(command, {
-        ...context.environment,
-        KAFKA_BOOTSTRAP_SERVERS: servers,
-        BOOTSTRAP_SERVERS: servers,
-        KAFKA_BROKERS: servers,
-        ...login.variables,
-        [RUN_SERVERS]: servers,
-        [RUN_COMMAND_CONFIG]: login.variables['KAFKA_CLIENT_PROPERTIES'],
-        ...clientVariables(kafka),
-        SAMSA_CONTROL_URL: `http://127.0.0.1:${control.address.port}`,
-      })
-    } finally {
-      login?.forget()
-      await control.stop()
-      await target.clusters.stopOthers()
-    }
-  } finally {
-    await kafka.stop()
+  const hasNoFindings = /^\s*false\s*$/i.test(kafkaOptions.config?.['samsa.findings.enable'] ?? '')
+  if (options['fail-on-findings'] && hasNoFindings) {
+    throw usageFailure(
+      'Cannot use --fail-on-findings with samsa.findings.enable=false. Remove one of them.',
+    )
+  }
+  return {
+    command,
+    kafkaOptions,
+    isShared: options.shared,
+    given: { program: context.program, flags, command, platform: process.platform },
+    plan: chaosPlan(options),
+    failsOnFindings: options['fail-on-findings'],
+    reportFile: options.report,
   }
 }
 
-/** Returns the variables for the schema registry and for application frameworks. */
-function clientVariables(kafka: TestKafka): Record<string, string> {
-  const { java, librdkafka } = kafka.clientSettings()
-  const { 'sasl.username': user, 'sasl.password': password } = librdkafka
-  const userInfo = user === undefined ? undefined : `${user}:${password}`
-  const registry = kafka.hasSchemaRegistry ? { url: kafka.schemaRegistryUrl, userInfo } : undefined
-  return {
-    ...(registry !== undefined && { SCHEMA_REGISTRY_URL: registry.url }),
-    ...(registry?.userInfo !== undefined && {
-      SCHEMA_REGISTRY_BASIC_AUTH_USER_INFO: registry.userInfo,
-    }),
-    ...frameworkVariables(java, registry),
+/** Resolves with an exit code if a signal has interrupted the rounds of --chaos. */
+async function runRounds(
+  context: CommandContext,
+  asked: Run,
+  finished: (result: RoundResult) => void,
+): Promise<number | undefined> {
+  if (asked.plan === undefined) {
+    const result = await runAttempt(context, asked, { rules: [] }, (start) => start().exited)
+    finished(calmResult(attemptOf(result), false))
+    return undefined
   }
+  const rounds = new ChaosRounds(context, {
+    plan: asked.plan,
+    attempt: (setup, supervise) => runAttempt(context, asked, setup, supervise),
+    repeatCommand: (hazard) => repeatCommand(asked.given, hazard),
+    finished,
+  })
+  await rounds.run()
+  return rounds.interruption
+}
+
+/** Prints the results and decides the exit code. */
+function conclude(
+  context: CommandContext,
+  { plan, failsOnFindings }: Run,
+  rounds: readonly RoundResult[],
+  interruption: number | undefined,
+): Ending {
+  const { exitCode, findings } = rounds[0]!.attempts[0]!
+  context.error(plan === undefined ? findingsText(findings) : roundsText(rounds, context.program))
+  if (interruption !== undefined) return { outcome: 'interrupted', exitCode: interruption }
+  if (exitCode !== 0) return { outcome: 'failed', exitCode }
+  if (rounds.some(({ outcome }) => outcome === 'failed' || outcome === 'inconclusive')) {
+    return { outcome: 'failed', exitCode: EXIT_FAILURE }
+  }
+  if (!failsOnFindings || findings.length === 0) return { outcome: 'passed', exitCode: 0 }
+  context.error(notice('Exiting with code 1 because of --fail-on-findings.'))
+  return { outcome: 'failed', exitCode: EXIT_FAILURE }
 }

@@ -35,6 +35,15 @@ export function programsHere(): Programs {
   return process.platform === 'linux' ? new LinuxPrograms() : new ListedPrograms()
 }
 
+/** Lists the visible processes of this machine. The list is empty on Windows. */
+export async function allPrograms(): Promise<readonly Program[]> {
+  if (process.platform !== 'linux') {
+    return [...programsIn(await output('ps', ['-A', '-o', PS_COLUMNS])).values()]
+  }
+  const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name))
+  return pids.flatMap((pid) => linuxProgram(Number(pid)) ?? [])
+}
+
 class LinuxPrograms implements Programs {
   /**
    * Processes that have held a connection before. They are checked first, because most clients open

@@ -4,8 +4,8 @@ import { checkRule } from './check-rule.ts'
 import type { HazardEvent, HazardKind, HazardOptions, HazardReport, HazardSkip } from './hazard.ts'
 import { describeEvent, describeIdleHazard, type EventFacts } from './wording.ts'
 
-const MAX_EVENTS = 1000
-const MAX_SKIPS = 100
+export const MAX_EVENTS = 1000
+export const MAX_SKIPS = 100
 const MAX_SKIPS_IN_MESSAGE = 3
 
 /** An event that its hazard updates as the client reacts. */

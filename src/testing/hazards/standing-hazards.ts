@@ -1,5 +1,6 @@
 // Hazards for a whole run of `samsa run --chaos`. They apply to every cluster of the run, and fire
 // again after each reset. Tests can neither list nor remove them.
+import type { TrafficSummary } from '../traffic-summary.ts'
 import { HazardLog } from './hazard-log.ts'
 import type { HazardReport, HazardRule } from './hazard.ts'
 
@@ -12,9 +13,12 @@ const OPTION = Symbol('standing hazards')
 export class StandingHazards {
   /** The logs to which the clusters write, in the order of the rules. */
   readonly logs: readonly HazardLog[]
+  /** Observes the clients of all clusters, to tell which hazards could fire in a later round. */
+  readonly traffic: TrafficSummary | undefined
 
   /** Throws StartFailure if a rule is invalid. */
-  constructor(rules: readonly HazardRule[]) {
+  constructor(rules: readonly HazardRule[], traffic?: TrafficSummary) {
+    this.traffic = traffic
     this.logs = rules.map(({ kind, ...options }) => new HazardLog(kind, options))
   }
 

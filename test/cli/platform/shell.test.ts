@@ -61,6 +61,8 @@ test.each([
   ['C:\\data', '"C:\\data"'],
   ["C:\\O'Neil, Pat\\", `"C:\\O'Neil, Pat\\\\"`],
   ['a,b', '"a,b"'],
+  ['say "hi"', String.raw`"say \"hi\""`],
+  [String.raw`a\"b`, String.raw`"a\\\"b"`],
 ])('on Windows, quotes %s as %s', (text, typed) => {
   expect(quoted('win32', text)).toBe(typed)
 })

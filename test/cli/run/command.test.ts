@@ -77,7 +77,8 @@ test('passes credentials to the command and removes them afterwards', async () =
   expect(environmentEntries(own)).toEqual([])
   expect(files.get('/tmp/samsa-1/ca.pem')).toMatch(/^-----BEGIN CERTIFICATE-----\n/)
   expect(files.get('/tmp/samsa-1/client.properties')).toContain('username="alice"')
-  expect(removed).toEqual(['/tmp/samsa-1'])
+  // The second folder is the one in which fixtures report their findings.
+  expect(removed).toEqual(['/tmp/samsa-1', '/tmp/samsa-1'])
   expect(await runCommand(context, ['run', '--user', 'secret', '--', 'x'])).toBe(2)
   expect(context.printed.error).toMatch(/^samsa: Invalid value for --user: expected NAME:PASSWORD/)
 })

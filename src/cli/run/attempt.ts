@@ -1,0 +1,144 @@
+// Runs the user's command once, with new brokers, and collects what the brokers observed.
+import { Clusters } from '../../testing/clusters.ts'
+import { type ControlTarget, openControlPort } from '../../testing/control-port.ts'
+import {
+  type Observations,
+  observationsOf,
+  type RoundSetup,
+  standingHazardsOf,
+} from '../../testing/enclosing-round.ts'
+import { withStandingHazards } from '../../testing/hazards/standing-hazards.ts'
+import type { TestKafka } from '../../testing/kafka.ts'
+import { createKafka, type SeededKafkaOptions } from '../../testing/start-kafka.ts'
+import type { CommandContext } from '../context.ts'
+import { withProgramName } from '../shared/hints.ts'
+import { version } from '../version.ts'
+import { brokerForEach } from './broker-for-each.ts'
+import { RUN_COMMAND_CONFIG, RUN_SERVERS } from './enclosing-run.ts'
+import { frameworkVariables } from './framework-variables.ts'
+import { loginVariables } from './login-variables.ts'
+import { mergeObservations, RoundFolder } from './round-folder.ts'
+
+/** The parts of `samsa run` that are the same in every round. */
+export interface RunSettings {
+  readonly command: readonly string[]
+  readonly kafkaOptions: SeededKafkaOptions
+  /** Whether parallel test workers share one broker. */
+  readonly isShared: boolean
+}
+
+export interface RunningCommand {
+  /** Resolves with the exit code. */
+  readonly exited: Promise<number>
+  /** Returns how often the hazards have fired so far. */
+  fired(): number
+  /** Ends the command and its descendants. */
+  stop(): void
+}
+
+/** Calls `start` when the command should run, and resolves with its exit code. */
+export type Supervisor = (start: () => RunningCommand) => Promise<number>
+
+export interface AttemptResult extends Observations {
+  readonly exitCode: number
+  /** The running time of the command, without the start of the brokers. */
+  readonly durationMs: number
+}
+
+/** Rejects with StartFailure if the brokers or the command cannot start. */
+export async function runAttempt(
+  context: CommandContext,
+  settings: RunSettings,
+  setup: RoundSetup,
+  supervise: Supervisor,
+): Promise<AttemptResult> {
+  const hazards = standingHazardsOf(setup)
+  const options = withStandingHazards(settings.kafkaOptions, hazards)
+  const target = await controlTarget(context, options, settings.isShared)
+  const folder = new RoundFolder(context, setup)
+  const fired = (): number =>
+    [...hazards.logs, ...folder.read().flatMap((one) => one.hazards)].reduce(
+      (sum, log) => sum + log.fired,
+      0,
+    )
+  try {
+    const ended = await withBrokers(context, target, async (variables) => {
+      const environment = { ...context.environment, ...variables, ...folder.variables }
+      const startedAt = context.clock.monotonic()
+      const exitCode = await supervise(() => {
+        const stopper = new AbortController()
+        const exited = context.run(settings.command, environment, stopper.signal)
+        return { exited, fired, stop: () => stopper.abort() }
+      })
+      return { exitCode, durationMs: Math.round(context.clock.monotonic() - startedAt) }
+    })
+    const own = observationsOf(hazards, await target.clusters.findings())
+    return { ...ended, ...mergeObservations(own, folder.read()) }
+  } finally {
+    folder.remove()
+  }
+}
+
+async function controlTarget(
+  context: CommandContext,
+  options: SeededKafkaOptions,
+  isShared: boolean,
+): Promise<ControlTarget> {
+  const programs = isShared ? undefined : await context.programs?.()
+  if (programs === undefined) return { clusters: new Clusters(createKafka(options), options) }
+  return brokerForEach(options, {
+    programs,
+    network: await context.network(),
+    say: (sentence) => context.error(`samsa: ${withProgramName(sentence, context.program)}\n`),
+  })
+}
+
+/** Starts the brokers and the control port, and stops them when `use` has settled. */
+async function withBrokers<Result>(
+  context: CommandContext,
+  target: ControlTarget,
+  use: (variables: Readonly<Record<string, string | undefined>>) => Promise<Result>,
+): Promise<Result> {
+  const kafka = target.clusters.first
+  let forgetLogin: (() => void) | undefined
+  try {
+    await kafka.start()
+    const control = await openControlPort(target, { host: '127.0.0.1', port: 0 }, version())
+    try {
+      const servers = kafka.bootstrapServers
+      const login = loginVariables(context, kafka.clientSettings())
+      forgetLogin = () => login.forget()
+      return await use({
+        KAFKA_BOOTSTRAP_SERVERS: servers,
+        BOOTSTRAP_SERVERS: servers,
+        KAFKA_BROKERS: servers,
+        ...login.variables,
+        [RUN_SERVERS]: servers,
+        [RUN_COMMAND_CONFIG]: login.variables['KAFKA_CLIENT_PROPERTIES'],
+        ...clientVariables(kafka),
+        SAMSA_CONTROL_URL: `http://127.0.0.1:${control.address.port}`,
+      })
+    } finally {
+      forgetLogin?.()
+      await control.stop()
+      await target.clusters.stopOthers()
+    }
+  } finally {
+    await kafka.stop()
+  }
+}
+
+/** Returns the variables for the schema registry and for application frameworks. */
+function clientVariables(kafka: TestKafka): Record<string, string> {
+  const { java, librdkafka } = kafka.clientSettings()
+  const { 'sasl.username': user, 'sasl.password': password } = librdkafka
+  const userInfo = user === undefined ? undefined : `${user}:${password}`
+  const registry = kafka.hasSchemaRegistry ? { url: kafka.schemaRegistryUrl, userInfo } : undefined
+  return {
+    ...(registry !== undefined && { SCHEMA_REGISTRY_URL: registry.url }),
+    ...(registry?.userInfo !== undefined && {
+      SCHEMA_REGISTRY_BASIC_AUTH_USER_INFO: registry.userInfo,
+    }),
+    ...frameworkVariables(java, registry),
+  }
+}

@@ -1,0 +1,48 @@
+// What `samsa run --chaos` tells users about each hazard, and where they can read more.
+import type { HazardKind } from '../../testing/hazards/hazard.ts'
+
+export interface HazardText {
+  /** Describes the hazard in the line before its round. */
+  readonly summary: string
+  /** The lesson of `samsa learn` that explains it. */
+  readonly lesson: { readonly number: number; readonly title: string }
+  /** The section of the guide that shows the bug and its fix. */
+  readonly guide: string
+}
+
+const OFFSETS = { number: 4, title: 'Committed offsets: at most once, at least once' }
+const COMPACTION = { number: 6, title: 'Compaction and tombstones' }
+const IDEMPOTENCE = { number: 11, title: 'Idempotence and transactions' }
+
+export const HAZARD_TEXTS: Readonly<Record<HazardKind, HazardText>> = {
+  redeliver: {
+    summary: 'a consumer gets a record twice',
+    lesson: OFFSETS,
+    guide: 'docs/chaos.md#a-consumer-gets-a-record-twice',
+  },
+  'lost-ack': {
+    summary: 'a producer gets no response',
+    lesson: IDEMPOTENCE,
+    guide: 'docs/chaos.md#a-producer-gets-no-response',
+  },
+  skew: {
+    summary: 'one partition overtakes another',
+    lesson: { number: 2, title: 'Keys and partitions' },
+    guide: 'docs/chaos.md#one-partition-overtakes-another',
+  },
+  gaps: {
+    summary: 'offsets have gaps',
+    lesson: COMPACTION,
+    guide: 'docs/chaos.md#offsets-have-gaps',
+  },
+  tombstones: {
+    summary: 'a topic contains tombstones',
+    lesson: COMPACTION,
+    guide: 'docs/chaos.md#a-topic-contains-tombstones',
+  },
+  duplicates: {
+    summary: 'a topic contains duplicates',
+    lesson: IDEMPOTENCE,
+    guide: 'docs/chaos.md#a-topic-contains-duplicates',
+  },
+}

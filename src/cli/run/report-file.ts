@@ -1,0 +1,52 @@
+// Writes the JSON file of `samsa run --report`, whose format docs/chaos.md describes.
+import path from 'node:path'
+import { codeOf } from '../../../storage/fs/fs-error.ts'
+import { writeFile } from '../../../storage/fs/whole-file.ts'
+import { usageFailure } from '../../config/start-failure.ts'
+import type { Finding } from '../../telemetry/finding.ts'
+import type { CommandContext } from '../context.ts'
+import type { RoundResult } from './round-result.ts'
+
+export interface RunReport {
+  /** The version of Samsa. */
+  readonly version: string
+  /** The user's command, without passwords. */
+  readonly command: readonly string[]
+  /** 'running' remains only if Samsa was killed. 'error' means that a round could not start. */
+  readonly outcome: 'running' | 'passed' | 'failed' | 'interrupted' | 'error'
+  readonly exitCode: number | null
+  readonly error?: string
+  readonly rounds: readonly RoundResult[]
+  /** The findings of the calm round. */
+  readonly findings: readonly Finding[]
+}
+
+const PROBLEMS: Readonly<Record<string, string>> = {
+  EACCES: 'permission denied',
+  EPERM: 'permission denied',
+  EISDIR: 'it is a directory',
+  ENOTDIR: 'a part of the path is not a directory',
+  EEXIST: 'a part of the path is not a directory',
+  ENOSPC: 'the disk is full',
+}
+
+/** Throws StartFailure. */
+export function writeReport({ fs }: CommandContext, file: string, report: RunReport): void {
+  if (file === '' || file === '-') {
+    throw usageFailure(
+      `Invalid value '${file}' for --report: expected a file name. Standard output belongs to ` +
+        'the command.',
+    )
+  }
+  try {
+    // Create the directory each time, because a command such as `mvn clean test` may remove it.
+    if (fs.stat(path.dirname(file)) === undefined) fs.mkdir(path.dirname(file))
+    writeFile(fs, file, Buffer.from(`${JSON.stringify(report, null, 2)}\n`))
+  } catch (error) {
+    const code = codeOf(error)
+    if (code === '') throw error
+    throw usageFailure(
+      `Cannot write the report to ${file}: ${PROBLEMS[code] ?? code}. Choose another --report file.`,
+    )
+  }
+}

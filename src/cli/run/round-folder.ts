@@ -1,0 +1,89 @@
+// Collects the observations of the brokers that the user's tests start in their own processes with
+// samsa/testing. testing/enclosing-round.ts is the other side.
+import path from 'node:path'
+import { codeOf } from '../../../storage/fs/fs-error.ts'
+import { readFile } from '../../../storage/fs/whole-file.ts'
+import { distinctFindings } from '../../telemetry/finding.ts'
+import {
+  type EnclosingRound,
+  type Observations,
+  OBSERVATIONS_FILE,
+  ROUND_FORMAT,
+  ROUND_VARIABLE,
+  type RoundSetup,
+} from '../../testing/enclosing-round.ts'
+import { MAX_EVENTS, MAX_SKIPS } from '../../testing/hazards/hazard-log.ts'
+import type { HazardReport } from '../../testing/hazards/hazard.ts'
+import type { CommandContext } from '../context.ts'
+
+export class RoundFolder {
+  /** The variables for the command. They replace those of an enclosing `samsa run`. */
+  readonly variables: Readonly<Record<string, string | undefined>>
+  readonly #context: CommandContext
+  readonly #folder: { readonly path: string; remove(): void } | undefined
+
+  constructor(context: CommandContext, setup: RoundSetup) {
+    this.#context = context
+    // Without a writable temporary directory, the command can still use the brokers of `samsa run`.
+    this.#folder = unlessFileError(() => context.machine?.temporary())
+    const round: EnclosingRound | undefined = this.#folder && {
+      format: ROUND_FORMAT,
+      folder: this.#folder.path,
+      ...setup,
+    }
+    this.variables = { [ROUND_VARIABLE]: round && JSON.stringify(round) }
+  }
+
+  /** Returns the latest observations of each fixture. */
+  read(): Observations[] {
+    const { fs } = this.#context
+    const folder = this.#folder?.path
+    if (folder === undefined) return []
+    return (unlessFileError(() => fs.readdir(folder)) ?? []).flatMap((name) => {
+      const bytes = unlessFileError(() => readFile(fs, path.join(folder, name, OBSERVATIONS_FILE)))
+      return bytes === undefined ? [] : [JSON.parse(bytes.toString()) as Observations]
+    })
+  }
+
+  remove(): void {
+    // A process that has outlived the command may still write here.
+    unlessFileError(() => this.#folder?.remove())
+  }
+}
+
+export function mergeObservations(
+  own: Observations,
+  others: readonly Observations[],
+): Observations {
+  const all = [own, ...others]
+  return {
+    hazards: own.hazards.map((report, i) =>
+      others.flatMap(({ hazards }) => hazards[i] ?? []).reduce(mergeReports, report),
+    ),
+    traffic: [...new Set(all.flatMap(({ traffic }) => traffic))],
+    findings: distinctFindings(all.flatMap(({ findings }) => findings)),
+  }
+}
+
+function mergeReports(first: HazardReport, second: HazardReport): HazardReport {
+  const fired = first.fired + second.fired
+  const skips = new Map([...first.skipped, ...second.skipped].map((skip) => [skip.message, skip]))
+  // A skipped client explains more than the absence of traffic on another broker.
+  const { notTried } = first.skipped.length > 0 || second.skipped.length === 0 ? first : second
+  return {
+    ...first,
+    fired,
+    events: [...first.events, ...second.events].slice(-MAX_EVENTS),
+    skipped: [...skips.values()].slice(0, MAX_SKIPS),
+    notTried: fired > 0 ? null : notTried,
+  }
+}
+
+function unlessFileError<Result>(use: () => Result): Result | undefined {
+  try {
+    return use()
+  } catch (error) {
+    if (codeOf(error) === '') throw error
+    return undefined
+  }
+}

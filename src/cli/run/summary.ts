@@ -1,0 +1,122 @@
+// Formats what `samsa run` prints on standard error: notices, the results of the rounds, and
+// findings. Only commands to copy may exceed 80 columns.
+import { printable } from '../../../base/logger.ts'
+import { TERMINAL_COLUMNS, wrapped } from '../../../base/wrap.ts'
+import { type Finding, formatFinding } from '../../telemetry/finding.ts'
+import { plural } from '../log/print.ts'
+import type { Attempt, Failure, RoundOutcome, RoundResult } from './round-result.ts'
+
+const PREFIX = 'samsa: '
+const INDENT = '    '
+const MAX_SKIPS_SHOWN = 3
+
+/** In the order of the totals. */
+const OUTCOME_WORDS: Readonly<Record<RoundOutcome, string>> = {
+  failed: 'FAILED',
+  inconclusive: 'INCONCLUSIVE',
+  flaky: 'flaky',
+  passed: 'passed',
+  interrupted: 'interrupted',
+  'not-tried': 'not tried',
+}
+
+export function notice(text: string): string {
+  const lines = wrapped(text, TERMINAL_COLUMNS - PREFIX.length)
+  return `${PREFIX}${lines.join(`\n${' '.repeat(PREFIX.length)}`)}\n`
+}
+
+export function seconds(ms: number, decimals = 1): string {
+  return `${(ms / 1000).toFixed(decimals)} s`
+}
+
+/** Returns '' if there are no findings. */
+export function findingsText(findings: readonly Finding[]): string {
+  if (findings.length === 0) return ''
+  const list = findings.map((finding) => `${formatFinding(finding)}\n`).join('')
+  return notice(`${plural(findings.length, 'finding')} (see docs/findings.md)`) + list
+}
+
+/** `results` starts with the calm round. `program` is the way in which the user starts Samsa. */
+export function roundsText(results: readonly RoundResult[], program: string): string {
+  const calm = results[0]!
+  const findings = calm.attempts[0]!.findings
+  if (calm.outcome === 'failed') {
+    const { exitCode } = calm.attempts[0]!
+    const problem = `The calm round failed with exit code ${exitCode}, so no hazard was tried.`
+    return (
+      findingsText(findings) + notice(`${problem} Make the command pass without --chaos first.`)
+    )
+  }
+  const lines = results.flatMap((result) => [
+    headline(result),
+    ...details(result).flatMap(paragraph),
+    ...(result.failure === undefined ? [] : failureLines(result, result.failure, program)),
+    ...(result.failure === undefined ? [] : newFindings(result.attempts.at(-1)!, findings)),
+  ])
+  const table = `${notice('Results')}${lines.join('\n')}\n`
+  return `\n${table}${findingsText(findings)}${notice(totals(results.slice(1)))}`
+}
+
+function headline({ name, hazard, outcome, attempts }: RoundResult): string {
+  const last = attempts.at(-1)
+  const facts = last === undefined ? [] : [seconds(last.durationMs)]
+  if (last !== undefined && hazard !== null) facts.push(`fired ${plural(last.fired, 'time')}`)
+  if (attempts.length > 1) facts.push(`${attempts.length} attempts`)
+  return `  ${name.padEnd(10)}  ${OUTCOME_WORDS[outcome].padEnd(12)}  ${facts.join(', ')}`.trimEnd()
+}
+
+function details({ hazard, outcome, reason, attempts }: RoundResult): string[] {
+  const last = attempts.at(-1)
+  const texts = reason === null ? [] : [reason]
+  if (attempts.some(({ stalled }) => stalled)) {
+    texts.push('The command made no progress, so Samsa stopped it.')
+  }
+  if (last === undefined || (outcome !== 'passed' && outcome !== 'flaky')) return texts
+  if (hazard === 'redeliver' && !last.events.some((one) => one.outcome === 'redelivered')) {
+    texts.push(
+      'No record was delivered twice before its test ended. Wait until the group has no lag ' +
+        'before you assert.',
+    )
+  }
+  const missed = [...new Set([...last.skipped.map(({ message }) => message), ...last.notTried])]
+  return [...texts, ...missed.slice(0, MAX_SKIPS_SHOWN).map((text) => `Not tried: ${text}`)]
+}
+
+function failureLines({ hazard }: RoundResult, failure: Failure, program: string): string[] {
+  const { messages, advice, repeat, lesson, guide } = failure
+  const texts = [...messages, ...advice.map((text) => `Probable fix: ${text}`)]
+  if (hazard === 'redeliver' || hazard === 'lost-ack') {
+    texts.push("If this is a test's own client, exempt it with --spare CLIENT_ID.")
+  }
+  return [
+    ...texts.flatMap(paragraph),
+    `${INDENT}Repeat: ${repeat}`,
+    ...paragraph(`Lesson: ${lesson.number}, "${lesson.title}" (${program} learn)`),
+    `${INDENT}Guide: ${guide}`,
+  ]
+}
+
+/** A finding that the calm round did not have can explain a failure. */
+function newFindings({ findings }: Attempt, calm: readonly Finding[]): string[] {
+  const added = findings.filter(
+    ({ kind, topic }) => !calm.some((known) => known.kind === kind && known.topic === topic),
+  )
+  if (added.length === 0) return []
+  const list = added.map((finding) => formatFinding(finding, `${INDENT}  `))
+  return [`${INDENT}Findings in this round:`, ...list]
+}
+
+function totals(results: readonly RoundResult[]): string {
+  const counts = Object.entries(OUTCOME_WORDS).flatMap(([outcome, word]) => {
+    const count = results.filter((result) => result.outcome === outcome).length
+    return count === 0 ? [] : [`${count} ${word.toLowerCase()}`]
+  })
+  const total = `${plural(results.length, 'hazard round')}: ${counts.join(', ')}.`
+  const hasFired = results.some(({ attempts }) => attempts.some(({ fired }) => fired > 0))
+  return hasFired ? total : `${total} No hazard fired, so this run shows nothing about them.`
+}
+
+/** Client IDs and names come from the wire, so control characters are escaped. */
+function paragraph(text: string): string[] {
+  return wrapped(printable(text), TERMINAL_COLUMNS - INDENT.length).map((line) => INDENT + line)
+}

@@ -1,0 +1,68 @@
+// Runs the examples of docs/chaos.md as printed. The wrong code must produce the printed output,
+// and the fixed code must pass. With UPDATE_GUIDE=1, the printed output is replaced instead.
+import assert from 'node:assert/strict'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { type Check, reportedRun, samsa } from './samsa-run.ts'
+
+const GUIDE = 'docs/chaos.md'
+
+export function guideChecks(): Check[] {
+  const text = readFileSync(GUIDE, 'utf8')
+  const blocks = [...text.matchAll(/^```js\n(\/\/ (.+)\n[^]*?)^```/gm)]
+  assert.equal(blocks.length, text.match(/^```js$/gm)!.length, 'each snippet names its file')
+  const files = new Map(blocks.map(([, code, name]) => [name!, code!]))
+  const names = [...files.keys()].flatMap((file) => /^(.+)\.test\.mjs$/.exec(file)?.[1] ?? [])
+  assert.equal(files.size, 1 + 3 * names.length, 'each example has wrong code, a test and a fix')
+  return names.map((name) => ({
+    labels: ['guide', name],
+    run: async () => {
+      const project = createProject(files)
+      try {
+        const printed = new RegExp(`^\\$ samsa (run .* ${name}\\.test\\.mjs)\\n([^\`]*)`, 'm').exec(
+          text,
+        )
+        const words = printed?.[1]!.split(' ') ?? ['run', '--', 'node', `${name}.test.mjs`]
+        const wrong = await samsa(words, project)
+        assert.equal(wrong.exitCode, 1, wrong.output)
+        if (printed === null) assert.match(wrong.output, /ERR_ASSERTION/)
+        else compare(printed[1]!, printed[2]!, wrong.stderr)
+        writeFileSync(path.join(project, `${name}.mjs`), files.get(`${name}.mjs, fixed`)!)
+        const { report, output } = await reportedRun(words.slice(1), project)
+        assert.ok(
+          report.rounds.every(({ outcome }) => outcome === 'passed'),
+          output,
+        )
+        assert.deepEqual(report.findings, [])
+      } finally {
+        rmSync(project, { recursive: true })
+      }
+    },
+  }))
+}
+
+function createProject(files: ReadonlyMap<string, string>): string {
+  const project = mkdtempSync(path.join(tmpdir(), 'samsa-guide-'))
+  mkdirSync(path.join(project, 'node_modules'))
+  for (const [name, target] of Object.entries({ samsa: '.', kafkajs: 'node_modules/kafkajs' })) {
+    symlinkSync(path.resolve(target), path.join(project, 'node_modules', name), 'junction')
+  }
+  for (const [name, code] of files) {
+    if (name.endsWith('.mjs')) writeFileSync(path.join(project, name), code)
+  }
+  return project
+}
+
+function compare(command: string, printed: string, stderr: string): void {
+  const actual = `...\n${stderr.slice(stderr.indexOf('samsa: Results'))}`
+  const withoutTimes = (text: string): string => text.replaceAll(/\d+\.\d s/g, 'N s')
+  if (process.env['UPDATE_GUIDE'] !== '1') {
+    return assert.equal(withoutTimes(actual), withoutTimes(printed))
+  }
+  const line = `$ samsa ${command}\n`
+  writeFileSync(
+    GUIDE,
+    readFileSync(GUIDE, 'utf8').replace(line + printed, () => line + actual),
+  )
+}

@@ -1,0 +1,45 @@
+// Tests the command line that repeats a failed round.
+import { expect, test } from 'vitest'
+import { repeatCommand } from '../../../src/cli/run/repeat-command.ts'
+
+function repeated(flags: string[], command = ['pytest'], platform: NodeJS.Platform = 'linux') {
+  return repeatCommand({ program: 'npx samsa', flags, command, platform }, 'gaps')
+}
+
+test('keeps every option except the selection of hazards', () => {
+  const flags = '--chaos -t a:2 --chaos-only skew,gaps --shared --chaos-only=gaps --report r.json'
+  expect(repeated(flags.split(' '), ['pytest', '--chaos'])).toBe(
+    'npx samsa run --chaos-only gaps -t a:2 --shared --report r.json -- pytest --chaos',
+  )
+})
+
+test("quotes words for the platform's shell", () => {
+  const [flags, command] = [
+    ['--spare', '*.test'],
+    ['pytest', '-k', "a and $b's", ''],
+  ]
+  expect(repeated(flags, command)).toMatch(`--spare '*.test' -- pytest -k 'a and $b'\\''s' ''`)
+  expect(repeated(flags, command, 'win32')).toMatch(`--spare "*.test" -- pytest -k "a and $b's" ""`)
+})
+
+test("replaces the passwords in Samsa's options", () => {
+  const flags = '--user al:a:b --user=bo:c --set ssl.key.password=d --set=num.partitions=2'
+  expect(repeated(flags.split(' '))).toMatch(
+    ' --user al:PASSWORD --user=bo:PASSWORD --set ssl.key.password=PASSWORD --set=num.partitions=2 ',
+  )
+})
+
+test.each([
+  [['mvn', '-Ddb.password=a b', 'test'], 'mvn -Ddb.password=PASSWORD test'],
+  [['app', '--api-key', 'abc', '--token', '-v'], 'app --api-key PASSWORD --token -v'],
+  [['env', 'DB=postgres://al:abc@db/shop'], 'env DB=postgres://al:PASSWORD@db/shop'],
+  [
+    ['sh', '-c', 'SECRET="a b" app --password c'],
+    "sh -c 'SECRET=PASSWORD app --password PASSWORD'",
+  ],
+  [['kcat', '-X', 'sasl.jaas.config=M required p="a";'], 'kcat -X sasl.jaas.config=PASSWORD'],
+  [['app', '-p', 'test', '--login=al:test'], 'app -p PASSWORD --login=al:PASSWORD'],
+  [['npm', 'test', '-k', 'password'], 'npm test -k password'],
+])('replaces the passwords in the command %j', (command, expected) => {
+  expect(repeated(['--user', 'al:test'], command).split(' -- ')[1]).toBe(expected)
+})
