@@ -39,6 +39,7 @@ import type { SingleBroker } from './single-broker.ts'
 import { runningBrokers, type Started, stopBrokers } from './started.ts'
 import { TestClock } from './test-clock.ts'
 import { activityReport, findingsReport, recordsReport } from './timeout-report.ts'
+import { partitionCountToProduce } from './topic-to-produce.ts'
 import { topicsOf } from './topics-of.ts'
 import { WaitDeadline, type WaitLimits, type WaitOptions, WaitTimeout } from './waits.ts'
 
@@ -247,7 +248,7 @@ export class TestKafka {
 
   /**
    * Produces records, in order within each partition. Strings and bytes are sent unchanged, and
-   * other values as JSON. Creates the topic if it does not exist.
+   * other values as JSON. Creates a missing topic, unless `auto.create.topics.enable` is false.
    */
   async produce(topic: string, ...records: readonly (string | RecordToSend)[]): Promise<void> {
     checkTopicName(topic)
@@ -256,9 +257,10 @@ export class TestKafka {
       const client = this.#ownClient()
       // The cached leader may have been stopped.
       if (this.#running().nodes !== undefined) client.forget(topic)
-      const { partitions } = await client.topic(topic, true)
+      const { nodeId } = runningBrokers(this.#running())[0] ?? this.#running().broker
+      const partitions = await partitionCountToProduce(client, topic, nodeId)
       const now = this.#running().instruments.clock.now()
-      const nextPartition = (): number => this.#nextPartition++ % partitions.length
+      const nextPartition = (): number => this.#nextPartition++ % partitions
       await produce(
         client,
         topic,

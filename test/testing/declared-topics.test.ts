@@ -69,6 +69,11 @@ test('declaring topics restarts a broker that the previous test stopped', async 
   expect(await partitionsOf('orders')).toBe(2)
 })
 
+test.each([1, 3])('produce explains a topic that is not created (%i brokers)', async (brokers) => {
+  kafka = await startKafka({ brokers, config: { 'auto.create.topics.enable': 'false' } })
+  await expect(kafka.produce('orders', 'a')).rejects.toThrow('so create the topic first')
+})
+
 test('the diagnostics list the records of a topic and the recent activity', async () => {
   kafka = await startKafka()
   await kafka.produce('orders', { key: '7', value: 'paid' })
