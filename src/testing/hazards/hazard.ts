@@ -43,7 +43,7 @@ export interface HazardRule extends HazardOptions {
 }
 
 /**
- * What has happened since a hazard fired. It changes as the client reacts.
+ * The result of an event. It changes as the client reacts.
  * - redeliver: `'never-came-back'`, then `'came-back'` when the consumer rejoins its group, then
  *   `'redelivered'` when the group receives the record again.
  * - lost-ack: `'not-retried'`, then `'written-twice'` or `'deduplicated'`.
@@ -81,9 +81,9 @@ export interface HazardEvent extends RecordPosition {
   readonly isIdempotent?: boolean
   /** The record that is the second copy ('lost-ack'), or that was delivered first ('skew'). */
   readonly other?: RecordPosition
-  /** What happened, in plain sentences. */
+  /** A description of the event for users. */
   readonly message: string
-  /** What an application that fails after this event probably needs. */
+  /** The probable fix for an application that fails after this event. */
   readonly advice: string
 }
 

@@ -72,6 +72,7 @@ export class Redeliver implements Behavior {
   readonly #context: HazardContext
   /** The trials by group, including those that are over. */
   readonly #trials = new Map<string, Trial>()
+  readonly #triedClients = new Set<string>()
   readonly #running = new Set<Trial>()
   /** The trials that were running when the reset began. Their records stay hidden. */
   #interrupted: readonly Trial[] = []
@@ -172,6 +173,7 @@ export class Redeliver implements Behavior {
         removedAt: Infinity,
       }
       this.#trials.set(group, trial)
+      this.#triedClients.add(clientId)
       this.#running.add(trial)
     }
   }
@@ -279,8 +281,9 @@ export class Redeliver implements Behavior {
 
   #skipManualAssignment({ clientId }: PartitionRead): void {
     const { options, cluster } = this.#context
-    // A member may still fetch a partition that has just been revoked.
-    if (options.group !== undefined || cluster.members.withClientId(clientId).length > 0) return
+    // A consumer may still fetch a partition that has just been revoked, or that it has lost.
+    if (options.group !== undefined || this.#triedClients.has(clientId)) return
+    if (cluster.members.withClientId(clientId).length > 0) return
     const message = `${readerName(clientId)} assigns its partitions itself, so it never rebalances.`
     this.#context.skip({ reason: 'manual-assignment', clientId, message })
   }

@@ -1,6 +1,7 @@
 // Tests the hazards that insert batches into the log: 'gaps', 'tombstones' and 'duplicates'.
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
+import { errors } from '../../../protocol/errors.ts'
 import { buildBatch } from '../../../protocol/records/index.ts'
 import { LATEST, listOffsets, produce, TransactionalProducer } from '../../../src/client/index.ts'
 import { startKafka } from '../../../src/testing/index.ts'
@@ -37,7 +38,7 @@ async function transactional() {
 }
 
 describe('gaps', () => {
-  test('leaves an offset without a record after each batch, whoever writes it', async () => {
+  test('leaves an offset without a record after the batches of all clients', async () => {
     const hazard = kafka.hazards.add('gaps', { spare: ['test'] })
     await kafka.produce('orders', 'a', 'b')
     await produce(await connect(kafka, 'test'), 'orders', [recordOf('c')])
@@ -123,4 +124,22 @@ test('tombstones are reported as not tried for records without a key', async () 
   const hazard = kafka.hazards.add('tombstones', { topic: 'orders' })
   await kafka.produce('orders', 'a')
   expect(hazard.notTried).toBe('Records without a key in orders cannot have tombstones.')
+})
+
+test('nothing is inserted for a client that may not write to the topic', async () => {
+  const secured = await startKafka({
+    topics: { orders: 1 },
+    config: { 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer' },
+  })
+  onClose(() => secured.stop())
+  secured.hazards.add('duplicates', { topic: 'orders' })
+  secured.hazards.add('gaps')
+  const partitionData = [{ index: 0, records: buildBatch([recordOf('a')]) }]
+  const request = { acks: -1, timeoutMs: 1000, topicData: [{ name: 'orders', partitionData }] }
+  const client = await connect(secured)
+  const { responses } = await client.send(Produce, request as never, { version: 9 })
+  expect(responses[0].partitionResponses[0].errorCode).toBe(errors.TOPIC_AUTHORIZATION_FAILED)
+  secured.hazards.clear()
+  await secured.produce('orders', 'first')
+  expect(await secured.records('orders')).toMatchObject([{ value: 'first', offset: 0 }])
 })

@@ -51,7 +51,7 @@ describe('with one broker', () => {
     const groupId = `group-${groups++}`
     const client = await connect(kafka, groupId)
     const to = await coordinatorOf(client, groupId)
-    const send = (api, draft, options = {}) => client.send(api, draft, { to, ...options }) as never
+    const send = (api, draft) => client.send(api, draft, { to }) as Promise<never>
     const { topicId } = await client.topic('orders')
     const self = { groupId, groupInstanceId: 'pod-0', memberId: '', generationIdOrMemberEpoch: 0 }
     const joinClassic = async () => {
@@ -86,7 +86,14 @@ describe('with one broker', () => {
       return errorName((topics[0] as { partitions }).partitions[0].errorCode)
     }
     await join()
-    return { join, commit, fetch: fetcher(client, topicId) }
+    const isRemoved = async () => {
+      const draft = { groupId, memberId: groupId, memberEpoch: self.generationIdOrMemberEpoch }
+      return (
+        errorName((await client.send(ConsumerGroupHeartbeat, draft, { to })).errorCode) ===
+        'UNKNOWN_MEMBER_ID'
+      )
+    }
+    return { join, commit, isRemoved, fetch: fetcher(client, topicId) }
   }
 
   /** Returns a function that fetches orders-0. Without an offset, the request lists no partition. */
@@ -118,6 +125,17 @@ describe('with one broker', () => {
     expect((await fetch(0)).records).toEqual(['a@0', 'b@1'])
     expect(await commit(2)).toBe('NONE')
     expect(hazard.events).toMatchObject([{ outcome: 'redelivered' }])
+  })
+
+  test('a removed member that still fetches is not mistaken for manual assignment', async () => {
+    const hazard = kafka.hazards.add('redeliver')
+    await kafka.produce('orders', 'a', 'b')
+    const { commit, isRemoved, fetch } = await staticMember('consumer')
+    await fetch(0)
+    await commit(1)
+    expect(await isRemoved()).toBe(true)
+    expect((await fetch(1)).records).toEqual([])
+    expect(hazard.skipped).toEqual([])
   })
 
   test.each(Array.from({ length: 15 }, (_, i) => i + 4))(

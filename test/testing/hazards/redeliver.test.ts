@@ -1,6 +1,6 @@
 // Tests the hazard 'redeliver' with consumers that are unaware of it.
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { TransactionalProducer } from '../../../src/client/index.ts'
+import { type Polled, TransactionalProducer } from '../../../src/client/index.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 import { codecs } from '../../support/batches.ts'
 import {
@@ -134,6 +134,38 @@ test('affects both of two groups that share a client ID', async () => {
     ['a', 'a', 'b'],
   ])
   expect(hazard.fired).toBe(2)
+})
+
+test('a group of two members loses no record, and causes no finding', async () => {
+  const apps = [
+    await startConsumer(kafka, { topics: ['wide'], clientId: 'one' }),
+    await startConsumer(kafka, { topics: ['wide'], clientId: 'two' }),
+  ]
+  await eventually(() => apps.every(({ consumer }) => consumer.assignment().length === 1))
+  await kafka.waitForGroup('billing')
+  const hazard = kafka.hazards.add('redeliver')
+  await kafka.produce('wide', { partition: 0, value: 'a' }, { partition: 0, value: 'b' })
+  await kafka.waitForNoLag('billing')
+  expect(apps.flatMap(({ values }) => values).toSorted()).toEqual(['a', 'a', 'b'])
+  expect(hazard.events).toMatchObject([{ outcome: 'redelivered' }])
+  expect(kafka.findings()).toEqual([])
+})
+
+test('reports transactional commits without a member ID as not tried', async () => {
+  const hazard = kafka.hazards.add('redeliver')
+  const client = await connect(kafka, 'writer')
+  const producer = await TransactionalProducer.open({ client, transactionalId: 'anonymous' })
+  onClose(() => producer.close())
+  const commit = async (_, [{ topic, partition, nextOffset }]: Polled[]) => {
+    const offsets = [{ topic, partition, offset: nextOffset }]
+    await producer.sendOffsets('billing', offsets, { memberId: '', generationId: -1 })
+    await producer.commit()
+  }
+  await kafka.produce('orders', 'a', 'b')
+  const { values } = await startConsumer(kafka, { commit, heartbeatIntervalMs: 40_000 })
+  await kafka.waitForNoLag('billing')
+  expect(values).toEqual(['a', 'b'])
+  expect(hazard).toMatchObject({ fired: 0, skipped: [{ reason: 'transactional' }] })
 })
 
 test('skips aborted records and markers when it chooses the record', async () => {
