@@ -117,6 +117,14 @@ test('does not report the retries that a fault causes', async () => {
   expect([fault.fired, seen]).toEqual([8, []])
 })
 
+test('does not report a consumer that a hazard removes from its group', async () => {
+  const hazard = kafka.hazards.add('redeliver', { group: 'billing' })
+  await kafka.produce('orders', 'a', 'b')
+  await consume(() => undefined)
+  await kafka.waitForNoLag('billing', PATIENT)
+  expect([hazard.fired, kafka.findings()]).toEqual([1, []])
+})
+
 test('reports a commit beyond the fetched records in a cluster of several brokers', async () => {
   await using cluster = await startKafka({ brokers: 3, topics: { orders: 1 } })
   await cluster.produce('orders', 'a')
