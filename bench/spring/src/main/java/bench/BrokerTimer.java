@@ -3,16 +3,23 @@ package bench;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.Socket;
-import org.springframework.boot.context.event.ApplicationPreparedEvent;
+import org.springframework.boot.context.event.ApplicationContextInitializedEvent;
 import org.springframework.context.ApplicationContextInitializer;
+import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.Ordered;
 
 /**
  * Measures how long the broker takes to start. Both brokers start in a context customizer, which
- * runs after this initializer and before the ApplicationPreparedEvent.
+ * runs after this initializer and before the ApplicationContextInitializedEvent.
  */
-class BrokerTimer implements ApplicationContextInitializer<ConfigurableApplicationContext>, Ordered {
+class BrokerTimer
+    implements ApplicationContextInitializer<ConfigurableApplicationContext>,
+        ApplicationListener<ApplicationContextInitializedEvent>,
+        Ordered {
+  /** Static, because Spring creates one instance for each of the two roles. */
+  private static long start;
+
   @Override
   public int getOrder() {
     return HIGHEST_PRECEDENCE;
@@ -20,13 +27,14 @@ class BrokerTimer implements ApplicationContextInitializer<ConfigurableApplicati
 
   @Override
   public void initialize(ConfigurableApplicationContext context) {
-    long start = System.nanoTime();
-    context.addApplicationListener(event -> {
-      if (event instanceof ApplicationPreparedEvent) {
-        connect(context.getEnvironment().getRequiredProperty("spring.kafka.bootstrap-servers"));
-        System.out.println("ready-ms " + (System.nanoTime() - start) / 1_000_000);
-      }
-    });
+    start = System.nanoTime();
+  }
+
+  @Override
+  public void onApplicationEvent(ApplicationContextInitializedEvent event) {
+    var environment = event.getApplicationContext().getEnvironment();
+    connect(environment.getRequiredProperty("spring.kafka.bootstrap-servers"));
+    System.out.println("ready-ms " + (System.nanoTime() - start) / 1_000_000);
   }
 
   /** Fails if the broker has not started by now, because the measurement would then be wrong. */
