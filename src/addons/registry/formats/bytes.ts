@@ -44,6 +44,7 @@ export class ByteReader {
   /** Reads a 64-bit varint. */
   varint(isSigned = false): Integer {
     const low = this.varint32()
+    if (this.#high === 0 && low >= 0) return low
     return joined(low, isSigned ? this.#high : this.#high >>> 0)
   }
 
@@ -116,17 +117,22 @@ function joined(low: number, high: number): Integer {
   return Number.isSafeInteger(value) ? value : (BigInt(high) << 32n) + BigInt(low >>> 0)
 }
 
-/** Decodes up to 12 bytes of ASCII without a native call. Returns undefined for other input. */
+const MAX_SHORT_ASCII = 24
+/** A reusable array of character codes for each length. */
+const codesByLength = Array.from({ length: MAX_SHORT_ASCII + 1 }, (_, length) =>
+  Array.from({ length }, () => 0),
+)
+
+/** Decodes short ASCII text faster than Buffer does. Returns undefined for other input. */
 function shortAscii(bytes: Buffer, start: number, length: number): string | undefined {
-  if (length > 12) return undefined
-  const end = start + length
-  for (let at = start; at < end; at++) if (bytes[at]! >= 0x80) return undefined
-  let text = ''
-  let at = start
-  for (; at + 4 <= end; at += 4)
-    text += String.fromCharCode(bytes[at]!, bytes[at + 1]!, bytes[at + 2]!, bytes[at + 3]!)
-  if (at + 2 <= end) text += String.fromCharCode(bytes[at++]!, bytes[at++]!)
-  return at < end ? text + String.fromCharCode(bytes[at]!) : text
+  if (length > MAX_SHORT_ASCII) return undefined
+  const codes = codesByLength[length]!
+  for (let i = 0; i < length; i++) {
+    const code = bytes[start + i]!
+    if (code >= 0x80) return undefined
+    codes[i] = code
+  }
+  return String.fromCharCode.apply(null, codes)
 }
 
 const INITIAL_BYTES = 1024

@@ -112,8 +112,12 @@ export function framedDecoder<Value>(
   if (schema.type === 'PROTOBUF') {
     const { model } = schema
     const decoder = new ProtobufDecoder(model, representation, options.protobuf)
+    const [first] = model.file.messages.map((message) => model.typeOf(message))
     return (bytes, header) => {
       const start = prefixLength(schemaKeyOf(bytes, header)!)
+      // Most records are of the first message, whose indexes are a single zero byte.
+      if (!header && bytes[start] === 0 && first !== undefined)
+        return { name: first.fullName, value: decoder.decode(first, bytes, start + 1) }
       const prefix = new ByteReader(header ?? bytes, new RecordCursor(PREFIX), start)
       const type = indexedMessage(model, prefix)
       return { name: type.fullName, value: decoder.decode(type, bytes, header ? 0 : prefix.at) }

@@ -42,7 +42,7 @@ const nested = (levels: number): object => (levels === 0 ? {} : { next: nested(l
 /** The integers on both sides of each power of two, where a varint changes its length. */
 const integersBelow = (bits: number) =>
   Array.from({ length: bits }, (_, i) => [2 ** i - 1, 2 ** i, -(2 ** i), -(2 ** i) - 1]).flat()
-const STRINGS = [0, 1, 3, 7, 12, 13, 48, 49, 63, 64, 127, 128, 2000, 16_384, 70_000].flatMap(
+const STRINGS = [0, 1, 3, 7, 18, 24, 25, 48, 49, 63, 64, 127, 128, 2000, 16_384, 70_000].flatMap(
   (length) => ['a'.repeat(length), `${'a'.repeat(length)}é😀`],
 )
 
