@@ -6,19 +6,19 @@
 export type Binary = Uint8Array | string
 
 /** Up to these lengths, a loop is faster than a call to Node's native code. */
-const MAX_LOOPED_READ = 12
+const MAX_LOOPED_READ = 24
 const MAX_LOOPED_WRITE = 32
+/** A reused array of character codes for each length. */
+const CODES = Array.from({ length: MAX_LOOPED_READ + 1 }, (_, length) =>
+  Array<number>(length).fill(0),
+)
 
 /** Returns bytes[start, end) as a binary string. */
 export function binaryString(bytes: Uint8Array, start = 0, end = bytes.length): string {
   if (end - start > MAX_LOOPED_READ) return asBuffer(bytes).toString('latin1', start, end)
-  let text = ''
-  let at = start
-  for (; at + 4 <= end; at += 4) {
-    text += String.fromCharCode(bytes[at]!, bytes[at + 1]!, bytes[at + 2]!, bytes[at + 3]!)
-  }
-  for (; at < end; at++) text += String.fromCharCode(bytes[at]!)
-  return text
+  const codes = CODES[end - start]!
+  for (let i = 0; i < codes.length; i++) codes[i] = bytes[start + i]!
+  return String.fromCharCode.apply(null, codes)
 }
 
 /** Returns the bytes as an array. A Uint8Array is returned without copying. */

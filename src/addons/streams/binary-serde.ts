@@ -65,7 +65,7 @@ function refused(method: string, result: string): Error {
 
 const strictUtf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 /** Up to this length, a loop is faster than a call to Node's native code. */
-const SHORT_LENGTH = 12
+const SHORT_LENGTH = 24
 
 /** UTF-8 text. Reading throws if the bytes are not valid UTF-8. */
 export const utf8: BinarySerde<string> = {

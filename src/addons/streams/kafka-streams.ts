@@ -515,6 +515,7 @@ export class KafkaStreams {
       maxPollIntervalMs: Infinity,
       metadataMaxAgeMs,
       onlyCommitted: true,
+      ...fetchLimitOf(topology),
       // A source's `reset` applies only if there is no committed offset. Applying it to an
       // out-of-range offset could skip existing records.
       reset: () => 'earliest',
@@ -755,6 +756,16 @@ function checkStateOptions(topology: Topology, options: KafkaStreamsOptions): vo
   if (standbyReplicas === 0) return
   const setting = 'the group configuration streams.num.standby.replicas'
   throw invalid(`groupProtocol 'streams' does not support standbyReplicas. Set ${setting} instead`)
+}
+
+/**
+ * Limits a Fetch response to about one partition's records, so that its buffer is freed by a minor
+ * garbage collection. A task with several inputs needs records from all of them at once, so such a
+ * topology keeps the consumer's default.
+ */
+function fetchLimitOf(topology: Topology): { fetchMaxBytes?: number } {
+  const hasSeveralInputs = topology.subTopologies().some(({ topics }) => topics.length > 1)
+  return hasSeveralInputs || topology.hasPatterns() ? {} : { fetchMaxBytes: 1024 * 1024 }
 }
 
 function addressOf(text: string): { host: string; port: number } {

@@ -1,7 +1,8 @@
 // The record cache of a task, like ThreadCache in Kafka Streams. It holds back the updates of
-// tables, so that several updates of a row leave the table as one. Unlike in Kafka Streams, the
-// store itself is written at once, so lookups and queries need not know about the cache.
+// tables, so that several updates of a row leave the table as one. dsl/table-cache.ts connects it
+// to the stores and processors.
 import type { Headers } from './record.ts'
+import type { InputRecord } from './record-queue.ts'
 import type { Stored } from './state/state-store.ts'
 
 /** The memory that the caches of all tasks of an instance share. */
@@ -20,6 +21,14 @@ export interface RowUpdate {
   readonly headers: Headers
 }
 
+/** The input record or punctuation that is being processed. */
+export interface UpdateSource {
+  /** Null for a punctuator. */
+  readonly input: InputRecord | null
+  readonly topic: string
+  readonly timestamp: number
+}
+
 /** The cache as the processor of a table sees it. */
 export interface TableCache {
   /**
@@ -32,38 +41,43 @@ export interface TableCache {
 /**
  * The combined updates of one row. The entries of a task form a list, least recently updated first.
  */
-export interface CacheEntry<Origin> extends RowUpdate {
+export interface CacheEntry extends RowUpdate {
   after: Stored | null
   timestamp: number
   headers: Headers
-  /** Describes the input record of the latest update. */
-  origin: Origin
+  /** The source of the latest update. `offset` is -1 for a punctuator. */
+  topic: string
+  offset: number
+  sourceTimestamp: number
+  /** The input record itself, if the cache keeps inputs. */
+  input: InputRecord | null
   /** Forwards the update from the processor that made it. */
   emit: (update: RowUpdate) => void
   bytes: number
-  readonly rows: Map<string, CacheEntry<Origin>>
-  older: CacheEntry<Origin> | null
-  newer: CacheEntry<Origin> | null
+  readonly rows: Map<string, CacheEntry>
+  older: CacheEntry | null
+  newer: CacheEntry | null
 }
 
 /** The estimated memory overhead of an entry, in addition to its key, values and headers. */
 const ENTRY_BYTES = 300
 
-export class RecordCache<Origin> {
+export class RecordCache {
   readonly #budget: CacheBudget
-  readonly #origin: () => Origin
-  readonly #tables = new Map<string, Map<string, CacheEntry<Origin>>>()
-  #oldest: CacheEntry<Origin> | null = null
-  #newest: CacheEntry<Origin> | null = null
+  readonly #source: () => UpdateSource
+  readonly #keepsInputs: boolean
+  readonly #tables = new Map<string, Map<string, CacheEntry>>()
+  #oldest: CacheEntry | null = null
+  #newest: CacheEntry | null = null
 
-  /** `origin` returns a description of the input record that is being processed. */
-  constructor(budget: CacheBudget, origin: () => Origin) {
+  /**
+   * `keepsInputs` is needed only for dead letters. It is costly, because an input record keeps its
+   * whole Fetch response in memory.
+   */
+  constructor(budget: CacheBudget, source: () => UpdateSource, keepsInputs: boolean) {
     this.#budget = budget
-    this.#origin = origin
-  }
-
-  get isEmpty(): boolean {
-    return this.#oldest === null
+    this.#source = source
+    this.#keepsInputs = keepsInputs
   }
 
   /** True if the instance's caches are too large, and this one has entries to evict. */
@@ -72,7 +86,7 @@ export class RecordCache<Origin> {
   }
 
   /** Returns the updates of a store that have not been emitted, by row ID. */
-  rowsOf(store: string): Map<string, CacheEntry<Origin>> {
+  rowsOf(store: string): Map<string, CacheEntry> {
     let rows = this.#tables.get(store)
     if (rows === undefined) this.#tables.set(store, (rows = new Map()))
     return rows
@@ -87,7 +101,7 @@ export class RecordCache<Origin> {
   }
 
   /** Removes and returns the least recently updated entry, or null if there is none. */
-  take(): CacheEntry<Origin> | null {
+  take(): CacheEntry | null {
     const entry = this.#oldest
     if (entry === null) return null
     this.#unlink(entry)
@@ -101,14 +115,10 @@ export class RecordCache<Origin> {
     while (this.take() !== null) continue
   }
 
-  #put(
-    rows: Map<string, CacheEntry<Origin>>,
-    update: RowUpdate,
-    emit: CacheEntry<Origin>['emit'],
-  ): void {
+  #put(rows: Map<string, CacheEntry>, update: RowUpdate, emit: CacheEntry['emit']): void {
     const { id, before, after, timestamp, headers } = update
-    const origin = this.#origin()
     let entry = rows.get(id)
+    let growth = sizeOf(after, headers)
     if (entry === undefined) {
       entry = {
         id,
@@ -116,7 +126,10 @@ export class RecordCache<Origin> {
         after,
         timestamp,
         headers,
-        origin,
+        topic: '',
+        offset: -1,
+        sourceTimestamp: timestamp,
+        input: null,
         emit,
         bytes: 0,
         rows,
@@ -124,24 +137,29 @@ export class RecordCache<Origin> {
         newer: null,
       }
       rows.set(id, entry)
+      growth += ENTRY_BYTES + id.length + (before?.value.length ?? 0)
     } else {
       this.#unlink(entry)
+      growth -= sizeOf(entry.after, entry.headers)
       entry.after = after
       entry.timestamp = timestamp
       entry.headers = headers
-      entry.origin = origin
       entry.emit = emit
     }
-    const bytes = sizeOf(entry)
-    this.#budget.usedBytes += bytes - entry.bytes
-    entry.bytes = bytes
+    const { input, topic, timestamp: sourceTimestamp } = this.#source()
+    entry.topic = topic
+    entry.offset = input?.offset ?? -1
+    entry.sourceTimestamp = sourceTimestamp
+    if (this.#keepsInputs) entry.input = input
+    entry.bytes += growth
+    this.#budget.usedBytes += growth
     entry.older = this.#newest
     if (this.#newest === null) this.#oldest = entry
     else this.#newest.newer = entry
     this.#newest = entry
   }
 
-  #unlink(entry: CacheEntry<Origin>): void {
+  #unlink(entry: CacheEntry): void {
     const { older, newer } = entry
     if (older === null) this.#oldest = newer
     else older.newer = newer
@@ -151,8 +169,8 @@ export class RecordCache<Origin> {
   }
 }
 
-function sizeOf({ id, before, after, headers }: RowUpdate): number {
-  let bytes = ENTRY_BYTES + id.length + (before?.value.length ?? 0) + (after?.value.length ?? 0)
+function sizeOf(stored: Stored | null, headers: Headers): number {
+  let bytes = stored?.value.length ?? 0
   for (const header of headers) bytes += header.key.length + (header.value?.length ?? 0)
   return bytes
 }

@@ -24,14 +24,8 @@ import type {
 } from './processor.ts'
 import type { AnyRecord, Headers, Receive } from './record.ts'
 import { binarySerdeOf } from './binary-serde.ts'
-import { type CacheBudget, RecordCache } from './record-cache.ts'
-import {
-  type InputRecord,
-  type QueuedRecord,
-  rawOf,
-  type RawRecord,
-  RecordQueue,
-} from './record-queue.ts'
+import { type CacheBudget, RecordCache, type UpdateSource } from './record-cache.ts'
+import { type QueuedRecord, rawOf, type RawRecord, RecordQueue } from './record-queue.ts'
 import {
   isResumable,
   type StateStore,
@@ -73,10 +67,7 @@ export interface TaskOptions {
  * The context for processing one input record or punctuation, including all records derived from
  * it.
  */
-interface RecordContext {
-  /** The input record, or null for a punctuator. */
-  readonly input: InputRecord | null
-  readonly topic: string
+interface RecordContext extends UpdateSource {
   readonly streamTime: number
   /** The timestamp of the record, or the time that the punctuator is called with. */
   readonly timestamp: number
@@ -105,7 +96,7 @@ export class Task {
   /** The observed stream times, by the names that the operators have given them. */
   readonly observedTimes = new Map<string, ObservedTime>()
   readonly #inputs: Input[] = []
-  readonly #cache: RecordCache<RecordContext> | null
+  readonly #cache: RecordCache | null
   readonly #options: TaskOptions
   readonly #receivers = new Map<string, Receive>()
   /** For each source node, the function that forwards a record to its children. */
@@ -123,7 +114,11 @@ export class Task {
     this.id = `${part.id}_${partition}`
     this.#options = options
     this.#depths = depthsOf(options.topology, part)
-    this.#cache = cache === undefined ? null : new RecordCache(cache, () => this.#recordContext!)
+    const hasDeadLetters = typeof options.failed === 'object'
+    this.#cache =
+      cache === undefined
+        ? null
+        : new RecordCache(cache, () => this.#recordContext!, hasDeadLetters)
     const { closed } = this.#asyncQueues
     const context: StoreContext = {
       log(store, key, value, timestamp) {
@@ -234,7 +229,11 @@ export class Task {
   emitCached(): boolean {
     const entry = this.#cache?.take() ?? null
     if (entry === null) return false
-    const { input, topic, timestamp } = entry.origin
+    const { topic, offset, sourceTimestamp: timestamp, headers } = entry
+    const { partition } = this.#options
+    const input =
+      entry.input ??
+      (offset < 0 ? null : { partition, offset, timestamp, key: null, value: null, headers })
     this.#run({ input, topic, streamTime: this.#streamTime, timestamp }, () => entry.emit(entry))
     return true
   }

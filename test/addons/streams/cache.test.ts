@@ -81,6 +81,13 @@ test('emits nothing for a session that was merged away before it left the cache'
   expect(pairs(sent)).toEqual(['0-0=1', '0-0=null', '0-2=3'])
 })
 
+test('a failure downstream of the cache names the record that made the update', () => {
+  const builder = counting((stream) => stream.peek((key) => expect(key).not.toBe('a')))
+  const { pipe, commit } = cachingTask(builder.build(), Infinity)
+  for (const key of 'baab') pipe('in', key, '')
+  expect(commit).toThrow('the record at offset 2 of in-0 could not be processed')
+})
+
 test('the dead letter for a cached update is the record that made the update', () => {
   const builder = counting((stream) => stream.peek((key) => expect(key).not.toBe('a')))
   const { pipe, commit, sent } = cachingTask(builder.build(), Infinity, {

@@ -50,7 +50,7 @@ export function aggregateStream<K, V, VR>(
   return (context) => {
     const kept = context.getStateStore(store)
     const { codec } = kept
-    const cache = tableCache(context, codec, flags)
+    const cache = tableCache(context, kept, flags)
     return (record) => {
       const { key, value, headers } = record
       if (key === null || value === null) return context.drop('null-key-or-value')
@@ -59,8 +59,8 @@ export function aggregateStream<K, V, VR>(
       const newValue = fold(key, value, codec.valueOrNull(before) ?? null)
       const timestamp = Math.max(record.timestamp, before?.timestamp ?? 0)
       const after = codec.storedOf(newValue, timestamp)
-      kept.write(id, after, timestamp)
       if (cache !== null) return cache.put({ id, before, after, timestamp, headers })
+      kept.write(id, after, timestamp)
       // The old value is deserialized again, because `fold` may have modified its aggregate.
       const oldValue = flags.sendsOldValues ? codec.valueOrNull(before) : null
       context.forward({ key, value: { newValue, oldValue }, timestamp, headers })
@@ -168,7 +168,7 @@ export function aggregateTable<K, V, VR>(
   return (context) => {
     const kept = context.getStateStore(store)
     const { codec } = kept
-    const cache = tableCache(context, codec, flags)
+    const cache = tableCache(context, kept, flags)
     return (record) => {
       const { key, value: change, headers } = record
       const id = codec.idOf(key)
@@ -198,8 +198,8 @@ export function aggregateTable<K, V, VR>(
       }
       const timestamp = Math.max(record.timestamp, before?.timestamp ?? 0)
       const after = codec.storedOf(newValue, timestamp)
-      kept.write(id, after, timestamp)
       if (cache !== null) return cache.put({ id, before, after, timestamp, headers })
+      kept.write(id, after, timestamp)
       const oldValue = flags.sendsOldValues ? codec.valueOrNull(before) : null
       context.forward({ key, value: { newValue, oldValue }, timestamp, headers })
     }

@@ -17,45 +17,67 @@ export interface TableFlags {
 
 /**
  * Returns the cache of a table, or null if it has none. Its rows are identified by `codec.idOf`.
+ * The cache also writes the updates to the store. A change of an existing row is written only when
+ * it leaves the cache, and the store reads it from the cache until then.
  */
 export function tableCache<K, V>(
   context: OperatorContext<K, Change<V>>,
-  codec: StoreCodec<K, V>,
+  store: KeyValueStore<K, V>,
   flags: TableFlags,
 ): TableCache | null {
-  return cacheOf(context, codec, flags, (id) => codec.key(id))
+  const { name, codec } = store
+  const forward = forwarder(context, codec, flags, (id) => codec.key(id))
+  const emit = (update: RowUpdate): void => {
+    const { id, after, timestamp } = update
+    if (after !== null) store.write(id, after, timestamp)
+    forward(update)
+  }
+  const cache = flags.mayCache ? context.cacheFor(name, emit) : null
+  if (cache === null) return null
+  store.readThrough(context.cachedUpdates(name)!)
+  return {
+    put(update) {
+      const { id, before, after, timestamp } = update
+      if (before === null || after === null) store.write(id, after, timestamp)
+      cache.put(update)
+    },
+  }
 }
 
-/** Like `tableCache`, for windows or sessions. Its rows are identified by `windowedId`. */
+/**
+ * Like `tableCache`, for windows or sessions. Its rows are identified by `windowedId`. The caller
+ * writes each update to the store at once, because that determines when entries expire.
+ */
 export function windowedCache<K, V>(
   context: OperatorContext<Windowed<K>, Change<V>>,
   codec: StoreCodec<K, V>,
   flags: TableFlags,
 ): TableCache | null {
-  return cacheOf(context, codec, flags, (id) => ({
+  const forward = forwarder(context, codec, flags, (id) => ({
     key: codec.key(id.slice(2 * TIME_KEY_LENGTH)),
     window: { start: timeAt(id, 0), end: timeAt(id, TIME_KEY_LENGTH) },
   }))
+  return flags.mayCache ? context.cacheFor(codec.store, forward) : null
 }
 
 export function windowedId(id: string, { start, end }: Window): string {
   return timeKey(start) + timeKey(end) + id
 }
 
-function cacheOf<K, KR, V>(
+/** Returns the function that forwards an update when it leaves the cache. */
+function forwarder<K, KR, V>(
   context: OperatorContext<KR, Change<V>>,
   codec: StoreCodec<K, V>,
   flags: TableFlags,
   keyOf: (id: string) => KR,
-): TableCache | null {
-  if (!flags.mayCache) return null
-  return context.cacheFor(codec.store, ({ id, before, after, timestamp, headers }: RowUpdate) => {
+): (update: RowUpdate) => void {
+  return ({ id, before, after, timestamp, headers }) => {
     // Downstream operators have never seen this row, so there is nothing to delete.
     if (before === null && after === null) return
     const oldValue = flags.sendsOldValues ? codec.valueOrNull(before) : null
     const value = { newValue: codec.valueOrNull(after), oldValue }
     context.forward({ key: keyOf(id), value, timestamp, headers })
-  })
+  }
 }
 
 /** Returns a function that looks up the given version of a row in a store. */

@@ -53,14 +53,13 @@ export class TableSource<K, V> implements TableView<K, V> {
 
   readonly supplier: OperatorSupplier<K, V | null, K, Change<V>> = (context) => {
     const store = this.#store && context.getStateStore(this.#store)
-    const cache = store && tableCache(context, store.codec, this.#flags)
+    const cache = store && tableCache(context, store, this.#flags)
     return (record) => {
       const { key, value, timestamp, headers } = record
       if (key === null) return context.drop('null-key-or-value')
       if (cache !== null) {
         const id = store!.codec.idOf(key)
         const [before, after] = [store!.read(id), store!.codec.storedOf(value, timestamp)]
-        store!.write(id, after, timestamp)
         return cache.put({ id, before, after, timestamp, headers })
       }
       const oldValue = this.#flags.sendsOldValues ? (store?.get(key) ?? null) : null

@@ -3,7 +3,7 @@
 import { replaceRange } from '../../../../base/arrays.ts'
 import { int32In, int32String } from '../binary-serde.ts'
 import { RecentEntries } from './recent-entries.ts'
-import { lowerBound, type Stored } from './state-store.ts'
+import { detached, lowerBound, type Stored } from './state-store.ts'
 
 /** A map that is sorted by key. Keys are binary strings. */
 export interface Entries {
@@ -29,7 +29,8 @@ export interface Entries {
 const CHUNK_KEYS = 128
 
 export class MemoryEntries implements Entries {
-  readonly #map = new Map<string, Stored>()
+  /** Each entry is in a box, so that an update takes one lookup. */
+  readonly #map = new Map<string, { stored: Stored }>()
   /**
    * The sorted keys. They are built by the first `range` call, because many stores never need them.
    * A chunk is never empty, and is replaced instead of modified so that an iterator can keep using
@@ -43,24 +44,32 @@ export class MemoryEntries implements Entries {
   }
 
   get(key: string): Stored | null {
-    return this.#map.get(key) ?? null
+    return this.#map.get(key)?.stored ?? null
   }
 
   set(key: string, stored: Stored | null): void {
-    const before = this.#map.size
-    if (stored === null) this.#map.delete(key)
-    else this.#map.set(key, stored)
-    if (this.#chunks === null || this.#map.size === before) return
-    const at = Math.max(0, Math.min(chunkOf(this.#chunks, key), this.#chunks.length - 1))
-    const chunk = this.#chunks[at] ?? []
-    const place = lowerBound(chunk, (each) => each < key)
-    const next = stored === null ? chunk.toSpliced(place, 1) : chunk.toSpliced(place, 0, key)
-    if (next.length > 0 && next.length < 2 * CHUNK_KEYS) this.#chunks[at] = next
-    else replaceRange(this.#chunks, at, 1, chunksOf(next))
+    const box = this.#map.get(key)
+    if (box === undefined) {
+      if (stored !== null) this.add(detached(key), stored)
+    } else if (stored === null) {
+      this.#map.delete(key)
+      this.#reindex(key, false)
+    } else box.stored = stored
   }
 
   add(key: string, stored: Stored): void {
-    this.set(key, stored)
+    this.#map.set(key, { stored })
+    this.#reindex(key, true)
+  }
+
+  #reindex(key: string, isAdded: boolean): void {
+    if (this.#chunks === null) return
+    const at = Math.max(0, Math.min(chunkOf(this.#chunks, key), this.#chunks.length - 1))
+    const chunk = this.#chunks[at] ?? []
+    const place = lowerBound(chunk, (each) => each < key)
+    const next = isAdded ? chunk.toSpliced(place, 0, key) : chunk.toSpliced(place, 1)
+    if (next.length > 0 && next.length < 2 * CHUNK_KEYS) this.#chunks[at] = next
+    else replaceRange(this.#chunks, at, 1, chunksOf(next))
   }
 
   range(from: string, before: string | null): IterableIterator<[string, Stored]> {
@@ -82,8 +91,8 @@ export class MemoryEntries implements Entries {
       for (let i = lowerBound(chunk, (each) => each < from); i < chunk.length; i++) {
         const key = chunk[i]!
         if (before !== null && key >= before) return
-        const stored = this.#map.get(key)
-        if (stored !== undefined) yield [key, stored]
+        const stored = this.get(key)
+        if (stored !== null) yield [key, stored]
       }
     }
   }

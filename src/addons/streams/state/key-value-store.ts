@@ -4,7 +4,6 @@ import { type Entries, MemoryEntries } from './entries.ts'
 import {
   type ChangelogWriter,
   changelogOf,
-  detached,
   resumable,
   type Serialized,
   type StateStore,
@@ -29,6 +28,9 @@ export interface ReadOnlyKeyValueStore<K, V> {
   readonly size: number
 }
 
+/** Values that are newer than those in the store, by the ID of their key. */
+type CachedValues = ReadonlyMap<string, { readonly after: Stored | null }>
+
 /** A key-value store, from ProcessorContext.getStateStore(). */
 export class KeyValueStore<K, V> implements StateStore, ReadOnlyKeyValueStore<K, V> {
   readonly name: string
@@ -38,6 +40,7 @@ export class KeyValueStore<K, V> implements StateStore, ReadOnlyKeyValueStore<K,
   readonly #context: StoreContext
   readonly #changelog: ChangelogWriter
   #entries: Entries
+  #cached: CachedValues | null = null
 
   constructor(name: string, serdes: StoreSerdes<K, V>, context: StoreContext) {
     this.name = name
@@ -55,6 +58,7 @@ export class KeyValueStore<K, V> implements StateStore, ReadOnlyKeyValueStore<K,
   reader<KR, VR>(serdes: StoreSerdes<KR, VR>): ReadOnlyKeyValueStore<KR, VR> {
     const reader = new KeyValueStore(this.name, serdes, this.#context)
     reader.#entries = this.#entries
+    reader.#cached = this.#cached
     return reader
   }
 
@@ -67,14 +71,21 @@ export class KeyValueStore<K, V> implements StateStore, ReadOnlyKeyValueStore<K,
   }
 
   read(id: string): Stored | null {
-    return this.#entries.get(id)
+    return this.#cached?.get(id)?.after ?? this.#entries.get(id)
+  }
+
+  /**
+   * Internal: makes all reads prefer the values of the record cache. Keys must still be created and
+   * deleted in the store itself.
+   */
+  readThrough(cached: CachedValues): void {
+    this.#cached = cached
   }
 
   write(id: string, stored: Stored | null, timestamp: number): void {
     if (this.#changelog.isClosed) return
-    const kept = detached(id)
-    this.#changelog.put(kept, stored?.value ?? null, timestamp)
-    this.#entries.set(kept, stored)
+    this.#changelog.put(id, stored?.value ?? null, timestamp)
+    this.#entries.set(id, stored)
   }
 
   /**
@@ -126,7 +137,8 @@ export class KeyValueStore<K, V> implements StateStore, ReadOnlyKeyValueStore<K,
 
   *#decoded(entries: Iterable<[string, Stored]>): IterableIterator<[K, V]> {
     for (const [id, stored] of entries) {
-      yield [this.codec.key(id), this.codec.value(stored.value)]
+      const { value } = this.#cached?.get(id)?.after ?? stored
+      yield [this.codec.key(id), this.codec.value(value)]
     }
   }
 }

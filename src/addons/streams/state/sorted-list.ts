@@ -67,7 +67,10 @@ export class SortedList<Key, T extends Key> {
 
   /** Returns the index of the first chunk whose last item is not below `probe`. */
   #chunkOf(probe: Key): number {
-    return lowerBound(this.#chunks, (chunk) => this.#compare(chunk[chunk.length - 1]!, probe) < 0)
+    const chunks = this.#chunks
+    const last = chunks.length - 1
+    if (last < 0 || this.#compare(chunks[last]!.at(-1)!, probe) < 0) return chunks.length
+    return last === 0 ? 0 : lowerBound(chunks, (chunk) => this.#compare(chunk.at(-1)!, probe) < 0)
   }
 
   #indexIn(chunk: readonly T[], probe: Key): number {
