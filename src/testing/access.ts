@@ -207,7 +207,7 @@ export function settingsOf(
   if (user !== undefined) {
     throw usageFailure(
       `Unknown user ${user}: this broker was started without users. Declare them with ` +
-        "startKafka({ users: { alice: 'secret' } }).",
+        'the users option.',
     )
   }
   const properties = { 'bootstrap.servers': servers }

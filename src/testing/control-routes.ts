@@ -252,8 +252,8 @@ export const routes: readonly Route[] = [
     path: '/topics/{topic}/wait',
     summary: 'Wait for a record that matches all given fields, and return it',
     body: object({
-      key: text,
-      value: text,
+      key: { type: ['string', 'null'] },
+      value: { type: ['string', 'null'], description: 'null matches a tombstone' },
       json: { description: 'Fields that the JSON value must contain; it may have others too' },
       headers: { type: 'object', additionalProperties: text },
       count: { ...count, description: 'Wait until this many records match (default: 1)' },

@@ -141,7 +141,7 @@ test('without TLS or users, the settings contain only the address', async () => 
     java: { 'bootstrap.servers': bootstrapServers },
   })
   expect(() => kafka.clientSettings({ user: 'alice' })).toThrow(
-    "Unknown user alice: this broker was started without users. Declare them with startKafka({ users: { alice: 'secret' } }).",
+    'Unknown user alice: this broker was started without users. Declare them with the users option.',
   )
   await kafka.stop()
 })

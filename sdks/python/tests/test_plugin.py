@@ -200,6 +200,13 @@ def test_an_error_in_pyproject_names_the_file(project: Project) -> None:
     assert "put quotes around a key with dots" in output
 
 
+@pytest.mark.parametrize("table", ["samsa", "samsa_kafka"])
+def test_options_in_a_misnamed_table_are_not_ignored(project: Project, table: str) -> None:
+    project.write("pyproject.toml", f"[tool.{table}]\ntopics = ['orders']")
+    project.write("test_any.py", "def test_any(kafka): pass")
+    assert f"Rename the table [tool.{table}]" in project.run(*PYTEST, code=1)
+
+
 @pytest.mark.parametrize("prefix", [[], [SAMSA, "run", "--"]], ids=["alone", "samsa-run"])
 def test_four_workers_have_a_broker_each(project: Project, prefix: list[str]) -> None:
     project.write("test_parallel.py", PARALLEL_TESTS)

@@ -68,6 +68,26 @@ def test_a_forked_child_uses_the_fixture_and_leaves_it_running(project: Project)
     )
 
 
+def test_a_spawned_child_uses_the_fixture_and_leaves_it_running(project: Project) -> None:
+    project.python(
+        """
+        import multiprocessing
+        from samsa_kafka import start_kafka
+
+        def send(kafka):
+            with kafka:
+                kafka.produce("orders", kafka.bootstrap_servers)
+
+        if __name__ == "__main__":
+            with start_kafka(topics=["orders"], config={"num.partitions": 2}) as kafka:
+                child = multiprocessing.get_context("spawn").Process(target=send, args=[kafka])
+                child.start()
+                child.join()
+                assert [each.value for each in kafka.records("orders")] == [kafka.bootstrap_servers]
+        """
+    )
+
+
 def test_a_dead_broker_is_reported_and_replaced(project: Project) -> None:
     output = project.python(
         """

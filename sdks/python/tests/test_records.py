@@ -57,6 +57,17 @@ def test_wait_for_selects_by_fields(kafka: Kafka) -> None:
     assert kafka.wait_for("orders", lambda record: record.key == "2", count=2).offset == 2
 
 
+def test_wait_for_none_selects_a_tombstone_or_a_missing_key(kafka: Kafka) -> None:
+    kafka.produce_many("orders", [NewRecord("x", key="7"), NewRecord(None, key="7"), "no key"])
+    assert kafka.wait_for("orders", key="7", value=None).offset == 1
+    assert kafka.wait_for("orders", key=None).offset == 2
+
+
+def test_a_long_timeout_is_accepted_as_a_timedelta(kafka: Kafka) -> None:
+    kafka.produce("orders", {"id": 2**53 - 1})
+    assert kafka.wait_for("orders", json={"id": 2**53 - 1}, timeout=timedelta(days=99)).offset == 0
+
+
 def test_a_predicate_sees_records_that_arrive_later(kafka: Kafka) -> None:
     def matches(record: Record) -> bool:
         if record.value == "first" and len(kafka.records("new")) == 1:
@@ -133,9 +144,17 @@ async def is_paid(record: Record) -> bool:
         (lambda k: k.wait_for("orders", count=0), ValueError, "Invalid count"),
         (lambda k: k.wait_for("orders", timeout=-1), ValueError, "Invalid timeout"),
         (lambda k: k.wait_for("orders", timeout="4s"), TypeError, "expected seconds"),
+        (lambda k: k.wait_for("orders", "7", timeout=5000), ValueError, "not milliseconds"),
+        (lambda k: k.faults.add("Produce", delay=2000), ValueError, "not milliseconds"),
+        (lambda k: k.wait_for("orders", json={"a": [-(2**53)]}), ValueError, "Use a predicate"),
+        (lambda k: k.wait_for("orders", headers=[("a", "b")]), TypeError, "expected a mapping"),
+        (lambda k: k.produce("orders", 1, timestamp=1.5), TypeError, "Invalid timestamp"),
+        (lambda k: k.produce("orders", NewRecord(1)), TypeError, "produce_many"),
+        (lambda k: k.clock.advance("30"), ValueError, "expected seconds"),
+        (lambda k: k.declare_topics({"a": {"b": 1}}), TypeError, "quotes around a name with dots"),
         (lambda k: k.faults.add("Produce"), TypeError, "exactly one of"),
         (lambda k: k.faults.add("Produse", then="hang"), SamsaError, "did you mean Produce"),
-        (lambda k: k.clock.advance("soon"), SamsaError, "Invalid duration"),
+        (lambda k: k.clock.advance("soon"), ValueError, "Invalid duration"),
         (lambda k: k.declare_topics("orders"), TypeError, "Invalid topics"),
         (lambda k: k.schema_registry_url, SamsaError, "Set the option schema_registry"),
     ],

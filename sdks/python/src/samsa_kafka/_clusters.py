@@ -130,7 +130,7 @@ class Pool:
     def __init__(self) -> None:
         self.process: BrokerProcess | None = None
         if url := os.environ.get("SAMSA_CONTROL_URL"):
-            self._port = ControlPort(url, os.environ.get("SAMSA_TOKEN"), lambda: None)
+            self._port = ControlPort(url, os.environ.get("SAMSA_TOKEN"))
         else:
             self.process = BrokerProcess()
             self._port = ControlPort(self.process.control_url, None, self.process.describe_exit)
@@ -141,6 +141,10 @@ class Pool:
         self._name_prefix = f"python-{self._pid}-{os.urandom(4).hex()}-"
         self._started = 0
         atexit.register(self._close)
+
+    def __getstate__(self) -> dict[str, object]:
+        """Lets multiprocessing pickle a fixture. As after a fork, the copy owns no cluster."""
+        return {**self.__dict__, "process": None, "_pid": None}
 
     def open(self, options: Options, is_shared: bool) -> Lease:
         cluster = self._find(options.cluster, is_shared) or self._start(options.cluster)

@@ -23,8 +23,11 @@ Fields = Mapping[str, object]
 class ControlPort:
     """Several threads may use one instance at the same time."""
 
-    def __init__(self, url: str, token: str | None, describe_exit: Callable[[], str | None]):
+    def __init__(
+        self, url: str, token: str | None, describe_exit: Callable[[], str | None] = lambda: None
+    ):
         self._url = url
+        self._token = token
         self._host, self._port, self._prefix = _parse_url(url)
         self._headers = {"Content-Type": "application/json"}
         if token:
@@ -33,6 +36,10 @@ class ControlPort:
         # Connections are reused, because `samsa run` looks up the process behind each new one.
         self._idle: list[HTTPConnection] = []
         self._pid = os.getpid()
+
+    def __reduce__(self) -> tuple[object, ...]:
+        """A copy in another process opens its own connections."""
+        return ControlPort, (self._url, self._token)
 
     def send(
         self,

@@ -1,6 +1,7 @@
 """Converts Python's ways to write a duration into those of the control port."""
 
 import math
+import re
 from datetime import timedelta
 from typing import TypeAlias
 
@@ -13,13 +14,33 @@ Timeout: TypeAlias = float | timedelta
 DEFAULT_TIMEOUT = 10.0
 # Node's timers do not support longer delays.
 MAX_TIMEOUT_MS = 2**31 - 1
+# A timeout or delay of this many seconds was probably meant as milliseconds.
+IMPLAUSIBLE_SECONDS = 1000
 
 
 def duration_to_json(name: str, duration: Duration) -> int | str:
-    return duration if isinstance(duration, str) else _milliseconds(name, duration)
+    if not isinstance(duration, str):
+        return _milliseconds(name, duration)
+    # The broker would read a string without a unit as milliseconds.
+    if not re.fullmatch(r"\d+(\.\d+)?(ms|s|m|h|d)", duration):
+        raise ValueError(
+            f"Invalid {name}: expected seconds, a timedelta or a string such as '500ms', '30s', "
+            f"'10m', '2h' or '7d', got {duration!r}."
+        )
+    return duration
+
+
+def reject_milliseconds(name: str, value: object) -> None:
+    """Rejects a number that would make a test appear to hang."""
+    if isinstance(value, int | float) and IMPLAUSIBLE_SECONDS <= value < math.inf:
+        raise ValueError(
+            f"Invalid {name} {value}: the unit is seconds, not milliseconds. Pass "
+            f"{value / 1000:g}, or timedelta(seconds={value}) if you mean that long."
+        )
 
 
 def timeout_to_ms(timeout: Timeout) -> int:
+    reject_milliseconds("timeout", timeout)
     return min(_milliseconds("timeout", timeout), MAX_TIMEOUT_MS)
 
 

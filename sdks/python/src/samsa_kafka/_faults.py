@@ -6,7 +6,7 @@ from typing import Any, Literal
 
 from ._clusters import Lease
 from ._control import without_none
-from ._duration import Duration, duration_to_json
+from ._duration import Duration, duration_to_json, reject_milliseconds
 
 __tracebackhide__ = True
 
@@ -83,6 +83,7 @@ class Faults:
             effects.append({"error": error})
         for name, duration in (("delay", delay), ("throttle", throttle)):
             if duration is not None:
+                reject_milliseconds(name, duration)
                 effects.append({name: duration_to_json(name, duration)})
         if len(effects) != 1:
             raise TypeError(

@@ -19,7 +19,7 @@ from ._hazards import Hazards
 from ._options import Config, Topics, config_to_json, parse_options, topics_to_json
 from ._records import NewRecord, Record, record_from_json, record_to_json
 from ._requests import Request, request_from_json
-from ._waits import Predicate, wait_for_match
+from ._waits import ANY, Predicate, Text, check_fields, wait_for_match
 
 __tracebackhide__ = True
 
@@ -126,6 +126,8 @@ class Kafka:
         Strings and bytes are sent unchanged, and other keys and values as JSON. The value None is a
         tombstone. `timestamp` is in milliseconds since the epoch (default: the broker's time).
         """
+        if isinstance(value, NewRecord):
+            raise TypeError("Invalid value: got a NewRecord. Pass it to produce_many() in a list.")
         record = NewRecord(
             value, key=key, headers=headers, partition=partition, timestamp=timestamp
         )
@@ -154,8 +156,8 @@ class Kafka:
         topic: str,
         matches: Predicate | None = None,
         *,
-        key: str | None = None,
-        value: str | None = None,
+        key: Text = ANY,
+        value: Text = ANY,
         json: object = None,
         headers: Mapping[str, str] | None = None,
         count: int = 1,
@@ -166,21 +168,21 @@ class Kafka:
         Select records either with the function `matches` or with fields: `key` and `value` must be
         equal, and the record must contain the given `json` fields and `headers`. With `count`, the
         call waits for that many matching records and returns the last of them.
+
+        `value=None` selects a tombstone, and `key=None` a record without a key.
         """
         path, timeout_ms = _topic_path(topic), timeout_to_ms(timeout)
-        fields = without_none({"key": key, "value": value, "json": json, "headers": headers})
+        fields: dict[str, object] = {
+            **{name: text for name, text in (("key", key), ("value", value)) if text is not ANY},
+            **without_none({"json": json, "headers": headers}),
+        }
         if not isinstance(count, int) or count < 1:
             raise ValueError(f"Invalid count: expected an integer of at least 1, got {count!r}.")
         if matches is not None:
             if fields:
                 raise TypeError(f"Pass either a predicate or {', '.join(fields)}, not both.")
             return wait_for_match(self._lease, path, matches, count, timeout_ms)
-        for name, text in (("key", key), ("value", value), *(headers or {}).items()):
-            if text is not None and not isinstance(text, str):
-                raise TypeError(
-                    f"Invalid {name}: expected a string, got {text!r}. Use json= to match fields "
-                    "of the value, or a predicate to match bytes."
-                )
+        check_fields(fields)
         body = {**fields, "count": count, "timeoutMs": timeout_ms}
         return record_from_json(self._lease.call("POST", f"{path}/wait", body, wait_ms=timeout_ms))
 

@@ -112,7 +112,8 @@ def _topic_to_json(name: str, topic: object) -> object:
     for key in topic:
         if key not in ("partitions", "config"):
             raise TypeError(
-                f"Unknown setting {key} of topic {name}: expected partitions or config."
+                f"Unknown setting {key} of topic {name}: expected partitions or config. In TOML, "
+                "put quotes around a name with dots."
             )
     return {
         "partitions": _expect(

@@ -97,7 +97,11 @@ def _project_options(root: Path) -> Options:
     if file is None:
         return Options()
     try:
-        table = tomllib.loads(file.read_text(encoding="utf-8")).get("tool", {}).get(TABLE_NAME, {})
+        tools = tomllib.loads(file.read_text(encoding="utf-8")).get("tool", {})
+        for name in ("samsa", "samsa_kafka"):
+            if name in tools and TABLE_NAME not in tools:
+                raise ValueError(f"Rename the table [tool.{name}] to [tool.{TABLE_NAME}].")
+        table = tools.get(TABLE_NAME, {})
         if not isinstance(table, Mapping):
             raise TypeError(f"Expected a table, got {table!r}.")
         return parse_options(table, file.parent)

@@ -74,6 +74,11 @@ def record_from_json(fields: Mapping[str, Any]) -> Record:
 
 
 def record_to_json(record: NewRecord) -> dict[str, object]:
+    if not isinstance(record.timestamp, int | None):
+        raise TypeError(
+            "Invalid timestamp: expected an integer number of milliseconds since the epoch, such "
+            f"as kafka.clock.now(), got {record.timestamp!r}."
+        )
     fields = without_none({"partition": record.partition, "timestamp": record.timestamp})
     for name, content in (("key", record.key), ("value", record.value)):
         if content is None:

@@ -1,12 +1,14 @@
-"""Waits for a record that satisfies a Python function, which the broker cannot evaluate."""
+"""Checks the criteria of a wait, and waits with predicates, which the broker cannot evaluate."""
 
 import contextlib
+import enum
 import inspect
 import selectors
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
+from typing import Final, TypeAlias
 
 from ._clusters import Lease
-from ._control import PendingResponse
+from ._control import Fields, PendingResponse
 from ._duration import MAX_TIMEOUT_MS
 from ._errors import SamsaError, WaitTimeout
 from ._records import Record, record_from_json
@@ -17,6 +19,44 @@ Predicate = Callable[[Record], object]
 
 # A record count that no topic reaches.
 _NEVER = 2**31
+# The broker parses JSON numbers as doubles, which cannot represent all larger integers.
+MAX_EXACT_INTEGER = 2**53 - 1
+
+
+class _Unspecified(enum.Enum):
+    ANY = enum.auto()
+
+
+ANY: Final = _Unspecified.ANY
+Text: TypeAlias = str | _Unspecified | None
+"""The key or value to wait for. Unlike None, ANY matches every record."""
+
+
+def check_fields(fields: Fields) -> None:
+    """Rejects criteria that the broker cannot compare exactly."""
+    headers = fields.get("headers", {})
+    if not isinstance(headers, Mapping):
+        raise TypeError(f"Invalid headers: expected a mapping, got {headers!r}.")
+    texts = [(name, fields.get(name)) for name in ("key", "value")]
+    texts += [(f"header {name}", text) for name, text in headers.items()]
+    for name, text in texts:
+        if text is not None and not isinstance(text, str):
+            raise TypeError(
+                f"Invalid {name}: expected a string, got {text!r}. Use json= to match fields "
+                "of the value, or a predicate to match bytes."
+            )
+    _check_integers(fields.get("json"))
+
+
+def _check_integers(value: object) -> None:
+    if isinstance(value, Mapping | list | tuple):
+        for item in value.values() if isinstance(value, Mapping) else value:
+            _check_integers(item)
+    elif isinstance(value, int) and abs(value) > MAX_EXACT_INTEGER:
+        raise ValueError(
+            f"Invalid json: the integer {value} is too large for an exact comparison. Use a "
+            f'predicate, such as lambda record: record.json()["id"] == {value}.'
+        )
 
 
 def wait_for_match(
