@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"strconv"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -57,11 +58,21 @@ func Bill(ctx context.Context, servers string) error {
 			}
 			billed[paid.ID] = true
 		}
-		// After a rebalance, the partition's next owner reads the uncommitted orders again.
-		err := client.CommitUncommittedOffsets(ctx)
-		if err != nil && ctx.Err() == nil && !isRebalance(err) {
+		if err := commit(ctx, client); err != nil && ctx.Err() == nil {
 			return err
 		}
+	}
+}
+
+// commit retries during a rebalance. If franz-go rejoins the group with the same partitions, it
+// does not read the uncommitted orders again, so nothing else would commit them.
+func commit(ctx context.Context, client *kgo.Client) error {
+	for {
+		err := client.CommitUncommittedOffsets(ctx)
+		if !isRebalance(err) {
+			return err
+		}
+		time.Sleep(100 * time.Millisecond)
 	}
 }
 
