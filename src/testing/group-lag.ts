@@ -82,6 +82,9 @@ export async function progressOf(
     ...assignedTo(found).map(({ topic }) => topic),
     ...seen.members.topicsOf(group),
   ])
+  // A group exists from its first JoinGroup request, which may only return a member ID. Its topics
+  // are unknown until the member has joined.
+  if (members.length === 0 && topics.size === 0) return undefined
   const lags = await Promise.all(
     Array.from(topics, async (topic) => {
       const bounds = await boundsOf(client, topic)
