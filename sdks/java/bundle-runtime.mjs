@@ -29,7 +29,7 @@ const source = stagedRuntime()
 const names = readdirSync(source, { recursive: true })
   .map((name) => name.split(path.sep).join('/'))
   .filter((name) => isPackaged(name) && statSync(path.join(source, name)).isFile())
-  .sort()
+  .sort((a, b) => (a < b ? -1 : 1))
 
 const target = path.join(classes, 'dev', 'samsa', 'kafka', 'runtime')
 rmSync(target, { recursive: true, force: true })

@@ -88,7 +88,7 @@ const ADVICE = 'Delete the topic and restart to seed it again'
 function warnOfGaps(log: Logger, topic: string, why: string): void {
   log.warn(
     `Topic ${topic} may be missing seed records, because seeding was interrupted and ${why}. ` +
-      `${ADVICE}`,
+      ADVICE,
   )
 }
 

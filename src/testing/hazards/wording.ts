@@ -66,8 +66,10 @@ function describeRedelivery(event: EventFacts): Wording {
         ? `${removal} The group then received ${record} again.`
         : `${removal} The consumer rejoined, but did not receive the record again.`,
     advice:
-      'Make processing idempotent, and discard buffered records when their partition is revoked ' +
-      'or lost.',
+      outcome === 'redelivered'
+        ? 'Make processing idempotent, and discard buffered records when their partition is ' +
+          'revoked or lost.'
+        : 'Retry the rejected commit after the consumer has rejoined.',
   }
 }
 
