@@ -4,8 +4,6 @@
 import { type Clock, isoTime, systemClock } from './clock.ts'
 import { printable } from './printable.ts'
 
-export { printable }
-
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error'
 
 /** Details of an event. Printed as name=value, or as JSON properties. */

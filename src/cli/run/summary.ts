@@ -1,6 +1,6 @@
 // Formats what `samsa run` prints on standard error: notices, the results of the rounds, and
 // findings. Only commands to copy may exceed 80 columns.
-import { printable } from '../../../base/logger.ts'
+import { printable } from '../../../base/printable.ts'
 import { TERMINAL_COLUMNS, wrapped } from '../../../base/wrap.ts'
 import { type Finding, formatFinding } from '../../telemetry/finding.ts'
 import { plural } from '../log/print.ts'
