@@ -32,6 +32,11 @@ export interface Behavior {
   runningUntil?(): number
   /** Called when a reset begins. Afterwards a reset waits for `runningUntil`. */
   end?(): void
+  /**
+   * Called when a test removes the hazard, which must then neither fire nor hold records back. If
+   * it is still running, it keeps receiving the other calls, so that a reset can wait for it.
+   */
+  turnOff?(): void
 }
 
 /** The parts of the cluster that hazards use. */

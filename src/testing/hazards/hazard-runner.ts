@@ -35,8 +35,10 @@ const ORDER: readonly HazardKind[] = [
 interface Active {
   readonly kind: HazardKind
   readonly behavior: Behavior
-  /** Undefined for a standing hazard. */
+  /** Undefined for a standing or removed hazard. */
   readonly hazard?: Hazard
+  /** Whether a test has removed the hazard before its clients had recovered. */
+  readonly isRemoved?: boolean
 }
 
 export class HazardRunner implements Hazards {
@@ -79,9 +81,7 @@ export class HazardRunner implements Hazards {
     if (this.list().length >= MAX_HAZARDS) {
       throw usageFailure(`The limit of ${MAX_HAZARDS} hazards is reached. Remove some, or reset.`)
     }
-    const hazard = liveView(this.#nextId++, log, () => {
-      this.#active = this.#active.filter((one) => one.hazard !== hazard)
-    })
+    const hazard = liveView(this.#nextId++, log, () => this.#remove(hazard))
     this.#activate(log, { hazard })
     return hazard
   }
@@ -91,7 +91,7 @@ export class HazardRunner implements Hazards {
   }
 
   clear(): void {
-    this.#active = this.#active.filter(({ hazard }) => hazard === undefined)
+    for (const hazard of this.list()) this.#remove(hazard)
   }
 
   brokerStarts(parts: BrokerInternals): void {
@@ -166,6 +166,17 @@ export class HazardRunner implements Hazards {
     this.#active = [...this.#active, { kind, behavior, ...owner }].sort(
       (a, b) => ORDER.indexOf(a.kind) - ORDER.indexOf(b.kind),
     )
+  }
+
+  /** Also drops the hazards that were removed earlier and have finished since. */
+  #remove(hazard: Hazard): void {
+    const now = this.#clock.monotonic()
+    this.#active = this.#active.flatMap((one): Active[] => {
+      const { kind, behavior, isRemoved = false } = one
+      if (one.hazard === hazard) behavior.turnOff?.()
+      else if (!isRemoved) return [one]
+      return (behavior.runningUntil?.() ?? 0) > now ? [{ kind, behavior, isRemoved: true }] : []
+    })
   }
 
   #behaviors(): Behavior[] {

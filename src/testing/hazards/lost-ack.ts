@@ -31,6 +31,7 @@ export class LostAck implements Behavior {
   /** The connections that are closing. Their other requests get no response either. */
   readonly #closed = new WeakSet<Connection>()
   #retriesEndAt = 0
+  #isOff = false
 
   constructor(context: HazardContext) {
     this.#context = context
@@ -42,10 +43,15 @@ export class LostAck implements Behavior {
     return latest
   }
 
+  turnOff(): void {
+    this.#isOff = true
+  }
+
   write(write: PartitionWrite): void {
     const context = this.#context
     if (!context.selectsClient(write) || !context.selectsTopic(write.topic)) return
     const isRetry = this.#observeRetry(write)
+    if (this.#isOff) return
     const { clientId, topic } = write
     if (write.source.acks === 0) {
       const message = `${readerName(clientId)} produces with acks=0, so it gets no responses.`
@@ -62,7 +68,7 @@ export class LostAck implements Behavior {
     const fingerprint = fingerprintOf(first)
     write.onAcknowledged((offset) => {
       const { connection } = write.source.arrived
-      if (this.#tried.has(producer) || context.cluster.isEnding()) return
+      if (this.#isOff || this.#tried.has(producer) || context.cluster.isEnding()) return
       this.#tried.add(producer)
       if (this.#closed.has(connection)) return
       this.#closed.add(connection)

@@ -77,6 +77,7 @@ export class Redeliver implements Behavior {
   /** The trials that were running when the reset began. Their records stay hidden. */
   #interrupted: readonly Trial[] = []
   readonly #resume: ResumePositions
+  #isOff = false
 
   constructor(context: HazardContext) {
     this.#context = context
@@ -93,11 +94,17 @@ export class Redeliver implements Behavior {
     for (const trial of this.#interrupted) if (trial.state === 'holding') trial.state = 'over'
   }
 
+  turnOff(): void {
+    this.#isOff = true
+    for (const trial of this.#running) if (trial.state === 'holding') trial.state = 'over'
+  }
+
   filter(read: PartitionRead): void {
     if (read.isEmpty || !this.#context.selectsClient(read)) return
     const { shareGroup, connection } = read.source
     if (shareGroup !== undefined) return this.#skipShareGroup(read, shareGroup)
     if (this.#interrupted.some((trial) => covers(trial, read))) return read.hide()
+    if (this.#isOff) return
     this.#begin(read)
     const holding = this.#stillRunning().filter(
       (trial) => trial.state !== 'rejoined' && covers(trial, read),
@@ -224,7 +231,7 @@ export class Redeliver implements Behavior {
     trial.removedAt = cluster.readers.moment
     this.#submitLeave(member, arrived, (isRemoved) => {
       if (!isRemoved) {
-        if (trial.state === 'removed') trial.state = 'holding'
+        if (trial.state === 'removed') trial.state = this.#isOff ? 'over' : 'holding'
         return
       }
       const { clientId, group } = member
@@ -275,6 +282,7 @@ export class Redeliver implements Behavior {
   }
 
   #skipShareGroup(read: PartitionRead, group: string): void {
+    if (this.#isOff) return
     if (!this.#context.selectsGroup(group) || !this.#context.selectsTopic(read.topic)) return
     this.#context.skipShareGroup(group, 'whose members do not own partitions or commit offsets')
   }

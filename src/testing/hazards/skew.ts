@@ -45,6 +45,10 @@ export class Skew implements Behavior {
     this.#endedAt = this.#context.cluster.now()
   }
 
+  turnOff(): void {
+    this.#hiddenUntil = 0
+  }
+
   /** Learns all partitions of a response before any of them is filtered. */
   preview(read: PartitionRead): void {
     const context = this.#context

@@ -99,13 +99,27 @@ test('reports a producer that does not retry', async () => {
   await expect(send('a')).rejects.toThrow('Closed connection')
   expect(await valuesIn(kafka)).toEqual(['a'])
   expect(hazard.events).toMatchObject([{ outcome: 'not-retried' }])
-  hazard.remove()
+  // The next reset would otherwise wait for the retry.
+  await kafka.clock.advance('6s', { sessions: true })
 })
 
 test('a reset waits for the retry, so that it does not reach the next test', async () => {
   const hazard = kafka.hazards.add('lost-ack')
   const sending = (await kafkajs())('a')
   await eventually(() => hazard.fired === 1)
+  await kafka.reset()
+  await sending
+  expect(await valuesIn(kafka)).toEqual([])
+  expect(hazard.events).toMatchObject([{ outcome: 'written-twice' }])
+})
+
+test('a reset also waits for the retry after the hazard was removed', async () => {
+  const hazard = kafka.hazards.add('lost-ack')
+  const sending = (await kafkajs({ retry: { initialRetryTime: 200 } }))('a')
+  await eventually(() => hazard.fired === 1)
+  kafka.hazards.clear()
+  expect(kafka.hazards.list()).toEqual([])
+  await produce(await connect(kafka, 'other'), 'others', [recordOf('b')])
   await kafka.reset()
   await sending
   expect(await valuesIn(kafka)).toEqual([])

@@ -281,3 +281,31 @@ test('a reset waits for the removed member, which does not get the record again'
   await kafka.waitForNoLag('billing')
   expect(values).toEqual(['a', 'next'])
 })
+
+test('a reset also waits for the removed member after the hazard was removed', async () => {
+  const hazard = kafka.hazards.add('redeliver')
+  await kafka.produce('orders', 'a')
+  let resetting
+  const commit = (consumer) =>
+    consumer.commit().catch(() => {
+      hazard.remove()
+      resetting ??= kafka.reset()
+    })
+  const { values } = await startConsumer(kafka, { commit })
+  await eventually(() => resetting !== undefined)
+  await resetting
+  expect(hazard.events).toMatchObject([{ outcome: 'came-back' }])
+  await kafka.produce('orders', 'next')
+  await kafka.waitForNoLag('billing')
+  expect(values).toEqual(['a', 'next'])
+})
+
+test('removing the hazard loses no records of a consumer that resets to the end', async () => {
+  const hazard = kafka.hazards.add('redeliver')
+  const commit = (consumer) => consumer.commit().catch(() => hazard.remove())
+  const { values } = await startConsumer(kafka, { commit, reset: () => 'latest' })
+  await kafka.waitForGroup('billing')
+  await kafka.produce('orders', 'a', 'b')
+  await kafka.waitForNoLag('billing')
+  expect(values).toEqual(['a', 'a', 'b'])
+})
