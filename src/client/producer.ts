@@ -235,6 +235,8 @@ export class Producer {
     record: ProducerRecord,
     delivered: Delivered,
   ): void {
+    // The callback of a preceding record may have closed the producer.
+    if (this.#isClosed) return delivered(new ClientError('CLOSED', 'The producer is closed'))
     if ((record.partition ?? 0) >= found.partitions.length) {
       const what = `Topic ${topic.name} has no partition ${record.partition}`
       return delivered(new KafkaError(errors.UNKNOWN_TOPIC_OR_PARTITION, what))
@@ -245,7 +247,7 @@ export class Producer {
   }
 
   #enqueueAll(topic: TopicState, found: TopicMetadata, buffer: RecordBuffer): void {
-    if (!buffer.fits(found)) {
+    if (this.#isClosed || !buffer.fits(found)) {
       for (const { record, delivered } of buffer.records()) {
         this.#enqueue(topic, found, record, delivered)
       }

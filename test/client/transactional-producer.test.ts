@@ -78,6 +78,27 @@ describe.each([
       ),
     )
 
+  test.each(['send', 'sendAll'])(
+    'a record for a missing partition also fails the records behind it (%s)',
+    async (method) => {
+      const { client, open, pass } = await start()
+      const producer = await open()
+      const answers: unknown[] = []
+      const delivered = (error) => answers.push(error?.message)
+      const buffer = producer.createBuffer('t')
+      for (const partition of [99, 0]) {
+        const record = { timestamp: 1, key: null, value: null, partition }
+        if (method === 'send') producer.send('t', record, delivered)
+        else buffer.add(record)
+      }
+      if (method === 'sendAll') producer.sendAll(buffer, delivered)
+      await pass(client.sleep(5000))
+      const failure = expect.stringContaining('Topic t has no partition 99')
+      expect(answers).toEqual(method === 'send' ? [failure, failure] : [failure])
+      await expect(pass(producer.commit())).rejects.toThrow('Topic t has no partition 99')
+    },
+  )
+
   test('records and offsets take effect on commit, and not after an abort', async () => {
     const { open, pass, committed, sent } = await start()
     const producer = await open()
