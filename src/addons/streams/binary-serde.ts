@@ -8,6 +8,7 @@ import type { Serde } from './serdes.ts'
 
 export interface BinarySerde<T> {
   encode(value: T): Binary
+  /** Deserializes stored bytes. The result does not share memory with them. */
   decode(binary: Binary): T
   /** Deserializes bytes[start, end). */
   read(bytes: Uint8Array, start: number, end: number): T
@@ -30,7 +31,9 @@ export function binarySerdeOf<T>(serde: Serde<T>): BinarySerde<T> {
   return (
     known ?? {
       encode: (value) => encoded(serde, value),
-      decode: (binary) => decoded(serde, bytesOf(binary)),
+      // The serde gets a copy, because its result may share the bytes, and the user may modify it.
+      decode: (binary) =>
+        decoded(serde, typeof binary === 'string' ? bytesOf(binary) : Buffer.from(binary)),
       read: (bytes, start, end) => decoded(serde, bytes.subarray(start, end)),
     }
   )

@@ -129,8 +129,8 @@ function decode(source: Decoder, input: InputRecord): AnyRecord {
     if (keyLength >= 0) key = source.key.read(bytes, keyStart, keyStart + keyLength)
     if (valueLength >= 0) value = source.value.read(bytes, valueStart, valueStart + valueLength)
   } else {
-    if (input.key !== null) key = source.key.decode(input.key)
-    if (input.value !== null) value = source.value.decode(input.value)
+    if (input.key !== null) key = source.key.read(input.key, 0, input.key.length)
+    if (input.value !== null) value = source.value.read(input.value, 0, input.value.length)
   }
   const timestamp = source.timestamp?.(key, value, input.timestamp) ?? input.timestamp
   if (!(timestamp >= 0))

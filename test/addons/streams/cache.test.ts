@@ -81,6 +81,39 @@ test('emits nothing for a session that was merged away before it left the cache'
   expect(pairs(sent)).toEqual(['0-0=1', '0-0=null', '0-2=3'])
 })
 
+test.each([0, Infinity])(
+  'an aggregator that modifies large bytes leaves the old value intact (cache size %s)',
+  (maxBytes) => {
+    const builder = new StreamsBuilder()
+    const increment = (_key, _value, bytes) => bytes.fill(bytes[0] + 1)
+    builder
+      .stream('in', text)
+      .groupByKey()
+      .aggregate(() => new Uint8Array(1000), increment, { value: Serdes.bytes })
+      .groupBy((key, bytes) => [String(bytes[0]), key], text)
+      .count()
+      .mapValues(String, Serdes.string)
+      .toStream()
+      .to('out')
+    const { pipe, commit, sent } = cachingTask(builder.build(), maxBytes)
+    for (const key of 'aa') {
+      pipe('in', key, '')
+      commit()
+    }
+    expect(pairs(sent)).toEqual(['1=1', '1=0', '2=1'])
+  },
+)
+
+test.each([10, 1000])("a user's serde reads a cached value of %i bytes as a Buffer", (size) => {
+  const value = { serialize: (of: string) => Buffer.from(of), deserialize: String }
+  const builder = new StreamsBuilder()
+  builder.table('in', { key: Serdes.string, value, as: 'rows' }).toStream().to('out', text)
+  const { pipe, commit, sent } = cachingTask(builder.build(), Infinity)
+  pipe('in', 'a', 'x'.repeat(size))
+  commit()
+  expect(pairs(sent)).toEqual([`a=${'x'.repeat(size)}`])
+})
+
 test('a failure downstream of the cache names the record that made the update', () => {
   const builder = counting((stream) => stream.peek((key) => expect(key).not.toBe('a')))
   const { pipe, commit } = cachingTask(builder.build(), Infinity)
