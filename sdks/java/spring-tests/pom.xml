@@ -67,6 +67,17 @@
           <artifactId>spring-kafka</artifactId>
         </dependency>
       </dependencies>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <!-- Spring Boot 3 has JUnit 5.12, which lacks @ParameterizedClass. -->
+              <testExcludes><exclude>**/ParameterizedClassTest.java</exclude></testExcludes>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <id>boot4</id>

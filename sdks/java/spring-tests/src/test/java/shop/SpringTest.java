@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.RepeatedTest;
@@ -114,6 +115,11 @@ class SpringTest {
   }
 
   @Test
+  void beforeAllGetsTheFixtureOfAContextThatWasReplacedBeforeTheClass() {
+    assertEquals(1, run(1, DirtiesBeforeClass.class).size());
+  }
+
+  @Test
   void aContextThatFailsToStartFreesItsCluster() {
     TestKafka cached = run(2, Defaults.class).get(0);
     Map<String, String> before = cached.additionalClusters();
@@ -187,6 +193,23 @@ class SpringTest {
     @RepeatedTest(2)
     void test() {
       roundTrip(plain);
+    }
+  }
+
+  @SamsaKafka(topics = "orders:5")
+  @SpringBootTest
+  @DirtiesContext(classMode = DirtiesContext.ClassMode.BEFORE_CLASS)
+  static class DirtiesBeforeClass {
+    private static TestKafka inStaticField;
+
+    @BeforeAll
+    static void start() {
+      SEEN.add(inStaticField);
+    }
+
+    @Test
+    void test(TestKafka kafka) {
+      roundTrip(kafka);
     }
   }
 

@@ -49,6 +49,20 @@ final class SamsaExtension
     FixtureFields.inject(context.getRequiredTestClass(), null, () -> fixtureOf(context).kafka());
   }
 
+  /** Injects again, because @DirtiesContext can replace the fixture after beforeAll. */
+  @Override
+  public void interceptBeforeAllMethod(
+      Invocation<Void> invocation,
+      ReflectiveInvocationContext<Method> method,
+      ExtensionContext context)
+      throws Throwable {
+    FixtureFields.inject(
+        context.getRequiredTestClass(),
+        context.getTestInstance().orElse(null),
+        () -> fixtureOf(context).kafka());
+    invocation.proceed();
+  }
+
   @Override
   public void postProcessTestInstance(Object instance, ExtensionContext context) {
     FixtureFields.inject(instance.getClass(), instance, () -> fixtureOf(context).kafka());
@@ -205,10 +219,15 @@ final class SamsaExtension
             .map(field -> field.getType()));
   }
 
-  /** Returns the contexts of the test class and its enclosing classes, innermost first. */
+  /**
+   * Returns the contexts of the test class and its enclosing classes, innermost first. It omits the
+   * invocations of a @ParameterizedClass, which have the same class as their parent.
+   */
   private static Stream<ExtensionContext> classContexts(ExtensionContext context) {
     return Stream.iterate(context, one -> one != null, one -> one.getParent().orElse(null))
-        .filter(one -> one.getTestClass().isPresent() && one.getTestMethod().isEmpty());
+        .filter(one -> one.getTestClass().isPresent() && one.getTestMethod().isEmpty())
+        .filter(one ->
+            !one.getTestClass().equals(one.getParent().flatMap(ExtensionContext::getTestClass)));
   }
 
   /** A test's reference to a fixture. JUnit would close a fixture that was stored directly. */
