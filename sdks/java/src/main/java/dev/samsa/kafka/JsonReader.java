@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 final class JsonReader {
   /** Keeps a deeply nested record value from overflowing the stack. */
   private static final int MAX_DEPTH = 500;
-  private static final Pattern NUMBER =
+  static final Pattern NUMBER =
       Pattern.compile("-?(?:0|[1-9][0-9]*)(\\.[0-9]+)?([eE][+-]?[0-9]+)?");
 
   private final String text;

@@ -45,12 +45,12 @@ final class JsonWriter {
   }
 
   private void number(Number number) {
-    boolean isBinary = number instanceof Double || number instanceof Float;
-    if (isBinary && !Double.isFinite(number.doubleValue())) {
+    String text = number.toString();
+    if (!JsonReader.NUMBER.matcher(text).matches()) {
       throw new IllegalArgumentException(
-          "Cannot serialize " + number + " as JSON: expected a finite number.");
+          "Cannot serialize " + text + " as JSON: expected a finite decimal number.");
     }
-    out.append(number);
+    out.append(text);
   }
 
   private void object(Map<?, ?> fields) {
@@ -79,17 +79,17 @@ final class JsonWriter {
 
   private void string(String text) {
     out.append('"');
-    for (int i = 0; i < text.length(); i++) {
-      char c = text.charAt(i);
+    text.codePoints().forEachOrdered(c -> {
       int known = "\"\\\b\f\n\r\t".indexOf(c);
       if (known >= 0) {
         out.append('\\').append("\"\\bfnrt".charAt(known));
-      } else if (c < ' ') {
-        out.append("\\u").append(HexFormat.of().toHexDigits(c));
+      } else if (c < ' ' || Character.getType(c) == Character.SURROGATE) {
+        // UTF-8 cannot encode an unpaired surrogate, which would become a question mark.
+        out.append("\\u").append(HexFormat.of().toHexDigits((char) c));
       } else {
-        out.append(c);
+        out.appendCodePoint(c);
       }
-    }
+    });
     out.append('"');
   }
 

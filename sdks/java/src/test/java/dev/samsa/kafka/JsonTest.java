@@ -3,10 +3,12 @@ package dev.samsa.kafka;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.DoubleAdder;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -50,6 +52,21 @@ class JsonTest {
         "[{\"id\":9007199254740993,\"states\":[\"NEW\"]},\"\\\"\\\\\\n\\u0001é\",null,true]",
         JsonWriter.write(Arrays.asList(
             new Order(9007199254740993L, List.of(Thread.State.NEW)), "\"\\\n\1é", null, true)));
+  }
+
+  @Test
+  void escapesUnpairedSurrogatesWhichUtf8CannotEncode() {
+    assertEquals(
+        "\"\\ude00😀\\ud83d😀\\ud83d\"", JsonWriter.write("\ude00😀\ud83d😀\ud83d"));
+  }
+
+  @Test
+  void writesOnlyNumbersThatAreValidJson() {
+    assertEquals(
+        "[1.0E-7,-0.0,1E+400]", JsonWriter.write(List.of(1e-7, -0f, new BigDecimal("1e400"))));
+    DoubleAdder sum = new DoubleAdder();
+    sum.add(Double.NaN);
+    Checks.assertFails(IllegalArgumentException.class, "NaN", () -> JsonWriter.write(sum));
   }
 
   @Test
