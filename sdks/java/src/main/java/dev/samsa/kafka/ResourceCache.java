@@ -5,6 +5,7 @@ import java.io.InputStream;
 import java.net.URL;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -67,13 +68,23 @@ final class ResourceCache {
   /** Returns null for a user without a home directory, as with `docker run --user 12345`. */
   private Path userCache() {
     for (String variable : List.of("XDG_CACHE_HOME", "LOCALAPPDATA")) {
-      Path directory = Path.of(environment.getOrDefault(variable, ""));
-      if (directory.isAbsolute()) {
+      Path directory = absolutePath(environment.getOrDefault(variable, ""));
+      if (directory != null) {
         return directory;
       }
     }
-    Path home = Path.of(environment.getOrDefault("HOME", System.getProperty("user.home", "")));
-    return home.isAbsolute() ? home.resolve(".cache") : null;
+    Path home = absolutePath(environment.getOrDefault("HOME", System.getProperty("user.home", "")));
+    return home == null ? null : home.resolve(".cache");
+  }
+
+  /** Returns null if the path is relative or invalid, as a non-ASCII path is in the C locale. */
+  private static Path absolutePath(String text) {
+    try {
+      Path path = Path.of(text);
+      return path.isAbsolute() ? path : null;
+    } catch (InvalidPathException invalid) {
+      return null;
+    }
   }
 
   /**
@@ -115,7 +126,9 @@ final class ResourceCache {
 
   private static boolean isComplete(Path file, Entry entry) {
     try {
+      // After `sudo mvn test`, the cache may contain files that only root can read.
       return Files.size(file) == entry.size()
+          && Files.isReadable(file)
           && (!entry.isExecutable() || Files.isExecutable(file));
     } catch (IOException missing) {
       return false;
@@ -138,7 +151,10 @@ final class ResourceCache {
           && !(partial.toFile().setExecutable(true) && Files.isExecutable(partial))) {
         throw new IOException("the file system does not allow executable files");
       }
-      Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE);
+      // Another JVM may have unpacked the file meanwhile, and its broker may be opening it.
+      if (!isComplete(file, entry)) {
+        Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE);
+      }
     } catch (IOException error) {
       // Windows cannot replace a file that another JVM has just unpacked and is already using.
       if (!isComplete(file, entry)) {

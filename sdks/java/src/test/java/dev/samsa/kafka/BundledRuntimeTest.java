@@ -1,12 +1,15 @@
 package dev.samsa.kafka;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import java.io.File;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
@@ -124,6 +127,39 @@ class BundledRuntimeTest {
     try (Stream<Path> files = Files.walk(directory.resolve("home"))) {
       assertEquals(2, files.filter(Files::isRegularFile).count());
     }
+  }
+
+  @Test
+  void keepsAFileThatAnotherJvmUnpackedMeanwhile() throws IOException {
+    Path script = script();
+    Files.delete(script);
+    ClassLoader overtaken = new ClassLoader(loader) {
+      @Override
+      public InputStream getResourceAsStream(String name) {
+        assertDoesNotThrow(() -> Files.writeString(script, "MARKED"));
+        return super.getResourceAsStream(name);
+      }
+    };
+    ResourceCache cache = new ResourceCache(overtaken, environment, directory.resolve("tmp"));
+    assertEquals(
+        "MARKED", Files.readString(new BundledRuntime(cache, environment, "linux-x64").script()));
+  }
+
+  @Test
+  @DisabledOnOs(OS.WINDOWS)
+  void repairsAFileThatThisUserCannotRead() throws IOException {
+    Path script = script();
+    Files.setPosixFilePermissions(script, Set.of());
+    assumeFalse(Files.isReadable(script), "Permissions do not stop root.");
+    assertComplete(script());
+  }
+
+  @Test
+  void skipsVariablesThatAreNotValidPaths() throws IOException {
+    environment.put("XDG_CACHE_HOME", "/\0");
+    assertTrue(script().startsWith(directory.resolve("home")));
+    environment.put("HOME", "/\0");
+    assertTrue(script().startsWith(directory.resolve("tmp")));
   }
 
   @Test
