@@ -163,7 +163,7 @@ test.each([
   ],
   [
     ['devices/{id}/up => t'],
-    "'{id}' is matched literally. Use the wildcard + to match one topic level",
+    "'{id}' is matched literally. Use the wildcard + to match one level of an MQTT topic",
   ],
   [['a/# => t', 'a/b => u'], "it never applies, because 'a/# => t' comes first"],
 ])('warns about %j', (routes, warning) => {
