@@ -44,7 +44,7 @@ play() { # SUITE
 }
 
 failed=()
-for name in "${suites[@]}"; do
+for name in ${suites[@]+"${suites[@]}"}; do
   echo "$name:"
   (set -e; play "$name") || failed+=("$name")
 done

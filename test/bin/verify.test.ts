@@ -36,7 +36,7 @@ function commit() {
 
 test('every path in the stage table matches at least one file', () => {
   const files = ['bin', 'base', 'bench', 'docker', 'examples', 'native', 'protocol', 'scripts']
-  const all = listed([...files, 'src', 'storage', 'test'])
+  const all = listed([...files, 'docs', 'sdks/java/src', 'src', 'storage', 'test'])
   const starts = chosen().flatMap(({ touchedBy }) => touchedBy)
   expect(starts.filter((start) => !all.some((file) => file.startsWith(start)))).toEqual([])
 })

@@ -18,8 +18,9 @@ export function withProgramName(text: string, program: string): string {
  * this one. A test checks that none is missing.
  */
 const COMMANDS =
-  'start|status|logs|stop|cluster|run|ready|topics|produce|consume|groups|transactions|export|' +
-  'schema-registry|rest-proxy|console|learn|completion|mqtt|mirror|config|protocol|log|kafka|storage'
+  'start|status|logs|stop|cluster|run|embed|ready|topics|produce|consume|groups|transactions|' +
+  'export|schema-registry|rest-proxy|console|learn|completion|mqtt|mirror|config|protocol|log|' +
+  'kafka|storage'
 const COMMAND = new RegExp(`(?<![\\w/.-])samsa(?= (?:${COMMANDS})\\b)`, 'g')
 
 /** Returns a hint if the error says that the replication factor exceeds the number of brokers. */
