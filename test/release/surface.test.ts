@@ -29,6 +29,7 @@ test('every release has a list of its public names', () => {
       '9f0bcf9e',
       '67f899a0',
       'e3fb0cb1',
+      'a6a0a412',
     ]),
   )
 })
