@@ -222,7 +222,7 @@ export interface BatchFault {
 const FAULTS = {
   cut: corrupt('The record batch is truncated.'),
   length: corrupt('The declared length of the record batch is too small to hold a batch header.'),
-  magic: corrupt('The record batch does not have magic value 2.'),
+  magic: corrupt('The record batch has an invalid magic byte: expected 2 (record format v2).'),
   crc: corrupt('The CRC of the record batch does not match its contents.'),
   range: invalid('The record batch has an invalid offset range.'),
   count: invalid('The record batch has an invalid record count.'),

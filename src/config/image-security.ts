@@ -307,7 +307,8 @@ class BitnamiVariables {
     )
     if (key === undefined || chain === undefined) {
       throw usageFailure(
-        `KAFKA_TLS_TYPE is PEM: mount kafka.keystore.pem and kafka.keystore.key in ${FOLDERS[1]}certs.`,
+        'KAFKA_TLS_TYPE=PEM requires both kafka.keystore.pem and kafka.keystore.key. Mount ' +
+          `them in ${FOLDERS[1]}certs.`,
       )
     }
     this.#set('ssl.keystore.key', this.#read(key)!)

@@ -51,7 +51,7 @@ export function checkedOptions<Options extends object>(
 ): Options {
   if (!isObject(options)) {
     throw usageFailure(
-      `The options argument of ${caller} must be an object, but got ${JSON.stringify(options)}.`,
+      `Invalid options for ${caller}: expected an object, but got ${JSON.stringify(options)}.`,
     )
   }
   const given = Object.entries(options).filter(([, value]) => value !== undefined && value !== null)

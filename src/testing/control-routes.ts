@@ -105,7 +105,8 @@ const newRecord = object(
 const topicDeclarations = {
   type: 'object',
   additionalProperties: { oneOf: [count, object({ partitions: count, config: texts })] },
-  description: 'A map of topic names to partition counts, or to partitions and configuration',
+  description:
+    'A map from each topic name to a partition count, or to an object with partitions and config',
 }
 const schemaRegistryUrl = {
   ...text,
@@ -198,8 +199,8 @@ export const routes: readonly Route[] = [
     method: 'POST',
     path: '/declared-topics',
     summary:
-      'Declare and create topics that a reset keeps, replacing all declarations made since ' +
-      'startup',
+      'Declare topics that a reset empties instead of deleting, and create the missing ' +
+      'ones. Replaces the declarations of earlier calls',
     body: object({ topics: topicDeclarations }, ['topics']),
     run: (kafka, { body }) =>
       kafka.declareTopics(fields(body, ['topics'])['topics'] as TopicDeclarations),
@@ -207,7 +208,9 @@ export const routes: readonly Route[] = [
   {
     method: 'POST',
     path: '/declared-topics/current',
-    summary: 'Declare all topics that exist now, so that a reset keeps them, and return them',
+    summary:
+      'Declare all existing topics, so that a reset empties them instead of deleting them, ' +
+      'and return the declarations',
     answer: object({ topics: topicDeclarations }),
     run: async (kafka) => ({ topics: await kafka.declareCurrentTopics() }),
   },
@@ -403,7 +406,9 @@ export const routes: readonly Route[] = [
   {
     method: 'GET',
     path: '/findings',
-    summary: 'List the probable bugs that requests have shown since the start or the last reset',
+    summary:
+      'List the probable client bugs that the broker has detected since startup or the last ' +
+      'reset',
     answer: { type: 'array', items: finding },
     run: (kafka) => kafka.findings(),
   },

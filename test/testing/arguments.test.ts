@@ -31,10 +31,10 @@ const hooks = { first: () => undefined, each: () => undefined, last: () => undef
 const promise = Promise.resolve(1)
 
 test.each([
-  [() => startKafka(null), 'The options argument of startKafka must be an object, but got null.'],
+  [() => startKafka(null), 'Invalid options for startKafka: expected an object, but got null.'],
   [
     () => startKafka('orders'),
-    'The options argument of startKafka must be an object, but got "orders".',
+    'Invalid options for startKafka: expected an object, but got "orders".',
   ],
   [
     () => startKafka({ topics: ['orders'] }),

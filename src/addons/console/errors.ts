@@ -37,7 +37,8 @@ const HINTS: Readonly<Record<string, string>> = {
     'The topic may have been deleted, or it may exist only on another cluster.',
   NON_EMPTY_GROUP: "Stop the group's consumers first, or wait for their sessions to time out.",
   UNKNOWN_MEMBER_ID: 'The group has active members. Stop its consumers first.',
-  INVALID_REPLICATION_FACTOR: 'Each replica needs its own broker.',
+  INVALID_REPLICATION_FACTOR:
+    'The replication factor must be between 1 and the number of available brokers.',
   POLICY_VIOLATION: 'Records can be deleted only from topics whose cleanup.policy includes delete.',
   OFFSET_OUT_OF_RANGE: 'Retention has deleted these records, or the topic was recreated.',
   NOT_ENOUGH_REPLICAS: 'There are fewer in-sync replicas than min.insync.replicas requires.',

@@ -69,7 +69,7 @@ export const RENAMED_PHRASES: ReadonlyMap<string, string> = new Map([
   ],
   [
     'It ends without a word, as by kill -9',
-    'Kill the consumer, as kill -9 does. It does not notify the group',
+    'Simulate a crash (kill -9): the consumer stops without notifying its group',
   ],
   ['Its table is empty.', 'The table is empty.'],
   ['Begin again', 'Begin transaction'],
@@ -108,7 +108,7 @@ export const RENAMED_PHRASES: ReadonlyMap<string, string> = new Map([
   ['There is no lesson “{1}” here.', 'Lesson “{1}” was not found.'],
   [
     'This lesson cannot go to that step by itself, so it begins again.',
-    'The lab could not replay this lesson up to that step, so the lesson has restarted.',
+    'The lab could not replay the lesson up to the requested step, so the lesson has restarted.',
   ],
   ['The connection breaks before it arrives', 'Break the connection before this message arrives'],
   ['Lose it', 'Drop message'],
@@ -722,4 +722,12 @@ export const RENAMED_PHRASES: ReadonlyMap<string, string> = new Map([
     'Adding capacity with more machines instead of a bigger machine. In Kafka, partitions make this possible.',
   ],
   ['in sync', 'in-sync replica'],
+  [
+    'Kill the consumer, as kill -9 does. It does not notify the group',
+    'Simulate a crash (kill -9): the consumer stops without notifying its group',
+  ],
+  [
+    'The lab could not replay this lesson up to that step, so the lesson has restarted.',
+    'The lab could not replay the lesson up to the requested step, so the lesson has restarted.',
+  ],
 ])

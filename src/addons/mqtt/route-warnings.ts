@@ -28,8 +28,8 @@ function checkFilter({ filter, levels }: Route): string | undefined {
   if (placeholder !== undefined) {
     const advice = /^\{(key|header\..+)\}$/.test(placeholder)
       ? 'To publish from Kafka to devices, write the route as MQTT-TOPIC <= KAFKA-TOPIC'
-      : 'Use the wildcard + to match one level of an MQTT topic, and write {1} after => to ' +
-        'insert the text that the first wildcard matched'
+      : 'Use the wildcard + to match one level of an MQTT topic. On the right side of =>, {1} ' +
+        'inserts the text that the first wildcard matched'
     return `'${placeholder}' is matched literally. ${advice}`
   }
   const level = levels.find((one) => FOREIGN_WILDCARD.test(one))

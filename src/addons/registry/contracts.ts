@@ -42,7 +42,10 @@ export function checkContractSize(...parts: unknown[]): void {
     // The values are nested too deeply for the stack, which is reported as too large.
   }
   const limit = `${MAX_CONTRACT_LENGTH} characters of JSON`
-  throw restError('schemaTooLarge', `The metadata and rules exceed the limit of ${limit}.`)
+  throw restError(
+    'schemaTooLarge',
+    `The metadata and rule sets in the request exceed the size limit of ${limit}.`,
+  )
 }
 
 function textSet(value: unknown, name: string): string[] {

@@ -186,7 +186,7 @@ function subjectOf(selector: SchemaSelector, recordName: string | undefined): st
     reject(
       400,
       `The ${strategy} subject name strategy requires a schema that has a record name. ` +
-        'Pass one in the schema or schema_id field.',
+        'Specify such a schema in the schema or schema_id field.',
     )
   }
   return strategy === 'RECORD_NAME' ? recordName : `${topic}-${recordName}`

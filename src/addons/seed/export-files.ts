@@ -44,6 +44,7 @@ export class ExportedFiles {
 
 export function tooLarge(limit: string): StartFailure {
   return new StartFailure(
-    `The export exceeds the seed limit of ${limit}. Use samsa export --max or --topic.`,
+    `The export exceeds the limit of ${limit} for a seed folder. Export fewer records with ` +
+      '--max, or fewer topics with --topic.',
   )
 }

@@ -34,9 +34,10 @@ export function seedableRecords(
 function fitsRequest(topic: string, record: ConsumedRecord, warn: Warn): boolean {
   if (maxSizeOf(record) <= MAX_RECORD_BYTES) return true
   warn(
-    `Skipping the record at offset ${record.offset} of ${topic}-${record.partition}: seeding does ` +
-      'not compress records, so it would exceed the default socket.request.max.bytes (100 MiB). ' +
-      "Send it with 'samsa produce --compression' after seeding.",
+    `Skipping the record at offset ${record.offset} of ${topic}-${record.partition}: seeds ` +
+      'are loaded without compression, and the uncompressed record would exceed the default ' +
+      "socket.request.max.bytes (100 MiB). After seeding, send it with 'samsa produce " +
+      "--compression'.",
   )
   return false
 }

@@ -71,7 +71,10 @@ export async function exportSeed(
     total += records.length
     if (total > MAX_SEED_RECORDS) throw tooLarge(`${MAX_SEED_RECORDS} records`)
     for (const [key, value] of raisedLimits(config, records, client.clock.now())) {
-      options.warn(`Setting ${key}=${value} for topic ${name}, so that its records can be seeded.`)
+      options.warn(
+        `Setting ${key}=${value} for topic ${name} in the seed, because the topic would ` +
+          'otherwise reject some of its exported records.',
+      )
       config.set(key, value)
     }
     for (const part of ['key', 'value'] as const) {

@@ -168,12 +168,12 @@ function check(entry: FileRecord, record: SeedRecord, rules: TopicRules, nowMs: 
     fail(entry, 'key', 'The record has no key, but the topic is compacted and requires one.')
   }
   const timestamp = record.timestamp + (record.isRelative ? nowMs : 0)
-  if (timestamp < 0) fail(entry, 'timestamp', 'The time is before 1970.')
+  if (timestamp < 0) fail(entry, 'timestamp', 'The timestamp is before 1970.')
   if (nowMs - timestamp > maxPastMs) {
     fail(
       entry,
       'timestamp',
-      `The time is more than ${maxPastMs} ms in the past. Correct it, or set ` +
+      `The timestamp is more than ${maxPastMs} ms in the past. Correct it, or raise ` +
         "message.timestamp.before.max.ms in the topic's config.",
     )
   }

@@ -73,7 +73,7 @@ async function create(
       throw new StartFailure(`Cannot create topic ${name}: ${errorMessage ?? errorName(errorCode)}`)
     }
     if (client.clock.monotonic() < deadline) {
-      if (attempt === 0) log.info(`Waiting for more brokers to create topic ${name}`)
+      if (attempt === 0) log.info(`Waiting for more brokers to join before creating topic ${name}`)
       await client.sleep(RETRY_MS)
       continue
     }

@@ -41,8 +41,8 @@ export function repairInternalTopics({ config, metadata, note }: RepairOptions):
       else
         note(
           'warn',
-          `The internal topic ${name} has the configuration of a regular topic, and ` +
-            `correcting it failed. Set ${settings} on this topic`,
+          `The internal topic ${name} is configured like a regular topic and could not be ` +
+            `corrected automatically. Set ${settings} on this topic`,
         )
     })
   }

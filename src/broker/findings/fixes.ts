@@ -11,7 +11,7 @@ export function fixFor(kind: FindingKind, library: Library): string {
 
 const PYTHON_EARLIEST = "Pass auto_offset_reset='earliest' to the consumer."
 const PYTHON_POLL = 'Raise max_poll_interval_ms, or lower max_poll_records.'
-const PYTHON_SEEK = 'Check where the application calls seek() after an error.'
+const PYTHON_SEEK = 'Check whether the application calls seek() after an error.'
 
 /** For each kind, the advice by library and a sentence that applies to all libraries. */
 const FIXES: Readonly<Record<FindingKind, readonly [Advice, string?]>> = {
@@ -46,11 +46,13 @@ const FIXES: Readonly<Record<FindingKind, readonly [Advice, string?]>> = {
   'stuck-on-record': [
     {
       java:
-        'Check where the application or its error handler calls seek(), and catch ' +
-        'RecordDeserializationException.',
-      librdkafka: 'Check where the application seeks back after an error.',
-      kafkajs: 'Catch the error in eachMessage or eachBatch, because kafkajs retries if it throws.',
-      'franz-go': 'Check where the application calls SetOffsets after an error.',
+        'Check whether the application or its error handler seeks back with seek(), and ' +
+        'catch RecordDeserializationException.',
+      librdkafka: 'Check whether the application seeks to an earlier offset after an error.',
+      kafkajs:
+        'Catch the error in eachMessage or eachBatch, because kafkajs retries the record if ' +
+        'the handler throws.',
+      'franz-go': 'Check whether the application calls SetOffsets to seek back after an error.',
       'kafka-python': PYTHON_SEEK,
       aiokafka: PYTHON_SEEK,
       unknown: 'Check how the application handles an error for this record.',

@@ -36,7 +36,8 @@ export async function serveInBackground(
       const uptimeMs = Math.round(context.uptime())
       return { state, pid, version: version(), uptimeMs, inMemory, ...details }
     }
-    if (name !== 'stop') throw usageFailure(`The broker does not support '${String(name)}'.`)
+    if (name !== 'stop')
+      throw usageFailure(`The background broker does not support the request '${String(name)}'.`)
     requestStop('samsa stop')
     return exit
   }

@@ -173,7 +173,9 @@ function authorizerFindings({ hasAcls, protocols }: Former, config: BrokerConfig
   if (hasAcls) return [obstacle(`The broker has ACLs, but ${advice}`)]
   // An authorizer without ACLs admits only super users and leaves no trace in the metadata log.
   const knewAll = protocols.length > 0 && !protocols.includes('PLAINTEXT')
-  return knewAll ? [risk(`The broker may have been restricted to super users, but ${advice}`)] : []
+  return knewAll
+    ? [risk(`The broker may have allowed only super users until now, but ${advice}`)]
+    : []
 }
 
 /**

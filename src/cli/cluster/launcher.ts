@@ -348,8 +348,8 @@ export class Launcher {
       case 'leave':
         if (!isHandedOver(this.#plan))
           throw usageFailure(
-            "The 'samsa cluster start' process must keep running, because some nodes still " +
-              'run on Samsa.',
+            "The 'samsa cluster start' process must keep running, because some nodes have " +
+              'not been handed over to Apache Kafka yet.',
           )
         this.#atEnd = 'leaves'
         this.#stop('leave')

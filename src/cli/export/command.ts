@@ -47,7 +47,7 @@ export const exportDeclaration = {
     'schema-registry': {
       type: 'string',
       value: 'URL',
-      doc: 'Export schemas from this registry, and write the records that use them as JSON',
+      doc: 'Export schemas from this registry, and write schema-encoded records as JSON',
     },
     json: { type: 'boolean', doc: 'Print one JSON object per exported topic' },
   },

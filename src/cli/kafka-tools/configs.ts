@@ -35,7 +35,7 @@ export const configsTool = {
     'entity-name': ['value', 'Select the entity by name, or a broker by id'],
     'entity-default': [
       'flag',
-      'Select the default entity, whose configuration applies unless an entity overrides it',
+      'Select the defaults for the entity type, which apply unless an entity overrides them',
     ],
     topic: ['value', 'Select a topic. This is short for --entity-type topics --entity-name VALUE'],
     broker: ['value', 'Select a broker by id'],

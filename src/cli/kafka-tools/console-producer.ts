@@ -39,7 +39,7 @@ export const consoleProducerTool = {
         '(default: none)',
     ],
     'request-required-acks': ['value', "Set the producer's acks: all, -1, 1 or 0 (default: all)"],
-    'max-block-ms': ['value', 'Wait this many milliseconds for a broker (default: 60000)'],
+    'max-block-ms': ['value', 'Wait at most this many milliseconds for a broker (default: 60000)'],
     'command-property': [
       'value',
       'Set a producer property as NAME=VALUE, such as acks or compression.type',

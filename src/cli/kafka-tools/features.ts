@@ -52,7 +52,10 @@ export const featuresTool = {
     'bootstrap-controller': ['value', 'Connect to the controller at HOST:PORT instead of a broker'],
     'node-id': ['value', 'With describe, query the node with this id'],
     'release-version': ['value', 'Use the feature levels of this release, such as 4.4'],
-    feature: ['value', 'Select a feature as FEATURE=LEVEL, or as FEATURE for disable (repeatable)'],
+    feature: [
+      'value',
+      'Set a feature level as FEATURE=LEVEL. With disable, pass only FEATURE (repeatable)',
+    ],
     metadata: ['value', 'Set metadata.version by name, such as 3.9-IV0 (deprecated)'],
     'dry-run': ['flag', 'Validate the change without applying it'],
     unsafe: ['flag', 'Downgrade or disable even if metadata may be lost'],

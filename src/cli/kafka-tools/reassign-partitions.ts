@@ -56,8 +56,8 @@ export const reassignPartitionsTool = {
     ],
     timeout: [
       'value',
-      'Wait this many milliseconds for new replicas to exist before moving them to their ' +
-        '"log_dirs" (default: 10000)',
+      'Wait up to this many milliseconds for new replicas to be created, so that they can ' +
+        'be moved to the "log_dirs" in the JSON file (default: 10000)',
     ],
   },
   ignored: {

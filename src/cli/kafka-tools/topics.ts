@@ -29,7 +29,8 @@ export const topicsTool = {
     'replication-factor': ['value', 'Set the number of replicas of each partition'],
     'replica-assignment': [
       'value',
-      "Assign each partition's replicas to broker ids, such as 1:2,2:1 for two partitions",
+      "List the broker ids of each partition's replicas, such as 1:2,2:1 for two partitions " +
+        'with two replicas each',
     ],
     config: ['value', 'With --create, set a topic configuration as NAME=VALUE (repeatable)'],
     'if-not-exists': ['flag', 'With --create, succeed if the topic already exists'],

@@ -99,7 +99,7 @@ function writeSite(context: CommandContext, folder: string, library: LibraryFile
   const first = encodeURIComponent(lessons[0]?.name ?? '')
   context.out(
     `Exported the lab with ${lessons.length} lessons to ${folder}\nServe this folder with a ` +
-      'web server. Browsers cannot run it directly from disk.\n  a lesson  ' +
+      'web server. Browsers cannot run it directly from disk.\n  to open   ' +
       `index.html?lesson=${first}\n  to print  index.html?lesson=${first}&handout\n  to embed ` +
       ` <iframe src="index.html?lesson=${first}&embed"\n              width="100%" ` +
       'height="600" allow="fullscreen"></iframe>\n',

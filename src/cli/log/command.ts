@@ -29,7 +29,7 @@ export const logDeclaration = {
       type: 'string',
       short: 'p',
       value: 'N',
-      doc: 'Use only the partitions with number N, if PATH is a data directory',
+      doc: 'If PATH is a data directory, use only partition N of each topic',
     },
     records: { type: 'boolean', short: 'r', doc: 'dump: Also print the records of each batch' },
     from: { type: 'string', value: 'OFFSET', doc: 'dump: Start at the batch that contains OFFSET' },

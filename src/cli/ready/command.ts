@@ -29,11 +29,11 @@ export const readyDeclaration = {
     },
     set: {
       ...CONFIGURATION_OPTIONS.set,
-      doc: "Repeat a --set option of 'samsa start' that affects the broker's address",
+      doc: "Pass the same --set value as for 'samsa start' if it affects the broker's address",
     },
     override: {
       ...CONFIGURATION_OPTIONS.override,
-      doc: "Repeat an --override option of 'samsa start' that affects the broker's address",
+      doc: "Pass the same --override value as for 'samsa start' if it affects the broker's address",
     },
     brokers: { type: 'string', value: 'N', doc: 'Require at least N live brokers (default: 1)' },
     wait: {

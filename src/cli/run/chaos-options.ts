@@ -10,8 +10,9 @@ export const CHAOS_OPTIONS = {
   chaos: {
     type: 'boolean',
     doc:
-      'Run the command once without hazards, then once with each hazard: redeliver, lost-ack, ' +
-      'skew (twice) and gaps. Exit with 1 if a round fails; see docs/chaos.md',
+      'Run the command once normally, then once with each hazard (a simulated delivery ' +
+      'problem): redeliver, lost-ack, skew (twice) and gaps. Exit with 1 if a round fails; ' +
+      'see docs/chaos.md',
   },
   'chaos-only': {
     type: 'string',

@@ -94,9 +94,9 @@ export class ChaosRounds {
     let isStalled = false
     const slow = (elapsedMs: number, untilStopMs: number): void =>
       this.#say(
-        `Round ${name} has been running for ${seconds(elapsedMs, 0)}, and the calm round took ` +
-          `${seconds(calmMs)}. It will be stopped in ${seconds(untilStopMs, 0)} unless the ` +
-          'hazard fires meanwhile.',
+        `Round ${name} has been running for ${seconds(elapsedMs, 0)}; the calm round ` +
+          `(without hazards) took ${seconds(calmMs)}. Round ${name} will be stopped in ` +
+          `${seconds(untilStopMs, 0)} unless its hazard fires before then.`,
       )
     const stalled = (idleMs: number): void => {
       isStalled = true

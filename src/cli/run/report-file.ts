@@ -34,8 +34,8 @@ const PROBLEMS: Readonly<Record<string, string>> = {
 export function writeReport({ fs }: CommandContext, file: string, report: RunReport): void {
   if (file === '' || file === '-') {
     throw usageFailure(
-      `Invalid value '${file}' for --report: expected a file name. Standard output belongs to ` +
-        'the command.',
+      `Invalid value '${file}' for --report: expected a file name. Standard output is ` +
+        'reserved for the command that you run.',
     )
   }
   try {

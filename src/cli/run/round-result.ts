@@ -120,10 +120,11 @@ export function hazardResult(
   }
   const repetition =
     first.fired > 0
-      ? 'The command failed with the hazard, and passed when it was repeated.'
-      : 'The command failed although the hazard had not fired, and passed when it was repeated.'
+      ? 'The command failed after the hazard fired, but passed on the second attempt.'
+      : 'The command failed although the hazard had not fired, and passed on the second attempt.'
   if (last.fired === 0) {
-    const reasons = first === last ? [] : [repetition, 'The hazard did not fire in the repetition.']
+    const reasons =
+      first === last ? [] : [repetition, 'The hazard did not fire on the second attempt.']
     return result('not-tried', [...reasons, ...last.notTried].join(' '))
   }
   if (first === last) return result('passed', null)

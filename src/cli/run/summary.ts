@@ -42,7 +42,9 @@ export function roundsText(results: readonly RoundResult[], program: string): st
   const findings = calm.attempts[0]!.findings
   if (calm.outcome === 'failed') {
     const { exitCode } = calm.attempts[0]!
-    const problem = `The calm round failed with exit code ${exitCode}, so no hazard was tried.`
+    const problem =
+      `The command failed with exit code ${exitCode} in the calm round (without hazards), so ` +
+      'no hazard was tried.'
     return (
       findingsText(findings) + notice(`${problem} Make the command pass without --chaos first.`)
     )
@@ -74,8 +76,8 @@ function details({ hazard, outcome, reason, attempts }: RoundResult): string[] {
   if (last === undefined || (outcome !== 'passed' && outcome !== 'flaky')) return texts
   if (hazard === 'redeliver' && !last.events.some((one) => one.outcome === 'redelivered')) {
     texts.push(
-      'No record was delivered twice before its test ended. Wait until the group has no lag ' +
-        'before you assert.',
+      'The tests ended before any record was redelivered. In each test, wait until the ' +
+        'group has no lag before you assert.',
     )
   }
   const missed = [...new Set([...last.skipped.map(({ message }) => message), ...last.notTried])]
@@ -86,7 +88,10 @@ function failureLines({ hazard }: RoundResult, failure: Failure, program: string
   const { messages, advice, repeat, lesson, guide } = failure
   const texts = [...messages, ...advice.map((text) => `Probable fix: ${text}`)]
   if (hazard === 'redeliver' || hazard === 'lost-ack') {
-    texts.push("If this is a test's own client, exempt it with --spare CLIENT_ID.")
+    texts.push(
+      'If the affected client is part of the test and not of the application, exempt it with ' +
+        '--spare CLIENT_ID.',
+    )
   }
   return [
     ...texts.flatMap(paragraph),

@@ -47,7 +47,7 @@ export async function waitForCluster(
     try {
       return await withClient(context, servers, async (client) => {
         if ((await client.metadata([])).brokers.length > 0) return true
-        throw new StartFailure('No broker of the cluster is ready yet.')
+        throw new StartFailure('No broker in the cluster is ready yet.')
       })
     } catch (error) {
       if (!(error instanceof StartFailure) || context.clock.monotonic() >= deadline) throw error

@@ -32,7 +32,7 @@ export const CONFIGURATION_OPTIONS = {
     type: 'string',
     multiple: true,
     value: 'KEY=VALUE',
-    doc: 'Like --set, but only warn if the key is unknown (repeatable)',
+    doc: 'Like --set, but an unknown key causes a warning instead of an error (repeatable)',
   },
   'strict-config': { type: 'boolean', doc: 'Fail if the properties file contains an unknown key' },
 } as const

@@ -58,8 +58,8 @@ export const WRITING_OPTIONS = {
   'value-reference': {
     ...text(
       'NAME=SUBJECT',
-      'Resolve NAME, which the schema file refers to as a type, import or $ref, to a ' +
-        'subject in the registry (repeatable, default version: latest)',
+      'Resolve the type, import or $ref NAME in the schema file to this registry subject ' +
+        '(repeatable, default version: latest)',
     ),
     multiple: true,
   },

@@ -10,8 +10,9 @@ import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
 /** Only the existence of this file matters. Its text explains it to users. */
 const FILE = 'samsa.seeded'
 const TEXT =
-  'This file marks a seeded data directory. While it exists, samsa.record.age defaults to ' +
-  "'arrival', so retention counts from when a record arrived.\n"
+  'This file marks a seeded data directory. While it exists, samsa.record.age ' +
+  "defaults to 'arrival': retention is measured from the time that the broker received a " +
+  "record, not from the record's timestamp.\n"
 
 /** Call this after the broker has formatted the directory. Throws StartFailure. */
 export function markAsSeeded(fs: FileSystem, { metadataDirectory }: BrokerConfig): void {

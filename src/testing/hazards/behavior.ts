@@ -107,7 +107,9 @@ export class HazardContext {
   /** Returns whether a hazard may track one more client, and records a skip if not. */
   hasRoom(tracked: { readonly size: number }): boolean {
     if (tracked.size < MAX_TRACKED) return true
-    const message = `The hazard has reached its limit of ${MAX_TRACKED} clients between resets.`
+    const message =
+      'The hazard skips new clients until the next reset, because it already tracks the ' +
+      `maximum of ${MAX_TRACKED} clients.`
     this.skip({ reason: 'limit', message })
     return false
   }

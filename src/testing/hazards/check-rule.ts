@@ -17,21 +17,21 @@ export function checkRule(kind: HazardKind, options: HazardOptions): void {
   if (!Array.isArray(spare)) rejectValue('spare', spare, "an array such as ['test-*']")
   for (const pattern of spare) checkText('pattern in spare', pattern)
   if (hide !== undefined && kind !== 'skew') {
-    throw usageFailure(`The option hide applies only to the hazard skew, not to ${kind}.`)
+    throw usageFailure(`The 'hide' option applies only to the 'skew' hazard, not to '${kind}'.`)
   }
   if (hide !== undefined && hide !== 'even' && hide !== 'odd') {
     rejectValue('hide', hide, "'even' or 'odd'")
   }
   if (group !== undefined && kind === 'lost-ack') {
     throw usageFailure(
-      'The hazard lost-ack affects producers, which have no group. Select them with clientId or ' +
-        'topic.',
+      "The 'group' option does not apply to the 'lost-ack' hazard, which affects producers. " +
+        "Use 'clientId' or 'topic' instead.",
     )
   }
   if (topic === undefined && (kind === 'tombstones' || kind === 'duplicates')) {
     throw usageFailure(
-      `The hazard ${kind} needs the option topic. Name a topic that may contain ${kind} in ` +
-        'production.',
+      `The '${kind}' hazard requires the 'topic' option. Set it to a topic that may contain ` +
+        `${kind} in production.`,
     )
   }
 }

@@ -17,9 +17,14 @@ const options = {
   spare: {
     type: 'array',
     items: text,
-    description: 'Exempt client IDs, with * and ? as wildcards',
+    description: 'Do not affect the clients with these client IDs (* and ? are wildcards)',
   },
-  hide: { enum: ['even', 'odd'], description: 'For skew: the partitions to hide (default: even)' },
+  hide: {
+    enum: ['even', 'odd'],
+    description:
+      "For the skew hazard: whether to delay the even or the odd positions in a consumer's " +
+      'sorted list of partitions (default: even)',
+  },
 }
 
 const event = {
@@ -29,16 +34,29 @@ const event = {
     ...position,
     clientId: text,
     group: text,
-    outcome: { ...text, description: 'What has happened since, such as redelivered' },
-    commitError: { ...text, description: "The error that the removed member's commit got" },
+    outcome: {
+      ...text,
+      description: 'The outcome of the hazard so far, such as redelivered or written-twice',
+    },
+    commitError: {
+      ...text,
+      description:
+        'For the redeliver hazard: the error with which the broker rejected the commit of the ' +
+        'removed consumer',
+    },
     isIdempotent: { type: 'boolean' },
     other: {
       type: 'object',
       properties: position,
-      description: 'The second copy of the record, or the record that overtook it',
+      description:
+        'The position of the duplicate record, or of the record that was delivered ahead of ' +
+        'this record',
     },
     message: { ...text, description: 'What happened' },
-    advice: { ...text, description: 'What a failing application probably needs' },
+    advice: {
+      ...text,
+      description: 'The likely fix if the application fails because of this event',
+    },
   },
 }
 
@@ -64,7 +82,9 @@ export const hazardRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/hazards',
-    summary: 'Turn on a hazard: something that a healthy Kafka cluster may do to a client',
+    summary:
+      'Turn on a hazard: an event that clients must handle even in a healthy Kafka cluster, ' +
+      'such as redelivery',
     body: { type: 'object', properties: { kind, ...options }, required: ['kind'] },
     answer: hazard,
     run: (kafka, { body }) => {

@@ -79,7 +79,9 @@ export class HazardRunner implements Hazards {
   add(kind: HazardKind, options: HazardOptions = {}): Hazard {
     const log = new HazardLog(kind, options)
     if (this.list().length >= MAX_HAZARDS) {
-      throw usageFailure(`The limit of ${MAX_HAZARDS} hazards is reached. Remove some, or reset.`)
+      throw usageFailure(
+        `Cannot add more than ${MAX_HAZARDS} hazards. Remove a hazard, or reset the broker.`,
+      )
     }
     const hazard = liveView(this.#nextId++, log, () => this.#remove(hazard))
     this.#activate(log, { hazard })

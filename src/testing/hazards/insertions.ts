@@ -70,8 +70,8 @@ export class ExtraRecords implements Behavior {
     if (!context.selectsTopic(topic) || context.cluster.isEnding()) return
     if (write.batch()?.isTransactional === true) {
       const message =
-        `No ${this.#kind} are added to transactions in ${topic}, because they would remain ` +
-        'after an abort.'
+        `The ${this.#kind} hazard skips transactional writes to ${topic}, because the ` +
+        'records that it inserts would remain after an abort.'
       context.skip({ reason: 'transactional', topic, message })
       return
     }
@@ -86,7 +86,7 @@ export class ExtraRecords implements Behavior {
   #tombstoneFor(topic: string, records: readonly DecodedRecord[]): DecodedRecord | undefined {
     const keyed = records.find(({ key }) => key !== null)
     if (keyed !== undefined) return { ...keyed, value: null }
-    const message = `Records without a key in ${topic} cannot have tombstones.`
+    const message = `Cannot insert a tombstone into ${topic} for records that have no key.`
     this.#context.skip({ reason: 'no-key', topic, message })
     return undefined
   }

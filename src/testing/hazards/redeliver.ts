@@ -189,7 +189,7 @@ export class Redeliver implements Behavior {
     const context = this.#context
     if (!context.selectsGroup(group) || this.#trials.has(group)) return false
     if (protocol !== 'streams') return context.hasRoom(this.#trials)
-    const message = `Group ${group} uses the streams protocol, which redeliver does not support.`
+    const message = `Group ${group} uses the streams protocol, which the redeliver hazard does not support.`
     context.skip({ reason: 'streams-group', group, message })
     return false
   }
@@ -302,8 +302,8 @@ export class Redeliver implements Behavior {
     trial.state = 'over'
     trial.retractSkip()
     const message =
-      `Group ${group} commits in transactions without a member ID, so Kafka would accept the ` +
-      'commit of a removed member.'
+      `Cannot force a redelivery in group ${group}: its transactional commits have no ` +
+      'member ID, so Kafka accepts them even from a removed member.'
     this.#context.skip({ reason: 'transactional', group, clientId, message })
   }
 }

@@ -48,16 +48,17 @@ function describeRedelivery(event: EventFacts): Wording {
   const { clientId, group, commitError, outcome } = event
   const record = positionText(event)
   const removal =
-    `Group ${group} lost its member (${clientName(clientId)}) after ${record}, as it would ` +
-    'after a long pause.' +
+    `A member (${clientName(clientId)}) was removed from group ${group} after record ` +
+    `${record}, to simulate a long pause.` +
     (commitError === undefined ? '' : ` The member's commit was rejected with ${commitError}.`)
   if (outcome === 'never-came-back') {
     return {
       message: `${removal} The consumer did not rejoin the group.`,
       advice:
         commitError === undefined
-          ? 'Keep polling after the consumer loses its partitions, and expect the record again.'
-          : 'Catch the failed commit, keep polling, and expect the record again.',
+          ? 'Keep polling after the consumer loses its partitions, and expect the record to ' +
+            'be delivered again.'
+          : 'Catch the commit error, keep polling, and expect the record to be delivered again.',
     }
   }
   return {
@@ -87,14 +88,18 @@ function describeLostAck(event: EventFacts): Wording {
   if (other === undefined) {
     return {
       message: `${loss} The producer retried, and the broker discarded the duplicate.`,
-      advice: 'Treat a closed connection as temporary, and wait until the send has completed.',
+      advice:
+        'Treat a closed connection as a temporary error, and wait for the result of the send ' +
+        'while the producer retries.',
     }
   }
   const twice = `${loss} The record was written again as ${positionText(other)}`
   if (isIdempotent === true) {
     return {
       message: `${twice}, because it was sent with a new sequence number.`,
-      advice: "Leave retries to the producer. Idempotence does not cover the application's own.",
+      advice:
+        'Let the producer retry instead of sending the record again. Idempotence does not ' +
+        "deduplicate the application's own retries.",
     }
   }
   return {

@@ -160,6 +160,6 @@ test.each<[string, Files, string]>([
 test("rejects a timestamp that is older than the broker's configuration allows", async () => {
   const files = { 'seed.yaml': WITH_RECORDS, 'a.jsonl': '{"value":1,"timestamp":"-2h"}' }
   await expect(load(files, { 'log.message.timestamp.before.max.ms': '1000' })).rejects.toThrow(
-    'a.jsonl:1: timestamp: The time is more than 1000 ms in the past.',
+    'a.jsonl:1: timestamp: The timestamp is more than 1000 ms in the past.',
   )
 })

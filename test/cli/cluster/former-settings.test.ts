@@ -67,7 +67,7 @@ test('does not turn a broker that required authentication into an open one', asy
   writeFile(bench.memory, '/client.properties', Buffer.from(''))
   const client = ['--command-config', '/client.properties']
   expect(await checked(bench, [...client, ...set(...logins)])).toMatch(
-    /^risk +The broker may have been restricted to super users.*--force to accept the risks/ms,
+    /^risk +The broker may have allowed only super users.*--force to accept the risks/ms,
   )
   expect(await checked(bench, [...client, ...set(...logins, 'authorizer.class.name=')])).toContain(
     'All checks passed',

@@ -77,11 +77,13 @@ test('runs skew twice, skips a hazard without traffic and explains a failure', a
     samsa: Results
       calm        passed        2.0 s
       redeliver   FAILED        2.0 s, fired 1 time, 2 attempts
-        Group billing lost its member (client shop) after orders-0@4, as it would
-        after a long pause. The group then received orders-0@4 again.
+        A member (client shop) was removed from group billing after record
+        orders-0@4, to simulate a long pause. The group then received orders-0@4
+        again.
         Probable fix: Make processing idempotent, and discard buffered records when
         their partition is revoked or lost.
-        If this is a test's own client, exempt it with --spare CLIENT_ID.
+        If the affected client is part of the test and not of the application,
+        exempt it with --spare CLIENT_ID.
         Repeat: samsa run --chaos-only redeliver -- pytest
         Lesson: 4, "Committed offsets: at most once, at least once" (samsa learn)
         Guide: docs/chaos.md#a-consumer-gets-a-record-twice
@@ -96,9 +98,9 @@ test('runs skew twice, skips a hazard without traffic and explains a failure', a
 })
 
 test.each<[string, Step[], RegExp]>([
-  ['flaky', [FAIL, PASS], /failed with the hazard, and passed when it was repeated/],
+  ['flaky', [FAIL, PASS], /failed after the hazard fired, but passed on the second attempt/],
   ['flaky', [{ exitCode: 1 }, PASS], /failed although the hazard had not fired/],
-  ['not-tried', [FAIL, {}], /passed when it was repeated\. The hazard did not fire/],
+  ['not-tried', [FAIL, {}], /passed on the second attempt\. The hazard did not fire/],
   ['not-tried', [{}], /^No consumer received a record\.$/],
   ['inconclusive', [{ exitCode: 1 }, { exitCode: 1 }], /the hazard never fired/],
   ['inconclusive', [FAIL, { exitCode: 1 }], /fired in only one attempt/],
@@ -127,7 +129,8 @@ test('announces a hanging round, stops it and fails it even if it then exits wit
   const hang: Step = { fires: true, during: ({ clock }) => clock.advance(600_000) }
   const { outcomes, stops, output } = await play('gaps', [hang, hang])
   expect([outcomes, stops]).toEqual([['failed'], 2])
-  expect(output).toMatch('Round gaps has been running for 32 s, and the calm round took 2.0 s.')
+  expect(output).toMatch('Round gaps has been running for 32 s; the calm round (without hazards)')
+  expect(output).toMatch('took 2.0 s. Round gaps will be stopped in 35 s')
   expect(output).toMatch('Round gaps has made no progress for 66 s. Stopping it.')
   expect(output).toMatch('The command made no progress, so Samsa stopped it.')
 })

@@ -161,7 +161,7 @@ test('--may-hold adds a round for each declared kind', async () => {
 test('a failed calm round ends the run with its exit code, and is reported', async () => {
   const run = await samsaRun('--chaos --report /out/report.json', async () => 7)
   expect(run).toMatchObject({ exitCode: 7, runs: 1 })
-  expect(run.error).toMatch('The calm round failed with exit code 7')
+  expect(run.error).toMatch('The command failed with exit code 7 in the calm round')
   expect(run.report().rounds[1]).toMatchObject({ reason: 'The calm round failed.', attempts: [] })
 })
 

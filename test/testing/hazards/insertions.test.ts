@@ -123,7 +123,9 @@ describe.each([
 test('tombstones are reported as not tried for records without a key', async () => {
   const hazard = kafka.hazards.add('tombstones', { topic: 'orders' })
   await kafka.produce('orders', 'a')
-  expect(hazard.notTried).toBe('Records without a key in orders cannot have tombstones.')
+  expect(hazard.notTried).toBe(
+    'Cannot insert a tombstone into orders for records that have no key.',
+  )
 })
 
 test('nothing is inserted for a client that may not write to the topic', async () => {

@@ -36,10 +36,10 @@ test.each([
   ['gaps', { topic: '' }, 'Invalid topic: expected a non-empty string'],
   ['gaps', { spare: 'test-*' }, 'Invalid spare: expected an array'],
   ['gaps', { spare: [1] }, 'Invalid pattern in spare'],
-  ['gaps', { hide: 'odd' }, 'The option hide applies only to the hazard skew'],
+  ['gaps', { hide: 'odd' }, "The 'hide' option applies only to the 'skew' hazard"],
   ['skew', { hide: 1 }, "Invalid hide: expected 'even' or 'odd', got 1."],
-  ['lost-ack', { group: 'a' }, 'affects producers, which have no group'],
-  ['tombstones', {}, 'The hazard tombstones needs the option topic.'],
+  ['lost-ack', { group: 'a' }, "The 'group' option does not apply to the 'lost-ack' hazard"],
+  ['tombstones', {}, "The 'tombstones' hazard requires the 'topic' option."],
 ])('rejects %s with %j', async (kind, options, message) => {
   expect(() => local.hazards.add(kind, options)).toThrow(message)
   await expect(remote.hazards.add(kind, options)).rejects.toThrow(message)

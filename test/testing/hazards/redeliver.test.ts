@@ -44,9 +44,9 @@ describe.each([
         outcome: 'redelivered',
         commitError: 'UNKNOWN_MEMBER_ID',
         message:
-          'Group billing lost its member (client app) after orders-0@0, as it would after a long ' +
-          "pause. The member's commit was rejected with UNKNOWN_MEMBER_ID. The group then " +
-          'received orders-0@0 again.',
+          'A member (client app) was removed from group billing after record orders-0@0, to ' +
+          "simulate a long pause. The member's commit was rejected with UNKNOWN_MEMBER_ID. " +
+          'The group then received orders-0@0 again.',
         advice: expect.stringContaining('idempotent'),
       },
     ])
@@ -221,9 +221,9 @@ test('reports a consumer that stops after its rejected commit', async () => {
   onClose(async () => resume())
   await eventually(() => hasFailed)
   expect(hazard.events).toMatchObject([
-    { outcome: 'never-came-back', advice: expect.stringContaining('Catch the failed commit') },
+    { outcome: 'never-came-back', advice: expect.stringContaining('Catch the commit error') },
   ])
-  expect(await kafka.diagnostics()).toContain('redeliver: Group billing lost its member')
+  expect(await kafka.diagnostics()).toContain('redeliver: A member (client app) was removed')
 })
 
 describe('while records are held back', () => {

@@ -83,7 +83,7 @@ function SearchField({ params }: { readonly params: RecordsParams }) {
         class="field mono"
         type="search"
         spellcheck={false}
-        placeholder="Search text, or value.amount > 100"
+        placeholder="Text or expression, such as value.amount > 100"
         aria-label="Search all records by text or expression"
         value={typed}
         onInput={(event) => {

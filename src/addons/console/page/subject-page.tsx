@@ -14,13 +14,19 @@ const POLL_INTERVAL_MS = 5000
 const LEVELS: ReadonlyMap<string, string> = new Map([
   ['NONE', 'New versions are not checked.'],
   ['BACKWARD', 'A new version must be able to read data written with the latest version.'],
-  ['BACKWARD_TRANSITIVE', 'A new version must be able to read data written with any version.'],
+  [
+    'BACKWARD_TRANSITIVE',
+    'A new version must be able to read data written with every earlier version.',
+  ],
   ['FORWARD', 'The latest version must be able to read data written with a new version.'],
-  ['FORWARD_TRANSITIVE', 'All versions must be able to read data written with a new version.'],
+  [
+    'FORWARD_TRANSITIVE',
+    'Every earlier version must be able to read data written with a new version.',
+  ],
   ['FULL', 'A new version and the latest version must be able to read each other’s data.'],
   [
     'FULL_TRANSITIVE',
-    'A new version and every earlier one must be able to read each other’s data.',
+    'A new version and every earlier version must be able to read each other’s data.',
   ],
 ])
 

@@ -198,7 +198,7 @@ function ConsumerActs({ name, act }: Pick<ClientsProps, 'act'> & { readonly name
         type="button"
         class="button danger"
         data-act={`crash ${name}`}
-        title={t`Kill the consumer, as kill -9 does. It does not notify the group`}
+        title={t`Simulate a crash (kill -9): the consumer stops without notifying its group`}
         onClick={() => act({ do: 'crash', name })}
       >
         {t`Crash`}

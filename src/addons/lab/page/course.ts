@@ -311,7 +311,7 @@ export class Course {
       if (run.failure !== undefined) {
         this.startAt(0)
         this.notice = () =>
-          t`The lab could not replay this lesson up to that step, so the lesson has restarted.`
+          t`The lab could not replay the lesson up to the requested step, so the lesson has restarted.`
         return
       }
     }

@@ -165,9 +165,8 @@ function loginFindings(settings: Settings): Finding[] {
     .filter((name) => WITHOUT_MECHANISM.test(name))
     .map((name) =>
       obstacle(
-        `Apache Kafka ignores ${name}. It reads this setting only if the key has the form ` +
-          'listener.name.LISTENER.MECHANISM.KEY, for example ' +
-          'listener.name.plaintext.plain.KEY.',
+        `Apache Kafka ignores ${name}. Put the listener and the SASL mechanism in the key, ` +
+          'as in listener.name.plaintext.plain.sasl.jaas.config.',
       ),
     )
 }

@@ -212,8 +212,8 @@ function settingsFindings(
     configOf(plan, on.directory, plan.first).protocols.get('PLAINTEXT') ?? 'PLAINTEXT'
   if (protocol === 'PLAINTEXT' || options['command-config'] !== undefined) return findings
   const text =
-    `The node will require ${protocol}, and this command needs to connect to it. Pass ` +
-    'a client properties file with --command-config.'
+    `This command must connect to the node, which will require ${protocol}. Pass a client ` +
+    'properties file with --command-config.'
   return [...findings, obstacle(text)]
 }
 

@@ -52,8 +52,8 @@ export function platformFindings(platform: NodeJS.Platform, logDirs: string): Fi
     .filter((directory) => directory.includes(','))
     .map((directory) =>
       obstacle(
-        `Apache Kafka cannot use the log directory ${directory}, because its path contains a ` +
-          'comma. Stop the cluster and move its directory to a path without one.',
+        `Apache Kafka cannot use the log directory ${directory}, because its path contains ` +
+          'a comma. Stop the cluster and move its directory to a path without a comma.',
       ),
     )
 }

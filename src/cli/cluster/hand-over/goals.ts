@@ -186,9 +186,9 @@ function editFindings(
   if (ofIdentity.length > 0) {
     return [
       obstacle(
-        'Cannot move back to Samsa, because these Apache Kafka settings were edited, and ' +
-          `they identify the node or its data: ${named(ofIdentity)}. Revert the edits. ` +
-          "Alternatively, stop the node and run 'samsa start' with the edited properties file.",
+        'Cannot move back to Samsa, because Apache Kafka settings that identify the node or ' +
+          `its data were edited: ${named(ofIdentity)}. Revert the edits, or stop the node and ` +
+          "run 'samsa start' with the edited properties file.",
       ),
     ]
   }
@@ -196,8 +196,8 @@ function editFindings(
   return [
     risk(
       'Your edits to these Apache Kafka settings will be lost when the node moves back to ' +
-        `Samsa: ${named(edits)}. To keep them, stop 'samsa cluster start' if it is running, ` +
-        'then pass them with --set.',
+        `Samsa: ${named(edits)}. To keep them, pass them to 'samsa cluster start' with --set. ` +
+        'Stop that command first if it is running.',
     ),
   ]
 }

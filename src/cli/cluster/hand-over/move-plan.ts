@@ -93,8 +93,8 @@ export function moveFindings(
   if (copies > newNodes.length) {
     findings.push(
       obstacle(
-        `The partitions need ${copies} replicas, but the number of machines in --plan is ` +
-          `${newNodes.length}. List more machines.`,
+        `The partitions need ${copies} replicas, each on its own machine, but --plan lists ` +
+          `only ${newNodes.length}. List more machines.`,
       ),
     )
   }
