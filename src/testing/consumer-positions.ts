@@ -14,6 +14,8 @@ import { rejectPartitions } from './topic-fields.ts'
 
 interface Reader {
   connection: Connection
+  /** The offset of the connection's first fetch since the last reset. */
+  first: number
   /** The offset of the last fetch. */
   from: number
   /** The highest position that the consumer can have reached with that fetch. */
@@ -113,7 +115,7 @@ export class ConsumerPositions {
   }
 
   /** Returns the last fetch of each open connection on which the client reads the partition. */
-  fetchesOf(key: string): readonly Readonly<Pick<Reader, 'from' | 'readsAborted'>>[] {
+  fetchesOf(key: string): readonly Readonly<Pick<Reader, 'first' | 'from' | 'readsAborted'>>[] {
     return (this.#current.get(key) ?? []).filter(({ connection }) => connection.isServing())
   }
 
@@ -202,7 +204,8 @@ export class ConsumerPositions {
   #move(key: string, connection: Connection, offset: number, readsAborted: boolean): void {
     let readers = this.#current.get(key)
     if (readers === undefined) this.#current.set(key, (readers = []))
-    const reader = { connection, from: offset, to: offset, readsAborted, at: this.#requests }
+    const first = readers.find((one) => one.connection === connection)?.first ?? offset
+    const reader = { connection, first, from: offset, to: offset, readsAborted, at: this.#requests }
     const known = indexOfReader(readers, connection)
     if (known === -1) {
       readers.push(reader)

@@ -40,7 +40,7 @@ interface Allowance {
 interface Trial {
   readonly member: GroupMember
   readonly allowance: Allowance
-  /** The group's positions before records were held back. */
+  /** The offsets at which the group began to read. */
   readonly positions: Positions
   readonly startedAt: number
   readonly retractSkip: () => void
@@ -126,6 +126,7 @@ export class Redeliver implements Behavior {
     for (const member of read.source.members) {
       const trial = this.#trials.get(member.group)
       if (trial?.event === undefined || member.since < trial.removedAt) continue
+      this.#resume.fetched(member.group, read.source)
       const { event } = trial
       if (event.topic !== read.topic || event.partition !== read.partition) continue
       if (trial.state === 'rejoined') trial.state = 'over'
@@ -136,7 +137,7 @@ export class Redeliver implements Behavior {
 
   request(arrived: ArrivedRequest): ReplyChange | undefined {
     const { name } = arrived.api
-    if (name === 'OffsetFetch' || name === 'ListOffsets') return this.#resume.observe(arrived)
+    if (name === 'OffsetFetch') return this.#resume.observe(arrived)
     const request = arrived.request as MemberRequest
     const trial = this.#trials.get(request.groupId ?? '')
     if (trial === undefined) return undefined
@@ -172,7 +173,7 @@ export class Redeliver implements Behavior {
       const trial: Trial = {
         member,
         allowance,
-        positions: this.#resume.current(group),
+        positions: this.#resume.initial(group),
         startedAt: cluster.now(),
         retractSkip: context.skip({ reason: 'no-heartbeat', group, clientId, message }),
         state: 'holding',

@@ -1,5 +1,7 @@
 // Clients that reach the fixture over TCP, so that hazards affect them.
 import { systemClock } from '../../../base/clock.ts'
+import { Fetch } from '../../../protocol/api/01-fetch.ts'
+import { BatchView } from '../../../protocol/records/index.ts'
 import {
   type Client,
   connectClient,
@@ -45,6 +47,8 @@ interface AppOptions extends Partial<ConsumerOptions> {
   readonly clientId?: string
   readonly topics?: string[]
   readonly assign?: TopicPartition[]
+  /** Runs after the consumer has looked up its committed offsets, and before it fetches. */
+  readonly onAssigned?: () => Promise<unknown>
   readonly commit?: false | ((consumer: Consumer, polled: Polled[]) => Promise<unknown>)
 }
 
@@ -56,7 +60,7 @@ export async function startConsumer(
   kafka: Pick<TestKafka, 'bootstrapServers'>,
   given: AppOptions = {},
 ) {
-  const { clientId, topics = ['orders'], assign, commit, ...options } = given
+  const { clientId, topics = ['orders'], assign, commit, onAssigned, ...options } = given
   const client = await connect(kafka, clientId)
   const consumer = new Consumer({
     client,
@@ -69,6 +73,7 @@ export async function startConsumer(
   // Samsa's consumer keeps its position across a rebalance, whereas other clients go back.
   const assigned = async (partitions: readonly TopicPartition[]) => {
     const committed = await consumer.committed(partitions)
+    await onAssigned?.()
     for (const one of partitions) {
       const found = committed.find((c) => c.topic === one.topic && c.partition === one.partition)
       consumer.seek(one, found?.offset ?? options.reset?.(one) ?? 'earliest')
@@ -99,6 +104,20 @@ export async function startConsumer(
   }
   onClose(stop)
   return { values, offsets, consumer, stop }
+}
+
+/** Fetches orders-0 from offset 0, and returns the batches as they arrive. */
+export async function fetchBatches(client: Client): Promise<BatchView[]> {
+  const partitions = [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 10_000 }]
+  const topics = [{ topic: 'orders', partitions }]
+  const draft = { maxWaitMs: 0, minBytes: 0, topics, forgottenTopicsData: [] }
+  const { responses } = await client.send(Fetch, draft as never, { version: 12 })
+  const bytes = responses[0].partitions[0].records as Uint8Array
+  const batches: BatchView[] = []
+  for (let at = 0; at < bytes.length; at = batches.at(-1).end) {
+    batches.push(new BatchView(bytes, at))
+  }
+  return batches
 }
 
 export function recordOf(value: string, key: string | null = null) {

@@ -1,6 +1,12 @@
 // Tests the hazard 'redeliver' with consumers that are unaware of it.
+import { Kafka, logLevel } from 'kafkajs'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { type Polled, TransactionalProducer } from '../../../src/client/index.ts'
+import {
+  LATEST,
+  listOffsets,
+  type Polled,
+  TransactionalProducer,
+} from '../../../src/client/index.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 import { codecs } from '../../support/batches.ts'
 import {
@@ -104,6 +110,64 @@ describe.each([
     expect(values).toEqual(['a', 'a', 'b'])
     expect(await valuesIn(kafka, 'invoices')).toEqual(['a', 'b'])
     expect(hazard.events).toMatchObject([{ commitError: 'UNKNOWN_MEMBER_ID' }])
+  })
+})
+
+describe('with a group that has no committed offset', () => {
+  test('reports the real end offset to a consumer that has rejoined', async () => {
+    kafka.hazards.add('redeliver')
+    await kafka.produce('orders', 'a', 'b', 'c')
+    const client = await connect(kafka)
+    const ends: unknown[] = []
+    const onAssigned = async () =>
+      ends.push((await listOffsets(client, 'orders', [0], LATEST)).get(0))
+    const { values } = await startConsumer(kafka, { onAssigned })
+    await kafka.waitForNoLag('billing')
+    expect(values).toEqual(['a', 'a', 'b', 'c'])
+    expect(ends).toEqual([3, 3])
+  })
+
+  test('loses no record if the application looks up the end offset first', async () => {
+    await kafka.produce('orders', 'old')
+    const client = await connect(kafka)
+    const onAssigned = () => listOffsets(client, 'orders', [0], LATEST)
+    const { values } = await startConsumer(kafka, { onAssigned, reset: () => 'latest' })
+    await kafka.waitForGroup('billing')
+    kafka.hazards.add('redeliver')
+    await kafka.produce('orders', 'a', 'b')
+    await kafka.waitForNoLag('billing')
+    expect(values).toEqual(['a', 'a', 'b'])
+  })
+
+  test('lets a consumer that resets to earliest read everything again', async () => {
+    await kafka.produce('orders', 'a')
+    const { values } = await startConsumer(kafka, { commit: false })
+    await eventually(() => values.length === 1)
+    kafka.hazards.add('redeliver')
+    await kafka.produce('orders', 'b', 'c')
+    await eventually(() => values.includes('c'))
+    expect(values).toEqual(['a', 'b', 'a', 'b', 'c'])
+  })
+
+  test('resumes kafkajs where it began, and lets a later consumer start at the end', async () => {
+    await kafka.produce('orders', 'old')
+    kafka.hazards.add('redeliver')
+    const client = new Kafka({ brokers: [kafka.bootstrapServers], logLevel: logLevel.NOTHING })
+    const read = async (...produced: string[]) => {
+      const values: string[] = []
+      const consumer = client.consumer({ groupId: 'billing', heartbeatInterval: 30 })
+      onClose(() => consumer.disconnect())
+      await consumer.subscribe({ topic: 'orders' })
+      const eachMessage = async ({ message }) => void values.push(String(message.value))
+      await consumer.run({ autoCommit: false, eachMessage })
+      await kafka.waitForGroup('billing')
+      await kafka.produce('orders', ...produced)
+      await eventually(() => values.includes(produced.at(-1)))
+      await consumer.disconnect()
+      return values
+    }
+    expect(await read('a', 'b')).toEqual(['a', 'a', 'b'])
+    expect(await read('c')).toEqual(['c'])
   })
 })
 
