@@ -79,8 +79,11 @@ export class ExtraRecords implements Behavior {
     const records = write.records()
     const record = this.#kind === 'duplicates' ? records[0] : this.#tombstoneFor(topic, records)
     if (record === undefined) return
-    const producer = { producerId: PRODUCER_IDS[this.#kind], producerEpoch: 0, baseSequence: 0 }
-    write.append(buildBatch([record], producer))
+    const producerId = PRODUCER_IDS[this.#kind]
+    // Kafka never writes two batches with the same producer ID, epoch and sequence number.
+    const previous = write.source.target.log.producers.get(producerId)?.batches.at(-1)
+    const baseSequence = (previous?.lastSequence ?? -1) + 1
+    write.append(buildBatch([record], { producerId, producerEpoch: 0, baseSequence }))
   }
 
   #tombstoneFor(topic: string, records: readonly DecodedRecord[]): DecodedRecord | undefined {

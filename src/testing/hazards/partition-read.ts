@@ -76,6 +76,10 @@ export class PartitionRead {
     return this.records.byteLength === 0
   }
 
+  /**
+   * Removes the records but keeps the high watermark, as Kafka does when the response is full or a
+   * read from tiered storage is slow. A lower high watermark would signal the end of the partition.
+   */
   hide(): void {
     this.records = NO_RECORDS
   }
@@ -144,11 +148,11 @@ export class PartitionRead {
  * The consumer's next fetch then starts in the middle of the stored batch.
  */
 function singleRecordBatch(batch: BatchView, cursor: RecordCursor): Buffer {
-  const { bytes, start, sizeInBytes, offsetDelta } = cursor
+  const { bytes, start, sizeInBytes, offsetDelta, timestampDelta } = cursor
   return batchWith(batch, bytes.subarray(start, start + sizeInBytes), {
     attributes: batch.attributes & ~CODEC_MASK,
     baseTimestamp: batch.baseTimestamp,
-    maxTimestamp: undefined,
+    maxTimestamp: batch.isLogAppendTime ? undefined : batch.baseTimestamp + timestampDelta,
     count: 1,
     lastOffsetDelta: offsetDelta,
   })

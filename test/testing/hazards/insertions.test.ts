@@ -10,6 +10,7 @@ import {
   closeAll,
   connect,
   eventually,
+  fetchBatches,
   onClose,
   recordOf,
   startConsumer,
@@ -108,6 +109,14 @@ describe.each([
       return responses[0].partitionResponses[0].baseOffset
     }
     expect([await send(0), await send(0), await send(1)]).toEqual([1, 1, 3])
+  })
+
+  test('have consecutive sequence numbers, as Kafka requires of every producer', async () => {
+    kafka.hazards.add(kind, { topic: 'orders' })
+    for (const value of ['a', 'b', 'c']) await kafka.produce('orders', { key: 'k', value })
+    const inserted = (await fetchBatches(await connect(kafka))).filter((_, i) => i % 2 === 0)
+    expect(new Set(inserted.map(({ producerId }) => producerId)).size).toBe(1)
+    expect(inserted.map(({ baseSequence }) => baseSequence)).toEqual([0, 1, 2])
   })
 
   test('are reported as not tried for transactions', async () => {

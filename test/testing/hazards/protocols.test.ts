@@ -18,6 +18,7 @@ import {
   closeAll,
   connect,
   eventually,
+  fetchBatches,
   onClose,
   recordOf,
   startConsumer,
@@ -93,7 +94,7 @@ describe('with one broker', () => {
         'UNKNOWN_MEMBER_ID'
       )
     }
-    return { join, commit, isRemoved, fetch: fetcher(client, topicId) }
+    return { client, join, commit, isRemoved, fetch: fetcher(client, topicId) }
   }
 
   /** Returns a function that fetches orders-0. Without an offset, the request lists no partition. */
@@ -158,6 +159,13 @@ describe('with one broker', () => {
       expect((await (await staticMember()).fetch(0)).records).toEqual(['a@0'])
     },
   )
+
+  test("a split batch has its only record's timestamp as its maximum", async () => {
+    kafka.hazards.add('redeliver')
+    await kafka.produce('orders', { value: 'a', timestamp: 1000 }, { value: 'b', timestamp: 2000 })
+    const [batch] = await fetchBatches((await staticMember()).client)
+    expect([batch.recordCount, batch.maxTimestamp, batch.verifyCrc()]).toEqual([1, 1000, true])
+  })
 
   test('a fetch session delivers held records later, without a new offset', async () => {
     await kafka.produce('orders', 'a', 'b', 'c')
