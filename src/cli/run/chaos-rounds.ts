@@ -52,23 +52,25 @@ export class ChaosRounds {
     const { plan, finished } = this.#options
     // The signal also reaches the command, which may handle it and exit with any code.
     void this.#context.stopSignal().then((name) => (this.#interruption ??= exitCodeOf(name)))
-    this.#say('Round 1: calm (no hazard)')
+    const total = 1 + plan.rounds.length
+    this.#say(`Round 1 of ${total}: calm (no hazard)`)
     const calm = await this.#attempt(
       { rules: [], traffic: plan.traffic },
       (start) => start().exited,
     )
     finished(calmResult(attemptOf(calm), this.#interruption !== undefined))
-    const total = 1 + plan.rounds.filter((one) => !missingTraffic(one, calm.traffic)).length
-    let number = 1
-    for (const round of plan.rounds) {
-      const obstacle = this.#obstacle(calm) ?? missingTraffic(round, calm.traffic)
-      if (obstacle !== undefined) {
-        finished(untriedResult(round, obstacle))
-        continue
+    for (const [index, round] of plan.rounds.entries()) {
+      const title = `Round ${index + 2} of ${total}: ${round.name}`
+      const obstacle = this.#obstacle(calm)
+      const missing = missingTraffic(round, calm.traffic)
+      if (obstacle !== undefined) finished(untriedResult(round, obstacle))
+      else if (missing === undefined) {
+        this.#say(`${title} (${HAZARD_TEXTS[round.hazard].summary})`)
+        finished(await this.#hazardRound(round, calm.durationMs))
+      } else {
+        this.#say(`${title} (skipped: the calm round had no traffic for it)`)
+        finished(untriedResult(round, missing))
       }
-      const { summary } = HAZARD_TEXTS[round.hazard]
-      this.#say(`Round ${++number} of ${total}: ${round.name} (${summary})`)
-      finished(await this.#hazardRound(round, calm.durationMs))
     }
   }
 

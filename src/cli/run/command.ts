@@ -9,7 +9,12 @@ import { version } from '../version.ts'
 import { runAttempt, type RunSettings } from './attempt.ts'
 import { CHAOS_OPTIONS, type ChaosPlan, chaosPlan } from './chaos-options.ts'
 import { ChaosRounds } from './chaos-rounds.ts'
-import { repeatCommand, type RunArguments, withoutPasswords } from './repeat-command.ts'
+import {
+  powerShellCommand,
+  repeatCommand,
+  type RunArguments,
+  withoutPasswords,
+} from './repeat-command.ts'
 import { type RunReport, writeReport } from './report-file.ts'
 import { attemptOf, calmResult, type RoundResult } from './round-result.ts'
 import { findingsText, notice, roundsText } from './summary.ts'
@@ -154,12 +159,16 @@ async function runRounds(
 /** Prints the results and decides the exit code. */
 function conclude(
   context: CommandContext,
-  { plan, failsOnFindings }: Run,
+  { plan, failsOnFindings, given }: Run,
   rounds: readonly RoundResult[],
   interruption: number | undefined,
 ): Ending {
   const { exitCode, findings } = rounds[0]!.attempts[0]!
-  context.error(plan === undefined ? findingsText(findings) : roundsText(rounds, context.program))
+  context.error(
+    plan === undefined
+      ? findingsText(findings)
+      : roundsText(rounds, context.program, (hazard) => powerShellCommand(given, hazard)),
+  )
   if (interruption !== undefined) return { outcome: 'interrupted', exitCode: interruption }
   if (exitCode !== 0) return { outcome: 'failed', exitCode }
   if (rounds.some(({ outcome }) => outcome === 'failed' || outcome === 'inconclusive')) {

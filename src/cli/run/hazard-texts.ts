@@ -1,4 +1,4 @@
-// What `samsa run --chaos` tells users about each hazard, and where they can read more.
+// The summary of each hazard in the output of `samsa run --chaos`, and its further reading.
 import type { HazardKind } from '../../testing/hazards/hazard.ts'
 
 export interface HazardText {

@@ -27,15 +27,49 @@ const SECRET_ASSIGNMENT = new RegExp(
   'gi',
 )
 const URL_PASSWORD = /(:\/\/[^\s/:@]*:)[^\s/]+@/g
+/**
+ * Words that PowerShell changes unless they are quoted. It splits `-Da.b=c` at the dot. When it
+ * calls a script, such as the wrappers that npm installs, it drops `--` and splits `-a:b`.
+ */
+const POWERSHELL_PARAMETER = /^--$|^-[^-].*[.:]/
+/** Words for which double quotes mean something else in PowerShell than in cmd.exe. */
+const POWERSHELL_SPECIAL = /[$`"\u201C-\u201E]|\\$/
 
 /** Returns the user's command line, with `--chaos-only hazard` in place of the chaos selection. */
 export function repeatCommand(given: RunArguments, hazard: string): string {
+  const quote = (word: string): string => {
+    const text = quoted(given.platform, word)
+    const needsMore = given.platform === 'win32' && text === word && POWERSHELL_PARAMETER.test(word)
+    return needsMore ? `"${word}"` : text
+  }
+  return [given.program, ...repeatedWords(given, hazard).map(quote)].join(' ')
+}
+
+/**
+ * Like `repeatCommand`, for PowerShell on Windows. Returns undefined on other platforms, and if the
+ * line from `repeatCommand` works in PowerShell too.
+ */
+export function powerShellCommand(given: RunArguments, hazard: string): string | undefined {
+  if (given.platform !== 'win32') return undefined
+  const words = repeatedWords(given, hazard)
+  // PowerShell treats a quoted first word as a string, unless the call operator precedes it.
+  const isQuoted = given.program.startsWith('"')
+  if (!isQuoted && !words.some((word) => POWERSHELL_SPECIAL.test(word))) return undefined
+  return [isQuoted ? `& ${given.program}` : given.program, ...words.map(powerShellWord)].join(' ')
+}
+
+function powerShellWord(word: string): string {
+  if (quoted('win32', word) === word && !POWERSHELL_PARAMETER.test(word)) return word
+  // PowerShell also accepts typographic quotes as delimiters.
+  return `'${word.replaceAll(/['\u2018-\u201B]/g, '$&$&')}'`
+}
+
+function repeatedWords(given: RunArguments, hazard: string): string[] {
   const { flags, command } = withoutPasswords(given)
   const kept = flags.filter(
     (word, i) => !/^--chaos(-only(=.*)?)?$/s.test(word) && flags[i - 1] !== '--chaos-only',
   )
-  const words = ['run', '--chaos-only', hazard, ...kept, '--', ...command]
-  return [given.program, ...words.map((word) => quoted(given.platform, word))].join(' ')
+  return ['run', '--chaos-only', hazard, ...kept, '--', ...command]
 }
 
 export function withoutPasswords(given: RunArguments): Pick<RunArguments, 'flags' | 'command'> {

@@ -128,9 +128,17 @@ export function hazardResult(
     return result('not-tried', [...reasons, ...last.notTried].join(' '))
   }
   if (first === last) return result('passed', null)
-  const cause =
-    first.fired > 0 ? 'A test is flaky, or a bug depends on timing.' : 'A test is flaky.'
-  return result('flaky', `${repetition} ${cause}`)
+  return result('flaky', `${repetition} ${possibleCauses(hazard, first)}`)
+}
+
+/** Explains why an attempt may have failed although its repetition passed. */
+function possibleCauses(hazard: HazardKind, { fired }: Attempt): string {
+  if (fired > 0) return 'A test may be flaky, or a bug may depend on timing.'
+  if (hazard !== 'redeliver') return 'A test may be flaky.'
+  return (
+    'A test may be flaky. Its timeout may also be too short, because redeliver holds records ' +
+    'back before it fires.'
+  )
 }
 
 function failureOf(hazard: HazardKind, events: readonly HazardEvent[], repeat: string): Failure {

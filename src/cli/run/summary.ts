@@ -3,8 +3,15 @@
 import { printable } from '../../../base/printable.ts'
 import { TERMINAL_COLUMNS, wrapped } from '../../../base/wrap.ts'
 import { type Finding, formatFinding } from '../../telemetry/finding.ts'
+import type { HazardKind } from '../../testing/hazards/hazard.ts'
 import { plural } from '../log/print.ts'
-import type { Attempt, Failure, RoundOutcome, RoundResult } from './round-result.ts'
+import {
+  type Attempt,
+  type Failure,
+  hasFailed,
+  type RoundOutcome,
+  type RoundResult,
+} from './round-result.ts'
 
 const PREFIX = 'samsa: '
 const INDENT = '    '
@@ -36,8 +43,15 @@ export function findingsText(findings: readonly Finding[]): string {
   return notice(`${plural(findings.length, 'finding')} (see docs/findings.md)`) + list
 }
 
+/** Returns the line that repeats a hazard in PowerShell, if the usual line does not work there. */
+type PowerShellCommand = (hazard: HazardKind) => string | undefined
+
 /** `results` starts with the calm round. `program` is the way in which the user starts Samsa. */
-export function roundsText(results: readonly RoundResult[], program: string): string {
+export function roundsText(
+  results: readonly RoundResult[],
+  program: string,
+  inPowerShell?: PowerShellCommand,
+): string {
   const calm = results[0]!
   const findings = calm.attempts[0]!.findings
   if (calm.outcome === 'failed') {
@@ -50,21 +64,34 @@ export function roundsText(results: readonly RoundResult[], program: string): st
     )
   }
   const lines = results.flatMap((result) => [
-    headline(result),
+    ...headlines(result),
     ...details(result).flatMap(paragraph),
-    ...(result.failure === undefined ? [] : failureLines(result, result.failure, program)),
+    ...(result.failure === undefined
+      ? []
+      : failureLines(result, result.failure, program, inPowerShell)),
     ...(result.failure === undefined ? [] : newFindings(result.attempts.at(-1)!, findings)),
   ])
   const table = `${notice('Results')}${lines.join('\n')}\n`
   return `\n${table}${findingsText(findings)}${notice(totals(results.slice(1)))}`
 }
 
-function headline({ name, hazard, outcome, attempts }: RoundResult): string {
-  const last = attempts.at(-1)
-  const facts = last === undefined ? [] : [seconds(last.durationMs)]
-  if (last !== undefined && hazard !== null) facts.push(`fired ${plural(last.fired, 'time')}`)
+/** Lists each attempt of a repeated round, unless both failed with the hazard. */
+function headlines({ name, hazard, outcome, attempts }: RoundResult): string[] {
+  const factsOf = ({ durationMs, fired }: Attempt): string =>
+    seconds(durationMs) + (hazard === null ? '' : `, fired ${plural(fired, 'time')}`)
+  const isListed = attempts.length > 1 && outcome !== 'failed' && outcome !== 'interrupted'
+  const facts = isListed ? [] : attempts.slice(-1).map(factsOf)
   if (attempts.length > 1) facts.push(`${attempts.length} attempts`)
-  return `  ${name.padEnd(10)}  ${OUTCOME_WORDS[outcome].padEnd(12)}  ${facts.join(', ')}`.trimEnd()
+  const head = `  ${name.padEnd(10)}  ${OUTCOME_WORDS[outcome].padEnd(12)}  ${facts.join(', ')}`
+  const listed = (isListed ? attempts : []).map(
+    (attempt, i) => `${INDENT}Attempt ${i + 1}: ${endingOf(attempt)}, ${factsOf(attempt)}`,
+  )
+  return [head.trimEnd(), ...listed]
+}
+
+function endingOf(attempt: Attempt): string {
+  if (!hasFailed(attempt)) return 'passed'
+  return attempt.stalled ? 'stopped by Samsa' : `failed with exit code ${attempt.exitCode}`
 }
 
 function details({ hazard, outcome, reason, attempts }: RoundResult): string[] {
@@ -84,7 +111,13 @@ function details({ hazard, outcome, reason, attempts }: RoundResult): string[] {
   return [...texts, ...missed.slice(0, MAX_SKIPS_SHOWN).map((text) => `Not tried: ${text}`)]
 }
 
-function failureLines({ hazard }: RoundResult, failure: Failure, program: string): string[] {
+function failureLines(
+  { hazard }: RoundResult,
+  failure: Failure,
+  program: string,
+  inPowerShell: PowerShellCommand | undefined,
+): string[] {
+  const alternative = hazard === null ? undefined : inPowerShell?.(hazard)
   const { messages, advice, repeat, lesson, guide } = failure
   const texts = [...messages, ...advice.map((text) => `Probable fix: ${text}`)]
   if (hazard === 'redeliver' || hazard === 'lost-ack') {
@@ -96,6 +129,7 @@ function failureLines({ hazard }: RoundResult, failure: Failure, program: string
   return [
     ...texts.flatMap(paragraph),
     `${INDENT}Repeat: ${repeat}`,
+    ...(alternative === undefined ? [] : [`${INDENT}Repeat in PowerShell: ${alternative}`]),
     ...paragraph(`Lesson: ${lesson.number}, "${lesson.title}" (${program} learn)`),
     `${INDENT}Guide: ${guide}`,
   ]

@@ -104,7 +104,10 @@ function describeLostAck(event: EventFacts): Wording {
   }
   return {
     message: `${twice}, because the producer is not idempotent.`,
-    advice: 'Set enable.idempotence=true (in kafkajs, idempotent: true).',
+    advice:
+      'Set enable.idempotence=true and acks=all. In kafkajs, set idempotent: true. In ' +
+      'kafka-python, set enable_idempotence=True. In Spring Boot, set ' +
+      'spring.kafka.producer.properties.enable.idempotence=true.',
   }
 }
 

@@ -68,11 +68,12 @@ test('runs skew twice, skips a hazard without traffic and explains a failure', a
     'odd',
   ])
   expect(output).toMatchInlineSnapshot(`
-    "samsa: Round 1: calm (no hazard)
-    samsa: Round 2 of 4: redeliver (a consumer gets a record twice)
+    "samsa: Round 1 of 5: calm (no hazard)
+    samsa: Round 2 of 5: redeliver (a consumer gets a record twice)
     samsa: Round redeliver failed. Repeating it to rule out a flaky test.
-    samsa: Round 3 of 4: skew-even (one partition overtakes another)
-    samsa: Round 4 of 4: skew-odd (one partition overtakes another)
+    samsa: Round 3 of 5: lost-ack (skipped: the calm round had no traffic for it)
+    samsa: Round 4 of 5: skew-even (one partition overtakes another)
+    samsa: Round 5 of 5: skew-odd (one partition overtakes another)
 
     samsa: Results
       calm        passed        2.0 s
@@ -109,6 +110,23 @@ test.each<[string, Step[], RegExp]>([
   const { results, output } = await play('redeliver', steps)
   expect(results[1]).toMatchObject({ outcome, reason: expect.stringMatching(reason) })
   expect(output).not.toMatch(/Probable fix|1 passed/)
+})
+
+test('shows both attempts of a flaky round, and does not claim to know the cause', async () => {
+  const { output, results } = await play('redeliver', [{ exitCode: 3 }, PASS])
+  expect(output).toContain(
+    '  redeliver   flaky         2 attempts\n' +
+      '    Attempt 1: failed with exit code 3, 2.0 s, fired 0 times\n' +
+      '    Attempt 2: passed, 2.0 s, fired 1 time\n',
+  )
+  expect(results[1].reason).toMatch(/A test may be flaky\. .*holds records back before it fires/)
+})
+
+test('adds the command for PowerShell to a failure', async () => {
+  const { results } = await play('gaps', [FAIL, FAIL])
+  expect(roundsText(results, 'samsa', (hazard) => `& samsa ${hazard}`)).toContain(
+    '-- pytest\n    Repeat in PowerShell: & samsa gaps\n',
+  )
 })
 
 test('says that a run without any fired hazard shows nothing', async () => {

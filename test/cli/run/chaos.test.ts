@@ -170,7 +170,7 @@ test('a command that cannot start is reported once', async () => {
   const run = await samsaRun('--chaos --report /out/report.json', () =>
     Promise.reject(new StartFailure(message, 127)),
   )
-  expect(run.error).toBe(`samsa: Round 1: calm (no hazard)\nsamsa: ${message}\n`)
+  expect(run.error).toBe(`samsa: Round 1 of 6: calm (no hazard)\nsamsa: ${message}\n`)
   expect(run.report()).toMatchObject({ outcome: 'error', exitCode: 127, error: message })
 })
 

@@ -1,6 +1,6 @@
 // Tests the command line that repeats a failed round.
 import { expect, test } from 'vitest'
-import { repeatCommand } from '../../../src/cli/run/repeat-command.ts'
+import { powerShellCommand, repeatCommand } from '../../../src/cli/run/repeat-command.ts'
 
 function repeated(flags: string[], command = ['pytest'], platform: NodeJS.Platform = 'linux') {
   return repeatCommand({ program: 'npx samsa', flags, command, platform }, 'gaps')
@@ -19,7 +19,29 @@ test("quotes words for the platform's shell", () => {
     ['pytest', '-k', "a and $b's", ''],
   ]
   expect(repeated(flags, command)).toMatch(`--spare '*.test' -- pytest -k 'a and $b'\\''s' ''`)
-  expect(repeated(flags, command, 'win32')).toMatch(`--spare "*.test" -- pytest -k "a and $b's" ""`)
+  expect(repeated(flags, command, 'win32')).toMatch(
+    `--spare "*.test" "--" pytest -k "a and $b's" ""`,
+  )
+})
+
+test('on Windows, quotes the words that PowerShell would drop or split', () => {
+  expect(repeated(['-t', 'a:2'], ['mvn', '-Dtest.a=b', '-p:x', '--a.b', '--'], 'win32')).toBe(
+    'npx samsa run --chaos-only gaps -t a:2 "--" mvn "-Dtest.a=b" "-p:x" --a.b "--"',
+  )
+})
+
+test.each<[string, string[], string | undefined]>([
+  ['samsa', ['pytest', '-k', 'a and b'], undefined],
+  ['samsa', ['mvn', '-Dtest=A$B'], "samsa run --chaos-only gaps '--' mvn '-Dtest=A$B'"],
+  ['samsa', ['a`b', `"it's"`], `samsa run --chaos-only gaps '--' 'a\`b' '"it''s"'`],
+  ['samsa', ['it\u2019s \u201Ca'], "samsa run --chaos-only gaps '--' 'it\u2019\u2019s \u201Ca'"],
+  ['samsa', ['C:\\a b\\'], "samsa run --chaos-only gaps '--' 'C:\\a b\\'"],
+  ['"C:\\a b\\samsa"', ['pytest'], `& "C:\\a b\\samsa" run --chaos-only gaps '--' pytest`],
+])('has a separate line for PowerShell only if %s with %j needs one', (program, command, line) => {
+  expect(powerShellCommand({ program, flags: [], command, platform: 'win32' }, 'gaps')).toBe(line)
+  expect(powerShellCommand({ program, flags: [], command, platform: 'linux' }, 'gaps')).toBe(
+    undefined,
+  )
 })
 
 test("replaces the passwords in Samsa's options", () => {

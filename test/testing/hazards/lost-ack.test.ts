@@ -48,7 +48,9 @@ test('a producer without idempotence writes its first batch twice', async () => 
         'The broker wrote orders-0@0, but the connection of client shop closed before the ' +
         'response. The record was written again as orders-0@2, because the producer is not ' +
         'idempotent.',
-      advice: expect.stringContaining('enable.idempotence=true'),
+      advice: expect.stringMatching(
+        /enable\.idempotence=true.*kafkajs.*enable_idempotence=True.*spring\.kafka\.producer/,
+      ),
     },
   ])
 })
