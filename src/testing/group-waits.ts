@@ -1,4 +1,5 @@
 // Waits for consumer groups, and builds the error messages for waits that time out.
+import type { ListedGroup } from '../client/admin.ts'
 import {
   type GroupProgress,
   isUpToDate,
@@ -16,6 +17,8 @@ export interface AwaitedGroup {
   readonly progress: (precision: Precision) => Promise<GroupProgress | undefined>
   /** Resolves with undefined if an open transaction blocks the group. */
   readonly nextRecord: (lag: PartitionLag) => Promise<KafkaRecord | undefined>
+  /** Resolves with all groups of the cluster, or with undefined if a broker does not respond. */
+  readonly allGroups: () => Promise<readonly ListedGroup[] | undefined>
   /** Whether the group had members during the last reset. */
   readonly isSurvivor: boolean
 }
@@ -23,7 +26,7 @@ export interface AwaitedGroup {
 /** Returns the group's lag once it is not rebalancing, or an error message on timeout. */
 export async function lagOf(group: AwaitedGroup, options: WaitLimits): Promise<number | string> {
   const { isDone, last } = await watch(group, () => true, options, 'exact')
-  return isDone ? totalOf(last!.lags) : noGroup(group)
+  return isDone ? totalOf(last!.lags) : explainUnknown(group)
 }
 
 /**
@@ -37,7 +40,7 @@ export async function untilReading(
     isAssigned && unread.length === 0
   const { isDone, last } = await watch(group, isReading, options)
   if (isDone) return undefined
-  if (last === undefined) return noGroup(group)
+  if (last === undefined) return explainUnknown(group)
   if (!last.isAssigned)
     return `No consumer of the group ${group.name} has been assigned partitions.`
   const unread = last.unread.map(({ topic, partition }) => `${topic}-${partition}`)
@@ -57,7 +60,7 @@ export async function untilUpToDate(
 ): Promise<string | undefined> {
   const { isDone, last } = await watch(group, isUpToDate, options)
   if (isDone) return undefined
-  if (last === undefined) return noGroup(group)
+  if (last === undefined) return explainUnknown(group)
   // For a share group, the error message states the number of unacknowledged records, so the lag
   // must be exact.
   const { lags, isSharing } = (last.isSharing ? await group.progress('exact') : last) ?? last
@@ -89,6 +92,7 @@ export async function untilUpToDate(
 }
 
 const MAX_NEXT_RECORDS = 10
+const MAX_GROUPS_LISTED = 20
 
 const SKIPPED_COMMIT_HINT =
   "The group's consumers have fetched these records, but have not committed any offsets " +
@@ -111,6 +115,19 @@ async function watch(
   return { isDone: isDone === true, last }
 }
 
-function noGroup({ name }: AwaitedGroup): string {
-  return `The consumer group ${name} does not exist, or is still rebalancing.`
+/** Explains why the group's progress is unknown. */
+async function explainUnknown({ name, allGroups }: AwaitedGroup): Promise<string> {
+  const subject = `The consumer group ${name}`
+  const groups = await allGroups()
+  if (groups === undefined)
+    return `${subject} cannot be looked up, because a broker is unavailable.`
+  const state = groups.find(({ groupId }) => groupId === name)?.groupState
+  if (state === 'Empty') return `${subject} has no members and no committed offsets.`
+  if (state !== undefined) return `${subject} is still rebalancing.`
+  if (groups.length === 0) return `${subject} does not exist. There are no groups.`
+  const names = groups.map(({ groupId }) => groupId).sort()
+  const listed = names.slice(0, MAX_GROUPS_LISTED).join(', ')
+  const more =
+    names.length > MAX_GROUPS_LISTED ? ` and ${names.length - MAX_GROUPS_LISTED} more` : ''
+  return `${subject} does not exist. Existing groups: ${listed}${more}.`
 }

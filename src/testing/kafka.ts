@@ -418,6 +418,11 @@ export class TestKafka {
         })
       },
       nextRecord: (lag) => nextRecord(source(), lag),
+      allGroups: () =>
+        listGroups(this.#ownClient()).catch((error: unknown) => {
+          if (isDisconnect(error)) return undefined
+          throw error
+        }),
       isSurvivor: this.#survivors.has(name),
     }
     return this.#call(call, () => ask(group, this.#withHazards(options)))

@@ -1,8 +1,12 @@
 // Lag counts the records that a group can still read, and a wait that times out explains why.
 import { Kafka, logLevel } from 'kafkajs'
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
+import { JoinGroup } from '../../protocol/api/11-join-group.ts'
+import { LeaveGroup } from '../../protocol/api/13-leave-group.ts'
+import { coordinatorOf } from '../../src/client/index.ts'
 import { startKafka, type TestKafka } from '../../src/testing/index.ts'
 import { commitOffset } from './commit-offset.ts'
+import { closeAll, connect } from './hazards/clients.ts'
 
 const PATIENT = { timeoutMs: 20_000 }
 
@@ -20,6 +24,7 @@ beforeAll(async () => {
 beforeEach(() => kafka.reset())
 afterEach(async () => {
   for (const each of open.splice(0)) await each.disconnect()
+  await closeAll()
 })
 afterAll(() => kafka.stop())
 
@@ -102,6 +107,24 @@ test('a timeout gives the hint if a survivor of a reset has fetched everything',
   expect(await messageOf(kafka.waitForNoLag('billing', { timeoutMs: 1 }))).toContain('franz-go')
 })
 
+test.each(['waitForNoLag', 'waitForGroup', 'lag'] as const)(
+  '%s says that a group does not exist, and lists those that do',
+  async (wait) => {
+    const firstLine = async () =>
+      (await messageOf(kafka[wait]('typo', { timeoutMs: 1 }))).split('\n')[0]
+    expect(await firstLine()).toBe('The consumer group typo does not exist. There are no groups.')
+    for (const group of ['shipping', 'billing']) await commitOffset(kafka, group, 'orders', 0)
+    expect(await firstLine()).toBe(
+      'The consumer group typo does not exist. Existing groups: billing, shipping.',
+    )
+  },
+)
+
+test('a timeout lists at most 20 groups', async () => {
+  for (let i = 10; i < 32; i++) await commitOffset(kafka, `g${i}`, 'orders', 0)
+  expect(await messageOf(kafka.lag('typo', { timeoutMs: 1 }))).toContain('g28, g29 and 2 more.')
+})
+
 test('a timeout names the open transaction that blocks a group', async () => {
   await transact('open', 'a')
   await consume('billing')
@@ -133,4 +156,17 @@ test('a timeout shows only the log lines since the last reset', async () => {
   expect(await timeout()).toContain('prices-0 is compacted')
   await kafka.reset()
   expect(await timeout()).not.toContain('prices-0')
+})
+
+test('a timeout says that a group is rebalancing', async () => {
+  const protocols = [{ name: 'range', metadata: new Uint8Array(0) }]
+  const timeouts = { sessionTimeoutMs: 60_000, rebalanceTimeoutMs: 60_000 }
+  const member = { groupId: 'joining', memberId: '', protocolType: 'consumer', protocols }
+  const own = await connect(kafka)
+  const to = await coordinatorOf(own, 'joining')
+  const { memberId } = await own.send(JoinGroup, { ...member, ...timeouts }, { to, version: 3 })
+  expect(await messageOf(kafka.waitForNoLag('joining', { timeoutMs: 1 }))).toContain(
+    'The consumer group joining is still rebalancing.',
+  )
+  await own.send(LeaveGroup, { groupId: 'joining', memberId } as never, { to, version: 2 })
 })
