@@ -28,7 +28,12 @@ const CLUSTER_ID_VARIABLES = ['CLUSTER_ID', 'KAFKA_CLUSTER_ID', 'KAFKA_KRAFT_CLU
 const NATIVE_VARIABLE = 'SAMSA_NATIVE'
 
 /** Variables of the Python and Java packages. They are not configuration keys. */
-const PACKAGE_VARIABLES = ['SAMSA_NODE', 'SAMSA_PROGRAM_NAME', 'SAMSA_RUNTIME_DIR']
+const PACKAGE_VARIABLES = [
+  'SAMSA_FIRST_CLUSTER_IN_USE',
+  'SAMSA_NODE',
+  'SAMSA_PROGRAM_NAME',
+  'SAMSA_RUNTIME_DIR',
+]
 
 /**
  * For these keys an empty variable counts as unset, as in the container images. Docker Compose

@@ -15,7 +15,12 @@ test('reads Bitnami’s variable names, which take precedence over plain KAFKA_ 
 })
 
 test('ignores the variables of the Python and Java packages', () => {
-  const environment = { SAMSA_NODE: '/n', SAMSA_PROGRAM_NAME: 'samsa', SAMSA_RUNTIME_DIR: '/r' }
+  const environment = {
+    SAMSA_FIRST_CLUSTER_IN_USE: 'http://127.0.0.1:1',
+    SAMSA_NODE: '/n',
+    SAMSA_PROGRAM_NAME: 'samsa',
+    SAMSA_RUNTIME_DIR: '/r',
+  }
   expect(loadConfig({ environment }).warnings).toEqual([])
 })
 

@@ -88,6 +88,38 @@ def test_a_spawned_child_uses_the_fixture_and_leaves_it_running(project: Project
     )
 
 
+def test_start_kafka_in_a_child_under_samsa_run_keeps_the_parents_data(project: Project) -> None:
+    script = project.write(
+        "script.py",
+        """
+        import multiprocessing, os
+        from samsa_kafka import start_kafka
+
+        def start(is_first):
+            for _ in range(2):
+                with start_kafka(topics=["orders"]) as kafka:
+                    first = os.environ["KAFKA_BOOTSTRAP_SERVERS"]
+                    assert (kafka.bootstrap_servers == first) == is_first
+                    assert kafka.records("orders") == []
+
+        def in_child(method, is_first):
+            child = multiprocessing.get_context(method).Process(target=start, args=[is_first])
+            child.start()
+            child.join()
+            return child.exitcode
+
+        if __name__ == "__main__":
+            with start_kafka(topics=["orders"]) as kafka:
+                kafka.produce("orders", "kept")
+                codes = [in_child(method, False) for method in ("fork", "spawn")]
+                assert [each.value for each in kafka.records("orders")] == ["kept"]
+                assert codes == [0, 0]
+            assert in_child("spawn", True) == 0
+        """,
+    )
+    project.run(SAMSA, "run", "--", sys.executable, str(script))
+
+
 def test_a_dead_broker_is_reported_and_replaced(project: Project) -> None:
     output = project.python(
         """

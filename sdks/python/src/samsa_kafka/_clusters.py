@@ -24,6 +24,10 @@ __tracebackhide__ = True
 # share a limit of 100 clusters.
 MAX_IDLE_CLUSTERS = 3
 
+# Holds the URL of a control port while a fixture uses its first cluster. Child processes inherit
+# it, so that their start_kafka does not reset that cluster.
+FIRST_IN_USE = "SAMSA_FIRST_CLUSTER_IN_USE"
+
 
 class Cluster:
     def __init__(self, port: ControlPort, path: str, options: Fields) -> None:
@@ -129,8 +133,11 @@ class Lease:
 class Pool:
     def __init__(self) -> None:
         self.process: BrokerProcess | None = None
-        if url := os.environ.get("SAMSA_CONTROL_URL"):
-            self._port = ControlPort(url, os.environ.get("SAMSA_TOKEN"))
+        self._url = os.environ.get("SAMSA_CONTROL_URL", "")
+        # Whether this process has set FIRST_IN_USE, as opposed to inheriting it.
+        self._has_claimed_first = False
+        if self._url:
+            self._port = ControlPort(self._url, os.environ.get("SAMSA_TOKEN"))
         else:
             self.process = BrokerProcess()
             self._port = ControlPort(self.process.control_url, None, self.process.describe_exit)
@@ -150,6 +157,9 @@ class Pool:
         cluster = self._find(options.cluster, is_shared) or self._start(options.cluster)
         lease = Lease(self, cluster, options, is_shared)
         cluster.leases.append(lease)
+        if cluster is self._first and self._url and not self._is_first_in_use():
+            os.environ[FIRST_IN_USE] = self._url
+            self._has_claimed_first = True
         try:
             lease.reset()
         except BaseException:
@@ -162,7 +172,12 @@ class Pool:
         if lease not in cluster.leases:
             return
         cluster.leases.remove(lease)
-        if cluster is self._first or self._pid != os.getpid():
+        if self._pid != os.getpid():
+            return
+        if cluster is self._first:
+            if self._has_claimed_first and not cluster.leases:
+                os.environ.pop(FIRST_IN_USE, None)
+                self._has_claimed_first = False
             return
         self._others.remove(cluster)
         if not lease.is_shared:
@@ -181,6 +196,9 @@ class Pool:
     def _is_running(self) -> bool:
         return self.process is None or self.process.is_running()
 
+    def _is_first_in_use(self) -> bool:
+        return self._url != "" and os.environ.get(FIRST_IN_USE) == self._url
+
     def _find(self, options: Fields, is_shared: bool) -> Cluster | None:
         matching = [each for each in (self._first, *self._others) if each.has_options(options)]
         if is_shared:
@@ -190,6 +208,8 @@ class Pool:
         elif options:
             # A seed folder may have changed since an idle cluster read it.
             return None
+        elif self._is_first_in_use():
+            matching.remove(self._first)
         return next((cluster for cluster in matching if not cluster.leases), None)
 
     def _start(self, options: Fields) -> Cluster:
