@@ -41,6 +41,10 @@ final class AnnotationOptions {
     Map<String, Integer> partitions = new LinkedHashMap<>();
     Map<String, Map<String, String>> configs = new LinkedHashMap<>();
     for (String topic : annotation.topics()) {
+      if (topic.contains(",")) {
+        String list = String.join("\", \"", topic.strip().split("\\s*,\\s*"));
+        throw invalid("topics", topic, "one topic per string, as in topics = {\"" + list + "\"}");
+      }
       if (!topic.matches("[^:]+(:[1-9][0-9]{0,8})?")) {
         throw invalid("topics", topic, "NAME or NAME:PARTITIONS, such as orders:3");
       }

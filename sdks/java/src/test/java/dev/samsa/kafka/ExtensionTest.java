@@ -114,6 +114,12 @@ class ExtensionTest {
     assertFalse(failureOf(BadUser.class).getMessage().contains("hunter2"));
   }
 
+  @Test
+  void explainsHowToListSeveralTopics() {
+    Checks.assertContains(
+        "topics = {\"orders:3\", \"invoices\"}", failureOf(JoinedTopics.class).getMessage());
+  }
+
   @SamsaKafka(topics = "orders:3")
   static class Injected {
     private static TestKafka inStaticField;
@@ -237,6 +243,9 @@ class ExtensionTest {
 
   @SamsaKafka(topics = "orders:x")
   static class BadTopic extends Base {}
+
+  @SamsaKafka(topics = "orders:3, invoices")
+  static class JoinedTopics extends Base {}
 
   @SamsaKafka(topicConfig = "other:retention.ms=1")
   static class BadTopicConfig extends Base {}
