@@ -11,6 +11,8 @@ import java.net.URI;
 import java.net.URLEncoder;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.function.Supplier;
 
 /**
@@ -25,6 +27,8 @@ final class ControlPort {
   private final String token;
   private final Supplier<String> connectionHint;
   private volatile boolean isClosed;
+
+  private record Response(int status, String body) {}
 
   /**
    * Creates a client. The token may be null. The hint is appended to the error message if the
@@ -60,57 +64,115 @@ final class ControlPort {
   }
 
   JsonObject get(String path) {
-    return JsonObject.parse(send("GET", path, null, Duration.ZERO));
+    return JsonObject.parse(send("GET", path, null));
   }
 
   List<JsonObject> getArray(String path) {
-    return JsonObject.listOf(JsonReader.parse(send("GET", path, null, Duration.ZERO)));
+    return JsonObject.listOf(JsonReader.parse(send("GET", path, null)));
   }
 
   /** Reads a response that has one JSON object per line. */
   List<JsonObject> getLines(String path) {
-    return send("GET", path, null, Duration.ZERO).lines().map(JsonObject::parse).toList();
+    return send("GET", path, null).lines().map(JsonObject::parse).toList();
   }
 
   String post(String path, Object body) {
-    return send("POST", path, body, Duration.ZERO);
+    return send("POST", path, body);
   }
 
   void delete(String path) {
-    send("DELETE", path, null, Duration.ZERO);
+    send("DELETE", path, null);
   }
 
-  /** Sends a request for which the broker may wait this long, and returns the response's body. */
-  String send(String method, String path, Object body, Duration wait) {
+  /**
+   * Sends a request for which the broker may wait this long, and returns the response's body. An
+   * interrupt ends the wait with a SamsaException, and the thread stays interrupted.
+   */
+  String await(String method, String path, Object body, Duration wait) {
+    byte[] bytes = bytesOf(body);
+    try {
+      HttpURLConnection connection = open(method, path, wait);
+      return bodyOf(exchangeInterruptibly(connection, bytes));
+    } catch (IOException error) {
+      throw unreachable(method, path, error);
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      throw new SamsaException(
+          "The wait for " + method + " " + path + " was interrupted.", interrupted);
+    }
+  }
+
+  /** Ignores interrupts, so that an interrupted test can still get diagnostics and clean up. */
+  private String send(String method, String path, Object body) {
+    byte[] bytes = bytesOf(body);
+    try {
+      return bodyOf(exchange(open(method, path, Duration.ZERO), bytes));
+    } catch (IOException error) {
+      throw unreachable(method, path, error);
+    }
+  }
+
+  /** A read from a socket cannot be interrupted, so it runs in another thread. */
+  private static Response exchangeInterruptibly(HttpURLConnection connection, byte[] body)
+      throws IOException, InterruptedException {
+    if (Thread.interrupted()) {
+      throw new InterruptedException();
+    }
+    FutureTask<Response> response = new FutureTask<>(() -> exchange(connection, body));
+    Thread thread = new Thread(response, "samsa-wait");
+    thread.setDaemon(true);
+    thread.start();
+    try {
+      return response.get();
+    } catch (InterruptedException interrupted) {
+      // The broker cancels a wait when its connection closes.
+      connection.disconnect();
+      throw interrupted;
+    } catch (ExecutionException failure) {
+      throw failure.getCause() instanceof IOException error
+          ? error
+          : new IOException(failure.getCause());
+    }
+  }
+
+  private static Response exchange(HttpURLConnection connection, byte[] body) throws IOException {
+    if (connection.getRequestMethod().equals("POST")) {
+      // Without streaming mode, HttpURLConnection silently repeats a POST that gets no response.
+      connection.setFixedLengthStreamingMode(body.length);
+      connection.setDoOutput(true);
+      connection.setRequestProperty("Content-Type", "application/json");
+      try (OutputStream out = connection.getOutputStream()) {
+        out.write(body);
+      }
+    }
+    int status = connection.getResponseCode();
+    InputStream in = status / 100 == 2 ? connection.getInputStream() : connection.getErrorStream();
+    return new Response(status, read(in));
+  }
+
+  private static byte[] bytesOf(Object body) {
+    return body == null ? new byte[0] : JsonWriter.write(body).getBytes(UTF_8);
+  }
+
+  /** Throws SamsaException unless the request has succeeded. */
+  private String bodyOf(Response response) {
+    if (response.status() / 100 != 2) {
+      throw rejection(response.status(), response.body());
+    }
+    return response.body();
+  }
+
+  private SamsaException unreachable(String method, String path, IOException error) {
+    return new SamsaException(
+        method + " " + url + path + " failed: " + error + ". " + connectionHint.get(), error);
+  }
+
+  private HttpURLConnection open(String method, String path, Duration wait) throws IOException {
     if (isClosed) {
       throw new IllegalStateException(
           "This TestKafka is closed. Use it only until close(), or until the end of its test class "
               + "or Spring context.");
     }
-    byte[] bytes = body == null ? new byte[0] : JsonWriter.write(body).getBytes(UTF_8);
-    try {
-      HttpURLConnection connection = open(method, path, wait);
-      if (method.equals("POST")) {
-        // Without streaming mode, HttpURLConnection silently repeats a POST that gets no response.
-        connection.setFixedLengthStreamingMode(bytes.length);
-        connection.setDoOutput(true);
-        connection.setRequestProperty("Content-Type", "application/json");
-        try (OutputStream out = connection.getOutputStream()) {
-          out.write(bytes);
-        }
-      }
-      int status = connection.getResponseCode();
-      if (status / 100 == 2) {
-        return read(connection.getInputStream());
-      }
-      throw rejection(status, read(connection.getErrorStream()));
-    } catch (IOException error) {
-      throw new SamsaException(
-          method + " " + url + path + " failed: " + error + ". " + connectionHint.get(), error);
-    }
-  }
-
-  private HttpURLConnection open(String method, String path, Duration wait) throws IOException {
     HttpURLConnection connection =
         (HttpURLConnection) URI.create(url + path).toURL().openConnection(Proxy.NO_PROXY);
     long timeoutMs = RESPONSE_TIMEOUT.plus(wait).toMillis();

@@ -53,12 +53,9 @@ final class RecordWait {
 
   /** Returns whether the topic reached this number of records in time. */
   private boolean awaitCount(int count, Duration remaining) {
-    if (Thread.currentThread().isInterrupted()) {
-      throw new SamsaException("The wait for a record in topic " + topic + " was interrupted.");
-    }
     Map<String, Object> body = Map.of("count", count, "timeoutMs", remaining.toMillis());
     try {
-      control.send("POST", TestKafka.topicPath(topic) + "/wait", body, remaining);
+      control.await("POST", TestKafka.topicPath(topic) + "/wait", body, remaining);
       return true;
     } catch (WaitTimeoutException timedOut) {
       return false;

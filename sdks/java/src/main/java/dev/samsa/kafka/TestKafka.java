@@ -141,7 +141,7 @@ public final class TestKafka implements AutoCloseable {
   /** Like {@link #waitFor(String)}, with a timeout. */
   public KafkaRecord waitFor(String topic, Duration timeout) {
     Map<String, Object> body = Map.of("timeoutMs", checked(timeout).toMillis());
-    String found = control.send("POST", topicPath(topic) + "/wait", body, timeout);
+    String found = control.await("POST", topicPath(topic) + "/wait", body, timeout);
     return new KafkaRecord(JsonObject.parse(found));
   }
 
@@ -210,7 +210,7 @@ public final class TestKafka implements AutoCloseable {
   /** Like {@link #lag(String)}, with a timeout. */
   public long lag(String group, Duration timeout) {
     String path = groupPath(group) + "/lag?timeoutMs=" + checked(timeout).toMillis();
-    return JsonObject.parse(control.send("GET", path, null, timeout)).longValue("lag");
+    return JsonObject.parse(control.await("GET", path, null, timeout)).longValue("lag");
   }
 
   /**
@@ -334,7 +334,7 @@ public final class TestKafka implements AutoCloseable {
 
   private void awaitGroup(String group, String until, Duration timeout) {
     Map<String, Object> body = Map.of("until", until, "timeoutMs", checked(timeout).toMillis());
-    control.send("POST", groupPath(group) + "/wait", body, timeout);
+    control.await("POST", groupPath(group) + "/wait", body, timeout);
   }
 
   private static Duration checked(Duration timeout) {
