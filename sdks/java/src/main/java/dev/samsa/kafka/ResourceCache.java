@@ -21,12 +21,15 @@ import java.util.Set;
  * Unpacks class path resources into a per-user cache, because Node cannot read them from a jar.
  *
  * <p>A directory's name includes a hash of its contents, and each file is renamed into place when
- * it is complete. JVMs that unpack at the same time therefore write identical files and need no
- * lock. Every file is checked at each start, which also repairs a partly deleted cache.
+ * it is complete. JVMs that unpack at the same time therefore write identical files. They rename
+ * under a lock, so that none replaces a file that another one's broker is already using. Every file
+ * is checked at each start, which also repairs a partly deleted cache.
  */
 final class ResourceCache {
   /** A resource to unpack. The path is relative and separated by slashes. */
   record Entry(String resource, String path, long size, boolean isExecutable) {}
+
+  private static final String LOCK_FILE = ".lock";
 
   private final ClassLoader loader;
   private final Map<String, String> environment;
@@ -118,7 +121,7 @@ final class ResourceCache {
     for (Entry entry : entries) {
       Path file = directory.resolve(entry.path());
       if (!isComplete(file, entry)) {
-        write(file, entry);
+        write(file, entry, directory.resolve(LOCK_FILE));
       }
     }
     return directory;
@@ -135,7 +138,7 @@ final class ResourceCache {
     }
   }
 
-  private void write(Path file, Entry entry) throws IOException {
+  private void write(Path file, Entry entry, Path lockFile) throws IOException {
     Files.createDirectories(file.getParent());
     Path partial = Files.createTempFile(file.getParent(), "partial-", ".tmp");
     try (InputStream in = loader.getResourceAsStream(entry.resource())) {
@@ -151,9 +154,12 @@ final class ResourceCache {
           && !(partial.toFile().setExecutable(true) && Files.isExecutable(partial))) {
         throw new IOException("the file system does not allow executable files");
       }
-      // Another JVM may have unpacked the file meanwhile, and its broker may be opening it.
-      if (!isComplete(file, entry)) {
-        Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE);
+      CacheLock lock = CacheLock.acquire(lockFile);
+      try (lock) {
+        // Another JVM may have unpacked the file meanwhile, and its broker may be opening it.
+        if (!isComplete(file, entry)) {
+          Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE);
+        }
       }
     } catch (IOException error) {
       // Windows cannot replace a file that another JVM has just unpacked and is already using.

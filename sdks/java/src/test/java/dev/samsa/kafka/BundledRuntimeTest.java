@@ -1,6 +1,8 @@
 package dev.samsa.kafka;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.WRITE;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -12,6 +14,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.URL;
 import java.net.URLClassLoader;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -24,6 +27,7 @@ import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.jar.JarEntry;
 import java.util.jar.JarOutputStream;
 import java.util.regex.Pattern;
@@ -125,7 +129,8 @@ class BundledRuntimeTest {
     }
     threads.shutdown();
     try (Stream<Path> files = Files.walk(directory.resolve("home"))) {
-      assertEquals(2, files.filter(Files::isRegularFile).count());
+      Stream<Path> unpacked = files.filter(file -> !file.endsWith(".lock"));
+      assertEquals(2, unpacked.filter(Files::isRegularFile).count());
     }
   }
 
@@ -143,6 +148,35 @@ class BundledRuntimeTest {
     ResourceCache cache = new ResourceCache(overtaken, environment, directory.resolve("tmp"));
     assertEquals(
         "MARKED", Files.readString(new BundledRuntime(cache, environment, "linux-x64").script()));
+  }
+
+  @Test
+  void waitsForAnotherJvmThatIsReplacingTheSameFile() throws Exception {
+    Path script = script();
+    Files.writeString(script, "");
+    FutureTask<Path> repair = new FutureTask<>(this::script);
+    Thread thread = new Thread(repair);
+    try (FileChannel other = FileChannel.open(script.resolveSibling("../.lock"), CREATE, WRITE)) {
+      other.lock();
+      thread.start();
+      while (thread.isAlive() && thread.getState() != Thread.State.TIMED_WAITING) {
+        Thread.yield();
+      }
+      assertEquals("", Files.readString(script));
+      Files.writeString(script, "MARKED");
+    }
+    assertEquals("MARKED", Files.readString(repair.get()));
+  }
+
+  @Test
+  void repairsTheCacheIfItCannotBeLocked() throws IOException {
+    Path script = script();
+    Path lock = script.resolveSibling("../.lock");
+    Files.deleteIfExists(lock);
+    Files.createDirectory(lock);
+    Files.delete(script);
+    assertEquals(script, script());
+    assertComplete(script);
   }
 
   @Test
