@@ -50,6 +50,7 @@ function build(): string {
   const maven = (cwd: string, ...words: string[]) =>
     runProgram('mvn', ['--quiet', '--batch-mode', ...words], { cwd, timeoutMs: TIMEOUT_MS })
   console.error('Building the Java package and the suite')
+  // The Java package is only a dependency here. sdks/java/check.sh runs its tests.
   maven(path.join(root, 'sdks/java'), '-Dmaven.test.skip', 'install')
   maven(here, `-Dsamsa.version=${version}`, 'compile')
   const libraries = readFileSync(path.join(here, 'target/classpath.txt'), 'utf8').trim()

@@ -26,6 +26,7 @@ play() { # SUITE
     "${run[@]}" "$work/venv/bin/pytest" -q -p no:cacheprovider
     ;;
   junit | spring)
+    # The package is only a dependency here. sdks/java/check.sh runs its tests.
     mvn --quiet --batch-mode --file "$here/../../sdks/java/pom.xml" -Dmaven.test.skip install &&
       "${run[@]}" mvn --quiet --batch-mode test
     ;;

@@ -6,6 +6,7 @@ cd "$(dirname "$0")"
 export MAVEN_OPTS="${MAVEN_OPTS:--XX:TieredStopAtLevel=1}"
 [ $# -gt 0 ] || set -- boot3 boot4
 version=$(node -p "require('../../../package.json').version")
+# The package is only a dependency here. sdks/java/check.sh runs its tests.
 mvn --quiet --batch-mode --file ../pom.xml -Dmaven.test.skip install
 for profile in "$@"; do
   mvn --quiet --batch-mode --activate-profiles "$profile" "-Dsamsa.version=$version" test
