@@ -1,20 +1,15 @@
 // TestKafka, the fixture through which a test controls its in-memory brokers. The fixture's own
 // client connects in memory, so it uses no port and does not appear in `requests()`.
 import { keepProcessAlive } from '../../base/clock.ts'
-import { errors } from '../../protocol/errors.ts'
 import { Codecs } from '../../protocol/records/index.ts'
 import type { FindingDetectors } from '../broker/findings/detectors.ts'
-import { createTopics, deleteGroup, deleteTopics, listGroups } from '../client/admin.ts'
+import { listGroups } from '../client/admin.ts'
 import { Client, type ClientOptions } from '../client/client.ts'
-import { consume } from '../client/consume.ts'
-import { ClientError, KafkaError } from '../client/errors.ts'
 import { produce } from '../client/produce.ts'
 import { usageFailure } from '../config/start-failure.ts'
-import { PeerError } from '../net/peer.ts'
 import type { Finding } from '../telemetry/finding.ts'
 import { FIXTURE_CLIENT_ID } from '../telemetry/own-clients.ts'
 import { type ClientSettings, type LoginChoice, settingsOf } from './access.ts'
-import { removeClientQuotas } from './client-quotas.ts'
 import {
   checkApi,
   checkGroupName,
@@ -26,29 +21,29 @@ import {
   checkInteger,
   rejectValue,
 } from './arguments.ts'
-import { DeclaredTopics, settingsOfTopic } from './declared-topics.ts'
+import { DeclaredTopics } from './declared-topics.ts'
 import type { Faults } from './faults.ts'
 import { nextRecord, progressOf } from './group-lag.ts'
 import { type AwaitedGroup, lagOf, untilReading, untilUpToDate } from './group-waits.ts'
 import type { Hazards } from './hazards/hazard.ts'
 import { moveLeader } from './move-leader.ts'
 import type { Nodes } from './nodes.ts'
-import { KafkaRecord, outgoing, type RecordToSend } from './record.ts'
+import { type KafkaRecord, outgoing, type RecordToSend } from './record.ts'
 import type { ApiName, SeenRequest, SeenRequestOf } from './request-log.ts'
+import { createTopics, restoreCluster, unseededTopics } from './restore-cluster.ts'
 import type { SingleBroker } from './single-broker.ts'
 import { runningBrokers, type Started, stopBrokers } from './started.ts'
 import { TestClock } from './test-clock.ts'
 import { activityReport, findingsReport, recordsReport } from './timeout-report.ts'
+import { isDisconnect, type Matches, TopicReader } from './topic-reader.ts'
 import { partitionCountToProduce } from './topic-to-produce.ts'
 import { topicsOf } from './topics-of.ts'
-import { WaitDeadline, type WaitLimits, type WaitOptions, WaitTimeout } from './waits.ts'
+import { type WaitLimits, type WaitOptions, WaitTimeout } from './waits.ts'
 
 /** A topic's partition count, or an object with its partition count and Kafka configuration. */
 export type TopicDeclaration =
   | number
   | { readonly partitions?: number; readonly config?: Readonly<Record<string, string>> }
-
-type Matches = (record: KafkaRecord, all: readonly KafkaRecord[]) => boolean
 
 const REQUEST_TIMEOUT_MS = 30_000
 
@@ -64,6 +59,16 @@ export class TestKafka {
   readonly #start: () => Promise<Started>
   readonly #topics: DeclaredTopics
   readonly #codecs = new Codecs()
+  readonly #reader = new TopicReader({
+    codecs: this.#codecs,
+    client: () => this.#ownClient(),
+    connect: () => this.#connect(),
+    isStopped: () => this.#running().single?.isStopped === true,
+    watchFailover: () => {
+      const hadOutage = this.#started?.single?.watchOutage()
+      return () => this.#started?.nodes !== undefined || this.#isOutage(hadOutage)
+    },
+  })
   #started: Started | undefined
   #client: Client | undefined
   /** Unlike `#started`, this stays set after `stop()`. */
@@ -89,7 +94,7 @@ export class TestKafka {
       this.#started = await this.#start()
       this.#client = this.#connect()
       await this.#started.access?.addUsers(this.#client)
-      await this.#createTopics(Object.fromEntries(this.#declaredTopics()))
+      await createTopics(this.#client, unseededTopics(this.#started, this.#topics))
       const { seed, isSeeded = false } = this.#started
       if (!isSeeded) await seed?.apply(this.#client, this.#started)
       await this.#started.nodes?.syncMetadata()
@@ -201,7 +206,9 @@ export class TestKafka {
   /** Creates a topic, which the next `reset()` deletes. Rejects if the topic already exists. */
   async createTopic(name: string, topic: TopicDeclaration = 1): Promise<void> {
     checkTopicName(name)
-    await this.#request(`createTopic('${name}')`, () => this.#createTopics({ [name]: topic }))
+    await this.#request(`createTopic('${name}')`, () =>
+      createTopics(this.#ownClient(), { [name]: topic }),
+    )
   }
 
   /**
@@ -216,7 +223,7 @@ export class TestKafka {
       await this.#restartStopped()
       const existing = await topicsOf(this.#running())
       const missing = Object.entries(topics).filter(([name]) => !Object.hasOwn(existing, name))
-      await this.#createTopics(Object.fromEntries(missing))
+      await createTopics(this.#ownClient(), Object.fromEntries(missing))
       this.#topics.replace(topics, existing)
     })
   }
@@ -242,7 +249,9 @@ export class TestKafka {
     if (topic === undefined) return this.#report()
     checkTopicName(topic)
     if (this.#running().single?.isStopped === true) return this.#report()
-    const records = await this.#call(`diagnostics('${topic}')`, () => this.#recordsIfExists(topic))
+    const records = await this.#call(`diagnostics('${topic}')`, () =>
+      this.#reader.recordsIfExists(topic),
+    )
     return this.#report(recordsReport(topic, records))
   }
 
@@ -275,24 +284,7 @@ export class TestKafka {
    */
   async records(topic: string): Promise<KafkaRecord[]> {
     checkTopicName(topic)
-    return this.#request(`records('${topic}')`, () => this.#records(topic))
-  }
-
-  #recordsIfExists(topic: string): Promise<KafkaRecord[] | undefined> {
-    return this.#records(topic).catch((error: unknown) => {
-      if (isMissingTopic(error)) return undefined
-      throw error
-    })
-  }
-
-  async #records(topic: string): Promise<KafkaRecord[]> {
-    const client = this.#ownClient()
-    client.forget(topic)
-    const found: KafkaRecord[] = []
-    for await (const batch of consume(client, topic, { codecs: this.#codecs, committed: true })) {
-      for (const record of batch) found.push(new KafkaRecord(topic, record))
-    }
-    return found.sort((a, b) => a.partition - b.partition || a.offset - b.offset)
+    return this.#request(`records('${topic}')`, () => this.#reader.records(topic))
   }
 
   /**
@@ -315,53 +307,11 @@ export class TestKafka {
     }
     checkWait(options)
     const isWanted: Matches = (record, all) => checkMatch(matches(record, all))
-    return this.#call(`waitFor('${topic}')`, () => this.#waitFor(topic, isWanted, options))
-  }
-
-  async #waitFor(topic: string, matches: Matches, options: WaitOptions): Promise<KafkaRecord> {
-    // Use a separate connection, because a waiting Fetch would block later requests on the shared
-    // one.
-    const client = this.#connect()
-    const deadline = new WaitDeadline(this.#withHazards(options))
-    deadline.onExpired(() => void client.close())
-    try {
-      while (!deadline.isOver) {
-        const hadOutage = this.#started?.single?.watchOutage()
-        const found = await this.#follow(client, topic, matches).catch((error: unknown) => {
-          // If a broker was stopped, read the topic again from its new leaders.
-          const mayReturn = this.#started?.nodes !== undefined || this.#isOutage(hadOutage)
-          client.forget(topic)
-          if (deadline.isOver || isMissingTopic(error)) return undefined
-          if (mayReturn && isDisconnect(error)) return undefined
-          throw error
-        })
-        if (found !== undefined) return found
-        if (!deadline.isOver) await client.sleep(10)
-      }
-    } finally {
-      deadline.end()
-      await client.close()
-    }
-    const noMatch = `No record in topic ${topic} matched within ${deadline.timeoutMs} ms.`
-    if (this.#running().single?.isStopped === true) throw this.#timeout(noMatch)
-    // On a busy machine the wait can time out before its first read, so check once more.
-    const all = await this.#recordsIfExists(topic)
-    const last = all?.find((record, i) => matches(record, all.slice(0, i + 1)))
-    if (last !== undefined) return last
-    throw this.#timeout(`${noMatch} ${recordsReport(topic, all)}`)
-  }
-
-  async #follow(client: Client, topic: string, matches: Matches): Promise<KafkaRecord | undefined> {
-    const seen: KafkaRecord[] = []
-    const options = { codecs: this.#codecs, committed: true, follow: true }
-    for await (const batch of consume(client, topic, options)) {
-      for (const one of batch) {
-        const record = new KafkaRecord(topic, one)
-        seen.push(record)
-        if (matches(record, seen)) return record
-      }
-    }
-    return undefined
+    return this.#call(`waitFor('${topic}')`, async () => {
+      const found = await this.#reader.waitFor(topic, isWanted, this.#withHazards(options))
+      if (typeof found === 'string') throw this.#timeout(found)
+      return found
+    })
   }
 
   /**
@@ -449,49 +399,13 @@ export class TestKafka {
   }
 
   async #reset(): Promise<void> {
-    const { nodes, instruments, seed } = this.#running()
+    const { instruments } = this.#running()
     const { traffic } = instruments
     instruments.detectors.keepFindings()
     traffic.faults.clear()
     await this.#restartStopped()
     await traffic.hazards.settle()
-    const client = this.#ownClient()
-    const [{ topics }, groups] = await Promise.all([
-      client.metadata(null),
-      listGroups(client),
-      removeClientQuotas(client),
-    ])
-    const existing = topics.filter(({ isInternal }) => !isInternal).map(({ name }) => name!)
-    const declared = new Map(this.#declaredTopics())
-    const isKept = (name: string): boolean =>
-      nodes === undefined &&
-      !traffic.hasChangedTopics &&
-      !this.#topics.isOutdated(name) &&
-      (declared.has(name) || seed?.canRefill(name) === true)
-    const left = new Set(existing.filter(isKept))
-    const empty = groups.filter(({ groupState }) => groupState === 'Empty' || groupState === 'Dead')
-    traffic.members.forget(empty.map(({ groupId }) => groupId))
-    this.#survivors = new Set(
-      groups.filter((group) => !empty.includes(group)).map(({ groupId }) => groupId),
-    )
-    traffic.isSeeding = seed !== undefined
-    try {
-      await Promise.all([
-        this.#deleteTopics(existing.filter((name) => !left.has(name))),
-        this.#deleteGroups(empty.map(({ groupId }) => groupId)),
-      ])
-      traffic.markOutdated()
-      if (nodes === undefined) await runningBrokers(this.#running())[0]!.logs.clear()
-      await this.#createTopics(
-        Object.fromEntries([...declared].filter(([name]) => !left.has(name))),
-      )
-      this.#running().registry?.reset()
-      await seed?.apply(client, this.#running())
-    } finally {
-      traffic.isSeeding = false
-    }
-    traffic.hasChangedTopics = false
-    this.#topics.markRestored()
+    this.#survivors = await restoreCluster(this.#running(), this.#ownClient(), this.#topics)
     traffic.requests.clear()
     instruments.lines.clear()
     instruments.detectors.clear()
@@ -503,12 +417,6 @@ export class TestKafka {
     const hadOutage = single?.watchOutage()
     await (nodes ?? single)?.restartStopped()
     if (this.#isOutage(hadOutage)) await this.#reconnect()
-  }
-
-  /** Returns the declared topics, except for topics that the seed also declares. */
-  #declaredTopics(): [string, TopicDeclaration][] {
-    const { seed } = this.#running()
-    return Object.entries(this.#topics.all()).filter(([name]) => seed?.declares(name) !== true)
   }
 
   /** Stops the broker. Does nothing if it is not running. */
@@ -613,38 +521,6 @@ export class TestKafka {
     return new Client(options)
   }
 
-  async #createTopics(topics: Readonly<Record<string, TopicDeclaration>>): Promise<void> {
-    const asked = Object.entries(topics).map(([name, given]) => {
-      const { partitions, config } = settingsOfTopic(name, given)
-      const configs = Object.entries(config).map(([key, value]) => ({ name: key, value }))
-      return { name, numPartitions: partitions, configs }
-    })
-    if (asked.length === 0) return
-    for (const { name, errorCode, errorMessage } of await createTopics(this.#ownClient(), asked)) {
-      if (errorCode === errors.NONE) continue
-      const why = errorMessage === null ? '' : ` (${errorMessage})`
-      throw new KafkaError(errorCode, `create topic ${name}${why}`)
-    }
-  }
-
-  async #deleteTopics(names: readonly string[]): Promise<void> {
-    if (names.length === 0) return
-    for (const { name, errorCode } of await deleteTopics(this.#ownClient(), names)) {
-      if (errorCode === errors.NONE || errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION) continue
-      throw new KafkaError(errorCode, `delete topic ${name}`)
-    }
-  }
-
-  /** Deletes groups, except those that a consumer has joined in the meantime. */
-  async #deleteGroups(names: readonly string[]): Promise<void> {
-    const { NONE, NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND } = errors
-    for (const name of names) {
-      const { errorCode } = await deleteGroup(this.#ownClient(), name)
-      if ([NONE, NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND].some((code) => code === errorCode)) continue
-      throw new KafkaError(errorCode, `delete group ${name}`)
-    }
-  }
-
   #timeout(message: string): WaitTimeout {
     return new WaitTimeout(this.#report(message))
   }
@@ -658,15 +534,6 @@ export class TestKafka {
     const hazards = instruments.traffic.hazards.recentEvents()
     return `${`${outage}${message}`.trimEnd()}\n${findings}${hazards}${activity}`.trimStart()
   }
-}
-
-function isDisconnect(error: unknown): boolean {
-  if (error instanceof KafkaError) return error.isRetriable
-  return error instanceof PeerError || error instanceof ClientError
-}
-
-function isMissingTopic(error: unknown): boolean {
-  return error instanceof KafkaError && error.errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION
 }
 
 /** Creates the error for a call that was not awaited, with the stack trace of that call. */
