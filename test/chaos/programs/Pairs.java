@@ -124,6 +124,7 @@ public record Pairs(boolean isRight, String protocol) {
     try (var consumer = consumerOf("shop.app", true, () -> {})) {
       pollUntil(consumer, () -> seen.size() == 2, record -> seen.add(record.value()));
       seed(List.of("created"), 0);
+      // Without skew, this pause lets the first record reach the consumer before the second.
       Thread.sleep(100);
       seed(List.of("paid"), 1);
       pollUntil(consumer, () -> seen.containsAll(both), record -> {

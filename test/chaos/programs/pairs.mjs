@@ -104,6 +104,7 @@ const CASES = {
     })
     await until(() => seen.has('first') && seen.has('second'))
     await seed(['created'], 0)
+    // Without skew, this pause lets the first record reach the consumer before the second.
     await sleep(300)
     await seed(['paid'], 1)
     await until(hasBoth)

@@ -97,6 +97,7 @@ def partition_order():
         for record in records_until(consumer, lambda: len(seen) == 2):
             seen.add(record.value())
         seed(["created"], 0)
+        # Without skew, this pause lets the first record reach the consumer before the second.
         time.sleep(0.3)
         seed(["paid"], 1)
         for record in records_until(consumer, lambda: both <= seen):
