@@ -2,7 +2,7 @@
 // timeout wait for ever.
 //
 // The total time is not limited, because a hazard can add seconds to each of thousands of tests.
-// What is limited is the time in which the hazard does not fire again.
+// The limit applies to the time since the hazard last fired.
 import type { Alarm, Clock } from '../../../base/clock.ts'
 import type { RunningCommand } from './attempt.ts'
 
