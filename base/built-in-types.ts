@@ -28,7 +28,8 @@ export function isRegExp(value: unknown): value is RegExp {
 
 /** Returns whether `await` would wait for the value. */
 export function isPromise(value: unknown): value is PromiseLike<unknown> {
-  return typeof (value as Partial<PromiseLike<unknown>> | null | undefined)?.then === 'function'
+  if (typeof value !== 'object' && typeof value !== 'function') return false
+  return typeof (value as Partial<PromiseLike<unknown>> | null)?.then === 'function'
 }
 
 function tagOf(value: unknown): string {

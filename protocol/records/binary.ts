@@ -5,26 +5,65 @@
 /** Bytes, as an array or as a binary string. In both forms, `length` is the number of bytes. */
 export type Binary = Uint8Array | string
 
-/** Up to these lengths, a loop is faster than a call to Node's native code. */
-const MAX_LOOPED_READ = 24
-const MAX_LOOPED_WRITE = 32
-/** A reused array of character codes for each length. */
-const CODES = Array.from({ length: MAX_LOOPED_READ + 1 }, (_, length) =>
-  Array<number>(length).fill(0),
-)
+/** Up to this length, a loop is faster than a call to Node's native code. */
+const MAX_LOOPED_WRITE = 24
+/** The global `Buffer` is a getter, and calling it for each record is measurably slow. */
+const BufferClass = Buffer
+const chars = String.fromCharCode
 
 /** Returns bytes[start, end) as a binary string. */
 export function binaryString(bytes: Uint8Array, start = 0, end = bytes.length): string {
-  if (end - start > MAX_LOOPED_READ) return asBuffer(bytes).toString('latin1', start, end)
-  const codes = CODES[end - start]!
-  for (let i = 0; i < codes.length; i++) codes[i] = bytes[start + i]!
-  return String.fromCharCode.apply(null, codes)
+  if (end - start <= MAX_SHORT_STRING) return shortString(bytes, start, end - start)
+  return asBuffer(bytes).toString('latin1', start, end)
+}
+
+/** Up to this length, `binaryString` does not call Node's native code. */
+export const MAX_SHORT_STRING = 16
+
+/**
+ * Creates a string with a single call that has a fixed number of arguments. This is about three
+ * times as fast as `apply`, and five times as fast as `Buffer.toString`.
+ */
+function shortString(bytes: Uint8Array, start: number, length: number): string {
+  if (length <= 0) return ''
+  const a = bytes[start]!
+  if (length === 1) return chars(a)
+  const b = bytes[start + 1]!
+  if (length === 2) return chars(a, b)
+  const c = bytes[start + 2]!
+  if (length === 3) return chars(a, b, c)
+  const d = bytes[start + 3]!
+  if (length === 4) return chars(a, b, c, d)
+  const e = bytes[start + 4]!
+  if (length === 5) return chars(a, b, c, d, e)
+  const f = bytes[start + 5]!
+  if (length === 6) return chars(a, b, c, d, e, f)
+  const g = bytes[start + 6]!
+  if (length === 7) return chars(a, b, c, d, e, f, g)
+  const h = bytes[start + 7]!
+  if (length === 8) return chars(a, b, c, d, e, f, g, h)
+  const i = bytes[start + 8]!
+  if (length === 9) return chars(a, b, c, d, e, f, g, h, i)
+  const j = bytes[start + 9]!
+  if (length === 10) return chars(a, b, c, d, e, f, g, h, i, j)
+  const k = bytes[start + 10]!
+  if (length === 11) return chars(a, b, c, d, e, f, g, h, i, j, k)
+  const l = bytes[start + 11]!
+  if (length === 12) return chars(a, b, c, d, e, f, g, h, i, j, k, l)
+  const m = bytes[start + 12]!
+  if (length === 13) return chars(a, b, c, d, e, f, g, h, i, j, k, l, m)
+  const n = bytes[start + 13]!
+  if (length === 14) return chars(a, b, c, d, e, f, g, h, i, j, k, l, m, n)
+  const o = bytes[start + 14]!
+  if (length === 15) return chars(a, b, c, d, e, f, g, h, i, j, k, l, m, n, o)
+  const p = bytes[start + 15]!
+  return chars(a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p)
 }
 
 /** Returns the bytes as an array. A Uint8Array is returned without copying. */
 export function bytesOf(binary: Binary): Uint8Array {
   if (typeof binary !== 'string') return binary
-  const bytes = Buffer.allocUnsafe(binary.length)
+  const bytes = BufferClass.allocUnsafe(binary.length)
   putBinary(bytes, 0, binary)
   return bytes
 }
@@ -40,5 +79,6 @@ export function putBinary(to: Buffer, at: number, binary: Binary): number {
 
 /** Returns a Buffer that shares its memory with `bytes`. */
 export function asBuffer(bytes: Uint8Array): Buffer {
-  return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
+  if (bytes instanceof BufferClass) return bytes
+  return BufferClass.from(bytes.buffer, bytes.byteOffset, bytes.length)
 }

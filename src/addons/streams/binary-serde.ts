@@ -1,8 +1,15 @@
 // The form in which the runtime uses a serde. The built-in serdes read directly from a fetched
 // batch and write binary strings (see protocol/records/binary.ts), so a record can pass from a
 // source through stores to a sink without a Buffer being created. Other serdes are adapted.
+import { Buffer } from 'node:buffer'
 import { isBytes, isPromise } from '../../../base/built-in-types.ts'
-import { asBuffer, type Binary, binaryString, bytesOf } from '../../../protocol/records/binary.ts'
+import {
+  asBuffer,
+  type Binary,
+  binaryString,
+  bytesOf,
+  MAX_SHORT_STRING,
+} from '../../../protocol/records/binary.ts'
 import { invalid } from './arguments.ts'
 import type { Serde } from './serdes.ts'
 
@@ -67,8 +74,7 @@ function refused(method: string, result: string): Error {
 }
 
 const strictUtf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
-/** Up to this length, a loop is faster than a call to Node's native code. */
-const SHORT_LENGTH = 24
+const REPLACEMENT_CHARACTER = /\ufffd/
 
 /** UTF-8 text. Reading throws if the bytes are not valid UTF-8. */
 export const utf8: BinarySerde<string> = {
@@ -78,22 +84,19 @@ export const utf8: BinarySerde<string> = {
     return utf8.read(bytesOf(binary), 0, binary.length)
   },
   read(bytes, start, end) {
-    if (end - start <= SHORT_LENGTH) {
+    if (end - start <= MAX_SHORT_STRING) {
       let bits = 0
       for (let at = start; at < end; at++) bits |= bytes[at]!
       if (bits < 0x80) return binaryString(bytes, start, end)
     }
     // The strict decoder is slow, so it runs only if the lenient one may have replaced bytes.
     const text = asBuffer(bytes).toString('utf8', start, end)
-    return text.includes('\ufffd') ? strictUtf8.decode(bytes.subarray(start, end)) : text
+    return REPLACEMENT_CHARACTER.test(text) ? strictUtf8.decode(bytes.subarray(start, end)) : text
   },
 }
 
 function isAscii(text: string): boolean {
-  if (text.length > SHORT_LENGTH) return Buffer.byteLength(text) === text.length
-  let bits = 0
-  for (let i = 0; i < text.length; i++) bits |= text.charCodeAt(i)
-  return bits < 0x80
+  return Buffer.byteLength(text) === text.length
 }
 
 /** Returns the low 32 bits of an integer as a big-endian binary string. */

@@ -64,4 +64,5 @@ export {
   TopologyTestDriver,
   type TopologyTestDriverOptions,
 } from './test-driver.ts'
-export { KafkaStreams, type KafkaStreamsOptions, type KafkaStreamsState } from './kafka-streams.ts'
+export { KafkaStreams, type KafkaStreamsState } from './kafka-streams.ts'
+export type { KafkaStreamsOptions } from './options.ts'

@@ -15,9 +15,9 @@ import {
   Producer,
 } from '../../client/index.ts'
 import { tcpNetwork } from '../../net/tcp-network.ts'
-import { invalid, kindOf, requirePolicies } from './arguments.ts'
+import { invalid, kindOf } from './arguments.ts'
 import { StreamsError } from './errors.ts'
-import type { ErrorPolicy } from './failure-policy.ts'
+import { addressOf, checkOptions, type KafkaStreamsOptions, optionWarnings } from './options.ts'
 import type { DropReason } from './processor.ts'
 import {
   DelayedWarnings,
@@ -44,101 +44,7 @@ import { mergedKeyValueReader, mergedSessionReader, mergedWindowReader } from '.
 import type { ReadOnlySessionStore } from './state/session-store.ts'
 import type { StateStore } from './state/state-store.ts'
 import type { ReadOnlyWindowStore } from './state/window-store.ts'
-import { Topology } from './topology.ts'
-import { notNegative } from './windows.ts'
-
-/** Options of KafkaStreams. */
-export interface KafkaStreamsOptions {
-  /**
-   * The ID of the application. It is the consumer group ID and the prefix of the internal topics.
-   */
-  readonly applicationId: string
-  /** One or more brokers as 'host:port', separated by commas. */
-  readonly bootstrapServers: string
-  /**
-   * TLS and SASL settings, as Java client properties such as { 'security.protocol': 'SASL_SSL', ...
-   * }. Default: a plaintext connection without authentication.
-   */
-  readonly security?: Readonly<Record<string, string>>
-  /** How to handle a record that a serde cannot deserialize. Default: 'fail'. */
-  readonly unreadableRecords?: ErrorPolicy
-  /** How to handle a record for which your code throws. Default: 'fail'. */
-  readonly failedRecords?: ErrorPolicy
-  /**
-   * 'exactly_once_v2' commits results, changelogs and offsets in one transaction, so that no record
-   * is counted twice after a crash. Default: 'at_least_once', as in Kafka Streams.
-   */
-  readonly processingGuarantee?: 'at_least_once' | 'exactly_once_v2'
-  /**
-   * A directory for the state stores. Stores can then be larger than memory, and a restart resumes
-   * from the saved state. Default: none, so stores are kept in memory and restored from their
-   * changelogs.
-   */
-  readonly stateDir?: string
-  /**
-   * The size of the record cache in bytes, for all tasks of this instance together, like
-   * statestore.cache.max.bytes. With a cache, a table emits only the latest update of each row
-   * between two commits. Default: 0, which turns the cache off.
-   */
-  readonly stateStoreCacheMaxBytes?: number
-  /**
-   * The number of standby copies of each store that other instances keep for fast failover.
-   * Default: 0.
-   */
-  readonly standbyReplicas?: number
-  /**
-   * The group protocol. With 'streams' (KIP-1071), the broker assigns the tasks, topic patterns are
-   * not supported, and standby replicas and the session timeout are group configurations. Default:
-   * 'classic'.
-   */
-  readonly groupProtocol?: 'classic' | 'streams'
-  /**
-   * The time in milliseconds after which the group removes an instance that stops sending
-   * heartbeats. Default: 30,000.
-   */
-  readonly sessionTimeoutMs?: number
-  /**
-   * The maximum time in milliseconds until new partitions, and new topics that match a pattern, are
-   * discovered. Default: 300,000.
-   */
-  readonly metadataMaxAgeMs?: number
-  /**
-   * How long close() waits for the cluster, in milliseconds. After that, the current batch is
-   * abandoned as in a crash. Default: 30,000.
-   */
-  readonly closeTimeoutMs?: number
-  /**
-   * Called after an error has stopped the application. Default: the error is thrown, which
-   * terminates the process.
-   */
-  readonly failed?: (error: unknown) => void
-  /**
-   * Receives warnings, such as a message for each failure that is retried. Errors from topics and
-   * coordinators that are still being created are reported only if they last for ten seconds.
-   * Default: warnings are discarded.
-   */
-  readonly warn?: (message: string) => void
-  readonly clock?: Clock
-}
-
-const OPTION_NAMES: Readonly<Record<keyof KafkaStreamsOptions, true>> = {
-  applicationId: true,
-  bootstrapServers: true,
-  security: true,
-  unreadableRecords: true,
-  failedRecords: true,
-  processingGuarantee: true,
-  stateDir: true,
-  stateStoreCacheMaxBytes: true,
-  standbyReplicas: true,
-  groupProtocol: true,
-  sessionTimeoutMs: true,
-  metadataMaxAgeMs: true,
-  closeTimeoutMs: true,
-  failed: true,
-  warn: true,
-  clock: true,
-}
+import type { Topology } from './topology.ts'
 
 /** The lifecycle state of a KafkaStreams instance. The names are those of Kafka Streams. */
 export type KafkaStreamsState =
@@ -225,17 +131,7 @@ export class KafkaStreams {
     this.#options = options
     this.#clock = options.clock ?? systemClock()
     this.#delayedWarnings = new DelayedWarnings(this.#clock, (message) => this.#warn(message, null))
-    for (const name of Object.keys(options)) {
-      if (Object.hasOwn(OPTION_NAMES, name)) continue
-      this.#warn(`Ignoring the unknown option ${name}`, null)
-    }
-    for (const policy of new Set([options.failedRecords, options.unreadableRecords])) {
-      if (typeof policy !== 'object' || policy === null) continue
-      const topic = policy.deadLetterTopic
-      if (!topology.sources().some((source) => topology.reads(source, topic))) continue
-      const loop = 'a record that keeps failing will be reprocessed forever'
-      this.#warn(`the dead letter topic ${topic} is also a source topic: ${loop}`, null)
-    }
+    for (const warning of optionWarnings(topology, options)) this.#warn(warning, null)
   }
 
   get state(): KafkaStreamsState {
@@ -690,75 +586,6 @@ export class KafkaStreams {
 }
 
 /**
- * Rejects invalid options that plain JavaScript would let through, and options that would silently
- * have no effect.
- */
-function checkOptions(topology: Topology, options: KafkaStreamsOptions): void {
-  if (!(topology instanceof Topology)) {
-    throw invalid(`KafkaStreams expects the result of builder.build(), but got ${kindOf(topology)}`)
-  }
-  for (const name of ['applicationId', 'bootstrapServers'] as const) {
-    const value: unknown = options?.[name]
-    if (typeof value === 'string' && value !== '') continue
-    throw invalid(
-      `Invalid value for ${name}: expected a non-empty string, but got ${kindOf(value)}`,
-    )
-  }
-  const { security = {} }: { readonly security?: unknown } = options
-  if (typeof security !== 'object' || security === null) {
-    throw invalid(
-      'Invalid value for security: expected an object of Java client properties, but got ' +
-        kindOf(security),
-    )
-  }
-  const { closeTimeoutMs = 0 }: { readonly closeTimeoutMs?: unknown } = options
-  if (typeof closeTimeoutMs !== 'number' || !(closeTimeoutMs >= 0)) {
-    throw invalid(
-      'Invalid value for closeTimeoutMs: expected 0 or more milliseconds, but got ' +
-        kindOf(closeTimeoutMs),
-    )
-  }
-  requirePolicies(options)
-  checkStateOptions(topology, options)
-  const guarantee = options.processingGuarantee ?? 'at_least_once'
-  if (!['at_least_once', 'exactly_once_v2'].includes(guarantee)) {
-    const allowed = "'at_least_once' or 'exactly_once_v2'"
-    throw invalid(
-      `Invalid value for processingGuarantee: expected ${allowed}, but got ${kindOf(guarantee)}`,
-    )
-  }
-}
-
-function checkStateOptions(topology: Topology, options: KafkaStreamsOptions): void {
-  const { stateDir = '.', standbyReplicas = 0, groupProtocol = 'classic' } = options
-  if (typeof stateDir !== 'string' || stateDir === '') {
-    throw invalid(
-      `Invalid value for stateDir: expected the path of a directory, but got ${kindOf(stateDir)}`,
-    )
-  }
-  const { stateStoreCacheMaxBytes: cacheBytes = 0 } = options
-  if (!Number.isSafeInteger(cacheBytes) || cacheBytes < 0) {
-    throw invalid(
-      'Invalid value for stateStoreCacheMaxBytes: expected 0 or a positive integer, but got ' +
-        kindOf(cacheBytes),
-    )
-  }
-  notNegative('standbyReplicas', standbyReplicas)
-  if (groupProtocol === 'classic') return
-  if (groupProtocol !== 'streams') {
-    throw invalid(
-      "Invalid value for groupProtocol: expected 'classic' or 'streams', but got " +
-        kindOf(groupProtocol),
-    )
-  }
-  if (topology.hasPatterns())
-    throw invalid("groupProtocol 'streams' does not support topic patterns")
-  if (standbyReplicas === 0) return
-  const setting = 'the group configuration streams.num.standby.replicas'
-  throw invalid(`groupProtocol 'streams' does not support standbyReplicas. Set ${setting} instead`)
-}
-
-/**
  * Limits a Fetch response to about one partition's records, so that its buffer is freed by a minor
  * garbage collection. A task with several inputs needs records from all of them at once, so such a
  * topology keeps the consumer's default.
@@ -766,13 +593,4 @@ function checkStateOptions(topology: Topology, options: KafkaStreamsOptions): vo
 function fetchLimitOf(topology: Topology): { fetchMaxBytes?: number } {
   const hasSeveralInputs = topology.subTopologies().some(({ topics }) => topics.length > 1)
   return hasSeveralInputs || topology.hasPatterns() ? {} : { fetchMaxBytes: 1024 * 1024 }
-}
-
-function addressOf(text: string): { host: string; port: number } {
-  const found = /^(?:\w+:\/\/)?\[?([^\]]+?)\]?:(\d+)$/.exec(text)
-  if (found !== null) return { host: found[1]!, port: Number(found[2]) }
-  throw new StreamsError(
-    'INVALID_TOPOLOGY',
-    `Invalid address '${text}' in bootstrapServers: expected host:port`,
-  )
 }

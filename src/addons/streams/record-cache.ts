@@ -42,9 +42,15 @@ export interface TableCache {
  * The combined updates of one row. The entries of a task form a list, least recently updated first.
  */
 export interface CacheEntry extends RowUpdate {
-  after: Stored | null
+  /**
+   * A copy that the next update of the row overwrites. Keeping each update's own object would make
+   * it survive garbage collections, which is much slower.
+   */
+  after: { value: Stored['value']; timestamp: number } | null
   timestamp: number
   headers: Headers
+  /** The size of `after` and `headers`. */
+  updateBytes: number
   /** The source of the latest update. `offset` is -1 for a punctuator. */
   topic: string
   offset: number
@@ -53,7 +59,6 @@ export interface CacheEntry extends RowUpdate {
   input: InputRecord | null
   /** Forwards the update from the processor that made it. */
   emit: (update: RowUpdate) => void
-  bytes: number
   readonly rows: Map<string, CacheEntry>
   older: CacheEntry | null
   newer: CacheEntry | null
@@ -61,6 +66,8 @@ export interface CacheEntry extends RowUpdate {
 
 /** The estimated memory overhead of an entry, in addition to its key, values and headers. */
 const ENTRY_BYTES = 300
+/** Stands in for the empty headers of each update, for the same reason as the copy of `after`. */
+const NO_HEADERS: Headers = []
 
 export class RecordCache {
   readonly #budget: CacheBudget
@@ -106,7 +113,9 @@ export class RecordCache {
     if (entry === null) return null
     this.#unlink(entry)
     entry.rows.delete(entry.id)
-    this.#budget.usedBytes -= entry.bytes
+    this.#budget.usedBytes -= fixedBytesOf(entry) + entry.updateBytes
+    // The user's code may modify the headers.
+    if (entry.headers === NO_HEADERS) entry.headers = []
     return entry
   }
 
@@ -116,43 +125,29 @@ export class RecordCache {
   }
 
   #put(rows: Map<string, CacheEntry>, update: RowUpdate, emit: CacheEntry['emit']): void {
-    const { id, before, after, timestamp, headers } = update
+    const { id, after, timestamp, headers } = update
     let entry = rows.get(id)
-    let growth = sizeOf(after, headers)
     if (entry === undefined) {
-      entry = {
-        id,
-        before,
-        after,
-        timestamp,
-        headers,
-        topic: '',
-        offset: -1,
-        sourceTimestamp: timestamp,
-        input: null,
-        emit,
-        bytes: 0,
-        rows,
-        older: null,
-        newer: null,
-      }
-      rows.set(id, entry)
-      growth += ENTRY_BYTES + id.length + (before?.value.length ?? 0)
-    } else {
-      this.#unlink(entry)
-      growth -= sizeOf(entry.after, entry.headers)
-      entry.after = after
-      entry.timestamp = timestamp
-      entry.headers = headers
-      entry.emit = emit
+      rows.set(id, (entry = newEntry(rows, update, emit)))
+      this.#budget.usedBytes += fixedBytesOf(entry)
+    } else this.#unlink(entry)
+    if (after === null) entry.after = null
+    else if (entry.after === null) entry.after = { value: after.value, timestamp: after.timestamp }
+    else {
+      entry.after.value = after.value
+      entry.after.timestamp = after.timestamp
     }
+    entry.timestamp = timestamp
+    entry.headers = headers.length === 0 ? NO_HEADERS : headers
+    entry.emit = emit
     const { input, topic, timestamp: sourceTimestamp } = this.#source()
     entry.topic = topic
     entry.offset = input?.offset ?? -1
     entry.sourceTimestamp = sourceTimestamp
     if (this.#keepsInputs) entry.input = input
-    entry.bytes += growth
-    this.#budget.usedBytes += growth
+    const updateBytes = sizeOf(after, headers)
+    this.#budget.usedBytes += updateBytes - entry.updateBytes
+    entry.updateBytes = updateBytes
     entry.older = this.#newest
     if (this.#newest === null) this.#oldest = entry
     else this.#newest.newer = entry
@@ -167,6 +162,34 @@ export class RecordCache {
     else newer.older = older
     entry.older = entry.newer = null
   }
+}
+
+function newEntry(
+  rows: CacheEntry['rows'],
+  { id, before, timestamp }: RowUpdate,
+  emit: CacheEntry['emit'],
+): CacheEntry {
+  return {
+    id,
+    before,
+    after: null,
+    timestamp,
+    headers: NO_HEADERS,
+    updateBytes: 0,
+    topic: '',
+    offset: -1,
+    sourceTimestamp: timestamp,
+    input: null,
+    emit,
+    rows,
+    older: null,
+    newer: null,
+  }
+}
+
+/** Returns the size of the parts of an entry that an update does not change. */
+function fixedBytesOf({ id, before }: CacheEntry): number {
+  return ENTRY_BYTES + id.length + (before?.value.length ?? 0)
 }
 
 function sizeOf(stored: Stored | null, headers: Headers): number {

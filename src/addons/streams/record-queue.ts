@@ -22,10 +22,11 @@ export type InputRecord = Omit<RawRecord, 'topic'>
 export interface QueuedRecord {
   readonly topic: string
   readonly input: InputRecord
-  /**
-   * The record as deserialized by the first source node. Its timestamp determines the processing
-   * order.
-   */
+  /** The timestamp of `record`, which determines the processing order. */
+  readonly timestamp: number
+  /** The task sets this when it processes the record. */
+  streamTime: number
+  /** The record as deserialized by the first source node. */
   readonly record: AnyRecord
   /** The record as deserialized by the other source nodes of the queue, if there are any. */
   readonly others: readonly AnyRecord[] | null
@@ -37,12 +38,14 @@ interface Decoder {
   readonly timestamp: SourceNode['timestamp']
 }
 
+const NO_RECORDS: readonly InputRecord[] = []
+
 export class RecordQueue {
   readonly topic: string
   readonly sources: readonly SourceNode[]
   readonly #first: Decoder
   readonly #others: readonly Decoder[] | null
-  #records: InputRecord[] = []
+  #records = NO_RECORDS
   #next = 0
   #head: QueuedRecord | null = null
   /**
@@ -75,8 +78,10 @@ export class RecordQueue {
     return this.#records[this.#next]?.offset
   }
 
-  push(input: InputRecord): void {
-    this.#records.push(input)
+  /** Appends records. The queue may keep the array, so the caller must not modify it. */
+  add(records: readonly InputRecord[]): void {
+    this.#records = this.length === 0 ? records : this.#records.slice(this.#next).concat(records)
+    this.#next = 0
   }
 
   /** Returns the first readable record without removing it, or null if there is none. */
@@ -85,35 +90,28 @@ export class RecordQueue {
       const input = this.#records[this.#next]!
       try {
         const record = decode(this.#first, input)
-        this.#head = { topic: this.topic, input, record, others: this.#decodeOthers(input) }
+        const others = this.#others === null ? null : decodeAll(this.#others, input)
+        const { timestamp } = record
+        this.#head = { topic: this.topic, input, timestamp, streamTime: timestamp, record, others }
       } catch (error) {
-        this.#drop()
+        this.drop()
         this.#unreadable(rawOf(this.topic, input), error)
       }
     }
     return this.#head
   }
 
-  take(): QueuedRecord | null {
-    const head = this.peek()
-    if (head !== null) this.#drop()
-    return head
-  }
-
-  #decodeOthers(input: InputRecord): AnyRecord[] | null {
-    if (this.#others === null) return null
-    const records: AnyRecord[] = []
-    for (const decoder of this.#others) records.push(decode(decoder, input))
-    return records
-  }
-
-  #drop(): void {
+  /** Removes the first record, after `peek` has returned it. */
+  drop(): void {
     this.#head = null
-    this.#next++
-    if (this.#next < this.#records.length && this.#next < Math.max(1000, this.length)) return
-    this.#records = this.#records.slice(this.#next)
+    if (++this.#next < this.#records.length) return
+    this.#records = NO_RECORDS
     this.#next = 0
   }
+}
+
+function decodeAll(decoders: readonly Decoder[], input: InputRecord): AnyRecord[] {
+  return decoders.map((decoder) => decode(decoder, input))
 }
 
 export function rawOf(topic: string, input: InputRecord): RawRecord {

@@ -163,24 +163,25 @@ export class Task {
   add(raw: RawRecord): void {
     const queue = this.queueOf(raw.topic)
     if (queue === undefined) throw new Error(`task ${this.id} does not read ${raw.topic}`)
-    queue.push(raw)
+    queue.add([raw])
   }
 
   /** Processes the queued record with the lowest timestamp. Returns false if there is none. */
   process(): boolean {
     let first: Input | null = null
-    let lowest = Infinity
+    let head: QueuedRecord | null = null
     for (const input of this.#inputs) {
-      const timestamp = input.queue.peek()?.record.timestamp ?? Infinity
-      if (timestamp < lowest) {
-        lowest = timestamp
-        first = input
-      }
+      const candidate = input.queue.peek()
+      if (candidate === null || (head !== null && candidate.timestamp >= head.timestamp)) continue
+      head = candidate
+      first = input
     }
-    if (first === null) return false
-    if (lowest > this.#streamTime) this.#streamTime = lowest
+    if (first === null || head === null) return false
+    first.queue.drop()
+    if (head.timestamp > this.#streamTime) this.#streamTime = head.timestamp
+    else head.streamTime = this.#streamTime
     first.forwarders ??= this.#forwardersOf(first.queue)
-    this.#forwardInput(first.queue.take()!, first.forwarders)
+    this.#forwardInput(head, first.forwarders)
     if (this.#streamPunctuations.size > 0) this.#punctuateStreamTime()
     this.#evict()
     return true
@@ -191,16 +192,9 @@ export class Task {
   }
 
   /** Does the same as `#run`, without creating a closure for each record. */
-  #forwardInput(
-    { topic, input, record, others }: QueuedRecord,
-    forwarders: readonly Receive[],
-  ): void {
-    this.#recordContext = {
-      input,
-      topic,
-      streamTime: this.#streamTime,
-      timestamp: record.timestamp,
-    }
+  #forwardInput(queued: QueuedRecord, forwarders: readonly Receive[]): void {
+    const { record, others } = queued
+    this.#recordContext = queued
     try {
       forwarders[0]!(record)
       for (let i = 1; i < forwarders.length; i++) forwarders[i]!(others![i - 1]!)

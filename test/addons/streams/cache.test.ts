@@ -1,5 +1,6 @@
 // Tests the record cache, in a single task and on a broker.
 import { expect, test, vi } from 'vitest'
+import { systemClock } from '../../../base/clock.ts'
 import {
   KafkaStreams,
   Serdes,
@@ -150,6 +151,22 @@ test.each(GUARANTEES)('a commit includes the cached updates (%s)', async (proces
   await kafka.produce('in', ...Array.from('aa', (key) => ({ key, value: '' })))
   await run(counting(), { ...CACHED, processingGuarantee })
   expect(await results(3)).toEqual(['a=3', 'b=2', 'a=5'])
+})
+
+test.each([
+  [250, 1],
+  [1500, 2],
+])('a backlog that takes %i ms leaves the cache in %i commits', async (ms, commits) => {
+  const { kafka, run, results } = await stage({ in: 1, out: 1 })
+  await kafka.produce('in', ...Array.from({ length: 5000 }, () => ({ key: 'a', value: '' })))
+  const builder = counting()
+  // Only processing moves this clock.
+  let now = 0
+  builder.stream('in', text).foreach(() => (now += ms / 5000))
+  await run(builder, { ...CACHED, clock: { ...systemClock(), monotonic: () => now } })
+  await kafka.waitForNoLag('app', PATIENT)
+  const counts = await results(1)
+  expect([counts.length, counts.at(-1)]).toEqual([commits, 'a=5000'])
 })
 
 test('a query sees an update that is still in the cache', async () => {

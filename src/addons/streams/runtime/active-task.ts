@@ -215,7 +215,7 @@ export class ActiveTask {
       // The partition was truncated or recreated, so lower offsets now count as progress.
       position.committed = -1
     }
-    for (const record of records) position.queue.push(record)
+    position.queue.add(records)
     position.topicId = topicId
     position.next = nextOffset
     position.end = Math.max(highWatermark, nextOffset)

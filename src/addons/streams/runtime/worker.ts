@@ -28,6 +28,7 @@ import type { Planner } from './planner.ts'
 import type { Prepare } from './preparation.ts'
 import { fetchTopicOffsets, type Replica, type Replicas } from './replicas.ts'
 import type { Standbys } from './standbys.ts'
+import { TimeSlice } from './time-slice.ts'
 import type { TopicWatch } from './topic-watch.ts'
 import { purge } from './topics.ts'
 
@@ -86,6 +87,8 @@ const MAX_WAITING_RECORDS = 10_000
 const BATCH_MS = 1000
 /** While more input is waiting, the work of several polls is committed together, for this long. */
 const COMMIT_MS = 100
+/** Replaces COMMIT_MS if the record cache is on, because each commit empties the cache. */
+const CACHED_COMMIT_MS = 1000
 const PURGE_MS = 30_000
 
 export class Worker {
@@ -195,8 +198,8 @@ export class Worker {
     first: readonly Polled[],
     pollBacklog: (timeoutMs: number) => Promise<Polled[]>,
   ): Promise<void> {
-    const { clock, consumer } = this.#options
-    const commitAt = clock.monotonic() + COMMIT_MS
+    const { cache, client, clock, consumer } = this.#options
+    const commitAt = clock.monotonic() + (cache === undefined ? COMMIT_MS : CACHED_COMMIT_MS)
     const failures = new Map<Running, unknown>()
     // Tasks wait for the cluster concurrently. A failure is thrown only after all of them have
     // finished.
@@ -212,6 +215,8 @@ export class Worker {
     for (let polled = first; ;) {
       await this.#distribute(polled)
       const isLast = polled.length === 0 || !consumer.hasBacklog()
+      // Requests are sent at the end of a tick. Let the next Fetch go out before processing starts.
+      if (!isLast) await client.pause()
       await forEachTask((task, shareMs) => this.#run(task, shareMs, isLast ? -Infinity : commitAt))
       if (isLast) break
       const timeoutMs = commitAt - clock.monotonic()
@@ -309,11 +314,11 @@ export class Worker {
     const { task } = active
     let end: 'all' | 'large' | 'slow' | null = null
     while (end === null || task.isWaiting()) {
-      const computesUntil = clock.monotonic() + shareMs
+      const slice = new TimeSlice(clock, shareMs)
       while (end === null && !task.isFull()) {
         if (outbox.bytes >= FLUSH_BYTES) end = 'large'
         else if (!active.process()) end = 'all'
-        else if (clock.monotonic() > computesUntil) end = 'slow'
+        else if (slice.isOver()) end = 'slow'
       }
       if (!task.isWaiting()) continue
       await task.release()
@@ -374,9 +379,8 @@ export class Worker {
    * processors do not block the heartbeats.
    */
   #emitCached(task: Task): boolean {
-    const { clock } = this.#options
-    const until = clock.monotonic() + BATCH_MS / this.#tasks.size
-    while (task.emitCached()) if (clock.monotonic() > until) return false
+    const slice = new TimeSlice(this.#options.clock, BATCH_MS / this.#tasks.size)
+    while (task.emitCached()) if (slice.isOver()) return false
     return true
   }
 

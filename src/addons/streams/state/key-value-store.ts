@@ -70,6 +70,7 @@ export class KeyValueStore<K, V> implements StateStore, ReadOnlyKeyValueStore<K,
     return this.codec.timestamped(this.read(this.codec.idOf(key)))
   }
 
+  /** The result is valid only until the next update of the row, if that is in the record cache. */
   read(id: string): Stored | null {
     return this.#cached?.get(id)?.after ?? this.#entries.get(id)
   }
