@@ -136,10 +136,11 @@ export function programOutput(
 export function runProgram(
   command: string,
   args: readonly string[],
-  options: RunOptions = {},
+  options: RunOptions & { readonly showsStderr?: boolean } = {},
 ): string {
   const result = spawnSync(command, args, {
     encoding: 'utf8',
+    stdio: ['pipe', 'pipe', options.showsStderr === true ? 'inherit' : 'pipe'],
     maxBuffer: 64 << 20,
     timeout: options.timeoutMs ?? DEFAULT_TIMEOUT_MS,
     ...(options.cwd === undefined ? {} : { cwd: options.cwd }),
@@ -149,7 +150,9 @@ export function runProgram(
     throw new Error(`cannot run ${command}: ${result.error.message}`, { cause: result.error })
   }
   if (result.status !== 0) {
-    throw new Error(describeFailure(command, args, result.status, result.stdout, result.stderr))
+    throw new Error(
+      describeFailure(command, args, result.status, result.stdout, result.stderr ?? ''),
+    )
   }
   return result.stdout
 }

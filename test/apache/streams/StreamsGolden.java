@@ -39,12 +39,14 @@ public final class StreamsGolden {
             files = all.filter(file -> file.toString().endsWith(".txt")).sorted().toList();
         }
         final Path state = Files.createTempDirectory(dir, "state");
+        int done = 0;
         for (final Path file : files) {
             final StreamsBuilder builder = new StreamsBuilder();
             Topologies.ALL.get(file.getFileName().toString().split("\\.")[0]).accept(builder);
             final boolean skipsFailures = file.getFileName().toString().startsWith("with-failures");
             final List<String> lines = run(builder.build(), Files.readAllLines(file), state, skipsFailures);
             Files.writeString(file, String.join("\n", lines) + "\n");
+            if (++done % 200 == 0) System.err.println(done + " of " + files.size() + " runs in Java");
         }
     }
 

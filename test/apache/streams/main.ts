@@ -43,7 +43,10 @@ export function runInJava(
     )
     const fileOf = (name: string) => path.join(work, `${name}.txt`)
     for (const [name, lines] of inputs) writeFileSync(fileOf(name), `${lines.join('\n')}\n`)
-    runProgram('java', [...java, 'StreamsGolden', work], { timeoutMs: 3_600_000 })
+    runProgram('java', [...java, 'StreamsGolden', work], {
+      timeoutMs: 3_600_000,
+      showsStderr: true,
+    })
     return new Map(Array.from(inputs.keys(), (name) => [name, readFileSync(fileOf(name), 'utf8')]))
   } finally {
     rmSync(work, { recursive: true, force: true })
