@@ -125,7 +125,7 @@ function lengthCheck(schema: JsonObject): Check | undefined {
       : check(datum, run, undefined)
 }
 
-function countBounds(schema: JsonObject, key: string): [min: number, max: number] {
+export function countBounds(schema: JsonObject, key: string): [min: number, max: number] {
   const [min, max] = [schema.get(`min${key}`), schema.get(`max${key}`)]
   return [
     min instanceof JsonNumber ? Number(min.text) : 0,

@@ -13,6 +13,11 @@ export type Seen = Set<string | number> | undefined
 
 export type Check = (datum: Datum, run: ValidationRun, seen: Seen) => Problem
 
+/** A subschema. Its first `check` prepares the real one and replaces itself with it. */
+export interface Rule {
+  check: Check
+}
+
 export class ValidationRun {
   readonly cursor: RecordCursor = new RecordCursor('$')
   /** If false, each problem is an empty string. */

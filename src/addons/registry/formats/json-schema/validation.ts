@@ -1,13 +1,15 @@
 // Validates a value against a JSON Schema (drafts 4 to 2020-12). `format` is treated as an
 // annotation, as in the newer drafts, and `$dynamicRef` is followed like `$ref`. Each subschema is
-// prepared once, on first use, as a list of closures.
+// prepared once, on first use, as a list of closures. quick-check.ts must also know each keyword
+// that restricts values here.
 import { datumOf, internedName, Members } from '../datum.ts'
 import { InvalidRecord, quoted, shortened } from '../errors.ts'
 import type { Json, JsonObject } from '../json.ts'
 import { countCheck, hasType, identityOfDatum, patternTest } from './assertions.ts'
 import { typeBits, valueChecks } from './assertions.ts'
 import type { JsonSchema } from './document.ts'
-import { type Check, type Problem, type Seen, ValidationRun } from './validation-run.ts'
+import { quickCheck } from './quick-check.ts'
+import { type Check, type Problem, type Rule, type Seen, ValidationRun } from './validation-run.ts'
 
 /**
  * The maximum nesting of subschemas during validation. The limit is needed because a `$ref` can be
@@ -17,19 +19,17 @@ const MAX_SCHEMA_DEPTH = 500
 
 /** Returns a function that throws InvalidRecord for the first violation of the schema. */
 export function jsonValidator(schema: JsonSchema): (value: unknown) => void {
-  const root = new Plan(schema).ruleOf(schema.root)
+  const plan = new Plan(schema)
+  const root = plan.ruleOf(schema.root)
+  const isCertainlyValid = quickCheck(schema, (part) => plan.ruleOf(part))
   return (value) => {
+    if (isCertainlyValid(value)) return
     const datum = datumOf(value)
     // A valid value can fail many subschemas, such as those in anyOf, so messages are only built
     // in a second run.
     if (root.check(datum, new ValidationRun(false), undefined) === undefined) return
     throw new InvalidRecord(root.check(datum, new ValidationRun(true), undefined))
   }
-}
-
-/** A subschema. Its first `check` prepares the real one and replaces itself with it. */
-interface Rule {
-  check: Check
 }
 
 const ACCEPT: Rule = { check: () => undefined }
