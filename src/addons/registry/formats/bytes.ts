@@ -56,6 +56,24 @@ export class ByteReader {
     return joined(((low >>> 1) | (high << 31)) ^ sign, (high >>> 1) ^ sign)
   }
 
+  /** Reads an unsigned varint that is a length or a tag. Beyond 2^53, it is rounded. */
+  size(): number {
+    const { at } = this
+    const byte = at < this.end ? this.bytes[at]! : 0x80
+    if (byte >= 0x80) return Number(this.varint())
+    this.at = at + 1
+    return byte
+  }
+
+  /** Reads a zigzag varint that is a length, a count or an index. Beyond 2^53, it is rounded. */
+  zigzagSize(): number {
+    const { at } = this
+    const byte = at < this.end ? this.bytes[at]! : 0x80
+    if (byte >= 0x80) return Number(this.zigzag())
+    this.at = at + 1
+    return (byte >> 1) ^ -(byte & 1)
+  }
+
   /** Reads a little-endian integer of `size` bytes. */
   fixed(size: 4 | 8, isSigned: boolean): Integer {
     const start = this.skip(size)

@@ -28,6 +28,12 @@ export class RecordCursor {
     this.#path[this.#depth++] = step
   }
 
+  /** Has the effect of `leave`, `count(extraValues)` and `enter`, but is faster. */
+  moveTo(step: string | number, extraValues: number): void {
+    this.count(1 + extraValues)
+    this.#path[this.#depth - 1] = step
+  }
+
   leave(): void {
     this.#depth--
   }

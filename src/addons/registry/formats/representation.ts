@@ -4,6 +4,7 @@ import { internedName } from './datum.ts'
 import { type Json, JsonNumber, type JsonObject } from './json.ts'
 import { identityOf } from './json-schema/values.ts'
 import { floatJson, type Integer, integerJson, shortestFloat } from './numbers.ts'
+import { type Plain, siteOf, storeAt } from './store-sites.ts'
 
 /** Builds numbers and objects. Strings, booleans, null and arrays are the same in both kinds. */
 export interface Representation<Value = unknown> {
@@ -17,7 +18,10 @@ export interface Representation<Value = unknown> {
 }
 
 export interface RecordBuilder<Value = unknown> {
-  build(values: readonly (Value | undefined)[]): Value
+  /** Returns an empty object. */
+  create(): Value
+  /** Adds the member that has the name at `index`. */
+  set(record: Value, index: number, value: Value): void
 }
 
 export const LOSSLESS: Representation<Json> = {
@@ -25,7 +29,10 @@ export const LOSSLESS: Representation<Json> = {
   float: floatJson,
   json: (value) => value,
   object: mapOf,
-  record: (names) => ({ build: (values) => mapOf(names, values) }),
+  record: (names) => ({
+    create: () => new Map(),
+    set: (record, i, value) => void (record as JsonObject).set(names[i]!, value),
+  }),
 }
 
 /**
@@ -40,21 +47,39 @@ export const PLAIN: Representation = {
   },
   json: plainOf,
   object: objectOf,
-  record(given) {
-    const names = given.map(internedName)
-    if (names.some((name) => name in Object.prototype))
-      return { build: (values) => objectOf(names, values) }
-    return {
-      build(values) {
-        const object: Record<string, unknown> = {}
-        for (let i = 0; i < names.length; i++) {
-          const value = values[i]
-          if (value !== undefined) object[names[i]!] = value
-        }
-        return object
-      },
-    }
-  },
+  record: (names) =>
+    names.some((name) => name in Object.prototype)
+      ? { create: () => ({}), set: (record, i, value) => define(record as Plain, names[i]!, value) }
+      : new PlainBuilder(names),
+}
+
+/** No name may be that of an inherited property. */
+class PlainBuilder implements RecordBuilder {
+  readonly #names: readonly string[]
+  readonly #sites: readonly number[]
+
+  constructor(names: readonly string[]) {
+    this.#names = names.map(internedName)
+    this.#sites = this.#names.map(siteOf)
+  }
+
+  create(): Plain {
+    return {}
+  }
+
+  set(record: unknown, index: number, value: unknown): void {
+    storeAt(this.#sites[index]!, record as Plain, this.#names[index]!, value)
+  }
+}
+
+/** Builds a record from one value for each of the builder's names. Omits undefined values. */
+export function recordOf(builder: RecordBuilder, values: readonly unknown[]): unknown {
+  const record = builder.create()
+  for (let i = 0; i < values.length; i++) {
+    const value = values[i]
+    if (value !== undefined) builder.set(record, i, value)
+  }
+  return record
 }
 
 function mapOf(names: readonly string[], values: readonly (Json | undefined)[]): JsonObject {
@@ -67,17 +92,19 @@ function mapOf(names: readonly string[], values: readonly (Json | undefined)[]):
 }
 
 function objectOf(names: readonly string[], values: readonly unknown[]): object {
-  const object: Record<string, unknown> = {}
+  const object: Plain = {}
   for (let i = 0; i < names.length; i++) {
-    const name = names[i]!
     const value = values[i]
-    if (value === undefined) continue
-    // Assigning to an inherited name could run a setter, such as that of `__proto__`.
-    if (Object.hasOwn(Object.prototype, name))
-      Object.defineProperty(object, name, { ...ORDINARY_PROPERTY, value })
-    else object[name] = value
+    if (value !== undefined) define(object, names[i]!, value)
   }
   return object
+}
+
+function define(object: Plain, name: string, value: unknown): void {
+  // Assigning to an inherited name could run a setter, such as that of `__proto__`.
+  if (Object.hasOwn(Object.prototype, name))
+    Object.defineProperty(object, name, { ...ORDINARY_PROPERTY, value })
+  else object[name] = value
 }
 
 const ORDINARY_PROPERTY = { writable: true, enumerable: true, configurable: true }

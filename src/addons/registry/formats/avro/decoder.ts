@@ -5,7 +5,7 @@
 import { ByteReader } from '../bytes.ts'
 import { RecordCursor } from '../cursor.ts'
 import { datumOf } from '../datum.ts'
-import type { RecordBuilder, Representation } from '../representation.ts'
+import { type RecordBuilder, recordOf, type Representation } from '../representation.ts'
 import { promotes } from './compatibility.ts'
 import { avroEncoder, type AvroJsonOptions, rootName } from './encoder.ts'
 import { decimalJson, decimalOf, isFixedUuid, timeFormOf, uuidText } from './logical.ts'
@@ -55,11 +55,21 @@ export function avroDecoder<Value>(
 
 type Read = (input: ByteReader) => unknown
 
+interface WrittenField {
+  readonly name: string
+  /** How much the name counts toward the limit on the number of values. */
+  readonly nameCost: number
+  /** The index among the reader's fields, or -1 if the field is dropped. */
+  readonly position: number
+  readonly read: Read
+}
+
 interface RecordPlan {
-  /** The writer's fields. `position` is the index among the reader's fields, or -1 if dropped. */
-  readonly written: readonly { name: string; position: number; read: Read }[]
+  readonly written: readonly WrittenField[]
   /** The reader's fields that the writer does not have. */
   readonly defaults: readonly { position: number; read: Read }[]
+  /** Whether the writer has exactly the reader's fields, in the same order. */
+  readonly isInOrder: boolean
   /** An array with one element for each of the reader's fields, to copy for each record. */
   readonly blank: readonly unknown[]
   readonly builder: RecordBuilder
@@ -137,7 +147,7 @@ class Plan {
         reader === writer ? this.#branch(written, writer, index) : this.readerOf(written, reader))
     }
     return (input) => {
-      const index = Number(input.zigzag())
+      const index = input.zigzagSize()
       return (readers[index] ?? prepare(index, input.cursor))(input)
     }
   }
@@ -162,22 +172,23 @@ class Plan {
     const branch = union.branches[index]!
     const read = this.readerOf(writer, branch)
     if (branch.kind === 'null') return read
-    const wrapper = this.#representation.record([branchName(branch)])
-    const wrapped: Read = (input) => wrapper.build([read(input)])
+    let wrapper: RecordBuilder | undefined
+    const wrap = (value: unknown) =>
+      recordOf((wrapper ??= this.#representation.record([branchName(branch)])), [value])
     const branches = branchesOf(union)
     const kind = jsonKindOfType(branch)
-    if (this.#isStandard || !branches.isOnly(kind, index)) return wrapped
+    if (this.#isStandard || !branches.isOnly(kind, index)) return (input) => wrap(read(input))
     const canBeBare = bareTest(branch, union)
     if (canBeBare === undefined) return read
     return (input) => {
       const value = read(input)
-      return canBeBare(value) ? value : wrapper.build([value])
+      return canBeBare(value) ? value : wrap(value)
     }
   }
 
   /** `size` is that of a fixed type. Other values start with their length. */
   #bytes(reader: AvroType, size: number | undefined): Read {
-    const take = (input: ByteReader) => input.take(size ?? Number(input.zigzag()))
+    const take = (input: ByteReader) => input.take(size ?? input.zigzagSize())
     if (this.#isStandard) return (input) => take(input).toString('latin1')
     const decimal = decimalOf(reader)
     if (decimal !== undefined)
@@ -205,19 +216,8 @@ class Plan {
   #record(writer: AvroRecord, reader: AvroRecord): Read {
     let plan: RecordPlan | undefined
     return (input) => {
-      const { written, defaults, blank, builder } = (plan ??= this.#fields(writer, reader))
-      const { cursor } = input
-      const values = blank.slice()
-      for (let i = 0; i < written.length; i++) {
-        const { name, position, read } = written[i]!
-        cursor.count(name.length / 64)
-        cursor.enter(name)
-        const value = read(input)
-        if (position !== -1) values[position] = value
-        cursor.leave()
-      }
-      for (const { position, read } of defaults) values[position] = read(input)
-      return builder.build(values)
+      plan ??= this.#fields(writer, reader)
+      return plan.isInOrder ? readInOrder(plan, input) : readRearranged(plan, input)
     }
   }
 
@@ -230,7 +230,8 @@ class Plan {
     ])
     const written = Array.from(writer.fields.values(), ({ name, type }) => {
       const position = positions.get(name) ?? -1
-      return { name, position, read: this.readerOf(type, fields[position]?.type ?? type) }
+      const read = this.readerOf(type, fields[position]?.type ?? type)
+      return { name, nameCost: name.length / 64, position, read }
     })
     const filled = new Set(written.map(({ position }) => position))
     return {
@@ -238,6 +239,8 @@ class Plan {
       defaults: fields.flatMap((field, position) =>
         filled.has(position) ? [] : { position, read: this.#default(field) },
       ),
+      isInOrder:
+        written.length === fields.length && written.every(({ position }, i) => position === i),
       blank: fields.map(() => null),
       builder: this.#representation.record(fields.map(({ name }) => name)),
     }
@@ -260,6 +263,37 @@ class Plan {
   }
 }
 
+function readInOrder({ written, builder }: RecordPlan, input: ByteReader): unknown {
+  const record = builder.create()
+  for (let i = 0; i < written.length; i++) builder.set(record, i, readField(written[i]!, i, input))
+  if (written.length > 0) input.cursor.leave()
+  return record
+}
+
+function readRearranged(plan: RecordPlan, input: ByteReader): unknown {
+  const { written, defaults, blank, builder } = plan
+  const values = blank.slice()
+  for (let i = 0; i < written.length; i++) {
+    const field = written[i]!
+    const value = readField(field, i, input)
+    if (field.position !== -1) values[field.position] = value
+  }
+  if (written.length > 0) input.cursor.leave()
+  for (const { position, read } of defaults) values[position] = read(input)
+  return recordOf(builder, values)
+}
+
+/** The cursor stays at the field, so the caller must leave the last one. */
+function readField({ name, nameCost, read }: WrittenField, index: number, input: ByteReader) {
+  const { cursor } = input
+  if (index > 0) cursor.moveTo(name, nameCost)
+  else {
+    cursor.count(nameCost)
+    cursor.enter(name)
+  }
+  return read(input)
+}
+
 /**
  * Returns a test for the values of a branch that can be written without the branch's name, or
  * undefined if all can. No other branch may have the same JSON type.
@@ -278,12 +312,12 @@ function bareTest(branch: AvroType, union: AvroUnion): ((value: unknown) => bool
 }
 
 function readString(input: ByteReader): string {
-  return input.text(Number(input.zigzag()))
+  return input.text(input.zigzagSize())
 }
 
 function enumReader(writer: AvroEnum, reader: AvroEnum): Read {
   return (input) => {
-    const index = Number(input.zigzag())
+    const index = input.zigzagSize()
     const symbol =
       writer.symbols[index] ??
       input.cursor.fail(`has the enum index ${index}, which is out of range`)
@@ -310,7 +344,7 @@ function arrayReader(read: Read): Read {
 
 /** Returns the number of items in the next block of an array or map. The last block has none. */
 function blockCount(input: ByteReader): number {
-  const count = Number(input.zigzag())
+  const count = input.zigzagSize()
   // A negative count is followed by the size of the block.
   if (count < 0) input.zigzag()
   return Math.abs(count)

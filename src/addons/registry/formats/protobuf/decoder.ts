@@ -6,7 +6,7 @@ import { ByteReader } from '../bytes.ts'
 import { RecordCursor } from '../cursor.ts'
 import { type Json, JsonNumber, type JsonObject } from '../json.ts'
 import { type Integer, wrapInteger } from '../numbers.ts'
-import { LOSSLESS, type RecordBuilder, type Representation } from '../representation.ts'
+import { LOSSLESS, type RecordBuilder, recordOf, type Representation } from '../representation.ts'
 import { builtInType, typeNameIn } from './any.ts'
 import type { EnumType, LinkedField, MessageType, TypeLookup } from './link.ts'
 import { literalOfBytes } from './string-literals.ts'
@@ -121,7 +121,7 @@ export class ProtobufDecoder<Value> {
   #message(plan: MessagePlan, input: ByteReader): unknown {
     const values = plan.initial.slice()
     const extensions = this.#readFields(plan, input, values)
-    if (extensions === undefined) return plan.builder.build(values)
+    if (extensions === undefined) return recordOf(plan.builder, values)
     const names = Array.from(extensions.keys(), ({ name }) => name)
     return this.#representation.object([...plan.names, ...names], values)
   }
@@ -233,7 +233,8 @@ export class ProtobufDecoder<Value> {
     } else if (type === 'string' || type === 'bytes') {
       const read = type === 'string' ? readString : this.#isLiteral ? readLiteral : readBase64
       if (isRepeated) readOccurrences = this.#texts(read)
-      else readScalar = (input) => read(input, Number(input.varint()))
+      else if (type === 'string') readScalar = (input) => input.text(input.size())
+      else readScalar = (input) => read(input, input.size())
     } else if (isRepeated) readOccurrences = this.#numbers(this.#numberReader(type))
     else readScalar = this.#numberReader(type)
     let initial: unknown

@@ -33,7 +33,7 @@ export class FieldScanner {
 
   /** Throws InvalidRecord. */
   readTag(input: ByteReader): void {
-    const tag = Number(input.varint())
+    const tag = input.size()
     this.wire = tag & 7
     this.number = tag < 2 ** 31 ? tag >> 3 : Math.floor(tag / 8)
     if (this.number === 0)
@@ -48,7 +48,7 @@ export class FieldScanner {
   #skipContent(input: ByteReader, wire: number, depth: number): void {
     this.start = input.at
     if (wire === VARINT) input.varint32()
-    else if (wire === LENGTH) this.start = input.skip(Number(input.varint()))
+    else if (wire === LENGTH) this.start = input.skip(input.size())
     else if (wire === FIXED32 || wire === FIXED64) input.skip(wire === FIXED32 ? 4 : 8)
     else if (wire === GROUP && depth <= MAX_NESTING) return this.#skipGroup(input, depth)
     else input.cursor.fail('is not valid Protobuf')
