@@ -29,7 +29,7 @@ of 2 seconds, in which each record has one match.
   and the changelogs are written.
 - Each application commits immediately after its last record, so no run waits for a commit interval. Until then, each
   library commits on its default schedule. For Kafka Streams, that is every 30 seconds, or every 100 ms with
-  exactly-once processing.
+  exactly-once processing. For Samsa, it is every 100 ms, or every second with the record cache.
 - Kafka Streams uses RocksDB on disk, and its in-memory stores otherwise. "Caches on" means its default record cache of
   10 MB, and the same \`stateStoreCacheMaxBytes\` in Samsa, where the cache is off by default. With "caches off", both
   libraries emit every intermediate count.
@@ -59,6 +59,9 @@ is an order with a customer, an address, one to five items and up to four tags.
 - protobufjs encodes and decodes its own message objects, without verifying them or converting them to plain objects.
   Samsa checks the values that it encodes, and decodes to plain objects.
 - Samsa validates against a JSON Schema when it serializes a value. The time for ajv therefore also includes
-  \`JSON.stringify\` and the conversion to bytes. These rows do not compare validation alone.`,
+  \`JSON.stringify\` and the conversion to bytes. These rows do not compare validation alone, in which ajv is further
+  ahead for nested values.
+- Each process uses two schemas. Samsa decodes the first 64 distinct field names in a process fastest, so an
+  application with many more names decodes more slowly than shown here.`,
   },
 }
