@@ -22,7 +22,10 @@ export function replaceRange<Item>(
   pushAll(target, tail)
 }
 
-/** Up to this length the built-in `splice` is safe, and faster. */
+/**
+ * The maximum number of items to spread into `splice`. It is faster than the fallback, but too many
+ * arguments overflow the stack.
+ */
 const MAX_SPREAD_LENGTH = 1000
 
 /** Returns the largest of `values` and `floor`. */

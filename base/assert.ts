@@ -1,6 +1,6 @@
 /**
- * Thrown when an internal invariant is violated, never for bad input. The component that owns the
- * affected state stops.
+ * Thrown when an internal invariant is violated, which indicates a bug or inconsistent stored data.
+ * It is not used to reject invalid requests. The component that owns the affected state stops.
  */
 export class BrokenInvariant extends Error {
   override readonly name = 'BrokenInvariant'

@@ -1,7 +1,7 @@
 // The injected Clock interface: time, timers, and the end of an event-loop tick. Code that waits or
-// reads the time takes a Clock, so that a seeded simulation can decide what happens when. Apart
-// from code that runs in a browser, only this file may use Date, performance and the process's
-// timers.
+// reads the time takes a Clock, so that a seeded simulation can decide what happens when. Only this
+// file, the command line, browser code and a few adapters (listed in .oxlintrc.json) may use Date,
+// performance and the process's timers.
 //
 // Test runners install fake timers, which would stall a broker in the same process. This file
 // therefore captures the real timers when it is loaded. It takes them from Node's modules, because

@@ -1,5 +1,5 @@
 // The character classes of Java's regular expressions (`\d`, `\p{Alnum}`) and Java's rules for
-// case-insensitive matching. The classes match only ASCII unless they name a Unicode property.
+// case-insensitive matching. As in Java, `\d`, `\s`, `\w` and the POSIX classes match only ASCII.
 import { isError } from './built-in-types.ts'
 
 /** Tests whether a code point is in the set. */
@@ -95,7 +95,10 @@ export function rangeSet(first: number, last: number, letterCase: Case): Charact
   return (code) => holds(code) || holds(upper(code, letterCase)) || holds(folded(code, letterCase))
 }
 
-/** Maps all characters that differ only in case to the same code point. */
+/**
+ * Maps characters that differ only in case to the same code point. With 'ascii' this applies only
+ * to ASCII characters, and with 'exact' to none.
+ */
 export function folded(code: number, letterCase: Case): number {
   if (!hasCase(code, letterCase)) return code
   // The lower case of a dotted capital I is two characters in JavaScript but one in Java.

@@ -1,6 +1,6 @@
 // Parses a java.util.regex pattern into a tree. Flags are resolved here, so each term is
-// self-contained. Patterns that Java rejects are rejected, and so are a few unimplemented features:
-// the flags x, U and c, Unicode blocks, \G, \N, \R, \X and \b{g}.
+// self-contained. Patterns that Java rejects are rejected, and so are a few unimplemented features,
+// such as the flags x, U and c, Unicode blocks, \G, \N, \R, \X and \b{g}.
 import {
   type Case,
   type CharacterSet,

@@ -7,7 +7,7 @@ import { type Look, parsePattern, type Repeat, type Term } from './java-pattern-
 
 export { PatternError } from './java-pattern-syntax.ts'
 
-/** Thrown when matching takes too many steps, so the result is unknown. */
+/** Thrown when matching takes too many steps or recurses too deeply, so the result is unknown. */
 export class MatchTooCostly extends Error {
   override readonly name = 'MatchTooCostly'
 }

@@ -1,6 +1,6 @@
 // The broker's log: one line for each event, as text or JSON. Output and clock are passed in. Names
-// and values may come from clients, so control characters are escaped: they can neither start a
-// new line nor control the terminal.
+// and values may come from clients, so the text format escapes control characters: they can neither
+// start a new line nor control the terminal. The JSON format uses standard JSON escaping.
 import { type Clock, isoTime, systemClock } from './clock.ts'
 import { printable } from './printable.ts'
 

@@ -24,7 +24,11 @@ export function randomUuid(random: Random): Uuid {
   }
 }
 
-/** Returns the canonical form, or undefined if `text` is not 16 bytes in either base64 alphabet. */
+/**
+ * Returns the canonical form, or undefined if `text` is longer than 24 characters or does not
+ * decode to 16 bytes. Decoding is lenient: it accepts both base64 alphabets and skips invalid
+ * characters.
+ */
 export function parseUuid(text: string): Uuid | undefined {
   const bytes = Buffer.from(text, 'base64url')
   return bytes.length === 16 && text.length <= 24 ? bytes.toString('base64url') : undefined

@@ -157,7 +157,10 @@ export class BatchBuilder {
     return new RecordCursor().at(this.#bytes, RECORD_BATCH_OVERHEAD, this.#size, this.#count)
   }
 
-  /** Returns the timestamp of the current record of a cursor that `cursor` has returned. */
+  /**
+   * Returns the timestamp of the cursor's current record. The cursor must come from this builder's
+   * `cursor()` method.
+   */
   timestampAt(cursor: RecordCursor): number {
     return this.#baseTimestamp! + cursor.timestampDelta
   }

@@ -1,6 +1,6 @@
-// Streams through the records of a large compressed batch one block at a time. The decompressed
-// batch is never held in memory in full, and neither is a large record unless the caller needs
-// values.
+// Streams through the records of a large compressed batch one block at a time. Consumed output is
+// dropped, so memory holds little more than the codec's window. A large record is buffered in full
+// only if the caller needs values.
 import { type BatchView, RECORD_BATCH_OVERHEAD } from './batch.ts'
 import { StreamingDecoder, mayDecompressToMoreThan } from './compression/codecs.ts'
 import type { CodecFault } from './compression/scratch.ts'

@@ -100,7 +100,7 @@ export class RecordCursor {
 
   /**
    * Returns the size of the next record including its length prefix, or undefined if the prefix is
-   * missing or incomplete.
+   * missing, incomplete or longer than 5 bytes.
    */
   nextSize(): number | undefined {
     const start = this.#at
@@ -279,7 +279,10 @@ export class RecordCursor {
     return (value >>> 1) ^ -(value & 1)
   }
 
-  /** Reads an int64 varint. Values beyond +-2^53 become +-Infinity. */
+  /**
+   * Reads an int64 varint. Values below -2^53 become -Infinity, and values of 2^53 or more become
+   * Infinity.
+   */
   #varlong(): number {
     const bytes = this.bytes
     let at = this.#at

@@ -11,7 +11,7 @@ export function sizeOfVarint(value: number): number {
   return zigzag < 0x1000_0000 ? 4 : 5
 }
 
-/** Writes an int32 and returns the position after it. */
+/** Writes an int32 as a zigzag varint and returns the position after it. */
 export function putVarint(bytes: Uint8Array, at: number, value: number): number {
   let rest = ((value << 1) ^ (value >> 31)) >>> 0
   let to = at

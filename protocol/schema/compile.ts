@@ -1,7 +1,7 @@
 // Compiles the reader or writer for one version of a message from generated source. This is the
-// only file that creates code from strings. If the process forbids that, it throws EvalError and
-// codec.ts falls back to the interpreter. Each function has a sourceURL, so that it is named in
-// stack traces and profiles.
+// only file that uses `new Function`. If the process forbids code generation from strings, that
+// throws EvalError and codec.ts falls back to the interpreter. Each function has a sourceURL, so
+// that it is named in stack traces and profiles.
 import type { ReadValue, WriteValue } from './kind.ts'
 import type { Message } from './message.ts'
 import { bodyContext } from './message.ts'

@@ -56,7 +56,10 @@ function defaultOf(
   return type === 'float64' ? Number(value) : value
 }
 
-/** Integers beyond 2^53 are strings in the tables. */
+/**
+ * Converts an int64 to its form in a MessageTable: a number if it is a safe integer, otherwise a
+ * string.
+ */
 function inTables(value: bigint): number | string {
   const number = Number(value)
   return Number.isSafeInteger(number) ? number : String(value)

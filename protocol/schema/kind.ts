@@ -167,7 +167,10 @@ export function writeNullText(out: Source, bytes: 2 | 4, context: FieldContext):
   }
 }
 
-/** Reads a length, which is negative for null. A classic length has `bytes` bytes. */
+/**
+ * Reads a length, which is negative for null. A non-compact length has `bytes` bytes. Throws if the
+ * value is null and the field is not nullable.
+ */
 export function readLength(reader: Reader, bytes: 2 | 4, context: FieldContext): number {
   const length = rawLength(reader, bytes, context)
   if (length < 0 && !context.nullable) reader.badNull(context.path)

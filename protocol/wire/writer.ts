@@ -7,7 +7,10 @@ import { isBytes } from '../../base/built-in-types.ts'
 import { EncodedItems, type Part, type RecordParts } from './part.ts'
 import { MAX_STRING_BYTES } from './reader.ts'
 
-/** A value does not fit its field's type, or a field does not exist in the chosen version. */
+/**
+ * Thrown if a message cannot be encoded, for example because a value does not fit its field's type
+ * or a field does not exist in the chosen version.
+ */
 export class Unencodable extends Error {
   override readonly name = 'Unencodable'
   readonly code = 'UNENCODABLE'
@@ -143,7 +146,9 @@ export class Writer {
     this.position = this.buffer.writeUInt32BE(value, this.position)
   }
 
-  /** Values beyond +-2^53 are written as the 64-bit extremes. */
+  /**
+   * Values of 2^53 or more, and values below -2^53, are written as the int64 maximum and minimum.
+   */
   int64(value: number, what: string): void {
     if (Math.floor(value) !== value) this.bad(what, value)
     this.room(8)

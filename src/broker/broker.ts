@@ -1,7 +1,7 @@
 // The broker's composition root, like Apache Kafka's BrokerServer. It creates and connects all
-// components, which start in the order of `brokerComponents` and stop in reverse order. It has no logic of
-// its own, and uses the host system only through injected interfaces. `local-broker.ts` supplies
-// the real implementations.
+// components, which start in the order of `brokerComponents` and stop in reverse order. It has
+// little logic of its own, and uses the host system only through injected interfaces.
+// `local-broker.ts` supplies the real implementations.
 import { writeCleanShutdown } from '../../storage/directory/identity.ts'
 import { BrokerLinks } from './assembly/broker-links.ts'
 import { type ClaimedNode, claimNode, type RequestServer } from './assembly/claimed-node.ts'

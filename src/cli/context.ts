@@ -37,7 +37,7 @@ export interface CommandContext {
   readonly out: (text: string | Uint8Array) => void
   /** Like `out`, but the command keeps running if its output cannot be written. */
   readonly log: (text: string) => void
-  /** Resolves when all earlier output has been written. */
+  /** Resolves when all earlier text has been written to standard output. */
   readonly flushed: () => Promise<void>
   readonly error: (text: string) => void
   /** Whether standard input and standard output are both terminals. */

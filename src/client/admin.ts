@@ -52,7 +52,8 @@ export interface CoordinatorRequest<Reply> {
   /** Extracts the error code that determines whether the request is retried. */
   readonly errorOf: (reply: Reply) => number | undefined
   /**
-   * Error codes to retry in addition to the coordinator errors, such as CONCURRENT_TRANSACTIONS.
+   * Additional error codes to retry, such as CONCURRENT_TRANSACTIONS. Coordinator errors are always
+   * retried.
    */
   readonly retries?: readonly number[]
 }

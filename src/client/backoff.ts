@@ -27,7 +27,8 @@ export class Backoff {
     if (ms > INITIAL_BACKOFF_MS) this.#client.rotateBroker()
     const now = this.#client.clock.monotonic()
     this.#failingSince ??= now
-    // The outage is measured in time, because a single attempt can take a whole request timeout.
+    // Check the elapsed time as well as the backoff, because a single attempt can take a whole
+    // request timeout.
     if (
       !this.#isReported &&
       (now - this.#failingSince >= REPORT_AFTER_MS || this.#ms === MAX_BACKOFF_MS)

@@ -30,8 +30,8 @@ export interface ClientOptions {
   /** How long to wait for a response, in milliseconds (request.timeout.ms). Default: 30,000. */
   readonly requestTimeoutMs?: number
   /**
-   * How long a new connection may take to connect and negotiate API versions, in milliseconds.
-   * Default: the request timeout.
+   * How long a new connection may take to connect and negotiate API versions, in milliseconds. By
+   * default, each step is limited only by the request timeout.
    */
   readonly setupTimeoutMs?: number
 }

@@ -49,9 +49,9 @@ export class CompletedFetch {
   }
 
   /**
-   * Appends records to `taken` while they fit within the poll's limits. Throws ClientError if a
-   * batch cannot be decoded, and the position and `taken` then reflect the records before that
-   * batch.
+   * Appends records to `taken` while they fit within the poll's limits. The first record of a poll
+   * is always taken. Throws ClientError if a batch cannot be decoded. The position and `taken` then
+   * reflect the records that were read before the error.
    */
   take(budget: PollBudget, taken: ConsumedRecord[]): void {
     for (;;) {

@@ -429,7 +429,7 @@ class TopicReader {
 
   /**
    * Restarts at offset 0 after the topic was recreated, because the old offsets do not apply to the
-   * new topic. Throws if the reader may not reset its offsets.
+   * new topic. Throws if the reader has fixed end offsets or may not reset its offsets.
    */
   #restart(followsAll: boolean): void {
     if (this.#ends !== null || resetOf(this.#options) === undefined) {

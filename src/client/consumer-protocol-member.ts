@@ -23,8 +23,8 @@ export interface ConsumerProtocolOptions {
   /** The group.instance.id, which makes this a static member. */
   readonly instanceId?: string
   /**
-   * The server-side assignor, `uniform` or `range`. Default: the first assignor configured on the
-   * broker.
+   * The server-side assignor to request, `uniform` or `range`. The group uses the assignor that
+   * most members request, or the broker's first configured assignor if none is requested.
    */
   readonly assignor?: string | undefined
   /**

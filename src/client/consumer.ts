@@ -354,7 +354,10 @@ export class Consumer {
     }
   }
 
-  /** Stops returning records from the partition until it is resumed or reassigned. */
+  /**
+   * Stops returning records from the partition until it is resumed, or is unassigned and then
+   * assigned again.
+   */
   pause(partition: TopicPartition): void {
     this.#fetcher.pause(partition, true)
   }

@@ -61,7 +61,10 @@ export interface DescribedGroup {
   readonly members: readonly DescribedMember[]
 }
 
-/** Describes groups of one type. `to` must be their coordinator. */
+/**
+ * Describes groups of one type. A group gets an error code if `to` is not its coordinator, which
+ * may be the case with 'any'.
+ */
 export async function describeGroups(
   client: Client,
   type: GroupType,
@@ -161,7 +164,10 @@ const OTHER_PROTOCOL: ReadonlySet<number> = new Set([
   errors.UNSUPPORTED_VERSION,
 ])
 
-/** The coordinator returned an error when asked to describe the group. */
+/**
+ * The coordinator returned an error for a request about the group, usually a request to describe
+ * it.
+ */
 export class DescribeGroupError extends KafkaError {
   /** The broker's error message, if it sent one. */
   readonly reason: string | null

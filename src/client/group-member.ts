@@ -206,9 +206,9 @@ export class GroupMember {
   }
 
   /**
-   * Sends a heartbeat. Returns false if the group is rebalancing and the caller must call `join`
-   * again. Rejects with KafkaError, PeerError or ClientError. The error is retriable while no
-   * coordinator is available, and the member then keeps its partitions.
+   * Sends a heartbeat. Returns false if the caller must call `join` again, because the group is
+   * rebalancing or has removed the member. Rejects with KafkaError, PeerError or ClientError. The
+   * error is retriable while no coordinator is available, and the member then keeps its partitions.
    */
   async heartbeat(): Promise<boolean> {
     const draft = {
@@ -236,8 +236,8 @@ export class GroupMember {
   }
 
   /**
-   * Sends a request to the coordinator once. After a failure, the next request looks up the
-   * coordinator again.
+   * Sends a request to the coordinator once. If the request throws or returns a retriable error
+   * code, the next request looks up the coordinator again.
    */
   async #send<Reply extends { readonly errorCode: number }>(
     send: (to: number) => Promise<Reply>,

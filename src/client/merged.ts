@@ -41,8 +41,8 @@ export interface MergeOptions<Row> {
    */
   readonly from: ReadonlyMap<number, number>
   /**
-   * The offset at which to stop in each partition: the log start offset when reading backwards, or
-   * the log end offset when reading forwards.
+   * The offset at which to stop in each partition. It is inclusive when reading backwards (such as
+   * the log start offset), and exclusive when reading forwards (such as the log end offset).
    */
   readonly until: ReadonlyMap<number, number>
   readonly count: number

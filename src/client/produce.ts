@@ -94,7 +94,10 @@ function split(
   return queues
 }
 
-/** Removes and returns as many records from the front of the queue as fit in one batch. */
+/**
+ * Removes and returns as many records from the front of the queue as fit in one batch. The first
+ * record is taken even if it is too large.
+ */
 function takeBatch(queue: NewRecord[]): NewRecord[] {
   let bytes = 0
   let count = 0

@@ -12,7 +12,10 @@ import {
 } from './producer-batch.ts'
 import type { RecordBuffer } from './record-buffer.ts'
 
-/** How many bytes longer the deltas and the length of a record can become in another batch. */
+/**
+ * The maximum number of bytes by which a record grows when it moves to another batch, where its
+ * offset delta, timestamp delta and length may need longer varints.
+ */
 const MAX_DELTA_GROWTH = 12
 
 /** The id and epoch by which brokers track the sequence numbers of an idempotent producer. */
@@ -63,8 +66,8 @@ export interface PartitionQueue {
   identity: ProducerIdAndEpoch | null
   sequence: number
   /**
-   * The maximum number of records in the next batch. It is halved after an error that a single
-   * record may have caused.
+   * The maximum number of records in the next batch. After an error that a single record may have
+   * caused, it is set to half the record count of the failed batch.
    */
   most: number
   failures: number
@@ -153,7 +156,7 @@ export function unbatch(partitionQueue: PartitionQueue): void {
   partitionQueue.batch = null
 }
 
-/** Returns the records of batches, buffers and single records one by one. */
+/** Flattens batches, buffers and single records into one list of records. */
 export function recordsOf(
   items: readonly (QueuedRecord | ProducerBatch | RecordBuffer)[],
 ): QueuedRecord[] {

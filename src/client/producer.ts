@@ -1,8 +1,9 @@
 // A long-lived producer that accepts records one at a time and reports each delivery through a
-// callback. With acks=-1 it is idempotent, so retries create no duplicates. Retriable errors are
-// retried indefinitely. Each partition has at most one batch in flight, and records that arrive in
-// the meantime form the next batch, so batches grow with the load and stay in order. The queues are
-// unbounded, so the caller must limit the number of pending records.
+// callback. With acks=-1 it is idempotent, so retries create no duplicates, unless the client is
+// not authorized to get a producer id. Retriable errors are retried indefinitely. Each partition
+// has at most one batch in flight, and records that arrive in the meantime form the next batch, so
+// batches grow with the load and stay in order. The queues are unbounded, so the caller must limit
+// the number of pending records.
 import { pushAll } from '../../base/arrays.ts'
 import { ZERO_UUID } from '../../base/uuid.ts'
 import { Produce } from '../../protocol/api/00-produce.ts'
@@ -117,8 +118,9 @@ export function isRecordError(error: Error): boolean {
 }
 
 /**
- * Errors that mean the broker has lost the producer's state or some of its records. The producer
- * recovers by getting a new producer id and restarting its sequence numbers.
+ * Errors that mean the broker has lost the producer's state or some of its records. A
+ * non-transactional producer recovers by getting a new producer id and restarting its sequence
+ * numbers.
  */
 const PRODUCER_STATE_ERRORS: readonly number[] = [
   errors.OUT_OF_ORDER_SEQUENCE_NUMBER,
@@ -327,8 +329,9 @@ export class Producer {
    * for a retry.
    */
   async #sendTo(leaderId: number, all: readonly PartitionQueue[]): Promise<void> {
-    // A batch that may exceed the broker's socket.request.max.bytes gets its own connection, so
-    // that the broker does not close the shared one.
+    // A large batch whose connection was dropped repeatedly may exceed the broker's
+    // socket.request.max.bytes. It gets its own connection, so that the broker does not close the
+    // shared one.
     const { drops, bytes } = all[0]!.batch!
     const isIsolated = drops >= SUSPECT_DROPS && bytes.length > BATCH_BYTES
     if (this.#transactions !== undefined && !(await this.#enlist(this.#transactions, all))) return
@@ -662,8 +665,9 @@ export class Producer {
           throw new KafkaError(reply.errorCode, 'Failed to get a producer id')
         this.#identity = reply
       } catch (error) {
-        // If the client is not authorized to get a producer id, continue without idempotence. The
-        // Produce responses then show which topics it may write to.
+        // Continue without idempotence if the broker is too old, the client was closed, or it is
+        // not authorized to get a producer id. In the last case, the Produce responses show which
+        // topics it may write to.
         if (isClientUnusable(error) || hasCode(error, errors.CLUSTER_AUTHORIZATION_FAILED)) {
           this.#identity = NO_PRODUCER_ID
           break

@@ -1,5 +1,6 @@
-// Collects records for one topic that must not be sent yet. It partitions and encodes them in
-// advance, so that `Producer.sendAll` only has to take over the finished batches.
+// Collects records for one topic that must not be sent yet. It encodes them in advance, and
+// partitions them if the topic's metadata is known, so that `Producer.sendAll` normally only has to
+// take over the finished batches.
 import type { BinaryRecord } from '../../protocol/records/builder.ts'
 import type { TopicMetadata } from './client.ts'
 import {
@@ -34,7 +35,7 @@ export class RecordBuffer {
     return this.queues.size === 0
   }
 
-  /** The highest partition that a record has asked for, or 0. */
+  /** The highest partition number that a record has specified explicitly, or 0. */
   get highestPartition(): number {
     return this.#highestPartition
   }

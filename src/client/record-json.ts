@@ -54,11 +54,14 @@ export interface ParsedField {
    * bytes of its JSON text.
    */
   readonly bytes: Uint8Array | null
-  /** The JSON text to encode if a schema applies. Undefined for null and for base64 bytes. */
+  /**
+   * The JSON text to encode if a schema applies. Undefined for null and for base64 bytes, unless
+   * `isDecoded` is true.
+   */
   readonly json: string | undefined
   /**
-   * True if the record has a `keySchema` or `valueSchema` for this field. The field was then
-   * decoded with a schema, so `bytes` are not the original bytes.
+   * True if the record has this field and a `keySchema` or `valueSchema` object for it. The field
+   * was then decoded with a schema, so `bytes` are not the original bytes.
    */
   readonly isDecoded: boolean
   /** The record's `keySchema` or `valueSchema`, as it is written. */

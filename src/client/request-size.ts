@@ -3,7 +3,7 @@
 
 /** The default of max.request.size. */
 const MAX_REQUEST_BYTES = 1024 * 1024
-/** An upper bound for the request header, with its client id and transactional id. */
+/** The space reserved for the request header, with its client id and transactional id. */
 const HEADER_BYTES = 1024
 /** An upper bound for the fields around one batch, without the topic's name. */
 const PARTITION_BYTES = 32

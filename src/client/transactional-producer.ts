@@ -35,9 +35,10 @@ export interface TransactionalProducerOptions extends Omit<ProducerOptions, 'ack
 }
 
 /**
- * The highest API versions for each transaction protocol version. The broker infers the protocol
- * from them. TxnOffsetCommit 6 is not used because it identifies topics by id, and
- * AddPartitionsToTxn 4 is only for brokers.
+ * The highest versions of Produce, TxnOffsetCommit and EndTxn for each transaction protocol
+ * version. The broker infers the protocol from them. TxnOffsetCommit 6 is not used because it
+ * identifies topics by id. AddPartitionsToTxn (below) stays at version 3, because version 4 is only
+ * for brokers.
  */
 const VERSIONS = {
   1: { produce: 11, offsets: 4, end: 4 },
@@ -325,7 +326,8 @@ export class TransactionalProducer {
   async #end(committed: boolean): Promise<void> {
     if (this.#state === 'closed') throw this.#failure!
     this.#state = 'ending'
-    // In version 1 the coordinator rejects EndTxn if nothing was added to the transaction.
+    // With transaction version 1, the coordinator rejects EndTxn if nothing was added to the
+    // transaction.
     if (this.#protocol === 2 || this.#enlisted.size > 0) {
       const { producerId, producerEpoch } = await this.#ask(this.#coordinator, {
         api: EndTxn,

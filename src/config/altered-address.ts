@@ -7,7 +7,10 @@ import { StartFailure } from './start-failure.ts'
 
 const KEY = 'advertised.listeners'
 
-/** Returns the dynamically set advertised address of `listener`, or undefined if there is none. */
+/**
+ * Returns the dynamically set advertised address of `listener`, or undefined if there is none. Such
+ * an address applies only in a container (samsa.container).
+ */
 export function alteredAddress(layers: ConfigLayers, listener: string): Endpoint | undefined {
   const text = layers.brokerOverrides.get(KEY)
   if (text === undefined || !layers.broker.get('samsa.container')) return undefined

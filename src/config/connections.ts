@@ -8,7 +8,10 @@ export interface ConnectionLimits {
   readonly total: number
   /** Limits by listener name. A listener without an entry has no limit of its own. */
   readonly perListener: ReadonlyMap<string, number>
-  /** Inter-broker and controller listeners, which are exempt from the broker-wide limit. */
+  /**
+   * Listeners that are exempt from the broker-wide limit: the controller listeners, and the
+   * inter-broker listener unless it is the only broker listener.
+   */
   readonly internalListeners: ReadonlySet<string>
   readonly defaultPerHost: number
   readonly exceptions: ReadonlyMap<string, number>

@@ -1,6 +1,9 @@
 // Parses ISO 8601 durations such as PT1H30M, which Apache Kafka reads with java.time.Duration.
 
-/** Returns the duration in milliseconds, or undefined if `text` is not a valid duration. */
+/**
+ * Returns the duration in milliseconds, or undefined if `text` does not have the form PnDTnHnMn.nS.
+ * Each part is optional, and signs are not supported.
+ */
 export function durationMs(text: string): number | undefined {
   const match = /^P(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$/i.exec(text)
   if (match === null) return undefined

@@ -131,7 +131,8 @@ export function dotted(text: string): string {
 
 /**
  * Returns true for a variable that configures the JVM, Log4j or the installation in Apache Kafka's
- * scripts and images. Such a variable is never a configuration key and does not apply to Samsa.
+ * scripts and images. Such a variable is not a configuration key. Samsa uses only the JAAS file
+ * that KAFKA_OPTS names.
  */
 export function isForJava(variable: string): boolean {
   return /^KAFKA_((.+_)?OPTS|JMX_.+|LOG4J_.+|TOOLS_LOG4J_.+|HOME|VERSION|DEBUG)$/.test(variable)

@@ -1,7 +1,10 @@
 // Decodes a configuration file, detecting its encoding. Java reads properties files as Latin-1 with
 // \u escapes, but most editors write UTF-8, and some on Windows write UTF-16.
 
-/** Returns the decoded text, or undefined if the bytes are not text in any of these encodings. */
+/**
+ * Returns the decoded text without a byte order mark, or undefined if it contains a NUL character,
+ * which indicates a binary file.
+ */
 export function textOf(bytes: Uint8Array): string | undefined {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
   const isBigEndian = isUtf16BigEndian(buffer)

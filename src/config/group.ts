@@ -92,7 +92,10 @@ function outOfBounds(name: string, min: number, max: number): string {
   return `${name} must be in the range ${min} to ${max} inclusive.`
 }
 
-/** Returns an error message unless the session timeout is greater than the heartbeat interval. */
+/**
+ * Returns an error message if the session timeout is not greater than the heartbeat interval. The
+ * check is skipped if `overrides` sets neither key.
+ */
 function validateSessionTimeout(
   layers: ConfigLayers,
   overrides: Overrides,

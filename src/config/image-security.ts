@@ -164,7 +164,8 @@ class BitnamiVariables {
       password: this.#takeVariable('CERTIFICATE_PASSWORD'),
     }
     // Bitnami's image ignores all of these variables if the user mounts a server.properties. Only
-    // MOUNTED is checked, because the other directory always contains this package's own file.
+    // MOUNTED is checked, because /opt/bitnami/kafka/config always contains this package's own
+    // server.properties.
     if (this.#read(`${MOUNTED}server.properties`) !== undefined) return new Map()
     const protocols = this.#protocols()
     const listeners = [...protocols].filter(([, protocol]) => protocol.startsWith('SASL_'))

@@ -46,7 +46,10 @@ export interface ListenerTexts {
   readonly listeners: readonly string[]
   /** The key that the user set, which error messages about `listeners` refer to. */
   readonly key: 'listeners' | 'advertised.listeners'
-  /** True if Samsa chose the listener. Its advertised address is then determined per connection. */
+  /**
+   * True if Samsa chose the listener. Unless advertised.listeners gives its address, the advertised
+   * address is then determined per connection.
+   */
   readonly isDefault: boolean
   readonly advertised: readonly string[] | null
   readonly protocolMap: string

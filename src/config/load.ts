@@ -330,9 +330,9 @@ function listenOnAdvertised(state: LoadState): boolean {
 }
 
 /**
- * Listens on port 9092 as well as on the advertised port, so that both Docker port mappings work.
- * With the advertised address localhost:19092, Bitnami's image needs `-p 19092:9092` and Apache's
- * needs `-p 19092:19092`.
+ * If the only advertised listener uses PLAINTEXT, listens on port 9092 as well as on the advertised
+ * port, so that both Docker port mappings work. With the advertised address localhost:19092,
+ * Bitnami's image needs `-p 19092:9092` and Apache's needs `-p 19092:19092`.
  */
 function listenWherePublished(settings: Map<string, Setting>, advertised: string): void {
   const also = withPublishedListener(
@@ -403,7 +403,10 @@ export function selectsByRack(selectorClass: string | null): boolean {
   return selectorClass?.split('.').at(-1) === 'RackAwareReplicaSelector'
 }
 
-/** How `listeners` was chosen if the user did not set it. */
+/**
+ * The origin of `listeners` if the user did not set it: the profile's default (`hasOwnListeners`),
+ * or advertised.listeners (`isFromAdvertised`).
+ */
 interface ListenersOrigin {
   readonly hasOwnListeners: boolean
   readonly isFromAdvertised: boolean

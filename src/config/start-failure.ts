@@ -18,7 +18,8 @@ export class StartFailure extends Error {
    */
   readonly sentence: string
   /**
-   * The exit code that the CLI uses for this error: 2 for an invalid configuration, otherwise 1.
+   * The exit code that the CLI uses for this error: 2 for an invalid configuration or command line,
+   * and 1 for most other failures.
    */
   readonly exitCode: number
 

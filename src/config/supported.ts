@@ -36,7 +36,7 @@ export function rejectUnsupported(config: BrokerConfig): void {
   if (error !== undefined) throw usageFailure(error)
 }
 
-/** Returns the entries of super.users, each in the form `type:name`. */
+/** Returns the non-empty entries of super.users. Their form (`type:name`) is not checked here. */
 export function superUsers(config: BrokerConfig): string[] {
   const users = (config.get('super.users') ?? '').split(';').map((user) => user.trim())
   return users.filter((user) => user !== '')

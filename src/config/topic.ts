@@ -93,7 +93,10 @@ function inherited(layers: ConfigLayers, key: Key): ConfigValue {
   return initialValue(key)
 }
 
-/** Converts the unit. A negative value means no limit in every unit, and is left unchanged. */
+/**
+ * Converts to a smaller unit by multiplying by `times`. A negative value means no limit in every
+ * unit, and is left unchanged.
+ */
 function inUnit(value: number, times: number): number {
   return value < 0 ? value : value * times
 }

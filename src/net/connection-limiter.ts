@@ -1,7 +1,8 @@
 // Enforces max.connections and related limits across all listeners of a broker, like Apache Kafka's
 // `ConnectionQuotas`. A client over the broker or listener limit waits until another client
-// disconnects. A client over the limit for its address is rejected. Connections from other nodes do
-// not wait for max.connections. The longest-idle client is disconnected to make room for them.
+// disconnects, unless the wait queue is full. A client over the limit for its address is rejected.
+// Connections from other nodes do not wait for max.connections. The longest-idle client is
+// disconnected to make room for them.
 import type { HostLimits, HostNames } from './host-names.ts'
 
 /**

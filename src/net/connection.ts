@@ -39,9 +39,9 @@ const HALF_CLOSED_MS = 100
 const MAX_STARTS_PER_TICK = 256
 
 /**
- * The state of a request when its handler returns. 'answered' means that its slot is complete.
- * 'pending' means that the response comes later. 'pending-order-fixed' is like 'pending', but a
- * following Produce request may start now.
+ * The state of a request when its handler returns. 'answered' means that the request is finished
+ * and nothing is left to wait for. 'pending' means that the response comes later.
+ * 'pending-order-fixed' is like 'pending', but a following Produce request may start now.
  */
 export type Started = 'answered' | 'pending' | 'pending-order-fixed'
 
@@ -101,7 +101,10 @@ export class Connection implements SocketEvents, BudgetHolder {
   readonly listenerName: string
   /** The client ID from the latest request header. */
   clientId: string | null = null
-  /** The client software name from ApiVersions, or 'unknown' before that request. */
+  /**
+   * The client software name from ApiVersions (version 3 and later), or 'unknown' if the client has
+   * not sent one.
+   */
   softwareName = 'unknown'
   /** The principal that this connection's requests run as. */
   principal: Principal = ANONYMOUS

@@ -1,7 +1,7 @@
 // The connections that have responses to send or requests to start at the end of this tick. The
-// broker calls flush() after it has written the logs, advanced the high watermarks, run the
-// state machines and completed waiting requests. One socket write then carries all of a
-// connection's responses from the tick.
+// broker calls flush() after it has written the logs, advanced the high watermarks, completed
+// waiting requests and run the state machines. One socket write then carries all of a connection's
+// responses from the tick.
 
 export interface Flushable {
   flush(): void

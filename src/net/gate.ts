@@ -1,7 +1,7 @@
-// Admission control for one port. From the moment it is accepted, before any handshake, a
-// connection counts toward max.connections and related limits, and toward the connection creation
-// rates. Nothing is read from a connection while it waits. The gate is independent of the port's
-// protocol.
+// Admission control for one port. A connection is checked against max.connections and related
+// limits, and against the connection creation rates, as soon as it is accepted and before any
+// handshake. In-process connections from the host application are exempt. Nothing is read from a
+// connection while it waits. The gate is independent of the port's protocol.
 import type { Clock } from '../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../base/deadlines.ts'
 import type { ConnectionLimiter, CountedConnection, WaitingClient } from './connection-limiter.ts'

@@ -74,7 +74,7 @@ class HttpConnections {
   readonly #options: HttpOptions
   /** The number of pending requests on each connection. */
   readonly #open = new Map<Socket, number>()
-  /** The idle connections, oldest first, each with its timeout. */
+  /** The idle connections, oldest first, each with its timeout if it has one. */
   readonly #waiting = new Map<Socket, Alarm | undefined>()
 
   constructor(options: HttpOptions) {

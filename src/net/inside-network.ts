@@ -16,9 +16,15 @@ const FIRST_OUTSIDE_PORT = 1024
 type Accept = Parameters<Network['listen']>[1]
 
 export class InsideNetwork {
-  /** The network for brokers. Their listeners accept both TCP and in-memory connections. */
+  /**
+   * The network for brokers. Their listeners accept in-memory connections, and also TCP connections
+   * unless a fixed port below `firstOutsidePort` is used.
+   */
   readonly outer: Network
-  /** The network for clients in this process. */
+  /**
+   * The network for brokers. Their listeners accept in-memory connections, and also TCP connections
+   * unless the port is a fixed one below `firstOutsidePort`.
+   */
   readonly inner: Network
   readonly #tcp: Network
   readonly #memory: Network

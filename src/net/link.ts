@@ -35,12 +35,15 @@ export interface LinkCall<Q extends Shape, R extends Shape> {
    * during the callback.
    */
   readonly isKept?: boolean
-  /** If true, Unencodable is not logged, because the caller handles it without retrying. */
+  /**
+   * If true, nothing is logged when the peer is too old for the request (Unencodable), because the
+   * caller handles that error without retrying.
+   */
   readonly expectsOlder?: boolean
 }
 
 export interface LinkOptions extends PeerOptions {
-  /** Called when the peer closes an open connection. */
+  /** Called when an open connection is lost, because the peer closed it or the socket failed. */
   lost?(reason: PeerError): void
   /** Called with a log line when the peer's API versions cannot represent a request. */
   note?(line: string): void

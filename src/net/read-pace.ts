@@ -16,8 +16,8 @@ const MAX_FAST_READS = 4096
 
 export class ReadPace {
   /**
-   * The number of consecutive fast reads, and the number required to predict that the next one will
-   * be fast.
+   * The number of fast background reads since the last slow read, and the number required to
+   * predict that the next read will be fast.
    */
   #quick = 0
   #wanted = MIN_FAST_READS

@@ -23,8 +23,8 @@ export interface BudgetHolder {
 export interface ReceiveBudgetLimits {
   readonly maxBytes: number
   /**
-   * The time, in milliseconds, in which the connection that is allowed to keep reading over the
-   * limit must complete a request.
+   * While `maxBytes` is exceeded, one connection may keep reading a large request. It must complete
+   * the request within this many milliseconds.
    */
   readonly patienceMs: number
 }

@@ -103,8 +103,8 @@ function isParked(slot: { readonly state: string; readonly isOrderFixed: boolean
 }
 
 /**
- * Creates the array with its first element. There is usually only one part, and a push onto an
- * empty array allocates room for 17.
+ * Appends a part, or creates the array with that part if `parts` is null. There is usually only one
+ * part, and in V8 a push onto an empty array allocates room for 17.
  */
 function appended(parts: Part[] | null, part: Part): Part[] {
   if (parts === null) return [part]

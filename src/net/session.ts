@@ -18,15 +18,17 @@ export const ANONYMOUS: Principal = { type: 'User', name: 'ANONYMOUS' }
 export const HOST_PROGRAM: Principal = { type: 'Process', name: 'samsa' }
 
 /**
- * Authentication failed: the broker rejected the client, or the client does not trust the broker.
+ * Authentication failed, for example because the broker rejected the client, the client does not
+ * trust the broker, or no token could be obtained.
  */
 export class LoginRefused extends Error {
   override readonly name = 'LoginRefused'
 }
 
 /**
- * Authentication got no response. The broker may be restarting or may use a different security
- * protocol.
+ * Authentication failed for a reason that may be temporary: the broker did not respond, or an OAuth
+ * token is unavailable for now. A broker that does not respond may be restarting or may use a
+ * different security protocol.
  */
 export class LoginUnanswered extends LoginRefused {}
 
@@ -40,7 +42,10 @@ export type LoginOutcome =
 
 /** The SASL authentication state of one connection. */
 export interface Session {
-  /** True if the client is authenticated and may send any request. */
+  /**
+   * True if the client has authenticated. It stays true when the session expires, so use `refusal`
+   * to check whether a request is allowed.
+   */
   readonly isOpen: boolean
   /**
    * True if the next frame is a raw SASL token instead of a request, because the client used

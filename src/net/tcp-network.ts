@@ -159,7 +159,7 @@ class TcpNetwork implements Network {
       raw.off('error', failed)
       socket = new TcpSocket(this.#nextId++, raw, this.#shared)
       socket.attach(events)
-      // pause() and resume() take effect from here on.
+      // Start reading. Before this call, resume() does not read from the socket.
       socket.begin()
       connected(socket)
     })

@@ -75,7 +75,7 @@ export class TcpSocket implements Socket {
   #regionFrom = 0
   /** Reads the current region in the background if reading may block. */
   #reader: RegionReader | undefined
-  /** Created for the first region whose reads may block. */
+  /** Created when a region is first read in the background. */
   #pace: ReadPace | undefined
   /**
    * True if the socket accepted the last piece of a region immediately, in which case the next
@@ -178,7 +178,10 @@ export class TcpSocket implements Socket {
     this.#advance()
   }
 
-  /** Whether nothing is queued ahead of a new write. */
+  /**
+   * Whether a write can start at once: the socket is not destroyed and nothing is queued ahead of
+   * it.
+   */
   #isFree(): boolean {
     return this.#queue.length === 0 && this.#heldByWrite === 0 && !this.#socket.destroyed
   }
@@ -281,7 +284,10 @@ export class TcpSocket implements Socket {
     return reader.isReady()
   }
 
-  /** Writes the consecutive byte parts that start at #partIndex. */
+  /**
+   * Writes the byte part at #partIndex, joined with the byte parts that follow it as long as the
+   * total fits in COALESCE_BYTES.
+   */
   #writeBytes(parts: readonly Part[]): void {
     const first = this.#partIndex
     let bytes = 0
@@ -469,7 +475,10 @@ export class TcpSocket implements Socket {
     this.#events!.drained()
   }
 
-  /** Notifies the senders whose parts are no longer needed. */
+  /**
+   * Runs the callbacks whose writes have completed, which tells the senders that their buffers are
+   * no longer needed.
+   */
   #runCallbacks(): void {
     while (this.#callbacks.length > 0 && this.#callbacks[0]!.after <= this.#writesDone) {
       this.#callbacks.shift()!.run()

@@ -1,5 +1,5 @@
-// Outgoing TLS connections. Server certificates are verified against the given CA certificates, or
-// against Node's defaults.
+// Outgoing TLS connections. Unless `acceptsAll` is set, server certificates are verified against
+// the given CA certificates, or against Node's defaults.
 import { isIP } from 'node:net'
 import {
   checkServerIdentity,
@@ -30,7 +30,8 @@ export interface ClientTls extends TlsSettings {
 
 export interface TlsNetworkOptions {
   /**
-   * CA certificates (PEM) that replace Node's defaults. A function is called for each connection.
+   * CA certificates (PEM) that replace Node's defaults. If this is a function, it is called for
+   * each connection.
    */
   readonly ca?: string | (() => string)
   readonly clock?: Clock

@@ -19,15 +19,17 @@ export interface ServerTls extends TlsSettings {
 
 export interface TlsListening {
   readonly tls: ServerTls
-  /** Called for each failed handshake. */
+  /**
+   * Called when a handshake fails, unless the connection's owner closed it during the handshake.
+   */
   readonly refused: (host: string, why: string) => void
   /** The timeout for a client's handshake (default: 30 seconds). */
   readonly patienceMs?: number
 }
 
 /**
- * Effectively disables Node's timeout, which measures only inactivity. The connection's owner
- * limits the whole handshake.
+ * Effectively disables Node.js's TLS handshake timeout, which measures only inactivity. The
+ * connection's owner limits the duration of the whole handshake.
  */
 const MAX_TIMER_MS = 2 ** 31 - 1
 

@@ -1,7 +1,7 @@
 // Implements `Socket` for a connection that a TLS listener has accepted, so that its owner can
 // count, pause and close it before the handshake. The handshake starts only when the peer has sent
-// data and the socket is not paused, so a health check costs no cryptography. It has a timeout.
-// After the handshake, a TcpSocket does the work.
+// data and the socket is not paused, so a health check costs no cryptography. The connection is
+// closed if the handshake does not finish in time. After the handshake, a TcpSocket does the work.
 import type { Socket as NodeSocket } from 'node:net'
 import type { Alarm, Clock } from '../../base/clock.ts'
 import type { Part } from '../../protocol/wire/part.ts'

@@ -34,7 +34,10 @@ export function outdatedPart(pem: string): string | undefined {
   return bits < BITS.usual ? `${nameOf(certificate)} has a key of only ${bits} bits` : undefined
 }
 
-/** Returns the reason why Java would reject this peer certificate, if it would. */
+/**
+ * Returns the reason why Java would reject this peer certificate as too weak, or undefined if its
+ * signature digest and key size are acceptable.
+ */
 export function tooWeakForJava(der: Buffer): string | undefined {
   const certificate = new X509Certificate(der)
   const digest = digestOf(certificate)

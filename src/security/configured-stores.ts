@@ -66,9 +66,9 @@ export function clientTls(value: StoreValue, read: ReadFile): ClientTls {
   if (entry?.chain.length === 0)
     throw new StoreError('the keystore has a private key but no certificate for it')
   const trust = trustStore(value, read)
-  // As in Java, an empty truststore trusts nothing. Java trusts only the first certificate of a
-  // key's chain, but setups that use one file for both stores rely on the CA certificates that
-  // follow it.
+  // As in Java, an empty truststore trusts nothing. If the truststore contains a key, its whole
+  // chain is trusted. Java trusts only the first certificate, but setups that use one file for both
+  // stores rely on the CA certificates that follow it.
   const trusted = trust && [...trust.certificates, ...trust.keys.flatMap(({ chain }) => chain)]
   const hasOutdated = [...(entry?.chain ?? []), ...(trusted ?? [])].some(isOutdated)
   return usable({

@@ -9,8 +9,8 @@ export interface LoginModule {
 }
 
 /**
- * A JAAS syntax error. The message gives the location but never quotes a value, which may be a
- * password.
+ * A JAAS syntax error. The message may name a section, login module or option, but omits option
+ * values, which may be passwords.
  */
 export class JaasError extends Error {
   override readonly name = 'JaasError'

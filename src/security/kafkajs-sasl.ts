@@ -9,7 +9,10 @@ export type KafkaJsSasl = Login<'plain' | 'scram-sha-256' | 'scram-sha-512'>
 
 const MECHANISMS = ['plain', 'scram-sha-256', 'scram-sha-512'] as const
 
-/** `mechanism` is Kafka's name for it, such as SCRAM-SHA-256. */
+/**
+ * Returns the `sasl` option for kafkajs. `mechanism` is a Kafka mechanism name, such as
+ * SCRAM-SHA-256.
+ */
 export function kafkaJsSasl(mechanism: string, username: string, password: string): KafkaJsSasl {
   const name = MECHANISMS.find((known) => known === mechanism.toLowerCase())
   if (name === undefined)

@@ -1,5 +1,5 @@
-// RC2 decryption in CBC mode (RFC 2268). keytool encrypted certificates with RC2 until Java 9, and
-// OpenSSL no longer enables it.
+// RC2 decryption in CBC mode (RFC 2268). Older versions of keytool encrypted certificates with RC2,
+// and OpenSSL no longer enables it by default.
 
 const TABLE = Buffer.from(
   'd978f9c419ddb5ed28e9fd794aa0d89dc67e37832b76538e624c6488448bfba2' +

@@ -1,6 +1,6 @@
 // Builds a listener's SASL mechanisms, with their users and rules, from its configuration. Apache
-// Kafka's own Java classes are recognized by name. Any other class is rejected, because it would
-// decide who can authenticate and Samsa cannot run it.
+// Kafka's own Java classes are recognized by name. Any other class is rejected if it could decide
+// who can authenticate, because Samsa cannot run it.
 import type { Clock } from '../../base/clock.ts'
 import type { Random } from '../../base/random.ts'
 import type { ListenerValue } from '../config/listener-values.ts'

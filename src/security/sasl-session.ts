@@ -28,7 +28,7 @@ export interface SaslSessionOptions {
   readonly clock: Clock
   /** Called when the client has authenticated for the first time. */
   opened(principal: Principal): void
-  /** Called with the reason for the log when authentication fails. */
+  /** Called when authentication fails. `reason` is meant for the broker's log. */
   refused(reason: string): void
 }
 

@@ -34,7 +34,10 @@ export function scramUsers(text: string, random: Random): ScramUser[] {
   return parts.map((part) => scramUser(part, random))
 }
 
-/** Parses one user. Throws SaslError, whose message never quotes a secret. */
+/**
+ * Parses one user. Throws SaslError. To avoid revealing secrets, its message quotes no value other
+ * than `name` and `iterations`.
+ */
 export function scramUser(text: string, random: Random): ScramUser {
   const match = /^(SCRAM-SHA-(?:256|512))=\[(.*)\]$/s.exec(text.trim())
   if (match === null) {

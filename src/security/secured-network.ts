@@ -22,7 +22,10 @@ const AUTHENTICATION_TIMEOUT_MS = 30_000
 const TLS_ERROR_CODES =
   /CERT|^ERR_(SSL|TLS)|^EPROTO|^UNABLE_TO_|^INVALID_(CA|PURPOSE)|^PATH_LENGTH|^UNSPECIFIED/
 
-/** Returns `inner` itself if the client uses neither TLS nor SASL. */
+/**
+ * Wraps a network so that outgoing connections use the given TLS and SASL settings. Returns `inner`
+ * itself if the client uses neither.
+ */
 export function securedNetwork(
   inner: Network,
   { tls, login }: ClientSecurity,

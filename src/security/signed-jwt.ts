@@ -9,7 +9,10 @@ export interface SignedRules {
   readonly principalClaim: string
   readonly scopeClaim: string
   readonly issuer: string | null
-  /** A token must name one of these. If there are none, it must have no "aud" claim. */
+  /**
+   * A token must name one of these. If there are none, it must have no "aud" claim, unless
+   * `allowsUnverifiedAudience` is set.
+   */
   readonly audiences: readonly string[]
   /** Skips the audience check if `audiences` is empty. */
   readonly allowsUnverifiedAudience: boolean
@@ -135,7 +138,11 @@ const FAILED_CLAIMS: Readonly<Record<string, string>> = {
   nbf: 'the token is not valid yet',
 }
 
-/** Some of jose's messages quote the token's header, so none of them may reach the log. */
+/**
+ * Converts jose's validation errors to InvalidToken with new messages, because some of jose's
+ * messages quote the token's header and must not reach the log. Any other error is returned
+ * unchanged.
+ */
 function rejectionOf(error: JoseError): Error {
   const { code, claim, reason } = error
   if (claim !== undefined) {

@@ -64,7 +64,7 @@ export interface ClusterOptions {
    */
   readonly syncMs?: (id: number) => number
   readonly seed?: number
-  /** Called with each line that a node logs. */
+  /** Called with a description of each line that a node logs, and of each node failure. */
   readonly said?: (line: string) => void
 }
 

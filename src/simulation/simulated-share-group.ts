@@ -66,15 +66,18 @@ export class SimulatedShareGroup {
     this.#poller.isThorough = true
   }
 
-  /** Reverses `finish`, so that members use processing delays again and faults can resume. */
+  /**
+   * Reverses `finish`, so that faults can resume. Members leave fast mode, and the poller stops
+   * reading the full share state, which would fence former leaders.
+   */
   linger(): void {
     for (const member of this.#pool.members) member.hurry(false)
     this.#poller.isThorough = false
   }
 
   /**
-   * Describes the records that are not yet accepted or archived, or returns undefined if there are
-   * none.
+   * Describes the first partition that may still have lag, or else the first record that was lost
+   * or is not finished. Returns undefined if there is none.
    */
   missing(partitions: readonly (readonly StoredRecord[])[]): string | undefined {
     const { places } = this.#poller

@@ -1,5 +1,5 @@
-// The broker settings for a simulation run. They vary with the seed and use short intervals, so
-// that events that take a long time on a real cluster happen within a run.
+// The broker settings for a simulation run. They vary with the seed. Full runs use short intervals,
+// so that events that take a long time on a real cluster happen within a run.
 import { below, randomOf } from '../../base/random.ts'
 import type { ShareRules } from './checks/share-ledger.ts'
 

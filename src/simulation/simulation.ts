@@ -186,8 +186,8 @@ class Simulation {
       this.#quorum?.isDone !== false &&
       areReplicasInSync(this.#cluster)
     await this.#until(isWhole, MAX_RECOVERY_MS)
-    // Read the offsets only now. As in Apache Kafka, a former coordinator that does not know it was
-    // replaced could have responded earlier.
+    // Read the committed offsets only after recovery. Before that, a former coordinator that does
+    // not know it was replaced could respond with stale offsets, as in Apache Kafka.
     for (const committer of committers) committer.finish()
     const isRead = (): boolean => committers.every(({ found }) => found !== undefined)
     await this.#until(() => isRead() && isWhole(), MAX_RECOVERY_MS)

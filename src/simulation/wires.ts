@@ -106,7 +106,10 @@ export class SimulatedNetwork {
     return this.#cut.has(link) ? Infinity : (this.#restored.get(link)?.at ?? 0)
   }
 
-  /** Returns when the bytes that were lost in the link's last outage arrive. */
+  /**
+   * Returns the time at which the bytes lost in the link's last outage arrive after retransmission,
+   * or 0 if there was no outage.
+   */
   resentAt(from: HostId, to: HostId): number {
     const outage = this.#restored.get(`${from}>${to}`)
     return outage === undefined ? 0 : outage.at + this.resentAfterMs(from, to, outage.outageMs)

@@ -19,7 +19,10 @@ export interface Finding {
   readonly kind: FindingKind
   /** What happened. The wording may change between releases. */
   readonly message: string
-  /** What to change, in the settings of the client's library if it was recognized. */
+  /**
+   * Advice on what to change. It names the settings of the client's library, if the library was
+   * recognized.
+   */
   readonly fix: string
   /** The ID of the client to change. It is empty if the client sent none. */
   readonly clientId: string

@@ -16,7 +16,8 @@ export function isOfNode(clientId: string | null): boolean {
 }
 
 /**
- * Whether the client is one of Samsa's own components, whose errors are of no interest to users.
+ * Whether the client is the console, the schema registry, a broker or a controller. Their errors
+ * are of no interest to users.
  */
 export function isOwn(clientId: string | null): boolean {
   return clientId === CONSOLE_CLIENT_ID || clientId === REGISTRY_CLIENT_ID || isOfNode(clientId)

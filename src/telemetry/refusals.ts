@@ -32,7 +32,7 @@ export class Refusals {
     this.#kept.set(key, { ...refused, count, firstAt, lastAt: now })
   }
 
-  /** Returns the entries, newest first. */
+  /** Returns the entries, most recently updated first. */
   list(): Refusal[] {
     return [...this.#kept.values()].toReversed()
   }

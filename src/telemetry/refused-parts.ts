@@ -23,7 +23,10 @@ const MAX_VISITED = 20_000
 
 type Fields = Readonly<Record<string, unknown>>
 
-/** Returns the errors in a response. `topicName` maps a topic ID to its name. */
+/**
+ * Returns the errors in a response. The search stops at MAX_ERRORS errors or MAX_VISITED objects.
+ * `topicName` maps a topic ID to its name.
+ */
 export function refusedParts(
   request: unknown,
   reply: unknown,

@@ -27,7 +27,7 @@ interface ProgramsReport {
   readonly nodes: readonly { readonly id: number; readonly program: string }[]
 }
 
-/** Only the number of errors, which is cheap to poll. */
+/** A report with only the error count, so that it is cheap to poll. */
 interface RefusedReport {
   /** The number of distinct errors, excluding routine ones. */
   readonly count: number
@@ -91,7 +91,7 @@ export interface Subject {
 }
 
 export interface ConnectionReport {
-  /** The connection's ID, unique within its node. */
+  /** The ID of the connection's socket. TCP and in-memory sockets are numbered separately. */
   readonly id: number
   readonly clientId: string | null
   readonly software: string | null

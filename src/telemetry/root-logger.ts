@@ -35,7 +35,10 @@ export class RootLogger implements Logger {
     return this.#level ?? (level.toUpperCase() as Uppercase<LogLevel>)
   }
 
-  /** A target without `setLevel` receives the lines of the new level, and may still discard them. */
+  /**
+   * Changes the log level. If the target logger has no `setLevel`, it receives every line that the
+   * new level allows, but its own level may still filter them out.
+   */
   setRootLevel(level: RootLevel): void {
     this.warn(`Changing the log level from ${this.rootLevel} to ${level}`)
     this.#level = level

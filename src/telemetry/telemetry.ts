@@ -173,8 +173,8 @@ function newTraffic(): TopicTraffic {
 }
 
 /**
- * Returns the client's software name and version, or null if it has not sent them (ApiVersions
- * version 3 or later).
+ * Returns the client's software name and version, or null if it has not sent them. Clients send
+ * them in ApiVersions version 3 and later.
  */
 export function softwareOf({ softwareName, softwareVersion }: Connection): {
   readonly software: string | null

@@ -192,8 +192,10 @@ export class ConsumerPositions {
     if (old === undefined) return true
     const isBack = (one: Reader): boolean => !one.connection.isServing() && covers(one, offset)
     if (current.some(isBack)) return true
-    // Accept an offset that the broker returned after rejecting this consumer. Another consumer
-    // with the same client ID may still have an old position.
+    // Accept an offset that the broker returned after this consumer was rejected or, if there was
+    // no rejection, one that is fetched on a different connection. Being returned is not enough,
+    // because consumers that share a client ID share the key, and one may still have an old
+    // position.
     const returnedAt = this.#returnedOffsets.get(key)?.get(offset) ?? -1
     if (returnedAt > (old.rejectedAt ?? (old.connection === connection ? Infinity : -1)))
       return true

@@ -7,7 +7,7 @@ export type TopicDeclarations = Readonly<Record<string, TopicDeclaration>>
 export class DeclaredTopics {
   readonly #atStart: TopicDeclarations
   #later: TopicDeclarations = {}
-  /** The topics whose declaration has changed since they were created. */
+  /** The existing topics whose partition count or configuration differs from their declaration. */
   readonly #outdated = new Set<string>()
 
   constructor(atStart: TopicDeclarations) {
@@ -19,7 +19,10 @@ export class DeclaredTopics {
     return { ...this.#atStart, ...this.#later }
   }
 
-  /** Replaces the later declarations. `existing` describes the topics that the broker has now. */
+  /**
+   * Replaces the declarations that were added after startup. `existing` describes the topics that
+   * the broker has now.
+   */
   replace(topics: TopicDeclarations, existing: TopicDeclarations): void {
     this.#later = topics
     this.#outdated.clear()

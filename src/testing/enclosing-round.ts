@@ -20,7 +20,7 @@ export const OBSERVATIONS_FILE = 'observations.json'
  */
 export const ROUND_FORMAT = 1
 
-/** A process that is killed loses at most the observations of this last interval. */
+/** How often the observations are written. A killed process loses those since the last write. */
 const WRITE_INTERVAL_MS = 250
 
 /** Describes what the brokers do in one run of the user's command. */
@@ -53,7 +53,10 @@ export function observationsOf(
   return { hazards: hazards.reports(), traffic: hazards.traffic?.seen ?? [], findings }
 }
 
-/** Returns undefined unless this process runs under `samsa run`. */
+/**
+ * Returns the round of the enclosing `samsa run`, or undefined if there is none or it has a
+ * different ROUND_FORMAT.
+ */
 export function enclosingRound(text = process.env[ROUND_VARIABLE]): EnclosingRound | undefined {
   if (text?.startsWith(`{"format":${ROUND_FORMAT},`) !== true) return undefined
   return JSON.parse(text) as EnclosingRound

@@ -62,8 +62,8 @@ export class Faults {
   #nextId = 1
 
   /**
-   * Activates a rule. If several rules match a request, the oldest one applies. Throws StartFailure
-   * if the rule is invalid.
+   * Activates a rule. If several rules match a request, the oldest one that its `nth` and `times`
+   * allow to fire applies. Throws StartFailure if the rule is invalid.
    */
   add(rule: FaultRule): Fault {
     check(rule)

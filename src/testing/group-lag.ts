@@ -25,9 +25,14 @@ export interface PartitionLag extends TopicPartition, UnreadRange {
    * start offset.
    */
   readonly committed: number | null
-  /** The number of records that the group can still read. */
+  /**
+   * The number of records that the group can still read. With the precision 'upper bound', it may
+   * be too high.
+   */
   readonly lag: number
-  /** Whether a member has fetched up to the end of the partition. */
+  /**
+   * Whether a member has fetched up to the end of the partition. Always false for a share group.
+   */
   readonly isFetched: boolean
 }
 
@@ -60,8 +65,8 @@ export type Precision = 'exact' | 'upper bound'
 const FETCH_BYTES = { exact: 1024 * 1024, 'upper bound': 16 * 1024 } as const
 
 /**
- * Returns the group's progress, or undefined while the group does not exist or is rebalancing,
- * because its lag is unknown then.
+ * Returns the group's progress, or undefined while its lag is unknown: the group does not exist, is
+ * rebalancing, or has neither members nor known topics yet.
  */
 export async function progressOf(
   source: LagSource,
@@ -179,7 +184,7 @@ function offsetLags(
     const committed = offset >= 0 && offset <= end ? offset : null
     const from = Math.max(committed ?? 0, bounds.starts.get(partition)!)
     // Several groups may use the same client id. If one of them reads only committed records,
-    // counting aborted records could make its wait time out.
+    // counting aborted records could keep its lag above 0, so that waiting for the group times out.
     const fetches = fetchesOf(partition)
     const readsAborted = fetches.length > 0 && fetches.every((fetch) => fetch.readsAborted)
     const isFetched = fetches.some((fetch) => fetch.from >= end)
@@ -187,7 +192,10 @@ function offsetLags(
   })
 }
 
-/** Lowers each lag to the number of records that the group can read. */
+/**
+ * Lowers each lag to the number of records that the group can read, or to an upper bound of that
+ * number, depending on `precision`.
+ */
 async function readableLags(
   { client, codecs }: LagSource,
   topic: TopicMetadata,

@@ -19,7 +19,10 @@ export interface GroupMember {
   readonly memberId: string
   readonly clientId: string
   readonly protocol: 'classic' | 'consumer' | 'streams'
-  /** The connection of the member's most recent request. */
+  /**
+   * The connection of the member's most recent group request. For a member of a streams group, it
+   * is the connection that received the last assignment.
+   */
   connection: Connection
   /** The value of `ConsumerPositions.moment` when the member received its assignment. */
   readonly since: number
@@ -75,7 +78,10 @@ interface ConsumerHeartbeatReply {
 export class GroupMembers {
   readonly #readers: ConsumerPositions
   readonly #members = new Map<string, GroupMember>()
-  /** For each group, the topics that the members of its last generation subscribed to. */
+  /**
+   * For each group, the topics that its members subscribed to. A classic group's set is replaced
+   * with each generation, whereas the other protocols add to the set.
+   */
   readonly #subscribed = new Map<string, ReadonlySet<string>>()
 
   constructor(readers: ConsumerPositions) {
@@ -94,7 +100,7 @@ export class GroupMembers {
     return this.#connected().filter((member) => member.group === group)
   }
 
-  /** Like `inGroup`, for the members of all groups that have this client ID. */
+  /** Like `inGroup`, but returns the members that have this client ID, in any group. */
   withClientId(clientId: string | null): GroupMember[] {
     return this.#connected().filter((member) => member.clientId === (clientId ?? ''))
   }

@@ -44,7 +44,10 @@ export class TestInterceptor implements Interceptor {
   readonly #isInside: (socket: Socket) => boolean
   readonly #interferes: () => void
 
-  /** `interferes` is called whenever a request is not handled as usual. */
+  /**
+   * `interferes` is called when a request meets a fault or is held back during seeding, and while a
+   * hazard delays a client.
+   */
   constructor(isInside: (socket: Socket) => boolean, interferes: () => void, clock: Clock) {
     const { members, readers } = this
     this.hazards = new HazardRunner(clock, { members, readers }, interferes)

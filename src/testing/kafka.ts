@@ -174,7 +174,9 @@ export class TestKafka {
     return this.#running().instruments.traffic.faults
   }
 
-  /** The hazards, which do to clients what a healthy Kafka cluster may do to them. */
+  /**
+   * Adds and lists hazards: disruptions that clients must handle even on a healthy Kafka cluster.
+   */
   get hazards(): Hazards {
     return this.#running().instruments.traffic.hazards
   }
@@ -212,10 +214,10 @@ export class TestKafka {
   }
 
   /**
-   * Declares topics that `reset()` empties instead of deleting, in addition to those of the `topics`
-   * option. Missing topics are created now, and the next reset recreates those with other settings.
-   * Each call replaces the declarations of earlier calls and of `declareCurrentTopics`. Like a
-   * reset, it first restarts stopped brokers.
+   * Declares topics that `reset()` empties instead of deleting, in addition to those of the
+   * `topics` option. Missing topics are created now. An existing topic whose settings differ from
+   * its declaration is recreated by the next reset. Each call replaces the declarations of earlier
+   * calls and of `declareCurrentTopics`. Like a reset, this method first restarts stopped brokers.
    */
   async declareTopics(topics: Readonly<Record<string, TopicDeclaration>>): Promise<void> {
     checkTopics(topics)
@@ -243,7 +245,8 @@ export class TestKafka {
 
   /**
    * Returns a report for a failed test, with the recent client requests and the broker's log since
-   * the last reset. If a topic is given, the report starts with its last records.
+   * the last reset. If a topic is given and the broker is running, the report starts with the
+   * topic's last records.
    */
   async diagnostics(topic?: string): Promise<string> {
     if (topic === undefined) return this.#report()
@@ -279,8 +282,9 @@ export class TestKafka {
   }
 
   /**
-   * Returns all records of the topic, sorted by partition and offset. Transactional records are
-   * included only after their commit.
+   * Returns the topic's records as a read_committed consumer sees them, sorted by partition and
+   * offset. Aborted records are omitted, and each partition is read only up to its first open
+   * transaction.
    */
   async records(topic: string): Promise<KafkaRecord[]> {
     checkTopicName(topic)

@@ -12,7 +12,10 @@ type FetchReply = ResponseOf<typeof ShareFetch>
 type AcknowledgeReply = ResponseOf<typeof ShareAcknowledge>
 
 export class LateAcknowledgements {
-  /** For each member ID, the partitions from which the member has acquired records. */
+  /**
+   * For each member ID, the partitions from which the member has acquired records since the last
+   * reset.
+   */
   #given = new Map<string, Set<string>>()
   /**
    * For each member ID, the partitions whose latest acquired records are from before the last

@@ -6,7 +6,8 @@ export type { UseKafkaOptions } from './index.ts'
 
 /**
  * Provides a Kafka broker for the tests of this file or describe block. The broker starts before
- * the first test and is reset before each one. Use the result only inside tests and hooks.
+ * the first test and by default is reset before each one. Use the result only inside tests and
+ * hooks.
  *
  * Call this after you have registered any hooks that disconnect clients. Hooks run in order, and
  * the broker should stop last.

@@ -63,7 +63,10 @@ function text(bytes: Uint8Array | null): string | null {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString()
 }
 
-/** A key or value for `produce`. Strings and bytes are sent unchanged, and other values as JSON. */
+/**
+ * A key or value for `produce`. Strings, bytes and null are sent unchanged, and other values as
+ * JSON.
+ */
 export type Content = string | Uint8Array | null | object | number | boolean
 
 export interface RecordToSend {

@@ -70,13 +70,16 @@ export class RemoteKafka {
       await this.#request('POST', '/clock', { advance: by, ...options })
     },
   }
-  /** The fault injection rules, which make selected requests fail. */
+  /** The fault injection rules, which fail, delay or throttle selected requests. */
   readonly faults = {
     add: (rule: FaultRule): Promise<RemoteFault> => this.#requestJson('POST', '/faults', rule),
     list: (): Promise<readonly RemoteFault[]> => this.#requestJson('GET', '/faults'),
     clear: async (): Promise<void> => void (await this.#request('DELETE', '/faults')),
   }
-  /** The hazards, which do to clients what a healthy Kafka cluster may do to them. */
+  /**
+   * Manages hazards: events that can happen in a healthy Kafka cluster and that clients must cope
+   * with.
+   */
   readonly hazards = {
     add: (kind: HazardKind, options: HazardOptions = {}): Promise<RemoteHazard> =>
       this.#requestJson('POST', '/hazards', { ...options, kind }),
@@ -142,7 +145,10 @@ export class RemoteKafka {
     await this.#request('POST', `${pathOf(topic)}/records`, given)
   }
 
-  /** Returns all records of the topic, sorted by partition and offset. */
+  /**
+   * Returns all records of the topic, sorted by partition and offset. Transactional records are
+   * included only after their commit.
+   */
   async records(topic: string): Promise<KafkaRecord[]> {
     const found: KafkaRecord[] = []
     for await (const one of this.#lines<SentRecord>('GET', `${pathOf(topic)}/records`)) {

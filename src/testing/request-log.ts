@@ -34,7 +34,10 @@ export interface SeenRequest<Body = Readonly<Record<string, unknown>>> {
   readonly api: ApiName
   readonly version: number
   readonly clientId: string | null
-  /** The topics that the request names. */
+  /**
+   * The topics that the request names. Empty for APIs in which a fault rule cannot select a topic,
+   * such as OffsetFetch.
+   */
   readonly topics: readonly string[]
   /**
    * The request's fields, under their names in Kafka's protocol. Records are null; see `batches`.

@@ -1,11 +1,15 @@
-// Notes which kinds of traffic the calm round of `samsa run --chaos` has, so that hazards which
-// could not fire get no round. In doubt it reports traffic, and the hazard's own round decides.
+// Records which kinds of traffic occur in the calm round of `samsa run --chaos`, so that the rounds
+// of hazards that could not fire are skipped. If it is uncertain whether a kind of traffic
+// occurred, it is reported as seen, so the hazard's round still runs.
 import type { Fetch } from '../../protocol/api/01-fetch.ts'
 import type { RequestOf } from '../../protocol/schema/message.ts'
 import { Selection } from '../addons/mirror/selection.ts'
 import type { ArrivedRequest } from '../broker/handlers/interceptor.ts'
 
-/** 'partitions' means that one client ID has read several partitions. */
+/**
+ * 'partitions' means that one client ID has read several partitions, or that there are too many
+ * client IDs to track.
+ */
 export type TrafficKind = 'produce' | 'consume' | 'partitions' | `consume ${string}`
 
 export interface TrafficFilter {

@@ -6,7 +6,8 @@ export type { UseKafkaOptions } from './index.ts'
 
 /**
  * Provides a Kafka broker for the tests of this file or describe block. The broker starts before
- * the first test and is reset before each one. Use the result only inside tests and hooks.
+ * the first test and, by default, is reset before each one. Use the result only inside tests and
+ * hooks.
  */
 export function useKafka(options: UseKafkaOptions = {}): TestKafka {
   return kafkaInHooks({ first: beforeAll, each: beforeEach, last: afterAll }, options)

@@ -1,7 +1,7 @@
 // Determines which part of a log can be compacted now and how urgent that is, by Apache Kafka's
 // rules. It excludes the active segment, records at or after the last stable offset, and records
-// younger than min.compaction.lag.ms. It reads no batches, except each segment's first one if
-// max.compaction.lag.ms is set.
+// younger than min.compaction.lag.ms. It normally reads no batches, except each segment's first one
+// if max.compaction.lag.ms is set.
 import type { Log } from '../log/log.ts'
 import { newestTime } from '../segment/newest-time.ts'
 import type { Segment } from '../segment/segment.ts'

@@ -290,8 +290,8 @@ function nextBaseOffset(log: Log, segment: Segment): number {
 
 /**
  * Returns the leading segments that together fit into one segment and its indexes, so that small
- * segments are merged. `end` is an upper bound (exclusive) on the offsets in the last of
- * `segments`.
+ * segments are merged. The first segment is always included. `end` is an upper bound (exclusive) on
+ * the offsets in the last of `segments`.
  */
 function firstGroup(
   fs: FileSystem,

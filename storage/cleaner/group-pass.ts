@@ -31,7 +31,10 @@ export class GroupPass {
   readonly #cleaned: CleanedSegment
   #index = 0
   #reader: BatchReader | undefined
-  /** A large batch being filtered in chunks. It stays valid until the reader's `next` is called. */
+  /**
+   * The filtering of a large batch in chunks, if one is in progress. The batch's bytes stay valid
+   * until the reader's `next` is called.
+   */
   #large: Generator<void, Uint8Array | string | undefined> | undefined
   /** The write buffer is full. */
   #isFull = false
@@ -104,7 +107,10 @@ export class GroupPass {
     return new BatchReader(segment, 0, bufferBytes)
   }
 
-  /** Copies the next batch or chunk. Returns the work done, or 0 at the end of the segment. */
+  /**
+   * Copies the next batch or chunk. Returns the amount of work done, 0 at the end of the segment,
+   * or 'loading' if the next batch is still being read.
+   */
   #copyNext(reader: BatchReader): number | 'loading' {
     if (this.#large !== undefined) {
       const step = this.#large.next()

@@ -10,7 +10,7 @@ const FINAL_ROUNDS = 4
 const TWO_32 = 0x1_0000_0000
 
 export class KeyHash {
-  /** v0 to v3, each as its high and its low half. */
+  /** SipHash's initial 64-bit state words v0 to v3, each stored as its high and its low 32 bits. */
   readonly #initial = new Int32Array(8)
 
   /** `secret` has 16 bytes. */

@@ -21,7 +21,8 @@ export interface KeyPassOptions {
   readonly log: Log
   readonly map: OffsetMap
   /**
-   * The dirty part runs from this offset in a sealed segment to `upTo`, the base of a later one.
+   * The start of the dirty part of the log. This offset is in a sealed segment. The dirty part ends
+   * before `upTo`, which is the base offset of a later segment.
    */
   readonly from: number
   readonly upTo: number

@@ -78,6 +78,6 @@ export interface FileSystem {
   descriptorLimit(): number
   /** Locks the directory. Resolves to undefined if it is already locked, even by this process. */
   lock(directory: string): Promise<DirectoryLock | undefined>
-  /** Whether a broker holds the lock of the directory. Changes nothing. */
+  /** Whether any process holds the lock of the directory. Changes nothing. */
   isHeld(directory: string): Promise<boolean>
 }

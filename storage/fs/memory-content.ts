@@ -1,6 +1,7 @@
 // The content of one in-memory file. It is stored in chunks, so that a large file grows without
 // being copied. The first chunk starts small, so that tiny files cost little. Ranges that were
-// never written, as in a preallocated file, read as zeros and use no memory.
+// never written, as in a preallocated file, read as zeros, and a chunk is allocated only when it is
+// first written.
 
 const CHUNK_BYTES = 256 * 1024
 const SMALLEST_BYTES = 256
@@ -8,8 +9,8 @@ const SMALLEST_BYTES = 256
 export class MemoryContent {
   size = 0
   /**
-   * All chunks but the first are CHUNK_BYTES long. Bytes after `size` are zero, and so are those of
-   * a missing or short chunk.
+   * All allocated chunks but the first are CHUNK_BYTES long. Bytes after `size` are zero. Bytes in
+   * a missing chunk, or past the end of a short first chunk, read as zero.
    */
   readonly #chunks: (Buffer | undefined)[] = []
 

@@ -200,14 +200,20 @@ export function descriptorLimitIn(text: string): number {
   return found === null ? Infinity : Number(found[1])
 }
 
-/** Reads the limit from a Node diagnostic report, for systems other than Linux. */
+/**
+ * Reads the limit on open files from a Node diagnostic report, for systems other than Linux.
+ * Returns Infinity if the report has none.
+ */
 export function descriptorLimitOf(report: object): number {
   const { userLimits } = report as { userLimits?: { open_files?: { soft?: unknown } } }
   const soft = Number(userLimits?.open_files?.soft)
   return Number.isSafeInteger(soft) && soft > 0 ? soft : Infinity
 }
 
-/** Does nothing on Windows, which cannot open a directory and journals names automatically. */
+/**
+ * Does nothing on Windows, where a directory cannot be opened and the file system journals changes
+ * to directory entries automatically.
+ */
 function syncDirectory(path: string): void {
   if (process.platform === 'win32') return
   const descriptor = openSync(path, 'r')

@@ -30,7 +30,7 @@ import { shortageOf } from './shortage.ts'
 const NAME = '.samsa-lock'
 /** Node silently truncates long socket paths. The limit is 107 bytes on Linux and 103 on macOS. */
 const MAX_PATH_BYTES = 100
-/** The most bytes that `replace` adds to the name. */
+/** An upper bound on the number of bytes that `replace` adds to the name. */
 const MAX_SUFFIX_BYTES = 12
 const MAX_ATTEMPTS = 5
 
@@ -219,8 +219,8 @@ export function lockHolders(locks: string, inode: bigint): number[] {
 }
 
 /**
- * Whether the process has this file open, since inode numbers are unique only within a file system.
- * Returns true if the process may not be inspected.
+ * Whether the process has this file open. The inode number in /proc/locks is not enough, because it
+ * is unique only within a file system. Returns true if permission to inspect the process is denied.
  */
 function hasOpen(pid: number, { dev, ino }: BigIntStats): boolean {
   const directory = `/proc/${pid}/fd`

@@ -16,7 +16,10 @@ const SHORTAGES: Readonly<Record<string, Shortage>> = {
 /** How far to follow `cause` chains. No error here is wrapped this deeply. */
 const MAX_CAUSE_DEPTH = 8
 
-/** Returns the resource that ran out according to the error or its causes, if any. */
+/**
+ * Returns the resource that ran out according to the error or its causes, if any. A failed sync or
+ * close does not count, because it may have lost data.
+ */
 export function shortageOf(error: unknown): Shortage | undefined {
   let at = error
   for (let depth = 0; depth < MAX_CAUSE_DEPTH && isError(at); depth++) {

@@ -1,11 +1,11 @@
 // Adapts a file system with the rules of Windows to code that was written for POSIX.
 //
-// - Virus scanners and indexers open files briefly, which fails a rename or a removal. The
+// - Virus scanners and indexers open files briefly, which makes a rename or a removal fail. The
 //   operation is retried in place, so that the order of file operations stays the same.
 // - A directory with an open file cannot be renamed. Our own files are closed for the rename and
 //   reopened afterwards, so that a slow consumer cannot delay the deletion of a topic.
-// - An open file cannot be replaced, and with Node 20 it keeps its name after it was unlinked. It
-//   gets a unique name first.
+// - An open file cannot be replaced, and with Node 20 it keeps its name after it was unlinked. If
+//   we have a file open, it is renamed to a unique name before it is deleted.
 //
 // An operation that still fails throws a FileInUseError and may be tried again later.
 import { assert } from '../../base/assert.ts'

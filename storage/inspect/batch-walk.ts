@@ -16,7 +16,10 @@ import { isZero } from '../segment/offset-index.ts'
 const WINDOW_BYTES = 1024 * 1024
 /** A larger length is treated as corruption, which keeps memory use bounded. */
 const MAX_BATCH_BYTES = 256 * 1024 * 1024
-/** Limits the check for legacy messages, because their checksum is slow to compute. */
+/**
+ * The largest size that is checked for a legacy message (magic 0 or 1), because its checksum is
+ * slow to compute.
+ */
 const MAX_LEGACY_BYTES = 16 * 1024 * 1024
 
 export interface Fault {

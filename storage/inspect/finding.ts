@@ -14,7 +14,7 @@ export type Severity = 'error' | 'warning' | 'note'
 export type Remedy =
   /** Data is lost. Restore it from a replica or backup, or truncate the file at this byte. */
   | 'restore'
-  /** Remove the file. It is derived from the log and will be rebuilt. */
+  /** Remove the file. Usually it is derived from the log and will be rebuilt. */
   | 'remove'
   /** The next broker startup repairs it. */
   | 'start'

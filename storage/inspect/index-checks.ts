@@ -46,7 +46,10 @@ export class OffsetIndexCheck {
     this.#entries.skipBelow(to)
   }
 
-  /** Reports the remaining entries. `logBytes` is the size of the log file. */
+  /**
+   * Reports the remaining entries as invalid, because they point at no batch. `logBytes` is the
+   * size of the log file.
+   */
   end(logBytes: number): void {
     const entries = this.#entries
     this.#wrongBefore(logBytes)
@@ -181,7 +184,7 @@ class IndexBytes {
   readonly #entryBytes: number
   readonly #report: Report
   readonly #keyOf: (entry: number) => number
-  /** Entries in the middle that are zero. */
+  /** The numbers of the entries that are all zeros but are not at the end of the file. */
   readonly #empty = new Set<number>()
   /** The non-empty entries in ascending key order. `#next` is the iteration position. */
   readonly #order: Uint32Array

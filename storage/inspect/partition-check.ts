@@ -1,6 +1,6 @@
 // Inspects one partition's directory without changing it. It verifies every batch's checksum and
 // compares every index entry, producer snapshot, leader epoch and text file with the batches. It
-// makes one pass over the segments in offset order, and keeps only one window, one segment's
+// makes one pass over the segments in offset order, and keeps only a read buffer, one segment's
 // indexes and the producer state in memory.
 import type { BatchView } from '../../protocol/records/batch.ts'
 import { LEADER_EPOCH_CHECKPOINT } from '../log/epochs.ts'
@@ -138,7 +138,10 @@ class PartitionCheck {
     return this.guarded(name, () => readFile(this.fs, this.path(name)))
   }
 
-  /** Reports file system errors as findings. A running broker may remove a file at any time. */
+  /**
+   * Runs `use` and reports file system errors as findings. With `isLive`, a missing file is not
+   * reported, because a running broker may remove a file at any time.
+   */
   guarded<T>(name: string, use: () => T): T | undefined {
     return guarded(this.findings, this.path(name), use, this.options.isLive)
   }
@@ -155,7 +158,8 @@ class PartitionCheck {
 
   #meetHole(base: number, before: number): void {
     if (base <= this.order.nextOffset) return
-    // Segments below the log start are being deleted, and a power loss may bring only some back.
+    // Ignore a gap below the log start offset. The segments there are being deleted, and a power
+    // loss may undo only some of the deletions.
     if (this.isAfterDamage || base <= (this.options.logStartOffset ?? -1)) return
     this.replay.lose()
     const isEmpty = before >= this.order.nextOffset
@@ -234,7 +238,7 @@ function checkSegment(check: PartitionCheck, base: number, nextBase: number | un
 
 interface SegmentOptions {
   readonly base: number
-  /** undefined for the newest segment. */
+  /** The base offset of the next segment, or undefined for the newest segment. */
   readonly nextBase: number | undefined
   readonly file: FileHandle
   readonly report: Report
@@ -246,7 +250,7 @@ class SegmentCheck {
   readonly #offsets: OffsetIndexCheck | undefined
   readonly #times: TimeIndexCheck | undefined
   readonly #txns: TxnIndexCheck
-  /** True while every byte so far belonged to a valid batch. */
+  /** True until the walk through the segment finds corrupt bytes. */
   #isWhole = true
   #count = 0
   /** True if the previous batch was corrupt, so its offsets are unknown. */
@@ -498,7 +502,8 @@ class ReplayCheck {
     const entry = this.#producers.get(batch.producerId)
     if (entry === undefined) return
     const { producerId, producerEpoch: epoch } = batch
-    // A producer whose older batches were deleted may have started over.
+    // If batches are missing or corrupt, the producer may have started over unnoticed, so a
+    // violation is only a note.
     const severity = this.#known === 'broken' ? 'note' : 'warning'
     const wrong = (what: string) => report({ position, severity, remedy: 'none', what })
     if (epoch < entry.epoch) {

@@ -36,8 +36,9 @@ export function readSnapshot(bytes: Uint8Array, report: Report): ProducerEntry[]
 export interface KnownProducers {
   readonly producers: Producers
   /**
-   * Holds the highest valid start offset of each open transaction. A snapshot may omit a
-   * transaction that is open only in `producers`.
+   * A second replay that ignores the transactions already open at the first segment. It gives the
+   * highest valid start offset of each open transaction. A snapshot may omit a transaction that is
+   * open only in `producers`.
    */
   readonly restated: Producers
 }

@@ -1,5 +1,5 @@
-// Checks the syntax of a data directory's text files, and reports the byte position of each invalid
-// line.
+// Checks the syntax of a data directory's text files, and reports the byte position of the first
+// invalid line in each file.
 import { parseUuid } from '../../base/uuid.ts'
 import type { Report } from './finding.ts'
 

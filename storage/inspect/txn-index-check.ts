@@ -13,7 +13,8 @@ export interface AbortMarker {
   /** The transaction that the marker ends, or undefined if none of its records is left. */
   readonly completed: CompletedTxn | undefined
   /**
-   * The highest valid first offset. It can exceed that of `completed` if the log start has moved.
+   * The highest first offset that the index entry may have. It can exceed `completed.firstOffset`
+   * if the log start offset has moved.
    */
   readonly latestFirstOffset: number
   /** True if the transaction's last records are at or above the log start offset. */
@@ -30,7 +31,10 @@ export class TxnIndexCheck {
   readonly #bytes: Uint8Array
   readonly #count: number
   readonly #isComplete: boolean
-  /** Entries by the offset of their marker. */
+  /**
+   * Maps a marker offset to the number of its index entry. An entry is removed when its marker is
+   * checked.
+   */
   readonly #byMarker = new Map<number, number>()
 
   /**

@@ -12,7 +12,10 @@ interface Waiter {
   readonly isUrgent: boolean
 }
 
-/** The background fsyncs of one log. Callers that arrive during one share the next. */
+/**
+ * The background fsyncs of one log. Callers that arrive while an fsync is running share the next
+ * fsync.
+ */
 export class BackgroundSync {
   readonly #sync: (done: SyncWaiter) => void
   readonly #slots: SyncSlots | undefined
@@ -98,7 +101,10 @@ export class SyncSlots {
     turn.begin()
   }
 
-  /** Yields the slot to a waiting sync, if any. `begin` is called when the caller has it again. */
+  /**
+   * Releases the slot and queues `turn` for it again, so that a waiting sync can run first.
+   * `turn.begin` is called when the caller has the slot again, which may be immediately.
+   */
   pass(turn: SlotRequest): void {
     this.#waiting.push(turn)
     this.#next()!.begin()

@@ -33,7 +33,9 @@ export class DirectorySync {
   readonly #epochs: LeaderEpochs
   readonly #producerState: ProducerStateManager
   readonly #roller: SegmentRoller
-  /** True if the directory and its partition.metadata exist. */
+  /**
+   * True if the directory exists and, if the log has a topic ID, so does its partition.metadata.
+   */
   #isMade: boolean
   /**
    * 'synced' if the directory's entry in its parent is durable. Otherwise the sequence number that
@@ -41,8 +43,8 @@ export class DirectorySync {
    */
   #ownName: number | 'synced'
   /**
-   * How often a file was created, rewritten or removed in the directory, and how many of those
-   * changes are durable.
+   * The number of times that a file was created, rewritten or removed in the directory, and how
+   * many of those changes are durable.
    */
   #nameChanges = 0
   #namesSynced = 0

@@ -298,7 +298,10 @@ export class Log {
     })
   }
 
-  /** Like `sync`, but in the background. At most one runs, and calls during it share the next. */
+  /**
+   * Like `sync`, but in the background. Only one background sync runs at a time, and all calls made
+   * while it runs share the next sync.
+   */
   syncLater(done: SyncWaiter): void {
     this.#syncSoon(done, false)
   }
@@ -404,9 +407,11 @@ export class Log {
 
   // Read
 
-  /** Reads up to `maxBytes` from one segment, starting with the batch that contains `offset`.
-   * Returns nothing at or above min(upTo, writtenEndOffset). Release the slice once its bytes are
-   * sent. */
+  /**
+   * Reads up to `maxBytes` from one segment, starting with the batch that contains `offset`. With
+   * `minOneMessage`, that batch may exceed the limit. Records at or above min(upTo,
+   * writtenEndOffset) are not returned. Release the slice once its bytes are sent.
+   */
   read(offset: number, maxBytes: number, options: ReadOptions): LogSlice | 'OFFSET_OUT_OF_RANGE' {
     if (offset < this.#offsets.logStartOffset || offset > this.#offsets.logEndOffset)
       return 'OFFSET_OUT_OF_RANGE'
@@ -632,7 +637,10 @@ export class Log {
     return this.#state === 'open' || this.#state === 'truncating'
   }
 
-  /** Ends any truncation and writes pending batches, then runs `change` if the log is open. */
+  /**
+   * Finishes a truncation in progress and writes pending batches, then runs `change` if the log is
+   * open.
+   */
   #change(operation: LogOperation, change: () => void): LogFailure | undefined {
     const failure = this.#endTruncation() ?? this.flushWrites()
     if (failure !== undefined || this.#state !== 'open') return failure
@@ -656,7 +664,8 @@ export class Log {
     this.#flushAlarm.stop()
     this.#undo = undefined
     this.#isResumeDue = false
-    // With nothing to undo, rebuilding the producers would only read the damaged bytes again.
+    // If the log is corrupt and has no unwritten appends, skip the undo. It would rebuild the
+    // producer state, which would only read the damaged bytes again.
     const isWritten = this.#offsets.logEndOffset === this.#offsets.writtenEndOffset
     if (failure.damage === undefined || !isWritten) this.#undoAppends()
     return this.#failure
@@ -732,7 +741,10 @@ export class Log {
     this.#syncDirectoryLater(finish)
   }
 
-  /** Writes the files of a clean close without a full sync. On an error, `close` tries again. */
+  /**
+   * Writes the files of a clean close without a full sync. The caller may ignore a returned error,
+   * because `close` tries again.
+   */
   finish(): unknown {
     this.endSwap()
     const failure = this.#endTruncation('cut') ?? this.flushWrites()
@@ -758,7 +770,8 @@ export class Log {
       // Index files without a `.log` file would be removed as strays.
       active.file()
       active.writeIndexes({ sync: 'aborted' })
-      // Recovery detects a missing offset or time index, but not a missing transaction index.
+      // Make the transaction index's directory entry durable at the next directory sync. Recovery
+      // detects a missing offset or time index, but not a missing transaction index.
       if (active.hasTxnIndex) this.#directory.nameChanged()
       if (this.#truncation === undefined) {
         this.#producerState.snapshotAt(this.#offsets.logEndOffset)

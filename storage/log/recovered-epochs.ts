@@ -17,7 +17,7 @@ export class RecoveredEpochs {
   readonly #logStartOffset: number
   /** The reason why the file cannot be used, if there is one. */
   #invalidReason: string | undefined
-  /** True until the first batch has been seen. */
+  /** True until a batch with records at or after the log start offset has been seen. */
   #isFirst = true
 
   constructor(context: LogContext, logStartOffset: number) {

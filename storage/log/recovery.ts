@@ -118,8 +118,8 @@ class LogLoader {
   segments: SegmentList
   readonly recovery: SegmentRecovery
   /**
-   * Segments with missing index files whose batches were not all read. They may also have lost a
-   * transaction index, which cannot be detected directly.
+   * Segments that lack an offset or time index file and that recovery did not rescan. They may also
+   * have lost a transaction index, which cannot be detected directly.
    */
   readonly unindexed: Segment[] = []
   readonly #context: LogContext

@@ -30,8 +30,10 @@ export class SegmentRoller {
     this.#producerState = producerState
   }
 
-  /** Seals the active segment and returns the new one, which begins with the batch at
-   * `baseOffset`. */
+  /**
+   * Seals the active segment and returns the new one, which begins with the batch at `baseOffset`.
+   * If the active segment already starts at that offset, it is returned unchanged.
+   */
   roll(active: Segment, baseOffset: number): Segment {
     if (active.baseOffset === baseOffset) return active
     const segment = Segment.create(this.#context, baseOffset)
@@ -99,14 +101,18 @@ export class SegmentRoller {
   }
 
   indexesSynced(): void {
-    // `trim` may have shortened a preallocated file after the fsync of the batches began.
+    // A segment with unsynced bytes needs another fsync, because `trim` may have shortened its
+    // preallocated file after the fsync of the batches began.
     const isSettled = (segment: Segment) =>
       segment.closed || (this.#syncing.includes(segment) && !segment.hasUnsyncedBytes)
     this.#written = this.#written.filter((segment) => !isSettled(segment))
     this.#syncing = []
   }
 
-  /** After a truncation a sealed segment is either active again or deleted. */
+  /**
+   * Called when a truncation starts. Forgets the segments that are waiting for index files or for
+   * an index fsync to finish, because they may become active again or be deleted.
+   */
   truncated(): void {
     this.#sealed.length = 0
     this.#syncing = []

@@ -9,8 +9,10 @@ import type { ProducerBatch, UnretainedBatches } from '../producers/producers.ts
 import type { Segment } from '../segment/segment.ts'
 import type { Log } from './log.ts'
 
-/** The search runs on the event loop. This many headers cover the batches that about a thousand
- * producers have in flight. */
+/**
+ * Limits the search, because it blocks the event loop. This many batch headers cover the batches
+ * that about a thousand producers have in flight.
+ */
 const MAX_SCANNED_BATCHES = 10_000
 const FIRST_STEP_OFFSETS = 16
 const WINDOW_BYTES = 4096
@@ -50,7 +52,8 @@ function lastBatchesOf(
   let found: StoredBatch[] = []
   let budget = MAX_SCANNED_BATCHES
   let end = Math.min(endOffset, log.writtenEndOffset)
-  // A segment can only be read forwards, so each step starts twice as far back as the last one.
+  // A segment can only be read forwards, so the search moves backwards in steps of doubling size,
+  // and reads forwards within each step.
   for (let step = FIRST_STEP_OFFSETS; end > start && found.length < count; step *= 2) {
     const segment = segments.at(segments.floor(end - 1))!
     let from = Math.max(end - step, segment.baseOffset)

@@ -45,7 +45,11 @@ export class Truncation {
     this.#slots = slots
   }
 
-  /** Runs one step, or throws. After 'waiting', `resume` is called once, later. */
+  /**
+   * Runs one step, or throws. 'cut' means that the files are truncated and the producer state is
+   * rebuilt next. 'waiting' means that an fsync is pending, and `resume` is called once when it
+   * ends.
+   */
   step(resume: () => void): 'more' | 'cut' | 'waiting' | 'done' {
     if (this.#sync !== undefined) return 'waiting'
     const pausePoint = this.#advance()
@@ -175,7 +179,8 @@ function endAt({ offsets, arena, roller, cleaned }: LogParts, offset: number): v
 
 /** Removes segments newest first, so that a crash in between leaves a log without a hole. */
 function* removing(parts: LogParts, segments: readonly Segment[]): TruncationSteps {
-  // Close all first. They are no longer in the log, so a failed rename would leak the rest.
+  // Close all segments first. They are no longer in the log, so nothing would close the remaining
+  // ones if a rename failed.
   for (const segment of segments) segment.close()
   for (const segment of segments.toReversed()) {
     removeSegments(parts, [segment])

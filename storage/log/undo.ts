@@ -5,7 +5,9 @@ import { inSlices } from '../../base/slices.ts'
 import type { LogParts } from './log-parts.ts'
 
 export class AppendUndo {
-  /** 'done' means that memory matches the files. */
+  /**
+   * The state of the rollback. 'done' means that the log's in-memory state matches its files again.
+   */
   state: 'none' | 'running' | 'done' = 'none'
   /** The error that stopped the last rollback, if any. */
   error: unknown

@@ -201,7 +201,7 @@ export class ProducerStateManager {
         this.producers.load(entries, clock.now(), this.#expirationMs)
         return offset
       }
-      // The file is missing if its write had failed.
+      // Report only a corrupt file. A missing file is expected if writing the snapshot failed.
       if (bytes !== undefined) {
         report({ directory, file: this.#path(offset), what: 'snapshot dropped' })
       }
@@ -211,7 +211,11 @@ export class ProducerStateManager {
     return 0
   }
 
-  /** Returns the producer state at `offset` from its snapshot, or undefined if there is none. */
+  /**
+   * Returns the producer state at `offset` from its snapshot, or undefined if the snapshot is
+   * missing or corrupt. At offset 0 of a log that starts there, the state is empty and needs no
+   * snapshot.
+   */
   #producersAt(segments: SegmentList, offset: number): Producers | undefined {
     const isStart = offset === 0 && segments.first().baseOffset === 0
     if (!isStart && !this.#snapshots.includes(offset)) return undefined
@@ -298,7 +302,8 @@ export class ProducerStateManager {
    * Writes a snapshot without a sync. A torn snapshot fails its checksum, and the log is replayed.
    */
   #write(offset: number, bytes: Buffer): void {
-    // Registered first, so that a partly written file is removed with the others.
+    // Record the offset before writing, so that a partly written file is deleted like any other
+    // snapshot.
     if (!this.#snapshots.includes(offset)) this.#snapshots.push(offset)
     this.#unfinished = offset
     writeFile(this.#context.fs, this.#path(offset), bytes)
@@ -398,8 +403,9 @@ function isEntryPossible(entry: AbortedTxn, { segments, segment }: IndexOwnerSeg
 }
 
 /**
- * Whether two entries hide the same records. The stored last stable offset may be lower than the
- * replayed one, because that only makes a lookup scan more entries.
+ * Whether two aborted transaction entries hide the same records from read_committed consumers. The
+ * stored last stable offset may be lower than the replayed one, because that only makes a lookup
+ * scan more entries.
  */
 function isEquivalent(stored: AbortedTxn, replayed: AbortedTxn, segments: SegmentList): boolean {
   if (stored.producerId !== replayed.producerId) return false

@@ -29,7 +29,10 @@ export interface ProducerEntry {
   currentTxnFirstOffset: number | undefined
   /** The latest batches in `epoch`, oldest first, at most BATCHES_TO_RETAIN. */
   readonly batches: ProducerBatch[]
-  /** True if the entry was loaded from a snapshot, which holds only the last batch. */
+  /**
+   * True if the entry was loaded from a snapshot, which holds only the last batch, and its epoch
+   * has not changed since.
+   */
   isPartial?: boolean
 }
 
@@ -61,7 +64,10 @@ export type ProducerVerdict =
   | {
       readonly kind: 'error'
       readonly error: ProducerError
-      /** Set if the log may still prove the batch to be a retry (log/sequence-search.ts). */
+      /**
+       * Set if the batch may be a retry of one that is too old to be in the producer state. The log
+       * is then searched for the original (log/sequence-search.ts).
+       */
       readonly unretained?: UnretainedBatches
     }
 
@@ -146,7 +152,8 @@ export class Producers {
   }
 
   /**
-   * Records a batch that has its offsets. If it is a marker, returns the transaction that it ends.
+   * Updates the producer state with a batch whose offsets have been assigned. If the batch is a
+   * transaction marker, returns the open transaction that it ends, if any.
    */
   apply(batch: BatchView): CompletedTxn | undefined {
     if (!batch.hasProducerId) return undefined
@@ -227,7 +234,7 @@ export class Producers {
     this.#beginAll(open)
   }
 
-  /** Replaces the whole state with the entries of a snapshot. */
+  /** Replaces the whole state with the unexpired entries of a snapshot. */
   load(entries: readonly ProducerEntry[], now: number, expirationMs: number): void {
     this.clear()
     const open: OpenTxn[] = []
@@ -321,7 +328,10 @@ function findDuplicate(entry: ProducerEntry, batch: BatchView): ProducerBatch | 
   return undefined
 }
 
-/** Returns undefined unless `batch` could be a retry of a batch that the snapshot did not keep. */
+/**
+ * Returns the number and end offset of the producer's batches that the snapshot did not keep, if
+ * `batch` could be a retry of one of them. Otherwise returns undefined.
+ */
 function unretainedBefore(entry: ProducerEntry, batch: BatchView): UnretainedBatches | undefined {
   const oldest = entry.batches[0]
   const count = BATCHES_TO_RETAIN - entry.batches.length

@@ -139,7 +139,10 @@ export function readFully(
   return done
 }
 
-/** Returns the size of the batch at `at`, or 0 unless it has magic 2 and at most `limit` bytes. */
+/**
+ * Returns the size of the batch at `at`, or 0 if its header is not a plausible magic 2 header or
+ * the batch exceeds `limit` bytes.
+ */
 function batchBytes(buffer: Uint8Array, at: number, limit: number): number {
   if (limit < RECORD_BATCH_OVERHEAD || buffer[at + MAGIC_AT] !== MAGIC_V2) return 0
   const size = int32At(buffer, at + 8) + LOG_OVERHEAD

@@ -77,7 +77,7 @@ export class CleanedSegment {
     this.#segment.writeLater(this.#pending, bytes, done)
   }
 
-  /** Writes the rest and the indexes, and syncs everything. Calls `done` later. */
+  /** Writes the buffered batches and the indexes, and syncs everything. Calls `done` later. */
   finish(done: (error: Error | null) => void): void {
     this.write((failure) => {
       if (failure !== null) return done(failure)

@@ -1,6 +1,6 @@
-// Classifies invalid bytes in a log file, without changing anything. They are either a write that a
-// crash tore, which is truncated, or corruption of synced data, which only `repair` may truncate.
-// Apache Kafka truncates in both cases and loses all records after the corruption.
+// Classifies invalid bytes in a log file, without changing anything. Preallocated zeros and a write
+// that a crash tore are safe to truncate. Anything else is corruption, which only `repair` may
+// truncate. Apache Kafka truncates corruption too, and loses all records after it.
 import {
   checkBatch,
   LOG_OVERHEAD,

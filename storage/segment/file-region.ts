@@ -6,8 +6,8 @@ import type { Region } from '../../protocol/wire/part.ts'
 import type { FileHandle } from '../fs/fs.ts'
 
 /**
- * The position at which the file was truncated since the region was created, or Infinity. Different
- * batches may have been written after that position since.
+ * The position at which the file was truncated after the region was created, or Infinity if it was
+ * not truncated. The file may now hold different batches from that position on.
  */
 export interface FileCut {
   position: number

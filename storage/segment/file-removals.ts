@@ -14,7 +14,10 @@ interface Waiting extends Pick<FileRemoval, 'remove'> {
   readonly due: number
 }
 
-/** The number of removals between two pauses. Each covers one segment's files, about four. */
+/**
+ * The maximum number of removals between two pauses. One removal deletes the files of one segment,
+ * usually about four.
+ */
 const REMOVALS_PER_SLICE = 20
 const PAUSE_MS = 1
 
@@ -24,7 +27,7 @@ export class FileRemovals {
   readonly #waiting: Waiting[] = []
   /** The time that the alarm is set for, or Infinity if none is set. */
   #armedFor = Infinity
-  /** Only one runs at a time, because each occupies a pool thread that reads need too. */
+  /** Only one removal runs at a time, because each occupies a pool thread that reads need too. */
   #isRemoving = false
 
   constructor(clock: Clock) {

@@ -11,7 +11,10 @@ import type { LogContext } from './log-context.ts'
 import { LogDamage } from './log-failure.ts'
 import { LOG_SUFFIX, segmentFileName } from './segment-file.ts'
 
-/** A region, and the file that must stay open for it. */
+/**
+ * A byte range of a log file, together with the file, which must stay open while the range is in
+ * use.
+ */
 export interface OpenRegion {
   readonly file: SharedFile
   readonly region: FileRegion

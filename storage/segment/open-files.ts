@@ -13,8 +13,8 @@ import { DescriptorRetryFileSystem } from '../fs/descriptor-retry-fs.ts'
 import { type Evictable, SecondChance } from './second-chance.ts'
 
 /**
- * An eviction closes at least 1/SHARE of the open files, because finding files to close costs more
- * than closing them.
+ * An eviction tries to close at least 1/SHARE of the open files, because finding files to close
+ * costs more than closing them.
  */
 const SHARE = 16
 

@@ -27,8 +27,10 @@ export class SecondChance<Item extends Evictable> {
     this.#items.delete(item)
   }
 
-  /** Evicts `wanted` items, or as many as possible: first those not used since the last round, then
-   * those that are cheap to lose, then any. Returns how many were evicted. */
+  /**
+   * Evicts `wanted` items, or as many as possible: first those that are cheap to lose and were not
+   * used since the last round, then the other cheap ones, then any. Returns how many were evicted.
+   */
   evict(wanted: number): number {
     let gone = 0
     for (const force of [false, false, true]) {

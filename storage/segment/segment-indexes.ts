@@ -95,7 +95,7 @@ export const EMPTY_TIME_INDEX = 'the time index is empty'
 
 interface IndexedSegment {
   readonly baseOffset: number
-  /** The size of the segment's `.log` file. */
+  /** The number of bytes written to the segment's `.log` file, excluding preallocated space. */
   readonly writtenSize: number
   readonly hasTxnIndex: boolean
   pathOf(suffix: string): string

@@ -9,7 +9,8 @@ import type { Segment } from './segment.ts'
 export function removeSegmentsLater(context: LogContext, segments: readonly Segment[]): void {
   const { fs } = context
   const removals: string[][] = []
-  // Close all first. They are no longer in the log, so a failed rename would leak the rest.
+  // Close all segments first. They are no longer in the log, so if a rename threw, the remaining
+  // segments would stay open.
   for (const segment of segments) segment.close()
   for (const segment of segments) {
     const renamed: string[] = []

@@ -1,7 +1,8 @@
 // Replaces the files of sealed segments with those of a cleaned segment, so that a crash or power
 // loss at any point leaves either the old records or the new ones. `SegmentSwap` does this step by
 // step. When a log is opened, `settleSwaps` completes or rolls back a swap that a crash
-// interrupted. A swap that fails is rolled back, and the log continues unchanged.
+// interrupted. A swap that fails is rolled back, and the log continues unchanged. If the rollback
+// also fails, the log must be reopened.
 //
 // 1. With all bytes on disk, rename X.cleaned to X.swap and fsync the directory. This commits the
 //    swap, and readers now use the new segment instead of the old ones.
@@ -10,8 +11,8 @@
 // 3. Rename X.swap to X and fsync.
 //
 // Fsyncs run in the background, but renames do not. A rename that waited for a thread could run
-// after the log was truncated, reopened or deleted, and take away its successor's files. For the
-// same reason, the log completes a running swap before it touches segment files itself.
+// after the log was truncated, reopened or deleted, and move newer files with the same names. For
+// the same reason, the log completes a running swap before it touches segment files itself.
 import { minOf } from '../../base/arrays.ts'
 import { assert } from '../../base/assert.ts'
 import type { FileSystem } from '../fs/fs.ts'
@@ -310,7 +311,7 @@ export function settleSwaps(context: LogContext, files: readonly string[]): stri
   return [...left]
 }
 
-/** The offsets that `.swap` files cover. */
+/** Returns the offset range [from, to) that the `.swap` segment files cover. */
 function coveredBy(context: LogContext, swaps: readonly string[]): { from: number; to: number } {
   let from = Infinity
   let to = -Infinity

@@ -74,7 +74,10 @@ export class Segment implements IndexOwner {
   #firstTimestamp: number | undefined
   /** The largest timestamp. undefined if not read yet, or -1 if no record has a timestamp. */
   #maxTimestamp: number | undefined
-  /** The wall-clock time of the last write by this process, or -1 if there was none. */
+  /**
+   * The wall-clock time of the last write of appended records by this process, or -1 if there was
+   * none. A compacted segment inherits the value of the last segment that it replaces.
+   */
   arrivedMs = -1
   /** Last offset of the batch with the largest timestamp. */
   #offsetOfMaxTimestamp = -1
@@ -204,7 +207,10 @@ export class Segment implements IndexOwner {
     this.#bytesSinceEntry = this.size - last
   }
 
-  /** Writes from[start, end), which was appended, to the end of the file. */
+  /**
+   * Writes the bytes of `from` between `start` and `end` to the end of the file. The batches must
+   * already have been recorded with `noteBatch`.
+   */
   write(from: Uint8Array, start: number, end: number): void {
     this.#file.write(from, start, end)
     this.arrivedMs = this.#context.clock.now()
@@ -389,8 +395,8 @@ export class Segment implements IndexOwner {
   }
 
   /**
-   * Returns the indexes for modification. They stay in memory until they are written, because files
-   * without the newest batches would look corrupt.
+   * Returns the indexes for modification. They stay in memory until they are written, because the
+   * index files would look corrupt if they were reloaded without the newest batches.
    */
   indexesToChange(): SegmentIndexes {
     const indexes = this.indexes()
@@ -538,8 +544,8 @@ export class Segment implements IndexOwner {
   /**
    * Writes the index files, after adding a final time index entry for the largest timestamp.
    * `isKnown` skips files that already have the same content. `isTxnFirst` makes the transaction
-   * index durable before writing the other two, because recovery rebuilds all three only if one of
-   * those two is missing.
+   * index durable before the offset and time indexes are written, because recovery notices a
+   * missing offset or time index, but not a missing transaction index.
    */
   writeIndexes(how: {
     readonly sync: SyncedIndexes

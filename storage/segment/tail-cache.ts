@@ -112,7 +112,10 @@ export class TailCache {
     this.budgetBytes = budgetBytes
   }
 
-  /** Allocates a block with room for `bytes`, larger than `previous` if the budget allows. */
+  /**
+   * Allocates a block with room for `bytes`. Each block is larger than `previous`, until the
+   * largest block size or a share of the budget is reached.
+   */
   take(
     owner: BlockOwner,
     bytes: number,

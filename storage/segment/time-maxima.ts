@@ -42,7 +42,10 @@ export class TimeMaxima {
     return this.#ofLast(from) >= target ? last : -1
   }
 
-  /** Returns the first segment, starting at `from`, that holds the largest timestamp, or -1. */
+  /**
+   * Returns the index of the first segment, starting at `from`, that holds the largest timestamp,
+   * or -1.
+   */
   latest(from: number): number {
     // Searching for Infinity fills the cache for all sealed segments.
     this.firstReaching(from, Infinity)
@@ -51,7 +54,10 @@ export class TimeMaxima {
     return this.#maxima.length === 0 ? -1 : this.#search(largest)
   }
 
-  /** Returns the active segment's largest timestamp, or -Infinity if nothing is written to it. */
+  /**
+   * Returns the active segment's largest timestamp, or -Infinity if nothing is written to it or its
+   * index is below `from`.
+   */
   #ofLast(from: number): number {
     const last = this.#segments.length - 1
     const segment = last < from ? undefined : this.#segments.at(last)

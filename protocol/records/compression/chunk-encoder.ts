@@ -1,6 +1,7 @@
 // Compresses data chunk by chunk into a single stream that any decoder for the codec can read,
-// without keeping all of the input in memory. Each chunk is compressed independently, except with
-// gzip, which uses the previous chunk as its dictionary.
+// without keeping a large input in memory. Chunks are normally compressed independently. However,
+// gzip uses the previous chunk as its dictionary, and zstd may buffer up to NATIVE_ZSTD_BYTES to
+// compress the whole input at once.
 import { assert } from '../../../base/assert.ts'
 import { zlib } from '../native.ts'
 import { DEFLATE_WINDOW_BYTES } from './inflate.ts'

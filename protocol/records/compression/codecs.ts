@@ -28,8 +28,10 @@ export class Codecs {
     return result
   }
 
-  /** Returns the compressed bytes in a new buffer. `level` has the codec's own range and
-   * default. */
+  /**
+   * Returns the compressed bytes in a new buffer. Only gzip and zstd use `level`, each with its own
+   * range and default.
+   */
   compress(codec: number, bytes: Uint8Array, level?: number): Uint8Array {
     switch (codec) {
       case 0:

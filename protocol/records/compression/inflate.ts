@@ -233,8 +233,8 @@ export class Inflate {
     const { table: distances, mask: distanceMask } = this.#distances
     let [i, bits, count, o] = [this.#at, this.#bits, this.#count, from]
     while (o < pause) {
-      // Buffer at most 30 bits, so that the value stays positive. A code and its extra bits need at
-      // most 20.
+      // Buffer at most 30 bits, so that the value stays positive. A length code and its extra bits
+      // need at most 20.
       while (count <= 22) {
         bits |= (bytes[i++] ?? 0) << count
         count += 8

@@ -24,7 +24,9 @@ const DICTIONARY_BIT = 0x01
 const UNCOMPRESSED_BIT = 0x8000_0000
 const WRITTEN_BLOCK_CODE = 4
 const WRITTEN_BLOCK_BYTES = 64 * 1024
-/** The maximum distance of a match. */
+/**
+ * The size of the window that matches can refer to. The maximum match distance is one byte less.
+ */
 const WINDOW_BYTES = 64 * 1024
 
 export function lz4Decompress(bytes: Uint8Array, scratch: Scratch): Uint8Array | CodecFault {

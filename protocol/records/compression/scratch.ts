@@ -2,7 +2,7 @@
 // than decoding. The buffer grows up to a limit, and a large one is released at the next call.
 // Decoders yield after each block, so that the caller can consume the output and drop it.
 
-/** The largest buffer that is kept between calls. */
+/** The largest buffer that is reused. A larger one is released when the next call begins. */
 const RETAINED_BYTES = 4 * 1024 * 1024
 const MIN_BYTES = 64 * 1024
 const GROWN_BYTES = 256 * 1024

@@ -1,8 +1,8 @@
-// Snappy (format_description.txt) in the two forms that Kafka clients use. librdkafka and Go
+// Snappy (format_description.txt) in the two forms that Kafka clients use. librdkafka and some Go
 // clients write the raw format. Java uses the "xerial" framing of snappy-java: a header, followed
 // by length-prefixed raw blocks. No Kafka client uses snappy's official framing format.
 //
-//   xerial: 82 53 4e 41 50 50 59 00, int32 version, int32 oldest reader; { int32 length, block }
+// xerial: 82 53 4e 41 50 50 59 00, int32 version, int32 oldest reader; { int32 length, block }
 import { int32At, putInt32 } from '../int.ts'
 import { type CodecFault, type Decoding, decodeWhole, type Scratch } from './scratch.ts'
 import {
@@ -74,7 +74,7 @@ export function snappyCompress(bytes: Uint8Array): Uint8Array {
 }
 
 interface XerialBlocks {
-  /** Start and end of each raw block. */
+  /** The start and end position of each raw block, as consecutive pairs of numbers. */
   readonly bounds: readonly number[]
   /** The total decompressed size that the blocks declare. */
   readonly total: number

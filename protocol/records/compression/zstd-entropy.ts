@@ -77,7 +77,10 @@ export class FseTable {
     return at === 0
   }
 
-  /** Reads a description from bytes[start, end) (RFC 8878, section 4.1.1). */
+  /**
+   * Builds the table from the FSE table description in bytes[start, end) (RFC 8878, section 4.1.1).
+   * Returns the position after the description, or -1 if it is invalid.
+   */
   read(source: FseSource, largestLog: number, largestSymbol: number): number {
     const { bytes, start, end, counts } = source
     let at = start * 8
@@ -141,7 +144,10 @@ export class HuffmanTable {
   readonly #weights = new Uint8Array(SYMBOLS)
   readonly #weightTable = new FseTable()
 
-  /** Reads a tree description (RFC 8878, section 4.2.1). */
+  /**
+   * Reads a Huffman tree description (RFC 8878, section 4.2.1). Returns the position after it, or
+   * -1 if it is invalid.
+   */
   read(source: FseSource): number {
     const { bytes, start, end } = source
     const header = bytes[start]!
@@ -164,8 +170,8 @@ export class HuffmanTable {
   }
 
   /**
-   * Decodes the weights with two interleaved FSE states until the input ends. Returns their number,
-   * or 0 if the input is malformed.
+   * Decodes the weights with two interleaved FSE states until the input ends. Returns the number of
+   * weights, or 0 if the input is malformed.
    */
   #readWeights(source: FseSource): number {
     const { bytes, start, end } = source

@@ -188,8 +188,8 @@ function isOneFrame(bytes: Uint8Array, maxBytes: number): boolean {
 }
 
 /**
- * Reads the header of the frame at `at`. Returns undefined if it is malformed or requires a
- * dictionary.
+ * Reads the header of the frame at `at`. Returns undefined if it is malformed, requires a
+ * dictionary, or has a window descriptor above MAX_WINDOW_BYTES.
  */
 function readFrame(bytes: Uint8Array, at: number): Frame | undefined {
   const flags = bytes[at + 4]

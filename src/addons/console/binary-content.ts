@@ -2,8 +2,9 @@
 // are invisible control characters. Used by both the server and the page.
 
 /**
- * Text counts as binary if at least this share of its characters are control characters. A smaller
- * share is allowed because text may use a control character as a separator, as FIX messages do.
+ * Text counts as binary if at least this share of the sampled characters are control characters
+ * other than tabs and line breaks. A smaller share is allowed because text may use a control
+ * character as a separator, as FIX messages do.
  */
 const MIN_CONTROL_SHARE = 0.25
 const MAX_SAMPLED_CHARACTERS = 1024

@@ -459,7 +459,10 @@ export interface GroupEntry {
   readonly type: GroupType
   /** Kafka's name for the group state, such as Stable, Empty or PreparingRebalance. */
   readonly state: string
-  /** The protocol type: 'consumer', or the type of another application such as Kafka Connect. */
+  /**
+   * The protocol type, such as 'consumer', 'share', 'streams' or 'connect'. Empty if the group has
+   * none.
+   */
   readonly protocol: string
 }
 
@@ -508,7 +511,8 @@ export interface GroupOffset {
   /** The lag, excluding records that were deleted before the group read them. */
   readonly lag: number | null
   /**
-   * The client ID and host of the member that reads the partition. A share group can have several.
+   * The client ID and host of the member that reads the partition. In a share group this can be a
+   * comma-separated list of several members.
    */
   readonly member: string | null
   readonly heldBy?: BlockingTransaction
@@ -519,8 +523,8 @@ export interface BlockingTransaction {
   /** The last stable offset. */
   readonly offset: number
   /**
-   * Null if no coordinator lists the transaction, because it is hanging or this user is not
-   * authorized to see it.
+   * Null if no coordinator lists the transaction, for example because it is hanging or this user is
+   * not authorized to see it.
    */
   readonly transactionalId: string | null
   readonly startedAt: number | null
@@ -682,7 +686,7 @@ export interface NodeInfo {
   readonly program: string | null
   readonly leads: number
   readonly replicas: number
-  /** The total size of the node's logs, or null if the node did not respond. */
+  /** The total size of the node's logs, or null if the node is fenced or the request failed. */
   readonly bytes: number | null
 }
 

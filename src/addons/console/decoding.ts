@@ -50,8 +50,8 @@ export class RecordDecoder {
   readonly #missing = new Map<SchemaKey, Part>()
   readonly #unknown = { key: 0, value: 0 }
   /**
-   * The error after which the registry is not contacted again, because it is unreachable or rejects
-   * this user.
+   * The registry error after which the registry is not contacted again. This is any error except
+   * 404, for example because the registry is unreachable or rejects this user.
    */
   #outage: string | undefined
 

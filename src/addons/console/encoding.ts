@@ -10,7 +10,7 @@ import { ConsoleError } from './errors.ts'
 
 /**
  * Serializes the keys and values of all records. If one of them is invalid, rejects with a
- * ConsoleError that identifies the record, so nothing is written.
+ * ConsoleError, so nothing is written.
  */
 export async function encoded(
   session: ClusterSession,

@@ -17,8 +17,8 @@ import { contentOf } from './previews.ts'
 import { CSV_HEAD, csvLineOf, jsonLineOf, type TransferFormat } from './transfer.ts'
 
 /**
- * If `isDecoded` is set, keys and values are exported as decoded text instead of their original
- * bytes.
+ * If `isDecoded` is set, keys and values that can be decoded are exported as decoded text instead
+ * of their original bytes.
  */
 type ExportRequest = SearchRequest & {
   readonly format: TransferFormat

@@ -9,7 +9,10 @@ import { comparable } from './zoned-time.ts'
 
 /** The record fields that an expression can refer to. */
 export interface RecordFields {
-  /** JSON objects and arrays are parsed. Other content is a string. */
+  /**
+   * JSON objects and arrays are parsed, as is JSON that was decoded with a schema. Other content is
+   * a string, and a null key or value is null.
+   */
   readonly key: unknown
   readonly value: unknown
   readonly headers: Readonly<Record<string, string | null>>

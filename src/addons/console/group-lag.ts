@@ -58,8 +58,8 @@ export async function logsOf(session: ClusterSession, names: readonly string[]):
 export type PartitionLag = Omit<GroupOffset, 'member'>
 
 /**
- * Returns a row for every partition of the topics. Its lag is null if the group has no position in
- * that partition.
+ * Returns a row for every partition of the topics. A row's lag is null if the group has no position
+ * in that partition, or if the lag is unknown.
  */
 export async function lagsIn(
   session: ClusterSession,
@@ -142,8 +142,8 @@ function lagAt({ offset, lag }: GroupPosition, start: number, end: number): numb
 }
 
 /**
- * Sums the lag of all partitions. An empty partition has a lag of 0 even if the group has no offset
- * for it.
+ * Sums the known lags of the partitions that still exist, and counts the unknown ones. An empty
+ * partition has a lag of 0 even if the group has no offset for it.
  */
 export function totalOf(rows: readonly PartitionLag[]): GroupLag {
   const all = rows

@@ -30,7 +30,10 @@ interface TopicLag {
   readonly topic: string
   readonly positions: GroupPositions
   rows: readonly PartitionLag[]
-  /** False if a small lag has not been counted yet. It may consist only of transaction markers. */
+  /**
+   * False if a partition has a small lag that is still only an offset difference, not a count of
+   * records. Such a lag may consist only of transaction markers.
+   */
   isCounted: boolean
 }
 
@@ -49,8 +52,9 @@ interface StuckPartition extends PartitionLag {
 export class LagMonitor {
   readonly #session: ClusterSession
   /**
-   * The counted small lags of the previous sample, keyed by the JSON of their uncounted rows, which
-   * include the offsets. A value is undefined if that lag was not counted.
+   * Caches the previous sample's small lags as record counts. The key is JSON that contains the
+   * rows before counting, so it changes with the offsets. A value is undefined if the records were
+   * not counted.
    */
   #counts = new Map<string, readonly PartitionLag[] | undefined>()
   /** Keyed by `topic partition group`. */

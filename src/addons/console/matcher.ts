@@ -98,8 +98,9 @@ class TextMatcher implements Matcher {
 }
 
 /**
- * Builds a pattern that tolerates different JSON formatting. Text copied from pretty-printed JSON
- * matches compact JSON, and a slash also matches the escape \/.
+ * Builds a pattern that tolerates some differences in JSON formatting. Whitespace is optional
+ * around a colon or comma that follows a double quote, so `"a": 1` matches `"a":1`. A slash also
+ * matches the escape \/.
  */
 function patternOf(text: string): string {
   return text

@@ -10,7 +10,10 @@ export interface Overview {
   readonly partitions: number
   /** Null if the groups could not be checked. */
   readonly groups: number | null
-  /** Records produced per second, or null until there are two samples. */
+  /**
+   * Records produced per second. Null if there is no recent earlier sample, or if the end offsets
+   * could not be fetched.
+   */
   readonly rate: number | null
   readonly lag: GroupLag
   /** The most recent samples, oldest first. */

@@ -1,5 +1,5 @@
-// Samples a cluster for the Overview page. A sample needs a fixed number of requests per broker,
-// and all open pages share it. The response has a bounded size, however large the cluster is.
+// Samples a cluster for the Overview page. Most requests are batched per broker, and all open pages
+// share each sample. The response has a bounded size, however large the cluster is.
 import { listTransactions } from '../../client/admin.ts'
 import { type GroupOffsets, LATEST, topicOffsets } from '../../client/index.ts'
 import type { ClusterSession } from './cluster-session.ts'
@@ -16,7 +16,10 @@ import {
 
 const MIN_INTERVAL_MS = 2000
 const MAX_INTERVAL_MS = 30_000
-/** The pause after a sample, as a multiple of its duration. It protects large clusters. */
+/**
+ * The pause after a sample, as a multiple of its duration, kept between MIN_INTERVAL_MS and
+ * MAX_INTERVAL_MS. Large clusters are slow to sample, so they are sampled less often.
+ */
 const PAUSE_FACTOR = 10
 /** After a longer gap between samples, the charts and rates start again. */
 const MAX_GAP_MS = 90_000

@@ -55,7 +55,10 @@ export function previewOf(bytes: Uint8Array | null): ContentPreview | null {
   return text === undefined || looksBinary(text.text) ? inHex(bytes) : text
 }
 
-/** Returns undefined if the bytes are not valid UTF-8. */
+/**
+ * Returns a text preview of up to MAX_TEXT_BYTES bytes, or undefined if that part is not valid
+ * UTF-8.
+ */
 function inText(bytes: Uint8Array): ContentPreview | undefined {
   const { length } = bytes
   if (length <= MAX_TEXT_BYTES) {

@@ -22,7 +22,10 @@ export interface CountOptions {
   readonly codecs: Codecs
   /** Size of each fetch, per partition. */
   readonly fetchBytes: number
-  /** Called after each fetch. If it returns true, the remaining offsets count as records. */
+  /**
+   * Called after each fetch of a partition. If it returns true, the scan of that partition stops,
+   * and each remaining offset counts as one record.
+   */
   readonly isEnough: (soFar: { readonly records: number; readonly bytes: number }) => boolean
 }
 

@@ -225,7 +225,8 @@ export async function* live(
 }
 
 /**
- * Treats every new transactional record as undecided, because its transaction has rarely ended yet.
+ * Treats every new transactional record as undecided, because its transaction is usually still
+ * open.
  */
 function outcomeOf({ isTransactional }: ConsumedRecord): PlacedRecord['transaction'] {
   return isTransactional ? 'undecided' : null

@@ -20,7 +20,7 @@ export interface ThreadData {
   readonly registry: string | undefined
 }
 
-/** A message from the worker: search progress, or a final error. */
+/** A message from the worker: new matches with the search progress, or a final error. */
 export type ThreadMessage = SearchLine | { readonly error: string }
 
 /** The worker's entry point. It connects to the cluster and waits for a single search job. */

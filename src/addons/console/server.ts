@@ -1,5 +1,6 @@
 // The console's HTTP server. It serves the page's files, the API (POST /api/NAME with a JSON body)
-// and downloads. It rejects requests for other host names and requests from other web sites.
+// and downloads. It rejects requests for other host names and, except for page navigations,
+// requests from other web sites.
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import { endResponse, goneSignal, HALF_CLOSED, readBody } from '../../net/http-messages.ts'

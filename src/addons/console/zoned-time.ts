@@ -2,7 +2,10 @@
 import { isoTime, timeOfIso } from '../../../base/clock.ts'
 import { ConsoleError } from './errors.ts'
 
-/** Time zones change their UTC offset only at multiples of 15 minutes. */
+/**
+ * The UTC offset is cached per quarter of an hour, because today's time zones change it only at
+ * multiples of 15 minutes.
+ */
 const QUARTER_MS = 15 * 60_000
 const MAX_TIME = 8.64e15 - 86_400_000
 

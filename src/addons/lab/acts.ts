@@ -18,7 +18,10 @@ export type Action =
       /** Additional values to write with the same key at the same time. */
       readonly more?: readonly string[]
     }
-  /** Makes the steady producer write one record every `everyMs`. A value of 0 stops it. */
+  /**
+   * Makes the steady producer write one record every `everyMs`, within its rate and record limits.
+   * A value of 0 stops it.
+   */
   | {
       readonly do: 'flow'
       readonly topic: string

@@ -176,7 +176,10 @@ export class Application {
     this.#options.tally.finish(record, this.#settings.name)
   }
 
-  /** Runs the auto commit timer. The commit happens between polls, never during processing. */
+  /**
+   * Runs the auto commit timer. The commit happens between polls, so it overlaps with processing
+   * only if records are processed asynchronously (`worksAside`).
+   */
   async #runAutoCommit(): Promise<void> {
     while (!this.#hasLeft) {
       await this.#options.client.sleep(COMMIT_INTERVAL_MS)

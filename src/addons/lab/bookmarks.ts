@@ -1,7 +1,7 @@
 // A learner's saved progress. It is stored in a file by `samsa learn`, or in the browser.
 
 export interface Bookmarks {
-  /** The name of the most recently opened lesson. */
+  /** The name of the most recently opened lesson, or NO_LESSON for the sandbox. */
   readonly last?: string
   readonly language?: string
   /** The index of the current step, by lesson name. */

@@ -39,7 +39,7 @@ type Test = (view: View, ...parts: string[]) => boolean
 
 const PARTITION = '([\\w.-]+-\\d+)'
 const NAME = '([\\w.-]+)'
-/** The state of a write or a consumer, by the words that a check uses for it. */
+/** Maps each phrase that a check can use to the state of a write or a consumer. */
 const STATES: Readonly<Record<string, string>> = {
   'is in flight': 'sending',
   'is acknowledged': 'acknowledged',

@@ -155,7 +155,10 @@ export class Lab {
     played(await this.act(act))
   }
 
-  /** Returns the decoded fields of a message, even if it has already been delivered. */
+  /**
+   * Returns the decoded fields of a recent message, even if it has already been delivered. Returns
+   * undefined if the message is no longer kept.
+   */
   decode(message: number): ReturnType<Traffic['decode']> {
     return this.#traffic.decode(message)
   }

@@ -44,7 +44,7 @@ export class Observer {
   readonly #book: TableStore
   readonly #nodes: readonly number[]
   readonly #known = new Map<string, LogSnapshot>()
-  /** The dropped records, by log key. */
+  /** The latest records that were truncated or overwritten in each log, by log key. */
   readonly #dropped = new Map<string, Pick<LogRow, 'dropped'>>()
   /** The client IDs of consumer protocol members, by member ID. */
   readonly #clientIds = new Map<string, string>()

@@ -302,7 +302,9 @@ function narratePartition(
   }
 }
 
-/** Returns why `leader` is no longer the leader. */
+/**
+ * Returns the reason for a leader change. `leader` is the previous leader, or -1 if there was none.
+ */
 function reasonOf(leader: number, after: PartitionRow, view: View): string {
   if (after.isUnclean === true) {
     return t`No in-sync replica is running and unclean.leader.election.enable is true`

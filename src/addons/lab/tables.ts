@@ -147,9 +147,15 @@ export interface Message {
   readonly text: string
   /** The values of the first few records in the message. */
   readonly records: readonly string[]
-  /** Whether the message is routine traffic, such as a heartbeat or an empty fetch. */
+  /**
+   * Whether the message is routine traffic, such as a heartbeat or a fetch that lists no
+   * partitions.
+   */
   readonly isRoutine: boolean
-  /** The name of the first Kafka error code in the message. */
+  /**
+   * The name of the first error code in the message, or null if there is none. MEMBER_ID_REQUIRED
+   * does not count, because it is a normal part of joining a group.
+   */
   readonly error: string | null
 }
 

@@ -114,7 +114,9 @@ export class TopicAdmin {
   }
 
   /**
-   * Retries a request. `done` is the error code on a retry that means an earlier attempt succeeded.
+   * Sends a request, and retries it after a retriable error. Returns null on success, or an error
+   * message. On a retry, the error code `done` counts as success, because it means that an earlier
+   * attempt succeeded.
    */
   async #retry(done: number, ask: () => Promise<Answer>): Promise<string | null> {
     for (let isRepeated = false; ; isRepeated = true) {

@@ -15,7 +15,10 @@ export interface LeaderLoopOptions {
   /** A source client with its own connections. */
   readonly source: Source
   readonly leaderId: number
-  /** The maximum age of records to copy, or Infinity for no limit. */
+  /**
+   * The maximum age of records to copy, or Infinity for no limit. It does not apply to compact-only
+   * topics.
+   */
   readonly maxAgeMs: number
   /** Rejects if `clusterId` is not the ID of the source cluster. */
   readonly confirm: (clusterId: string) => Promise<void>

@@ -21,7 +21,10 @@ export interface MirrorConfig {
   readonly topics: Selection
   /** The groups whose offsets are copied, or undefined to copy none. */
   readonly groups: Selection | undefined
-  /** The size limit per partition, or Infinity for no limit. */
+  /**
+   * The size limit per partition, or Infinity for no limit. It does not apply to compact-only
+   * topics.
+   */
   readonly maxBytes: number
   readonly maxAgeMs: number
   /** How often to refresh topics, topic configurations and groups. */

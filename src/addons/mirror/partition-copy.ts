@@ -68,7 +68,10 @@ export interface SourceRange {
 
 export interface Problem {
   readonly text: string
-  /** True if retrying will not help. */
+  /**
+   * True if the problem is unlikely to go away by itself, such as a missing permission. It is then
+   * retried less often.
+   */
   readonly isPermanent: boolean
 }
 
@@ -79,7 +82,10 @@ export class PartitionCopy {
   readonly name: string
   readonly partition: number
   readonly topic: CopiedTopic
-  /** True while a fetch loop has a request in flight for this partition. */
+  /**
+   * True while a fetch loop is working on this partition, from its offset lookups until the fetched
+   * batches are processed.
+   */
   isBusy = false
   /** The monotonic time before which the partition is not retried. */
   notBefore = 0
@@ -189,9 +195,9 @@ export class PartitionCopy {
   }
 
   /**
-   * Handles a fetch response, and resolves with whether it contained a complete batch.
-   * `isAllThereIs` means that no size limit or quota kept records out of the response. `sentAt` is
-   * the wall-clock time of the request. Rejects with LogFailure.
+   * Handles a fetch response, and resolves with whether it contained a complete batch, or with
+   * false if the response is ignored. `isAllThereIs` means that no size limit or quota kept records
+   * out of the response. `sentAt` is the wall-clock time of the request. Rejects with LogFailure.
    */
   async handleFetchResponse(
     log: MirroredLog,
@@ -220,8 +226,8 @@ export class PartitionCopy {
     this.#floor = Math.max(this.#floor, answer.logStartOffset)
     if (log.isEmpty) {
       this.#firstPass = 'running'
-      // Also record the time if the topic is not compacted now, because compaction in the past may
-      // have left gaps.
+      // If there are records, store the time of the fetch even for a topic that is not compacted
+      // now, because compaction in the past may have left gaps.
       if (this.topic.mayHaveGaps || batches.length > 0)
         this.topic.setCurrentAt(this.partition, sentAt)
     }
@@ -231,8 +237,8 @@ export class PartitionCopy {
     if (this.#phase === 'copying' && this.#reached >= this.#sourceEnd) {
       this.#firstPass = 'none'
       this.#caughtUpTo = this.#sourceEnd
-      // Skip topics that are not compacted. For them, a new time would only cause the state file to
-      // be rewritten at each refresh.
+      // Record when the copy was last up to date, but only for a compacted topic. For other topics,
+      // this would only cause the state file to be rewritten at each refresh.
       if (this.topic.mayHaveGaps) this.topic.setCurrentAt(this.partition, sentAt)
     }
     return batches.length > 0

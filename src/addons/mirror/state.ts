@@ -28,8 +28,8 @@ export interface TopicState {
 }
 
 /**
- * For each partition name, the committed offset that the mirror found locally and the offset that
- * it wrote.
+ * For each partition name, the committed offsets that count as written by the mirror: the one that
+ * it found locally and the one that it commits next. Either may be absent.
  */
 export type GroupState = ReadonlyMap<string, readonly number[]>
 

@@ -272,8 +272,9 @@ export class MirroredTopics {
   }
 
   /**
-   * Deletes local topics that the source has deleted. A topic listing also omits topics that the
-   * user may not describe, so each missing topic is requested by name.
+   * Deletes the local copies of topics that the source has deleted, unless records were written to
+   * them locally. A topic listing also omits topics that the user may not describe, so each missing
+   * topic is requested by name.
    */
   async #forgetDeleted(listed: ReadonlySet<string>): Promise<void> {
     const { source, selection, memory, target, local, log, warnOnce } = this.#options

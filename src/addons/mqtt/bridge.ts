@@ -22,7 +22,10 @@ export interface BridgeOptions extends KafkaSideOptions {
     /** The MQTT protocol level to use. Default: 5 if the broker supports it, otherwise 3.1.1. */
     readonly version?: Version | undefined
   }
-  /** Called once if the MQTT broker rejects the bridge for a reason that retrying cannot fix. */
+  /**
+   * Called once if the bridge fails for a reason that retrying cannot fix, for example because the
+   * MQTT broker rejects it or lacks a feature that the routes need.
+   */
   readonly failed: (message: string) => void
 }
 

@@ -43,7 +43,8 @@ export interface ConnectionContext {
   readonly guard: Guard | undefined
   /**
    * Opens the client's session and disconnects any other connection with the same client ID.
-   * Returns undefined if the client ID belongs to another user.
+   * Returns undefined if the client ID belongs to another user. A disconnected session of the
+   * anonymous user or of a removed user can be replaced.
    */
   readonly open: (device: Device, clientId: string, request: SessionRequest) => Opened | undefined
   /** Called when the connection releases its client ID. */
@@ -86,7 +87,10 @@ export class Device implements CountedConnection {
   /** The authenticated user. */
   principal: Principal = ANONYMOUS
   rights: TopicPermissions = ALL_PERMISSIONS
-  /** The monotonic time at which the last packet was received. */
+  /**
+   * The monotonic time from which the keep-alive is measured. It is reset by each received packet,
+   * and when a pause in reading must not count as idle time.
+   */
   lastActiveMs: number
   readonly link: PacketLink
   readonly #context: ConnectionContext
@@ -113,8 +117,8 @@ export class Device implements CountedConnection {
    */
   readonly #creating = new Set<string>()
   /**
-   * The number of packets requiring a response that the client has sent since its send buffer
-   * filled up.
+   * The number of packets requiring a response that the client has sent since the unsent output to
+   * it reached MAX_UNSENT_BYTES.
    */
   #unreadResponses = 0
   readonly #elapsedMs = (): number => this.#context.clock.monotonic() - this.lastActiveMs
@@ -236,7 +240,10 @@ export class Device implements CountedConnection {
     this.#throttleFor(this.#meter?.served(this.#elapsedMs))
   }
 
-  /** Stops reading from the connection for `ms`. MQTT has no other way to throttle a client. */
+  /**
+   * Stops reading from the connection for `ms`, up to MAX_THROTTLE_MS. MQTT has no other way to
+   * throttle a client.
+   */
   #throttleFor(ms = 0): void {
     if (ms === 0 || this.link.isClosed()) return
     const { clock, deadlines } = this.#context

@@ -40,8 +40,8 @@ interface TopicState {
    */
   partitionCount?: number
   /**
-   * 'restored' means that the topic was read before the restart and its current end offsets are not
-   * known yet.
+   * 'restored' means that the topic has been wanted since startup, so reading resumes from the
+   * saved positions (or from the beginning), and its current end offsets are not known yet.
    */
   state: 'restored' | 'waiting' | 'followed'
 }
@@ -173,7 +173,7 @@ export class Feed {
 
   /**
    * Refreshes the topic list and matches it against the subscriptions. Concurrent callers share one
-   * refresh. Never rejects.
+   * refresh. Never rejects, and resolves with false if the metadata request failed.
    */
   #refresh(): Promise<boolean> {
     // The field is cleared in a callback, because a refresh without subscribers finishes before its

@@ -34,7 +34,10 @@ export interface ForwarderOptions {
   readonly producer: Producer
   readonly routes: readonly Route[]
   readonly deadLetterTopic: string
-  /** Called for each message that goes to the dead-letter topic. */
+  /**
+   * Called for each message that goes to the dead-letter topic, and again whenever that write fails
+   * and will be retried. `topic` is the message's origin.
+   */
   readonly refused: (topic: string, reason: string) => void
   /** Called with the MQTT topic of each message that matches no route. */
   readonly unrouted?: (topic: string) => void
@@ -44,7 +47,7 @@ export interface ForwarderOptions {
    * this topic are not retained.
    */
   readonly retain?: (topic: string) => FinishRetain | undefined
-  /** Called with the Kafka topic after each successful write. */
+  /** Called with the Kafka topic after each successful write, except for dead letters. */
   readonly written?: (topic: string) => void
 }
 
@@ -96,8 +99,8 @@ export class Forwarder {
   }
 
   /**
-   * Returns the Kafka topic for an MQTT topic, or the first one if there are several. Returns the
-   * dead-letter topic if no route yields a valid topic.
+   * Returns the Kafka topic of the first route that matches an MQTT topic. Returns the dead-letter
+   * topic if no route matches, or if that route yields no valid topic.
    */
   topicOf(mqttTopic: string): string {
     return this.#destinations.of(mqttTopic)[0]!.topic ?? this.#options.deadLetterTopic

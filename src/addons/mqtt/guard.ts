@@ -16,7 +16,7 @@ interface DeviceLogin {
 export interface TopicPermissions {
   mayWrite(topic: string): boolean
   mayRead(topic: string): boolean
-  /** Whether the user may read the statistics under $SYS. If omitted, the user may. */
+  /** Whether the user may read the statistics under $SYS. Default: true. */
   maySeeStatistics?(): boolean
   /** Whether the user may create a missing topic by writing to it. */
   readonly mayCreate: (topic: string) => boolean

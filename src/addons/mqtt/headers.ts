@@ -1,5 +1,6 @@
 // Converts between Kafka record headers and MQTT message metadata: the topic, the QoS, the retain
-// flag and the MQTT 5 properties. Any other header corresponds to a user property.
+// flag and the MQTT 5 properties. Headers other than the reserved ones below correspond to user
+// properties.
 import { isUtf8 } from 'node:buffer'
 import type { RecordHeader } from '../../../protocol/records/index.ts'
 import { NO_PROPERTIES, type Properties } from './properties.ts'

@@ -1,6 +1,7 @@
-// The queue of messages for one subscriber. The oldest messages are held in memory. For the rest,
-// only the starting offset in each partition is kept, and they are reread from Kafka when the queue
-// has room.
+// The queue of messages for one subscriber. The oldest messages are held in memory. When the queue
+// is full, later QoS 1 and QoS 2 messages are reread from Kafka once it has room, so only their
+// starting offset in each partition is kept. Messages with QoS 0, or that cannot be reread, are
+// dropped.
 import type { TopicPartition } from '../../client/index.ts'
 import { HEADER_WEIGHT } from './headers.ts'
 import { MAX_INBOXES_BYTES, MAX_QUEUED_BYTES, MAX_QUEUED_MESSAGES } from './limits.ts'
@@ -28,9 +29,15 @@ export type PartitionOffsets = ReadonlyMap<FeedPartition, number>
 export interface OutgoingMessage {
   readonly topic: string
   readonly payload: Buffer
-  /** The QoS with which the message was published. */
+  /**
+   * The highest QoS with which the message is delivered. This is usually the QoS with which it was
+   * published.
+   */
   readonly qos: Qos
-  /** True if the message was published with the retain flag. */
+  /**
+   * True if the message counts as retained, because of its publisher's retain flag or its outward
+   * route's retain option, or because it carries statistics.
+   */
   readonly isRetained: boolean
   readonly properties: Readonly<Properties>
   /** The time from which the Message Expiry Interval is measured. */
@@ -40,9 +47,10 @@ export interface OutgoingMessage {
   /** The Kafka topic whose ACLs apply to the message. Null for the statistics under $SYS. */
   readonly kafkaTopic: string | null
   /**
-   * True if the message's MQTT topic is not routed to `kafkaTopic`. With authorization enabled,
-   * such a message is not delivered. Otherwise, write permission on one Kafka topic would allow
-   * publishing under any MQTT topic.
+   * True if the message's MQTT topic is not routed to `kafkaTopic`, or if it is a retained message
+   * that a client published to kafka/TOPIC. With authorization enabled, such a message is not
+   * delivered. Otherwise, write permission on one Kafka topic would allow publishing under any MQTT
+   * topic.
    */
   readonly isForged: boolean
   /**
@@ -135,8 +143,8 @@ export class Inbox {
   }
 
   /**
-   * Returns true if the memory shared by all queues is too low for this one. A connected subscriber
-   * can always queue one message, so other subscribers cannot block it.
+   * Returns true if too little of the memory shared by all queues is left for this queue to grow. A
+   * connected subscriber can always queue one message, so other subscribers cannot block it.
    */
   #isMemoryLow(): boolean {
     const { bytes } = this.#memory
@@ -161,10 +169,11 @@ export class Inbox {
   add(delivery: Delivery): boolean {
     const { source, offset } = delivery.message
     const isOwed = delivery.qos !== 0 && source !== null
-    // Compare the offsets, because new records can have lower offsets after the log was truncated.
+    // Skip a message that will be reread anyway. An entry in `unread` is not enough to tell,
+    // because new records can have lower offsets after the log was truncated.
     if (isOwed && offset >= (this.unread.get(source) ?? Infinity)) return true
-    // A record can have several MQTT topics. Queue them together, because rereading the record
-    // would repeat the first one.
+    // A record can map to several MQTT topics. Queue all of its messages even if the queue is full,
+    // because rereading the record would duplicate those that are already queued.
     if (!this.isFull() || isSameRecord(delivery.message, this.#waiting.at(-1)?.message)) {
       this.#waiting.push(delivery)
       this.#count(delivery, 1)

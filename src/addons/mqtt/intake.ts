@@ -65,13 +65,14 @@ export class Intake {
       this.#link.hold()
       return
     }
-    // Processing the held packets may exceed the quota again.
+    // Processing the held packets may exceed the quota again, so do it before reading resumes.
     this.#link.release()
     this.#resume()
   }
 
   /**
-   * Forwards a message to Kafka. `acknowledging` is called just before the acknowledgement is sent.
+   * Forwards a message to Kafka. `acknowledging` is called just before the acknowledgement is sent,
+   * and also for QoS 0, which has no acknowledgement.
    */
   take(packet: Publish, acknowledging?: () => void): void {
     const { messageId, qos, topic, payload, retain } = packet

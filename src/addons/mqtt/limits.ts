@@ -69,7 +69,7 @@ export const MAX_UNSENT_BYTES = 1024 * 1024
 export const MAX_RETAINED_MESSAGES = 100_000
 export const MAX_RETAINED_BYTES = 64 * 1024 * 1024
 /**
- * The maximum number of packets requiring a response that a device may send while its send buffer
- * is full.
+ * The maximum number of packets requiring a response that a device may send while its connection
+ * has a backlog of at least MAX_UNSENT_BYTES of outgoing data.
  */
 export const MAX_UNREAD_RESPONSES = 20_000

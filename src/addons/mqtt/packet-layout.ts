@@ -29,7 +29,8 @@ function readFields(
   switch (cmd) {
     case 'connack':
       reader.skip(2)
-      // A server that does not support MQTT 5 responds in the format of 3.1.1.
+      // The properties may be absent, because a server that does not support MQTT 5 responds in the
+      // format of 3.1.1.
       return optionalProperties()
     case 'puback':
     case 'pubrec':
@@ -38,7 +39,7 @@ function readFields(
     case 'disconnect':
     case 'auth':
       if (cmd.startsWith('pub')) reader.packetId()
-      // The reason code may be omitted too.
+      // MQTT 5 may omit the reason code as well as the properties.
       if (isFive && !reader.isAtEnd()) reader.skip(1)
       return optionalProperties()
     case 'subscribe':

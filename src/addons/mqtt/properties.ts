@@ -44,8 +44,9 @@ const ANSWERS = 'connack puback pubrec pubrel pubcomp suback unsuback disconnect
 
 /** The identifier and data type of each property, and the packet types that may contain it. */
 const PROPERTIES: Readonly<Record<keyof Values, readonly [number, Kind, string]>> = {
-  // Any byte is accepted here. Mosquitto forwards any value, and would resend the message each time
-  // the bridge closed the connection.
+  // The parser accepts any byte, and violations.ts checks the value in packets from clients.
+  // Mosquitto forwards invalid values, so if the bridge closed the connection for one, Mosquitto
+  // would resend the message after every reconnect.
   payloadFormat: [0x01, 'byte', MESSAGE],
   messageExpirySeconds: [0x02, 'four bytes', MESSAGE],
   contentType: [0x03, 'text', MESSAGE],

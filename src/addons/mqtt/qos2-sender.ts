@@ -32,7 +32,7 @@ export class Qos2Sender {
   readonly #released = new Set<number>()
   /** Identifiers that the client may still hold for a message that the session has forgotten. */
   readonly #stale = new Set<number>()
-  /** Identifiers whose PUBREL has not been sent on the current connection. */
+  /** Identifiers whose PUBREL is scheduled but not yet sent on the current connection. */
   readonly #unsent = new Set<number>()
   /** The state of releasing the stale identifiers on the current connection. */
   #staleRelease: 'not started' | 'waiting' | 'timed out' | 'skipped' = 'not started'

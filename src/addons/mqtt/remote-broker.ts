@@ -65,7 +65,7 @@ const SHORT_CONNECTION_MS = 2 * LAST_RETRY_MS
 const SUBSCRIBE_ID = 1
 /**
  * How many unacknowledged messages the broker may send. Messages that are in flight when a
- * connection breaks are delivered twice.
+ * connection breaks may be delivered twice.
  */
 const RECEIVE_MAXIMUM = 1000
 const VERSION_NAMES = { 4: '3.1.1', 5: '5' } as const

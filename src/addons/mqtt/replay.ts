@@ -31,8 +31,8 @@ export interface ReplayRequest {
   readonly subscription: Subscription
   readonly clientId: string
   /**
-   * False if the subscription replaces another with the same filter, in which case it must still
-   * receive the live copies.
+   * False if the subscription replaces another with the same filter. In that case it must still
+   * receive the live copy of a retained message that was just replayed to it.
    */
   readonly isNew: boolean
 }
@@ -146,7 +146,10 @@ export class Replay implements RetainedReplay {
   }
 }
 
-/** Whether a subscription has had this live message, or a newer one, as a retained message. */
+/**
+ * Whether the subscription has already received this live message, or a newer one, as a retained
+ * message.
+ */
 export function wasReplayed({ replayed }: Subscription, live: OutgoingMessage): boolean {
   const position = replayed.get(live.topic)
   if (position === undefined || position.source !== live.source) return false

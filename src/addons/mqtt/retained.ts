@@ -47,8 +47,8 @@ export interface RetainedMessage {
 export interface RecordPosition extends TopicPartition {
   readonly offset: number
   /**
-   * The write time, which is never earlier than the record's timestamp. It distinguishes the record
-   * from the records of a recreated topic.
+   * The time at which the record was written or read here, but never earlier than its timestamp. It
+   * distinguishes the record from the records of a recreated topic.
    */
   readonly writtenAt: number
   /**
@@ -65,7 +65,10 @@ export interface RetainedEntry {
    * by this number.
    */
   readonly number: number
-  /** Increases with every retained message. */
+  /**
+   * The value of a counter when this message was stored. The counter is shared by all topics and
+   * increases with every retained message.
+   */
   readonly version: number
 }
 
@@ -77,7 +80,10 @@ export interface RetainedWrites {
   newestKept: number
 }
 
-/** Retains a message, or nothing if it is null. Calls `done` once the message is stored. */
+/**
+ * Retains a message, unless it is null. Calls `done` once the write to Kafka has finished, failed
+ * or been skipped.
+ */
 export type FinishRetain = (message: RetainedMessage | null, done: () => void) => void
 
 /**

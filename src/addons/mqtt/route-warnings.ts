@@ -37,7 +37,10 @@ function checkFilter({ filter, levels }: Route): string | undefined {
   return level && `'${level}' is matched literally. ${advice}`
 }
 
-/** A constant key is reasonable for a single MQTT topic, unless it looks like a variable. */
+/**
+ * Returns a warning if the route's key is a constant. A constant key is accepted for a filter
+ * without wildcards, unless it starts with `$` or `.` and so looks like a variable.
+ */
 function checkKey({ key: [key, ...rest], filter }: Route): string | undefined {
   if (typeof key !== 'string' || rest.length > 0) return undefined
   const name = key.replace(/^\$?\.?/, '')

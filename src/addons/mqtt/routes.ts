@@ -28,7 +28,8 @@ export interface Route {
   readonly keyField: readonly string[] | null
   /**
    * The path of the JSON payload field to use as the value. An empty path uses the whole payload
-   * and requires it to be JSON. Null uses the payload without any check.
+   * and requires it to be JSON. Null uses the whole payload, which then has to be JSON only if
+   * `keyField` is set.
    */
   readonly field: readonly string[] | null
   /** If true, an empty payload becomes a null value, which deletes its key in a compacted topic. */

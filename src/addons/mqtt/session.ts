@@ -89,7 +89,7 @@ export class Session implements Subscriber {
   #isLate = false
   #alarm: Alarm | null = null
   #meter: QuotaMeter | undefined
-  /** Set while the quota is exceeded. Nothing is sent during that time. */
+  /** Set while the quota is exceeded. No new messages are delivered during that time. */
   #throttle: Alarm | null = null
   /** The number of QoS 0 messages in the queue. They are queued only because of throttling. */
   #queuedAtMostOnce = 0
@@ -106,7 +106,10 @@ export class Session implements Subscriber {
     return this.#link !== null
   }
 
-  /** Returns the offset of the first unacknowledged message in each partition that has one. */
+  /**
+   * Returns the offset of the first unacknowledged message in each partition that has one. Messages
+   * sent for shared subscriptions are not counted.
+   */
   owed(): PartitionOffsets {
     const sent = [...this.#window.items.values()]
     return this.inbox.unacknowledgedOffsets(sent.filter(({ share }) => share === undefined))
@@ -151,8 +154,8 @@ export class Session implements Subscriber {
   }
 
   /**
-   * Discards all messages. A QoS 2 message of a shared subscription is not passed to another member
-   * [MQTT-4.8.2-5].
+   * Discards the session's messages. In-flight QoS 1 messages of a shared subscription are returned
+   * to it, but a QoS 2 message is not passed to another member [MQTT-4.8.2-5].
    */
   end(): void {
     this.disconnect()

@@ -79,7 +79,7 @@ export class Sessions {
   readonly #options: SessionsOptions
   readonly #sessionOptions: SessionOptions
   readonly #state: StateTopic
-  /** The persistent sessions by client ID, with the most recently used last. */
+  /** The persistent sessions by client ID. A session moves to the end when its client connects. */
   readonly #persistent = new Map<string, Session>()
   /** The shared subscriptions, by their full filter including `$share/NAME/`. */
   readonly #shares = new Map<string, Share>()
@@ -160,8 +160,7 @@ export class Sessions {
   }
 
   /**
-   * Saves the sessions a final time. Resolves when they are written to Kafka or the write times
-   * out.
+   * Saves the sessions a final time. Resolves when the write to Kafka succeeds, fails or times out.
    */
   close(): Promise<void> {
     return this.#state.close()
@@ -252,8 +251,8 @@ export class Sessions {
   }
 
   /**
-   * Removes subscriptions. Resolves once the removal is saved, so that a restart does not restore
-   * them.
+   * Removes subscriptions. For a persistent session it then saves the state, so that a restart does
+   * not restore them, and resolves when the save succeeds, fails or times out.
    */
   unsubscribe(session: Session, filters: readonly string[]): Promise<void> {
     for (const filter of filters) this.#remove(session, filter)

@@ -19,11 +19,14 @@ import { invalidTopicName, matchTopic, MAX_TEXT_BYTES, overlap } from './topic-f
 export interface TopicMapperOptions {
   readonly routes: readonly AnyRoute[]
   /**
-   * Records of the dead-letter topic are not delivered under the MQTT topic in their header, but
-   * under kafka/TOPIC.
+   * The Kafka topic for dead letters. Its records are not delivered under the MQTT topic in their
+   * header, but by default under kafka/TOPIC.
    */
   readonly deadLetterTopic: string
-  /** Returns the Kafka topic that the messages of an MQTT topic are written to. */
+  /**
+   * Returns the Kafka topic that the messages of an MQTT topic are written to, or the first one if
+   * there are several.
+   */
   readonly topicOf: (mqttTopic: string) => string
   /** Called when an outbound route cannot build an MQTT topic for a record. */
   readonly onUnmappable: (route: OutwardRoute, reason: string) => void
@@ -100,14 +103,20 @@ export class TopicMapper {
     return false
   }
 
-  /** Returns the Kafka topic that an MQTT topic is routed to, or TOPIC for kafka/TOPIC. */
+  /**
+   * Returns the Kafka topic that an MQTT topic is routed to. An MQTT topic of the form kafka/NAME
+   * refers directly to the Kafka topic NAME.
+   */
   kafkaTopicFor(topic: string): string {
     return topic.startsWith(KAFKA_PREFIX)
       ? topic.slice(KAFKA_PREFIX.length)
       : this.#options.topicOf(topic)
   }
 
-  /** Returns every Kafka topic whose records can be delivered under an MQTT topic. */
+  /**
+   * Returns the Kafka topics that the configuration maps to an MQTT topic: the result of
+   * `kafkaTopicFor`, and the topics of the matching outbound routes.
+   */
   kafkaTopicsFor(topic: string): string[] {
     const routes = this.#readers.filter(({ filter }) => overlap(filter, topic))
     return [this.kafkaTopicFor(topic), ...routes.map(({ kafkaTopic }) => kafkaTopic)]

@@ -236,7 +236,8 @@ class WebSocket implements Transport {
   }
 
   /**
-   * Reads all or part of a frame. Returns the number of bytes consumed, or 0 if more are needed.
+   * Reads all or part of a frame. Returns the number of bytes consumed, or 0 if more are needed or
+   * the frame header is invalid.
    */
   #readFrame(bytes: Buffer): number {
     const headBytes = this.#frame === null ? this.#readHead(bytes) : 0

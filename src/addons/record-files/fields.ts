@@ -16,7 +16,7 @@ export class ImportFormatError extends Error {
 
 export interface ReadRecord {
   readonly draft: RecordDraft
-  /** The names of the input fields that are not imported. */
+  /** The names of the input fields that are skipped because they are not recognized. */
   readonly ignored: readonly string[]
   /** The line on which the record starts. */
   readonly line: number
@@ -162,8 +162,9 @@ export function timeIn(value: unknown, parseDate: DateParser): number | null {
 }
 
 /**
- * Rewrites a numeric date as ISO 8601, with a zone only if the text has one. Returns undefined for
- * other text, including dates whose order of day and month is ambiguous.
+ * Rewrites a date that starts with the year, or has the form DD.MM.YYYY, as ISO 8601, with a zone
+ * only if the text has one. Returns undefined for other text, including forms such as 01/02/2026,
+ * whose order of day and month is ambiguous.
  */
 export function isoDateIn(text: string): string | undefined {
   const [, day, month, year, ...clock] = DAY_FIRST.exec(text) ?? []

@@ -29,8 +29,8 @@ export function jsonRecords(isArray: boolean, options: ParserOptions): RecordPar
 }
 
 /**
- * Parses one entry. An object with a `value` field describes a record. Any other JSON becomes the
- * value of a record.
+ * Parses one entry. An object with a `value` field describes a record, unless `isWhole` is set. Any
+ * other entry becomes the value of a record.
  */
 function recordOf({ text, line }: JsonText, { isWhole, parseDate }: ParserOptions): ReadRecord {
   const parsed = jsonIn(text, 'the text is')

@@ -25,8 +25,8 @@ export interface Version extends StoredSchema {
 /** Passed instead of a version number to select the latest version. */
 export const LATEST = -1
 /**
- * Each new leader writes a NOOP record first, so the record must fit within Kafka's default batch
- * size limit.
+ * The size limit for a NOOP record. Each new leader writes one first, so the record must fit within
+ * Kafka's default batch size limit.
  */
 const MAX_NOOP_BYTES = 512 * 1024
 

@@ -15,7 +15,10 @@ export interface Reference {
 }
 
 export interface Content {
-  /** Another registry may have stored a type that this one cannot parse. */
+  /**
+   * The schema type. It can be any string, because another registry may have stored a type that
+   * this registry cannot parse.
+   */
   readonly schemaType: string
   readonly references: readonly Reference[]
   readonly metadata: Metadata | undefined

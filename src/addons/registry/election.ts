@@ -267,8 +267,8 @@ function identityOf(fields: unknown): Identity | undefined {
 }
 
 /**
- * Parses member data. Returns an empty object for anything but a JSON object, which means that the
- * member is not a registry.
+ * Parses a group member's metadata or assignment. Returns an empty object for anything but a JSON
+ * object, which means that the bytes did not come from a registry.
  */
 function objectIn(bytes: Uint8Array): Readonly<Record<string, unknown>> {
   try {

@@ -220,7 +220,8 @@ export class KafkaStore implements Store {
     try {
       return await this.#queue.take(() => this.#write(term, decideOnce, deadline))
     } catch (error) {
-      // After the decision its records may have reached the topic, so it must not be repeated.
+      // Do not retry once `decide` has been called, because the records of its change may already
+      // have reached the topic.
       const mayRetry = !isDecided && this.#state !== 'closed' && this.#after(RETRY_MS) < deadline
       if (!mayRetry || !isRetriableError((error as Error).cause)) throw error
       await this.#pause(RETRY_MS)

@@ -14,7 +14,8 @@ export function legacySchemaText(sent: Content, spelled: string): string | undef
   let text = spelled.replaceAll(/\\(?:([23][0-7]{2})|.)/g, (escape, octal: string | undefined) =>
     octal === undefined ? escape : String.fromCharCode(parseInt(octal, 8)),
   )
-  // The syntax of edition 2024 was rejected in a text, but silently dropped from a descriptor.
+  // Earlier releases rejected edition 2024 syntax in a schema sent as text, but silently dropped it
+  // from a schema sent as a base64 descriptor.
   if (BASE64.test(sent.schema.trim())) {
     text = text.replaceAll(
       /^import option .*$|(?:local|export) (?=(?:message|enum) \w+ \{\}?$)/gm,

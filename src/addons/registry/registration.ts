@@ -25,8 +25,9 @@ export interface SchemaRequest {
   /** The requested schema ID, which only an import sets. */
   readonly id: number | undefined
   /**
-   * The requested version. With 0, any version that has this schema is reused. With LATEST, only
-   * the latest version is reused. If there is none to reuse, the next version is created.
+   * The requested version number, 0 or LATEST. With 0, any version that has this schema is reused.
+   * With LATEST, only the latest version is reused. If neither finds a version to reuse, the next
+   * version is created.
    */
   readonly version: number
   readonly normalize: boolean
@@ -87,7 +88,8 @@ export class Registration {
 
   /**
    * Returns the existing version if the schema is already registered, which is true for most
-   * requests. A follower or a read-only registry can also respond to these. Rejects with RestError.
+   * requests. Such a request needs no write, so a follower or a read-only registry can also respond
+   * to it. Rejects with RestError.
    */
   async existing(submitted: SchemaRequest): Promise<Version | undefined> {
     const { subject, id, version } = submitted

@@ -16,7 +16,10 @@ export interface Store {
    */
   readonly topic: string
   readonly about: () => { clusterId: string; groupId: string }
-  /** Settles when the catalog contains everything that was stored before startup. */
+  /**
+   * Settles when the catalog contains everything that was stored before startup. Returns undefined
+   * if there is nothing to wait for.
+   */
   loaded(): Promise<void> | undefined
   /**
    * Resolves with true if this registry is not the writer and has now read the leader's changes.

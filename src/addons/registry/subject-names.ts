@@ -5,7 +5,7 @@ import { restError } from './errors.ts'
 export const DEFAULT_CONTEXT = '.'
 /** The global context has no subjects. Its config and mode apply to all contexts. */
 export const GLOBAL_CONTEXT = '.__GLOBAL'
-/** Matches any context at the start of a subject prefix. */
+/** A wildcard. A subject prefix that starts with it matches subjects in every context. */
 export const ANY_CONTEXT = ':*:'
 const MAX_SUBJECT_LENGTH = 2048
 

@@ -30,7 +30,7 @@ export interface ApplyOptions extends CreateOptions {
 export interface SeedResult {
   readonly createdTopics: number
   readonly writtenRecords: number
-  /** The topics whose seed records were skipped, because they already had records. */
+  /** The topics whose seed records were skipped, usually because they already had records. */
   readonly keptTopics: readonly string[]
 }
 

@@ -13,7 +13,10 @@ import { KafkaError } from '../../client/errors.ts'
 import { RESOURCE_FIELDS } from './access-fields.ts'
 
 const ANY = 1
-/** The cluster has no authorizer, or this client may not see its ACLs. */
+/**
+ * The errors which mean that the cluster has no authorizer, or that this client may not see its
+ * ACLs.
+ */
 const NO_ACLS: readonly number[] = [errors.SECURITY_DISABLED, errors.CLUSTER_AUTHORIZATION_FAILED]
 
 /** Returns the `acls` section of seed.yaml, in a stable order. */

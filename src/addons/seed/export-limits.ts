@@ -9,7 +9,10 @@ import { NO_TIME_LIMIT } from './seed.ts'
 const SIZE_KEY = 'max.message.bytes'
 const FUTURE_KEY = 'message.timestamp.after.max.ms'
 
-/** Returns the settings that must replace those in `config`. */
+/**
+ * Returns the size and timestamp limits that must replace those in `config` so that the topic
+ * accepts the records.
+ */
 export function raisedLimits(
   config: ReadonlyMap<string, string | number>,
   records: readonly ConsumedRecord[],

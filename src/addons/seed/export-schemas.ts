@@ -28,7 +28,10 @@ export class SchemaExport {
     this.#warn = warn
   }
 
-  /** Rejects with RegistryError, as all methods do. */
+  /**
+   * Loads the list of subjects. Like the other asynchronous methods, it rejects with RegistryError
+   * if a registry request fails.
+   */
   static async open(registry: RegistryClient, warn: (text: string) => void): Promise<SchemaExport> {
     const schemas = new SchemaExport(registry, await import('../registry/bundled-formats.ts'), warn)
     schemas.#live = new Set(await registry.subjects())
@@ -95,7 +98,8 @@ export class SchemaExport {
     const known = this.#subjects.get(subject)
     if (known !== undefined) return known
     const all = await this.#registry.history(subject)
-    // A registry gives a schema only one version in a subject.
+    // Keep only the last version of each schema ID, because a registry gives a schema only one
+    // version in a subject.
     const versions = all.filter(({ id }, i) => all.findLastIndex((each) => each.id === id) === i)
     this.#subjects.set(subject, versions)
     for (const { references } of versions) {

@@ -46,7 +46,7 @@ export interface ExportedTopic {
 }
 
 const DYNAMIC_TOPIC_CONFIG = 1
-/** These settings depend on the source cluster's brokers. */
+/** These topic settings are not exported, because they depend on the source cluster's brokers. */
 const CLUSTER_KEYS =
   /^(min\.insync\.replicas|.*\.throttled\.replicas|remote\..*|local\.retention\..*)$/
 
@@ -94,8 +94,9 @@ export async function exportSeed(
     }
     options.exported({ name, partitions: parts.length, records: records.length, isTruncated })
   }
-  // A record or a reference can bring in a topic's soft-deleted subject later. That subject must
-  // not encode the text that was exported without it.
+  // A topic's soft-deleted subject may have been added to the export later, because a record or a
+  // schema reference needed it. Seeding must not use that subject to encode the records that were
+  // exported without it.
   for (const [name, part] of withoutSubject) {
     if (schemas?.has(`${name}-${part}`))
       topics.set(name, { ...topics.get(name), [`${part}Schema`]: null })

@@ -1,4 +1,5 @@
-// Reads seed.yaml field by field. Every error names the file, the line and the path of the field.
+// Reads seed.yaml field by field. Every error names the file and the line. An error in a field also
+// names the field's path.
 import { nearest } from '../../config/nearest.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import type { Document, LineCounter } from './bundled-yaml.ts'

@@ -15,7 +15,10 @@ export interface SeedFile {
   readonly bytes: Buffer
 }
 
-/** Its methods throw StartFailure. */
+/**
+ * Reads the files of a seed folder. The methods throw StartFailure if a file cannot be read or is
+ * too large.
+ */
 export class SeedFolder {
   readonly #fs: FileSystem
   readonly #directory: string

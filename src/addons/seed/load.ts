@@ -16,22 +16,28 @@ import type { Seed, SeedOffsets, SeedTopic } from './seed.ts'
 export interface LoadOptions {
   readonly fs: FileSystem
   readonly directory: string
-  /** The current time, against which timestamps in the future are checked. */
+  /**
+   * The current time, against which record timestamps that are too far in the past or the future
+   * are checked.
+   */
   readonly nowMs: number
   /** Returns the value of a broker configuration key, or undefined if it has its default. */
   readonly brokerSetting?: (name: string) => string | undefined
-  /** Called before each step that takes long. */
+  /** Called periodically with a progress message while a large number of records is read. */
   readonly progress?: (message: string) => void
 }
 
 const SECTIONS = ['topics', 'schemas', 'groups', 'users', 'acls'] as const
 const TOPIC_FIELDS = ['partitions', 'config', 'records', 'keySchema', 'valueSchema'] as const
-/** The most partitions that the controller creates in one request. */
+/** The maximum number of partitions that the controller creates in one request. */
 const MAX_PARTITIONS = 10_000
 const INTERNAL_TOPICS =
   /^__(consumer_offsets|transaction_state|share_group_state|cluster_metadata)$/
 
-/** Rejects with a StartFailure that names the file, the line and the field. */
+/**
+ * Loads and validates a seed. Rejects with a StartFailure that names the file and, where they
+ * apply, the line and the field.
+ */
 export async function loadSeed(options: LoadOptions): Promise<Seed> {
   const folder = new SeedFolder(options.fs, options.directory)
   const manifest = folder.manifest()
@@ -93,7 +99,8 @@ function readTopic(
     const inherited = from[0] && options.brokerSetting?.(from[0].name)
     return config.get(key) ?? inherited ?? defaultValue!
   }
-  // The topic's own timestamp settings take effect only after its records have been written.
+  // The topic's own message.timestamp.type and message.timestamp.before.max.ms take effect only
+  // after its records have been written.
   const acceptsOld =
     config.has('message.timestamp.before.max.ms') ||
     (!config.has('message.timestamp.type') && setting('message.timestamp.type') === 'LogAppendTime')

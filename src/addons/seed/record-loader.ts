@@ -30,7 +30,10 @@ interface LoaderOptions {
 type Part = 'key' | 'value'
 
 const SCHEMA_FIELDS = { key: 'keySchema', value: 'valueSchema' } as const
-/** `id`, `type` and `name` are printed by `samsa consume --json`. */
+/**
+ * The fields allowed in `keySchema` and `valueSchema`. They include `id`, `type` and `name`,
+ * because `samsa consume --json` prints those.
+ */
 const SELECTOR_FIELDS = ['subject', 'version', 'message', 'id', 'type', 'name']
 const NO_HEADERS: SeedRecord['headers'] = []
 const RECORDS_PER_PROGRESS = 250_000
@@ -99,7 +102,9 @@ export class RecordLoader {
     return record
   }
 
-  /** Returns undefined if the key or value is stored as it is written. */
+  /**
+   * Returns the schema encoder for a key or value, or undefined if it is stored without encoding.
+   */
   #encoderOf(entry: FileRecord, part: Part, ofTopic: Encoder | undefined): Encoder | undefined {
     const name = SCHEMA_FIELDS[part]
     const { schema: given, json } = entry[part]

@@ -26,7 +26,10 @@ type Fail = (message: string) => never
 const VERSION_FIELDS = ['file', 'type', 'references'] as const
 const MAX_VERSION = 2 ** 31 - 1
 
-/** Its methods throw StartFailure, or call the `fail` function that they are given. */
+/**
+ * The schemas of a seed. The methods report errors by throwing StartFailure, or by calling the
+ * `fail` function that they are given.
+ */
 export class SchemaCatalog {
   readonly schemas: SeedSchema[] = []
   readonly compatibility = new Map<string, string>()

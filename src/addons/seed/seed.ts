@@ -9,7 +9,10 @@ export const MAX_FILE_BYTES = 256 * 1024 * 1024
 export const MAX_SEED_BYTES = 512 * 1024 * 1024
 export const MAX_SEED_RECORDS = 2_000_000
 
-/** The largest value of a topic's timestamp limits. */
+/**
+ * The largest value of message.timestamp.before.max.ms and message.timestamp.after.max.ms, which
+ * means no limit.
+ */
 export const NO_TIME_LIMIT = '9223372036854775807'
 
 export interface Seed {

@@ -1,9 +1,9 @@
 // Writes the records of one topic at most once, whatever happened before.
 //
-// 1. Records are written only to a topic whose end offsets are all 0. Retention and compaction
-//    never lower an end offset, so a topic that once had records is never seeded again.
-// 2. A marker (markers.ts) is set before the first record and cleared after the last. Only a topic
-//    whose marker has the fingerprint of the same records is resumed.
+// 1. Seeding starts only on a topic whose end offsets are all 0. Retention and compaction never
+//    lower an end offset, so a topic that once had records is never seeded again.
+// 2. A marker (markers.ts) is set before the first record and cleared after the last. Interrupted
+//    seeding is resumed only if the marker has the fingerprint of the same records.
 // 3. The producer ID is derived from the topic ID and the fingerprint, and a record's sequence
 //    number is its index in the partition. The broker therefore drops a batch that is retried or
 //    that two nodes both send, and the seed's records can be distinguished from all others.
@@ -44,7 +44,10 @@ interface Plan {
 /** Far above the IDs that a controller allocates, and low enough to stay a safe integer. */
 const MIN_PRODUCER_ID = 2 ** 52
 
-/** Returns false if the topic already had records and was left unchanged. */
+/**
+ * Writes the seed's records to a topic, or resumes an interrupted write. Returns false if the
+ * records were skipped, because the topic has other records or too few partitions.
+ */
 export async function writeTopic(
   client: Client,
   topic: SeedTopic,
@@ -134,7 +137,8 @@ async function writePartition(
   const records = parts[partition]!
   if (records.length === 0) return true
   const boundaries = batchBoundaries(records, maxBatchBytes)
-  // A batch is appended atomically, so an exact count is always a boundary.
+  // `start` is the number of seed records already in the partition. A batch is appended atomically,
+  // so `start` is a batch boundary unless it is an overestimate.
   const first = boundaries.indexOf(start)
   if (first === -1) return false
   let isComplete = true

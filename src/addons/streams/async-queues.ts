@@ -23,7 +23,10 @@ interface Queue<RecordContext> {
   isFull: (calls: number) => boolean
 }
 
-/** The maximum length of one queue, including records that are only waiting for an earlier call. */
+/**
+ * The task takes no more input while a queue has at least this many records, including records that
+ * are only waiting for an earlier call.
+ */
 const MAX_WAITING_RECORDS = 10_000
 
 export class AsyncQueues<RecordContext> {

@@ -60,7 +60,7 @@ function decoded<T>(serde: Serde<T>, bytes: Uint8Array): T {
   return notPromise(serde.deserialize(bytes))
 }
 
-/** Rejects a deserialized value that is a promise. */
+/** Returns a deserialized value unchanged. Throws if it is a promise. */
 export function notPromise<T>(value: T): T {
   if (isPromise(value)) throw refused('deserialize', 'a promise')
   return value

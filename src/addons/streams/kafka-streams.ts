@@ -61,14 +61,17 @@ export type KafkaStreamsState =
  */
 const HEARTBEAT_MS = 500
 const RETRY_MS = 500
-/** How long startup keeps retrying after retriable errors. */
+/** How long each startup step keeps retrying after retriable errors. */
 const START_MS = 30_000
 const CLOSE_MS = 30_000
 const REBALANCE_TIMEOUT_MS = 60_000
 /** The default of socket.connection.setup.timeout.ms in Java's clients. */
 const SETUP_MS = 10_000
 const METADATA_MAX_AGE_MS = 300_000
-/** The interval at which an idle application checks whether its topics have been deleted. */
+/**
+ * The interval at which an idle application checks whether its topics have been deleted. The
+ * maximum metadata age is used instead if it is shorter.
+ */
 const WATCH_MS = 5000
 /**
  * The longest poll. It is limited so that processed repartition records are purged even when no new
@@ -223,8 +226,8 @@ export class KafkaStreams {
   }
 
   /**
-   * Returns a read-only view of a key-value store. It covers only the partitions that this instance
-   * processes.
+   * Returns a read-only view of a key-value store. Unless the store is global, the view covers only
+   * the partitions that this instance processes.
    */
   getKeyValueStore<K, V>(
     name: string,

@@ -36,8 +36,8 @@ export interface KafkaStreamsOptions {
   readonly stateDir?: string
   /**
    * The size of the record cache in bytes, for all tasks of this instance together, like
-   * statestore.cache.max.bytes. With a cache, a table emits only the latest update of each row
-   * between two commits. Default: 0, which turns the cache off.
+   * statestore.cache.max.bytes. A cached table emits only the latest update of each row, at the
+   * next commit or earlier if the cache is full. Default: 0, which turns the cache off.
    */
   readonly stateStoreCacheMaxBytes?: number
   /**
@@ -53,7 +53,7 @@ export interface KafkaStreamsOptions {
   readonly groupProtocol?: 'classic' | 'streams'
   /**
    * The time in milliseconds after which the group removes an instance that stops sending
-   * heartbeats. Default: 30,000.
+   * heartbeats. It is ignored if `groupProtocol` is 'streams'. Default: 30,000.
    */
   readonly sessionTimeoutMs?: number
   /**

@@ -100,8 +100,10 @@ export interface OperatorContext<KOut = unknown, VOut = unknown> extends Process
   ): Promise<void>
   /** Calls `run` once after `ms`, outside the processing of any record. */
   after(ms: number, run: () => void): Cancellable
-  /** Applies `failedRecords` to one failed result, so that the operator can continue with its
-   * other results. Rethrows an error that has to stop the application. */
+  /**
+   * Applies the `failedRecords` policy to one failed result, so that the operator can continue with
+   * its other results. Rethrows an error that has to stop the application.
+   */
   reportFailure(error: unknown): void
   /**
    * Like `reportFailure`, for a failure that has already been reported. It is not counted again and

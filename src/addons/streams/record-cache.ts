@@ -1,6 +1,6 @@
-// The record cache of a task, like ThreadCache in Kafka Streams. It holds back the updates of
-// tables, so that several updates of a row leave the table as one. dsl/table-cache.ts connects it
-// to the stores and processors.
+// The record cache of a task, like ThreadCache in Kafka Streams. It holds back table updates, so
+// that several updates of a row are forwarded as a single update. dsl/table-cache.ts connects it to
+// the stores and processors.
 import type { Headers } from './record.ts'
 import type { InputRecord } from './record-queue.ts'
 import type { Stored } from './state/state-store.ts'
@@ -29,7 +29,7 @@ export interface UpdateSource {
   readonly timestamp: number
 }
 
-/** The cache as the processor of a table sees it. */
+/** The interface through which a table's processor writes to the cache. */
 export interface TableCache {
   /**
    * Holds an update back. If the row has an update in the cache, the two are combined: the result

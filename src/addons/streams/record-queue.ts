@@ -16,7 +16,7 @@ export interface RawRecord {
   readonly headers: Headers
 }
 
-/** A record in a queue, which knows the topic. */
+/** A queued record. It has no topic field, because the queue knows the topic. */
 export type InputRecord = Omit<RawRecord, 'topic'>
 
 export interface QueuedRecord {

@@ -243,7 +243,7 @@ function safe(value: number): number {
   return value
 }
 
-/** Encodes a zigzag varint, as in Kafka's record format. */
+/** Encodes a non-negative integer as a zigzag varint, as in Kafka's record format. */
 function varint(value: number): Buffer {
   const to: number[] = []
   let rest = value * 2

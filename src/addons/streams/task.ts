@@ -93,7 +93,10 @@ export class Task {
     unreadable: 0,
     failed: 0,
   }
-  /** The observed stream times, by the names that the operators have given them. */
+  /**
+   * The stream time that each operator has observed, by name. Operators that use the same name
+   * share an entry.
+   */
   readonly observedTimes = new Map<string, ObservedTime>()
   readonly #inputs: Input[] = []
   readonly #cache: RecordCache | null
@@ -129,7 +132,8 @@ export class Task {
       ...(entries && { entries }),
     }
     for (const store of part.stores) {
-      // A custom builder may replace `log`, so the stores that it wraps must not bypass that.
+      // Only built-in stores get the faster `changelog` writer. A custom builder may replace `log`,
+      // and the stores that it wraps must not bypass the replacement.
       const isDirect = changelog !== undefined && isResumable(store)
       this.stores.set(store.name, store.build(isDirect ? { ...context, changelog } : context))
     }
@@ -244,7 +248,10 @@ export class Task {
     return this.#asyncQueues.isWaiting()
   }
 
-  /** Returns true if the task should take no more records, because too many are waiting. */
+  /**
+   * Returns true if the task should take no more records, because too many asynchronous calls are
+   * pending or too many records are waiting for them.
+   */
   isFull(): boolean {
     return this.#asyncQueues.isFull()
   }
@@ -491,7 +498,7 @@ export class Task {
 
   /**
    * Rethrows an error that must stop the application. It passes through the processors unchanged,
-   * up to `#run`.
+   * up to `#handleFailure`.
    */
   #throwUnlessTolerated(error: unknown): void {
     if (this.#options.failed === 'fail' || isFatal(error)) throw error

@@ -1,5 +1,5 @@
 // Creates the authorizer if authorizer.class.name is set. `supported.ts` has already checked that
-// the class is Kafka's standard authorizer.
+// the class is Kafka's StandardAuthorizer or one of its predecessors.
 import { superUsers } from '../../config/supported.ts'
 import { Authorizer } from '../controller/authorizer.ts'
 import type { MetadataImage } from '../controller/image.ts'

@@ -47,7 +47,7 @@ export interface HostInterfaces {
   readonly configFiles?: FileSystem
   /** Loads the code for TLS and SASL listeners. Most brokers never need it. */
   readonly security?: () => Promise<typeof import('./listener-security.ts')>
-  /** Loads the code that serves the console's queries. Called on the first query. */
+  /** Loads the code that serves the console's queries. Not called until a query arrives. */
   readonly reports?: () => Promise<typeof import('./node-report.ts')>
   /** Fetches the text at a URL. Used to download the signing keys of an OAuth token server. */
   readonly fetchText?: (url: string) => Promise<string>

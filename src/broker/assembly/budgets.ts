@@ -34,8 +34,9 @@ export function budgets(fs: FileSystem, config: BrokerConfig): Budgets {
 }
 
 /**
- * Divides the descriptor limit between log files and sockets. Log files get `configured`
- * descriptors, or by default about half of `limit`, up to MAX_OPEN_FILES. Sockets get the rest.
+ * Divides the descriptor limit between log files and sockets, after setting aside
+ * RESERVED_DESCRIPTORS. Log files get `configured` descriptors, or by default about half, up to
+ * MAX_OPEN_FILES. Sockets get the rest.
  */
 export function descriptorShares(
   limit: number,

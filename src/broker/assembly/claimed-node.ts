@@ -192,7 +192,8 @@ async function securityOf(
 }
 
 /**
- * Returns the cluster ID to use for an unformatted directory, or undefined to generate a new one.
+ * Returns the configured cluster ID or, for an unformatted directory, the ID that the controllers
+ * report. If the result is undefined, the ID stored on disk is used, or a new one is generated.
  */
 async function chooseClusterId(
   env: BrokerEnvironment & Pick<ClaimedNode, 'toControllers'>,

@@ -1,5 +1,5 @@
 // Adapts the validation rules in src/config to the callbacks that the controller defines, so that
-// neither module depends on the other.
+// the rules and the controller do not depend on each other.
 import { validateClientMetricsConfigs } from '../../config/client-metrics.ts'
 import { describeTopicConfigs, type DescribedConfig } from '../../config/describe.ts'
 import { validateBrokerConfigs, validateOtherBrokerConfigs } from '../../config/dynamic.ts'

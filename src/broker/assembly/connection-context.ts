@@ -10,8 +10,8 @@ import type { PeerLog } from '../../net/peer-log.ts'
 import { ReceiveBudget } from '../../net/receive-budget.ts'
 
 /**
- * When receive memory is exhausted, only one connection keeps reading. This is its timeout for
- * completing the request.
+ * When receive memory is exhausted, only one connection with a large incomplete request keeps
+ * reading. This is its timeout for completing the request.
  */
 const RECEIVE_TIMEOUT_MS = 10_000
 

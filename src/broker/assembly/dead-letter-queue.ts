@@ -91,8 +91,9 @@ export class DeadLetterWriter implements DeadLetterQueue {
   }
 
   /**
-   * Reads the original records of the batch that contains the next offset. Later batches are read
-   * when they are written.
+   * Reads the original records from the source batch that contains offset `next`, if the group
+   * copies records to its dead-letter topic. Later batches are read when their dead letters are
+   * written.
    */
   #originals({ groupId, topic, partition, next }: Delivery): ReadonlyMap<number, Original> {
     if (!this.#node.groupConfig(groupId)['errors.deadletterqueue.copy.record.enable']) return NONE

@@ -1,5 +1,5 @@
 // The environment that all components of a broker share: the injected interfaces, the configuration
-// and a few shared services. It is created before any file is read.
+// and a few shared services. It is created before any component starts.
 import { Deadlines } from '../../../base/deadlines.ts'
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import type { BrokerConfig } from '../../config/load.ts'
@@ -30,7 +30,7 @@ export interface BrokerEnvironment extends HostInterfaces {
   readonly peers: PeerLog
   /** Undefined if telemetry is disabled. */
   readonly telemetry: Telemetry | undefined
-  /** Undefined if findings are off. */
+  /** Watches client requests for findings. Undefined if findings are disabled. */
   readonly observer: BrokerOptions['observer']
   /** Logs a message at the given level. */
   readonly note: LogLine

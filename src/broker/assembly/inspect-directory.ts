@@ -26,7 +26,7 @@ export interface Inspection {
   readonly voters: readonly Voter[] | 'none' | 'others' | undefined
   /**
    * Returns the metadata records from the latest snapshot onward, or no records if the log cannot
-   * be read.
+   * be read or meta.properties has no directory ID.
    */
   records(): LoadedDirectory['records']
   /** Returns the data that was already loaded, or undefined if the files have changed since. */

@@ -15,7 +15,10 @@ export interface LogTriggerDeps {
   readonly partitions: ReplicaManager
   readonly maintenance: { readonly retention: Retention; readonly cleaner: LogCleaner }
   isRunning(): boolean
-  /** Called after a write or a failed write: wakes requests that wait for the partition. */
+  /**
+   * Wakes the requests that wait for the partition. Called after its log is cleared, rolled or
+   * reopened, and after a failed attempt to clear or roll it.
+   */
   touched(partition: Partition): void
   /**
    * Called after all records of these topics were removed, which invalidates the groups' offsets in
@@ -91,8 +94,9 @@ function reopenAll(deps: LogTriggerDeps, partitions: readonly Partition[]): numb
 }
 
 /**
- * Returns the partitions named by the caller. If a topic is given, only partitions that this broker
- * leads are included, and the function throws if there are none.
+ * Returns this broker's replicas, as leader or follower, optionally limited to one topic or
+ * partition. Throws if the broker is not running, or has no replica of the given topic or
+ * partition.
  */
 function chosen(deps: LogTriggerDeps, topic?: string, index?: number): Partition[] {
   if (!deps.isRunning()) throw new Error('The broker is not running.')

@@ -42,7 +42,7 @@ export class MirrorTarget {
   readonly guarded: Set<string>
   readonly #node: TargetNode
 
-  /** The target can be created before the broker starts. */
+  /** May be called before the broker has started. */
   constructor(node: TargetNode) {
     this.#node = node
     this.guarded = node.partitions.mirrored
@@ -89,7 +89,7 @@ export class MirrorTarget {
   }
 }
 
-/** The log of a mirrored partition. Methods that modify it throw or reject with LogFailure. */
+/** The log of a mirrored partition. Methods that modify it may throw or reject with LogFailure. */
 export class MirroredLog {
   readonly #node: TargetNode
   readonly #partition: Partition
@@ -194,8 +194,8 @@ export class MirroredLog {
   }
 
   /**
-   * Truncates the log from `offset` onward, or completely, depending on `removed`. The next record
-   * is written at `offset`.
+   * Removes the records from `offset` onward if `removed` is 'end', or all records if it is 'all'.
+   * The next record is written at `offset`.
    */
   async cut(offset: number, removed: Truncated): Promise<void> {
     const partition = this.#partition

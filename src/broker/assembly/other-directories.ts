@@ -50,7 +50,7 @@ export function metadataDirectoryOf(fs: FileSystem, config: BrokerConfig): strin
     return logDirectories.find((path) => isInside(path, wanted) || isInside(wanted, path)) ?? wanted
   }
   if (logDirectories.includes(found)) return found
-  // metadata.log.dir may be a different path to one of log.dirs.
+  // metadata.log.dir may be an alias, such as a symbolic link, for an entry of log.dirs.
   const id = directoryIdOf(fs, found)
   const isFound = (path: string): boolean =>
     directoryIdOf(fs, path) === id && fs.stat(join(path, METADATA_DIRECTORY)) !== undefined
@@ -151,7 +151,10 @@ export class OtherDirectories {
     }
   }
 
-  /** Locks each directory and adds the lock to `components`. Throws StartFailure. */
+  /**
+   * Locks each directory and adds the lock to `components`. A directory with a disk failure is
+   * marked offline instead. Otherwise throws StartFailure if a directory cannot be locked.
+   */
   async lock(components: Components): Promise<void> {
     for (const path of this.#found.keys()) {
       try {

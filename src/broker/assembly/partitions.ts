@@ -1,4 +1,4 @@
-// Creates a broker's partitions from its configuration.
+// Creates a broker's ReplicaManager from its configuration.
 import { isSamePath } from '../../../storage/fs/path.ts'
 import { type ConfigLayers, effectiveValue } from '../../config/layers.ts'
 import { topicConfig } from '../../config/topic.ts'

@@ -1,6 +1,6 @@
 // Manages a broker's membership in its cluster. The broker registers its addresses and is unfenced
-// once it can serve. A node that is the only controller does both steps at once. All other brokers
-// send heartbeats to the active controller.
+// once it can serve. A node that has been the only controller since it started does both steps at
+// once. All other brokers send heartbeats to the active controller.
 import { assert } from '../../../base/assert.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import type { BrokerConfig } from '../../config/load.ts'
@@ -34,8 +34,9 @@ const CONTROLLED_SHUTDOWN_TIMEOUT_MS = 3000
 const IMMEDIATE_RETRIES = 2
 const RETRY_BACKOFF_MS = 10
 /**
- * How long a broker keeps serving after it was the last unfenced one. Without this, brokers whose
- * disks are all full would yield to each other forever.
+ * How long a broker that cannot write a partition waits before it asks to be fenced, counted from
+ * when it was last the only unfenced broker. Without this delay, brokers whose disks are all full
+ * would hand leadership back and forth forever.
  */
 const YIELD_DELAY_MS = 30_000
 
@@ -73,11 +74,14 @@ export interface Membership {
   serve(): Promise<void>
   /** Hands over this broker's leaderships. Resolves when the broker can shut down. */
   leave(): Promise<void>
-  /** Call this when the result of `lacksReplica` has changed. */
+  /**
+   * Sends the next heartbeat immediately, if this broker sends heartbeats. Call this when the
+   * result of the `lacksReplica` option has changed, or a log directory has failed.
+   */
   fitnessChanged(): void
   /**
-   * True if other brokers take over the leaderships, so this broker keeps serving until they have
-   * done so.
+   * True if `leave` runs before the client listeners close, so that the node keeps serving until
+   * other nodes have taken over its leaderships.
    */
   readonly leavesFirst: boolean
   stop(): void

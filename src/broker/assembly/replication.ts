@@ -30,7 +30,10 @@ export interface ReplicationDeps {
   note(line: string): void
 }
 
-/** A fetch response always holds at least one batch, even if that batch exceeds the fetch size. */
+/**
+ * The size limit for a response from another broker. It is generous because a fetch response can
+ * hold a batch that exceeds the fetch size.
+ */
 const MAX_REPLY_BYTES = 256 * 1024 * 1024
 
 /** Returns the conditions that a replica must meet to join a partition's ISR. */

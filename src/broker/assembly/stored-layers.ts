@@ -9,7 +9,10 @@ import { RESOURCE_BROKER } from '../controller/image.ts'
 import { inspectDirectory, type Inspection } from './inspect-directory.ts'
 import { metadataDirectoryOf } from './other-directories.ts'
 
-/** The latest records may be uncommitted. The first published image replaces this configuration. */
+/**
+ * Returns the configuration layers, with the dynamic overrides from the local metadata log. The
+ * latest records may be uncommitted, so the first published image replaces this configuration.
+ */
 export function storedLayers(broker: BrokerConfig, inspection: Inspection): ConfigLayers {
   const brokerOverrides = new Map<string, string>()
   const clusterOverrides = new Map<string, string>()

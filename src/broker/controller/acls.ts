@@ -23,7 +23,8 @@ export type AclFilter = DeleteAclsRequest['filters'][number]
 type Creation = CreateAclsRequest['creations'][number]
 
 /**
- * The maximum number of records per request. More would not fit into one batch of the metadata log.
+ * The maximum number of metadata records per request. This is Apache Kafka's limit for one batch of
+ * the metadata log.
  */
 const MAX_RECORDS = 10_000
 

@@ -111,8 +111,8 @@ export class ActiveController {
   }
 
   /**
-   * Sets the callback for when the heartbeat connection is lost. The callback should send a
-   * heartbeat immediately.
+   * Sets the callback for when the controller changes or the heartbeat connection is lost. The
+   * callback should send a heartbeat immediately.
    */
   whenHeartbeatsLost(run: () => void): void {
     this.#heartbeatsLost = run

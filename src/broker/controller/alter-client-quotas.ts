@@ -50,7 +50,8 @@ export function alterClientQuotas(
 }
 
 /**
- * Records and responses list the components of an entity in the iteration order of a Java HashMap.
+ * Returns the Java hash code of a component's entity type. As in Apache Kafka, records and
+ * responses list the components of an entity in the iteration order of a Java HashMap.
  */
 function hashOfType({ entityType }: Alteration['entity'][number]): number {
   return stringHash(entityType)

@@ -322,8 +322,8 @@ function networkOf(host: string): AclNetwork | undefined {
 }
 
 /**
- * Returns the operations that an ALLOW for this operation code implies, including the operation
- * itself.
+ * Returns a bit mask of the operations that an ALLOW for this operation code implies, including the
+ * operation itself.
  */
 function impliedBy(operation: number): number {
   const { READ, WRITE, DELETE, ALTER, DESCRIBE, ALTER_CONFIGS, DESCRIBE_CONFIGS } = OPERATIONS

@@ -41,7 +41,10 @@ export class BrokerHeartbeatManager {
     this.disconnected(predecessor, now)
   }
 
-  /** Records a heartbeat. The broker sends no further heartbeat until `answered` is called. */
+  /**
+   * Records a heartbeat. The session cannot expire until `answered` is called, because the broker
+   * waits for the response before it sends the next heartbeat.
+   */
   asked(brokerId: number, now: number): void {
     this.heard(brokerId, now)
     this.#waiting.add(brokerId)

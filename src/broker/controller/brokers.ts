@@ -380,8 +380,8 @@ export function fenceExpiredBroker(
 }
 
 /**
- * Returns STALE_BROKER_EPOCH unless the broker is registered with this epoch. Requests that a
- * broker sends about itself are checked with this first.
+ * Returns STALE_BROKER_EPOCH unless the broker is registered with this epoch, and 0 otherwise. Used
+ * to validate a registered broker's requests, such as heartbeats and AlterPartition.
  */
 export function brokerEpochError(state: MetadataState, id: number, epoch: number): number {
   const broker = state.brokers.get(id)

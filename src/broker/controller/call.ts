@@ -10,9 +10,9 @@ import type { RequestError } from './request-errors.ts'
 import type { MetadataState } from './state.ts'
 
 /**
- * The caller's permissions, which allow everything if there is no authorizer. Cluster-level
- * permissions are checked before the request reaches the controller. Permissions on individual
- * resources are checked in `decide`.
+ * The caller's permissions, which allow everything if there is no authorizer. The cluster
+ * permission that a request's `Guard` names is checked before the request reaches the controller.
+ * Permissions that depend on the resources in the request are checked in `decide`.
  */
 export type CallPermissions = Pick<Permissions, 'may' | 'has'> & {
   /** The caller's controller mutation quota, or undefined if it is unlimited. */

@@ -1,5 +1,6 @@
-// The table of all requests to the active controller. The request types, the forwarding logic, the
-// APIs allowed in an Envelope and the forwarding handlers are all derived from it.
+// The table of requests to the active controller, apart from Raft's own. The request types, the
+// forwarding logic, the APIs allowed in an Envelope and the forwarding handlers are all derived
+// from it.
 import { ZERO_UUID } from '../../../base/uuid.ts'
 import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
 import { DeleteTopics } from '../../../protocol/api/20-delete-topics.ts'

@@ -36,8 +36,7 @@ export interface ControllerOptions {
   readonly nodeId: number
   readonly validators: ConfigValidators
   /**
-   * The records to write to an empty log, starting with the FeatureLevelRecord for
-   * metadata.version.
+   * The records to write to an empty log. They include the FeatureLevelRecord for metadata.version.
    */
   readonly bootstrapRecords: readonly MetadataRecord[]
   readonly kraftVersion: number
@@ -53,7 +52,10 @@ export interface ControllerOptions {
   readonly ignoresCase: boolean
   /** The offset that the next record will get. */
   nextOffset(): number
-  /** The offset after the last record that a broker's copy of the metadata log holds. */
+  /**
+   * The end offset of a broker's copy of the metadata log. It is Infinity for this node, and -1 if
+   * unknown.
+   */
   fetchedEnd(brokerId: number): number
 }
 

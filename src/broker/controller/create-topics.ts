@@ -104,7 +104,10 @@ function refusedNames(
   return [...duplicates, ...refused]
 }
 
-/** Maps the lower-case form of each topic name that has directories to its actual spelling. */
+/**
+ * Maps the lower-case form of each topic name to its actual spelling. This includes
+ * __cluster_metadata, because it also has a directory.
+ */
 function spellingsOf(state: MetadataState): Map<string, string> {
   const names = [CLUSTER_METADATA_TOPIC, ...state.topicsByName.keys()]
   return new Map(names.map((name) => [name.toLowerCase(), name]))

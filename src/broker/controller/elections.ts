@@ -81,7 +81,7 @@ function isLedByPreferred({ leader, replicas }: PartitionImage): boolean {
   return leader === replicas[0]
 }
 
-/** Returns the records that move leaderships back to the preferred replicas. */
+/** Returns the records that move up to MAX_ELECTIONS leaderships back to the preferred replicas. */
 export function balanceLeaders(state: MetadataState): MetadataRecord[] {
   return electWhere(state, (partition) => (isLedByPreferred(partition) ? undefined : 'preferred'))
 }

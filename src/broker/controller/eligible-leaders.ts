@@ -31,7 +31,10 @@ export function minInsyncOf(
 export interface NextReplicas {
   readonly replicas: readonly number[]
   readonly isr: readonly number[]
-  /** A broker that stopped without syncing its logs and may have lost records. */
+  /**
+   * A broker that may have lost records, because it stopped without syncing its logs or lost the
+   * replica's log directory.
+   */
   readonly uncleanBroker?: number | undefined
 }
 
@@ -97,9 +100,8 @@ export function clearElrRecords(
 }
 
 /**
- * Returns the records that must accompany enabling ELR. They set a cluster-level
- * min.insync.replicas, remove the broker-level values, and clear any ELR left over from an earlier
- * time.
+ * If `changes` enables ELR, returns the records that must accompany it. They set a cluster-level
+ * min.insync.replicas if there is none, remove the broker-level values, and clear any leftover ELR.
  */
 export function enableElrRecords(
   state: MetadataState,

@@ -36,7 +36,7 @@ interface DirectoryEnvironment {
   readonly fs: FileSystem
   readonly clock: Clock
   readonly random: Random
-  /** One of log.dirs. */
+  /** One of log.dirs, or metadata.log.dir. */
   readonly directory: string
 }
 

@@ -30,8 +30,8 @@ export interface LoadedDirectory {
 /** The quorum that this node's configuration describes. */
 export interface ExpectedQuorum {
   /**
-   * The node IDs in controller.quorum.voters. If unset, the voters stored in the directory apply,
-   * or else this node is the only voter.
+   * The node IDs in controller.quorum.voters. If unset, the voters in the metadata log apply. If
+   * the log has none, this node is normally the only voter.
    */
   readonly voters?: readonly number[] | undefined
   /** True for a broker-only node, which does not vote and accepts any voter set. */
@@ -106,10 +106,10 @@ function tryReplay(records: readonly LoggedRecord[], path: string): MetadataStat
 }
 
 /**
- * Whether this is a cluster node whose disk was replaced, so that its previous directory is known
- * to be gone. Until the node registers, the metadata that it fetched lists only the previous
- * directory. A separate metadata.log.dir from Apache Kafka looks the same, except that it has no
- * reserve file.
+ * Whether the node's only registered log directory is either this one, or is known to be gone
+ * because the disk was replaced. Until the node registers again, the metadata that it fetched lists
+ * only the previous directory. A separate metadata.log.dir from Apache Kafka looks like a replaced
+ * disk, except that it has no reserve file.
  */
 function hasNewDisk(
   fs: FileSystem,

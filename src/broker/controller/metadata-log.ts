@@ -58,8 +58,8 @@ export class MetadataLog implements StateMachineLog<MetadataRecord> {
   }
 
   /**
-   * Adds records that were fetched from the leader. `timestampMs` is the timestamp of the last
-   * record.
+   * Adds records that this node appended as leader or fetched as follower. `timestampMs` is the
+   * timestamp of the last record.
    */
   add(records: readonly LoggedRecord[], timestampMs = this.#lastTimestampMs): void {
     for (const record of records) this.#records.push(record)

@@ -94,7 +94,7 @@ export interface MetadataOptions {
    * the published image remains valid.
    */
   starved(log: StarvedLog, failure: unknown): void
-  /** Called when a response callback throws. */
+  /** Called when a response callback or another effect of the state machine throws. */
   unexpected(error: unknown): void
   report(report: LogReport): void
 }
@@ -109,7 +109,9 @@ export interface ClusterOptions {
   readonly elections: ElectionIntervals
 }
 
-/** A log that is waiting for disk space and can be resumed once space is available. */
+/**
+ * A log that ran out of disk space or file descriptors, and can be resumed once they are available.
+ */
 export interface StarvedLog {
   readonly name: string
   isWaiting(): boolean
@@ -354,7 +356,7 @@ export class Metadata {
 
   /**
    * Submits a request to the local controller. Fails with NOT_CONTROLLER if this node is not the
-   * active controller.
+   * active controller, or with KAFKA_STORAGE_ERROR while its disk is full.
    */
   submitHere<Kind extends CallKind>(
     kind: Kind,

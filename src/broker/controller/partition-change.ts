@@ -41,7 +41,10 @@ export interface PartitionChange {
   readonly directories?: ReadonlyMap<number, Uuid>
   /** The recovery state that the leader reported. Unchanged by default. */
   readonly leaderRecoveryState?: number
-  /** A broker that shut down uncleanly and must be removed from the ELR. */
+  /**
+   * A broker that must be removed from the ELR because it may have lost records, after an unclean
+   * shutdown or the loss of a log directory.
+   */
   readonly uncleanBroker?: number
 }
 

@@ -32,8 +32,9 @@ export function directoryIn(
 }
 
 /**
- * Whether the directory is online on this broker. As in Apache Kafka, a directory that the
- * controller has no information about counts as online.
+ * Whether the directory is online on this broker. As in Apache Kafka, it counts as online if its ID
+ * is missing, UNASSIGNED or MIGRATING. If the broker registered no directories, every ID except
+ * LOST counts as online.
  */
 export function hasDirectory({ brokers }: Brokers, id: number, directory: Uuid | undefined) {
   if (directory === undefined || directory === ZERO_UUID || directory === ONE_UUID) return true

@@ -31,7 +31,7 @@ export const TOO_NEW: RequestError = {
 }
 
 /**
- * The controller did not accept the forwarded request from this broker, which indicates a
- * configuration error.
+ * A generic failure, used when a forwarded request gets no usable response from the controller, and
+ * when a response cannot be encoded.
  */
 export const FAILED: RequestError = { errorCode: errors.UNKNOWN_SERVER_ERROR, errorMessage: null }

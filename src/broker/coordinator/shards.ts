@@ -32,7 +32,7 @@ export interface ShardDependencies {
    * invariant.
    */
   failed(partition: number, error: unknown): void
-  /** Called when a reply callback throws. */
+  /** Called when a reply callback or `send` throws. */
   unexpected(error: unknown): void
 }
 

@@ -6,7 +6,10 @@ import type { Evidence } from './evidence.ts'
 import type { Reader, TrackedPartition } from './partitions.ts'
 import type { Peer } from './peer.ts'
 
-/** Records that are older when the consumer starts were probably not meant for it. */
+/**
+ * If the partition's last write is older than this when the consumer starts, the records were
+ * probably not meant for that consumer.
+ */
 const RECENT_WRITE_MS = 10_000
 const MAX_STARTING_CLIENTS_PER_PARTITION = 16
 
@@ -15,7 +18,10 @@ interface Start {
   readonly group: string
   /** The connection to the coordinator. */
   readonly peer: Peer
-  /** The end offset that the client was given, if a recent record is before it. */
+  /**
+   * The end offset that ListOffsets returned to the client. It is set only if a record below that
+   * offset was produced within the last RECENT_WRITE_MS.
+   */
   endOffset: number | undefined
 }
 
@@ -30,7 +36,7 @@ export class BeganAtEnd {
   readonly #evidence: Evidence
   /** By partition, then by client ID. */
   #starts = new WeakMap<TrackedPartition, Map<string, Start>>()
-  /** The group of each connection that fetches, if its start was seen. */
+  /** The group of each fetching connection whose client found no committed offset. */
   readonly #groups = new WeakMap<Peer, string>()
   #suspects: Suspect[] = []
 
@@ -54,7 +60,10 @@ export class BeganAtEnd {
     start.endOffset = isRecent && of.appendedOffset < offset ? offset : undefined
   }
 
-  /** Called for each successful response to a connection that has never received records. */
+  /**
+   * Called for each partition that a fetch returns without records or an error, if the connection
+   * has never received records.
+   */
   fetchedNothing({ peer, partition, fetchOffset: offset }: Reader, logStartOffset: number): void {
     const start = this.#takeStart(peer, partition)
     if (start?.endOffset !== offset || logStartOffset >= offset) return

@@ -1,6 +1,7 @@
 // Detects a group member that commits an offset that it cannot have reached. The limit is the
-// highest offset that any application has been told or has fetched, including high watermarks,
-// because clients rightly skip transaction markers, aborted records and compacted ranges.
+// highest offset that any application has received in a response or has fetched from. It includes
+// high watermarks, because clients rightly skip transaction markers, aborted records and compacted
+// ranges.
 import type { Evidence } from './evidence.ts'
 import type { Reader, TrackedPartition } from './partitions.ts'
 import type { Peer } from './peer.ts'
@@ -39,7 +40,8 @@ export class CommitBeyondFetched {
 
   /**
    * Called when a consumer has successfully fetched from an offset beyond the records that it has
-   * received. If that is the committed offset, it has skipped on purpose: kafkajs commits a seek.
+   * received. If that is the suspicious committed offset, the consumer skipped there on purpose, so
+   * the finding is withdrawn. For example, kafkajs commits the target offset of a seek.
    */
   skipped({ partition, fetchOffset }: Reader): void {
     const suspect = this.#suspects.get(partition)

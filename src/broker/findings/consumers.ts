@@ -121,7 +121,8 @@ export class Consumers {
     )
     this.#eachPartition(image, reply.topics, (partition, { errorCode, offset = -1 }) => {
       if (errorCode !== errors.NONE) return
-      // The fixture does not fetch from a topic that it finds empty.
+      // Count a tool's offset lookup as a read, because the test fixture does not fetch from a
+      // topic that it finds empty.
       if (peer.isTool) return this.#shared.topics.read(peer, partition.topic, offset > 0)
       this.#lookedUp(peer, partition, offset)
       if (latest.has(`${partition.topic}-${partition.index}`)) {
@@ -141,7 +142,8 @@ export class Consumers {
       if (groupId.length > MAX_NAME_LENGTH) continue
       this.#eachPartition(image, topics, (partition, { errorCode, committedOffset }) => {
         if (errorCode !== errors.NONE) return
-        // Asking for the group's offset must not excuse a commit that was too high.
+        // Pass -1, so that the committed offset does not raise `maxPosition`. That would hide a
+        // commit that was too high.
         this.#lookedUp(peer, partition, -1)
         this.#beganAtEnd.committedOffsetFound(peer, groupId, partition, committedOffset)
       })
@@ -198,7 +200,10 @@ function topicOf(image: MetadataImage, name = '', id = ''): TopicImage | undefin
   return name === '' ? image.topicsById.get(id) : image.topicsByName.get(name)
 }
 
-/** Returns false if the records are in a file, because reading it would be too expensive. */
+/**
+ * Returns whether the records start with a complete batch. Returns false if they are in a file,
+ * because reading it would be too expensive.
+ */
 function startsWithWholeBatch(records: NonNullable<FetchedPartition['records']>): boolean {
   const first = ArrayBuffer.isView(records) ? records : records.parts[0]
   if (!ArrayBuffer.isView(first) || first.length < LOG_OVERHEAD) return false

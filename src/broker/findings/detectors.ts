@@ -40,7 +40,10 @@ export class FindingDetectors implements RequestObserver {
   #wasDisturbed = false
   #beforeReset: readonly Finding[] = []
 
-  /** `clock` must be the real clock even if a test advances the broker's, as clients do not follow. */
+  /**
+   * `clock` must be the real clock even if a test advances the broker's clock, because clients keep
+   * running in real time.
+   */
   constructor(clock: Clock) {
     const evidence = (this.#evidence = new Evidence(clock))
     const topics = (this.#topics = new MistypedTopic(clock))
@@ -141,7 +144,8 @@ export class FindingDetectors implements RequestObserver {
 
   #peerOf(exchange: Exchange): Peer | null {
     const { connection, clientId, node } = exchange
-    // The requests to brokers in other processes are missing, which would cause false findings.
+    // Ignore all clients if some brokers run in other processes. Requests to those brokers are not
+    // seen here, which would cause false findings.
     if (node.metadata.image().brokers.size > Math.max(1, this.#brokers.size)) return null
     const known = this.#peers.get(connection)
     if (known !== undefined) return known
@@ -201,7 +205,10 @@ export class FindingDetectors implements RequestObserver {
     }
   }
 
-  /** A test that waits for a missing topic sends only Metadata requests for it. */
+  /**
+   * Counts a Metadata request for a missing topic as an attempt to read it, because a test that
+   * waits for the topic sends no other requests for it.
+   */
   #awaits(peer: Peer, image: MetadataImage, request: RequestOf<typeof Metadata>): void {
     if (request.allowAutoTopicCreation) return
     for (const { name } of request.topics ?? []) {
@@ -256,7 +263,9 @@ interface MemberReply {
   readonly heartbeatIntervalMs?: number
 }
 
-/** The other requests whose responses the detectors need. */
+/**
+ * The APIs that need no handling when the request arrives, but whose responses the detectors need.
+ */
 const ANSWERS_ONLY: ReadonlySet<string> = new Set([
   'ListOffsets',
   'OffsetFetch',

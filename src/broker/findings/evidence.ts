@@ -21,14 +21,18 @@ export class Evidence {
     this.#disturbedAt = this.clock.monotonic()
   }
 
-  /** Whether a test has interfered with the clients at or after this monotonic time. */
+  /**
+   * Whether a test has interfered with the clients at or after this monotonic time. Always true
+   * while a test keeps a broker stopped.
+   */
   isDisturbedSince(time: number): boolean {
     return this.#disturbedAt >= time || this.stoppedBrokers.size > 0
   }
 
   /**
    * Records a finding and returns a function that withdraws it. Returns undefined if the same
-   * finding already exists, or for Samsa's streams library, which manages its offsets itself.
+   * finding already exists, or for Samsa's own clients, including its streams library, which
+   * manages its offsets itself.
    */
   report(kind: FindingKind, peer: Peer, details: Details): (() => void) | undefined {
     if (peer.library === 'samsa') return undefined

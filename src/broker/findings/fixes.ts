@@ -1,4 +1,4 @@
-// The advice for each kind of finding, in the settings of each client library.
+// The suggested fix for each kind of finding, worded with the setting names of each client library.
 import type { FindingKind } from '../../telemetry/finding.ts'
 import type { Library } from './peer.ts'
 

@@ -11,7 +11,7 @@ import type { Joining } from './members.ts'
 import { MAX_NAME_LENGTH, type Peer } from './peer.ts'
 import { TooSlow } from './too-slow.ts'
 
-/** kafkajs sends no software name, but no other client calls its assignor this. */
+/** Identifies kafkajs, which sends no software name. No other client uses this assignor name. */
 const KAFKAJS_ASSIGNOR = 'RoundRobinAssigner'
 
 export class Groups {

@@ -10,7 +10,10 @@ export interface Joining {
   readonly group: string
   /** Null for a subscription by pattern. */
   readonly topics: readonly string[] | null
-  /** Infinity in the consumer protocol, where the broker sets it. */
+  /**
+   * The session timeout that the client requested. Infinity in the consumer protocol, because there
+   * the broker chooses the timeout.
+   */
   readonly sessionTimeoutMs: number
   /** Most clients send their max.poll.interval.ms here. */
   readonly rebalanceTimeoutMs: number
@@ -32,7 +35,7 @@ interface Departure {
   readonly at: number
   /** The time since the consumer received records, if slow processing would explain its leaving. */
   readonly busyMs?: number
-  /** Whether it had stopped its heartbeats before it left. */
+  /** Whether the consumer had stopped sending heartbeats before it left. */
   readonly wasSilent?: boolean
 }
 

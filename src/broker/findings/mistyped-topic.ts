@@ -4,10 +4,15 @@ import type { Finding } from '../../telemetry/finding.ts'
 import { fixFor } from './fixes.ts'
 import { MAX_NAME_LENGTH, type Peer } from './peer.ts'
 
-/** Further topics are not tracked. */
+/**
+ * The maximum number of topics whose readers and writers are tracked. Further topics are ignored.
+ */
 const MAX_TOPICS = 1000
 const MAX_CREATED_TOPICS = 10_000
-/** In a shorter word, one letter is usually the point, as in `topic-a` or `orders.de`. */
+/**
+ * In a shorter word, a difference of one letter is usually intentional, as in `topic-a` or
+ * `orders.de`.
+ */
 const MIN_WORD_LENGTH = 4
 
 interface Use {
@@ -20,7 +25,10 @@ interface Use {
 export class MistypedTopic {
   readonly #clock: Clock
   readonly #uses = new Map<string, Use>()
-  /** The topics that were created with CreateTopics instead of automatically. */
+  /**
+   * The topics that a client created with CreateTopics, or tried to create when they already
+   * existed.
+   */
   readonly #created = new Set<string>()
 
   constructor(clock: Clock) {
@@ -39,7 +47,9 @@ export class MistypedTopic {
     this.#uses.delete(topic)
   }
 
-  /** Called when a client subscribes to the topic or fetches from it. */
+  /**
+   * Called when a client subscribes to the topic, fetches from it or otherwise tries to read it.
+   */
   read(peer: Peer, topic: string, hasRecords: boolean): void {
     if (peer.isBystander) return
     const use = this.#useOf(topic)
@@ -96,8 +106,8 @@ export class MistypedTopic {
 }
 
 /**
- * Whether two names differ by one inserted, deleted or replaced character, or by two swapped ones.
- * A difference in a digit or in a short word does not count.
+ * Whether two names differ by one inserted, deleted or replaced character, or by two adjacent
+ * characters that are swapped. A difference in a digit or in a short word does not count.
  */
 export function isTypo(one: string, other: string): boolean {
   const [long, short] = one.length >= other.length ? [one, other] : [other, one]

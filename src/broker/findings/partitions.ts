@@ -2,7 +2,10 @@
 import type { MetadataImage, TopicImage } from '../controller/image.ts'
 import type { Peer } from './peer.ts'
 
-/** Further partitions are not tracked until tracked topics are deleted. */
+/**
+ * The maximum number of tracked partitions. Further partitions are ignored until tracked topics are
+ * deleted.
+ */
 export const MAX_PARTITIONS = 10_000
 const MAX_READERS_PER_PARTITION = 16
 
@@ -19,7 +22,7 @@ export class Reader {
   servedFrom = -1
   servedUpTo = -1
   committedOffset = -1
-  /** The offset that the consumer keeps returning to, if it does. */
+  /** The fetch offset that is being watched for repeated deliveries, or -1 if there is none. */
   repeatedOffset = -1
   repeats = 0
   repeatedAt = -Infinity
@@ -72,8 +75,9 @@ export class TrackedPartition {
   }
 
   /**
-   * Forgets the records, because the topic was emptied or recreated. A consumer that outlives them
-   * may still commit an old position, so `maxPosition` is kept if there may be one.
+   * Resets the tracking, because the topic was emptied or recreated. `maxPosition` is kept if a
+   * consumer is still connected or may reconnect, because that consumer may still commit an old
+   * position.
    */
   restart(mayReconnect: boolean): void {
     const open = this.readers.filter(({ peer }) => peer.isOpen)
@@ -91,7 +95,7 @@ interface TrackedTopic {
 export class TrackedPartitions {
   readonly #topics = new Map<string, TrackedTopic>()
   #count = 0
-  /** The offset of the last metadata image in which deleted topics were looked for. */
+  /** The offset of the metadata image that was last used to drop deleted topics from `#topics`. */
   #sweptAt = -1
 
   /** Returns undefined if the partition does not exist, or if too many partitions are tracked. */

@@ -1,5 +1,6 @@
-// What the detectors know about the client on one connection. A client uses several connections,
-// and only its client ID links them. Unrelated clients often share an ID, such as `rdkafka`.
+// The information that the detectors have about the client on one connection. A client uses several
+// connections, and only its client ID links them. Unrelated clients often share an ID, such as
+// `rdkafka`.
 import type { Exchange } from '../handlers/observer.ts'
 
 export type Library =
@@ -25,7 +26,10 @@ const LIBRARIES: readonly (readonly [Library, RegExp])[] = [
   ['samsa', /^samsa$/],
 ]
 
-/** Samsa's streams library has the same software name as its tools, but other client IDs. */
+/**
+ * Matches the client IDs of Samsa's tools. The software name is not enough, because Samsa's streams
+ * library reports the same one.
+ */
 const TOOLS = /^samsa(-|$)/
 const BYSTANDERS = /^samsa-(console|mirror|seed)$/
 
@@ -39,7 +43,10 @@ export class Peer {
   library: Library
   /** Whether this is one of Samsa's own clients, such as the console or the test fixture. */
   readonly isTool: boolean
-  /** Whether this tool reads or writes topics without regard to any application. */
+  /**
+   * Whether this is Samsa's console, mirror or seeding client, whose reads and writes do not count
+   * as the activity of an application.
+   */
   readonly isBystander: boolean
   isOpen = true
   hasReceivedRecords = false

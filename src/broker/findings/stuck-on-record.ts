@@ -6,8 +6,9 @@ import type { Reader } from './partitions.ts'
 
 const STUCK_AFTER_DELIVERIES = 5
 /**
- * Clients prefetch later records between two attempts. A consumer has moved on only if it stays
- * away for much longer than it paused between attempts, which allows for exponential backoff.
+ * Clients prefetch later records between two attempts. So a consumer has moved on only if it has
+ * not fetched the repeated offset for this many times its longest pause between attempts, which
+ * allows for exponential backoff.
  */
 const MOVED_ON_FACTOR = 3
 const MIN_MOVED_ON_MS = 1000

@@ -1,12 +1,15 @@
 // Detects a consumer that loses its group membership because it processes records for too long.
-// Only the Java client says so, and only in the classic protocol. For the others it is inferred
-// from the timing.
+// Only the Java client gives this as its reason for leaving, and only in the classic protocol. In
+// all other cases it is inferred from the timing.
 import type { Evidence } from './evidence.ts'
 import type { Joining, Member } from './members.ts'
 import type { Reader, TrackedPartitions } from './partitions.ts'
 
 const JAVA_REASON = 'consumer poll timeout has expired'
-/** A client's timer starts and fires at slightly different times than the broker can observe. */
+/**
+ * Tolerances for deciding that a timeout has expired. A client's timer starts and fires at slightly
+ * different times than the broker can observe.
+ */
 const EARLY_FACTOR = 0.9
 const MAX_LATE_MS = 1200
 /**
@@ -37,7 +40,7 @@ export class TooSlow {
     if (reason?.startsWith(JAVA_REASON) === true) {
       return this.#report(member, `left it, because it did not poll for ${seconds(limitMs)}`)
     }
-    // The Java client has given another reason.
+    // The Java client states why it leaves, so any other reason rules out a poll timeout.
     if (reason !== null && member.peer.library === 'java') return
     const busyMs = at - servedAt
     if (busyMs < limitMs * EARLY_FACTOR) return
@@ -47,7 +50,10 @@ export class TooSlow {
     member.left = { at, busyMs, wasSilent }
   }
 
-  /** Call it before the member's state is replaced. A consumer that was closed does not rejoin. */
+  /**
+   * Reports a member that rejoins after it appeared to exceed its poll interval. The rejoin rules
+   * out a consumer that was simply closed. Must be called before the member's state is replaced.
+   */
   rejoins(member: Member, { topics }: Joining): void {
     const { left } = member
     if (left?.busyMs === undefined) return

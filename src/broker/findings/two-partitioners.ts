@@ -12,7 +12,10 @@ import type { AppendedBatch } from '../handlers/observer.ts'
 import { fixFor } from './fixes.ts'
 import type { Library, Peer } from './peer.ts'
 
-/** The number of pairs of a connection and a topic. Closed connections make room for new ones. */
+/**
+ * The maximum number of (connection, topic) pairs to track. At the limit, the pairs of a closed
+ * connection are evicted to make room.
+ */
 const MAX_WRITERS = 200
 const MAX_KEYS_PER_WRITER = 200
 /** Longer keys are not sampled. */
@@ -23,7 +26,10 @@ const SAMPLE_INTERVAL_MS = 1000
 const MAX_RECORDS_PER_BATCH = 100
 const MAX_COMPRESSED_BYTES = 16 * 1024
 const MAX_DECOMPRESSED_BYTES = 256 * 1024
-/** A hash that is not the library's default needs so many keys that chance is 1 in this number. */
+/**
+ * A hash other than the library's default is attributed to a producer only if the probability that
+ * all its keys match by chance is at most 1 in this number.
+ */
 const MIN_ODDS = 500
 
 interface Hash {

@@ -170,7 +170,7 @@ function transactionOf(context: RequestContext<Reply>, request: Request): TxnWri
 
 /**
  * Rejects a write that failed transaction verification. Producers handle few coordinator errors, so
- * transient ones become NOT_ENOUGH_REPLICAS, which producers retry immediately.
+ * transient ones become NOT_ENOUGH_REPLICAS, which producers retry without a metadata refresh.
  */
 function rejectUnverifiedWrite(reply: PartitionReply, errorCode: number): void {
   const isTransient = TRANSIENT_COORDINATOR_ERRORS.has(errorCode)

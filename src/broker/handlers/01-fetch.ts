@@ -117,7 +117,7 @@ class PendingFetch implements ReadWaiter {
    * next records.
    */
   #initialHighWatermarks: readonly number[] | undefined
-  /** The maximum total size of the records in the response. */
+  /** The limit on the total size of the records in the response. The first batch may exceed it. */
   readonly #maxBytes: number
   /**
    * Throttles followers that are not in the ISR. Undefined for consumers, and if no throttle rate
@@ -346,8 +346,8 @@ class PendingFetch implements ReadWaiter {
   }
 
   /**
-   * Returns an empty result if the follower is not in the ISR and the replication throttle is
-   * exceeded.
+   * Returns an empty result if the partition is throttled, the replication throttle is exceeded and
+   * the follower is not in the ISR. Otherwise returns undefined.
    */
   #throttledResult(partition: Partition, asked: FetchPartition): ReadPartition | undefined {
     const throttle = this.#throttle

@@ -159,7 +159,8 @@ function reply(context: Context, request: Request, topics: Reply['topics']): Rep
   return {
     brokers,
     clusterId: node.clusterId,
-    // Admin clients send controller requests to this broker, and any live broker can forward them.
+    // Admin clients send controller requests to the broker named here. Any live broker will do,
+    // because each can forward them.
     controllerId: brokers[0]!.nodeId,
     topics,
     ...(version >= 8 && describeCluster

@@ -106,7 +106,7 @@ class PendingShareFetch {
   readonly #context: Context
   readonly #request: Request
   readonly #session: ShareSession | null
-  /** The session's epoch when this request arrived. */
+  /** The session's epoch when this fetch started, after the request had advanced it. */
   readonly #epoch: number
   readonly #partitions: readonly SessionPartition[]
   #later: DeferredResponse<Reply> | null = null
@@ -166,8 +166,8 @@ class PendingShareFetch {
   }
 
   #answer(read: readonly SharedPartition[], acknowledged: readonly AcknowledgedPartition[]): Reply {
-    // The session epoch advanced while this request waited, which means that a duplicate of it was
-    // served.
+    // The session epoch advanced while this request waited, so a later request of the same session
+    // has superseded it.
     if (this.#session !== null && this.#session.epoch !== this.#epoch) {
       for (const partition of read) partition.takeBack()
       return failed(errors.INVALID_SHARE_SESSION_EPOCH)
@@ -210,8 +210,8 @@ class PendingShareFetch {
   }
 
   /**
-   * Returns the partitions that were read, or none if the client has exceeded its quota. The
-   * records are then released, so they can be acquired again later.
+   * Returns the partitions that were read. If the client has exceeded its quota, it returns none
+   * and undoes their acquisitions, so that the records can be acquired again later.
    */
   #unthrottled(read: readonly SharedPartition[]): readonly SharedPartition[] {
     const { meter } = this.#context

@@ -23,16 +23,17 @@ export interface TxnWrite {
     readonly baseSequence: number
   }[]
   /**
-   * What the request's version supports. With 'add', the write adds the partition to the
-   * transaction. Otherwise the partition is only verified, and with 'verify' the client also does
-   * not know TRANSACTION_ABORTABLE.
+   * The transaction support of the request's version. With 'add', the write adds the partition to
+   * the transaction. Otherwise the partition is only verified. With 'verify', the client also does
+   * not know the error code TRANSACTION_ABORTABLE.
    */
   readonly support: 'verify' | 'abortable' | 'add'
 }
 
 export interface Admission {
   /**
-   * Returns an error code, the verification that the write passed, or undefined if it needed none.
+   * Returns the outcome for one partition: an error code if the write is rejected, the `Check` if
+   * it passed verification, or undefined if no verification was needed.
    */
   of(topic: string, index: number): number | Check | undefined
 }
@@ -160,9 +161,9 @@ class PendingAdmission implements WaitingWrite {
 
   #answered(places: readonly UnverifiedPartition[], outcome: MarkerOutcome): void {
     if (this.#isOver) return
-    // If the previous transaction ended in the meantime, the response may refer to that
-    // transaction. Transient coordinator errors are left to the producer, which backs off before it
-    // retries.
+    // If the producer's previous transaction ended in the meantime, the response is outdated,
+    // because it may refer to that transaction. A transient coordinator error does not count as
+    // outdated: it is returned to the producer, which backs off before it retries.
     const isOutdated = places.some(
       ({ partition: { name, topic, index } }) =>
         !this.#node.verifications.holds(this.#checks.get(name)!) &&

@@ -1,8 +1,8 @@
 // Passes decoded requests to the active controller and returns its response. Every item in a
-// request fails if no controller is found in time, if the controller is out of disk space, or if
-// the request's timeout is not positive. A request that arrives on a controller listener is never
-// forwarded. If this node is not the active controller, it closes the connection, or responds to an
-// Envelope with NOT_CONTROLLER.
+// request fails if no controller is found in time, if the controller is out of disk space, or if a
+// request that changes topics has a timeout that is not positive. A request that arrives on a
+// controller listener is never forwarded: if this node is not the active controller, it closes the
+// connection, or responds to an Envelope with NOT_CONTROLLER.
 //
 // The active controller authorizes the client, regardless of which broker received the request,
 // because only the controller knows an ACL as soon as CreateAcls completes. This file checks
@@ -75,9 +75,10 @@ export function mayCall(context: RequestContext<never>, kind: LeaderKind): boole
 }
 
 /**
- * Whether the request must time out without any effect because its timeout is not positive. A
- * request with nothing to execute gets its normal response instead. Such a request names no topics,
- * or only duplicate topics and __cluster_metadata.
+ * Whether the request must time out without any effect because its timeout is not positive. This
+ * applies only to the calls that define `topics`. A request with nothing to execute gets its normal
+ * response instead. Such a request names no topics, or only duplicate topics and
+ * __cluster_metadata.
  */
 function isOutOfTime<Kind extends CallKind>(kind: Kind, request: RequestTo<Kind>): boolean {
   if (!('timeoutMs' in request) || request.timeoutMs > 0) return false

@@ -22,8 +22,8 @@ export interface Subscription {
 const ALL = '*'
 const DEFAULT_INTERVAL_MS = 10_000
 /**
- * The upper bound for the push interval, and the interval for a client that matches no
- * subscription.
+ * The upper bound for the push interval. It is also the interval for a client that matches none of
+ * the subscriptions, if there are any.
  */
 const MAX_INTERVAL_MS = 300_000
 

@@ -38,8 +38,8 @@ export interface RequestTrace {
   /** Called for each request, because the log level can change while the node runs. */
   isEnabled(): boolean
   /**
-   * Called once per request when its response is ready. `micros` is the time since the request was
-   * decoded.
+   * Called once per traced request, when its response is ready or it finishes without one.
+   * `request.micros` is the time since the request was decoded.
    */
   answered(request: TracedRequest): void
 }
@@ -48,7 +48,9 @@ interface TracedRequest {
   readonly api: string
   readonly version: number
   readonly clientId: string | null
-  /** The first few topics or groups that the request names, or undefined if it names none. */
+  /**
+   * The first few topics or groups that the request names, or undefined if `subjectOf` finds none.
+   */
   readonly subject: string | undefined
   readonly connection: string
   readonly micros: number
@@ -202,7 +204,7 @@ class PendingRequest implements RequestContext<unknown>, DeferredResponse<unknow
   #stats: RequestStats | null = null
   /**
    * The request, kept for the observer, and for telemetry because an error response does not always
-   * name the affected topic or group.
+   * name the affected topic or group. Produce and Fetch requests are not kept.
    */
   #request: unknown = undefined
   #isObserved = false
@@ -273,7 +275,10 @@ class PendingRequest implements RequestContext<unknown>, DeferredResponse<unknow
     return this.#state === 'held' ? 'pending' : 'answered'
   }
 
-  /** Like `serve`, but lets the interceptor reject, delay or change the request first. */
+  /**
+   * Like `serve`, but first passes the request to the interceptor. The interceptor may change or
+   * reject the request, and may change, delay or drop the response.
+   */
   intercept(interceptor: Interceptor, request: unknown): Started {
     const { node, version, clientId, connection } = this
     const intervention = interceptor.arrived({

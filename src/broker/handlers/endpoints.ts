@@ -122,9 +122,9 @@ function ownAddress(
 }
 
 /**
- * Whether the client connected from the container's host through a published port. Such a client
- * cannot always reach the container's internal address. Some container engines make it appear to
- * come from the container itself.
+ * Whether the client connected from the container's host (`host`, from samsa.container.host)
+ * through a published port. Such a client cannot always reach the container's internal address.
+ * Some container engines make its connection appear to come from the container itself.
  */
 function isFromHost({ socket }: Connection, host: string): boolean {
   const remote = javaAddress(socket.remote.host)

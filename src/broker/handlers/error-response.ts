@@ -41,7 +41,10 @@ const LISTED: ReadonlyMap<string, (request: Fields) => readonly unknown[]> = new
   ['AlterUserScramCredentials', (request) => [request['deletions'], request['upsertions']].flat()],
 ])
 
-/** Matches numeric fields that are set to -1, because 0 would look like a valid value. */
+/**
+ * Matches the names of numeric fields that fall back to -1 in an error response, because 0 would
+ * look like a valid value.
+ */
 const UNKNOWN = /(offset|watermark|epoch|producerId|nodeId|generationId|port)$/i
 
 export function errorResponseFor(
@@ -55,8 +58,9 @@ export function errorResponseFor(
 }
 
 /**
- * Builds the replacement for a response that cannot be encoded, with UNKNOWN_SERVER_ERROR for each
- * of its items. The request is no longer available by then, but the response names the same items.
+ * Builds the replacement for a response that cannot be encoded, with UNKNOWN_SERVER_ERROR at the
+ * top level or for each item. The request is no longer available by then, but the response names
+ * the same items.
  */
 export function failureInPlaceOf(api: Api, version: number, response: unknown): Fields {
   return refusalOf(api, version, response, FAILED)

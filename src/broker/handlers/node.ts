@@ -196,8 +196,8 @@ export interface Node {
   readonly limits: { readonly fetchMaxBytes: number }
   readonly imageCache: ImageCache
   /**
-   * Whether the listener is bound to a wildcard address and not advertised, so that each client is
-   * given the address that it connected to.
+   * Whether each client is given the address that it connected to. This is the case for a wildcard
+   * listener or the default listener, if advertised.listeners names no host for it.
    */
   advertisesConnectionAddress(listener: string): boolean
   /** The address that this node registers for one of its listeners. */

@@ -1,6 +1,7 @@
 // Logs warnings about problems that clients run into, such as an address that they may be unable to
-// reach or a deleted topic that is recreated. Each warning is logged when it first applies. Their
-// number is limited, so that clients cannot fill the log or the memory.
+// reach or a deleted topic that is recreated. A recreated topic is reported once per deletion.
+// Other warnings are logged once and their number is limited, so that clients cannot fill the log
+// or the memory.
 import type { Clock } from '../../../base/clock.ts'
 import type { EndpointImage } from '../controller/image.ts'
 import type { Connection } from '../../net/connection.ts'

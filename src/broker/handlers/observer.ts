@@ -1,5 +1,5 @@
-// A hook that watches requests without changing them, which the detectors of findings implement.
-// Without an observer, the cost is a few null checks per request.
+// A hook that watches requests without changing them. FindingDetectors implements it to detect
+// application bugs. Without an observer, the cost is a few null checks per request.
 import type { Api } from '../../../protocol/schema/message.ts'
 import type { Connection } from '../../net/connection.ts'
 import type { Finding } from '../../telemetry/finding.ts'
@@ -20,7 +20,10 @@ export interface AppendedBatch {
   readonly topic: string
   readonly partition: number
   readonly baseOffset: number
-  /** The batch as the client sent it. The bytes are valid only during the call. */
+  /**
+   * The batch from the request. The append may have updated header fields, such as the base offset,
+   * in place. The bytes are valid only during the call.
+   */
   readonly bytes: Uint8Array
 }
 

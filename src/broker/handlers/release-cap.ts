@@ -76,7 +76,10 @@ const SAMSA_CLIENT_ID = new RegExp(
  */
 const APACHE_FOLLOWER_ID = /^broker-\d+-fetcher-\d+$/
 
-/** Returns the cap that applies to a connection, or null if it is offered everything. */
+/**
+ * Returns the release cap that applies to a connection, or null if there is no cap or the
+ * connection is exempt.
+ */
 export function capOn(node: Node, connection: Connection): ReleaseCap | null {
   if (node.releaseCap === null || node.isControllerListener(connection.listenerName)) return null
   return isPartOfCluster(connection) ? null : node.releaseCap

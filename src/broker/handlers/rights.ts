@@ -7,8 +7,8 @@
 // one resource. `splitTopics` separates authorized topics from unauthorized ones. `operationsOn`
 // computes fields such as `topicAuthorizedOperations`.
 //
-// Each handler decides how to report a denial: with TOPIC_AUTHORIZATION_FAILED,
-// GROUP_AUTHORIZATION_FAILED or CLUSTER_AUTHORIZATION_FAILED, or by omitting the topic.
+// Each handler decides how to report a denial: with an error code such as
+// TOPIC_AUTHORIZATION_FAILED, or by omitting the resource from the response.
 import { OPERATIONS_ON } from '../../../protocol/acls.ts'
 import { errors } from '../../../protocol/errors.ts'
 import {

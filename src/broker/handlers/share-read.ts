@@ -175,7 +175,8 @@ export class DelayedShareFetch implements ShareWaiter, ParkedRequest {
     }
     const found: Found[] = []
     const idle: SharedPartition[] = []
-    // Divide the bytes equally, so that a full partition does not starve the others.
+    // Divide the bytes equally, so that a partition with a large backlog does not starve the
+    // others.
     const maxBytes = Math.max(1, Math.floor(this.#maxBytes / Math.max(1, open.length)))
     for (const one of open) {
       const read = this.#readOne(one, maxBytes, found.length === 0)

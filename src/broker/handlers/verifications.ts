@@ -70,7 +70,10 @@ export class Verifications {
     return this.#guards.get(guard.key) === guard
   }
 
-  /** Removes `write` from the waiting writes. */
+  /**
+   * Removes `write` from the waiting writes. If it was the last one and the guard has not ended,
+   * the verification is kept as failed (see MAX_FAILED).
+   */
   release(check: Check, write: WaitingWrite): void {
     const { key, waiting } = check.guard
     waiting.delete(write)

@@ -33,8 +33,8 @@ export interface StateMachineLog<RecordType> {
   leaderEpoch(): number
   /**
    * Visits every record in the log, then calls `done` with the end offset. The replay may be spread
-   * over several ticks or finish synchronously. Records that were truncated after a failure are not
-   * visited.
+   * over several ticks or finish synchronously. It may stop without calling `done` if it fails or
+   * the leader epoch changes. Records that were truncated after a failure are not visited.
    */
   replay(
     visit: (record: RecordType, offset: number) => void,
@@ -64,7 +64,7 @@ export interface HostOptions<T extends StateMachineTypes> {
    * write while loading.
    */
   broken(error: unknown): void
-  /** Called when a response callback throws. The state machine itself is unaffected. */
+  /** Called when `answer`, `refuse` or `send` throws. The state machine itself is unaffected. */
   unexpected(error: unknown): void
   /** The maximum number of pending requests. Further requests are rejected as 'full'. */
   readonly maxOpenRequests: number

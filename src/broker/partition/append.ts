@@ -47,7 +47,7 @@ export interface AppendResult {
   readonly lastOffset: number
   /** The append time in milliseconds, or -1 unless the topic uses LogAppendTime. */
   readonly logAppendTimeMs: number
-  /** -1 if the error does not report a log start offset. */
+  /** The partition's log start offset, or -1 for errors that do not report it. */
   readonly logStartOffset: number
 }
 
@@ -110,7 +110,10 @@ const ACCELERATED_BYTES = 8 * 1024 * 1024
  */
 const REBUILT_WHOLE_BYTES = 256 * 1024
 
-/** Smaller batches are copied instead of kept, so that the log holds them in few blocks. */
+/**
+ * From this batch size on, the log may keep the request's receive buffer instead of copying the
+ * batch. Smaller batches are copied, so that the log holds them in few blocks.
+ */
 const KEPT_FROM_BYTES = 64 * 1024
 
 const view = new BatchView(new Uint8Array(0))
@@ -230,8 +233,9 @@ function mustScanRecords({ validateRecords, targetCodec, compacted }: PartitionS
 }
 
 /**
- * Checks that the bytes are exactly one complete batch with magic 2. This applies to every Produce
- * request, before any log is involved.
+ * Checks that the bytes hold one complete batch with magic 2, and that the Produce version allows
+ * its codec. Trailing bytes are ignored if they are too short to be another batch. These checks do
+ * not depend on the log.
  */
 export function checkFraming({
   bytes,
@@ -285,9 +289,9 @@ const lastScan = {
 }
 
 /**
- * The fast path. Returns true if the CRC is correct and a record scan would neither reject nor
- * rebuild the batch, and then stores the scan result in `lastScan`. Also returns false for batches
- * that the accelerator cannot handle.
+ * The fast path. Returns true only if the CRC is correct and a record scan would neither reject nor
+ * rebuild the batch, and then stores the scan result in `lastScan`. Always returns false for the
+ * first ACCELERATED_AFTER_BYTES bytes, and for batches that the accelerator cannot handle.
  */
 function passesFastValidation(batch: BatchView, settings: PartitionSettings, now: number): boolean {
   const { codec, sizeInBytes } = batch
@@ -369,7 +373,10 @@ function evaluateScan(
   return undefined
 }
 
-/** Decodes the batch and re-encodes it with the topic's codec and consecutive offsets. */
+/**
+ * Decodes the batch and re-encodes it with consecutive offsets, using the topic's codec if one is
+ * set.
+ */
 function rebuild(batch: BatchView, target: AppendTarget, now: number): BatchView | AppendResult {
   const { settings, codecs, log } = target
   const records = decodeRecords(batch.buffer, codecs, settings.decompressedMaxBytes, batch.start)

@@ -62,8 +62,8 @@ export class OffsetCheckpoints {
   /** The name of a partition that is about to be moved into this directory. */
   #incoming: string | undefined
   /**
-   * The non-zero entries read at startup, by file and partition. For partitions that are open now,
-   * the files may hold newer values.
+   * The non-zero entries read at startup, and the entries of partitions that were moved here, by
+   * file and partition. For partitions that are open now, the files may hold newer values.
    */
   readonly #read: ReadonlyMap<string, Map<string, number>>
   /** True while partitions remain to be opened. Their entries are preserved until then. */
@@ -229,7 +229,7 @@ export class OffsetCheckpoints {
     }
     const isWanted = (): boolean => round === this.#round
     const done = (error: Error | null): void => {
-      // If this write was superseded, the later synchronous write has recorded the outcome.
+      // If this write was superseded, `write` or `abandon` has already recorded the outcome.
       if (isWanted()) {
         if (error === null) this.#succeeded(round, named)
         else this.#failed(error)
@@ -309,7 +309,8 @@ export class OffsetCheckpoints {
       starts.push(`${name} ${log.logStartOffset}`)
       // Only logs that were compacted have an entry.
       if (settings.compacted && log.cleaned.upTo > 0) cleaned.push(`${name} ${log.cleaned.upTo}`)
-      // With a single replica the high watermark is the log end offset, whatever the file says.
+      // A stale high watermark entry matters only if the partition is replicated. With a single
+      // replica the high watermark is the log end offset, whatever the file says.
       const isPromised = partition.isReplicated && highWatermark > 0
       if (point > 0 || log.logStartOffset > 0 || isPromised) named.add(topic)
       if (this.#isOpening) isOpen.add(`${topic}-${index}`)

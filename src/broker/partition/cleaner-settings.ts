@@ -1,5 +1,5 @@
 // Derives the log cleaner's settings from the broker configuration. All of these keys except
-// log.cleaner.enable can change while the broker runs.
+// log.cleaner.enable and samsa.decompressed.max.bytes can change while the broker runs.
 import { type ConfigLayers, effectiveValue } from '../../config/layers.ts'
 import type { CleanerLimits } from '../../../storage/cleaner/cleaner.ts'
 

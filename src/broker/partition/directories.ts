@@ -31,7 +31,10 @@ export interface DirectoriesOptions {
   readonly clock: Clock
   readonly random: Random
   readonly directory: string
-  /** Whether the metadata log records the deletion of this topic. Asked for unknown topic ids. */
+  /**
+   * Whether the metadata log records the deletion of this topic. Called with the topic id of a
+   * partition directory that was found on disk.
+   */
   wasDeleted?(topicId: Uuid): boolean
   /** Writes a line to the broker's log output. */
   note(level: 'info' | 'warn' | 'error', line: string): void
@@ -207,7 +210,8 @@ export class PartitionDirectories {
    */
   sourceOf(future: string): Uuid | undefined {
     const id = readFile(this.#options.fs, join(future, MOVING_FROM))?.toString()
-    // A crash may have left the file incomplete, but only before anything was copied.
+    // A crash may have left the file incomplete, but only before anything was copied or while the
+    // copy still had all of the source's records.
     return id !== undefined && /^[\w-]{22}$/.test(id) ? id : undefined
   }
 
@@ -246,7 +250,10 @@ export class PartitionDirectories {
     this.#scheduleRemoval()
   }
 
-  /** Like `release`, but the rename is durable when this returns. Throws file system errors. */
+  /**
+   * Renames a partition's directory for removal and schedules the deletion of its files. The rename
+   * is durable when this returns. Throws file system errors.
+   */
   removeNow(topic: string, index: number): void {
     const { fs, random, directory } = this.#options
     const path = this.pathOf(topic, index)
@@ -323,8 +330,8 @@ export class PartitionDirectories {
   }
 
   /**
-   * Stops background work and renames the released directories now, so that the next startup cannot
-   * mistake them for strays.
+   * Stops background work and renames the directories of deleted partitions now, so that the next
+   * startup cannot mistake them for strays.
    */
   close(): void {
     this.#state = 'closed'
@@ -397,7 +404,8 @@ export class PartitionDirectories {
       }
       if (codeOf(error) !== 'ENOENT') {
         this.#released.delete(name)
-        // Its topic id prevents the directory from being served. The next startup tries again.
+        // The leftover directory is not served, because of the topic id stored in it. The next
+        // startup tries to remove it again.
         this.#options.note('error', `${path} could not be removed: ${String(error)}`)
         return undefined
       }

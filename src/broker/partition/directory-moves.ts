@@ -49,8 +49,8 @@ interface Move {
   readonly target: LogDirectory
   readonly future: FutureReplica
   /**
-   * The copy is synced before the controller is told and again afterwards, so that finishing the
-   * move has little left to sync.
+   * The copy is synced before the new directory assignment is sent to the controller and again
+   * afterwards, so that finishing the move has little left to sync.
    */
   step: 'copying' | 'syncing' | 'assigning' | 'syncing again' | 'finishing'
   /** Set while both logs are closed and a rename is retried, because a file is in use (Windows). */
@@ -67,7 +67,9 @@ const SLICE_MS = 4
 const MAX_STEPS_PER_SLICE = 32
 /** The polling interval while all moves wait for a sync, the controller or a truncation. */
 const WAIT_MS = 50
-/** A change of the throttle takes effect within this time. */
+/**
+ * The longest pause for throttling, so that a change of the throttle takes effect within this time.
+ */
 const MAX_PAUSE_MS = 1000
 /** A move is cancelled if its source directory stays in use for this long. */
 const MAX_BLOCKED_MS = 5000
@@ -87,7 +89,8 @@ export class DirectoryMoves {
   begin(partition: Partition, target: LogDirectory): void {
     const running = this.#moves.get(partition)
     if (running?.target === target) return
-    // The source may already be removed, which makes the copy the only replica here.
+    // A blocked move cannot be canceled: its source may already be removed, which leaves the copy
+    // as this broker's only replica.
     if (running?.blocked !== undefined)
       throw new Error('The previous move of this partition is still being completed')
     if (running !== undefined) this.#cancel(running)
@@ -201,7 +204,10 @@ export class DirectoryMoves {
     return pauseMs < 1 ? 0 : pauseMs
   }
 
-  /** Advances a move by one step. Returns false if the move is waiting or has ended. */
+  /**
+   * Advances a move by one step. Returns true if the caller should call it again, after any pause
+   * for throttling.
+   */
   #step(move: Move): boolean {
     const { partition, target, future } = move
     const { directories, note } = this.#options
@@ -216,7 +222,8 @@ export class DirectoryMoves {
     const isServed = partition.state === 'leader' || partition.state === 'follower'
     // A partition on a full disk can still be read, and a full disk is a reason to move it.
     const isWhole = isServed || this.#options.fencing.isStarved(partition)
-    // A follower truncates its log at a gap. A leader keeps it: compaction leaves gaps too.
+    // A follower truncates its log where records may be missing, so wait for that. A leader does
+    // not truncate, because compaction also leaves gaps.
     const awaitsTruncation = !partition.leads && source.gapFrom < Infinity
     if (!isWhole || source.state !== 'open' || awaitsTruncation) return false
     if (this.#pauseMs() > 0) return true

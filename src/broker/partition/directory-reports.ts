@@ -31,7 +31,10 @@ const MAX_REPLICAS_PER_REQUEST = 2250
 
 export class DirectoryReports {
   readonly #options: DirectoryReportsOptions
-  /** Partitions to report, by topic id and index. */
+  /**
+   * The keys in `#due` that are reported even if the metadata already has the right directory. The
+   * callbacks in `#waiting` run when none is left.
+   */
   readonly #due = new Map<string, TopicIdPartition>()
   /** Keys to report even if the metadata already agrees, and the callbacks that wait for them. */
   readonly #forced = new Set<string>()

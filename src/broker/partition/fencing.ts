@@ -24,7 +24,10 @@ export class FencedPartitions {
   readonly #isOurs: (partition: Partition) => boolean
   /** Calls `reopen` through the ReplicaManager, which knows how to open the partition's log. */
   readonly #openAgain: (partition: Partition) => void
-  /** Fenced partitions that have replicas on other brokers. */
+  /**
+   * Partitions that were fenced while they had replicas on other brokers, unless their whole log
+   * directory failed. `hasReplicated` removes those that are no longer fenced.
+   */
   readonly #replicated = new Set<Partition>()
   /** Partitions that were last fenced for lack of disk space or file descriptors. */
   readonly #starved = new WeakSet<Partition>()
@@ -74,8 +77,9 @@ export class FencedPartitions {
   }
 
   /**
-   * Reopens the log of a fenced partition, whatever the failure was, and recovers it as after a
-   * crash. Throws LogFailure if that fails, and the partition then stays fenced.
+   * Reopens the log of a fenced partition and recovers it as after a crash. Throws LogFailure if
+   * that fails, and the partition then stays fenced. Also throws if the partition is replicated,
+   * unless the failure was a resource shortage such as a full disk.
    */
   reopen(
     partition: Partition,

@@ -12,7 +12,10 @@ const FINAL_EPOCH = -1
 /** One partition of a fetch: the request parameters and, in a session, the offsets last sent. */
 export interface FetchPartition {
   readonly key: string
-  /** null while the topic id is not known (version 13 and above). */
+  /**
+   * The topic name. Null while `topicId` cannot be resolved to a name. From version 13, a Fetch
+   * request identifies topics only by ID.
+   */
   topic: string | null
   readonly topicId: Uuid
   readonly partition: number
@@ -58,7 +61,10 @@ export interface FetchContext {
 interface FetchReplyFrame {
   readonly errorCode: number
   readonly sessionId: number
-  /** The positions of the partitions to include in the response, in ascending order. */
+  /**
+   * The partitions to include in the response, as ascending indexes into the arrays that were
+   * passed to `finish`.
+   */
   readonly send: readonly number[]
 }
 

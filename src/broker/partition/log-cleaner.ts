@@ -1,8 +1,9 @@
-// Schedules compaction for topics with cleanup.policy=compact, on leaders and followers alike.
-// Every log.cleaner.backoff.ms it picks the log with the highest dirty ratio and compacts it in
-// short time slices, throttled by log.cleaner.io.max.bytes.per.second. A log that fails to compact
-// keeps serving and is retried with exponential backoff. The compaction itself is in
-// storage/cleaner. Apache Kafka's counterpart has the same name.
+// Schedules compaction for topics with cleanup.policy=compact, on leaders and followers alike. Of
+// the logs that are due, it picks the one with the highest dirty ratio and compacts it in short
+// time slices, throttled by log.cleaner.io.max.bytes.per.second. If no log is due, it checks again
+// after log.cleaner.backoff.ms. A log that fails to compact keeps serving and is retried with
+// exponential backoff. The compaction itself is in storage/cleaner. Apache Kafka's counterpart has
+// the same name.
 import { assert } from '../../../base/assert.ts'
 import { isError } from '../../../base/built-in-types.ts'
 import type { Clock } from '../../../base/clock.ts'

@@ -47,8 +47,9 @@ export class LogDirectories {
   readonly #only: LogDirectory | undefined
   readonly #placements = new Map<string, LogDirectory>()
   /**
-   * Partitions that stay offline because their records may be in an unreadable directory. The value
-   * is that directory's id if it has to be reported to the controller.
+   * Partitions that stay offline because their records may be in an unreadable directory. If a
+   * partition was being moved from a missing directory, the value is that directory's id, which is
+   * reported to the controller.
    */
   readonly #lost = new Map<string, Uuid | undefined>()
   /** Directory ids that are in the metadata but not in log.dirs. Each is logged once. */
@@ -97,7 +98,10 @@ export class LogDirectories {
     return this.#only ?? this.#placements.get(`${topic}-${index}`)
   }
 
-  /** Whether the partition has no directory because its records may be in an unreadable one. */
+  /**
+   * Whether no log directory could be chosen for the partition, for example because its records may
+   * be in an offline directory or exist in two directories.
+   */
   isLost({ topic, index }: PartitionId): boolean {
     return this.#lost.has(`${topic}-${index}`)
   }
@@ -247,7 +251,8 @@ export class LogDirectories {
     const [arriving] = this.#having('future', topic, partition.index)
     const isUnknown = assignedId === undefined || isReservedDirectory(assignedId)
     if (this.hasOffline()) {
-      // A new replica would be empty, and could become leader instead of the one with the records.
+      // If the replica may be in an offline directory, do not create a new one. It would be empty,
+      // and could become leader instead of a replica that has the records.
       const mayBeThere = isUnknown ? isStarting && mayLead : assigned === undefined
       if (mayBeThere || arriving !== undefined) return undefined
     }

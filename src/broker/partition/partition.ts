@@ -53,7 +53,10 @@ export interface PartitionIdentity {
   readonly index: number
 }
 
-/** The role that the metadata gives this broker's replica. Absent if it is the only replica. */
+/**
+ * The role that the metadata gives this broker's replica. A partition that this broker leads as its
+ * only replica is opened without a role.
+ */
 export interface ReplicaRole {
   readonly ownId: number
   readonly leads: boolean
@@ -108,14 +111,20 @@ export class Partition implements AppendTarget {
   #role: ReplicaRole | undefined
   #state: PartitionState = 'leader'
   #leaderEpoch: number
-  /** The log end offset at the start of the current leader epoch. */
+  /**
+   * The log end offset at the start of the current leader epoch. It is lowered if the log is
+   * truncated or reopened with an earlier end.
+   */
   #epochStartOffset: number
   #highWatermark: number
   /** The followers' progress. Set only on a leader with more than one replica. */
   #replicas: ReplicaTracker | undefined
   /** The end offset at which followers were last woken. */
   #notifiedEndOffset = 0
-  /** On a follower, the high watermark that the leader last reported. */
+  /**
+   * On a follower, the high watermark that the leader last reported. It starts at this replica's
+   * own high watermark, and a truncation may lower it.
+   */
   #leaderHighWatermark = 0
   readonly #waiters: DelayedOperationPurgatory
 
@@ -142,7 +151,8 @@ export class Partition implements AppendTarget {
     const replicated = Math.min(options.highWatermark ?? 0, logEndOffset, gapFrom)
     this.#highWatermark =
       role === undefined ? promisedEndOffset : Math.max(logStartOffset, replicated)
-    // Recovery cannot know which of the transactions that it replayed were replicated.
+    // Recovery treats the transactions that it replayed as unreplicated. Release those that ended
+    // below the high watermark.
     log.producers.onHighWatermark(this.#highWatermark)
     if (role !== undefined && !role.leads) {
       this.#state = 'follower'
@@ -345,11 +355,11 @@ export class Partition implements AppendTarget {
     try {
       return appendBatch(this, request)
     } catch (error) {
-      // The search for a retried batch changes nothing, so its I/O error is handled like any failed
-      // read.
+      // An append reads the log only to search for a retried batch. That search changes nothing, so
+      // its I/O error is handled like any failed read.
       const isRead = error instanceof LogFailure && error.operation === 'read'
-      // Otherwise the log has failed or an invariant was violated partway through the append, so
-      // the in-memory state can no longer be trusted.
+      // After any error other than a failed read, the log has failed or an invariant was violated
+      // partway through the append, so the in-memory state can no longer be trusted.
       if (isRead) this.#readFailed(error)
       else this.fence()
       if (!(error instanceof LogFailure)) throw error
@@ -429,7 +439,7 @@ export class Partition implements AppendTarget {
         const records = this.log.read(offset, maxBytes, { minOneMessage, upTo, isFinal })
         if (records === 'OFFSET_OUT_OF_RANGE') return errors.OFFSET_OUT_OF_RANGE
         if (!records.firstBatchCut) return records
-        // Java consumers fail on bytes without one whole batch.
+        // Return no records, because Java consumers fail on data that holds only part of a batch.
         records.release()
         return EMPTY_SLICE
       },

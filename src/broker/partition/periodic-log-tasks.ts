@@ -41,7 +41,10 @@ export class PeriodicLogTasks {
     this.#repeat('expiration', expirationCheckMs, () => this.expireProducers())
   }
 
-  /** Forgets producers that have not written for producer.id.expiration.ms. */
+  /**
+   * Forgets producers that have not written for producer.id.expiration.ms, unless they have an open
+   * transaction.
+   */
   expireProducers(): void {
     this.#expire([...this.#options.partitions.opened()])
   }

@@ -12,7 +12,10 @@ export interface AppendWaiter {
   settled(partition: Partition, errorCode: number): void
 }
 
-/** Notified when records become readable or the partition goes away. */
+/**
+ * Notified when a waiting read should check the partition again, for example because records became
+ * readable, the log start offset advanced or this broker stopped leading it.
+ */
 export interface ReadWaiter {
   readable(partition: Partition): void
 }

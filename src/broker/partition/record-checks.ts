@@ -26,7 +26,10 @@ export class RecordChecks {
   readonly #oldest: number
   readonly #newest: number
   readonly #baseTimestamp: number
-  /** The timestamp of all records if the batch uses LogAppendTime, which producers may not set. */
+  /**
+   * The timestamp of all records if the batch is marked as LogAppendTime. Producers are not
+   * supposed to set that timestamp type.
+   */
   readonly #appendTime: number | undefined
   readonly #maxRecordBytes: number
 

@@ -1,8 +1,8 @@
 // Fetches all partitions that this broker follows from one leader, like Apache Kafka's
 // ReplicaFetcherThread. It appends what the leader sends, truncates records that the leader does
-// not have, and restarts the log if the leader's log starts later. One request is in flight at a
-// time. The fetch offset tells the leader what this replica has, so records are synced first if
-// flush.messages requires it.
+// not have, and restarts the log if the leader's log starts beyond its end. One request is in
+// flight at a time. The fetch offset tells the leader what this replica has, so records are synced
+// first if flush.messages requires it.
 import { minOf } from '../../../base/arrays.ts'
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
@@ -37,8 +37,9 @@ export interface FetcherOptions {
    */
   settleSoon(partition: Partition): void
   /**
-   * Removes the records from `offset` on, or all records, in the background. The partition is in
-   * the 'truncating' state until that is done.
+   * Removes the records from `offset` on, in the background. If `removed` is 'all', it removes all
+   * records and restarts the log at `offset`. The partition is in the 'truncating' state until that
+   * is done.
    */
   truncate(partition: Partition, offset: number, removed?: Truncated): void
   note(line: string): void
@@ -60,7 +61,8 @@ interface Followed {
 const FIRST_WAIT_MS = 20
 
 /**
- * After this long the next fetch is sent anyway, so a slow fsync delays only its own partitions.
+ * How long after a response the next fetch waits for pending fsyncs. It is then sent without the
+ * partitions that are still syncing, so a slow fsync delays only its own partitions.
  */
 const MAX_SYNC_WAIT_MS = 20
 
@@ -194,8 +196,8 @@ export class ReplicaFetcher {
       this.#waitMs = FIRST_WAIT_MS
       const { clock } = this.#options
       this.#syncsUntil = clock.monotonic() + MAX_SYNC_WAIT_MS
-      // The next request confirms that these records are written, so it waits for the end of the
-      // tick.
+      // The next Fetch tells the leader that these records are written, so it is sent at the end of
+      // the tick, when appends are written.
       clock.endOfTurn(() => this.#next())
     })
   }

@@ -46,7 +46,10 @@ export interface ReplicaManagerOptions extends LogOpenerOptions {
   /** Called when a log directory has gone offline. Its partitions are then fenced. */
   directoryFailed?(directory: LogDirectory): void
   readonly nodeId: number
-  /** While this returns true, logs are opened in later ticks, because there may be many files. */
+  /**
+   * While this returns true, `publish` applies metadata changes in time slices, because opening the
+   * logs may read many files.
+   */
   isStarting?(): boolean
   settingsOf(image: MetadataImage, topic: string): TopicLimits
   readonly isrLimits?: PartitionOptions['isrLimits']
@@ -69,7 +72,10 @@ export interface TopicLimits {
 /** The changes to topics in a newly published metadata image. */
 export interface TopicsChange {
   readonly removed: readonly TopicImage[]
-  /** Topics that were created, or in which a partition's leader, epoch or replicas changed. */
+  /**
+   * Topics that were created, or whose partitions changed, for example in their leader, replicas or
+   * ISR.
+   */
   readonly changed: readonly TopicImage[]
   readonly configured: ReadonlySet<string>
 }
@@ -102,7 +108,10 @@ export class ReplicaManager {
    * Queues the metadata changes applied at startup, and any that arrive while those are pending.
    */
   readonly #slices: SliceQueue
-  /** Validates large batches one at a time, so that only one of them uses memory. */
+  /**
+   * Runs the validation of large batches and long offset searches one at a time, so that only one
+   * of them uses memory.
+   */
   readonly prevalidations: SliceQueue
   readonly #withStaleRows = new Set<LogDirectory>()
   #state: 'open' | 'closed' = 'open'
@@ -217,7 +226,8 @@ export class ReplicaManager {
 
   /**
    * Applies a metadata change immediately, because a client may use the partitions in this tick. If
-   * there are very many, their logs are opened and closed in later ticks.
+   * there are very many, their logs are opened and closed in later ticks. At startup, or while
+   * earlier changes are pending, it uses `publishInSlices` instead.
    */
   publish(image: MetadataImage, change: TopicsChange): void {
     const isStarting = this.#options.isStarting?.() === true
@@ -245,7 +255,8 @@ export class ReplicaManager {
         if (!partition.replicas.includes(this.#options.nodeId)) {
           return { topicId: topic.id, where: 'gone' }
         }
-        // A partition without a directory is offline, so keep every directory that may be its own.
+        // A partition that is placed in no log directory is offline. Any partition directory with
+        // its name may hold its records, so keep them all.
         const place = this.directories.of({ topic: name, index }) ?? directory
         return { topicId: topic.id, where: place === directory ? 'here' : 'beside' }
       }
@@ -257,7 +268,10 @@ export class ReplicaManager {
     this.#slices.whenIdle(run)
   }
 
-  /** Called when the metadata contains this process's registration, so its ISRs are current. */
+  /**
+   * Called once the metadata contains this process's broker registration, which means that the ISRs
+   * in the metadata are current.
+   */
   registered(): void {
     for (const partition of this.opened()) {
       if (partition.isReplicated) this.#options.settleSoon(partition)
@@ -501,7 +515,10 @@ export class ReplicaManager {
     }
   }
 
-  /** Opens a partition. On failure it marks only this partition offline and returns undefined. */
+  /**
+   * Opens a partition. On failure it marks the partition offline and returns undefined. A disk
+   * failure may take the whole log directory offline.
+   */
   #openPartition(waiting: UnopenedPartition<TopicLimits, ReplicaRole>): Partition | undefined {
     const { topic, index, leaderEpoch, role, limits } = waiting
     const partitions = this.#byTopic.get(topic)

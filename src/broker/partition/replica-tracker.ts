@@ -59,8 +59,9 @@ export class ReplicaTracker {
   #assignment: Assignment
   #followers = new Map<number, Follower>()
   /**
-   * The ISR members proposed to the controller, kept until the metadata changes or the proposal is
-   * rejected. The controller may already have accepted them, so the high watermark waits for them.
+   * The ISR members proposed to the controller, kept until the partition's metadata changes or the
+   * proposal is known to have had no effect. The controller may already have accepted them, so the
+   * high watermark waits for them.
    */
   readonly #proposed = new Set<number>()
   #isProposalInFlight = false
@@ -133,7 +134,8 @@ export class ReplicaTracker {
    * Returns the lowest end offset of the in-sync replicas and the proposed ones. With `limits`, it
    * also counts followers that are caught up and eligible to join, because a follower with slow
    * fetches could never join if the high watermark ran ahead of it. Returns -1 while the ISR is
-   * smaller than min.insync.replicas, so that nothing more is committed.
+   * smaller than min.insync.replicas (capped at the number of replicas), so that nothing more is
+   * committed.
    */
   replicatedEnd(ownEnd: number, minInsync: number, limits?: IsrLimits, now = 0): number {
     const { replicas, isr } = this.#assignment
@@ -203,7 +205,8 @@ export class ReplicaTracker {
   }
 
   /**
-   * Allows a retry after no response. The proposal stays, since the controller may have applied it.
+   * Allows a retry after no response or an unexpected error. The proposal stays, since the
+   * controller may have applied it.
    */
   allowProposalRetry(): void {
     this.#isProposalInFlight = false

@@ -17,7 +17,10 @@ type AlterIsrResponse = ReplyTo<'alterPartition'> | { readonly refused: number }
 export interface ReplicationOptions extends FetcherOptions {
   readonly partitions: ReplicaManager
   image(): MetadataImage
-  /** Connects to that broker's inter-broker listener. Returns undefined if it has none yet. */
+  /**
+   * Connects to that broker's inter-broker listener, or to its first listener if it lacks that one.
+   * Returns undefined if the broker has no registered endpoint.
+   */
   connect(brokerId: number): Link | undefined
   alterPartition(request: AlterIsrRequest, answer: (reply: AlterIsrResponse) => void): void
   /** replica.lag.time.max.ms */

@@ -90,7 +90,8 @@ export class ResourceWaiter {
     const { clock } = this.#options
     const until = clock.monotonic() + SLICE_MS
     for (let next = left.shift(); next !== undefined; next = left.shift()) {
-      // There was not enough space for all writers. The rest wait for the next probe.
+      // If this writer runs into a shortage again, it and the remaining writers wait for the next
+      // probe.
       if (!this.#resumeOne(next)) break
       if (clock.monotonic() < until || left.length === 0) continue
       clock.endOfTurn(() => this.#resumeSome(left))

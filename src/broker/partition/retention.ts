@@ -1,7 +1,7 @@
 // Applies retention to all partitions. A round has three phases, each run in time slices to keep
 // ticks short: advance the log start offsets, checkpoint them, and delete the segment files. With
-// this order, a crash never brings back a record below a start offset that a client has seen.
-// storage/log/retention.ts decides which segments have expired.
+// this order, a crash during the deletion does not bring back records below a checkpointed start
+// offset. storage/log/retention.ts decides which segments have expired.
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
@@ -14,7 +14,9 @@ export interface RetentionOptions {
   readonly clock: Clock
   readonly deadlines: Deadlines
   readonly partitions: ReplicaManager
-  /** log.retention.check.interval.ms and log.initial.task.delay.ms */
+  /**
+   * The value of log.retention.check.interval.ms. `initialDelayMs` is log.initial.task.delay.ms.
+   */
   readonly checkMs: number
   readonly initialDelayMs: number
   /** Writes a line to the broker's log output. */
@@ -147,7 +149,8 @@ export class Retention {
     if (partition.log.state !== 'open') return 'done'
     const expired = partition.retain(SEGMENTS_PER_STEP)
     if (expired instanceof LogFailure) {
-      // There is no space to roll the active segment. Deleting the earlier segments frees some.
+      // If the active segment could not be rolled for lack of a resource such as disk space, resume
+      // the log and still delete the earlier segments, which frees space.
       if (shortageOf(expired) !== undefined && partition.log.resume() === undefined) {
         round.moved.add(partition)
         return 'done'
@@ -157,7 +160,8 @@ export class Retention {
       return 'done'
     }
     if (expired.heldByFuture) round.heldByFuture.push(partition.name)
-    // A follower's log start offset also advances with the leader's.
+    // Even if nothing expired here, a follower may have segments to delete, because its log start
+    // offset also advances with the leader's.
     const { log } = partition
     if (expired.segments > 0 || log.segments().floor(log.logStartOffset) > 0) {
       round.moved.add(partition)
@@ -198,7 +202,8 @@ export class Retention {
   }
 
   /**
-   * Deletes segments for one slice. Any that remain at shutdown are deleted when the log reopens.
+   * Deletes segments below the log start offset for one time slice. Any that remain at shutdown are
+   * deleted when the log reopens.
    */
   #drop(): void {
     const { clock } = this.#options

@@ -19,7 +19,7 @@ export interface PartitionSettings {
   readonly timestampAfterMaxMs: number
   /** A codec id from 0 to 4, or -1 to keep the producer's codec. */
   readonly targetCodec: number
-  /** The compression level if the topic sets a codec, or undefined for the codec's default. */
+  /** The configured level if the topic's codec is gzip or zstd, and otherwise undefined. */
   readonly targetLevel: number | undefined
   readonly minInsyncReplicas: number
   readonly segmentBytes: number

@@ -9,7 +9,10 @@ import { FileRegion } from '../../../storage/segment/file-region.ts'
 import type { Partition } from './partition.ts'
 import type { TickScheduler } from './tick-scheduler.ts'
 
-/** The newest Produce version: coordinators may use every codec. */
+/**
+ * The Produce version for coordinator appends. It is the newest one, so that every compression
+ * codec is allowed.
+ */
 const NEWEST = 13
 
 export class PartitionShardLog {

@@ -1,8 +1,8 @@
 // Runs the work at the end of an event-loop tick in a fixed order: one write for each changed
-// partition, then high watermarks, state machines, waiting requests, and finally responses.
-// Components register the work that they need. If it causes more work or takes too long, the rest
-// runs in the next tick. An exception is reported without stopping the other steps, whose responses
-// must still be sent.
+// partition, then high watermarks, waiting requests, state machines, and finally responses.
+// Components register the work that they need. If it causes more work or takes too long, the
+// remaining work runs in the next tick. An exception is reported without stopping the other steps,
+// whose responses must still be sent.
 import { pushAll } from '../../../base/arrays.ts'
 import type { Clock } from '../../../base/clock.ts'
 import { SLICE_MS } from '../../../base/slices.ts'
@@ -34,8 +34,8 @@ export class TickScheduler {
   }
 
   /**
-   * Adds a final step to every run of the scheduler. Add state machines first and the response
-   * flush last.
+   * Adds a final step to every run of the scheduler. Steps run in the order added, so add the state
+   * machines before the response flush.
    */
   addStep(step: () => void): void {
     this.#lastSteps.push(step)

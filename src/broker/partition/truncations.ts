@@ -12,7 +12,10 @@ export interface TruncationsOptions {
   readonly clock: Clock
   readonly directories: LogDirectories
   readonly onError: (error: unknown) => void
-  /** Called when a truncation has finished and the partition's role has changed in the meantime. */
+  /**
+   * Called when a truncation has finished, if the partition's role or leader epoch has changed in
+   * the meantime.
+   */
   readonly reopened: (partition: Partition) => void
 }
 
@@ -123,7 +126,8 @@ export class Truncations {
       }
       clock.at(clock.monotonic() + RETRY_MS, () => {
         this.#truncated = this.#truncated.concat(cut)
-        // If other truncations are in progress, these jobs share their checkpoint write.
+        // If other truncations are in progress, the checkpoint write that follows them also covers
+        // the retried jobs.
         if (this.#truncating.size === 0 && !this.#isStopped) this.#writeCheckpoints()
       })
     })

@@ -76,7 +76,8 @@ export class ClientQuotaManager {
   meter(connection: Connection, request: MeteredRequest): RequestMeter | null {
     // The user is unknown until authentication completes.
     if (connection.session?.isOpen === false) return null
-    // This principal sends requests on behalf of other clients and meters their quotas itself.
+    // Clients inside the broker's process are exempt. The MQTT add-on, which sends requests on
+    // behalf of its devices, meters their quotas itself.
     if (connection.principal === HOST_PROGRAM) return null
     const limits = this.#of(connection)
     if (limits === null || this.#options.isControllerListener(connection.listenerName)) return null

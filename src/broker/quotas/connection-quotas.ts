@@ -1,6 +1,7 @@
 // Limits the rate of new connections per broker, per listener and per IP address (KIP-612). A
-// connection over the broker or listener limit is served after a delay. A connection over the IP
-// limit is also delayed, but is then closed without a response.
+// connection over the broker or listener limit is served after a delay, or closed if too many are
+// already waiting. A connection over the IP limit is also delayed, but is then closed without a
+// response.
 import type { Clock } from '../../../base/clock.ts'
 import type { MetadataImage } from '../controller/image.ts'
 import type { Admission } from '../../net/gate.ts'
@@ -23,7 +24,8 @@ export interface ConnectionQuotasOptions {
   readonly window: RateWindow
   /**
    * Returns max.connection.creation.rate for the whole broker, and for this listener (prefix
-   * `listener.name.<listener>.`). Infinity means no limit.
+   * `listener.name.<listener>.`). Infinity means no limit. Internal listeners are exempt from the
+   * broker-wide limit.
    */
   limits(listener: string): { readonly brokerRate: number; readonly listenerRate: number }
   quotas(): MetadataImage['quotas']
@@ -41,7 +43,7 @@ const NO_DELAY: Admission = { waitMs: 0 }
 
 export class ConnectionQuotas {
   readonly #options: ConnectionQuotasOptions
-  /** The queue of each listener. The broker-wide queue has the empty string as its key. */
+  /** The pacer of each listener. The broker-wide pacer has the empty string as its key. */
   readonly #paces = new Map<string, ConnectionPacer>()
   readonly #addresses = new Map<string, WindowedRate>()
   #quotas: AddressQuotas | undefined
@@ -89,8 +91,8 @@ export class ConnectionQuotas {
   }
 
   /**
-   * Counts a connection and returns by how many milliseconds it is too early. A connection that is
-   * too early is rejected, so it is not counted.
+   * Counts a connection and returns by how many milliseconds it is too early, at most one sample
+   * window. A connection that is too early is rejected, so it is not counted.
    */
   #countAddress(host: string, perSecond: number): number {
     const { clock, window } = this.#options
@@ -136,7 +138,10 @@ class ConnectionPacer {
     this.#rate = new WindowedRate(window)
   }
 
-  /** Returns the milliseconds until all queued connections have been served. */
+  /**
+   * Returns the milliseconds until all queued connections have been served. The result is zero or
+   * negative if none is waiting.
+   */
   queuedMs(now: number): number {
     return this.#lastAt - now
   }

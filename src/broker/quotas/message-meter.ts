@@ -30,7 +30,7 @@ export class MessageMeter {
     return limit === null ? 0 : recordAndGetThrottleMs(limit, bytes, this.#clock.monotonic())
   }
 
-  /** Records usage against consumer_byte_rate. */
+  /** Records usage against consumer_byte_rate, and returns the throttle time in milliseconds. */
   fetched(bytes: number): number {
     const limit = this.#limits()?.fetch ?? null
     return limit === null ? 0 : recordAndGetThrottleMs(limit, bytes, this.#clock.monotonic())

@@ -67,7 +67,10 @@ export class RequestMeter {
     this.#busyMs ??= this.#clock.monotonic() - this.#startedAt
   }
 
-  /** Exempts a request from another broker, which client quotas must not delay. */
+  /**
+   * Exempts a follower's fetch or a forwarded request from the request quota and from
+   * `maxFetchBytes`. The controller mutation quota still applies.
+   */
   exempt(): void {
     this.#isExempt = true
   }

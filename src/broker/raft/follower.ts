@@ -32,7 +32,7 @@ export class RaftFollower {
   readonly #options: RaftOptions & { readonly network: QuorumNetwork }
   #state: 'idle' | 'busy' | 'stopped' = 'idle'
   #download: SnapshotDownload | undefined
-  /** The leader's last reported high watermark, or Infinity before its first response. */
+  /** The leader's last reported high watermark, or Infinity until it has reported one. */
   leaderHighWatermark = Infinity
 
   constructor(raft: KafkaRaftClient, options: RaftOptions & { readonly network: QuorumNetwork }) {
@@ -195,8 +195,9 @@ export class RaftFollower {
       return error instanceof LogFailure ? error : new LogFailure(directory, 'append', error)
     }
     this.#raft.controlsAdded(controls)
-    // An observer needs no fsync. It does not count toward commits, and fetches any lost records
-    // again after a restart.
+    // A broker-only node needs no fsync. It never counts toward commits, and fetches any lost
+    // records again after a restart. A controller syncs even as an observer, because it may become
+    // a voter.
     if (!mustSyncBeforeAck(this.#raft.rules)) {
       const failure = copy.write()
       if (failure !== undefined) return failure
@@ -272,7 +273,8 @@ export class RaftFollower {
   }
 
   #takePart(download: SnapshotDownload, answer: SnapshotPartitionResponse): void {
-    // The leader no longer has this snapshot. The next fetch response will name another one.
+    // Abandon the download after an error or an unexpected position, for example if the leader no
+    // longer has this snapshot. The next fetch response will name the snapshot to download.
     if (answer.errorCode !== errors.NONE || answer.position !== download.position) {
       this.#dropDownload()
       return this.#later()

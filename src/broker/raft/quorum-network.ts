@@ -3,7 +3,10 @@ import type { Uuid } from '../../../base/uuid.ts'
 import type { Link } from '../../net/link.ts'
 import type { Voter } from './control-records.ts'
 
-/** Connects to the other quorum nodes. A standalone node has no such network. */
+/**
+ * Connects to the other quorum nodes. A standalone node without a controller listener has no such
+ * network.
+ */
 export interface QuorumNetwork {
   readonly clusterId: string
   readonly directoryId: Uuid

@@ -14,7 +14,10 @@ export interface QuorumState {
   /** The leader's ID, or -1 if it is unknown. */
   readonly leaderId: number
   readonly leaderEpoch: number
-  /** The candidate that this node voted for, or -1 if it has not voted. */
+  /**
+   * The candidate that this node voted for in `leaderEpoch`, or -1 if it has not voted in that
+   * epoch.
+   */
   readonly votedId: number
   readonly votedDirectoryId: Uuid
   /**

@@ -78,7 +78,10 @@ export interface Quorum {
   readonly epoch: number
   /** The leader's ID, or -1 if it is unknown. */
   readonly leaderId: number
-  /** The candidate that this node voted for in this epoch, or -1 if it has not voted. */
+  /**
+   * The candidate that this node voted for in this epoch, or -1 if no vote is recorded. The vote is
+   * not persisted once the epoch has a leader.
+   */
   readonly votedId: number
   /** The directory ID of that candidate. Undefined before kraft.version 1. */
   readonly votedDirectoryId?: Uuid | undefined
@@ -129,8 +132,9 @@ export class TwoLeaders extends Error {
 }
 
 /**
- * The initial backoff after a lost election. It grows up to
- * controller.quorum.election.backoff.max.ms.
+ * The base of the random backoff after a lost election, whose upper bound doubles with each loss up
+ * to controller.quorum.election.backoff.max.ms. It also scales the short wait before an election
+ * after startup or after losing the connection to the leader.
  */
 const FIRST_BACKOFF_MS = 50
 
@@ -160,8 +164,8 @@ export function openQuorum(
     const role = resignedRole(rules, [], context)
     return { ...quorum, leaderId: nodeId, votedId: nodeId, role }
   }
-  // A short timeout is safe, because a live leader responds to the first fetch before it expires,
-  // and a pre-vote does not disrupt the quorum.
+  // A short first timeout is safe, because a live leader normally responds to the first fetch in
+  // time, and a pre-vote does not disrupt the quorum.
   const until =
     rules.isRemoved === true
       ? context.now + electionTimeoutMs(rules, context)
@@ -175,8 +179,8 @@ export function openQuorum(
 
 /**
  * Whether this node may start an election. A removed voter may do so until its removal is
- * committed. If two voters shrink to one, the remaining voter may lack the removal record and
- * cannot win against this longer log.
+ * committed. If two voters shrink to one, the remaining voter may lack the removal record. It then
+ * still needs the removed voter's vote, and cannot get it because its own log is shorter.
  */
 function mayCampaign(rules: QuorumRules, { highWatermark }: Quorum): boolean {
   if (isVoter(rules)) return true
@@ -325,7 +329,8 @@ export function leaderLearned(
     const message = `nodes ${next.leaderId} and ${leaderId} are both leaders in epoch ${next.epoch}`
     throw new TwoLeaders(`${message} of the metadata quorum`)
   }
-  // This node's leadership of that epoch ended when its previous process exited.
+  // If the reported leader is this node, that leadership ended when its previous process exited, so
+  // there is no leader to follow.
   if (leaderId === rules.nodeId) return next
   return follow(rules, next, leaderId, context)
 }
@@ -474,7 +479,10 @@ export function hasLeft(rules: QuorumRules, { role, highWatermark }: Quorum): bo
   return role.name === 'leader' && !isVoter(rules) && highWatermark > (rules.votersOffset ?? -1)
 }
 
-/** Gives up leadership, on shutdown or after losing contact with a majority. */
+/**
+ * Gives up leadership, for example on shutdown, after losing contact with a majority, or after
+ * being removed from the voters.
+ */
 export function resign(rules: QuorumRules, quorum: Quorum, context: StepContext): Quorum {
   const { role } = quorum
   if (role.name !== 'leader') return quorum

@@ -52,8 +52,8 @@ export interface RaftLogOptions {
    */
   readonly isShared: boolean
   /**
-   * Called when the log cannot be written. After a full disk, `resume` can recover. Other failures
-   * are permanent.
+   * Called when the log cannot be written. `resume` can recover from a shortage of disk space or
+   * file descriptors. Other failures are permanent.
    */
   failed(failure: LogFailure): void
   report(report: LogReport): void
@@ -62,7 +62,10 @@ export interface RaftLogOptions {
 /** The result of comparing another replica's log end with this log. */
 export type Comparison =
   | { readonly kind: 'same' }
-  /** The other log has records that this one does not, and must be truncated to this offset. */
+  /**
+   * The other log has records that this one does not, and must be truncated to this offset or an
+   * earlier one.
+   */
   | { readonly kind: 'diverging'; readonly epoch: number; readonly endOffset: number }
   /**
    * The other replica needs a snapshot, because its log is empty or does not reach the start of
@@ -77,7 +80,10 @@ const MIN_SEGMENT_BYTES = 1024 * 1024
  * Each restart after a kill adds two records per partition.
  */
 const LONG_REPLAY_RECORDS = 500
-/** The time after which startup is assumed to be complete, so that a snapshot does not delay it. */
+/**
+ * The time after which startup is assumed to be complete. A snapshot that is due at startup waits
+ * this long, so that it does not slow down the startup.
+ */
 export const START_SETTLED_MS = 1000
 /** The backoff before retrying a snapshot that failed because the disk was full. */
 const SNAPSHOT_RETRY_MS = 10_000
@@ -252,7 +258,10 @@ export class KafkaRaftLog {
     return join(this.#options.directory, snapshotFile(id))
   }
 
-  /** Returns the bytes of a snapshot for a follower to fetch, or undefined if it does not exist. */
+  /**
+   * Returns the bytes of a snapshot for a follower to fetch, or undefined if it does not exist or
+   * is the bootstrap snapshot.
+   */
   readSnapshot(id: SnapshotId): Buffer | undefined {
     return id.endOffset === 0 ? undefined : readFile(this.#options.fs, this.snapshotPath(id))
   }

@@ -28,8 +28,8 @@ interface VoterRequest {
 }
 
 /**
- * Sends the request. `done` receives false if there was no usable response and the request should
- * be retried after a backoff.
+ * Sends the request. `done` receives false if there was no usable response, or if the resulting
+ * state could not be persisted. The request should then be retried after a backoff.
  */
 export function sendToVoter(
   raft: KafkaRaftClient,

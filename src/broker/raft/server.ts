@@ -1,5 +1,5 @@
-// Handles Raft requests from other nodes: Vote, BeginQuorumEpoch, EndQuorumEpoch, Fetch and
-// FetchSnapshot. The checks run in Apache Kafka's order.
+// Handles Raft requests from other nodes: Vote, BeginQuorumEpoch, EndQuorumEpoch, Fetch,
+// FetchSnapshot and UpdateRaftVoter. The checks run in Apache Kafka's order.
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadlines } from '../../../base/deadlines.ts'
 import { ONE_UUID, type Uuid } from '../../../base/uuid.ts'

@@ -26,8 +26,9 @@ export interface SnapshotId {
 }
 
 /**
- * The snapshot that is written when a node's storage is formatted. It holds the initial voters and,
- * from Apache Kafka 4.4 on, the initial feature levels, but no replicated state.
+ * The snapshot that formatting writes for a dynamic quorum. It holds the initial voters, if there
+ * are any, but no replicated state. From 4.4 on, Apache Kafka also stores the initial feature
+ * levels in it.
  */
 export const BOOTSTRAP_SNAPSHOT: SnapshotId = { endOffset: 0, epoch: 0 }
 
@@ -68,7 +69,8 @@ export function removeLeftovers(fs: FileSystem, directory: string): void {
 export interface SnapshotContent {
   readonly records: readonly DataRecord[]
   /**
-   * The voter set at the end of the snapshot. Its `offset` is that of the snapshot's last record.
+   * The voter set at the end of the snapshot. Its `offset` is that of the snapshot's last record,
+   * or -1 if the snapshot has no voter set or is the bootstrap snapshot.
    */
   readonly voters: VotersAt
 }

@@ -68,10 +68,7 @@ const FEATURE = 'kraft.version'
 export class VoterChanges {
   readonly #options: VoterChangesOptions
   #open: Change | undefined
-  /**
-   * The entries that static voters have reported for themselves. They are kept until the log has a
-   * voter set.
-   */
+  /** The entries that static voters have reported for themselves while the log has no voter set. */
   readonly #stated = new Map<number, Voter>()
 
   constructor(options: VoterChangesOptions) {
@@ -200,7 +197,8 @@ export class VoterChanges {
   }
 
   /**
-   * Returns the configured voters whose directory IDs this leader has learned from their fetches.
+   * Returns the configured voters whose directory IDs and endpoints this leader knows, including
+   * itself. It learns the directory IDs of the other voters from their fetches.
    */
   #staticVoters(): VoterSet {
     const { raft } = this.#options
@@ -294,7 +292,7 @@ export class VoterChanges {
 
   /**
    * Appends the new voter set, which takes effect immediately. The response is sent when it is
-   * committed.
+   * committed, unless the caller responds earlier (`ackWhenCommitted` is false).
    */
   #append(voters: VoterSet): boolean {
     const offset = this.#write(voters)

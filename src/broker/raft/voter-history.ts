@@ -9,7 +9,8 @@ import { kraftVersionOf, type Voter, votersOf } from './control-records.ts'
 /** The voter set and kraft.version in effect from `offset` onward. */
 export interface VotersAt {
   /**
-   * The record's offset, or -1 if the entry comes from the bootstrap snapshot or the configuration.
+   * The record's offset. For an entry from a snapshot, it is the last offset that the snapshot
+   * covers. It is -1 for the bootstrap snapshot or the configuration.
    */
   readonly offset: number
   readonly kraftVersion: number

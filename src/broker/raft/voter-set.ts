@@ -26,7 +26,7 @@ export function orUnknown(directoryId: Uuid | undefined): Uuid | undefined {
   return directoryId === ZERO_UUID ? undefined : directoryId
 }
 
-/** Returns the endpoint for the given listener name. */
+/** Returns the endpoint for the given listener name, which must be in upper case. */
 export function endpointOn(
   endpoints: readonly VoterEndpoint[],
   listener: string,

@@ -67,8 +67,9 @@ const CAUSES: { readonly [Cause in DeadLetterCause]: string } = {
 const RECORD_FRAME_BYTES = 64
 
 /**
- * Builds one batch of at most `maxBytes`, starting at source offset `from`. `next` is the first
- * offset that is not included.
+ * Builds one batch, starting at source offset `from`. It stays within `maxBytes` unless the first
+ * record is too large even without its key and value. `next` is the first offset that is not
+ * included.
  */
 export function deadLetterBatch(
   source: DeadLetterSource,

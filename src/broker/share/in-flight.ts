@@ -5,7 +5,10 @@ import { replaceRange } from '../../../base/arrays.ts'
 
 export type DeliveryState = 'available' | 'acquired' | 'acknowledged' | 'archiving' | 'archived'
 
-/** A range of records that were first delivered together. */
+/**
+ * An inclusive range of offsets, such as the records that were first delivered together
+ * (`Run.lot`).
+ */
 export interface DeliveryRange {
   readonly firstOffset: number
   readonly lastOffset: number
@@ -49,7 +52,10 @@ export class InFlightRecords {
     return this.#startOffset
   }
 
-  /** The first offset that has never been in flight. */
+  /**
+   * The offset after the in-flight records, where newly acquired records are appended. A log
+   * truncation can lower it.
+   */
   get endOffset(): number {
     return this.#endOffset
   }
@@ -158,8 +164,8 @@ export function isSettled({ state }: Run): boolean {
 }
 
 /**
- * Counts the run's records if they were delivered and are now settled. Gaps in the log were never
- * delivered, so they do not count.
+ * Counts the run's records if they were delivered and are now acknowledged or archived. Gaps in the
+ * log were never delivered, so they do not count.
  */
 function completeIn(run: Run): number {
   return run.deliveryCount > 0 && isSettled(run) ? run.lastOffset - run.firstOffset + 1 : 0

@@ -40,7 +40,7 @@ export interface ShareState {
   readonly batches: readonly StateBatch[]
 }
 
-/** A state write. `batches` holds only the batches that changed since the last write. */
+/** A state write. `batches` normally holds only the batches that changed since the last write. */
 export interface WriteShareState extends ReadShareState, ShareState {
   /**
    * The number of acknowledged and archived records from `startOffset` on. It is used to compute

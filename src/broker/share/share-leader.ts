@@ -72,7 +72,10 @@ export class ShareLeader {
    */
   #start: 'kept' | 'unwritten' | 'on its way' = 'kept'
   #isStopped = false
-  /** The error from a failed read of the state or a fatal write, which stopped this leader. */
+  /**
+   * The error that stopped this leader: a failed read of the state, a failed lookup of the start
+   * offset, or a fatal write error.
+   */
   #failure: PersisterError | null = null
   #expiryTimer: Deadline | null = null
   #expiryTimerAt = Infinity
@@ -262,8 +265,8 @@ export class ShareLeader {
   }
 
   /**
-   * Schedules the expiry of a lock that starts now. It expires after all earlier locks, unless the
-   * lock duration was changed.
+   * Schedules the expiry of a lock that starts now. If the timer is already set for an earlier
+   * time, it is left unchanged.
    */
   #armLock(): void {
     this.#arm(this.#now() + this.#dependencies.rulesOf(this.#partition.groupId).lockDurationMs)

@@ -117,7 +117,7 @@ export class SharePartition {
 
   /**
    * The number of offsets that do not count towards the group's lag: those below the start offset,
-   * and the settled records after it.
+   * and the delivered records after it that are acknowledged or archived.
    */
   get doneCount(): number {
     return this.#records.startOffset + this.#records.deliveryCompleteCount
@@ -230,8 +230,9 @@ export class SharePartition {
   }
 
   /**
-   * Returns a change that repeats the start offset and the archived or archiving records after it.
-   * This covers everything that a failed write of a final change may have left unwritten.
+   * Returns a change that repeats the start offset and the archived or archiving records after it,
+   * except those that were never delivered or have a write pending. This covers everything that a
+   * failed write of a final change may have left unwritten.
    */
   rewriteState(): StateChange {
     const batches = this.#records

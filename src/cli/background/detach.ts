@@ -66,7 +66,10 @@ export async function detach(
 /** Standard input, or the path that a shell substitutes for `<(COMMAND)`. */
 const INHERITED_FILE = /(?<=^|=)\/(?:dev\/stdin|(?:dev|proc\/self)\/fd\/\d+)$/
 
-/** The background process would read such a file as empty, and start with the default settings. */
+/**
+ * Rejects paths such as /dev/stdin and /dev/fd/N. The background process would read such a file as
+ * empty, and start with the default settings.
+ */
 function rejectInheritedFiles(words: readonly string[]): void {
   for (const word of words) {
     const [file] = INHERITED_FILE.exec(word) ?? []

@@ -46,7 +46,8 @@ export function withSizeLimit(
       try {
         size = rotateIfFull(fs, directory)
       } catch (error) {
-        // A broker keeps running without its log. The next line tries again.
+        // If rotation fails, drop this log line and keep the broker running. The next write retries
+        // the rotation.
         if (codeOf(error) === '') throw error
         return
       }

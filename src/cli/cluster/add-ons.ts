@@ -8,8 +8,8 @@ export const ADD_ON_NOTE =
   '--schema-registry-port, --rest-port).'
 
 /**
- * Returns a message with the commands that provide the add-ons, depending on whether Samsa or
- * Apache Kafka runs the node.
+ * Returns a message with the commands that provide the add-ons. A single node that Samsa runs can
+ * serve them itself. Any other cluster needs separate processes.
  */
 export function addOnCommands(plan: ClusterPlan, directory: string): string {
   const server = `-b ${addressText(clientAddress(plan, plan.first))}`

@@ -121,8 +121,8 @@ function sizeOf(file: string): number {
 }
 
 /**
- * How much of the log is searched for the reason. The first failure is followed by several stack
- * traces.
+ * How many bytes of the log are searched for the reason why the process exited. The limit is large
+ * because several stack traces follow the first failure.
  */
 const REASON_BYTES = 256 * 1024
 

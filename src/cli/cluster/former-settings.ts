@@ -21,7 +21,7 @@ import {
 } from './plan.ts'
 import { retentionFindings } from './retention-check.ts'
 
-/** What the metadata log reveals about the broker's last start. */
+/** The settings of the broker's last start, as far as the metadata log records them. */
 interface Former {
   /** The security protocols of the client listeners. */
   readonly protocols: readonly string[]

@@ -209,8 +209,8 @@ export class Launcher {
   readonly #nodes: ClusterNodes
   #stop: (how: string) => void = () => undefined
   /**
-   * What the launcher does with the nodes when it exits. It leaves them running after a complete
-   * hand-over.
+   * Whether the launcher stops the nodes when it exits or leaves them running. It leaves them
+   * running after a complete hand-over to Apache Kafka.
    */
   #atEnd: 'stops' | 'leaves' = 'stops'
   /** The node that is being moved to another program or address. */
@@ -285,7 +285,10 @@ export class Launcher {
     await Promise.all(nodeIds(this.#plan).map((id) => this.#nodes.start(id)))
   }
 
-  /** Runs from the moment that all nodes are up until `end` settles. */
+  /**
+   * Seeds and serves the cluster once all nodes are up, until `end` settles. Returns early if
+   * seeding does not complete, or if nothing is left to do after a hand-over.
+   */
   async #serve(end: Promise<unknown>): Promise<void> {
     const { whenReady, seed } = this.#options
     if (isHandedOver(this.#plan)) this.#atEnd = 'leaves'
@@ -447,8 +450,8 @@ export class Launcher {
   }
 
   /**
-   * Updates min.insync.replicas in the cluster metadata. If it is stored there, the value in the
-   * properties files has no effect.
+   * Updates min.insync.replicas in the cluster metadata. With eligible leader replicas (KIP-966),
+   * the setting is stored there, and the value in the properties files has no effect.
    */
   async #setMinimum(): Promise<void> {
     const { set, directory } = this.#options

@@ -38,8 +38,8 @@ export interface ProcessEvents {
   /** Called when the node accepts client connections. */
   ready(): void
   /**
-   * Called when the process exits. `how` is the exit code or signal, and `why` is the reason from
-   * its log.
+   * Called when the process exits or cannot be started. `how` is a short label, usually the exit
+   * code or signal, and `why` is the reason, usually from its log.
    */
   ended(how: string, why: string): void
 }
@@ -57,7 +57,7 @@ interface Node {
   readonly id: number
   state: NodeState
   process: NodeProcess | undefined
-  /** Called when the process is ready or has ended. */
+  /** Called when the process is ready, has been resumed or has ended. */
   waiting: (() => void)[]
   why: string
 }
@@ -72,8 +72,8 @@ export interface ClusterNodesOptions {
 }
 
 /**
- * Stopping must finish within 5 s. A node that has not exited after this time is killed, and
- * recovers its logs at the next start.
+ * How long a node gets to exit before it is killed. It is below 5 s, so that stopping finishes
+ * within that limit. A killed node recovers its logs at the next start.
  */
 const STOP_MS = 4000
 /**

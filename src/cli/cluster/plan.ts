@@ -50,9 +50,15 @@ export const MAX_VOTERS = 9
 
 export interface ClusterPlan {
   readonly clusterId: string
-  /** The ID of the first node. The other nodes have consecutive IDs. */
+  /**
+   * The client port of the first node. The other nodes use the following ports, skipping
+   * `secure.port`.
+   */
   readonly first: number
-  /** The client port of the first node. The other nodes use the following ports. */
+  /**
+   * The client port of the first node. The other nodes use the following ports, skipping the first
+   * node's SECURE port.
+   */
   readonly port: number
   /**
    * The number of initial voters. This many nodes, starting with the first, are also controllers.
@@ -72,7 +78,8 @@ export interface ClusterPlan {
   /** Name or address on which the nodes listen; localhost by default. */
   readonly host?: string
   /**
-   * The nodes whose host differs from `host`, by node ID. Nodes change their address one at a time.
+   * Overrides of `host`, by node ID. Nodes move to a new host one at a time, so this is set until
+   * all nodes have the same host again.
    */
   readonly hosts?: Readonly<Record<number, string>>
   /** The nodes that Apache Kafka runs, by node ID. Samsa runs the others. */
@@ -162,8 +169,8 @@ function readClusterFile(fs: FileSystem, directory: string): ClusterPlan | undef
 }
 
 /**
- * Returns the plan fields for converting the single broker in `directory`, or undefined if it is
- * not a broker's data directory.
+ * Returns the plan fields for converting the single broker in `directory`, or undefined if its
+ * meta.properties is missing or invalid.
  */
 export function planOfNode(
   fs: FileSystem,
@@ -425,8 +432,8 @@ export function logFile(directory: string, id: number): string {
 }
 
 /**
- * Returns the path of the file with the process ID of a running node and the properties file it was
- * started with.
+ * Returns the path of a node's pid file. The file holds the node's process ID and the path of the
+ * properties file that the node was started with.
  */
 export function pidFile(directory: string, id: number): string {
   return `${dataDirectory(directory, id)}.pid`

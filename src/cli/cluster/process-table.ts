@@ -52,7 +52,8 @@ export function processOf(pid: number): ListedProcess | undefined {
   if (process.platform !== 'linux') return fromPs(['-p', `${pid}`])[0]
   const stat = procFile(pid, 'stat')
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
-  // The main thread becomes a zombie before the last thread has closed the files.
+  // A zombie with other threads left still counts as running, because the main thread can become a
+  // zombie before the last thread has closed the process's files.
   if (stat === '' || (fields[0] === 'Z' && Number(fields[THREADS]) <= 1)) return undefined
   return { pid, words: wordsOf(pid), isPaused: fields[0] === 'T' }
 }

@@ -99,7 +99,7 @@ export function reasonIn(text: string, log: string): string {
 }
 
 const POLL_INTERVAL_MS = 50
-/** A node stops within 5 s. */
+/** How long to wait for a leftover node to exit. After that it is killed, except on Windows. */
 const STOP_TIMEOUT_MS = 5000
 
 /**

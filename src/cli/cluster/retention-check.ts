@@ -215,8 +215,9 @@ function causesOfLoss(
 }
 
 /**
- * Whether the segment would exceed the retention time. Returns false for a segment that the
- * previous settings would have deleted in any case.
+ * Whether the segment would exceed the retention time. If that time also applied before the
+ * settings changed (`isTimeStored`), returns false for a file that is older than it, because the
+ * file would have been deleted in any case.
  */
 function isNewlyExpired(
   { fs, clock }: Machine,

@@ -46,7 +46,10 @@ function formerPort(fs: FileSystem, directory: string, id: number): number | und
   return port
 }
 
-/** The login module that accepts the user of these client properties. */
+/**
+ * Returns the broker's JAAS configuration that accepts the user and password in a client properties
+ * file, or undefined if the file has no valid credentials.
+ */
 function serverJaasConfig(fs: FileSystem, clientFile: string): string | undefined {
   const properties = parseProperties(readFile(fs, clientFile)?.toString() ?? '')
   const text = properties.findLast(({ name }) => name === 'sasl.jaas.config')?.value

@@ -17,7 +17,10 @@ export interface FirstNode {
   readonly settingsFile: string
 }
 
-/** Error codes for a path in which a node of this user cannot have stored anything. */
+/**
+ * Error codes which show that a node running as the current user cannot have stored anything at a
+ * path.
+ */
 const UNUSABLE_PATH_CODES = ['EACCES', 'EPERM', 'ENOTDIR', 'EINVAL']
 
 /** Whether the node's data is in the directory that its unescaped path is parsed as. */

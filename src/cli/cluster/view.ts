@@ -262,8 +262,8 @@ export interface DrawOptions {
 }
 
 /**
- * Renders the view as lines. Unless `longer` is set, the partition table is shortened so that the
- * lines fit into `height` if possible.
+ * Renders the view as lines. To fit them into `height`, large topics are summarized in one row
+ * each. If the partition table is still too long, it is truncated unless `longer` is set.
  */
 export function renderView(
   view: ClusterView,

@@ -1,5 +1,5 @@
-// Adds a voter to the controller quorum of `samsa cluster`. This requires a dynamic quorum
-// (kraft.version 1). The new node then joins the quorum on its own.
+// Helps `samsa cluster` add a voter to the controller quorum. It enables the dynamic quorum
+// (kraft.version 1) that this requires, and waits until the new node has joined on its own.
 import type { Clock } from '../../../base/clock.ts'
 import { DescribeQuorum } from '../../../protocol/api/55-describe-quorum.ts'
 import { UpdateFeatures } from '../../../protocol/api/57-update-features.ts'
@@ -19,7 +19,10 @@ const POLL_INTERVAL_MS = 200
 const TIMEOUT_MS = 60_000
 const UPGRADE = 1
 
-/** Upgrades the cluster to a dynamic quorum. Rejects with StartFailure if the upgrade fails. */
+/**
+ * Upgrades the cluster to a dynamic quorum. Rejects with StartFailure if the response has an error
+ * code.
+ */
 export async function enableDynamicQuorum(asking: QuorumAccess): Promise<void> {
   const feature = { feature: 'kraft.version', maxVersionLevel: 1, upgradeType: UPGRADE }
   const reply = await withClient(asking, (client) =>

@@ -61,5 +61,5 @@ export function bashReplacements(
   return texts.filter((text) => !special.test(text))
 }
 
-/** Every ASCII character that can have a meaning in an unquoted word. */
+/** The printable ASCII characters that must be escaped in an unquoted word. */
 const SPECIAL = /[ !"#$&'()*;<>?[\\\]^`{|}~]/g

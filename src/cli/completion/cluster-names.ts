@@ -17,8 +17,8 @@ export const NAMES_TIMEOUT_MS = 1000
 const UNSAFE_NAME = /^$|^-|[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/u
 
 /**
- * Fetches the topic or group names from the cluster that `options` selects, and returns them
- * sorted.
+ * Returns the sorted topic or group names of the cluster that `options` selects, without names that
+ * match UNSAFE_NAME. Returns an empty list on an error or timeout.
  */
 export async function clusterNames(
   context: CommandContext,

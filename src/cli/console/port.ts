@@ -7,8 +7,8 @@ const CONSOLE_PORT = 8092
 const MAX_PORT_ATTEMPTS = 100
 
 /**
- * Listens on `port`, or on the first free port if it is undefined, and returns the port. Rejects
- * with StartFailure.
+ * Listens on `port` and returns the bound port. If `port` is undefined, uses the first free port
+ * from CONSOLE_PORT upwards. Rejects with StartFailure.
  */
 export async function listenOnFreePort(
   server: Server,

@@ -56,7 +56,8 @@ export function startConsole(options: ConsolePortOptions, ended: () => void): Co
       void answerTo(message, askNodes, (answer) => {
         if (child.connected) child.send(answer)
       })
-      // Keep the process if a connection is still on its way to it.
+      // The console process reports that it is idle. Stop it, unless a connection is still on its
+      // way to it.
     } else if (message.taken === given) end()
   })
   child.unref()

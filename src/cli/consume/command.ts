@@ -129,8 +129,9 @@ export async function consume(context: CommandContext, words: readonly string[])
 }
 
 /**
- * Explains a pattern or a list, for which the broker would only report an invalid name. The exit
- * code is 1, as for any other topic name that the broker rejects.
+ * Throws StartFailure with a hint if the name looks like a pattern or a list, for which the broker
+ * would only report an invalid name. The exit code is 1, as for any other topic name that the
+ * broker rejects.
  */
 function checkTopicName(name: string): void {
   if (/[*?+|^$()[\]{}\\]/.test(name)) {

@@ -123,7 +123,10 @@ export async function readInGroup(
 interface Progress {
   /** The first error since the consumer last made progress or received an assignment. */
   outage: { readonly error: Error; readonly since: number } | undefined
-  /** The offsets at which to stop, by partition name. Undefined until the first assignment. */
+  /**
+   * The offsets at which to stop, by partition name. Undefined until the first assignment, and
+   * always undefined if `follow` is set.
+   */
   ends: Map<string, number> | undefined
 }
 

@@ -43,7 +43,10 @@ export interface PartitionReport {
   readonly partition: number
   /** The committed offset, or the start offset of a share group. Null if there is none. */
   readonly offset: number | null
-  /** Null if the partition has no leader or no longer exists. */
+  /**
+   * Null if the end offset is unknown, for example because the partition has no leader or no longer
+   * exists.
+   */
   readonly endOffset: number | null
   readonly lag: number | null
   /** The members to which the partition is assigned. Only a share group can have several. */

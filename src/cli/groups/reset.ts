@@ -26,7 +26,10 @@ interface ResetOptions {
 
 export interface ResetRequest {
   readonly target: ResetTarget
-  /** Empty selects the topics in which the group has offsets. */
+  /**
+   * If empty, the topics in which the group has offsets are selected. For a streams group, only its
+   * input topics are.
+   */
   readonly topics: readonly TopicScope[]
   readonly dryRun: boolean
 }

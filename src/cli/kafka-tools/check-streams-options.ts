@@ -9,8 +9,8 @@ const INPUTS = ['all-input-topics', 'input-topic']
 const VIEWS = ['members', 'offsets', 'state']
 
 /**
- * Throws ToolFailure if an option is given without the action that it belongs to, or if --timeout
- * is not an integer.
+ * Throws ToolFailure if --members, --offsets, --state or --verbose is given without an action that
+ * accepts it, or if --timeout is not an integer.
  */
 export function checkDependentOptions(options: ToolOptions): void {
   const isShown = options.has('describe')

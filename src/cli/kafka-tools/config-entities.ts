@@ -32,8 +32,8 @@ export interface Changes {
 }
 
 /**
- * The shorthand options, in the order in which Apache Kafka's tool checks them. The order decides
- * which entity the output names.
+ * The shorthand options. `client` comes before `user`, as in Apache Kafka's tool, because the order
+ * decides which entity the output names.
  */
 const SHORT: Readonly<Record<string, EntityType>> = {
   topic: 'topics',

@@ -159,8 +159,8 @@ function throwIfError(errorCode: number): void {
 }
 
 /**
- * Decodes the HMAC. Throws if it is not valid base64, because lenient decoding would silently
- * produce a different secret.
+ * Decodes the HMAC. Throws if it has characters that are not base64, because lenient decoding would
+ * silently produce a different secret.
  */
 function decoded(hmac: string): Buffer {
   if (/^[A-Za-z0-9+/]*={0,2}$/.test(hmac)) return Buffer.from(hmac, 'base64')

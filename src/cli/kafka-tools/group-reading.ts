@@ -180,7 +180,11 @@ async function read(consumer: Consumer, { signal, take }: Reading): Promise<void
   }
 }
 
-/** Passes the polled records to `take`, and leaves only the unprocessed ones in `left`. */
+/**
+ * Passes the polled records to `take`, and removes each fully processed entry from `left`. If
+ * `take` stops early, the first remaining entry's `fromOffset` is set to its first unprocessed
+ * record.
+ */
 async function takeAll(left: Polled[], take: Reading['take']): Promise<void> {
   for (let first = left[0]; first !== undefined; first = left[0]) {
     const { records } = first

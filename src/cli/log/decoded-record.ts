@@ -31,7 +31,10 @@ export interface DecodedContent {
   /** The schema version, if the type has one. */
   readonly version?: number
   readonly key?: unknown
-  /** The decoded value, or null for a tombstone. */
+  /**
+   * The decoded value, or null for a tombstone. For a record that cannot be decoded, this is the
+   * raw value or the error message.
+   */
   readonly value: unknown
 }
 

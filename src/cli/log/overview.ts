@@ -1,4 +1,5 @@
-// `samsa log dump DATA-DIRECTORY` lists the partitions, one per line. It reads only batch headers.
+// `samsa log dump DATA-DIRECTORY` lists the partitions, one per line. It uses the offset index and
+// batch headers, and decodes no records.
 import { scanHeaders } from '../../../storage/segment/batch-scan.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { join } from '../../../storage/fs/path.ts'

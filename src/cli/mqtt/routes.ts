@@ -19,7 +19,10 @@ export interface RouteOptions {
   readonly 'dead-letter-topic': string | undefined
 }
 
-/** Returns the routes from --route, followed by those from --routes. Throws StartFailure. */
+/**
+ * Returns the routes from --route, followed by those from --routes, or the default route if neither
+ * is given. Throws StartFailure.
+ */
 export function routesOf(context: CommandContext, options: RouteOptions): AnyRoute[] {
   try {
     const routes = options.route.map((text) => parseAnyRoute(text, '--route'))

@@ -1,4 +1,4 @@
-// Starts other programs, with the differences between platforms.
+// Starts child processes and hides the differences between platforms.
 import { type ChildProcess, spawn, type SpawnOptions } from 'node:child_process'
 
 export type SpawnCommand = (words: readonly string[], options: SpawnOptions) => ChildProcess

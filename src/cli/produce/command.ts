@@ -138,7 +138,10 @@ const MAX_REPORTED_LINES = 10
 const EPOCH_SECONDS = { min: 1e9, max: 1e10 } as const
 
 interface SenderOptions extends Omit<ProducerOptions, 'client' | 'trouble'> {
-  /** Whether each line selects its partition, so that a missing one affects only that line. */
+  /**
+   * Whether each line selects its own partition. If so, a partition that does not exist fails only
+   * that line.
+   */
   readonly hasOwnPartitions: boolean
 }
 

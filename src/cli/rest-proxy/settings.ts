@@ -13,8 +13,8 @@ import {
 export interface ProxySettings extends ServerSettings {
   readonly registryUrl: string | undefined
   /**
-   * The credentials for the registry. If undefined, those in the registry's URL are used. 'of the
-   * user' passes on those of the proxy's caller.
+   * The credentials for the registry. If undefined, the credentials in the registry's URL are used.
+   * The value 'of the user' (SASL_INHERIT) forwards the credentials of the proxy's caller.
    */
   readonly registryLogin: undefined | { username: string; password: string } | 'of the user'
   readonly registryTls: ReadonlyMap<string, string>

@@ -154,8 +154,8 @@ class ListedPrograms implements Programs {
 const PS_COLUMNS = 'pid=,ppid=,lstart=,command='
 
 /**
- * Parses the output of lsof, which lists a process and then its files: p123, f7,
- * n127.0.0.1:50000->127.0.0.1:9092.
+ * Returns the ID of the process that holds the client side of the connection. `text` is the output
+ * of lsof, which lists a process and then its files: p123, f7, n127.0.0.1:50000->127.0.0.1:9092.
  */
 export function holderIn(text: string, { from, to }: Connection): number | undefined {
   let pid: number | undefined
@@ -179,7 +179,7 @@ export function programsIn(text: string): ReadonlyMap<number, Program> {
   )
 }
 
-/** Returns the tool's output, or '' if it is not installed. */
+/** Returns the tool's output, or '' on Windows or if the tool is not installed. */
 function output(program: string, words: readonly string[]): Promise<string> {
   if (!hasPosixTools(process.platform)) return Promise.resolve('')
   return new Promise((resolve) => {

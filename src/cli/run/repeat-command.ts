@@ -21,7 +21,10 @@ const SECRET_WORD = new RegExp(
   String.raw`^([\w.-]*(?:jaas\.config)=|-[\w.-]*${SECRET_NAME}=).*`,
   'is',
 )
-/** An assignment anywhere in a word, such as a line for `sh -c`. */
+/**
+ * Matches `NAME=VALUE` or `--NAME VALUE` with a secret's name anywhere in a word. A word can be a
+ * whole command line, as with `sh -c`.
+ */
 const SECRET_ASSIGNMENT = new RegExp(
   String.raw`(${SECRET_NAME}=|(?<![\w-])--[\w.-]*${SECRET_NAME} +)(?:"[^"]*"|'[^']*'|[^\s&;]+)`,
   'gi',
@@ -35,7 +38,10 @@ const POWERSHELL_PARAMETER = /^--$|^-[^-].*[.:]/
 /** Words for which double quotes mean something else in PowerShell than in cmd.exe. */
 const POWERSHELL_SPECIAL = /[$`"\u201C-\u201E]|\\$/
 
-/** Returns the user's command line, with `--chaos-only hazard` in place of the chaos selection. */
+/**
+ * Returns the user's command line, with passwords masked and with `--chaos-only hazard` in place of
+ * the chaos selection.
+ */
 export function repeatCommand(given: RunArguments, hazard: string): string {
   const quote = (word: string): string => {
     const text = quoted(given.platform, word)

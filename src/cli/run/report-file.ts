@@ -12,7 +12,10 @@ export interface RunReport {
   readonly version: string
   /** The user's command, without passwords. */
   readonly command: readonly string[]
-  /** 'running' remains only if Samsa was killed. 'error' means that a round could not start. */
+  /**
+   * 'running' remains only if Samsa was killed or crashed. 'error' means that a round could not
+   * start.
+   */
   readonly outcome: 'running' | 'passed' | 'failed' | 'interrupted' | 'error'
   readonly exitCode: number | null
   readonly error?: string

@@ -46,7 +46,8 @@ export class RoundFolder {
   }
 
   remove(): void {
-    // A process that has outlived the command may still write here.
+    // Ignore file errors, because a process that has outlived the command may still be writing
+    // here.
     unlessFileError(() => this.#folder?.remove())
   }
 }
@@ -68,7 +69,8 @@ export function mergeObservations(
 function mergeReports(first: HazardReport, second: HazardReport): HazardReport {
   const fired = first.fired + second.fired
   const skips = new Map([...first.skipped, ...second.skipped].map((skip) => [skip.message, skip]))
-  // A skipped client explains more than the absence of traffic on another broker.
+  // Prefer the reason from a report with skipped clients. It is more useful than another broker's
+  // report that it saw no traffic.
   const { notTried } = first.skipped.length > 0 || second.skipped.length === 0 ? first : second
   return {
     ...first,

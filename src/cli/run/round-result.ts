@@ -15,7 +15,7 @@ import { HAZARD_TEXTS, type HazardText } from './hazard-texts.ts'
  * - `'failed'`: the calm round failed, or both attempts failed and the hazard fired in both.
  * - `'inconclusive'`: both attempts failed, at least one of them without the hazard firing.
  * - `'flaky'`: the first attempt failed, and the second passed although the hazard fired.
- * - `'not-tried'`: the hazard did not fire in the last attempt, or there was no attempt.
+ * - `'not-tried'`: the last attempt passed without the hazard firing, or there was no attempt.
  */
 export type RoundOutcome =
   | 'passed'
@@ -33,14 +33,17 @@ export interface Attempt {
   readonly fired: number
   readonly events: readonly HazardEvent[]
   readonly skipped: readonly HazardSkip[]
-  /** Why the hazard has not fired. With several topics, it has a reason for each missed one. */
+  /**
+   * Why the hazard has not fired. With several topics, there is one reason for each topic on which
+   * it has not fired.
+   */
   readonly notTried: readonly string[]
   readonly findings: readonly Finding[]
 }
 
 export interface RoundResult {
   readonly name: string
-  /** null for the calm round. */
+  /** The injected hazard, or null for the calm round, which runs without a hazard. */
   readonly hazard: HazardKind | null
   readonly outcome: RoundOutcome
   /** Explains the outcomes 'not-tried', 'inconclusive' and 'flaky', and is null otherwise. */
@@ -83,7 +86,10 @@ export function attemptOf(result: AttemptResult, stalled = false): Attempt {
   }
 }
 
-/** A command that handles SIGTERM may exit with 0 when Samsa stops it. */
+/**
+ * A stalled attempt counts as failed whatever its exit code, because a command that handles SIGTERM
+ * may exit with 0 when Samsa stops it.
+ */
 export function hasFailed({ exitCode, stalled }: Attempt): boolean {
   return exitCode !== 0 || stalled
 }

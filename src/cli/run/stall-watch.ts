@@ -1,15 +1,18 @@
-// Watches a round with hazards. An application that a hazard has stopped can make a test without a
-// timeout wait for ever.
+// Detects when a round with hazards stalls. If a hazard stops the application, a test without a
+// timeout can wait forever.
 //
 // The total time is not limited, because a hazard can add seconds to each of thousands of tests.
-// The limit applies to the time since the hazard last fired.
+// Instead, the limit applies to the time since the hazard last fired.
 import type { Alarm, Clock } from '../../../base/clock.ts'
 import type { RunningCommand } from './attempt.ts'
 
 const CHECK_INTERVAL_MS = 1000
 const NOTICE_INTERVAL_MS = 30_000
 const MIN_STALL_MS = 60_000
-/** How many times the duration of the calm round is added to MIN_STALL_MS. */
+/**
+ * The stall limit is MIN_STALL_MS plus this many times the duration of the calm (hazard-free)
+ * round.
+ */
 const STALL_FACTOR = 3
 
 export interface StallEvents {

@@ -1,5 +1,5 @@
 // Formats what `samsa run` prints on standard error: notices, the results of the rounds, and
-// findings. Only commands to copy may exceed 80 columns.
+// findings. Text is wrapped at 80 columns, but commands to copy and long words are not split.
 import { printable } from '../../../base/printable.ts'
 import { TERMINAL_COLUMNS, wrapped } from '../../../base/wrap.ts'
 import { type Finding, formatFinding } from '../../telemetry/finding.ts'
@@ -17,7 +17,7 @@ const PREFIX = 'samsa: '
 const INDENT = '    '
 const MAX_SKIPS_SHOWN = 3
 
-/** In the order of the totals. */
+/** The label of each outcome. The totals list the outcomes in this order. */
 const OUTCOME_WORDS: Readonly<Record<RoundOutcome, string>> = {
   failed: 'FAILED',
   inconclusive: 'INCONCLUSIVE',
@@ -46,7 +46,10 @@ export function findingsText(findings: readonly Finding[]): string {
 /** Returns the line that repeats a hazard in PowerShell, if the usual line does not work there. */
 type PowerShellCommand = (hazard: HazardKind) => string | undefined
 
-/** `results` starts with the calm round. `program` is the way in which the user starts Samsa. */
+/**
+ * Formats the results of all rounds. `results` starts with the calm round, which has no hazard.
+ * `program` is the command with which the user starts Samsa.
+ */
 export function roundsText(
   results: readonly RoundResult[],
   program: string,
@@ -135,7 +138,7 @@ function failureLines(
   ]
 }
 
-/** A finding that the calm round did not have can explain a failure. */
+/** Lists the findings that the calm round did not have, because they may explain the failure. */
 function newFindings({ findings }: Attempt, calm: readonly Finding[]): string[] {
   const added = findings.filter(
     ({ kind, topic }) => !calm.some((known) => known.kind === kind && known.topic === topic),

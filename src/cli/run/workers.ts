@@ -32,7 +32,10 @@ export function workerAmong(programs: readonly Program[]): Program | undefined {
 /** The state of the first broker before the first worker connected. */
 export interface InitialState {
   readonly topics: Readonly<Record<string, TopicDeclaration>>
-  /** Whether records were produced, which tests may rely on. */
+  /**
+   * Whether records were produced. Tests may rely on those records, so all workers then share the
+   * first broker.
+   */
   readonly hasRecords: boolean
 }
 

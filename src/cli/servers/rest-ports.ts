@@ -6,8 +6,8 @@ import type { CommandContext } from '../context.ts'
 import { bracketed } from '../shared/hints.ts'
 
 /**
- * Waits for a port to open and converts a failure into StartFailure. `what` names the service and
- * its port, and `option` is the option that changes the port.
+ * Waits for a port to open and converts an error that has a `code` into StartFailure. `what` names
+ * the service and its port, and `option` is the option that changes the port.
  */
 export async function taken<Port>(
   opening: Promise<Port>,

@@ -42,7 +42,10 @@ export interface Keys {
   readonly take: (...names: string[]) => string | undefined
   /** Takes all keys that match, and returns them under the name in the pattern's first group. */
   readonly section: (pattern: RegExp) => Map<string, string>
-  /** Takes a key whose value must be one of `words`. Throws StartFailure otherwise. */
+  /**
+   * Takes a key whose value must be one of `words`, ignoring case. Returns undefined if the key is
+   * not set, and throws StartFailure for any other value.
+   */
   readonly choice: <Word extends string>(
     words: readonly Word[],
     ...names: string[]

@@ -5,7 +5,7 @@ import { PeerError } from '../../net/peer.ts'
 import { LoginUnanswered } from '../../net/session.ts'
 
 export interface BrokerWait {
-  /** The maximum time to wait. With Infinity, only `signal` ends the wait. */
+  /** The maximum time to wait, or Infinity for no timeout. */
   readonly timeoutMs: number
   readonly signal?: AbortSignal | undefined
   /** Called once, with the latest error, if the wait is long enough for a user to notice. */

@@ -1,4 +1,4 @@
-// The --like option of `start`, `run` and `cluster`, which sets samsa.like.
+// The --like option of `start`, `run`, `embed` and `cluster`, which sets samsa.like.
 import { LIKE_RULES } from '../../config/like.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 

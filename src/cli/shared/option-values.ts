@@ -2,7 +2,10 @@
 import { dateOf, timeOfIso } from '../../../base/clock.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 
-/** Throws StartFailure unless the text is a non-negative integer. */
+/**
+ * Parses an option's value, if it is given. Throws StartFailure if it is not a non-negative
+ * integer.
+ */
 export function integerOption(option: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined
   if (/^\d{1,15}$/.test(text)) return Number(text)

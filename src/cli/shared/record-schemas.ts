@@ -93,8 +93,9 @@ const MAX_REPORTED_RECORDS = 10
 const ID = /^\d{1,9}$/
 
 /**
- * Returns a reader that decodes records. A key or value that cannot be decoded is printed
- * unchanged. This is reported, except for a key whose schema ID the registry does not know.
+ * Returns a reader that decodes records. A key or value that is invalid or has an unknown schema is
+ * printed unchanged. This is reported, except for a key whose schema ID the registry does not know.
+ * Other registry errors fail the read.
  */
 export async function recordReader(
   context: CommandContext,
@@ -243,8 +244,9 @@ export async function schemaWriters(
 }
 
 /**
- * Encodes the key and value of a line. The JSON text `null` becomes a null key or value. Returns an
- * error if the line does not match its schema, and undefined if the line is empty.
+ * Encodes the key and value of a line, each only if it has a schema. The JSON text `null` becomes a
+ * null key or value. Returns an error if the line does not match its schema, and undefined for an
+ * empty line if values have a schema.
  */
 export function encodedLine(
   line: ProducerRecord,

@@ -224,13 +224,17 @@ export async function start(
   await ports.stop()
   await broker.stop({ withAll: signal === CLUSTER_SHUTDOWN })
   log.info(`[KafkaServer id=${broker.nodeId}] shut down completed`)
-  // A broker that cannot write its metadata exits with an error, so that a supervisor restarts it.
+  // After a fatal failure, such as being unable to write the metadata log, exit with an error so
+  // that a supervisor restarts the broker.
   return signal === 'failure' ? EXIT_FAILURE : 0
 }
 
 type StartArguments = Arguments<typeof startDeclaration>
 
-/** Loads the configuration, with the listener of --secure. Rejects with StartFailure. */
+/**
+ * Loads the configuration, and adds the secure listener if --secure is given. Rejects with
+ * StartFailure.
+ */
 async function loadSettings(context: CommandContext, parsed: StartArguments) {
   const load = (overrides?: SecureOverrides): BrokerConfig =>
     configurationOf(context, parsed, overrides)

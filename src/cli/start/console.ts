@@ -29,8 +29,8 @@ export interface ConsoleTarget {
   readonly addresses: readonly Address[]
   readonly askNodes: AskNodes
   /**
-   * The host to listen on. It is '' (all interfaces) in a container, whose loopback cannot be
-   * reached from outside.
+   * The host to listen on. `samsa start` passes '' (all interfaces) in a container, whose loopback
+   * cannot be reached from outside.
    */
   readonly host: string
   /** The URL of the brokers' schema registry. */

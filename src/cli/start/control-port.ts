@@ -55,7 +55,8 @@ export async function openControlled(
   return {
     address: control.address,
     startBroker: async (options) => {
-      // The console and the control port share the detectors that a reset clears.
+      // Use the test environment's finding detectors, so that the console and the control port
+      // report the same findings and a reset clears them for both.
       const observer = options.observer && instruments.detectors
       broker = await instruments.startBroker({ ...options, observer }, undefined, (made) => {
         parts = made

@@ -29,8 +29,8 @@ export interface GuardEnvironment {
 }
 
 /**
- * Returns the listener whose interface, TLS settings and users the other ports share. A secured
- * listener is preferred over a plaintext one.
+ * Returns the client listener whose network interface, TLS settings and users also apply to the
+ * MQTT, REST proxy and schema registry ports. A secured listener is preferred over a plaintext one.
  */
 export function guardingListener(config: BrokerConfig): Listener | undefined {
   const all = config.listeners.filter(({ isController }) => !isController)

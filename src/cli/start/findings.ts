@@ -20,7 +20,10 @@ export function findingsObserver(
   return environment[CLUSTER_NODE_VARIABLE] === undefined ? lazyDetectors(clock) : undefined
 }
 
-/** Clients ask for metadata before they produce or fetch, which leaves time for loading. */
+/**
+ * Returns an observer that loads the detectors on the first request other than ApiVersions. Clients
+ * ask for metadata before they produce or fetch, which leaves time for loading.
+ */
 function lazyDetectors(clock: Clock): RequestObserver {
   let detectors: RequestObserver | undefined
   let loading: Promise<void> | undefined
@@ -32,7 +35,8 @@ function lazyDetectors(clock: Clock): RequestObserver {
     arrived(exchange, api, request) {
       if (detectors !== undefined) return detectors.arrived(exchange, api, request)
       if (api.name !== 'ApiVersions') loading ??= load().catch(exchange.node.unexpected)
-      // The detectors may be loaded by the time of the response.
+      // Ask for `answered` to be called for CreateTopics, because the detectors may be loaded by
+      // the time of the response.
       return api.name === 'CreateTopics'
     },
     answered: (exchange, api, request, reply) => detectors?.answered(exchange, api, request, reply),

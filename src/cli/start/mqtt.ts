@@ -94,7 +94,7 @@ export async function takeMqttPort(
       })
     },
     async stop() {
-      // Disconnect the devices that are still waiting.
+      // Disconnect the devices that are still waiting for the broker to start.
       accepting.reject(new Error('the broker has not started'))
       await (running ?? { stop: () => listening.close() }).stop()
     },

@@ -1,6 +1,6 @@
 // `samsa start --secure` adds a listener with TLS and SASL that needs no setup. The CA, the
-// certificate and the password are generated at the first start and stored next to the data
-// directory.
+// certificate and the password are generated at the first start, and are normally stored next to
+// the data directory.
 import { makeDirectory } from '../../../storage/fs/durable-directory.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import type { BrokerConfig } from '../../config/load.ts'
@@ -41,7 +41,10 @@ export interface SecureOverrides {
 export interface SecureSetup {
   readonly config: BrokerConfig
   readonly overrides: SecureOverrides
-  /** Prints the client settings for the secure listener. */
+  /**
+   * Prints the client settings for the secure listener. With a JSON log, logs only the port and the
+   * directory.
+   */
   announce(bound: readonly { readonly name: string; readonly port: number }[], log: Logger): void
   /** Rewrites a startup error so that its advice also works with --secure. */
   explained(error: unknown): unknown

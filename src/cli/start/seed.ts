@@ -93,7 +93,10 @@ export class Seeding {
     return isChosen ? [] : retentionSettings(this.seed)
   }
 
-  /** Returns the TCP network for the broker, whose client listeners hold connections back. */
+  /**
+   * Returns the broker's TCP network. Its client listeners make new connections wait while seeding
+   * is in progress.
+   */
   network(): Network {
     const tcp = tcpNetwork()
     const controllers = this.#environment.config.listeners.filter((each) => each.isController)

@@ -1,6 +1,6 @@
-// Samsa's own keys, which have no equivalent in Apache Kafka. The `samsa.` prefix keeps them from
-// colliding with Kafka's keys. They include the limits on how much memory a client or another node
-// can make this process use.
+// Samsa's own keys, which have no equivalent in Apache Kafka. Among them are the limits on how much
+// memory a client or another node can make this process use. The `samsa.` prefix prevents
+// collisions with Kafka's keys.
 import { LIKE_RULES } from '../like.ts'
 import { boolean, int, long, password, string } from './key.ts'
 

@@ -36,8 +36,8 @@ export interface RestReply {
 export interface ServedReply extends RestReply {
   readonly location?: string
   /**
-   * Further chunks to send after `body`. The next chunk is requested only when the client has
-   * accepted the previous one.
+   * Further chunks to send after `body`. The next chunk is not requested while the response's write
+   * buffer is full.
    */
   readonly more?: AsyncIterable<string>
 }

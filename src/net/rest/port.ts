@@ -34,7 +34,10 @@ export interface RestPortOptions<User = RestUser> {
   readonly clock: Clock
   readonly log: Logger
   readonly address: Address
-  /** Without a guard, all requests are allowed. A port with a custom `User` type must have one. */
+  /**
+   * Without a guard, requests need no authentication. A port with a custom `User` type must have a
+   * guard.
+   */
   readonly guard?: RestGuard<User> | undefined
   /**
    * An additional host name that browsers may use for this machine, besides localhost and IP
@@ -50,7 +53,10 @@ export interface RestPortOptions<User = RestUser> {
   readonly isStream?: (request: IncomingMessage) => boolean
 }
 
-/** The maximum total size of all request bodies that are being received or processed. */
+/**
+ * The maximum total size of the request bodies that are being received or processed. Streaming
+ * requests are not counted.
+ */
 const MAX_HELD_BYTES = 64 * 1024 * 1024
 /** The maximum number of requests in progress, including those whose connection has closed. */
 const MAX_PENDING = 4096

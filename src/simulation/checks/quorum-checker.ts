@@ -18,8 +18,8 @@ import type { Cluster } from '../cluster.ts'
 import type { VotingNodes } from '../voting-nodes.ts'
 
 /**
- * The time allowed for electing a leader. It exceeds a full-disk fault or a fetch timeout plus
- * several elections.
+ * The time allowed for electing a leader. It is long enough to wait out a full-disk fault or a
+ * fetch timeout, and then to hold several elections.
  */
 const MAX_RECOVERY_MS = 20_000
 
@@ -168,8 +168,8 @@ export class QuorumChecker {
   }
 
   /**
-   * Checks that a majority elected the new leader. If `wasUnclear` is set, a voter set later than
-   * `before` may have elected it.
+   * Checks that a majority elected the new leader. If the node may have made unobserved changes
+   * (`wasUnclear`), a majority of any voter set that came after `before` also counts.
    */
   #checkElection(before: VotersAt, now: VoterObservation, wasUnclear: boolean): void {
     const { id, quorum } = now

@@ -132,7 +132,8 @@ export class SafetyChecker {
     this.#snapshots.set(driver, { epoch: quorum.epoch, newest })
     if (seen?.epoch !== quorum.epoch) return
     const { endOffset } = seen.newest
-    // More than one snapshot may have been written since the last check.
+    // Several snapshots may have been written since the last check, so the log may start at one
+    // that lies between the two that were seen.
     const isGone = copy.startOffset === endOffset && copy.readSnapshot(seen.newest) === undefined
     if (!isGone && copy.startOffset < newest.endOffset) return
     const what =

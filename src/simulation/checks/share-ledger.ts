@@ -96,7 +96,10 @@ interface RecordLock {
 
 interface RecordState {
   deliveries: number
-  /** Whether a member has sent an accept or reject, even if it was not confirmed. */
+  /**
+   * Whether a member has sent an acknowledgement other than a release, even if it was not
+   * confirmed.
+   */
   isDecided: boolean
   /** Whether the share coordinator has persisted the record as finished. */
   isWritten: boolean
@@ -120,7 +123,10 @@ export class ShareLedger {
   readonly #starts = new Map<number, number>()
   readonly #firsts = new Map<number, number>()
   readonly #stays = new Set<TrackedSession>()
-  /** How many times each broker's last share session has closed. */
+  /**
+   * For each broker, the number of times that its count of established share sessions has dropped
+   * to zero.
+   */
   readonly #lives = new Map<number, number>()
 
   constructor(options: ShareLedgerOptions) {

@@ -129,8 +129,9 @@ export class LabConsumer {
   }
 
   /**
-   * Leaves the group while `polls` is still processing, as if max.poll.interval.ms had expired. The
-   * coordinator rejects the consumer's commits, and the consumer rejoins when the poll is over.
+   * Leaves the group while `Polls.take` is still processing records, as if max.poll.interval.ms had
+   * expired. The coordinator rejects the consumer's commits, and the consumer rejoins when the poll
+   * is over.
    */
   stepOut(): Promise<void> {
     return this.#consumer.stepOut()

@@ -4,7 +4,7 @@ import { START_TIME } from './batches.ts'
 
 const KEYS = 3
 
-/** Returns the key for a value that ends with its number. */
+/** Returns the key for a value, derived from the number after the value's last colon. */
 export function keyOf(value: string): string {
   return `key ${Number(value.slice(value.lastIndexOf(':') + 1)) % KEYS}`
 }

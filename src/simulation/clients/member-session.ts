@@ -28,7 +28,10 @@ export interface MemberSessionOptions {
    * coordinator may keep responding for a while, but its responses guarantee nothing.
    */
   readonly coordinator: () => number | undefined
-  /** Called when `owned` or `ownsUntil` may have changed. */
+  /**
+   * Called after each update of `owned`, even if it stays the same. `ownsUntil` may have changed
+   * too.
+   */
   readonly changed: () => void
   readonly note: (line: string) => void
   readonly broken: (what: string) => void

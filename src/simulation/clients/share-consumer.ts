@@ -102,8 +102,8 @@ export class ShareConsumer {
   }
 
   /**
-   * Runs one share session with a broker. Returns when the broker leads none of this member's
-   * partitions.
+   * Runs one share session with a broker. Returns when the member has left the group, or when the
+   * broker leads none of its partitions and no acknowledgements are left to send.
    */
   async #runSession(node: number, stay: TrackedSession): Promise<void> {
     const { client, groupId, memberId, topic, ledger, random, maxWorkMs, timeoutMs } = this.#options

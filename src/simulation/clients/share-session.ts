@@ -31,7 +31,7 @@ export interface ShareReply {
   readonly deliveries: readonly Delivery[]
   /** The partitions for which the broker confirmed this request's acknowledgements. */
   readonly settled: ReadonlySet<number>
-  /** Whether the broker returned an error for at least one partition. */
+  /** Whether the fetch failed for at least one partition. Acknowledgement errors do not count. */
   readonly isRefused: boolean
 }
 

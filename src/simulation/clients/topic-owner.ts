@@ -19,7 +19,8 @@ export interface OwnedTopic {
   readonly replicationFactor: number
   readonly configs: Readonly<Record<string, string>>
   /**
-   * On average, one in this many actions deletes the topic. The other actions write values to it.
+   * While the topic exists, one in this many actions on average deletes it, and usually recreates
+   * it. The other actions write values to it.
    */
   readonly actsPerChange: number
   readonly maxValues: number
@@ -128,7 +129,10 @@ export class TopicOwner {
     this.#client.later(() => this.#change(random), below(random, 300))
   }
 
-  /** Throws if `log`, the complete contents of a partition, is missing an acknowledged value. */
+  /**
+   * Throws if `log`, the complete contents of a partition, has lost, duplicated or reordered
+   * values. For a compacted topic, only the latest value of each key is checked.
+   */
   check(topicId: string, index: number, log: Uint8Array): void {
     const wanted = this.#acknowledged.get(`${topicId}-${index}`) ?? []
     const values = valuesIn(log)

@@ -15,8 +15,8 @@ const LAST_PAUSE_MS = 300
 /** A request that got no response may still be applied up to this long after it was sent. */
 const MAX_REQUEST_DELAY_MS = 45_000
 /**
- * The start of the error message with which the leader rejects a request that it will not apply
- * later.
+ * The prefix of the leader's error messages for a request that it has rejected. Unlike after other
+ * timeouts, such a request cannot still be applied later.
  */
 const FOR_NOW = 'Request timed out waiting for '
 
@@ -38,8 +38,8 @@ export class VoterAdministrator {
   #count = 0
   /**
    * The voters whose addition was requested, by directory id, with the time until which the request
-   * may still be applied. `#isTakenUntil` is the same deadline for a pending removal, or 0 if there
-   * is none.
+   * may still be applied. `#isTakenUntil` is the same deadline for the removal of a voter that
+   * still has its disk. It is reset to 0 once the outcome is known.
    */
   readonly #asked = new Map<Voter['voterDirectoryId'], { voter: Voter; until: number }>()
   #isTakenUntil = 0

@@ -82,7 +82,9 @@ export class Outages {
     })
   }
 
-  /** Cuts a node off from the other nodes. Clients can still reach it. */
+  /**
+   * Cuts a node off from the other nodes, in one direction or in both. Clients can still reach it.
+   */
   isolate(node: number, random: Random): void {
     const others = this.#options.nodes.filter((id) => id !== node)
     const isIn = below(random, 2) === 0

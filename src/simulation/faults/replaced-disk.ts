@@ -17,8 +17,8 @@ export interface DiskReplacementTarget {
 }
 
 /**
- * Picks a non-empty partition whose leader is not the active controller. Returns undefined if there
- * is none.
+ * Picks a non-empty partition and one of its in-sync followers, such that neither the leader nor
+ * that follower is the active controller. Returns undefined if there is none.
  */
 export function findReplacementTarget(
   cluster: Cluster,

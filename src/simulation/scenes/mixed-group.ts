@@ -1,8 +1,8 @@
 // A scene in which classic-protocol and consumer-protocol members share one group, under any
 // migration policy. Members join, leave, crash, reconnect and get cut off from the coordinator.
 // Static members return with either protocol, and the topic gains partitions. No partition may have
-// two owners, and no member may be removed before its session expires. After the faults end, each
-// partition must have a live owner.
+// two owners, and no member may be removed before its session expires, except by ghost eviction.
+// After the faults end, each partition must have a live owner.
 import { below, type Random, randomOf } from '../../../base/random.ts'
 import { randomUuid } from '../../../base/uuid.ts'
 import { CreatePartitions } from '../../../protocol/api/37-create-partitions.ts'

@@ -1,6 +1,6 @@
 // A scene in which idempotent producers retry old batches, reuse sequence numbers for other records
 // and skip their first sequence numbers, while brokers restart and old segments are deleted. Every
-// acknowledged record must be in the log at the acknowledged offset.
+// acknowledged record that has not been deleted must be in the log at the acknowledged offset.
 import { below, type Random, randomOf } from '../../../base/random.ts'
 import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { batchOf } from '../clients/batches.ts'

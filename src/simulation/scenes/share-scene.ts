@@ -20,8 +20,8 @@ const PRODUCER = 100
 const FIRST_MEMBER = 1000
 const MAX_BATCHES = 6
 /**
- * The minimum outage of the share coordinator. Partition leaders stop retrying a state write after
- * 26 to 30 seconds.
+ * The minimum outage of the share coordinator. Up to SPREAD_MS is added, so an outage may end
+ * before or after partition leaders stop retrying a state write, which takes 26 to 30 seconds.
  */
 const MIN_OUTAGE_MS = 25_000
 const LONG_LOCK_MS = 30_000

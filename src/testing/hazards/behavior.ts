@@ -11,7 +11,10 @@ import type { PartitionWrite } from './partition-write.ts'
 
 /** How long a hazard waits for each reaction of a client. */
 export const PATIENCE_MS = 6000
-/** The most groups, producers or partitions that one hazard tracks between two resets. */
+/**
+ * The size limit for each set of groups, clients or partitions that a hazard tracks between two
+ * resets.
+ */
 export const MAX_TRACKED = 10_000
 
 export type ReplyChange = (reply: unknown) => unknown
@@ -20,7 +23,9 @@ export type ReplyChange = (reply: unknown) => unknown
 export interface Behavior {
   /** Called before a request other than Produce, Fetch and ShareFetch is handled. */
   request?(arrived: ArrivedRequest): ReplyChange | undefined
-  /** Called for each partition before a Produce request is handled. */
+  /**
+   * Called before a Produce request is handled, for each of its partitions that the broker leads.
+   */
   write?(write: PartitionWrite): void
   /** Called for each partition in a response to a consumer, before all filters. */
   preview?(read: PartitionRead): void
@@ -28,9 +33,11 @@ export interface Behavior {
   filter?(read: PartitionRead): void
   /** Called for each partition in a response to a consumer, after all filters. */
   served?(read: PartitionRead): void
-  /** Returns the monotonic time until which the hazard delays a client, at the latest. */
+  /** Returns the monotonic time after which the hazard no longer delays any client. */
   runningUntil?(): number
-  /** Called when a reset begins. Afterwards a reset waits for `runningUntil`. */
+  /**
+   * Called when a reset begins. The reset then waits until the time that `runningUntil` returns.
+   */
   end?(): void
   /**
    * Called when a test removes the hazard, which must then neither fire nor hold records back. If
@@ -85,7 +92,11 @@ export class HazardContext {
     return this.selectsClient(read) && (group === undefined || read.groups.includes(group))
   }
 
-  /** Returns the `group` field for an event. Groups that share a client ID are ambiguous. */
+  /**
+   * Returns the `group` field for an event: the configured group, or else the reader's only
+   * possible group. The field is omitted if the group is unknown, or if several groups share the
+   * client ID.
+   */
   groupOf({ groups }: PartitionRead): { readonly group?: string } {
     const group = this.options.group ?? (groups.length === 1 ? groups[0] : undefined)
     return group === undefined ? {} : { group }

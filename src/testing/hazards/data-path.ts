@@ -15,7 +15,10 @@ import { PartitionWrite } from './partition-write.ts'
 /** How hazards change a response and its delivery. */
 export interface HazardEffect {
   readonly reply: ReplyChange
-  /** Called after `reply`. */
+  /**
+   * Returns whether to delay or drop the response. Called after `reply`, because it depends on the
+   * response.
+   */
   readonly delivery?: () => Delivery
 }
 
@@ -142,9 +145,9 @@ export class DataPath {
 }
 
 /**
- * Returns each group's member that was assigned the partition most recently. A removed member stays
- * known for as long as its connection is open. The partitions of a streams group's members are
- * unknown, so these members always count.
+ * Returns, for each group, the member that was assigned the partition most recently. There can be
+ * several candidates, because a removed member stays known for as long as its connection is open.
+ * The members of a streams group are always candidates, because their partitions are unknown.
  */
 function ownersOf(key: string, members: readonly GroupMember[]): GroupMember[] {
   const owners = new Map<string, GroupMember>()

@@ -1,5 +1,5 @@
-// Collects what one hazard has done. The log of a standing hazard is shared by several clusters and
-// outlives their resets.
+// Collects what one hazard has done. A standing hazard applies to a whole `samsa run`, so its log
+// is shared by several clusters and outlives their resets.
 import { checkRule } from './check-rule.ts'
 import type { HazardEvent, HazardKind, HazardOptions, HazardReport, HazardSkip } from './hazard.ts'
 import { describeEvent, describeIdleHazard, type EventFacts } from './wording.ts'
@@ -49,7 +49,10 @@ export class HazardLog {
     if (this.#events.push(event) > MAX_EVENTS) this.#events.shift()
   }
 
-  /** Records a skip, unless it is known. Returns a function that takes a new skip back. */
+  /**
+   * Records a skip, unless one with the same message exists or MAX_SKIPS is reached. Returns a
+   * function that removes the skip again if this call added it.
+   */
   skip(skip: HazardSkip): () => void {
     if (this.#skips.has(skip.message) || this.#skips.size >= MAX_SKIPS) return () => undefined
     this.#skips.set(skip.message, skip)

@@ -35,7 +35,9 @@ const ORDER: readonly HazardKind[] = [
 interface Active {
   readonly kind: HazardKind
   readonly behavior: Behavior
-  /** Undefined for a standing or removed hazard. */
+  /**
+   * Undefined if the hazard has been removed, or applies to the whole run (`samsa run --chaos`).
+   */
   readonly hazard?: Hazard
   /** Whether a test has removed the hazard before its clients had recovered. */
   readonly isRemoved?: boolean
@@ -53,7 +55,10 @@ export class HazardRunner implements Hazards {
   #nextId = 1
   #isEnding = false
   #recent: OpenEvent[] = []
-  /** The total time for which hazards have been running, as of `at`. */
+  /**
+   * `totalMs` is the time for which hazards have delayed clients, as of `at`. `until` is the latest
+   * time at which the current delay ends.
+   */
   #running = { totalMs: 0, at: 0, until: 0 }
 
   /** `interferes` is called repeatedly while a hazard delays a client. */
@@ -142,7 +147,10 @@ export class HazardRunner implements Hazards {
     await until(() => Promise.resolve(isIdle() || undefined), { timeoutMs: PATIENCE_MS })
   }
 
-  /** Removes the hazards that tests have added, and starts the standing hazards afresh. */
+  /**
+   * Removes the hazards that tests have added, and reactivates the hazards in `standing`, which
+   * apply after each reset.
+   */
   restart(): void {
     this.#active = []
     this.#recent = []
@@ -153,7 +161,8 @@ export class HazardRunner implements Hazards {
 
   #effectOn(arrived: ArrivedRequest, isInside: boolean): HazardEffect | undefined {
     const { name } = arrived.api
-    // A hazard also applies to a Fetch that is already waiting when the hazard is added.
+    // Fetches are intercepted even while no hazard is active, because a hazard also applies to a
+    // Fetch that is already waiting when the hazard is added.
     if (name === 'Fetch' || name === 'ShareFetch') return this.#dataPath.fetch(arrived, isInside)
     if (this.#active.length === 0) return undefined
     if (name === 'Produce') return this.#dataPath.produce(arrived, isInside)
@@ -170,7 +179,10 @@ export class HazardRunner implements Hazards {
     )
   }
 
-  /** Also drops the hazards that were removed earlier and have finished since. */
+  /**
+   * Turns a hazard off. It stays in `#active` while it is still running. Hazards that were removed
+   * earlier and have since finished are dropped.
+   */
   #remove(hazard: Hazard): void {
     const now = this.#clock.monotonic()
     this.#active = this.#active.flatMap((one): Active[] => {

@@ -52,7 +52,10 @@ export class Gaps implements Behavior {
   }
 }
 
-/** Inserts a tombstone or a duplicate before each batch. */
+/**
+ * Inserts a tombstone or a duplicate before each non-transactional batch. A tombstone requires a
+ * record with a key.
+ */
 export class ExtraRecords implements Behavior {
   readonly #context: HazardContext
   readonly #kind: 'tombstones' | 'duplicates'
@@ -140,7 +143,7 @@ function abortMarker(producerId: number, timestampMs: number): Buffer {
   return txnMarkerBatch(marker, timestampMs)
 }
 
-/** Returns a marker with the offset of a batch that has one record. */
+/** Returns an abort marker that replaces a single-record batch at the same offset. */
 function markerAt(batch: BatchView): Uint8Array {
   const bytes = abortMarker(PRODUCER_IDS.gaps, batch.maxTimestamp)
   const marker = new BatchView(bytes)

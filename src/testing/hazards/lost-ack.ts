@@ -8,14 +8,20 @@ import type { OpenEvent } from './hazard-log.ts'
 import type { PartitionWrite } from './partition-write.ts'
 import { readerName } from './wording.ts'
 
-/** The time after the first retry in which the producer retries its other batches. */
+/**
+ * How long the hazard counts as running after the lost batch is retried, so that the producer has
+ * time to retry its other batches.
+ */
 const OTHER_RETRIES_MS = 250
 
 /** A batch whose response was lost, and that has not been retried yet. */
 interface Loss {
   readonly event: OpenEvent
   readonly connection: Connection
-  /** Identifies the first record. */
+  /**
+   * Identifies the first record of the batch whose response was lost, so that a retry can be
+   * recognized.
+   */
   readonly fingerprint: string
   readonly deadline: number
 }

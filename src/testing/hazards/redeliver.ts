@@ -26,8 +26,8 @@ const HEARTBEATS: ReadonlySet<string> = new Set(['Heartbeat', 'ConsumerGroupHear
 const COMMITS: ReadonlySet<string> = new Set(['OffsetCommit', 'TxnOffsetCommit'])
 
 /**
- * The records that a client receives before the others are held back. Groups that share a client ID
- * and a partition share this too, because their Fetch requests cannot be told apart.
+ * The few records that a client receives before further records are held back. Groups with the same
+ * client ID and partition share one allowance, because their Fetch requests cannot be told apart.
  */
 interface Allowance {
   /** The number of connections that may still receive one record. */
@@ -88,7 +88,10 @@ export class Redeliver implements Behavior {
     return this.#stillRunning().reduce((latest, { deadline }) => Math.max(latest, deadline), 0)
   }
 
-  /** A record that is delivered again now would have its effect during the next test. */
+  /**
+   * Ends the trials that are holding back records when a reset begins. A record that was
+   * redelivered now would have its effect during the next test.
+   */
   end(): void {
     this.#interrupted = this.#stillRunning()
     for (const trial of this.#interrupted) if (trial.state === 'holding') trial.state = 'over'
@@ -290,7 +293,8 @@ export class Redeliver implements Behavior {
 
   #skipManualAssignment({ clientId }: PartitionRead): void {
     const { options, cluster } = this.#context
-    // A consumer may still fetch a partition that has just been revoked, or that it has lost.
+    // Do not mistake a group member for a consumer with manual assignment: it may still fetch a
+    // partition that has just been revoked, or that it has lost.
     if (options.group !== undefined || this.#triedClients.has(clientId)) return
     if (cluster.members.withClientId(clientId).length > 0) return
     const message = `${readerName(clientId)} assigns its partitions itself, so it never rebalances.`
@@ -309,7 +313,10 @@ export class Redeliver implements Behavior {
   }
 }
 
-/** Returns whether the trial's member may be the reader. */
+/**
+ * Returns whether the read may come from the trial's member, judging by its client ID and assigned
+ * partitions.
+ */
 function covers({ member }: Trial, { clientId, topic, partition }: PartitionRead): boolean {
   if (member.clientId !== clientId) return false
   return member.partitions!.some((one) => one.topic === topic && one.partition === partition)

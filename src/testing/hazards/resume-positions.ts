@@ -36,7 +36,10 @@ interface OffsetsReply {
 
 export class ResumePositions {
   readonly #cluster: ClusterView
-  /** For each group, the positions in the partitions that it has not resumed yet. */
+  /**
+   * For each group, its positions before the forced rebalance, in the partitions that it has not
+   * resumed yet.
+   */
   readonly #positions = new Map<string, Positions>()
   /** The positions that an OffsetFetch response has included, such as billing:orders-0. */
   readonly #reported = new Set<string>()
@@ -64,7 +67,10 @@ export class ResumePositions {
     return positions
   }
 
-  /** Called when a member of the group has been removed. */
+  /**
+   * Stores the positions at which the group should resume. Called when a member of the group has
+   * been removed.
+   */
   expect(group: string, positions: Positions): void {
     this.#positions.set(group, positions)
   }

@@ -1,12 +1,15 @@
-// The hazard 'skew' hides every second partition from a consumer for a second, starting when one of
-// them has a new record. Records of the other partitions overtake the hidden ones.
+// The hazard 'skew' hides every other partition from a consumer for one second, starting when one
+// of those partitions has a new record. Records of the visible partitions overtake the hidden ones.
 import { type Behavior, type HazardContext, MAX_TRACKED } from './behavior.ts'
 import type { OpenEvent } from './hazard-log.ts'
 import type { PartitionRead } from './partition-read.ts'
 import { readerName } from './wording.ts'
 
 const HIDDEN_MS = 1000
-/** How often partitions are hidden from one consumer, which limits the delay of its test. */
+/**
+ * The maximum number of times that partitions are hidden from one consumer. This limits how much
+ * its test is delayed.
+ */
 const MAX_DELAYS = 3
 
 interface Partition {
@@ -40,7 +43,9 @@ export class Skew implements Behavior {
     return this.#endedAt === Infinity ? this.#hiddenUntil : 0
   }
 
-  /** Hidden records stay hidden until the reset has removed them. */
+  /**
+   * Freezes the hazard's time, so that hidden records stay hidden until the reset has removed them.
+   */
   end(): void {
     this.#endedAt = this.#context.cluster.now()
   }
@@ -49,7 +54,10 @@ export class Skew implements Behavior {
     this.#hiddenUntil = 0
   }
 
-  /** Learns all partitions of a response before any of them is filtered. */
+  /**
+   * Records that the consumer reads this partition. It is called for all partitions of a response
+   * before any of them is filtered.
+   */
   preview(read: PartitionRead): void {
     const context = this.#context
     if (!context.selectsReader(read) || read.source.shareGroup !== undefined) return

@@ -1,5 +1,5 @@
-// The page's API client, for single responses and for streams of lines. Errors have the message
-// that the server sent.
+// The page's API client, for single responses and for streams of lines. An error response is thrown
+// as an Error with the server's message.
 import type { ResponseOf, Calls, LineOf, ErrorResponse } from '../contract.ts'
 import { ROOT } from './routing.ts'
 import { NoResponseError } from './no-response.ts'

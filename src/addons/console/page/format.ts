@@ -46,7 +46,9 @@ export function partitionNames(partitions: readonly number[]): string {
   return `Partitions ${partitions.slice(0, -1).join(', ')} and ${partitions.at(-1)}`
 }
 
-/** The time zone of all times that the page shows or accepts, such as America/New_York. */
+/**
+ * The browser's time zone, such as America/New_York. The page shows and accepts local times in it.
+ */
 export const ZONE = new Intl.DateTimeFormat().resolvedOptions().timeZone
 /** The short name of the time zone, such as New York. */
 export const ZONE_NAME = ZONE.replace(/^.*\//, '').replaceAll('_', ' ')

@@ -104,7 +104,10 @@ function Lag({ facts: { lag, unknownLags, type, offsets } }: { readonly facts: G
   )
 }
 
-/** Shows one notice for each transaction that blocks the group. */
+/**
+ * Shows one notice for each transaction that blocks the group. Transactions that no coordinator
+ * lists share one notice.
+ */
 function Holds({ facts: { offsets } }: { readonly facts: GroupInfo }) {
   const holds = offsets.flatMap(({ heldBy }) => heldBy ?? [])
   const byId = new Map(holds.map((hold) => [hold.transactionalId, hold]))

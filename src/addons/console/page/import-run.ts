@@ -86,8 +86,8 @@ export function withoutRefused(progress: Progress): Progress {
 }
 
 /**
- * Sends the records that `from` does not list as written. Rejects with the message of the first
- * failure.
+ * Sends the records that are still pending in `from`: those listed in `left`, and those from `next`
+ * onward. Rejects with the message of the first failure.
  */
 export async function runImport(options: ImportOptions, from: Progress): Promise<void> {
   const again = new Set(from.left)

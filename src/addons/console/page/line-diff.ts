@@ -20,8 +20,9 @@ const CONTEXT_LINES = 6
 const MIN_FOLDED_LINES = 4
 
 /**
- * Returns the lines of both texts with the fewest additions and removals. A trailing comma is
- * ignored, so that appending a JSON element does not also mark the element before it.
+ * Returns the lines of both texts with the fewest additions and removals, or all lines as replaced
+ * if more than MAX_EDITS edits are needed. A trailing comma is ignored, so that appending a JSON
+ * element does not also mark the element before it.
  */
 export function diffLines(before: string, after: string): DiffLine[] {
   const [old, current] = [before.split('\n'), after.split('\n')]

@@ -7,7 +7,10 @@ import { pathTo, pathToGroup } from './routing.ts'
 interface Kind {
   readonly label: string
   readonly severity: 'bad' | 'warn'
-  /** The page that lists all problems of this kind, and the noun that counts them. */
+  /**
+   * The page that lists all problems of this kind, and the noun for the link to it, as in "and 3
+   * more topics".
+   */
   readonly page: string
   readonly noun: string
 }

@@ -14,9 +14,15 @@ import type {
 import { byteLengthOf, size } from './format.ts'
 
 export interface Entry {
-  /** The text in the input field. */
+  /**
+   * The original content of a resent record. If present, it is sent instead of `text`, unless the
+   * text is split into one record per line.
+   */
   readonly text: string
-  /** The original content of a resent record. If it is present, it is sent instead of `text`. */
+  /**
+   * The original content of a resent record. If present, it is sent instead of `text`, unless the
+   * text is split into one record per line.
+   */
   readonly kept?: Content
 }
 
@@ -118,8 +124,9 @@ export function withEncoder(form: RecordForm, part: 'key' | 'value', encoder: En
 }
 
 /**
- * Creates the field state for existing content. A single-line input drops line breaks, and a
- * textarea normalizes them to LF.
+ * Creates the field state for existing content. The text is empty if the field cannot show it, for
+ * example because a single-line input would drop its line breaks. Otherwise line breaks become LF,
+ * as in a textarea.
  */
 function entryOf(kept: Content, field: 'line' | 'lines', decoded?: Decoded): Entry {
   const shown = decoded ?? kept
@@ -129,7 +136,10 @@ function entryOf(kept: Content, field: 'line' | 'lines', decoded?: Decoded): Ent
   return { text: text.replaceAll(/\r\n?/g, '\n'), kept }
 }
 
-/** Whether the entry has content that its field does not show. */
+/**
+ * Whether the entry keeps its original content while its field is empty, for example because the
+ * content is binary, too long or null.
+ */
 export function isHidden({ text, kept }: Entry): boolean {
   return kept !== undefined && text === ''
 }

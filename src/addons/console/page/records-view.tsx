@@ -107,7 +107,8 @@ function useCurrentRecords(
   useEffect(() => {
     if (isBack) setReturns(returns + 1)
   }, [isBack])
-  // Live mode follows only the partitions that existed when it started.
+  // Reload when the partition count changes, because live mode follows only the partitions that
+  // existed when it started.
   const counted = useRef<number>(undefined)
   useEffect(() => {
     if (counted.current !== undefined) setReturns((before) => before + 1)

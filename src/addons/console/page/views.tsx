@@ -15,7 +15,7 @@ import { TopicsPage } from './topics-page.tsx'
 import { TransactionsPage } from './transactions-page.tsx'
 
 export interface View {
-  /** The first segment of the URL path. */
+  /** The first segment of the URL path, after the /clusters/NAME prefix if there is one. */
   readonly path: string
   readonly title: string
   /** The second key of the page's shortcut. For example, `g t` opens the Topics page. */

@@ -8,7 +8,7 @@ interface Assignment {
   /** The client's id. */
   readonly client: string
   readonly partition: string
-  /** The key of the leader's log. */
+  /** Identifies the leader's log, in the form `LEADER_ID/PARTITION`. */
   readonly log: string
   /** False while the consumer has stopped for a rebalance, or has not started reading yet. */
   readonly isRead: boolean

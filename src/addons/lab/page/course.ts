@@ -38,7 +38,10 @@ export class Course {
   language: string
   /** Returns a message that explains why the page is not showing what was requested. */
   notice: (() => string) | undefined
-  /** Overrides the answer's visibility. If undefined, the answer appears when the step is done. */
+  /**
+   * Overrides the answer's visibility. If undefined, the answer appears when the step's checks have
+   * passed, and stays hidden if the step has no checks.
+   */
   #showsAnswer: boolean | undefined
   #shownAt = Infinity
   #actsBeforeStep = 0
@@ -101,8 +104,9 @@ export class Course {
   }
 
   /**
-   * Whether to show the unmet checks. They would reveal the answer to a question, so they stay
-   * hidden until the learner's first action. After that, they tell the learner what is missing.
+   * Whether to show the unmet checks, which tell the learner what is missing. In a step with a
+   * question they would reveal the answer, so they stay hidden until the learner acts or the answer
+   * is shown.
    */
   get showsOpenChecks(): boolean {
     return this.#current?.answer === '' || this.showsAnswer || this.#hasActed
@@ -120,7 +124,7 @@ export class Course {
     this.startAt(Object.hasOwn(steps, name) ? steps[name]! : 0, index)
   }
 
-  /** Opens a fresh cluster in its state at the start of the step. */
+  /** Opens a new cluster for the lesson `index`, and replays the steps before step `wanted`. */
   startAt(wanted: number, index = this.index): void {
     const step = this.#within(index, wanted)
     this.#jump(index, step, step)

@@ -22,7 +22,10 @@ export function arc(from: Point, to: Point, room: number): Curve {
   return { from, to, bend: { x: Math.min(from.x, to.x) - 2 * depth, y: (from.y + to.y) / 2 } }
 }
 
-/** Returns the curve between a client and a node. Responses pass below requests. */
+/**
+ * Returns the curve between a client and a node. It bends up from left to right and down otherwise,
+ * to separate requests from responses.
+ */
 export function line(from: Point, to: Point): Curve {
   const lift = from.x < to.x ? -14 : 14
   return { from, to, bend: { x: (from.x + to.x) / 2, y: (from.y + to.y) / 2 + lift } }

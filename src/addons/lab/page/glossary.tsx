@@ -1,4 +1,4 @@
-// The glossary panel. Each term links to the lesson step that demonstrates it.
+// The glossary panel. If a lesson step demonstrates a term, the term links to that step.
 import { useState } from 'preact/hooks'
 import { aliasesOf, HEADINGS, TERMS } from '../../ui/terms.ts'
 import { t, translated } from '../language.ts'

@@ -20,7 +20,7 @@ interface LogProps {
   /** The range of offsets to show. */
   readonly from: number
   readonly to: number
-  /** Whether any node has records before that range. */
+  /** Whether any node has records before that range. Always false for the metadata log. */
   readonly hasOlder: boolean
   /** How many records fit into the row. */
   readonly fitting: number

@@ -9,7 +9,10 @@ import { isMain } from './pace.ts'
 import { PRODUCER } from './writer.tsx'
 
 const MAX_LABEL_LENGTH = 26
-/** Limits the curves, so that messages stay between the clients and the nodes. */
+/**
+ * The maximum bend of the arc between two nodes, so that messages stay in the gap between the
+ * clients and the nodes.
+ */
 const MAX_BEND_PX = 100
 
 interface MessagesProps {
@@ -101,9 +104,9 @@ function isShown(
 }
 
 /**
- * Positions the messages and draws the links. Element positions are measured only after a resize,
- * because measuring every frame would cost more than all other work. `move` returns false if a
- * position is missing.
+ * Positions the messages and draws the links. Element positions are cached, because measuring every
+ * frame would cost more than all other work. They are measured again after a resize, or when `move`
+ * returns false because a position is missing.
  */
 function usePlaces(
   layer: RefObject<HTMLDivElement | null>,

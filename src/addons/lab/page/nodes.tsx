@@ -170,8 +170,9 @@ function Ballot({ node, view }: Omit<SignsProps, 'id'>) {
 }
 
 /**
- * Returns the range of offsets to show on every node: the newest records and the next offset. If
- * older records do not fit, the first cell is a placeholder for them.
+ * Returns the range of offsets to show on every node: the newest records and, except in the
+ * metadata log, the next offset. If `hasOlder` is true, the first cell is a placeholder for the
+ * older records that do not fit.
  */
 function rangeOf(name: string, view: View, { usual, dense }: Columns) {
   const isMetadata = name === METADATA

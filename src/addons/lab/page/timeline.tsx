@@ -203,7 +203,7 @@ interface MarksProps {
 /** Marks actions and failures above the slider. */
 function Marks({ run, end, isAlone }: MarksProps) {
   const { moments, parent, forkedAt } = run
-  // The end changes constantly, but the marks do not depend on it.
+  // Memoize the marks, because `end` changes constantly and they do not depend on it.
   const marks = useMemo(() => {
     const important = moments.filter(({ tone }) => tone === 'act' || tone === 'bad')
     return important

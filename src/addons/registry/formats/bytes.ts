@@ -295,7 +295,10 @@ export class ByteWriter {
     if (this.#length + more > this.#bytes.length) this.#grow(2 * (this.#length + more))
   }
 
-  /** Copies the whole buffer, because `endSized` has content after the current length. */
+  /**
+   * Copies the whole buffer, not just the current length, because `endSized` temporarily shortens
+   * the length while it writes the size prefix.
+   */
   #grow(size: number): void {
     const larger = Buffer.allocUnsafe(size)
     larger.set(this.#bytes)

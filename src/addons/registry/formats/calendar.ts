@@ -46,7 +46,10 @@ export function timeText(count: Integer, digits: number): string | undefined {
   return `${padded(hours)}:${padded(minutes)}:${padded(seconds % 60)}.${fraction}`
 }
 
-/** Parses a time of day. Returns undefined if the text is invalid or more precise than the unit. */
+/**
+ * Parses a time of day into units of 10^-`digits` seconds since midnight. Returns undefined if the
+ * text is invalid or more precise than that unit.
+ */
 export function parseTime(text: string, digits: number): number | undefined {
   return TIME_TEXT.test(text) ? timeBetween(text, 0, text.length, digits) : undefined
 }
@@ -79,7 +82,10 @@ export function parseInstant(text: string, digits: number): Integer | undefined 
     : compactInteger(BigInt(seconds) * BigInt(unit) + BigInt(inDay))
 }
 
-/** Reads the date that the text starts with. Returns undefined if there is no such day. */
+/**
+ * Returns the date at the start of the text as days since 1970-01-01, or undefined if there is no
+ * such day.
+ */
 function dayAtStart(text: string): number | undefined {
   const [year, month, day] = [digitsAt(text, 0, 4), digitsAt(text, 5, 2), digitsAt(text, 8, 2)]
   if (year < 1 || month < 1 || month > 12 || day < 1) return undefined

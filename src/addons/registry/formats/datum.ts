@@ -74,8 +74,8 @@ export function describeDatum(datum: Datum): string {
 }
 
 /**
- * Returns the engine's shared copy of a name. Property keys are such copies, so comparing one with
- * the result compares two pointers.
+ * Returns the JavaScript engine's interned copy of a name. Property keys are interned too, so
+ * comparing a key with the result only compares two pointers.
  */
 export function internedName(name: string): string {
   return Object.keys({ [name]: true })[0]!

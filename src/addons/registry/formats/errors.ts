@@ -14,7 +14,10 @@ export class InvalidSchema extends Error {
   override readonly name = 'InvalidSchema'
 }
 
-/** Thrown for a record that does not match its schema. The message names the field. */
+/**
+ * Thrown for a record that cannot be serialized or deserialized, usually because it does not match
+ * its schema. For a mismatch, the message names the field.
+ */
 export class InvalidRecord extends Error {
   override readonly name = 'InvalidRecord'
 }

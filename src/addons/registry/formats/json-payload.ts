@@ -1,5 +1,5 @@
-// Converts between an application's values and JSON text. The native JSON functions are used for
-// the values and texts for which they give the same result as the lossless ones.
+// Converts between an application's values and JSON text. JSON.parse and JSON.stringify are used
+// when they give the same result as the lossless parser and serializer.
 import { jsonOf } from './datum.ts'
 import { InvalidRecord, MAX_NESTING } from './errors.ts'
 import { type Json, jsonText, parseJson } from './json.ts'
@@ -57,7 +57,10 @@ export function validatedJsonText(value: unknown, validate: (value: unknown) => 
   return jsonText(json)
 }
 
-/** Whether JSON.stringify writes the value as `datumOf` reads it. */
+/**
+ * Whether JSON.stringify can serialize the value directly, with the same result as after conversion
+ * by `datumOf`.
+ */
 function isNativeJson(value: unknown, depth: number): boolean {
   if (typeof value === 'string' || typeof value === 'boolean') return true
   if (typeof value !== 'object') return value === undefined || Number.isFinite(value)

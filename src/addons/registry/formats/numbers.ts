@@ -50,7 +50,7 @@ export function floatJson(value: number, size: 4 | 8): Json {
 /** Returns the number with the fewest digits that rounds to the given finite 32-bit float. */
 export function shortestFloat(value: number): number {
   const size = Math.abs(value)
-  // Up to 10^12, the product of a 32-bit float and a power of ten is exact in a double.
+  // Multiplying a 32-bit float by a power of ten up to 10^12 gives an exact result in a double.
   const maxPower = size < 2 ** 24 ? 1e12 : 0
   for (let power = 1; power <= maxPower; power *= 10) {
     const short = Math.round(size * power) / power
@@ -84,8 +84,8 @@ const SHORT_INTEGER = /^-?\d{1,15}$/
 const DECIMAL = /^(-?\d{1,1000})(?:\.(\d{1,1000}))?(?:[eE]([+-]?\d{1,3}))?$/
 
 /**
- * Returns a JSON number or numeric string multiplied by 10 to the power of `scale`, or undefined if
- * the result is not an integer.
+ * Returns a JSON number or numeric string multiplied by 10 to the power of `scale`. Returns
+ * undefined if the datum is not a decimal number or the result is not an integer.
  */
 export function scaledInteger(datum: Datum | Json | undefined, scale = 0): bigint | undefined {
   const text = numberText(datum)

@@ -16,7 +16,10 @@ export function readableSchema(text: string): string {
   }
 }
 
-/** Puts a short value without nested objects, such as a typical Avro field, on one line. */
+/**
+ * Formats a value as indented JSON. A short inner value without nested objects, such as a typical
+ * Avro field, stays on one line.
+ */
 function indented(value: Json, indent: string): string {
   if (!Array.isArray(value) && !(value instanceof Map)) return jsonText(value)
   const inner = indent + INDENT

@@ -17,8 +17,8 @@ import { LOSSLESS, type Representation } from '../formats/representation.ts'
 import { quoted, shortened } from '../formats/errors.ts'
 
 /**
- * Converts between payload bytes and JSON text. Both methods throw InvalidRecord with a message
- * that names the field.
+ * Converts between payload bytes and JSON text. Both methods throw InvalidRecord. If the problem is
+ * in a field, the message names it.
  */
 export interface RecordCodec {
   decode(bytes: Uint8Array): string
@@ -30,7 +30,10 @@ export type PayloadEncoder = (value: unknown, prefix?: Uint8Array) => Buffer
 /** Decodes the bytes from the position `start` on. Throws InvalidRecord. */
 export type PayloadDecoder<Value> = (bytes: Uint8Array, start?: number) => Value
 
-/** A schema with one root type. A Protobuf schema also needs the choice of a message. */
+/**
+ * A schema that has a single root type. Protobuf is excluded, because a Protobuf schema can define
+ * several messages, one of which must be chosen.
+ */
 export type RootedSchema = Exclude<Schema, { type: 'PROTOBUF' }>
 
 export interface SchemaFile {
@@ -94,7 +97,8 @@ export function payloadDecoder<Value>(
   return (bytes, start) => read(asBuffer(bytes).toString(undefined, start)) as Value
 }
 
-// Some callers ask for an encoder for each record, so each schema keeps its prepared form.
+// Encoders and validators are cached per schema, because some callers request an encoder for every
+// record.
 const protobufEncoders = new WeakMap<ProtoSchema, ProtobufEncoder>()
 const validators = new WeakMap<JsonSchema, (value: unknown) => void>()
 

@@ -20,7 +20,7 @@ import type { SchemaKey } from './wire.ts'
 export interface RegistryOptions {
   /**
    * The registry URL, such as `https://user:password@host:8081/path`. Comma-separated URLs are
-   * tried in order.
+   * tried in order, except that the most recently successful one comes first.
    */
   readonly url: string
   readonly network: Network
@@ -42,8 +42,9 @@ export interface SchemaToRegister {
   readonly type: SchemaType
   readonly text: string
   /**
-   * The schemas that this schema references. For Protobuf, each import defaults to the latest
-   * version of the subject named after its path.
+   * The schemas that this schema references. If omitted for Protobuf, each import other than the
+   * well-known files refers to the latest version of the subject named after its path, if it
+   * exists.
    */
   readonly references?: readonly SchemaReference[] | undefined
 }
@@ -73,7 +74,10 @@ export interface SubjectVersion extends RegisteredSchema {
 
 export class RegistryError extends Error {
   override readonly name = 'RegistryError'
-  /** The HTTP status, or 0 if there was no response. */
+  /**
+   * The HTTP status, or 0 if the registry could not be reached. It is also 400 for an invalid
+   * registry URL, and 502 for a response with unexpected content.
+   */
   readonly status: number
   /** Confluent's error code, such as 40403. */
   readonly code: number | undefined
@@ -246,7 +250,10 @@ export class RegistryClient {
     return (await this.#list(`${pathOf(subject)}/versions/${version}/referencedby`)).map(Number)
   }
 
-  /** Returns the versions that have a schema ID. `context` is a subject prefix such as `:.eu:`. */
+  /**
+   * Returns the subject versions that use the schema with this ID. `context` is a subject prefix
+   * such as `:.eu:`.
+   */
   async versionsWithId(id: number, context = ''): Promise<Omit<SchemaReference, 'name'>[]> {
     const query = context === '' ? '' : `?subject=${encodeURIComponent(context)}`
     const path = `/schemas/ids/${id}/versions${query}`
@@ -259,6 +266,7 @@ export class RegistryClient {
 
   /**
    * Returns the version that a schema has in a subject, or undefined if it is not registered there.
+   * The ID is looked up in the default context.
    */
   async versionIn(subject: string, id: number): Promise<number | undefined> {
     return (await this.versionsWithId(id)).findLast((each) => each.subject === subject)?.version
@@ -282,8 +290,8 @@ export class RegistryClient {
   }
 
   /**
-   * Returns `known`, plus a reference for each other Protobuf import whose path is the name of a
-   * subject.
+   * Returns `known`, plus a reference for each further Protobuf import whose path is the name of a
+   * subject. Imports of well-known files need no reference and are skipped.
    */
   async importsOf(
     { type, text }: SchemaToRegister,
@@ -295,7 +303,8 @@ export class RegistryClient {
       try {
         references.push({ name: path, subject: path, version: await this.latestVersion(path) })
       } catch (error) {
-        // If the schema needs this import, the registry reports it as missing.
+        // Skip an import that has no subject. If the schema needs it, the registry reports it as
+        // missing.
         if (!(error instanceof RegistryError) || error.status !== 404) throw error
       }
     }

@@ -26,8 +26,8 @@ export interface DecodedRecord {
 
 export interface RecordWriter {
   /**
-   * Encodes JSON text, including the schema ID prefix. Throws InvalidRecord with a message that
-   * names the field.
+   * Encodes JSON text and prepends the schema ID. Throws InvalidRecord with a message that names
+   * the invalid field, if there is one.
    */
   encode(json: string): Buffer
 }

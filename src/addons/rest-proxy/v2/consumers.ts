@@ -148,7 +148,8 @@ async function commit({ consumer }: Instance, request: ConsumerRequest): Promise
 
 async function committed({ consumer }: Instance, request: ConsumerRequest): Promise<ServedReply> {
   const body = Fields.ofAny(request.body)
-  // Many HTTP libraries cannot send a body with GET.
+  // Without a body, use the assigned partitions, because many HTTP libraries cannot send a body
+  // with GET.
   const partitions = body === undefined ? consumer.assignment() : partitionsIn(body)
   const found = partitions.length === 0 ? [] : await consumer.committed(partitions)
   const offsets = found.map(({ topic, partition, offset, metadata = '' }) => {

@@ -156,8 +156,8 @@ export function aggregateSessions<K, V, VR>(
 
 /**
  * Returns the processor that aggregates a grouped table. It subtracts the old value of each change
- * from the key's aggregate and adds the new value. If one of the two steps fails, the other still
- * takes effect.
+ * from the key's aggregate and adds the new value. If one of the two steps fails and the error
+ * policy tolerates the failure, the other step still takes effect.
  */
 export function aggregateTable<K, V, VR>(
   store: StoreBuilder<KeyValueStore<K, VR>>,
@@ -173,7 +173,8 @@ export function aggregateTable<K, V, VR>(
       const { key, value: change, headers } = record
       const id = codec.idOf(key)
       const before = kept.read(id)
-      // A function may modify the aggregate before it throws, so it is read again after a failure.
+      // The subtractor or adder may modify the aggregate before it throws, so the aggregate is read
+      // from the store again after a failure.
       let newValue: VR | null = codec.valueOrNull(before) ?? null
       let hasSubtracted = false
       try {
@@ -182,7 +183,8 @@ export function aggregateTable<K, V, VR>(
           hasSubtracted = true
         }
       } catch (error) {
-        // With the default policy, this rethrows the user's own error.
+        // If the error policy is 'fail' (the default), this rethrows the user's error without
+        // wrapping it.
         context.ignoreFailure(error)
         const what = `the subtractor failed for the previous value of a row: ${messageOf(error)}`
         context.reportFailure(new StreamsError('PROCESSING_FAILED', what, error))

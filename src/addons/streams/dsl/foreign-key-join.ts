@@ -262,7 +262,10 @@ function resolve<K, V, KO, VO, VR>(
         return null
       }
     }
-    /** Calls the joiner. If it fails, the result is null, which deletes the previous result. */
+    /**
+     * Calls the joiner. If it fails and the failure is tolerated, the result is null, which deletes
+     * the previous result.
+     */
     const join = (value: V, other: VO | null): VR | null => {
       try {
         return joiner(value, other)
@@ -285,6 +288,7 @@ function resolve<K, V, KO, VO, VR>(
         return context.forward({ ...record, value: null }, children.result)
       }
       // Forwarding the outdated tombstone could delete a newer result from another partition.
+      // Instead, ask whether the row's current foreign key has a match.
       const rowKey = serdes.key.serialize(record.key)
       const { partition } = context
       const value: Subscription = {

@@ -25,7 +25,7 @@ export class KTable<K, V> {
     this.#view = view
   }
 
-  /** Internal: used by joins. */
+  /** Internal: used by joins and by `suppress`. */
   get source(): TableParts<K, V> {
     return { stage: this.#stage, view: this.#view }
   }

@@ -18,7 +18,7 @@ export interface Materialized<K, V> {
   readonly retentionMs?: number
 }
 
-/** Materialized with a required serde, for values of a new type. */
+/** `Materialized` with a required value serde, for operations that change the value type. */
 export type MaterializedAnew<K, V> = Materialized<K, V> & { readonly value: Serde<V> }
 
 /**

@@ -91,7 +91,10 @@ function serdeOr<T>(what: 'key' | 'value', serde: Serde<T> | null, after: string
 }
 
 export interface RepartitionSpec<K, V> {
-  /** The topic is called '<application id>-<name>-repartition'. */
+  /**
+   * The topic is called '<application id>-<name>-repartition'. The suffix is not added if the name
+   * already ends with it.
+   */
   readonly name: string
   readonly key: Serde<K>
   readonly value: Serde<V>

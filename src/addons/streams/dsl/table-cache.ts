@@ -8,7 +8,7 @@ import type { KeyValueStore } from '../state/key-value-store.ts'
 import type { StoreCodec } from '../state/state-store.ts'
 import type { RowVersion, ValueGetter } from './table-view.ts'
 
-/** What the downstream operators need from a materialized table. */
+/** The requirements that downstream operators place on a materialized table. */
 export interface TableFlags {
   readonly sendsOldValues: boolean
   /** False if every update has to be forwarded at once. */
@@ -17,8 +17,9 @@ export interface TableFlags {
 
 /**
  * Returns the cache of a table, or null if it has none. Its rows are identified by `codec.idOf`.
- * The cache also writes the updates to the store. A change of an existing row is written only when
- * it leaves the cache, and the store reads it from the cache until then.
+ * The cache also writes the updates to the store. Inserts and deletes are written immediately. A
+ * new value for an existing row is written only when it leaves the cache, and the store reads it
+ * from the cache until then.
  */
 export function tableCache<K, V>(
   context: OperatorContext<K, Change<V>>,

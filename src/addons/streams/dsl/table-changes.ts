@@ -4,7 +4,7 @@ import type { OperatorContext } from '../processor.ts'
 import type { Change } from '../record.ts'
 import type { RowVersion, TableView, ValueGetter } from './table-view.ts'
 
-/** What the downstream operators of a table need its changes to include. */
+/** The information that a table's downstream operators need in its changes. */
 export interface ChangeNeeds {
   sendsOldValues: boolean
   /**
@@ -60,7 +60,8 @@ export function computeRow<V>(context: OperatorContext, compute: () => V): V {
 }
 
 /**
- * Returns a lookup function for table-table joins. It treats a row whose value failed as missing.
+ * Returns a lookup function for table-table joins. If computing a row's value fails, the function
+ * treats the row as missing.
  */
 export function tolerantGetter<K, V>(
   context: OperatorContext,

@@ -25,7 +25,7 @@ export interface TableView<K, V> {
   /** Returns the stores that the getter reads, and materializes the table if necessary. */
   stores(): readonly StoreBuilder[]
   getter(context: OperatorContext, version: RowVersion): ValueGetter<K, V>
-  /** Requests every update at once, without the record cache. */
+  /** Disables the record cache, so that each update is forwarded immediately. */
   disableCache(): void
   /**
    * Requests that updates include the old value. Returns false if that would require a new store

@@ -39,8 +39,8 @@ export class WindowView<K, V> implements TableView<Windowed<K>, V> {
 }
 
 /**
- * The view of a session aggregation. When sessions merge, the update that removes a session always
- * carries its old value, which is available at no extra cost.
+ * The view of a session aggregation. When sessions merge and there is no cache, the update that
+ * removes a session always carries its old value, which is available at no extra cost.
  */
 export class SessionView<K, V> implements TableView<Windowed<K>, V> {
   readonly #store: StoreBuilder<SessionStore<K, V>>

@@ -1,6 +1,6 @@
 // An active task on a cluster. It restores its stores from their changelogs and tracks its position
-// in each input topic. It processes a record only when no other input partition can still deliver
-// an earlier one.
+// in each input topic. To process records in timestamp order, it waits while an input partition has
+// no queued records but is known to have more on the broker.
 import { errors } from '../../../../protocol/errors.ts'
 import type { Codecs } from '../../../../protocol/records/index.ts'
 import {
@@ -27,7 +27,10 @@ interface InputPosition {
   topicId: string
   /** The next offset to receive. */
   next: number
-  /** The last committed offset. The value -1 forces a commit. */
+  /**
+   * The last committed offset, or the start offset if there is none yet. The value -1 forces a
+   * commit.
+   */
   committed: number
   /** The last known end offset of the partition. */
   end: number
@@ -60,7 +63,7 @@ export class ActiveTask {
   /** The same positions, for the loop that runs for each record. */
   readonly #inputs: InputPosition[] = []
   readonly #options: ActiveTaskOptions
-  /** The end of each changelog after the last write of this instance. */
+  /** The end offset of each changelog, as of the restore or of this instance's last write. */
   readonly #changelogEnds = new Map<string, number>()
 
   constructor(options: ActiveTaskOptions) {
@@ -106,8 +109,9 @@ export class ActiveTask {
 
   /**
    * Returns true if the task's state is still current, because no other instance has committed
-   * offsets or written to the changelogs since this one did. If an input topic was recreated, its
-   * position is reset to the start.
+   * offsets or written to the changelogs since this one did. If an input topic was recreated,
+   * resets its position to the start, or returns false if records from the old topic are still
+   * queued.
    */
   async isCurrent(): Promise<boolean> {
     for (const [topic, topicId] of await this.#topicIds()) {
@@ -121,7 +125,8 @@ export class ActiveTask {
         if (offset > nextToProcess(this.positions.get(topic)!)) return false
       }
     } catch (error) {
-      // Reopening the task ends the open transaction.
+      // A transaction with pending offsets is still open. Return false, because reopening the task
+      // ends that transaction.
       if (hasCode(error, errors.UNSTABLE_OFFSET_COMMIT)) return false
       throw error
     }

@@ -64,8 +64,8 @@ export function groupOf(options: GroupOptions, instance: Instance): Group {
       standby: (tasks) => (standbys = tasks.map(idOf)),
       status(detail) {
         const message = `The group coordinator reports: ${detail}`
-        // This instance has created the internal topics, but the coordinator may not know about
-        // them yet.
+        // Delay the warning about missing internal topics. This instance has created them, but the
+        // coordinator may not know about them yet.
         if (!detail.startsWith('Internal topics are missing')) return warn(message, null)
         instance.delayedWarnings.add(message, () => owned().length > 0)
       },

@@ -1,5 +1,6 @@
 // Buffers the output of a task until it is flushed: the records for sink topics, and the latest
-// change of each key in each changelog. Records are encoded into the producer's batches at once.
+// change of each key in each changelog. Sink records are encoded into the producer's batches
+// immediately, and each key's latest change only at the flush.
 import type { Binary } from '../../../../protocol/records/binary.ts'
 import type { RecordBuffer } from '../../../client/index.ts'
 import { invalid, kindOf } from '../arguments.ts'
@@ -27,7 +28,9 @@ interface PendingChange {
   readonly key: string
   value: Binary | null
   timestamp: number
-  /** Numbers the changes of a store. */
+  /**
+   * The sequence number of the key's latest change, which orders the pending changes of a store.
+   */
   serial: number
 }
 
@@ -104,7 +107,7 @@ const NO_HEADERS: Headers = []
 class ChangelogBuffer implements ChangelogWriter {
   readonly #outbox: Outbox
   readonly #store: string
-  /** Null until the store is changed. */
+  /** Null if the store has not changed since the last `take`. */
   #target: Target | null = null
   readonly #latest = new Map<string, PendingChange>()
   #serial = 0

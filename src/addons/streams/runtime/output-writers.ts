@@ -29,7 +29,7 @@ export interface OutputWriter {
   /** Returns an empty buffer for the records of a later delivery. */
   createBuffer(topic: string): RecordBuffer
   deliver(delivery: Delivery): Promise<void>
-  /** Closes the writer. A delivery in progress rejects. */
+  /** Closes the writer. With exactly-once delivery, a delivery in progress rejects. */
   close(): Promise<void>
 }
 
@@ -83,7 +83,8 @@ export function exactlyOnce(
 
 /**
  * Sends the buffers and settles when all records have a response. Resolves with the offset after
- * the last acknowledged record of each topic.
+ * the last acknowledged record of each topic, or NaN if that is unknown. Rejects with the first
+ * error.
  */
 function sendAll(
   producer: Producer | TransactionalProducer,

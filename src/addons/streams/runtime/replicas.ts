@@ -234,7 +234,7 @@ export class Replicas {
     directory.noteKind(name, topicId, kind)
   }
 
-  /** Returns true if this instance has local state for every store of the task. */
+  /** Returns true if the task has stores and this instance has local state for all of them. */
   has({ part, partition }: PlannedTask): boolean {
     const isHere = (name: string) => this.#open.has(name) || this.#options.directory?.has(name)
     return (
@@ -243,8 +243,8 @@ export class Replicas {
   }
 
   /**
-   * Closes the stores of all tasks except `tasks`. Their files stay on disk for a while, because
-   * the tasks may be assigned to this instance again.
+   * Closes all stores except the global ones and those of `tasks`. The files of a closed store stay
+   * on disk for a while, because its task may be assigned to this instance again.
    */
   keepOnly(tasks: readonly PlannedTask[]): void {
     const wanted = new Set(

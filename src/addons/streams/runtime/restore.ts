@@ -48,8 +48,8 @@ export async function restore(
 }
 
 /**
- * Synchronously applies records that end before the offset `next`. Resolves when the on-disk store
- * can accept more writes.
+ * Synchronously applies changelog records to the store, and advances the replica's position to the
+ * offset `next`. Resolves when the on-disk store can accept more writes.
  */
 export function apply(
   { store, replica }: LocalStore,

@@ -140,7 +140,8 @@ export class Worker {
     for (const planned of this.#assigned) {
       const known = this.#tasks.get(planned.id)
       if (known?.isVerified === true) continue
-      // Opening a task would fence its new owner.
+      // During a rebalance the task may already have a new owner, and opening it here would fence
+      // that owner.
       if (!consumer.isSettled()) return false
       // A task's input topics can change when a topic gets more partitions or a new topic matches a
       // pattern.
@@ -285,7 +286,8 @@ export class Worker {
   }
 
   /**
-   * Processes a task's records. If that ends before `commitAt`, the caller has to flush the task.
+   * Processes a task's records and flushes its output. If the records run out before `commitAt`,
+   * the last flush is left to the caller.
    */
   async #run(task: Running, shareMs: number, commitAt: number): Promise<void> {
     const { clock } = this.#options

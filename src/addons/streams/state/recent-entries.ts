@@ -27,13 +27,16 @@ const ENTRY_BYTES = 150
 /** After a save, an on-disk store keeps at most this many bytes in memory. */
 const RECENT_BYTES = 4 * 1024 * 1024
 /**
- * The maximum number of expired entries that one write removes, so that a large window goes in
- * steps.
+ * The maximum number of expired entries that one write removes, so that a large window is removed
+ * in steps.
  */
 const SWEEP_ENTRIES = 256
 
 export class RecentEntries {
-  /** The tie-breaker of the latest entry, for a store that numbers its entries. */
+  /**
+   * The sequence number of the latest entry in a window store with `retainDuplicates`. Sequence
+   * numbers distinguish entries with the same key and time.
+   */
   lastTie: number
   readonly #retentionMs: number
   readonly #older: TimedEntries | null
@@ -232,7 +235,10 @@ export class RecentEntries {
   }
 }
 
-/** Where an iteration finds its entries. */
+/**
+ * The sources of an iteration: `older` reads a time range from the on-disk store, and `recent`
+ * returns the entries in memory.
+ */
 interface Sources {
   older(from: number, to: number): Iterable<TimedEntry>
   recent(): EntryList | undefined

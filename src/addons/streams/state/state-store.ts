@@ -11,7 +11,6 @@ import { messageOf, StreamsError } from '../errors.ts'
 import type { Serde } from '../serdes.ts'
 import type { Entries } from './entries.ts'
 
-/** A state store. */
 export interface StateStore {
   readonly name: string
   /**
@@ -22,7 +21,8 @@ export interface StateStore {
   /** Applies a record of the changelog. */
   restore(key: Uint8Array, value: Uint8Array | null, timestamp: number): void
   /**
-   * Returns the serialized entries of a resumable store, so that its serdes can prepare for them.
+   * Returns the serialized entries of a resumable store, so that its serdes can fetch the schemas
+   * that the entries use.
    */
   serialized?(): Iterable<Serialized>
 }
@@ -35,7 +35,10 @@ export interface Serialized {
 /** The interface through which a store accesses its task. */
 export interface StoreContext {
   log(store: string, key: Uint8Array, value: Uint8Array | null, timestamp: number): void
-  /** Returns the timestamp of the current record. */
+  /**
+   * Returns the timestamp of the current record, or a fallback such as the stream time if there is
+   * no current record.
+   */
   timestamp(): number
   /**
    * Returns the storage for a store's entries, which may already contain state. If omitted, the
@@ -68,12 +71,15 @@ export function changelogOf(context: StoreContext, store: string): ChangelogWrit
   return context.changelog?.(store) ?? { isClosed: false, put, append: put }
 }
 
-/** Declares a state store. Each task builds its own instance. */
+/**
+ * The store's retention in milliseconds. Its changelog topic keeps records one day longer. If null,
+ * a changelog record is kept until its key is deleted.
+ */
 export interface StoreBuilder<S extends StateStore = StateStore> {
   readonly name: string
   /**
-   * The retention of the store's changelog records in milliseconds. If null, a record is kept until
-   * its key is deleted.
+   * The store's retention in milliseconds. Its changelog keeps records for one day longer. If null,
+   * a changelog record is kept until its key is deleted.
    */
   readonly retentionMs: number | null
   build(context: StoreContext): S
@@ -100,7 +106,10 @@ export function resumable<S extends StateStore>(
   return builder
 }
 
-/** Returns false for a custom builder, even if it wraps a resumable one. */
+/**
+ * Returns whether the builder was marked as resumable. A custom builder is not, even if it wraps a
+ * resumable one.
+ */
 export function isResumable(builder: StoreBuilder): boolean {
   return storeKind(builder) !== undefined
 }
@@ -171,7 +180,7 @@ export class StoreCodec<K, V> {
     return stored && { value: this.value(stored.value), timestamp: stored.timestamp }
   }
 
-  /** Like `value`, for the ID of a key. */
+  /** Deserializes a key from its ID (see `idOf`). Throws the same error as `value`. */
   key(id: string): K {
     try {
       return this.#key.decode(id)
@@ -190,7 +199,10 @@ function unreadableEntry(store: string, part: 'key' | 'value', cause: unknown): 
 
 /** Longer values are kept as arrays, whose bytes do not count towards the limit of V8's heap. */
 const MAX_STRING_BYTES = 256
-/** V8 represents shorter strings by their own characters, never as a slice of another string. */
+/**
+ * V8 always copies a substring shorter than this, instead of storing it as a slice that keeps the
+ * original string in memory.
+ */
 const MIN_SLICED_LENGTH = 13
 const scratch = Buffer.alloc(MAX_STRING_BYTES)
 

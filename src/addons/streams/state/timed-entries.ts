@@ -97,7 +97,7 @@ export class TimedEntries {
     }
   }
 
-  /** Returns all entries, ordered by key and then by time. */
+  /** Returns the entries that have not expired, ordered by key and then by time. */
   *byKey(): IterableIterator<TimedEntry> {
     for (const [key, stored] of this.#entries.range(BY_KEY, BY_KEY_END)) {
       const at = key.length - 2 * TIME_KEY_LENGTH

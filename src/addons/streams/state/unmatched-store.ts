@@ -37,7 +37,7 @@ export class UnmatchedStore<K> implements StateStore {
   /**
    * A record timestamp that schedules the next scan for closed windows. The scan is due when that
    * record's window closes. Like Kafka Streams, the store uses the last record that the previous
-   * scan examined, which affects the join results.
+   * scan examined, or an earlier record that was added since. This choice affects the join results.
    */
   lookedTo = -Infinity
   readonly #values: Sides<Serde<unknown>>
@@ -83,8 +83,9 @@ export class UnmatchedStore<K> implements StateStore {
       if (open.size === SIDES.length) return
       if (isClosed(place.side, place.timestamp)) yield place
       else open.add(place.side)
-      // Kafka Streams stops its scan at the next value. If that value belongs to this key, stop
-      // here so that `lookedTo` is the same as in Kafka Streams.
+      // Once it has seen an open window on both sides, Kafka Streams stops its scan at the next
+      // value. If that value belongs to this key, stop here so that `lookedTo` is the same as in
+      // Kafka Streams.
       if (open.size === SIDES.length && unpacked(values.subarray(1)).length > 1) return
     }
   }

@@ -56,7 +56,7 @@ const SEQUENCE_BYTES = 4
 export class WindowStore<K, V> implements StateStore, ReadOnlyWindowStore<K, V> {
   readonly name: string
   readonly serdes: StoreSerdes<K, V>
-  /** Internal: used by the DSL, like the methods that take an `id`. */
+  /** Internal API for the DSL. The methods that take an `id` are internal too. */
   readonly codec: StoreCodec<K, V>
   readonly #options: WindowStoreOptions
   readonly #context: StoreContext
@@ -133,7 +133,10 @@ export class WindowStore<K, V> implements StateStore, ReadOnlyWindowStore<K, V> 
     return this.fetchAll(-Infinity, Infinity)
   }
 
-  /** Sets the value of a window; null deletes it. */
+  /**
+   * Sets the value of a window; null deletes it. With `retainDuplicates`, the value is added to the
+   * earlier ones, and null is ignored.
+   */
   put(key: K, value: V | null, start: number, timestamp = this.#context.timestamp()): void {
     this.write(this.codec.idOf(key), start, this.codec.storedOf(value, timestamp), timestamp)
   }

@@ -4,7 +4,8 @@
 // Compaction may have removed any record that has a later record with the same key. Offsets can
 // therefore come before the records of their group, and a group can be followed by a group of
 // another type with no tombstones in between. For this reason, a record with a value determines the
-// group's type, and a tombstone only affects a group of its own type.
+// group's type, and a tombstone only affects a group of its own type or an empty stand-in (see
+// `isLeftOver`).
 import { type CommittedOffsets, hasPending } from '../offsets/committed-offsets.ts'
 import type { ConsumerGroup } from './consumer/consumer-group.ts'
 import type { ProtocolRecord, ProtocolRecordName } from './protocol-record.ts'

@@ -62,7 +62,8 @@ export function deleteAllOffsets(context: GroupContext, groupId: string): void {
 }
 
 /**
- * Deletes the offsets of deleted topics immediately, so that a recreated topic starts without them.
+ * Deletes the offsets of deleted topics, so that a recreated topic starts without them. Tombstones
+ * that do not fit in this batch are written by a timer that is due immediately.
  */
 export function deleteOffsetsOfTopics(
   context: GroupContext,

@@ -33,7 +33,10 @@ export interface ShareState {
   readonly soft: {
     /** Deleted topics whose state has not been completely removed yet. */
     readonly deletedTopics: Set<Uuid>
-    /** Cleared topics whose state has not been reset for all groups yet. */
+    /**
+     * Topics that were cleared of their records, and whose share state has not been reset for all
+     * groups yet.
+     */
     readonly clearedTopics: Set<Uuid>
     /** The offset up to which pruning of the log was last requested. */
     prunedTo: number

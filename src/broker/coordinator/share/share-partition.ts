@@ -14,8 +14,8 @@ export function coordinatorKey({ groupId, topicId, partition }: SharePartition):
 }
 
 /**
- * Parses a key, or returns undefined if Apache Kafka would reject it. Like Apache Kafka, this
- * accepts some forms that it never writes, such as the partition `+1`.
+ * Parses a key, or returns undefined if it is invalid. Like Apache Kafka, this accepts some forms
+ * that it never writes, such as the partition `+1`.
  */
 export function parseCoordinatorKey(key: string): SharePartition | undefined {
   // Java's String.split drops trailing empty strings.

@@ -67,8 +67,8 @@ export class TransactionMarkerChannelManager {
   }
 
   /**
-   * Sends a transaction's markers. The callback is called when every partition has its marker,
-   * unless the coordinator resigns or is fenced first.
+   * Sends a transaction's markers. The callback is called when every partition that still exists
+   * has its marker, unless the coordinator resigns or a marker is fenced first.
    */
   send(ended: EndedTransaction, coordinator: Coordinator, onWritten: () => void): void {
     const task: Task = { ended, coordinator, onWritten, isCancelled: false }

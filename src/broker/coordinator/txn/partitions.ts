@@ -35,7 +35,10 @@ export function scheduleTimeoutCheck(context: TxnContext): void {
   arm(context, 'timeouts', context.environment.image.timeoutCheckIntervalMs)
 }
 
-/** Returns a function that gives the error code for each partition. */
+/**
+ * Verifies that partitions belong to the producer's transaction. Returns a function that gives the
+ * error code for each partition.
+ */
 export function verifyPartitions(
   context: TxnContext,
   request: PartitionsRequest,

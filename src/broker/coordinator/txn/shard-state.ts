@@ -56,8 +56,9 @@ export function createTxnState(): TxnState {
 
 /**
  * Writes a state transition and returns the transaction as written. Fields that `to` omits keep
- * their values, except for previousProducerId and lastUpdateTimestamp. If `epochBefore` is given,
- * it is remembered as the previous epoch, so that a retry with that epoch is recognized.
+ * their values, except for previousProducerId and lastUpdateTimestamp. Record version 0 resets the
+ * fields that it cannot store. If `epochBefore` is given, it is remembered as the previous epoch,
+ * so that a retry with that epoch is recognized.
  */
 export function change(
   context: TxnContext,

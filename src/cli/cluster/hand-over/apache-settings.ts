@@ -32,8 +32,8 @@ const STANDARD_AUTHORIZER = 'org.apache.kafka.metadata.authorizer.StandardAuthor
 const OBSOLETE_KEYS = /^samsa\.(cluster\.id|release\.version|profile|scram\.users|jaas\.file)$/
 
 /**
- * Translates `text`, the node's properties file. Throws StartFailure if Samsa would not start with
- * it.
+ * Translates `text`, the node's properties file, into settings for Apache Kafka. Throws
+ * StartFailure if Samsa would not start with that file.
  */
 export function apacheSettings(text: string, read: ReadFile): ApacheSettings {
   const config = loadConfig({ file: { name: 'settings', text } })
@@ -135,7 +135,8 @@ function nameStores(settings: Map<string, string>, read: ReadFile): Finding[] {
       return obstacle(`The file ${value}, which is configured in ${name}, does not exist.`)
     const text = textOf(bytes) ?? ''
     if (!text.includes('-----BEGIN ')) {
-      // Java reads both PKCS12 and JKS under either type name.
+      // Guessing from the first byte is enough, because Java reads both PKCS12 and JKS under either
+      // type name.
       settings.set(`${store}type`, bytes[0] === DER_SEQUENCE ? 'PKCS12' : 'JKS')
       return []
     }

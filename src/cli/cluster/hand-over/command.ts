@@ -190,7 +190,10 @@ async function inPlace(run: Run, goal: Goal): Promise<number> {
   return exitCode === 0 && reportNodesLeft(on, resumption) ? EXIT_FAILURE : exitCode
 }
 
-/** Reports the records and settings that the nodes would lose with their new configuration. */
+/**
+ * Reports the records and settings that the nodes would lose with their new configuration. For a
+ * single broker, it also reports a missing --command-config if the listener is secured.
+ */
 function settingsFindings(
   { context, on, options }: Run,
   plan: ClusterPlan,

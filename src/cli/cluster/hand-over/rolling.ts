@@ -59,7 +59,8 @@ export async function clusterFindings(
     nodes: status.nodes.filter(({ id }) => !ended.includes(id)),
   })
   if (down !== undefined) return [obstacle(`N${down.slice(1)}`)]
-  // While these nodes are down, the cluster may have no controller to query.
+  // Skip the remaining checks if some of the nodes to move have exited, because the cluster may
+  // then have no controller to query.
   if (ended.length > 0) return []
   const survey = await surveyOf(on, status)
   return [
@@ -118,7 +119,7 @@ async function prepared(on: HandOverContext, goal: Goal, id: number): Promise<Pa
 const POLL_INTERVAL_MS = 500
 /** Waits shorter than this are not reported. */
 const REPORT_AFTER_MS = 3000
-/** How long to wait while the reason for waiting stays the same. */
+/** The hand-over fails after waiting this long for the same reason. */
 const TIMEOUT_MS = 600_000
 
 /**

@@ -1,7 +1,7 @@
 // Decodes Avro's binary encoding to values that the encoder converts back to the same data. If a
 // reader schema is given, fields are renamed, dropped or filled with defaults to match it. Each
-// pair of a writer's and a reader's type is prepared once, as a closure that calls those of its
-// parts.
+// pair of writer type and reader type is compiled to a cached closure, which calls the closures of
+// its nested types.
 import { ByteReader } from '../bytes.ts'
 import { RecordCursor } from '../cursor.ts'
 import { datumOf } from '../datum.ts'
@@ -75,7 +75,10 @@ interface RecordPlan {
   readonly builder: RecordBuilder
 }
 
-/** Record fields and union branches are prepared on first use, because types can be recursive. */
+/**
+ * Builds and caches a read function for each pair of writer type and reader type. Record fields and
+ * union branches are prepared on first use, because types can be recursive.
+ */
 class Plan {
   size = 0
   readonly #representation: Representation
@@ -167,7 +170,11 @@ class Plan {
     }
   }
 
-  /** Reads a branch, and names it unless the bare value would be encoded as this branch again. */
+  /**
+   * Returns the reader for one branch of a union. A non-null value is wrapped as `{branchName:
+   * value}`. Outside the standard JSON encoding, the wrapper is omitted if the bare value would be
+   * encoded as this branch again.
+   */
   #branch(writer: AvroType, union: AvroUnion, index: number): Read {
     const branch = union.branches[index]!
     const read = this.readerOf(writer, branch)
@@ -186,7 +193,10 @@ class Plan {
     }
   }
 
-  /** `size` is that of a fixed type. Other values start with their length. */
+  /**
+   * `size` is the length of an Avro `fixed`. It is undefined for `bytes`, whose values start with
+   * their length.
+   */
   #bytes(reader: AvroType, size: number | undefined): Read {
     const take = (input: ByteReader) => input.take(size ?? input.zigzagSize())
     if (this.#isStandard) return (input) => take(input).toString('latin1')
@@ -295,8 +305,9 @@ function readField({ name, nameCost, read }: WrittenField, index: number, input:
 }
 
 /**
- * Returns a test for the values of a branch that can be written without the branch's name, or
- * undefined if all can. No other branch may have the same JSON type.
+ * Returns a predicate that tells whether a value of this union branch can be written without the
+ * branch's name, or undefined if every value can. The caller must ensure that no other branch has
+ * the same JSON type.
  */
 function bareTest(branch: AvroType, union: AvroUnion): ((value: unknown) => boolean) | undefined {
   // NaN and the infinities are strings, and a time that is out of range is a number.

@@ -1,5 +1,6 @@
-// Encodes values in Avro's binary encoding. An omitted field gets its default value, or null if it
-// is nullable. Each type is prepared once, as a closure that calls those of its parts.
+// Encodes values in Avro's binary encoding. An omitted field gets its default value, or else null
+// if it is nullable. Each type is compiled once into a closure, which calls the closures of its
+// nested types.
 import { ByteWriter, fromBase64 } from '../bytes.ts'
 import { RecordCursor } from '../cursor.ts'
 import { type Datum, datumOf, internedName, Members } from '../datum.ts'
@@ -128,7 +129,10 @@ function writeString(datum: Datum, output: ByteWriter): void {
   else output.cursor.expected('a string', datum)
 }
 
-/** Bytes count as values, because a small input can expand to a large default value many times. */
+/**
+ * Counts every 64 bytes as one value toward MAX_RECORD_VALUES, because a small input can expand to
+ * a large default value many times.
+ */
 function countBytes(length: number, output: ByteWriter): void {
   output.cursor.count(length / 64)
 }
@@ -270,7 +274,8 @@ function unionWriter(type: AvroUnion, isStandard: boolean): Write {
   }
   return (datum, output) => {
     const named = branches.namedBy(datum)
-    // A default value belongs to the first branch that it matches.
+    // With `isStandard`, which is also used for field defaults, numeric branches are not reordered
+    // by exactness, because a default value belongs to the first branch that it matches.
     const candidates = branches.candidates(datum, !isStandard)
     let first: InvalidRecord | undefined
     if (named !== undefined) {

@@ -11,8 +11,8 @@ import type { AvroType } from './schema.ts'
 export interface TimeForm {
   readonly looks: string
   /**
-   * Matches numeric strings that could mean either a date or time without separators, or the stored
-   * number.
+   * Matches numeric strings that could mean either the stored number or a date or time, such as
+   * "20300131". Any string with a decimal point also matches.
    */
   readonly ambiguous: RegExp
   text(count: Integer): string | undefined

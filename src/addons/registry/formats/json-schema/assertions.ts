@@ -1,5 +1,6 @@
 // Prepares the checks for the JSON Schema keywords that contain no subschema, such as types, enums
-// and bounds. Each check accepts values of a type that its keyword does not apply to.
+// and bounds. A check passes if its keyword does not apply to the value's type, as with `minLength`
+// for a number.
 import { MatchTooCostly } from '../../../../../base/java-pattern.ts'
 import { type Datum, jsonOf, Members } from '../datum.ts'
 import { quoted, shortened } from '../errors.ts'
@@ -145,7 +146,8 @@ function boundChecks(schema: JsonObject, key: keyof typeof BOUNDS): (Check | und
     if (!(limit instanceof JsonNumber)) return undefined
     const what = `${words} ${limit.text}`
     const rounded = Number(limit.text)
-    // The result for the one JavaScript number that comparing with `rounded` cannot decide.
+    // The comparison result for a value that equals `rounded`. Rounding may have changed the limit,
+    // so this case needs an exact comparison.
     const tie = Number.isFinite(rounded) ? compareNumbers(exactly(rounded), limit) : 0
     return (datum, run) => {
       if (!isNumber(datum)) return undefined

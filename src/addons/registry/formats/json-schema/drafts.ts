@@ -3,7 +3,7 @@ import type { Json } from '../json.ts'
 
 /**
  * A JSON Schema draft. It is undefined if the schema declares no known draft, and then the keywords
- * of all drafts apply.
+ * of all drafts apply, except for `$defs`.
  */
 export type Draft = 4 | 6 | 7 | 2019 | 2020 | undefined
 

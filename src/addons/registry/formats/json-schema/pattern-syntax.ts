@@ -70,7 +70,10 @@ const QUANTIFIER = /(?:([?*+])|\{(\d+)(,(\d+)?)?\})(\?)?/y
 class Parser {
   readonly #source: string
   readonly #isLenient: boolean
-  /** The name of each capturing group. A back reference may come before its group. */
+  /**
+   * The name of each capturing group. The names are collected before parsing, because a back
+   * reference may come before its group.
+   */
   readonly #names: readonly (string | undefined)[]
   #groupCount = 0
   #hasReferences = false
@@ -257,7 +260,10 @@ function asSet(member: number | CharacterSet): CharacterSet {
   return typeof member === 'number' ? range(member, member) : member
 }
 
-/** JavaScript's engine supplies the Unicode tables. It sees only the property's name. */
+/**
+ * Returns the characters that have a Unicode property, using the tables of JavaScript's RegExp
+ * engine. Only the property's name is passed to that engine, not the whole pattern.
+ */
 function propertySet(name: string): CharacterSet {
   try {
     return matching(new RegExp(`\\p{${name}}`, 'u'))

@@ -5,7 +5,10 @@ import type { Character, ParsedPattern, Repeat, Term } from './pattern-syntax.ts
 import { parsePattern, WORD_CHARACTERS } from './pattern-syntax.ts'
 
 export interface Pattern {
-  /** Whether a part of the text matches. Reports the steps to `spend`. Throws MatchTooCostly. */
+  /**
+   * Whether the pattern matches anywhere in the text. Calls `spend` with the number of steps taken.
+   * Throws MatchTooCostly.
+   */
   finds(text: string, spend?: (steps: number) => void): boolean
 }
 

@@ -13,7 +13,10 @@ export type Seen = Set<string | number> | undefined
 
 export type Check = (datum: Datum, run: ValidationRun, seen: Seen) => Problem
 
-/** A subschema. Its first `check` prepares the real one and replaces itself with it. */
+/**
+ * The validator of a subschema. `check` may start as a stub that builds the real check on its first
+ * call and replaces itself with it.
+ */
 export interface Rule {
   check: Check
 }

@@ -30,7 +30,10 @@ interface DecoderOptions extends ProtobufJsonOptions {
 
 /** Reads one value. A message extends to the end of the input's range. */
 type Read = (input: ByteReader) => unknown
-/** Reads a field, given its first occurrence, or 0 if it has none. */
+/**
+ * Reads a field from its occurrences. `first` identifies the first occurrence, and is 0 if there is
+ * none.
+ */
 type ReadOccurrences = (input: ByteReader, first: number) => unknown
 
 /** A singular scalar field has `readScalar`, and any other field has `readOccurrences`. */
@@ -44,7 +47,10 @@ interface FieldPlan {
   readonly oneof: number
   readonly readScalar: Read | undefined
   readonly readOccurrences: ReadOccurrences | undefined
-  /** The field's state before the scan. It is undefined if an unset field is omitted. */
+  /**
+   * The field's entry in `values` before a message is scanned: the default of a scalar, or 0 for an
+   * empty list of occurrences. It is undefined if the field is omitted when unset.
+   */
   readonly initial: unknown
 }
 
@@ -126,7 +132,10 @@ export class ProtobufDecoder<Value> {
     return this.#representation.object([...plan.names, ...names], values)
   }
 
-  /** Replaces the initial state of each field in `values` with its value. */
+  /**
+   * Reads a message's fields into `values`, which starts as a copy of `plan.initial`. Returns the
+   * extensions that occurred, if any.
+   */
   #readFields(plan: MessagePlan, input: ByteReader, values: unknown[]): Extensions | undefined {
     const { fields } = plan
     const { top } = this.#occurrences
@@ -239,7 +248,7 @@ export class ProtobufDecoder<Value> {
     else readScalar = this.#numberReader(type)
     let initial: unknown
     if (!this.#isLiteral && (!field.hasPresence || isInMapEntry)) {
-      // The default value of every scalar type is encoded as zero bytes.
+      // Decoding bytes that are all 0 gives the default value of any scalar type.
       initial = readScalar ? readScalar(new ByteReader(ZEROS, new RecordCursor(name))) : 0
     }
     return { name, position, wires, oneof, readScalar, readOccurrences, initial }
@@ -362,7 +371,10 @@ const readString = (input: ByteReader, length: number) => input.text(length)
 const readBase64 = (input: ByteReader, length: number) => input.take(length).toString('base64')
 const readLiteral = (input: ByteReader, length: number) => literalOfBytes(input.take(length))
 
-/** Turns what the scan stored for a field into its value. */
+/**
+ * Replaces the occurrences that `#scan` stored for a field with the decoded value. Singular scalar
+ * fields are already decoded.
+ */
 function complete(field: FieldPlan, input: ByteReader, values: unknown[], position: number): void {
   const stored = values[position]
   if (stored === undefined) return

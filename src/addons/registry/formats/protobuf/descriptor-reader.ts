@@ -73,7 +73,8 @@ class Reader {
     const nested = new Map(
       listOf(json, key).map((each) => [nameOf(each), this.#message(each, depth + 1)]),
     )
-    // The message of a group is declared with its field.
+    // A proto2 group declares its message type together with its field, so `take` removes that type
+    // from the nested messages.
     const take = (name: string): Message | undefined => {
       const group = nested.get(name)
       nested.delete(name)
@@ -183,7 +184,8 @@ function rangeOf(json: JsonObject, beyond: number): Range {
 }
 
 /**
- * Converts the options of a declaration, which the decoder has represented as in the text format.
+ * Converts the options of a declaration. The decoder has represented their values using the
+ * conventions of the Protobuf text format (see its `isLiteral` option).
  */
 function optionsOf(json: JsonObject): Option[] {
   const options = (json.get('options') ?? new Map()) as JsonObject

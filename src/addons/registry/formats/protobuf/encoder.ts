@@ -130,7 +130,8 @@ export class ProtobufEncoder {
     const field =
       this.#schema.extensions.get(type.fullName)?.get(name) ??
       cursor.fail(`has no field ${quoted(name)}`)
-    // Each field has at least one name, so no field has this position yet.
+    // `named` has at least one entry for each field, so its size is a position that no field uses
+    // yet.
     const plan = this.#field(field, named.size, type)
     named.set(field.name, plan)
     return plan
@@ -149,7 +150,7 @@ export class ProtobufEncoder {
     return { field, name, position, oneof: field.declaration.oneof, holdsNull, write }
   }
 
-  /** The writer writes everything that follows the tag. */
+  /** Returns a function that writes a value of the field, without the leading tag. */
   #valueWriter({ type, number, isGroup }: LinkedField): Write {
     if (typeof type === 'string') return scalarWriter(type)
     if (type.kind === 'enum') return enumWriter(type)
@@ -171,7 +172,10 @@ export class ProtobufEncoder {
     return new Members(['type_url', 'value'], [url, bytes])
   }
 
-  /** The content of a type that the schema does not have may also be given already serialized. */
+  /**
+   * Serializes the content of an Any. If the schema does not define or import the type, the content
+   * may also be given already serialized.
+   */
   #anyContent(name: string, members: Members, cursor: RecordCursor): Buffer {
     const own = this.#schema.find(name)
     const type = own ?? builtInType(name)
@@ -209,7 +213,8 @@ function singleWriter(field: LinkedField, write: Write, keepsDefault: boolean): 
     output.varint(tag)
     const valueStart = output.length
     write(datum, output)
-    // Default values are encoded as zero bytes. An empty string is the length 0.
+    // Every byte of an encoded default value is 0. An empty string is encoded as just its length,
+    // 0.
     if (!keepsDefault && output.isZeroFrom(valueStart)) output.truncate(start)
   }
 }

@@ -12,7 +12,10 @@ const SCALARS = new Set(
     ' ',
   ),
 )
-/** The same limit as in protoc. A full name repeats the names of all enclosing scopes. */
+/**
+ * The maximum length of a name. It is limited because a full name repeats the names of all
+ * enclosing scopes. protoc has a similar limit.
+ */
 const MAX_NAME_LENGTH = 512
 const MAX_PACKAGE_PARTS = 32
 

@@ -28,7 +28,10 @@ export class Occurrences {
     if (this.#slots.length > MAX_KEPT_SLOTS) this.#slots = new Uint32Array(INITIAL_SLOTS)
   }
 
-  /** Appends a range to the list that starts with `first`, and returns its first occurrence. */
+  /**
+   * Appends a range to the list that starts at `first`, or starts a new list if `first` is 0.
+   * Returns the first occurrence of the list.
+   */
   add(first: number, start: number, end: number): number {
     const added = this.top
     this.top += SLOTS

@@ -8,7 +8,7 @@ const ESCAPE = /\\(?:([0-7]{1,3})|[xX]([\da-fA-F]{1,2})|u([\da-fA-F]{4})|U(00[\d
 /** The letter after a backslash, and at the same index the character that it stands for. */
 const [LETTERS, CONTROLS] = ['abfnrtv', '\x07\b\f\n\r\t\v']
 
-/** Returns the value of the text between the quotes. */
+/** Resolves the escape sequences in a string literal. `text` is the part between the quotes. */
 export function unescaped(text: string): string {
   return text.replaceAll(ESCAPE, (_, ...groups: (string | undefined)[]) => {
     const [octal, hex, short, long, other] = groups

@@ -18,7 +18,7 @@ export function wireTypeOf({ type, isGroup }: LinkedField): number {
   return type === 'double' || type.endsWith('fixed64') ? FIXED64 : VARINT
 }
 
-/** Returns the range of an integer type, such as `sfixed32`. */
+/** Returns the width and signedness of an integer type, such as `sfixed32`. */
 export function integerRange(type: string): { bits: 32 | 64; isSigned: boolean } {
   return { bits: type.endsWith('32') ? 32 : 64, isSigned: type[0] !== 'u' && type[0] !== 'f' }
 }

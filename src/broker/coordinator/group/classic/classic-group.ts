@@ -1,7 +1,7 @@
 // The in-memory state of a classic group (Apache Kafka's ClassicGroup): its members, their waiting
 // JoinGroup and SyncGroup requests, and the progress of a rebalance. This is soft state. Only the
-// group metadata record, written when a generation completes, survives a reload. This file does not
-// deal with requests, timers or logs.
+// group metadata record, which is mainly written when a generation completes, survives a reload.
+// This file does not deal with requests, timers or logs.
 import { assert } from '../../../../../base/assert.ts'
 import { javaHashCode } from '../../partition-for.ts'
 import type { GroupMetadata } from '../records.ts'

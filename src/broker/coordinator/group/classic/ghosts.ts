@@ -96,7 +96,9 @@ function pruneDepartedMembers(context: GroupContext, connection: number, keys: S
   }
 }
 
-/** Starts the eviction timer of every member for which this was the last open connection. */
+/**
+ * Starts the eviction timer of every dynamic member for which this was the last open connection.
+ */
 export function connectionClosed(context: GroupContext, connection: number): void {
   const { members, byConnection } = context.state.soft.presence
   const keys = byConnection.get(connection)

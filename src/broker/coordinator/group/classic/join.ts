@@ -192,8 +192,8 @@ function rejoin(context: GroupContext, group: ClassicGroup, member: Member, join
 }
 
 function updateMember(context: GroupContext, member: Member, join: Join): void {
-  // A JoinGroup request that is still waiting came over another connection. This error makes its
-  // sender retry, if it is still there.
+  // If the member has an earlier JoinGroup request waiting, it came over another connection. This
+  // error makes the client retry, if it is still connected.
   respondToJoin(context, member, joinFailure(errors.REBALANCE_IN_PROGRESS, member.memberId))
   member.protocols = copyProtocols(join.request)
   member.rebalanceTimeoutMs = rebalanceTimeoutIn(join)

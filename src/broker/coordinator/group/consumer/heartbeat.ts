@@ -128,7 +128,10 @@ function openGroup(context: GroupContext, request: ConsumerHeartbeatRequest): Dr
   return groupError(errors.GROUP_ID_NOT_FOUND, `Consumer group ${groupId} not found.`)
 }
 
-/** Validates the sender and returns its member state from before this heartbeat. */
+/**
+ * Validates the sender and returns its member state. A new member gets a blank state, and a
+ * rejoining static member takes over the state of the member that it replaces.
+ */
 function admit(
   draft: Draft,
   request: Pick<ConsumerHeartbeatRequest, 'memberId' | 'memberEpoch' | 'instanceId'>,

@@ -30,7 +30,10 @@ export interface ReconciliationInput {
   isTaken(topicId: Uuid, partition: number): boolean
 }
 
-/** Returns the member's next state, or the same object if there is nothing to do. */
+/**
+ * Returns the member's next state, or an error. A member that is already reconciled and has no new
+ * subscription is returned as the same object.
+ */
 export function reconcile(
   member: ConsumerMember,
   input: ReconciliationInput,

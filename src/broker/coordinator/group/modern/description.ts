@@ -1,4 +1,4 @@
-// Helpers shared by the describe responses of consumer groups and share groups.
+// Helpers shared by the describe responses of consumer, share and streams groups.
 import { errors } from '../../../../../protocol/errors.ts'
 import type { ClusterView } from '../shard-state.ts'
 import { type Assignment, topicPartitionsOf } from './assignment.ts'

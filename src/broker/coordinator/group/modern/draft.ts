@@ -8,7 +8,10 @@ import type { ModernGroup } from './modern-group.ts'
 export interface Draft<Group extends ModernGroup> {
   readonly context: GroupContext
   readonly groupId: string
-  /** The stored group until the first record is written, and a copy after that. */
+  /**
+   * The stored group until the first record is written, and a copy after that. A newly created
+   * group is never copied.
+   */
   group: Group
   isCopy: boolean
 }

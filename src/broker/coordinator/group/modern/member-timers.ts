@@ -18,8 +18,9 @@ export function stopTimer(context: GroupContext, timer: TimerName): void {
 }
 
 /**
- * Classifies a fired timer: before its deadline, due, or so late that the process must have been
- * suspended. In the last case the caller should restart the timer.
+ * Classifies a fired timer. 'early' means that it has no deadline, or that the deadline is still
+ * ahead, in which case the timer is set again. 'suspended' means that it is so late that the
+ * process must have been suspended, and the caller should restart it.
  */
 export function classifyMemberTimer(
   context: GroupContext,

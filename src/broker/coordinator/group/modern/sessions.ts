@@ -9,8 +9,8 @@ type GroupOf<Member> = ModernGroup & { readonly members: ReadonlyMap<string, Mem
 
 export interface Sessions<Group, Member> {
   /**
-   * Restarts the session timeout, and also the rebalance timeout if the member has something to
-   * revoke.
+   * Restarts the session timeout. If the member has something to revoke and does not use the
+   * classic protocol, also starts the rebalance timeout.
    */
   restart(context: GroupContext, groupId: string, member: Member): void
   /**

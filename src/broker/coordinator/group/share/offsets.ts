@@ -137,8 +137,9 @@ export function deleteOffsets(
 }
 
 /**
- * Lists the states to delete before a share group is deleted. Other group types have none, so their
- * deletion simply proceeds.
+ * Marks the share partition states of an empty share group as being deleted, and returns them. They
+ * must be deleted before the group. Other group types have no such states, so their deletion simply
+ * proceeds.
  */
 export function prepareDeletion(
   context: GroupContext,

@@ -88,7 +88,8 @@ function spread(
       if (next < 0) continue
       const share = open[next]!
       give(share, topicPartition)
-      // The member that received the partition moves to the end of the queue.
+      // The member that received the partition moves to the end of the queue, or leaves the queue
+      // if its share is complete.
       open = [...open.slice(0, next), ...open.slice(next + 1)]
       if (share.partitions.size < share.size) open.push(share)
     }

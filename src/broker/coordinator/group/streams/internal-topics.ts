@@ -42,8 +42,8 @@ export interface ConfiguredTopology {
 }
 
 /**
- * Checks a topology against the existing topics. Returns an error if the topology is invalid
- * regardless of which topics exist.
+ * Checks a topology against the existing topics. Problems with those topics give a not-ready
+ * status. An error is returned only if the topology itself is invalid.
  */
 export function configureTopology(
   topology: Topology,

@@ -4,7 +4,7 @@ import type { MemberMetadata } from './streams-group.ts'
 
 /**
  * Returns the member's updated metadata, or the same object if nothing changed. Fields that the
- * heartbeat omits keep their previous values.
+ * heartbeat omits keep their previous values, except for the endpoint when the member joins.
  */
 export function metadataOf(
   before: MemberMetadata,

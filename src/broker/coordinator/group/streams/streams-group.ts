@@ -5,8 +5,8 @@ import { type AssignedTasks, NO_TASKS, type Tasks } from './tasks.ts'
 import type { Topology } from './topology.ts'
 
 /**
- * The epoch of a streams group is also bumped when a configuration that affects the assignor
- * changes.
+ * A streams group. Besides the usual causes, such as membership changes, a change to the assignor's
+ * configuration also bumps the group epoch.
  */
 export interface StreamsGroup extends ModernGroup<Tasks> {
   readonly type: 'streams'

@@ -3,7 +3,10 @@
 
 export type TaskId = string
 
-/** The tasks in one role. Both a Set of tasks and a Map keyed by task satisfy this interface. */
+/**
+ * The tasks in one role (active, standby or warm-up). Both a Set of tasks and a Map keyed by task
+ * satisfy this interface.
+ */
 export interface TaskSet {
   readonly size: number
   has(task: TaskId): boolean
