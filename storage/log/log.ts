@@ -22,6 +22,7 @@ import type { KeptMemory } from '../segment/tail-cache.ts'
 import type { AbortedTxn } from '../segment/txn-index.ts'
 import { BackgroundSync, type SyncSlots, type SyncWaiter } from './background-sync.ts'
 import type { CleanedPart } from './cleaned-part.ts'
+import { writeActiveFiles, writeOutdatedIndexes } from './derived-files.ts'
 import type { DirectorySync } from './directory-sync.ts'
 import type { LeaderEpochs } from './epochs.ts'
 import { FlushAlarm } from './flush-alarm.ts'
@@ -754,33 +755,14 @@ export class Log {
       this.#roller.finish(this.#offsets.logStartOffset)
       this.#roller.finishExpired()
       this.#segments.active().trim()
-      this.#writeDerivedFiles()
+      if (!this.#directory.isMade) return undefined
+      if (this.#isChanged) writeActiveFiles(this.#parts, this.#truncation === undefined)
+      this.#isChanged = false
+      writeOutdatedIndexes(this.#parts)
     } catch (error) {
       return error
     }
     return undefined
-  }
-
-  /** Writes what the next startup would otherwise rebuild: epochs, indexes and producer state. */
-  #writeDerivedFiles(): void {
-    if (!this.#directory.isMade) return
-    if (this.#isChanged) {
-      this.#directory.writeEpochs()
-      const active = this.#segments.active()
-      // Index files without a `.log` file would be removed as strays.
-      active.file()
-      active.writeIndexes({ sync: 'aborted' })
-      // Make the transaction index's directory entry durable at the next directory sync. Recovery
-      // detects a missing offset or time index, but not a missing transaction index.
-      if (active.hasTxnIndex) this.#directory.nameChanged()
-      if (this.#truncation === undefined) {
-        this.#producerState.snapshotAt(this.#offsets.logEndOffset)
-      }
-      this.#isChanged = false
-    }
-    for (const segment of this.#segments) {
-      if (segment.indexesDiffer) segment.writeIndexes({ sync: 'aborted' })
-    }
   }
 
   /**
