@@ -60,8 +60,9 @@ export interface ParsedField {
    */
   readonly json: string | undefined
   /**
-   * True if the record has this field and a `keySchema` or `valueSchema` object for it. The field
-   * was then decoded with a schema, so `bytes` are not the original bytes.
+   * True if the record has this field and a `keySchema` or `valueSchema` object for it. This means
+   * that `samsa consume --json` decoded the field with a schema, so `bytes` are not the original
+   * bytes.
    */
   readonly isDecoded: boolean
   /** The record's `keySchema` or `valueSchema`, as it is written. */

@@ -106,8 +106,8 @@ export class Inflate {
   }
 
   /**
-   * The position of the first unconsumed input byte. Once the stream has ended, this is the byte
-   * after it.
+   * The position of the first unconsumed input byte. Once the stream has ended, this is the first
+   * byte after the stream.
    */
   get end(): number {
     return this.#at - (this.#count >> 3)

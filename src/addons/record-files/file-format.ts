@@ -12,9 +12,9 @@ export interface FileFormat {
   /** The header row, or undefined for JSON. */
   readonly head: CsvHead | undefined
   /**
-   * Whether the JSON starts like an array of records. In JSON Lines a record can itself be an
-   * array, so the file counts as an array of records only if nothing follows the first array. A
-   * .jsonl file with the line [1, 2] has one record.
+   * Whether the JSON starts like an array of records. Callers must still check that nothing follows
+   * the array, because a JSON Lines record can itself be an array. In a .jsonl or .ndjson file, the
+   * `[` must also be followed by `{` or a line break, so the line [1, 2] is one record.
    */
   readonly mayBeArray: boolean
 }

@@ -145,8 +145,9 @@ export class RaftFollower {
     // The new state could not be applied. Back off, because the leader would immediately send the
     // same response again.
     if (!isNoted) return this.#later()
-    // A snapshot may have delivered all committed records before the leader reported its high
-    // watermark.
+    // Notify the listener when this node has just caught up, even if no new record was committed.
+    // That happens if a snapshot delivered all committed records before the leader reported its
+    // high watermark.
     if (!wasCaughtUp && this.#raft.isCaughtUp()) this.#options.committed(this.#raft.highWatermark())
     this.#syncThenPoll(highWatermark)
   }

@@ -17,9 +17,10 @@ const MAX_STEP_PARTITIONS = 50
 export const MAX_STEP_BYTES = 1024 * 1024 * 1024
 
 /**
- * Returns the steps. Each partition keeps its replication factor, which must not exceed the number
- * of brokers. Partitions that are already on `brokers` are skipped. Partitions that are being
- * reassigned there keep their target, and their step waits for them.
+ * Splits the move of all partitions onto `brokers` into steps. Each partition keeps its replication
+ * factor, which must not exceed `brokers.length`. Partitions that are already on `brokers` are
+ * skipped. A partition that is already being reassigned to `brokers` keeps its target, and its step
+ * waits for it.
  */
 export function reassignmentSteps(
   all: readonly PartitionFacts[],

@@ -1,6 +1,7 @@
 // Checks whether one JSON Schema accepts every value that another accepts, using the rules of
 // Confluent's registry. These rules compare subschemas structurally, so they reject some harmless
-// changes. They ignore `format`, `if`, `contains` and `propertyNames`.
+// changes. They do not compare the values of `format`, `if`, `contains` and `propertyNames`, but
+// adding one of these can change a schema's kind (see shape.ts).
 import { MatchTooCostly } from '../../../../../base/java-pattern.ts'
 import type { Finding, Incompatibility, ComparisonLabels } from '../comparison.ts'
 import { addBelow, asIncompatibilities, ComparisonTooLarge, WorkBudget } from '../comparison.ts'

@@ -228,7 +228,8 @@ class QuickPlan {
     const allows = (type: string) => types.length === 0 || types.includes(type)
     const isSimple = (kind: keyof typeof OTHER_KEYWORDS) => !hasAny(schema, OTHER_KEYWORDS[kind])
     const [min, maxLength] = countBounds(schema, 'Length')
-    // A character is one or two code units.
+    // The schema counts characters, and a character is one or two UTF-16 code units. A string of at
+    // least 2 * min - 1 code units therefore certainly has `min` characters.
     const minLength = 2 * Math.ceil(min) - 1
     const hasStrings = allows('string') && isSimple('string')
     const allowed = schema.get('enum')
