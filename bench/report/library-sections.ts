@@ -3,8 +3,8 @@
 import { WARM_UP_SECONDS } from '../libraries/turns.ts'
 import type { Area } from '../libraries/workload.ts'
 
-export const LIBRARIES_INTRODUCTION = `These workloads compare the code on top of the broker with other libraries. To repeat them, run
-\`npm run bench -- --libraries\`, and add \`--workload NAME\` to select one.
+export const LIBRARIES_INTRODUCTION = `These workloads compare samsa/streams, Samsa's client and its schema serializers with other libraries.
+To repeat them, run \`npm run bench -- --libraries\`, and add \`--workload NAME\` to select one.
 
 - The libraries take turns, in an order that changes each round. Each one has its own process, which is suspended while
   another is measured. They all use the same Samsa broker, which shares the machine's cores with them.

@@ -63,7 +63,7 @@ function introduction({ machine, libraries = [] }: Results, all: readonly Measur
   const pointer =
     libraries.length === 0
       ? ''
-      : '\n[Libraries](#libraries) compares the code on top of the broker, such as samsa/streams, with its alternatives.'
+      : '\n[Libraries](#libraries) compares samsa/streams, the client and the schema serializers with other libraries.'
   return `# Performance
 
 This page compares Samsa with Apache Kafka ${machine.apacheKafka}. Both ran the same workloads on one ${machine.isVirtual ? 'virtual ' : ''}machine with ${machine.cores} cores,

@@ -57,7 +57,7 @@ function accepted<Answer extends { readonly errorCode: number }>(answer: Answer 
 
 export const INPUTS: readonly Input[] = [
   { name: 'produce-one', times: 1000, prepare: producing(1, 100) },
-  { name: 'produce-100k', times: 200, prepare: producing(100, 1000) },
+  { name: 'produce-100k', times: 1000, prepare: producing(100, 1000) },
   { name: 'fetch-one', times: 1000, prepare: fetching(1, 100) },
   { name: 'fetch-100k', times: 200, prepare: fetching(100, 1000) },
   {
