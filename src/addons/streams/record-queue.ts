@@ -46,6 +46,8 @@ export class RecordQueue {
   readonly #first: Decoder
   readonly #others: readonly Decoder[] | null
   #records = NO_RECORDS
+  /** The same array as `#records` if the queue created it and may append to it, or else null. */
+  #appendable: InputRecord[] | null = null
   #next = 0
   #head: QueuedRecord | null = null
   /**
@@ -80,8 +82,16 @@ export class RecordQueue {
 
   /** Appends records. The queue may keep the array, so the caller must not modify it. */
   add(records: readonly InputRecord[]): void {
-    this.#records = this.length === 0 ? records : this.#records.slice(this.#next).concat(records)
-    this.#next = 0
+    if (this.length === 0) {
+      this.#records = records
+      return
+    }
+    // Copying the waiting records on every call would take quadratic time for many small arrays.
+    if (this.#appendable === null || this.#next >= this.length) {
+      this.#records = this.#appendable = this.#records.slice(this.#next)
+      this.#next = 0
+    }
+    for (const record of records) this.#appendable.push(record)
   }
 
   /** Returns the first readable record without removing it, or null if there is none. */
@@ -106,6 +116,7 @@ export class RecordQueue {
     this.#head = null
     if (++this.#next < this.#records.length) return
     this.#records = NO_RECORDS
+    this.#appendable = null
     this.#next = 0
   }
 }
@@ -133,5 +144,7 @@ function decode(source: Decoder, input: InputRecord): AnyRecord {
   const timestamp = source.timestamp?.(key, value, input.timestamp) ?? input.timestamp
   if (!(timestamp >= 0))
     throw new RangeError(`Invalid timestamp ${timestamp}: expected a number that is 0 or greater`)
+  if (timestamp === Infinity)
+    throw new RangeError('Invalid timestamp Infinity: expected a finite number')
   return { key, value, timestamp, headers: input.headers }
 }

@@ -46,6 +46,12 @@ export class TimeWindows {
    * Returns the windows that contain `timestamp`, earliest first. Windows are aligned to the epoch.
    */
   windowsFor(timestamp: number): Window[] {
+    // Beyond this limit, adding `advanceMs` may not change `start`, so the loop might never end.
+    if (timestamp > Number.MAX_SAFE_INTEGER) {
+      throw new RangeError(
+        `Invalid timestamp ${timestamp} for a window: expected at most 2^53 - 1 milliseconds`,
+      )
+    }
     const { sizeMs, advanceMs } = this
     const found: Window[] = []
     const first = Math.floor(Math.max(0, timestamp - sizeMs + advanceMs) / advanceMs) * advanceMs

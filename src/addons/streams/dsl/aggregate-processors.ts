@@ -95,9 +95,11 @@ export function aggregateWindows<K, V, VR>(
     }
     return (record) => {
       if (record.key === null) return context.drop('null-key-or-value')
+      // This throws for an invalid timestamp, which must not close the open windows.
+      const containing = windows.windowsFor(record.timestamp)
       time.ms = Math.max(time.ms, record.timestamp)
       const attempt = windowUpdater(context)
-      for (const window of windows.windowsFor(record.timestamp)) {
+      for (const window of containing) {
         if (window.end <= time.ms - windows.graceMs) context.drop('late')
         else attempt(() => update(record, window))
       }
