@@ -276,8 +276,8 @@ function serverOf({ env, node, metadata }: Broker, options: BrokerOptions): Requ
     layers: () => node.configLayers(),
     image: () => metadata.image(),
     onRequest: (slot, frame, start, end) => dispatch.start(slot, frame, start, end),
-    closed({ socket, heartbeatsOf }) {
-      groups.connectionClosed(socket.id)
+    closed({ id, heartbeatsOf }) {
+      groups.connectionClosed(id)
       if (heartbeatsOf >= 0) metadata.brokerDisconnected(heartbeatsOf)
     },
   }

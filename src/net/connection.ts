@@ -83,6 +83,8 @@ export interface ConnectionContext {
   readonly budget: ReceiveBudget
   readonly log: PeerLog
   readonly heartbeats: Heartbeats
+  /** Returns a higher number on each call. */
+  readonly nextConnectionId: () => number
   readonly limits: ConnectionLimits
   readonly onRequest: OnRequest
 }
@@ -97,6 +99,11 @@ export interface ConnectionContext {
 type State = 'open' | 'peer-ended' | 'stopping' | 'ending' | 'closed'
 
 export class Connection implements SocketEvents, BudgetHolder {
+  /**
+   * Unique within the node, and higher for a newer connection. `socket.id` is neither, because a
+   * node accepts sockets from several networks.
+   */
+  readonly id: number
   readonly socket: Socket
   readonly listenerName: string
   /** The client ID from the latest request header. */
@@ -144,6 +151,7 @@ export class Connection implements SocketEvents, BudgetHolder {
   #whenClosed: ((connection: Connection) => void)[] = []
 
   constructor(socket: Socket, listenerName: string, context: ConnectionContext) {
+    this.id = context.nextConnectionId()
     this.socket = socket
     this.listenerName = listenerName
     this.#context = context
@@ -156,8 +164,8 @@ export class Connection implements SocketEvents, BudgetHolder {
    * Returns the connection ID in Apache Kafka's format: local address, remote address and a number.
    */
   describe(): string {
-    const { local, remote, id } = this.socket
-    return `${local.host}:${local.port}-${remote.host}:${remote.port}-${id}`
+    const { local, remote } = this.socket
+    return `${local.host}:${local.port}-${remote.host}:${remote.port}-${this.id}`
   }
 
   /** Returns false once the connection can no longer send responses. */

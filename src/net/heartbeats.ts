@@ -4,7 +4,7 @@
 
 export interface HeartbeatSource {
   /** A newer connection has a higher ID. */
-  readonly socket: { readonly id: number }
+  readonly id: number
   /** The ID of the broker for which this is the newest heartbeat connection, or -1. */
   heartbeatsOf: number
 }
@@ -19,7 +19,7 @@ export class Heartbeats {
   heard(brokerId: number, source: HeartbeatSource): boolean {
     if (source.heartbeatsOf === brokerId) return true
     const before = this.#newest.get(brokerId)
-    if (before !== undefined && before.socket.id > source.socket.id) return false
+    if (before !== undefined && before.id > source.id) return false
     if (before !== undefined) before.heartbeatsOf = -1
     this.closed(source)
     source.heartbeatsOf = brokerId

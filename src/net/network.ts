@@ -61,6 +61,7 @@ export interface SocketEvents {
 }
 
 export interface Socket {
+  /** Unique only within the socket's network. Use `Connection.id` to identify a client. */
   readonly id: number
   /** The peer's certificate in DER. It is available after the TLS handshake. */
   readonly peerCertificate?: Uint8Array

@@ -28,6 +28,7 @@ import { Listener } from '../../src/net/listener.ts'
 import { memoryNetwork } from '../../src/net/memory-network.ts'
 import { PeerLog } from '../../src/net/peer-log.ts'
 import { ReceiveBudget } from '../../src/net/receive-budget.ts'
+import { counter } from '../support/counter.ts'
 
 const HOST = '127.0.0.1'
 const TOPIC_ID = 'dG9waWMtaWQtMTIzNDU2Nw'
@@ -105,6 +106,7 @@ export class FakeCluster {
         budget: new ReceiveBudget(this.clock, deadlines, { maxBytes: 1e9, patienceMs: 1000 }),
         log: new PeerLog(this.clock, (_level, line) => this.asked.push(line)),
         heartbeats: new Heartbeats(),
+        nextConnectionId: counter(),
         limits: {
           maxFrameBytes: 1e8,
           maxQueuedBytes: 1e6,

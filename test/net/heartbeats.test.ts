@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { Heartbeats } from '../../src/net/heartbeats.ts'
 
 function source(id: number) {
-  return { socket: { id }, heartbeatsOf: -1 }
+  return { id, heartbeatsOf: -1 }
 }
 
 test('only the newest connection represents a broker, even if heartbeats arrive late', () => {

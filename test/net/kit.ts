@@ -12,6 +12,7 @@ import type { MemoryNetworkOptions } from '../../src/net/memory-network.ts'
 import type { Network, Socket } from '../../src/net/network.ts'
 import { PeerLog } from '../../src/net/peer-log.ts'
 import { ReceiveBudget } from '../../src/net/receive-budget.ts'
+import { counter } from '../support/counter.ts'
 
 const LIMITS: ConnectionLimits = {
   maxFrameBytes: 100 * 1024 * 1024,
@@ -92,6 +93,7 @@ export class World {
       budget: this.budget,
       log: new PeerLog(this.clock, (_level, line) => this.lines.push(line)),
       heartbeats: new Heartbeats(),
+      nextConnectionId: counter(),
       limits: { ...LIMITS, ...options.limits },
       onRequest,
     }

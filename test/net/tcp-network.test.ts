@@ -17,6 +17,7 @@ import { ReceiveBudget } from '../../src/net/receive-budget.ts'
 import { tcpNetwork } from '../../src/net/tcp-network.ts'
 import { FakeRegion } from './fake-region.ts'
 import { request } from './kit.ts'
+import { counter } from '../support/counter.ts'
 
 const LOOPBACK = { host: '127.0.0.1', port: 0 }
 
@@ -55,6 +56,7 @@ describe.each(['scratch', 'data'] as const)('a TCP listener in %s read mode', (r
         budget,
         log: new PeerLog(clock, () => undefined),
         heartbeats: new Heartbeats(),
+        nextConnectionId: counter(),
         limits: {
           maxFrameBytes: 1e8,
           maxQueuedBytes: 1e6,

@@ -25,6 +25,7 @@ export interface ConnectionDeps {
 
 export function connectionContext(config: BrokerConfig, deps: ConnectionDeps): ConnectionContext {
   const { clock, deadlines, flushQueue, peers, onRequest } = deps
+  let lastConnectionId = 0
   return {
     clock,
     deadlines,
@@ -36,6 +37,7 @@ export function connectionContext(config: BrokerConfig, deps: ConnectionDeps): C
     }),
     log: peers,
     heartbeats: new Heartbeats(),
+    nextConnectionId: () => ++lastConnectionId,
     limits: {
       maxFrameBytes: config.get('socket.request.max.bytes'),
       maxQueuedBytes: config.get('samsa.connection.in.flight.bytes'),

@@ -67,7 +67,7 @@ function clientsOf({ node, telemetry }: ReportSources): ClientsReport {
 function connectionReport(connection: Connection): ConnectionReport {
   const { socket, clientId, listenerName: listener, session, principal } = connection
   return {
-    id: socket.id,
+    id: connection.id,
     clientId,
     ...softwareOf(connection),
     host: socket.remote.host,

@@ -91,7 +91,7 @@ function openSession(context: Context, request: Request): ShareSession | null | 
   const { connection } = context
   return shareSessions.begin(
     { ...of, partitions, forgotten },
-    { id: connection.socket.id, whenClosed: (run) => connection.whenClosed(run) },
+    { id: connection.id, whenClosed: (run) => connection.whenClosed(run) },
   )
 }
 

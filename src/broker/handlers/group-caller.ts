@@ -8,12 +8,12 @@ import type { RequestContext } from './handler.ts'
 export function callerOf(
   context: Pick<RequestContext<never>, 'version' | 'clientId' | 'connection'>,
 ): Caller {
-  const { socket } = context.connection
+  const { id, socket } = context.connection
   return {
     apiVersion: context.version,
     clientId: context.clientId ?? '',
     clientHost: javaHost(socket.remote.host),
-    connection: socket.id,
+    connection: id,
   }
 }
 

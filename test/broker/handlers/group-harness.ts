@@ -79,7 +79,7 @@ export class GroupHarness {
       version,
       clientId,
       rights: null,
-      connection: { socket: { id: 1, remote: { host: '::1', port: 1 } } },
+      connection: { id: 1, socket: { remote: { host: '::1', port: 1 } } },
       later: () => later,
     }
     const body = decode(api.request, version, encode(api.request, version, request as never))
