@@ -15,6 +15,7 @@ import { SaslError } from './sasl-listener.ts'
 const MECHANISMS: readonly ScramMechanism[] = ['SCRAM-SHA-256', 'SCRAM-SHA-512']
 const SALT_BYTES = 24
 const PARTS = ['name', 'password', 'iterations', 'salt', 'saltedpassword']
+const PLAIN_NAME = /^[\w.@-]+$/
 const BASE64 = /^[A-Za-z0-9+/]+={0,2}$/
 
 export interface ScramUser extends ScramCredential {
@@ -35,8 +36,9 @@ export function scramUsers(text: string, random: Random): ScramUser[] {
 }
 
 /**
- * Parses one user. Throws SaslError. To avoid revealing secrets, its message quotes no value other
- * than `name` and `iterations`.
+ * Parses one user. Throws SaslError. After a mistyped separator, any value may include the
+ * password, so the message quotes only a name without special characters and a numeric
+ * `iterations`.
  */
 export function scramUser(text: string, random: Random): ScramUser {
   const match = /^(SCRAM-SHA-(?:256|512))=\[(.*)\]$/s.exec(text.trim())
@@ -56,10 +58,14 @@ export function scramUser(text: string, random: Random): ScramUser {
     password === undefined
       ? bytesOf(parts, 'saltedpassword')
       : saltedPassword(mechanism, password, by.salt, iterations)
-  if (salted === undefined)
-    throw refused(`${name} needs password=PASSWORD or saltedpassword=BASE64`)
+  const user = PLAIN_NAME.test(name) ? name : 'the user'
+  if (salted === undefined) {
+    throw refused(
+      `${user} needs password=PASSWORD or saltedpassword=BASE64. Separate the pairs with commas`,
+    )
+  }
   if (password === undefined && !parts.has('salt')) {
-    throw refused(`${name} needs salt=BASE64 in addition to saltedpassword`)
+    throw refused(`${user} needs salt=BASE64 in addition to saltedpassword`)
   }
   const { salt, storedKey, serverKey } = credentialOfSalted(mechanism, salted, by)
   return {
@@ -89,8 +95,9 @@ function iterationsOf(text: string | undefined): number {
   if (text === undefined) return MIN_ITERATIONS
   const iterations = /^\d{1,9}$/.test(text) ? Number(text) : 0
   if (iterations >= MIN_ITERATIONS && iterations <= MAX_ITERATIONS) return iterations
+  const actual = /^\d+$/.test(text) ? `is '${text}', but ` : ''
   throw refused(
-    `iterations is '${text}', but must be an integer from ${MIN_ITERATIONS} to ${MAX_ITERATIONS}`,
+    `iterations ${actual}must be an integer from ${MIN_ITERATIONS} to ${MAX_ITERATIONS}`,
   )
 }
 

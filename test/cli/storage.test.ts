@@ -264,6 +264,9 @@ test.each([
   ['SCRAM-SHA-256=[name=a,saltedpassword=aaaa]', /needs salt=BASE64/],
   ['SCRAM-SHA-256=[name=a,salt=hidden!,password=hidden]', /salt is not valid base64/],
   ['SCRAM-SHA-256=[name=a,password=hidden,iterations=9]', /an integer from 4096 to 16384/],
+  ['SCRAM-SHA-256=[name=a;password=hidden]', /needs password=PASSWORD.*commas/],
+  ['SCRAM-SHA-256=[name=a password=hidden,saltedpassword=aaaa]', /needs salt=BASE64/],
+  ['SCRAM-SHA-256=[name=a,iterations=8192 password=hidden]', /an integer from 4096 to 16384/],
   ['SCRAM-SHA-256=[name=a,password=hidden,hidden]', /with the keys name, password/],
 ])('rejects --add-scram %s without showing the password', async (user, sentence) => {
   const formatted = storage(prepared(), [...FORMAT, '--add-scram', user])
