@@ -9,8 +9,8 @@ export interface LoginModule {
 }
 
 /**
- * A JAAS syntax error. The message may name a section, login module or option, but omits option
- * values, which may be passwords.
+ * A JAAS syntax error. The message gives positions instead of names, because the parser takes parts
+ * of a badly quoted password for names.
  */
 export class JaasError extends Error {
   override readonly name = 'JaasError'
@@ -34,12 +34,13 @@ export function parseJaasFile(text: string): ReadonlyMap<string, readonly LoginM
   const words = tokens(text)
   const sections = new Map<string, readonly LoginModule[]>()
   while (words.length > 0) {
-    const name = take(words, 'the name of a section')
-    if (sections.has(name)) throw new JaasError(`the section ${name} is defined twice`)
-    expectWord(words, '{', `after ${name}`)
-    sections.set(name, readModules(words))
-    expectWord(words, '}', `at the end of ${name}`)
-    expectWord(words, ';', `after the section ${name}`)
+    const name = take(words, 'the name of a section is missing')
+    const section = `the section ${name.position}`
+    if (sections.has(name.text)) throw new JaasError(`${section} is defined twice`)
+    expectWord(words, '{', `after the section name ${name.position}`)
+    sections.set(name.text, readModules(words))
+    expectWord(words, '}', `at the end of ${section}`)
+    expectWord(words, ';', `after ${section}`)
   }
   return sections
 }
@@ -47,21 +48,25 @@ export function parseJaasFile(text: string): ReadonlyMap<string, readonly LoginM
 interface Token {
   readonly text: string
   readonly isQuoted: boolean
+  /** For error messages, such as "at line 1, column 5". */
+  readonly position: string
 }
 
 function readModules(words: Token[]): LoginModule[] {
   const modules: LoginModule[] = []
   while (words.length > 0 && !isSign(words[0], '}')) {
-    const className = take(words, 'a login module')
-    const flag = take(words, `a control flag after ${className}`)
-    if (!FLAGS.includes(flag.toLowerCase())) {
-      throw new JaasError(`expected one of ${FLAGS.join(', ')} after ${className}`)
+    const { text: className, position } = take(words, 'a login module is missing')
+    const module = `the login module ${position}`
+    const flag = take(words, `a control flag is missing after ${module}`)
+    if (!FLAGS.includes(flag.text.toLowerCase())) {
+      throw new JaasError(`expected one of ${FLAGS.join(', ')} after ${module}`)
     }
     const options = new Map<string, string>()
     while (!isSign(words[0], ';')) {
-      const name = take(words, `a semicolon after the options of ${className}`)
-      expectWord(words, '=', `after the option ${name}`)
-      options.set(name, take(words, `the value of the option ${name}`))
+      const name = take(words, `a semicolon is missing after the options of ${module}`)
+      expectWord(words, '=', `after the option name ${name.position}`)
+      const value = take(words, `a value is missing for the option ${name.position}`)
+      options.set(name.text, value.text)
     }
     words.shift()
     modules.push({ className, options })
@@ -73,11 +78,11 @@ function isSign(token: Token | undefined, sign: string): boolean {
   return token !== undefined && !token.isQuoted && token.text === sign
 }
 
-function take(words: Token[], what: string): string {
+function take(words: Token[], messageIfMissing: string): Token {
   const word = words.shift()
   const isMissing = word === undefined || (!word.isQuoted && /^[{};=]$/.test(word.text))
-  if (isMissing) throw new JaasError(`${what} is missing`)
-  return word.text
+  if (isMissing) throw new JaasError(messageIfMissing)
+  return word
 }
 
 function expectWord(words: Token[], sign: string, where: string): void {
@@ -91,17 +96,23 @@ function tokens(saved: string): Token[] {
   const pattern =
     /\s+|\/\/.*|#.*|\/\*[\s\S]*?\*\/|"((?:[^"\\\n]|\\.)*)"|'((?:[^'\\\n]|\\.)*)'|([{};=])|([^\s{};="']+)/y
   const found: Token[] = []
+  let [line, lineStart] = [1, 0]
   while (pattern.lastIndex < text.length) {
     const match = pattern.exec(text)
     if (match === null) throw new JaasError('a closing quote is missing')
-    const [, double, single, sign, bare] = match
+    const [whole, double, single, sign, bare] = match
+    const position = `at line ${line}, column ${match.index - lineStart + 1}`
+    if (whole.includes('\n')) {
+      line += whole.split('\n').length - 1
+      lineStart = match.index + whole.lastIndexOf('\n') + 1
+    }
     const quoted = double ?? single
     if (bare !== undefined && /^[\u2018\u2019\u201c-\u201f]/.test(bare)) {
       throw new JaasError('a value is in typographic quotes. Use straight quotes (" or \')')
     }
-    if (quoted !== undefined) found.push({ text: unescaped(quoted), isQuoted: true })
+    if (quoted !== undefined) found.push({ text: unescaped(quoted), isQuoted: true, position })
     else if (sign !== undefined || bare !== undefined) {
-      found.push({ text: (sign ?? bare)!, isQuoted: false })
+      found.push({ text: (sign ?? bare)!, isQuoted: false, position })
     }
   }
   return found

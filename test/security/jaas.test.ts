@@ -33,7 +33,13 @@ test('parses a JAAS file with sections, comments and several modules', () => {
 test.each([
   [`${PLAIN} required a="b"`, /a semicolon/],
   [`${PLAIN} a="secret";`, /one of required, requisite/],
-  [`${PLAIN} required a "secret";`, /'=' is missing after the option a/],
+  [`${PLAIN} required a "secret";`, /'=' is missing after the option name at line 1, column 66/],
+  ['X required password=my secret;', /'=' is missing after the option name at line 1, column 24/],
+  ['X required\n  password="my"secret"x";', /option name at line 2, column 16/],
+  ['X required password=my secret=;', /a value is missing/],
+  ['X required password=my;secret;', /a control flag is missing/],
+  ['X required password=my;secret word;', /one of required, requisite/],
+  ['X required password=my;secret required', /a semicolon/],
   [`${PLAIN} required a="secret;`, /a closing quote is missing/],
   ['', /login module, but found 0/],
   [`${PLAIN} required; ${PLAIN} required;`, /login module, but found 2/],
@@ -48,4 +54,9 @@ test('ignores invisible trailing characters and rejects typographic quotes', () 
     expect(parseJaasConfig(text + end).options.get('a')).toBe('b')
   }
   expect(() => parseJaasConfig(text.replace('"b"', '“b”'))).toThrow(/typographic quotes/)
+})
+
+test('does not reveal a part of a password that is parsed as a section name', () => {
+  const parse = () => parseJaasFile('KafkaServer { X required password=my;};secret; };')
+  expect(parse).toThrow("'{' is missing after the section name at line 1, column 40")
 })
