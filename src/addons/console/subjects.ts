@@ -1,6 +1,12 @@
 // Describes the subjects of a schema registry for the Schemas page. Schemas are not parsed, so the
 // page also shows schemas that Samsa cannot decode records with.
-import { readableSchema, type RegistryClient, RegistryError } from '../registry/serde/index.ts'
+import {
+  contextPrefixOf,
+  inContextOf,
+  readableSchema,
+  type RegistryClient,
+  RegistryError,
+} from '../registry/serde/index.ts'
 import type { ClusterSession } from './cluster-session.ts'
 import type {
   Referrers,
@@ -61,7 +67,7 @@ export async function describeVersion(
   const found = await registry.storedVersion(name.subject, versionIn(name), { withDeleted: true })
   const references = found.references.map((reference) => ({
     name: reference.name,
-    subject: inContextOf(name.subject, reference.subject),
+    subject: listedName(name.subject, reference.subject),
     version: reference.version,
   }))
   return { ...found, text: readableSchema(found.text), references }
@@ -93,12 +99,12 @@ async function referrersWithId(
   id: number,
   target: VersionName,
 ): Promise<VersionName[] | null> {
-  const versions = await registry.versionsWithId(id, contextOf(target.subject))
+  const versions = await registry.versionsWithId(id, contextPrefixOf(target.subject))
   const [first] = versions
   if (first === undefined) return null
   const { references } = await registry.storedVersion(first.subject, first.version)
   const isReferrer = references.some(({ subject }) => {
-    return inContextOf(first.subject, subject) === target.subject
+    return listedName(first.subject, subject) === target.subject
   })
   return isReferrer ? versions : null
 }
@@ -108,15 +114,9 @@ function versionIn({ version }: VersionName): number {
   throw new ConsoleError(`Invalid version '${version}': expected a positive integer.`, 400)
 }
 
-/** Returns the context prefix of a subject, such as `:.eu:`, or '' in the default context. */
-function contextOf(subject: string): string {
-  return /^:\.[^:]*:/.exec(subject)?.[0] ?? ''
-}
-
-/** Resolves a referenced subject. Without a prefix, it is in the context of the referrer. */
-function inContextOf(referrer: string, subject: string): string {
-  if (contextOf(subject) === '') return contextOf(referrer) + subject
-  return subject.replace(/^:\.:/, '')
+/** Returns the name under which the registry lists a referenced subject. */
+function listedName(referrer: string, subject: string): string {
+  return inContextOf(referrer, subject).replace(/^:\.:/, '')
 }
 
 /**

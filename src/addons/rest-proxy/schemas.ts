@@ -161,7 +161,7 @@ async function find(
   selector: SchemaSelector,
 ): Promise<{ subject: string; registered: RegisteredSchema }> {
   if (selector.id !== undefined) {
-    const registered = await registry.schema(selector.id)
+    const registered = await registry.schema(selector.id, selector.subject)
     return { subject: subjectOf(selector, registered.schema.name), registered }
   }
   if (selector.given === undefined) {

@@ -291,7 +291,7 @@ async function registered(
   { subject, given, references }: { subject: string; given: string; references: readonly string[] },
 ) {
   if (given === 'latest') return registry.version(subject)
-  if (ID.test(given)) return registry.schema(Number(given))
+  if (ID.test(given)) return registry.schema(Number(given), subject)
   if (!isSchemaText(given)) {
     throw usageFailure(
       `Cannot register ${given}: expected a file that ends in .avsc, .proto or .json.`,
@@ -299,7 +299,7 @@ async function registered(
   }
   return registry.register(
     subject,
-    await withReferences(registry, schemaOfFile(context, given), references),
+    await withReferences(registry, subject, schemaOfFile(context, given), references),
   )
 }
 

@@ -17,9 +17,13 @@ export function schemaOfFile(context: CommandContext, path: string): SchemaToReg
   return wrappedSchema(text) ?? { type: isAvro ? 'AVRO' : 'JSON', text }
 }
 
-/** Adds references given as NAME=SUBJECT[:VERSION]. They replace those of the same name. */
+/**
+ * Adds references given as NAME=SUBJECT[:VERSION] to a schema for the subject `referrer`. They
+ * replace those of the same name.
+ */
 export async function withReferences(
   registry: RegistryClient,
+  referrer: string,
   schema: SchemaToRegister,
   options: readonly string[],
 ): Promise<SchemaToRegister> {
@@ -33,10 +37,15 @@ export async function withReferences(
       )
     }
     const version =
-      (given ?? 'latest') === 'latest' ? await registry.latestVersion(subject) : Number(given)
+      (given ?? 'latest') === 'latest'
+        ? await registry.latestVersion(subject, referrer)
+        : Number(given)
     references.set(name, { name, subject, version })
   }
-  return { ...schema, references: await registry.importsOf(schema, [...references.values()]) }
+  return {
+    ...schema,
+    references: await registry.importsOf(referrer, schema, [...references.values()]),
+  }
 }
 
 /**

@@ -1,5 +1,6 @@
 import { request } from 'node:http'
 import { describe, expect, test } from 'vitest'
+import { RegistryClient } from '../../../src/addons/registry/serde/index.ts'
 import { Budget, MAX_PENDING_BYTES } from '../../../src/addons/rest-proxy/sender.ts'
 import { ObjectSplitter } from '../../../src/addons/rest-proxy/v3/object-splitter.ts'
 import { SocketStream } from '../../../src/net/rest/socket-stream.ts'
@@ -221,6 +222,34 @@ describe('records', () => {
       { ...shown, subject: 't-a.Order' },
     ])
     expect(answers.slice(5)).toEqual([422, 422, 400, 400, 400, 400])
+  })
+
+  test("resolves schema IDs and references in the subject's context", async () => {
+    const { bench, play, whole } = await proxied()
+    const { network, clock } = bench
+    const registry = new RegistryClient({ url: 'http://localhost:8081', network, clock })
+    const avro = (schema) => ({ type: 'AVRO' as const, text: JSON.stringify(schema) })
+    const item = (type) => avro({ type: 'record', name: 'Item', fields: [{ name: 'id', type }] })
+    // Both contexts have the subject `item` and the ID 1, with different schemas.
+    await play(registry.register('item', item('double')))
+    await play(registry.register(':.eu:item', item('int')))
+    const references = [{ name: 'Item', subject: 'item', version: 1 }]
+    const items = { ...avro({ type: 'array', items: 'Item' }), references }
+    await play(registry.register(':.eu:items', items))
+    const values = [
+      { subject: 'item', schema_id: 1, data: { id: 1 } },
+      { subject: ':.eu:item', data: { id: 1 } },
+      { subject: ':.eu:item', schema_id: 1, data: { id: 1 } },
+      { subject: ':.eu:item', type: 'AVRO', schema: item('int').text, data: { id: 1 } },
+      { subject: ':.eu:items', data: [{ id: 1 }] },
+      { subject: ':.eu:items', schema_id: 2, data: [{ id: 1 }] },
+    ]
+    const { all } = await whole(
+      'POST ~/topics/t/records',
+      lines(...values.map((value) => ({ value }))),
+    )
+    // The prefix takes 5 bytes, a double 8, this int 1, and the array 2 more.
+    expect(all.map((one) => one.value?.size ?? one.message)).toEqual([13, 6, 6, 6, 8, 8])
   })
 
   test('a batch reports its successes and failures', async () => {

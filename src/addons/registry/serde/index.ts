@@ -10,3 +10,4 @@ export type { RegistryOptions, SchemaToRegister, SubjectVersion } from './regist
 export { type DecodedRecord, type RecordWriter, SchemaRecords } from './schema-records.ts'
 export { openValueSerde } from './value-serde.ts'
 export { type SchemaKey, schemaKeyOf } from './wire.ts'
+export { contextPrefixOf, inContextOf } from './contexts.ts'

@@ -15,6 +15,7 @@ import {
 import { parseProto } from '../formats/protobuf/syntax.ts'
 import { wellKnownFile } from '../formats/protobuf/well-known.ts'
 import { shortened } from '../formats/errors.ts'
+import { contextPrefixOf, inContextOf, withoutContext } from './contexts.ts'
 import type { SchemaKey } from './wire.ts'
 
 export interface RegistryOptions {
@@ -132,21 +133,26 @@ export class RegistryClient {
   }
 
   /**
-   * Fetches a schema by ID or GUID. Like all async methods of this class, it rejects with
-   * RegistryError or InvalidSchema.
+   * Fetches a schema by ID or GUID. An ID is looked up in the context of `subject`, if given. Like
+   * all async methods of this class, it rejects with RegistryError or InvalidSchema.
    */
-  schema(key: SchemaKey): Promise<RegisteredSchema> {
-    const known = this.#entry(key)
+  schema(key: SchemaKey, subject = ''): Promise<RegisteredSchema> {
+    const cacheKey = cacheKeyOf(key, subject)
+    const known = this.#entry(cacheKey)
     if (known !== undefined) return known.pending
+    // A GUID belongs to no context, and the registry qualifies its references.
+    const context = typeof key === 'number' ? contextPrefixOf(subject) : ''
     const path =
-      typeof key === 'number' ? `/schemas/ids/${key}` : `/schemas/guids/${encodeURIComponent(key)}`
+      typeof key === 'number'
+        ? `/schemas/ids/${key}${contextQuery(context)}`
+        : `/schemas/guids/${encodeURIComponent(key)}`
     const entry: Entry = {
       length: 0,
       pending: this.#fetchSchema('GET', path)
-        .then((answer) => this.#parsed(answer))
+        .then((answer) => this.#parsed(answer, context))
         .then(
           ({ id, schema, length }) => {
-            if (this.#cache.get(key) === entry) this.#cachedLength += entry.length = length
+            if (this.#cache.get(cacheKey) === entry) this.#cachedLength += entry.length = length
             this.#evict()
             return (entry.found = { id: typeof key === 'number' ? key : id, schema })
           },
@@ -156,7 +162,7 @@ export class RegistryClient {
           },
         ),
     }
-    this.#cache.set(key, entry)
+    this.#cache.set(cacheKey, entry)
     this.#evict()
     return entry.pending
   }
@@ -165,8 +171,8 @@ export class RegistryClient {
    * Returns a cached schema without sending a request. If a failed lookup is cached, throws its
    * error.
    */
-  known(key: SchemaKey): RegisteredSchema | undefined {
-    const entry = this.#entry(key)
+  known(key: SchemaKey, subject = ''): RegisteredSchema | undefined {
+    const entry = this.#entry(cacheKeyOf(key, subject))
     if (entry?.failure !== undefined) throw entry.failure.error
     return entry?.found
   }
@@ -174,12 +180,15 @@ export class RegistryClient {
   async version(subject: string, version: number | 'latest' = 'latest'): Promise<RegisteredSchema> {
     const { id, schema } = await this.#parsed(
       await this.#fetchSchema('GET', `${pathOf(subject)}/versions/${version}`),
+      subject,
     )
     return { id, schema }
   }
 
-  async latestVersion(subject: string): Promise<number> {
-    return Number((await this.#fetchSchema('GET', `${pathOf(subject)}/versions/latest`)).version)
+  /** Returns the latest version number. A subject without a prefix is in the context of `referrer`. */
+  async latestVersion(subject: string, referrer = ''): Promise<number> {
+    const path = `${pathOf(inContextOf(referrer, subject))}/versions/latest`
+    return Number((await this.#fetchSchema('GET', path)).version)
   }
 
   /** Returns all versions of a subject, oldest first, including soft-deleted ones. */
@@ -191,7 +200,7 @@ export class RegistryClient {
         'GET',
         `${pathOf(subject)}/versions/${version}?deleted=true`,
       )
-      const { id, schema } = await this.#parsed(found)
+      const { id, schema } = await this.#parsed(found, subject)
       versions.push({ id, schema, version, references: found.references ?? [] })
     }
     return versions
@@ -255,8 +264,7 @@ export class RegistryClient {
    * such as `:.eu:`.
    */
   async versionsWithId(id: number, context = ''): Promise<Omit<SchemaReference, 'name'>[]> {
-    const query = context === '' ? '' : `?subject=${encodeURIComponent(context)}`
-    const path = `/schemas/ids/${id}/versions${query}`
+    const path = `/schemas/ids/${id}/versions${contextQuery(context)}`
     const found = (await this.#list(path)) as (Partial<SchemaReference> | null)[]
     return found.flatMap((each) => {
       if (typeof each?.subject !== 'string') return []
@@ -266,10 +274,12 @@ export class RegistryClient {
 
   /**
    * Returns the version that a schema has in a subject, or undefined if it is not registered there.
-   * The ID is looked up in the default context.
    */
   async versionIn(subject: string, id: number): Promise<number | undefined> {
-    return (await this.versionsWithId(id)).findLast((each) => each.subject === subject)?.version
+    const versions = await this.versionsWithId(id, contextPrefixOf(subject))
+    // All results are in one context. If the URL selects it, only their names have its prefix.
+    const name = withoutContext(subject)
+    return versions.findLast((each) => withoutContext(each.subject) === name)?.version
   }
 
   /**
@@ -281,19 +291,21 @@ export class RegistryClient {
     given: SchemaToRegister,
     { isLookUp = false } = {},
   ): Promise<RegisteredSchema> {
-    const { type, text, references = await this.importsOf(given) } = given
+    const { type, text, references = await this.importsOf(subject, given) } = given
     const body = { schema: text, ...(type !== 'AVRO' && { schemaType: type }), references }
     const answer = await this.#call('POST', pathOf(subject) + (isLookUp ? '' : '/versions'), body)
     const id = (answer as SchemaResponse | null)?.id
     if (typeof id !== 'number') throw this.#unexpectedResponse()
-    return this.schema(id)
+    return this.schema(id, subject)
   }
 
   /**
    * Returns `known`, plus a reference for each further Protobuf import whose path is the name of a
-   * subject. Imports of well-known files need no reference and are skipped.
+   * subject in the context of `subject`. Imports of well-known files need no reference and are
+   * skipped.
    */
   async importsOf(
+    subject: string,
     { type, text }: SchemaToRegister,
     known: readonly SchemaReference[] = [],
   ): Promise<SchemaReference[]> {
@@ -301,7 +313,8 @@ export class RegistryClient {
     for (const { path } of type === 'PROTOBUF' ? parseProto(text).imports : []) {
       if (wellKnownFile(path) !== undefined || known.some(({ name }) => name === path)) continue
       try {
-        references.push({ name: path, subject: path, version: await this.latestVersion(path) })
+        const version = await this.latestVersion(path, subject)
+        references.push({ name: path, subject: path, version })
       } catch (error) {
         // Skip an import that has no subject. If the schema needs it, the registry reports it as
         // missing.
@@ -329,7 +342,11 @@ export class RegistryClient {
     }
   }
 
-  async #parsed(answer: SchemaResponse): Promise<RegisteredSchema & { length: number }> {
+  /** Parses a schema. Its references are resolved in the context of `ownSubject`. */
+  async #parsed(
+    answer: SchemaResponse,
+    ownSubject: string,
+  ): Promise<RegisteredSchema & { length: number }> {
     const type = SCHEMA_TYPES.find((each) => each === (answer.schemaType ?? 'AVRO'))
     if (type === undefined)
       throw new InvalidSchema(
@@ -338,9 +355,10 @@ export class RegistryClient {
     const references: ResolvedReference[] = []
     const seen = new Set<string>()
     let length = answer.schema.length
-    const follow = async (from: SchemaResponse): Promise<void> => {
-      for (const { name, subject, version } of from.references ?? []) {
+    const follow = async (from: SchemaResponse, referrer: string): Promise<void> => {
+      for (const { name, subject: target, version } of from.references ?? []) {
         if (seen.has(name)) continue
+        const subject = inContextOf(referrer, target)
         if (seen.add(name).size > MAX_REFERENCES || length > MAX_TOTAL_LENGTH) {
           throw new InvalidSchema(
             `The schema's references exceed the limit of ${MAX_REFERENCES} schemas or ` +
@@ -351,11 +369,11 @@ export class RegistryClient {
         const path = `${pathOf(subject)}/versions/${encodeURIComponent(version)}?deleted=true`
         const referred = await this.#fetchSchema('GET', path)
         length += referred.schema.length
-        await follow(referred)
+        await follow(referred, subject)
         references.push({ name, text: referred.schema })
       }
     }
-    await follow(answer)
+    await follow(answer, ownSubject)
     const id = typeof answer.id === 'number' ? answer.id : 0
     return { id, length, schema: parseSchema({ type, text: answer.schema, references }) }
   }
@@ -488,6 +506,15 @@ function loginOf({ username, password }: URL): string | undefined {
       Buffer.from(escapes.replaceAll('%', ''), 'hex').toString(),
     )
   return `${plain(username)}:${plain(password)}`
+}
+
+function cacheKeyOf(key: SchemaKey, subject: string): SchemaKey {
+  const context = subject === '' ? '' : contextPrefixOf(subject)
+  return context === '' ? key : `${context}${key}`
+}
+
+function contextQuery(context: string): string {
+  return context === '' ? '' : `?subject=${encodeURIComponent(Buffer.from(context).toString())}`
 }
 
 function pathOf(subject: string): string {

@@ -44,7 +44,8 @@ export async function openValueSerde(
   const fetched = new Map<SchemaKey, FramedDecoder<unknown>>([[own.id, decoderOf(own)]])
   const fetch = async (key: SchemaKey): Promise<void> => {
     try {
-      if (fetched.size < MAX_CACHED_SCHEMAS) fetched.set(key, decoderOf(await registry.schema(key)))
+      if (fetched.size < MAX_CACHED_SCHEMAS)
+        fetched.set(key, decoderOf(await registry.schema(key, subject)))
     } catch (error) {
       if (error instanceof RegistryError && error.status !== 404) throw error
     }
@@ -72,7 +73,7 @@ export async function openValueSerde(
       const decode = fetched.get(key)
       if (decode !== undefined) return decode(bytes).value
       // This throws the registry's error if a recent lookup failed.
-      registry.known(key)
+      registry.known(key, subject)
       throw new InvalidRecord(
         fetched.size < MAX_CACHED_SCHEMAS
           ? `The schema ${key} is not in the registry, or has not been fetched yet. Call the ` +
