@@ -1,6 +1,6 @@
 // The broker's log: one line for each event, as text or JSON. Output and clock are passed in. Names
-// and values may come from clients, so the text format escapes control characters: they can neither
-// start a new line nor control the terminal. The JSON format uses standard JSON escaping.
+// and values may come from clients, so both formats escape control characters: they can neither
+// start a new line nor control the terminal.
 import { type Clock, isoTime, systemClock } from './clock.ts'
 import { printable } from './printable.ts'
 
@@ -100,5 +100,6 @@ function factText(value: string | number | boolean | null): string {
 }
 
 function jsonLine(time: number, level: LogLevel, message: string, facts?: Facts): string {
-  return `${JSON.stringify({ time: isoTime(time), level, message, ...facts })}\n`
+  // JSON.stringify leaves some control characters unescaped. Their \u escapes are valid JSON.
+  return `${printable(JSON.stringify({ time: isoTime(time), level, message, ...facts }))}\n`
 }

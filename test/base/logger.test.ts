@@ -59,3 +59,10 @@ test('writes lines in the JSON format as valid JSON', () => {
     n: 1,
   })
 })
+
+test('the JSON format escapes terminal controls and keeps the values', () => {
+  const client = '\u009b31m\u007f\u2028\u202e\\\u009b'
+  const text = logged({ format: 'json' }, (log) => log.info(client, { client }))
+  expect(text).toMatch(/^[ -~]+\n$/)
+  expect(JSON.parse(text)).toMatchObject({ message: client, client })
+})
