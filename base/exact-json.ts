@@ -3,33 +3,53 @@
 
 const DIGITS = /-?\d{16,}/g
 /**
- * A lone surrogate that marks a quoted integer. Text decoded from UTF-8 can never start with it.
+ * A long integer passes through JSON.parse and JSON.stringify as a string that starts with a mark:
+ * this lone surrogate, a number and a colon. The number is chosen so that no other string has it.
  */
-const MARK = '\u{DFFF}'
-const MARKED = /"\\udfff(-?\d+)"/g
+const SURROGATE = '\u{DFFF}'
+const FIRST_MARK = `${SURROGATE}0:`
+/** Matches a mark in the output of JSON.stringify, which escapes lone surrogates. */
+const MARKS = /\\udfff\d+:/g
 
 /** Like JSON.parse, but returns unsafe integers as bigint. Throws SyntaxError. */
 export function parseExact(text: string): unknown {
-  const marked = markLongIntegers(text)
+  let mark = FIRST_MARK
+  let marked = markLongIntegers(text, mark)
   if (marked === text) return JSON.parse(text) as unknown
+  if (/\\udfff|\u{DFFF}/iu.test(text)) {
+    mark = unusedMark(JSON.stringify(JSON.parse(text)))
+    marked = markLongIntegers(text, mark)
+  }
   return JSON.parse(marked, (_, value: unknown) => {
-    return typeof value === 'string' && value.startsWith(MARK) ? BigInt(value.slice(1)) : value
+    const isMarked = typeof value === 'string' && value.startsWith(mark)
+    return isMarked ? BigInt(value.slice(mark.length)) : value
   }) as unknown
 }
 
 /** Like JSON.stringify, but also accepts the bigint values that `parseExact` returns. */
 export function textOfExact(value: unknown, indent = 0): string | undefined {
-  let hasLong = false
-  const text = JSON.stringify(
-    value,
-    (_, each: unknown) => {
-      if (typeof each !== 'bigint') return each
-      hasLong = true
-      return `${MARK}${each}`
-    },
-    indent,
-  ) as string | undefined
-  return hasLong ? text!.replace(MARKED, '$1') : text
+  let mark = FIRST_MARK
+  let longs = 0
+  const replacer = (_: string, each: unknown): unknown => {
+    if (typeof each !== 'bigint') return each
+    longs++
+    return `${mark}${each}`
+  }
+  let text = JSON.stringify(value, replacer, indent)
+  if (longs === 0) return text
+  if (text.match(MARKS)!.length > longs) {
+    mark = unusedMark(text)
+    text = JSON.stringify(value, replacer, indent)
+  }
+  return text.replace(new RegExp(`"\\\\udfff${mark.slice(1)}(-?\\d+)"`, 'g'), '$1')
+}
+
+/** Returns a mark that does not occur in `json`, which must be the output of JSON.stringify. */
+function unusedMark(json: string): string {
+  const used = new Set(json.match(MARKS))
+  let number = 0
+  while (used.has(`\\udfff${number}:`)) number++
+  return `${SURROGATE}${number}:`
 }
 
 /** Removes the whitespace between JSON tokens. Numbers are not reformatted, so 1.10 stays 1.10. */
@@ -73,10 +93,10 @@ export function isLongInteger(digits: string): boolean {
 }
 
 /**
- * Wraps each unsafe integer in a string that starts with MARK. Digits inside strings and
+ * Wraps each unsafe integer in a string that starts with `mark`. Digits inside strings and
  * floating-point numbers are left unchanged.
  */
-function markLongIntegers(text: string): string {
+function markLongIntegers(text: string, mark: string): string {
   const parts: string[] = []
   let copied = 0
   let quote = text.indexOf('"')
@@ -90,7 +110,7 @@ function markLongIntegers(text: string): string {
     const [before, after] = [text[index - 1] ?? '', text[index + digits.length] ?? '']
     const isPart = /[.eE+]/.test(before) || /[.eE]/.test(after)
     if (end > index || isPart || !isLongInteger(digits)) continue
-    parts.push(text.slice(copied, index), `"${MARK}${digits}"`)
+    parts.push(text.slice(copied, index), `"${mark}${digits}"`)
     copied = index + digits.length
   }
   return copied === 0 ? text : parts.join('') + text.slice(copied)

@@ -44,3 +44,15 @@ test('any JSON round-trips to the same text', () => {
     { seed: 23 },
   )
 })
+
+test.each(['\udfffx', '\udfff1', '\udfff0:1', 'a"\udfff0:1'])(
+  'keeps the string %j, which resembles a marked integer',
+  (string) => {
+    const quoted = JSON.stringify(string)
+    const text = `{${quoted}:[${quoted},"\\udfff1:2",12345678901234567890]}`
+    const value = { [string]: [string, '\udfff1:2', 12345678901234567890n] }
+    expect(parseExact(text)).toEqual(value)
+    expect(parseExact(text.replaceAll('\\udfff0', '\\uDFFF\\u0030'))).toEqual(value)
+    expect(textOfExact(value)).toBe(text)
+  },
+)
