@@ -25,11 +25,18 @@ export function randomUuid(random: Random): Uuid {
 }
 
 /**
- * Returns the canonical form, or undefined if `text` is longer than 24 characters or does not
- * decode to 16 bytes. Decoding is lenient: it accepts both base64 alphabets and skips invalid
- * characters.
+ * Returns the canonical form, or undefined if `text` is not 16 bytes in URL-safe base64. As in
+ * Apache Kafka, padding is optional.
  */
 export function parseUuid(text: string): Uuid | undefined {
+  return /^[\w-]{22}(==)?$/.test(text) ? parseStoredUuid(text) : undefined
+}
+
+/**
+ * Like `parseUuid`, but accepts both base64 alphabets and skips invalid characters, in a text of up
+ * to 24 characters. Earlier releases accepted such IDs in data directories, which must still open.
+ */
+export function parseStoredUuid(text: string): Uuid | undefined {
   const bytes = Buffer.from(text, 'base64url')
   return bytes.length === 16 && text.length <= 24 ? bytes.toString('base64url') : undefined
 }

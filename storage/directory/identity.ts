@@ -3,7 +3,7 @@
 // clean shutdown and holds its broker epoch). Except for partition.metadata, they are replaced
 // atomically and synced together with their directory.
 import type { Uuid } from '../../base/uuid.ts'
-import { parseUuid } from '../../base/uuid.ts'
+import { parseStoredUuid } from '../../base/uuid.ts'
 import type { FileSystem } from '../fs/fs.ts'
 import { join } from '../fs/path.ts'
 import { readFile, removeFile, replaceFile, writeFile } from '../fs/whole-file.ts'
@@ -29,7 +29,7 @@ export function readMetaProperties(
   const clusterId = values.get('cluster.id')
   const nodeId = Number(values.get('node.id') ?? values.get('broker.id') ?? Number.NaN)
   const directoryText = values.get('directory.id')
-  const directoryId = directoryText === undefined ? undefined : parseUuid(directoryText)
+  const directoryId = directoryText === undefined ? undefined : parseStoredUuid(directoryText)
   if (values.get('version') !== '1' || clusterId === undefined || clusterId === '') return 'garbled'
   if (!Number.isSafeInteger(nodeId) || nodeId < 0) return 'garbled'
   if (directoryText !== undefined && directoryId === undefined) return 'garbled'
@@ -62,7 +62,7 @@ export function readPartitionMetadata(fs: FileSystem, directory: string): Uuid |
   const bytes = readFile(fs, join(directory, PARTITION_METADATA))
   if (bytes === undefined) return undefined
   const found = /^version: 0\ntopic_id: (\S+)\s*$/.exec(bytes.toString())
-  return found === null ? null : (parseUuid(found[1]!) ?? null)
+  return found === null ? null : (parseStoredUuid(found[1]!) ?? null)
 }
 
 /** Writes the file and returns its path. It is durable once it and its directory are synced. */

@@ -3,7 +3,7 @@
 // is created, whereas this one is synced with the checkpoints. Apache Kafka does not read it. The
 // file has the checkpoint format, and each entry is a topic's name followed by its id.
 import type { Uuid } from '../../base/uuid.ts'
-import { parseUuid } from '../../base/uuid.ts'
+import { parseStoredUuid } from '../../base/uuid.ts'
 import { formatCheckpoint, parseCheckpoint } from './checkpoint.ts'
 import type { FileSystem } from '../fs/fs.ts'
 import { join } from '../fs/path.ts'
@@ -16,7 +16,7 @@ export function readTopicIds(fs: FileSystem, directory: string): Map<string, Uui
   const text = readFile(fs, join(directory, TOPIC_IDS))?.toString() ?? ''
   const ids = new Map<string, Uuid>()
   for (const [topic, id, ...rest] of parseCheckpoint(text) ?? []) {
-    const topicId = parseUuid(id ?? '')
+    const topicId = parseStoredUuid(id ?? '')
     if (topic === undefined || topicId === undefined || rest.length > 0) return new Map()
     ids.set(topic, topicId)
   }

@@ -1,6 +1,6 @@
 // Checks the syntax of a data directory's text files, and reports the byte position of the first
 // invalid line in each file.
-import { parseUuid } from '../../base/uuid.ts'
+import { parseStoredUuid } from '../../base/uuid.ts'
 import type { Report } from './finding.ts'
 
 export interface Line {
@@ -69,7 +69,9 @@ export function checkPartitionMetadata(bytes: Uint8Array, report: Report): void 
   }
   if (version?.text !== 'version: 0') {
     wrong(0, `begins with ${quoted(version?.text ?? '')}, not 'version: 0'`)
-  } else if (parseUuid(/^topic_id: (\S+)\s*$/.exec(id?.text ?? '')?.[1] ?? '') === undefined) {
+  } else if (
+    parseStoredUuid(/^topic_id: (\S+)\s*$/.exec(id?.text ?? '')?.[1] ?? '') === undefined
+  ) {
     wrong(id?.position ?? bytes.length, `expected a topic id, found ${quoted(id?.text ?? '')}`)
   } else if (rest.length > 0) {
     wrong(rest[0]!.position, `unexpected ${quoted(rest[0]!.text)} after the topic id`)

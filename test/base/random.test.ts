@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../base/random.ts'
-import { parseUuid, randomUuid } from '../../base/uuid.ts'
+import { parseStoredUuid, parseUuid, randomUuid } from '../../base/uuid.ts'
 
 test('the same seed produces the same numbers, and another seed produces different ones', () => {
   const draw = (seed: number) => {
@@ -19,4 +19,18 @@ test('a random UUID has 22 characters, is not reserved, and round-trips through 
     expect(parseUuid(id)).toBe(id)
   }
   expect(parseUuid('short')).toBeUndefined()
+})
+
+test.each([
+  'AAAAAAAAAAA!AAAAAAAAAAA',
+  'AAAAAAAAAAA+AAAAAAAAAA',
+  'AAAAAAAAAAAAAAAAAAAAAA=',
+  'AAAAAAAAAAAAAAAAAAAAAA ',
+])('rejects the UUID %j as Apache Kafka does, unless it is read from a data directory', (text) => {
+  expect(parseUuid(text)).toBeUndefined()
+  expect(parseStoredUuid(text)).toHaveLength(22)
+})
+
+test('accepts a UUID with base64 padding', () => {
+  expect(parseUuid('AAAAAAAAAAA-AAAAAAAA_Q==')).toBe('AAAAAAAAAAA-AAAAAAAA_Q')
 })
