@@ -147,7 +147,7 @@ class DirectoryCheck {
         if (parsed === undefined) {
           const what =
             'not a valid partition directory name; Apache Kafka will not start while it exists'
-          report({ position: 0, severity: 'error', remedy: 'remove', what })
+          report({ position: 0, severity: 'error', remedy: 'move', what })
         } else if (parsed.state === 'delete') note('the directory is scheduled for deletion')
         else if (parsed.state === 'stray')
           note('a stray directory, renamed because it did not belong to any topic')

@@ -16,6 +16,8 @@ export type Remedy =
   | 'restore'
   /** Remove the file. Usually it is derived from the log and will be rebuilt. */
   | 'remove'
+  /** Move the directory out of the data directory. Nothing rebuilds its content. */
+  | 'move'
   /** The next broker startup repairs it. */
   | 'start'
   /** A startup that reads every batch repairs it. */

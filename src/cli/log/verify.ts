@@ -138,6 +138,9 @@ const ADVICE: Readonly<Record<Remedy, string>> = {
     'If an index, a producer snapshot or a checkpoint is corrupt, no records have been ' +
     'lost. Stop the\nbroker and delete the file. The broker rebuilds it from the log at the ' +
     'next start.',
+  move:
+    'If a directory is not a partition, move it out of the data directory. If it is\n' +
+    'a partition that was renamed, stop the broker and restore its name.',
   rescan:
     'If a transaction index is corrupt, stop the broker and delete .kafka_cleanshutdown ' +
     'and\nrecovery-point-offset-checkpoint. The broker then reads every batch at the next ' +

@@ -85,6 +85,13 @@ describe('verify', () => {
     expect(out).toContain('The broker rebuilds it from the log at the next start.')
   })
 
+  test('advises moving a directory that is not a partition, not deleting it', async () => {
+    const { code, out } = await run('verify /logs', ({ kit }) => kit.memory.mkdir('/logs/backup'))
+    expect(code).toBe(1)
+    expect(out).toContain('move it out of the data directory')
+    expect(out).not.toContain('delete')
+  })
+
   test('prints notes only with --notes', async () => {
     const plant = (planted: Planted) => planted.write(`${FIRST}.log.deleted`, '')
     const quiet = await run(`verify ${PARTITION}`, plant)
