@@ -214,8 +214,7 @@ function timeOf(text: string): number {
 }
 
 function durationOf(text: string): number {
-  // Reject a bare `P` or `PT`, which would mean now and skip every record.
-  const duration = /[PT]$/i.test(text) ? undefined : durationMs(text)
+  const duration = durationMs(text)
   if (duration === undefined) throw new JavaFailure('Text cannot be parsed to a Duration')
   return duration
 }

@@ -94,6 +94,13 @@ test('auto.offset.reset accepts by_duration and none', async () => {
   )
 })
 
+test.each(['P', 'PT', 'P1DT'])('rejects auto.offset.reset=by_duration:%s', async (duration) => {
+  const words = 'consumer --topic aged --timeout-ms 200 --command-property auto.offset.reset'
+  expect(await run(bench, `${words}=by_duration:${duration}`, TIMED)).toContain(
+    `Invalid value by_duration:${duration} for configuration auto.offset.reset`,
+  )
+})
+
 test('an anonymous group loses no records when a new topic matches its pattern', async () => {
   await send('wide-1', 'a\n')
   const reader = launch(bench, 'consumer --include wide-.* --from-beginning --max-messages 2')
