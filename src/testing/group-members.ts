@@ -19,10 +19,7 @@ export interface GroupMember {
   readonly memberId: string
   readonly clientId: string
   readonly protocol: 'classic' | 'consumer' | 'streams'
-  /**
-   * The connection of the member's most recent group request. For a member of a streams group, it
-   * is the connection that received the last assignment.
-   */
+  /** The connection of the member's most recent group request. */
   connection: Connection
   /** The value of `ConsumerPositions.moment` when the member received its assignment. */
   readonly since: number
@@ -223,6 +220,8 @@ export class GroupMembers {
       typeof StreamsGroupHeartbeat
     >
     if (memberEpoch < 0) this.#members.delete(memberId)
+    const known = this.#members.get(memberId)
+    if (known !== undefined) known.connection = connection
     return (reply) => {
       const { errorCode, activeTasks } = reply as ResponseOf<typeof StreamsGroupHeartbeat>
       if (errorCode !== errors.NONE || memberEpoch < 0) return
