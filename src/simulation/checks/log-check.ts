@@ -56,10 +56,15 @@ export function checkOrder(
 ): void {
   const own = values.filter((value) => value.startsWith(`${id}:`))
   const wanted = Array.from({ length: sent }, (_, n) => `${id}:${n}`)
-  const at = wanted.findIndex((value, n) => own[n] !== value)
-  if (at < 0 && own.length === wanted.length) return
+  const missing = wanted.findIndex((value, n) => own[n] !== value)
+  if (missing < 0 && own.length === sent) return
+  const at = missing < 0 ? sent : missing
+  const problem =
+    missing < 0
+      ? `${own[at]} is a duplicate or was never sent`
+      : `${wanted[at]} is missing or out of order`
   const there = own.slice(Math.max(0, at - 1), at + 3).join(' ')
-  throw new Error(`${name}: ${wanted[at]} is missing or out of order (nearby values: ${there})`)
+  throw new Error(`${name}: ${problem} (nearby values: ${there})`)
 }
 
 export function checkTransactions(
