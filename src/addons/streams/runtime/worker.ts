@@ -28,7 +28,6 @@ import type { Planner } from './planner.ts'
 import type { Prepare } from './preparation.ts'
 import { fetchTopicOffsets, type Replica, type Replicas } from './replicas.ts'
 import type { Standbys } from './standbys.ts'
-import { TimeSlice } from './time-slice.ts'
 import type { TopicWatch } from './topic-watch.ts'
 import { purge } from './topics.ts'
 
@@ -220,7 +219,8 @@ export class Worker {
       if (!isLast) await client.pause()
       await forEachTask((task, shareMs) => this.#run(task, shareMs, isLast ? -Infinity : commitAt))
       if (isLast) break
-      const timeoutMs = commitAt - clock.monotonic()
+      // A slow Fetch must not delay the punctuators and the finished results for long.
+      const timeoutMs = Math.min(COMMIT_MS, commitAt - clock.monotonic())
       const mayContinue = timeoutMs > 0 && failures.size === 0 && !this.#isOutputFull()
       polled = mayContinue ? await pollBacklog(timeoutMs) : []
       if (polled.length > 0) continue
@@ -316,11 +316,11 @@ export class Worker {
     const { task } = active
     let end: 'all' | 'large' | 'slow' | null = null
     while (end === null || task.isWaiting()) {
-      const slice = new TimeSlice(clock, shareMs)
+      const computesUntil = clock.monotonic() + shareMs
       while (end === null && !task.isFull()) {
         if (outbox.bytes >= FLUSH_BYTES) end = 'large'
         else if (!active.process()) end = 'all'
-        else if (slice.isOver()) end = 'slow'
+        else if (clock.monotonic() > computesUntil) end = 'slow'
       }
       if (!task.isWaiting()) continue
       await task.release()
@@ -381,8 +381,9 @@ export class Worker {
    * processors do not block the heartbeats.
    */
   #emitCached(task: Task): boolean {
-    const slice = new TimeSlice(this.#options.clock, BATCH_MS / this.#tasks.size)
-    while (task.emitCached()) if (slice.isOver()) return false
+    const { clock } = this.#options
+    const until = clock.monotonic() + BATCH_MS / this.#tasks.size
+    while (task.emitCached()) if (clock.monotonic() > until) return false
     return true
   }
 
