@@ -45,7 +45,7 @@ export function recordBytes(batch: BatchView, codecs: Codecs, maxBytes: number):
 }
 
 const CODEC_REASONS = {
-  MESSAGE_TOO_LARGE: 'The records of the batch are too large when decompressed.',
+  MESSAGE_TOO_LARGE: 'The record batch exceeds the size limit after decompression.',
   CORRUPT_MESSAGE: 'The compressed records of the batch are corrupt.',
   UNSUPPORTED_COMPRESSION_TYPE: 'The batch uses an unknown compression type.',
 } as const

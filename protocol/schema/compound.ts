@@ -310,5 +310,8 @@ function nullableStructWrites(body: WriteValue, context: FieldContext): WriteVal
 }
 
 function notFixed(): never {
-  throw new TypeError('Cannot use a variable-length protocol field as a fixed-size field')
+  throw new TypeError(
+    'Invalid protocol schema: a variable-length field is used where a fixed-size field is ' +
+      'required',
+  )
 }

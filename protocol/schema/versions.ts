@@ -9,7 +9,10 @@ export interface VersionRange {
 export function parseVersions(text: string): VersionRange {
   const match = /^(\d+)(?:-(\d+))?$/.exec(text)
   if (match === null)
-    throw new TypeError(`Invalid version range '${text}': expected a form such as 3-13 or 0`)
+    throw new TypeError(
+      `Invalid version range '${text}': expected a range such as 3-13, or a single version ` +
+        'such as 0',
+    )
   const min = Number(match[1])
   return { min, max: match[2] === undefined ? min : Number(match[2]) }
 }

@@ -86,7 +86,10 @@ export class Writer {
   toBuffer(): Buffer {
     const bytes: Uint8Array[] = []
     for (const part of this.take()) {
-      if ('kind' in part) throw new Unencodable('Cannot copy a file region into a buffer')
+      if ('kind' in part)
+        throw new Unencodable(
+          'Cannot encode the message into a buffer, because part of its data is stored in a file',
+        )
       bytes.push(part)
     }
     return Buffer.concat(bytes)

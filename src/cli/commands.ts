@@ -12,7 +12,7 @@ import { nameAndVersion } from './version.ts'
 const GROUPS = {
   broker: 'Run a broker',
   data: 'Work with topics, records and groups',
-  services: 'Add services to any Kafka cluster',
+  services: 'Run services that connect to any Kafka cluster',
   maintenance: 'Inspect and maintain a broker',
   other: 'Get started',
 } as const

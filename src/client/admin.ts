@@ -145,7 +145,7 @@ export class Coordinator {
     const what =
       this.#kind === 'group'
         ? `Failed to find the coordinator of group ${key}`
-        : `Failed to find the coordinator of ${key}`
+        : `Failed to find the ${this.#kind} coordinator for ${key}`
     throw new KafkaError(errorCode, what)
   }
 

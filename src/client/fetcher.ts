@@ -520,7 +520,9 @@ export class Fetcher {
     const offset = Math.min(end.endOffset, state.place!.offset)
     if (offset < state.place!.offset) {
       if (this.#resetOf(state) === undefined) {
-        const what = `Failed to fetch ${nameOf(state)}, because its log was truncated to offset ${offset}`
+        const what =
+          `Failed to fetch ${nameOf(state)}: its log was truncated to offset ${offset}, which ` +
+          "is before the consumer's position"
         return partitionErrors.add(errors.OFFSET_OUT_OF_RANGE, what)
       }
       state.hasJumped = true

@@ -41,10 +41,11 @@ export function zooKeeperNotice(config: BrokerConfig): ZooKeeperNotice | undefin
     `NOT ONE CLUSTER: ${problem}.`,
     `${spell(evidence)}=${explicit.get(evidence)!.trim()} suggests that there are other brokers. ` +
       'They do not share topics, records or groups with this one.',
-    'To form one cluster, give each broker an empty data directory and the following KRaft ' +
-      'settings. List the ids and host names of your brokers as the voters:',
+    'To join the brokers into one cluster, give each an empty data directory and the KRaft ' +
+      'settings below. In the list of quorum voters, enter the id and host name of each ' +
+      'broker:',
     ...kraftSettings(config).map(([key, value]) => `    ${spell(key)}=${value}`),
-    `If this is the only broker, it works without ZooKeeper. Remove ${setting} to stop this ` +
+    `If you run only this broker, it needs no ZooKeeper. Remove ${setting} to silence this ` +
       'message.',
   ]
   return { level: 'error', lines }

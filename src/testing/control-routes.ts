@@ -56,7 +56,7 @@ const duration = {
   oneOf: [text, count],
   description: "Milliseconds, or a string such as '500ms', '30s', '10m', '2h' or '7d'",
 }
-const timeoutMs = { ...count, description: 'The timeout in milliseconds (default: 4000)' }
+const timeoutMs = { ...count, description: 'Wait at most this many milliseconds (default: 4000)' }
 const object = (
   properties: Readonly<Record<string, Schema>>,
   required: readonly string[] = [],
@@ -199,8 +199,8 @@ export const routes: readonly Route[] = [
     method: 'POST',
     path: '/declared-topics',
     summary:
-      'Declare topics that a reset empties instead of deleting, and create the missing ' +
-      'ones. Replaces the declarations of earlier calls',
+      'Declare topics, and create those that do not exist. A reset empties declared topics ' +
+      'instead of deleting them. Each call replaces the previous list',
     body: object({ topics: topicDeclarations }, ['topics']),
     run: (kafka, { body }) =>
       kafka.declareTopics(fields(body, ['topics'])['topics'] as TopicDeclarations),
@@ -240,7 +240,8 @@ export const routes: readonly Route[] = [
     method: 'GET',
     path: '/topics/{topic}/records',
     summary:
-      'Get all records of a topic; with follow, also stream new records until you disconnect',
+      'Get all records of a topic; with ?follow=true, also stream new records until you ' +
+      'disconnect',
     query: { follow: { type: 'boolean' } },
     answer: record,
     isLines: true,
@@ -257,7 +258,10 @@ export const routes: readonly Route[] = [
     body: object({
       key: { type: ['string', 'null'] },
       value: { type: ['string', 'null'], description: 'null matches a tombstone' },
-      json: { description: 'Fields that the JSON value must contain; it may have others too' },
+      json: {
+        description:
+          'Match records whose JSON value contains these fields. Other fields are ignored',
+      },
       headers: { type: 'object', additionalProperties: text },
       count: { ...count, description: 'Wait until this many records match (default: 1)' },
       timeoutMs,
@@ -341,8 +345,8 @@ export const routes: readonly Route[] = [
     method: 'POST',
     path: '/reset',
     summary:
-      'Reset the broker: empty the declared topics, and delete all other topics, committed ' +
-      'offsets, empty groups, fault rules and hazards',
+      'Reset the broker: empty the declared topics (see POST /declared-topics), and delete ' +
+      'all other topics, committed offsets, empty groups, fault rules and hazards',
     run: (kafka) => kafka.reset(),
   },
   {

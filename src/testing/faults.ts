@@ -155,8 +155,8 @@ function check(rule: FaultRule): void {
   if ((topic ?? partition) !== undefined && !namesTopics(api)) {
     const able = topicNamingApis().join(', ')
     throw usageFailure(
-      `A fault rule for ${api} cannot select a topic or partition. That works only for these ` +
-        `APIs: ${able}.`,
+      `A fault rule for ${api} cannot have a topic or partition. Only rules for these APIs ` +
+        `can: ${able}.`,
     )
   }
   for (const [name, count] of Object.entries({ nth, times })) {
@@ -187,7 +187,7 @@ function checkEffect(then: FaultEffect): void {
     return
   }
   throw usageFailure(
-    "Invalid `then` in a fault rule: expected { error }, { delay }, { throttle }, 'hang', " +
-      `'disconnect' or 'dropReply', got ${JSON.stringify(then)}.`,
+    `Invalid value ${JSON.stringify(then)} for \`then\` in a fault rule: expected { error }, ` +
+      "{ delay }, { throttle }, 'hang', 'disconnect' or 'dropReply'.",
   )
 }

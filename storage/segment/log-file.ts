@@ -259,5 +259,5 @@ function asError(thrown: unknown): Error | null {
   if (thrown === undefined) return null
   return isError(thrown)
     ? thrown
-    : new Error('Failed to open or close the segment file', { cause: thrown })
+    : new Error('Failed to open or close a log segment file', { cause: thrown })
 }

@@ -205,7 +205,8 @@ export class SegmentSwap {
       }
     } catch {
       throw new IncompleteSwapError(
-        `Failed to roll back a segment swap after this error: ${String(cause)}`,
+        'Failed to replace log segments, and could not restore the original files. The ' +
+          `replacement failed with: ${String(cause)}`,
       )
     }
   }

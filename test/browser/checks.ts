@@ -437,7 +437,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
     const { page } = visitor
     await visitor.open('/transactions')
     await page.getByText(transactionalId).waitFor()
-    await page.getByText('Waiting for the producer to commit or abort').waitFor()
+    await page.getByText('The producer has not committed or aborted yet').waitFor()
     await page.getByText('blocks consumers at offset 0').waitFor()
     await visitor.button('Abort')
     await visitor.button('Abort transaction')

@@ -168,10 +168,10 @@ describe('a fault rule', () => {
     expect(add({ api: 'Produce', nth: 0, then: 'hang' })).toThrow(
       'Invalid nth: expected an integer of at least 1',
     )
-    expect(add({ api: 'Heartbeat', topic: 'a', then: 'hang' })).toThrow('cannot select a topic')
+    expect(add({ api: 'Heartbeat', topic: 'a', then: 'hang' })).toThrow('cannot have a topic')
     expect(add({ api: 'Produce', then: { error: 'NOT_ENOUGH' } })).toThrow('Unknown Kafka error')
     expect(add({ api: 'Produce', then: { delay: 'soon' } })).toThrow('Invalid duration for delay')
-    expect(add({ api: 'Produce' })).toThrow('Invalid `then` in a fault rule')
+    expect(add({ api: 'Produce' })).toThrow('Invalid value undefined for `then` in a fault rule')
     expect(add({ api: 'DescribeConfigs', then: { error: 'NOT_CONTROLLER' } })).toThrow(
       "Use 'hang' or 'disconnect'",
     )

@@ -168,8 +168,8 @@ export class RecordDecoder {
   #fetchBlockedReason(part: Part): string | undefined {
     if (this.#unknown[part] < MAX_UNKNOWN_SCHEMAS) return this.#outage
     return (
-      `The console stopped looking up schemas, because too many ${part}s of these records ` +
-      'refer to schema IDs that the registry does not have.'
+      `The console stopped looking up schemas, because too many record ${part}s refer to ` +
+      'schema IDs that are not in the schema registry.'
     )
   }
 

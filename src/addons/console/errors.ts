@@ -34,7 +34,7 @@ export function kafkaFailure(
 
 const HINTS: Readonly<Record<string, string>> = {
   UNKNOWN_TOPIC_OR_PARTITION:
-    'The topic may have been deleted, or it may exist only on another cluster.',
+    'The topic may have been deleted, or you may be connected to the wrong cluster.',
   NON_EMPTY_GROUP: "Stop the group's consumers first, or wait for their sessions to time out.",
   UNKNOWN_MEMBER_ID: 'The group has active members. Stop its consumers first.',
   INVALID_REPLICATION_FACTOR:

@@ -142,8 +142,8 @@ export async function wholeRecord(
   const found = rows[0]
   if (found !== undefined) return found
   const why =
-    'The record was deleted by retention or compaction, or that offset never held a data ' +
-    'record.'
+    'Either retention or compaction deleted the record, or the offset was never used for a ' +
+    'data record (it may be a transaction marker).'
   throw new ConsoleError(
     `There is no record at offset ${offset} of partition ${partition}. ${why}`,
     404,

@@ -78,7 +78,10 @@ export const RENAMED_PHRASES: ReadonlyMap<string, string> = new Map([
   ['counts the records', 'record count'],
   ['Of', 'Input topic'],
   ['Writes changes to', 'Output topic'],
-  ['It needs a second topic for its results.', 'Create a second topic for the output first.'],
+  [
+    'It needs a second topic for its results.',
+    'Create a second topic first, to use as the output topic.',
+  ],
   ['What is different', 'Differences between the runs'],
   ['At this moment both are the same.', 'The two runs do not differ at this moment.'],
   ['Group', 'Group (group.id)'],
@@ -132,7 +135,7 @@ export const RENAMED_PHRASES: ReadonlyMap<string, string> = new Map([
   ['The text of the step', "Show or hide the step's text"],
   [
     'Does it not come to an end? After what has happened, it may never.',
-    "This step may not be able to finish in the cluster's current state.",
+    "This step seems stuck. The cluster's current state may prevent it from finishing.",
   ],
   [
     'Not getting further? After a slip, a fresh cluster helps.',
@@ -501,7 +504,7 @@ export const RENAMED_PHRASES: ReadonlyMap<string, string> = new Map([
   ['share group start', 'share-partition start offset'],
   [
     'Everything before it is done. Records behind it are given to members one by one, and may be done too.',
-    'The share group has finished processing all records before this offset. Later records are acknowledged one by one, so some of them may already be finished.',
+    'The offset before which a share group has finished processing every record. Some later records may also be finished, because records are acknowledged individually.',
   ],
   [
     'Counts the changes of members and topics. The partitions are shared out anew for each of them.',
@@ -699,7 +702,7 @@ export const RENAMED_PHRASES: ReadonlyMap<string, string> = new Map([
   ],
   [
     'The client commits what it has handed to the program, every five seconds by default. It does not know what is done.',
-    'With enable.auto.commit, the consumer periodically commits the records that it has returned to the application (every 5 seconds by default), whether or not they were processed.',
+    'With enable.auto.commit, the consumer commits its offsets periodically (every 5 seconds by default). The commit covers the records returned to the application, whether or not they were processed.',
   ],
   [
     'A program asks its consumer for the next records. It gets up to max.poll.records of them.',
@@ -729,5 +732,21 @@ export const RENAMED_PHRASES: ReadonlyMap<string, string> = new Map([
   [
     'The lab could not replay this lesson up to that step, so the lesson has restarted.',
     'The lab could not replay the lesson up to the requested step, so the lesson has restarted.',
+  ],
+  [
+    'Create a second topic for the output first.',
+    'Create a second topic first, to use as the output topic.',
+  ],
+  [
+    "This step may not be able to finish in the cluster's current state.",
+    "This step seems stuck. The cluster's current state may prevent it from finishing.",
+  ],
+  [
+    'The share group has finished processing all records before this offset. Later records are acknowledged one by one, so some of them may already be finished.',
+    'The offset before which a share group has finished processing every record. Some later records may also be finished, because records are acknowledged individually.',
+  ],
+  [
+    'With enable.auto.commit, the consumer periodically commits the records that it has returned to the application (every 5 seconds by default), whether or not they were processed.',
+    'With enable.auto.commit, the consumer commits its offsets periodically (every 5 seconds by default). The commit covers the records returned to the application, whether or not they were processed.',
   ],
 ])

@@ -353,8 +353,8 @@ export class PartitionCopy {
 
   async #startAgain(log: MirroredLog): Promise<void> {
     this.#context.log.warn(
-      `Partition ${this.name} will be copied again because the mirror may have missed ` +
-        'tombstones. The source cluster removes tombstones after delete.retention.ms',
+      `Partition ${this.name} will be copied again, because the source cluster may have removed ` +
+        'tombstones (after delete.retention.ms) before the mirror copied them',
     )
     this.invalidatePosition()
     this.#caughtUpTo = 0
@@ -366,9 +366,9 @@ export class PartitionCopy {
     if (this.#firstPass === 'warned') return
     this.#firstPass = 'warned'
     this.#context.log.warn(
-      `The mirror of ${this.name} may miss deletions. The source topic's ` +
-        'delete.retention.ms is unknown or shorter than the time needed to copy the ' +
-        'partition, so compaction may remove tombstones before they are copied',
+      `The mirror of ${this.name} may keep records that were deleted in the source, because ` +
+        "compaction may remove tombstones before they are copied. The source topic's " +
+        'delete.retention.ms is unknown or shorter than the time needed to copy the partition',
     )
   }
 }

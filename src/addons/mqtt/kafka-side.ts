@@ -116,7 +116,7 @@ export class KafkaSide {
     else
       say(
         'warn',
-        `Kafka is not accepting messages, so they are held until it recovers: ${error.message}`,
+        `Cannot write to Kafka. MQTT messages are held until it recovers: ${error.message}`,
       )
   }
 

@@ -171,7 +171,7 @@ class MqttPort implements RunningMqttPort {
   }
 
   #missed({ topic, partition }: FeedPartition, from: number, to: number): void {
-    const what = `Offsets ${from} to ${to - 1} of ${topic}-${partition}`
+    const what = `The records at offsets ${from} to ${to - 1} of ${topic}-${partition}`
     this.#peers.line(
       'warn',
       topic,

@@ -216,7 +216,7 @@ export class Session implements Subscriber {
       this.#hasWarnedOfQos1 = true
       this.#options.warn(
         `Client ${this.clientId} has not completed a QoS 2 delivery (no PUBCOMP after ` +
-          'PUBREL). Until it does, it receives QoS 2 messages at QoS 1',
+          'PUBREL). Until it does, its QoS 2 messages are downgraded to QoS 1',
       )
     }
     return 1

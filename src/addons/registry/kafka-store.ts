@@ -164,8 +164,8 @@ export class KafkaStore implements Store {
       this.#isCorrectionDue = false
       if (this.#state === 'closed') return
       this.#options.log.warn(
-        'The registry could not write a correction for a skipped record in the schemas ' +
-          'topic. It will try again before its next write',
+        'The registry skipped a conflicting record in the schemas topic and failed to ' +
+          'overwrite it with the correct value. It will retry before its next write',
         { why: messageOf(error) },
       )
     }

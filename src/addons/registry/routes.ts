@@ -396,7 +396,11 @@ function getMode(call: Call): RestReply {
   const inherits = isTop(scope) || flagOf(request, 'defaultToGlobal')
   const mode = inherits ? catalog.mode(scope) : catalog.ownMode(scope)
   if (mode !== undefined) return json({ mode })
-  throw restError('noSubjectMode', `The subject '${scope}' has no subject-level mode.`)
+  throw restError(
+    'noSubjectMode',
+    `The subject '${scope}' has no mode of its own. Add ?defaultToGlobal=true to get the mode ` +
+      'that it inherits.',
+  )
 }
 
 function putMode(call: Call): Promise<RestReply> {

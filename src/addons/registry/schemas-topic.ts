@@ -182,7 +182,10 @@ export class SchemasTopic {
     // The backoff is used only for logging. The loop has its own delays, which a request can
     // interrupt.
     const backoff = new Backoff(this.#reader, (error) => {
-      log.warn('The registry cannot read new schemas, retrying', { topic, why: messageOf(error) })
+      log.warn('The schema registry cannot read from its schemas topic, retrying', {
+        topic,
+        why: messageOf(error),
+      })
     })
     let retryMs = RETRY_MS
     while (!this.#isClosed) {
@@ -267,6 +270,10 @@ export class SchemasTopic {
       why = messageOf(error)
     }
     const { log, topic } = this.#options
-    log.warn('Skipped a record in the schemas topic', { topic, offset, why })
+    log.warn('The schema registry skipped an invalid or conflicting record in its schemas topic', {
+      topic,
+      offset,
+      why,
+    })
   }
 }

@@ -19,7 +19,8 @@ export class SerialQueue {
     if (this.#waiting >= MAX_QUEUED) {
       throw new RestError(
         503,
-        `The registry already has ${MAX_QUEUED} ${this.#what}. Try again later.`,
+        `The schema registry is busy: it already has ${MAX_QUEUED} ${this.#what}. Try again ` +
+          'later.',
       )
     }
     this.#waiting++

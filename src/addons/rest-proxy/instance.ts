@@ -188,8 +188,8 @@ export class Instance {
     const other = targets.map(nameOf).find((name) => !assigned.has(name))
     if (other !== undefined) {
       const hint =
-        'If the instance has a subscription, fetch records first, because partitions are ' +
-        'assigned during a fetch.'
+        'If the instance is subscribed to topics, fetch records before you seek, because ' +
+        'partitions are assigned only during a fetch.'
       reject(WRONG_STATE, `The partition ${other} is not assigned to this instance. ${hint}`)
     }
     const offsets: (number | undefined)[] = []

@@ -68,7 +68,10 @@ function checkName(name: string, field: Field, names: Map<string, string>): void
   const key = collisionKey(name) ?? name
   const other = names.get(key)
   if (other !== undefined) {
-    field.fail(`The name collides with ${other}, because Kafka treats '.' and '_' as equal.`)
+    field.fail(
+      `This topic name conflicts with the topic ${other}, because Kafka does not allow names ` +
+        "that differ only in '.' and '_'.",
+    )
   }
   names.set(key, name)
 }

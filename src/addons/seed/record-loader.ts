@@ -111,7 +111,11 @@ export class RecordLoader {
     if (given === undefined) return json === undefined ? undefined : ofTopic
     if (given === null) return undefined
     const reject = (why: string): never => fail(entry, name, why)
-    if (!isObject(given)) return reject('Expected an object such as {"subject": "NAME"}, or null.')
+    if (!isObject(given))
+      return reject(
+        'Expected an object that selects a schema, such as {"subject": "NAME"}, or null for no ' +
+          'schema.',
+      )
     if (json === undefined) return undefined
     const unknown = Object.keys(given).find((key) => !SELECTOR_FIELDS.includes(key))
     if (unknown !== undefined) {
@@ -123,8 +127,8 @@ export class RecordLoader {
     const { message = printed ?? inherited?.message } = given
     if (typeof subject !== 'string') {
       return reject(
-        `No schema subject is specified. Add a "subject" field here, or set ${name} for the ` +
-          'topic in seed.yaml.',
+        `Cannot tell which schema to use. Add a "subject" field to ${name} in this record, ` +
+          `or set ${name} for the topic in seed.yaml.`,
       )
     }
     if (version !== undefined && !(Number.isInteger(version) && Number(version) > 0)) {
@@ -165,8 +169,8 @@ function check(entry: FileRecord, record: SeedRecord, rules: TopicRules, nowMs: 
     fail(
       entry,
       'partition',
-      `Invalid partition ${record.partition}: expected 0 to ${partitions - 1}. Raise the ` +
-        "topic's partitions in seed.yaml.",
+      `Invalid partition ${record.partition}: expected 0 to ${partitions - 1}. Increase the ` +
+        "topic's partition count in seed.yaml.",
     )
   }
   if (rules.isCompacted && record.key === null) {

@@ -107,7 +107,7 @@ export class SchemaCatalog {
         versions = fields.versions.items()
       }
     }
-    if (versions.length === 0) field.fail('The subject has no schema file.')
+    if (versions.length === 0) field.fail('Expected at least one schema file for this subject.')
     for (const version of versions) {
       if (version !== field && version.isMap) version.fields(VERSION_FIELDS)
     }

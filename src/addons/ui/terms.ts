@@ -40,8 +40,8 @@ export const TERMS = {
   'committed offset':
     'The position that a group has saved for a partition. After a restart or a rebalance, the group resumes at this offset.',
   'share-partition start offset':
-    'The share group has finished processing all records before this offset. Later ' +
-    'records are acknowledged one by one, so some of them may already be finished.',
+    'The offset before which a share group has finished processing every record. Some later ' +
+    'records may also be finished, because records are acknowledged individually.',
   'group epoch':
     'A number that increases whenever the members or the subscribed topics of a group change. Each increase triggers a new partition assignment.',
   lag: 'How many records a group is behind: the log end offset minus the committed offset.',
@@ -138,7 +138,9 @@ export const TERMS = {
   'auto.offset.reset':
     'The setting for where a consumer starts if its group has no valid committed offset: at the end of the log (latest, the default) or at the start (earliest).',
   'auto commit':
-    'With enable.auto.commit, the consumer periodically commits the records that it has returned to the application (every 5 seconds by default), whether or not they were processed.',
+    'With enable.auto.commit, the consumer commits its offsets periodically (every 5 ' +
+    'seconds by default). The commit covers the records returned to the application, ' +
+    'whether or not they were processed.',
   poll: 'The call with which an application gets the next records from its consumer. It returns at most max.poll.records records.',
   'max.poll.interval.ms':
     'The maximum time between two polls. If the application takes longer, the consumer leaves its group.',

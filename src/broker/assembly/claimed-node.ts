@@ -182,7 +182,8 @@ async function securityOf(
   const security = await env.security?.()
   if (security === undefined) {
     throw usageFailure(
-      'This broker supports only plaintext listeners. Remove the TLS and SASL settings.',
+      'TLS and SASL are not available in this environment. Remove their settings and use ' +
+        'plaintext listeners.',
     )
   }
   const certificates = new security.NodeCertificates(env, storedLayers(env.config, inspection))

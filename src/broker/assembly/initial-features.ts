@@ -32,7 +32,8 @@ export function configuredFeatures(
   }
   if (hasUsers && !supportsScram(metadataVersion)) {
     throw usageFailure(
-      `Invalid value '${release}' for ${KEY}: samsa.scram.users requires 3.5-IV2 or later.`,
+      `Cannot use samsa.scram.users with ${KEY}=${release}: SCRAM users require 3.5-IV2 or ` +
+        'later.',
     )
   }
   const features = featuresAtStart(metadataVersion)
@@ -41,8 +42,8 @@ export function configuredFeatures(
     const { max } = SUPPORTED_FEATURES.get(feature) ?? { max: 0 }
     const served = `this version of Samsa supports only levels up to ${max}`
     throw usageFailure(
-      `Invalid value '${release}' for ${KEY}: that release sets ${feature} to level ` +
-        `${level}, but ${served}. Choose an earlier release.`,
+      `Invalid value '${release}' for ${KEY}: that release uses level ${level} of the ` +
+        `feature ${feature}, but ${served}. Choose an earlier release.`,
     )
   }
   return features

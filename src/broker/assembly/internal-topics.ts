@@ -41,8 +41,8 @@ export function repairInternalTopics({ config, metadata, note }: RepairOptions):
       else
         note(
           'warn',
-          `The internal topic ${name} is configured like a regular topic and could not be ` +
-            `corrected automatically. Set ${settings} on this topic`,
+          `The internal topic ${name} is missing required settings, and the broker could ` +
+            `not add them. Set ${settings} on this topic`,
         )
     })
   }

@@ -143,9 +143,9 @@ export class OtherDirectories {
       const partition = found && partitionIn(fs, path)
       if (partition === undefined) continue
       throw new StartFailure(
-        `The directory ${path} contains partitions (${partition}), but the metadata ` +
-          `directory ${directory} is new and has no metadata log for them. Add the directory ` +
-          `that contains ${METADATA_DIRECTORY} to log.dirs, or set metadata.log.dir to it. ` +
+        `The directory ${path} contains partitions, such as ${partition}, but the metadata ` +
+          `directory ${directory} has no metadata log. Find the directory that contains ` +
+          `${METADATA_DIRECTORY}, and add it to log.dirs or set it as metadata.log.dir. ` +
           'Nothing was changed.',
       )
     }

@@ -182,8 +182,8 @@ function checkVoters(
     const isOther = voter?.voterId === nodeId && voter.voterDirectoryId !== directoryId
     if (!isOther || others.length > 0) return
     throw new StartFailure(
-      `Directory ID mismatch: the metadata log in ${path} lists this controller with ` +
-        `directory ID ${voter.voterDirectoryId}, but the data directory has ID ` +
+      `The metadata log in ${path} does not match the data directory: the log has directory ` +
+        `ID ${voter.voterDirectoryId} for this controller, but the data directory has ID ` +
         `${directoryId}.`,
     )
   }

@@ -30,9 +30,9 @@ export class CommitBeyondFetched {
     if (!isReading) return
     const { topic, index, maxPosition } = of
     const message =
-      `Client ${peer.name} committed offset ${offset} of ${topic}-${index} for group ${group}, ` +
-      `but its position can be at most ${maxPosition}. After a restart or a ` +
-      'rebalance, the group skips records or resets its offset.'
+      `Client ${peer.name} committed offset ${offset} of ${topic}-${index} for group ` +
+      `${group}, but no consumer has advanced beyond offset ${maxPosition}. After a restart ` +
+      'or a rebalance, the group will skip records or reset its offset.'
     const details = { message, group, topic, partition: index, offset }
     const withdraw = this.#evidence.report('commit-beyond-fetched', peer, details)
     if (withdraw !== undefined) this.#suspects.set(of, { offset, withdraw })

@@ -40,14 +40,14 @@ const FIXES: Readonly<Record<FindingKind, readonly [Advice, string?]>> = {
       unknown:
         'Configure the consumer to start at the earliest offset (auto.offset.reset in most clients).',
     },
-    'Alternatively, produce only after the consumer has started fetching.',
+    'Alternatively, wait until the consumer has started fetching before you produce records.',
   ],
   'mistyped-topic': [{ unknown: 'Use the same topic name in the producer and the consumer.' }],
   'stuck-on-record': [
     {
       java:
-        'Check whether the application or its error handler seeks back with seek(), and ' +
-        'catch RecordDeserializationException.',
+        'Check whether the application or its error handler calls seek() to return to this ' +
+        'record. Also catch any RecordDeserializationException that poll() throws.',
       librdkafka: 'Check whether the application seeks to an earlier offset after an error.',
       kafkajs:
         'Catch the error in eachMessage or eachBatch, because kafkajs retries the record if ' +
@@ -55,7 +55,8 @@ const FIXES: Readonly<Record<FindingKind, readonly [Advice, string?]>> = {
       'franz-go': 'Check whether the application calls SetOffsets to seek back after an error.',
       'kafka-python': PYTHON_SEEK,
       aiokafka: PYTHON_SEEK,
-      unknown: 'Check how the application handles an error for this record.',
+      unknown:
+        'Check whether the application reads this record again each time it fails to process it.',
     },
     'Limit the retries, then skip the record or send it to a dead-letter topic, and commit.',
   ],
@@ -70,12 +71,15 @@ const FIXES: Readonly<Record<FindingKind, readonly [Advice, string?]>> = {
       'kafka-python': PYTHON_POLL,
       aiokafka: 'Raise max_poll_interval_ms, and do not block the event loop.',
       unknown:
-        'Process fewer records at a time, or raise the poll interval and the session timeout.',
+        "Process fewer records at a time, or raise the consumer's maximum poll interval and " +
+        'session timeout.',
     },
   ],
   'commit-beyond-fetched': [
     {
-      java: 'Commit new OffsetAndMetadata(record.offset() + 1) for the last processed record.',
+      java:
+        'Commit the offset after the last processed record: new ' +
+        'OffsetAndMetadata(record.offset() + 1).',
       kafkajs: 'Pass String(Number(message.offset) + 1) to commitOffsets().',
       'franz-go': 'Commit the last processed record with CommitRecords.',
       sarama: 'Mark the last processed message with MarkMessage.',

@@ -76,6 +76,7 @@ function checkTopics(
   }
   const { refused } = splitTopics(context, 'DESCRIBE', topics, (name) => name)
   if (refused.length === 0) return undefined
-  const message = 'The topology has topics that the client is not authorized to describe.'
+  const message =
+    'The client is not authorized to describe one or more topics in the streams topology.'
   return groupError(errors.TOPIC_AUTHORIZATION_FAILED, message)
 }

@@ -63,7 +63,10 @@ function alterLogger(
 function levelOf(config: Resource['configs'][number]): RootLevel | ApiError {
   const { name, configOperation: operation, value } = config
   if (operation !== SET && operation !== DELETE) {
-    return apiError(errors.INVALID_REQUEST, `Operation ${operation} is not allowed for a logger.`)
+    return apiError(
+      errors.INVALID_REQUEST,
+      `Invalid config operation ${operation} for a logger: expected SET (0) or DELETE (1).`,
+    )
   }
   if (name !== ROOT_LOGGER) {
     const text = `Logger ${name} does not exist: the only logger is ${ROOT_LOGGER}.`

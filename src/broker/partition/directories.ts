@@ -125,8 +125,8 @@ export class PartitionDirectories {
     const owner = readPartitionMetadata(fs, path)
     if (owner !== topicId && there !== name && !this.#isDeleted(owner)) {
       throw new Error(
-        `The name conflicts with the directory ${there}, because this file system is ` +
-          'case-insensitive',
+        `The partition directory ${name} conflicts with the existing directory ${there}, ` +
+          'because this file system is case-insensitive',
       )
     }
     seen.set(key, name)

@@ -278,7 +278,9 @@ export class DirectoryMoves {
     // If the source was compacted during the move, the copy must be compacted again.
     if (future.log.sizeInBytes() !== source.sizeInBytes()) ends.cleanedOffset = 0
     if (!target.checkpoints.writeIncoming(topic, index, ends)) {
-      throw new Error('Cannot write the offset checkpoints of the target log directory')
+      throw new Error(
+        'Cannot write the offset checkpoints in the log directory that the replica is moving to',
+      )
     }
     target.names.markComplete(future.log.directory)
     source.abandon()

@@ -310,7 +310,10 @@ export class SharePartition {
     const { firstOffset, lastOffset } = acknowledgement
     if (lastOffset < this.startOffset) return undefined
     if (this.#records.size === 0)
-      return invalidState('The member has no acquired records to acknowledge.')
+      return invalidState(
+        'Cannot acknowledge records, because the member currently has no acquired records in ' +
+          'this partition.',
+      )
     if (lastOffset >= this.#records.endOffset) {
       return {
         errorCode: errors.INVALID_REQUEST,

@@ -75,8 +75,9 @@ function rejectInheritedFiles(words: readonly string[]): void {
     const [file] = INHERITED_FILE.exec(word) ?? []
     if (file === undefined) continue
     throw usageFailure(
-      `Cannot use ${file} with --detach, because the background process cannot read it. Save ` +
-        'its content to a file, and pass that file.',
+      `Cannot use ${file} with --detach, because the background process cannot read this ` +
+        "process's standard input or pipes. Save the content to a regular file, and pass its " +
+        'path instead.',
     )
   }
 }

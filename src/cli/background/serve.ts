@@ -37,11 +37,14 @@ export async function serveInBackground(
       return { state, pid, version: version(), uptimeMs, inMemory, ...details }
     }
     if (name !== 'stop')
-      throw usageFailure(`The background broker does not support the request '${String(name)}'.`)
+      throw usageFailure(
+        `The background broker received the unknown command '${String(name)}': expected ` +
+          'status or stop.',
+      )
     requestStop('samsa stop')
     return exit
   }
-  const advice = 'Another broker is starting in this directory.'
+  const advice = 'Another broker is already starting in this data directory.'
   const server = await serveRequests(brokerChannel(directory), handle, advice)
   let exitCode = EXIT_FAILURE
   try {

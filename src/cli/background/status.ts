@@ -11,8 +11,8 @@ import { logPath } from './log-file.ts'
 export const statusDeclaration = {
   name: 'status',
   summary:
-    "Show the state and the addresses of the broker that 'samsa start --detach' started. Exit " +
-    'with code 1 unless a broker is running',
+    "Show the state and addresses of the background broker started by 'samsa start " +
+    "--detach'. Exit with code 1 if no broker is running",
   operands: [],
   options: {
     ...DIRECTORY_OPTION,

@@ -54,9 +54,9 @@ export function formerFindings(
   if (former.directories > config.logDirectories.length) {
     findings.push(
       obstacle(
-        `The broker used ${former.directories} log directories, and the cluster node needs ` +
-          "all of them. Pass them with --set log.dirs=DIR,DIR. The broker's data directory " +
-          `moves to ${config.logDirectories[0]}, so list that path in place of the old one.`,
+        `The broker used ${former.directories} log directories and needs all of them as a ` +
+          "cluster node. List them with --set log.dirs=DIR,DIR. List the broker's data " +
+          `directory as ${config.logDirectories[0]}, because it will be moved there.`,
       ),
     )
   }
@@ -64,8 +64,8 @@ export function formerFindings(
   if (plan.secure !== undefined) {
     findings.push(
       note(
-        `The TLS listener that --secure added stays on port ${plan.secure.port}, with the ` +
-          'same certificate and password.',
+        'Clients can still connect to the TLS listener (from --secure) on port ' +
+          `${plan.secure.port}, with the same certificate and password.`,
       ),
     )
   }
@@ -73,9 +73,9 @@ export function formerFindings(
     ...findings,
     note(ADD_ON_NOTE),
     note(
-      `The node will listen on ${address} and use only the settings passed with --set. ` +
-        'If the broker read settings such as log.retention.ms from a file or from ' +
-        'environment variables, pass them again with --set.',
+      `The cluster node will listen on ${address} and use only the settings passed with ` +
+        '--set. If the single broker read settings such as log.retention.ms from a file or ' +
+        'from environment variables, pass them with --set.',
     ),
   ]
 }
@@ -137,8 +137,8 @@ function listenerFindings(
     ? additionalListeners(secured, plan)
     : `--set listener.security.protocol.map=PLAINTEXT:${first},CONTROLLER:${first}`
   const advice =
-    `The broker had listeners with ${listed(lost)}, but would lose them when it becomes a ` +
-    `cluster node. Pass ${settings} and the broker's TLS and SASL settings`
+    `The broker would lose its ${listed(lost)} listeners when it becomes a cluster node. To ` +
+    `keep them, pass ${settings} and the broker's TLS and SASL settings`
   const isChosen = plan.set.some((setting) => /^\s*listeners\s*=/.test(setting))
   if (before.includes('PLAINTEXT') || isChosen) return [risk(`${advice}.`)]
   return [obstacle(`${advice}, or choose other listeners with --set listeners=LIST.`)]
@@ -174,7 +174,7 @@ function authorizerFindings({ hasAcls, protocols }: Former, config: BrokerConfig
   // An authorizer without ACLs admits only super users and leaves no trace in the metadata log.
   const knewAll = protocols.length > 0 && !protocols.includes('PLAINTEXT')
   return knewAll
-    ? [risk(`The broker may have allowed only super users until now, but ${advice}`)]
+    ? [risk(`The broker may have used an authorizer that allowed only super users, but ${advice}`)]
     : []
 }
 
@@ -191,8 +191,8 @@ function variableFindings(environment: Environment, config: BrokerConfig): Findi
   const [variables, names] = [unheard.map((one) => one.variable), unheard.map((one) => one.name)]
   return [
     risk(
-      `The node ignores these environment variables: ${listed(variables)}. Pass ${listed(names)} ` +
-        'with --set instead.',
+      `Cluster nodes ignore these environment variables: ${listed(variables)}. Use --set ` +
+        `KEY=VALUE instead to set ${listed(names)}.`,
     ),
   ]
 }

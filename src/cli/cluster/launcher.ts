@@ -167,8 +167,8 @@ async function prepared(context: CommandContext, options: LaunchOptions): Promis
     const found = runningApache(directory, id)
     if (found?.isByHand !== true) continue
     throw usageFailure(
-      `Cannot change the settings of node ${id} while Apache Kafka (pid ${found.pid}) is ` +
-        'running that node. Stop Apache Kafka first.',
+      `Cannot change the settings of node ${id}, because it is running as an Apache Kafka ` +
+        `process that was started manually (pid ${found.pid}). Stop that process first.`,
     )
   }
   const count = plan.nodes === 1 ? '1 node' : `${plan.nodes} nodes`
@@ -351,8 +351,8 @@ export class Launcher {
       case 'leave':
         if (!isHandedOver(this.#plan))
           throw usageFailure(
-            "The 'samsa cluster start' process must keep running, because some nodes have " +
-              'not been handed over to Apache Kafka yet.',
+            "The 'samsa cluster start' process cannot exit yet, because some nodes have not " +
+              'been handed over to Apache Kafka.',
           )
         this.#atEnd = 'leaves'
         this.#stop('leave')
@@ -501,14 +501,14 @@ export class Launcher {
       this.#plan = plan
       writePlan(fs, this.#options.directory, plan)
       const text =
-        `The ${count} partitions that were on node ${first} now have ${nodes.length} ` +
-        'replicas each.'
+        `Increased the replication factor to ${nodes.length} for the ${count} existing ` +
+        `partitions on node ${first}.`
       this.#tell({ event: 'grown', partitions: count, replicas: nodes.length }, text)
     } catch (error) {
       const why = isError(error) ? error.message : String(error)
       const text =
-        `Could not add replicas to the existing topics of node ${first} (${why}). The next ` +
-        'start will try again.'
+        `Could not add replicas to the existing topics of node ${first} (${why}). Samsa ` +
+        'will try again the next time the cluster starts.'
       this.#tell({ event: 'not grown', why }, text)
     }
   }

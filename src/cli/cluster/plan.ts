@@ -205,8 +205,8 @@ export function planFor(
   const { voters = before?.voters ?? 3, port = before?.port ?? 9092 } = requested
   if (before !== undefined && voters !== before.voters) {
     throw usageFailure(
-      `This cluster was created with --nodes ${before.voters}, which cannot be changed. ` +
-        "Start it without --nodes, then use 'samsa cluster add' to add nodes.",
+      `This cluster was created with --nodes ${before.voters} and cannot be started with ` +
+        "another value. Start it without --nodes, then use 'samsa cluster add' to add nodes.",
     )
   }
   if (before !== undefined) rejectAddressChange(before, port, requested.host)
@@ -255,16 +255,16 @@ function settingsFor(
 function rejectAddressChange(before: ClusterPlan, port: number, host: string | undefined): void {
   if (host !== undefined && nodeIds(before).some((id) => hostOf(before, id) !== host)) {
     throw usageFailure(
-      `Cannot change the host of an existing cluster (${hostOf(before, before.first)}) at ` +
-        `startup. Start it without --host, then change the host while it runs: ` +
-        `samsa cluster hand-over --host ${host}`,
+      'Cannot use --host to change the host of an existing cluster (currently ' +
+        `${hostOf(before, before.first)}). Start the cluster without --host, then run: samsa ` +
+        `cluster hand-over --host ${host}`,
     )
   }
   if (port !== before.port && before.apache !== undefined) {
     throw usageFailure(
-      'Cannot change the port while Apache Kafka runs nodes of this cluster, because those ' +
-        `nodes are configured with the ports starting at ${before.port}. Start the cluster ` +
-        'without --port.',
+      'Cannot change the port, because some nodes of this cluster run on Apache Kafka and ' +
+        `are configured for the ports starting at ${before.port}. Start the cluster without ` +
+        '--port.',
     )
   }
 }

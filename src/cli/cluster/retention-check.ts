@@ -87,7 +87,9 @@ export function retentionFindings(machine: Machine, nodes: readonly NodeData[]):
 const MAX_TOPIC_NAMES = 50
 
 function findingOf(cause: Cause, topics: readonly string[], config: BrokerConfig): Finding {
-  const loss = `The node would delete records of ${listed(topics, MAX_TOPIC_NAMES)} right after it starts`
+  const loss =
+    'As soon as it starts, the node would delete existing records from ' +
+    `${listed(topics, MAX_TOPIC_NAMES)}`
   const isSet = (key: BrokerKeyName): boolean => config.sourceOf(key) !== 'default'
   if (cause === 'timestamps') {
     const text = `${loss}: they arrived recently, but their timestamps are older than retention.ms.`

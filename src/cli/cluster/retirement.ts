@@ -13,10 +13,9 @@ export function rejectIfRetired(fs: FileSystem, directory: string): void {
   const marker = retirementMarker(directory)
   if (fs.stat(directory)?.kind !== 'directory' || fs.stat(marker) === undefined) return
   throw usageFailure(
-    `The nodes in ${directory} were retired by 4-retire.sh after a migration. They ` +
-      'must not be started, because they would rejoin the migrated cluster. Use another ' +
-      '--data-dir for a new cluster. If the script was interrupted and cannot finish ' +
-      `without these nodes, delete ${marker}, start the nodes, and run the script ` +
-      'again.',
+    `Cannot start the nodes in ${directory}: the migration script 4-retire.sh retired them, ` +
+      'and they would rejoin the migrated cluster. Use another --data-dir for a new cluster. ' +
+      `If the script was interrupted and needs these nodes to finish, delete ${marker}, start ` +
+      'the nodes, and run the script again.',
   )
 }

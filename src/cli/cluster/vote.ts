@@ -31,8 +31,8 @@ export async function enableDynamicQuorum(asking: QuorumAccess): Promise<void> {
   if (reply.errorCode === errors.NONE) return
   const why = reply.errorMessage ?? errorName(reply.errorCode)
   throw new StartFailure(
-    `Cannot enable the dynamic controller quorum (${why}). Check that all controllers are ` +
-      'running.',
+    `Cannot enable the dynamic controller quorum by upgrading kraft.version to 1 (${why}). ` +
+      'Check that all controllers are running.',
     EXIT_FAILURE,
   )
 }

@@ -8,8 +8,9 @@ import { SCRIPTS } from './scripts.ts'
 export const completionDeclaration = {
   name: 'completion',
   summary:
-    'Print a script that completes commands, options, topics and groups when you press Tab. Add ' +
-    'the matching example to ~/.bashrc, ~/.zshrc or ~/.config/fish/config.fish',
+    'Print a tab completion script for commands, options, topics and groups. To enable it, ' +
+    'add the example line for your shell to ~/.bashrc, ~/.zshrc or ' +
+    '~/.config/fish/config.fish',
   operands: ['bash|zsh|fish'],
   options: {},
   examples: [

@@ -52,8 +52,8 @@ export const consoleDeclaration = {
       multiple: true,
       value: 'NAME=PLACE',
       doc:
-        "Add a cluster named NAME, where PLACE is a broker's HOST:PORT or a Java client " +
-        'properties file (repeatable)',
+        "Show a cluster under the name NAME. PLACE is a broker's HOST:PORT or the path of a " +
+        'Java client properties file (repeatable)',
     },
     'schema-registry': {
       type: 'string',
@@ -105,7 +105,7 @@ export async function runConsole(
     else
       response
         .writeHead(401, BASIC_CHALLENGE)
-        .end('A password is required. The broker printed it at startup.')
+        .end('The console requires a password. Use the one that the broker printed at startup.')
   })
   if (isHanded) await serveHanded(server)
   else {

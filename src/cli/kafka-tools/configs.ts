@@ -57,11 +57,11 @@ export const configsTool = {
       'Select the default quotas, which apply to IP addresses that have none of their own',
     ],
     'client-metrics': ['value', 'Select a client metrics subscription'],
-    'broker-logger': ['value', 'Select the loggers of a broker, by broker id'],
+    'broker-logger': ['value', 'Select the log levels of the broker with this id'],
     all: ['flag', 'With --describe, include default and inherited values'],
     'add-config': ['value', 'With --alter, set these values: NAME=VALUE,NAME=[VALUE,VALUE]'],
     'add-config-file': ['value', 'With --alter, read the values to set from this properties file'],
-    'delete-config': ['value', 'With --alter, delete these keys: NAME,NAME'],
+    'delete-config': ['value', 'With --alter, delete these comma-separated configuration keys'],
   },
   ignored: { force: 'flag' },
 } as const satisfies ToolDeclaration

@@ -37,8 +37,8 @@ export const consumerGroupsTool = {
     members: ['flag', "With --describe, show the group's members"],
     state: [
       'optional',
-      "With --describe, show the group state. With --list, show each group's state, or list " +
-        'only groups in the given comma-separated states',
+      "With --describe, show the group's state. With --list, show each group's state. Add " +
+        'comma-separated states to list only the groups in those states',
     ],
     verbose: [
       'flag',

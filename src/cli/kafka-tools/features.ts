@@ -54,9 +54,13 @@ export const featuresTool = {
     'release-version': ['value', 'Use the feature levels of this release, such as 4.4'],
     feature: [
       'value',
-      'Set a feature level as FEATURE=LEVEL. With disable, pass only FEATURE (repeatable)',
+      'Set a feature level as FEATURE=LEVEL. For the disable action, pass only FEATURE ' +
+        '(repeatable)',
     ],
-    metadata: ['value', 'Set metadata.version by name, such as 3.9-IV0 (deprecated)'],
+    metadata: [
+      'value',
+      'Set metadata.version to this version, such as 3.9-IV0 (this option is deprecated)',
+    ],
     'dry-run': ['flag', 'Validate the change without applying it'],
     unsafe: ['flag', 'Downgrade or disable even if metadata may be lost'],
   },

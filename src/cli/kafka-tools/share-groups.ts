@@ -16,7 +16,11 @@ export const shareGroupsTool = {
   summary: 'List, describe and delete share groups, and reset their offsets',
   options: {
     list: ['flag', 'List the share groups'],
-    describe: ['flag', 'Show offsets and lag, or the view selected by --members or --state'],
+    describe: [
+      'flag',
+      "Show a group's offsets and lag. Add --members or --state to show its members or state " +
+        'instead',
+    ],
     delete: ['flag', 'Delete groups that have no active members'],
     'reset-offsets': ['flag', 'Reset the start offsets of a group that has no active members'],
     'delete-offsets': [

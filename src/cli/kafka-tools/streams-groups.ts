@@ -19,7 +19,10 @@ export const streamsGroupsTool = {
   summary: 'List, describe and delete streams groups, and reset their offsets',
   options: {
     list: ['flag', 'List the streams groups'],
-    describe: ['flag', 'Show the lag, or the view selected by --members or --state'],
+    describe: [
+      'flag',
+      "Show a group's lag. Add --members or --state to show its members or state instead",
+    ],
     delete: ['flag', 'Delete groups that have no active members'],
     'reset-offsets': ['flag', 'Reset the offsets of a group that has no active members'],
     'delete-offsets': ['flag', "Delete a group's offsets for input topics"],

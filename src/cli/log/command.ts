@@ -82,8 +82,9 @@ const ACTIONS: Readonly<Record<string, (request: LogRequest) => Promise<number>>
 export async function log(context: CommandContext, words: readonly string[]): Promise<number> {
   if (words.length === 0 || /^(-f|-d|--follow|--tail|--data-dir)(=|$)/.test(words[0]!)) {
     throw usageFailure(
-      "Missing argument dump|verify|index|repair. Run 'samsa log --help' for usage, or " +
-        "'samsa logs' to print the log messages of a background broker.",
+      "Missing action for 'samsa log': expected dump, verify, index or repair. Run 'samsa " +
+        "log --help' for usage. To print the log messages of a background broker, run 'samsa " +
+        "logs' instead.",
     )
   }
   const { options, operands } = parseArguments(logDeclaration, words)

@@ -132,8 +132,8 @@ const ADVICE: Readonly<Record<Remedy, string>> = {
   restore:
     'If record batches or a metadata file are corrupt, records have been lost. Back up the ' +
     'directory,\nstop the broker, and restore the partition from a replica or a backup. If ' +
-    'you have neither, use\nsamsa log repair to truncate the log. It first shows what would ' +
-    'be lost. The records before\nthe corruption can then be read again.',
+    "you have neither, run\n'samsa log repair'. It first shows what would be lost, and can " +
+    'truncate the log so that the\nrecords before the corruption are readable again.',
   remove:
     'If an index, a producer snapshot or a checkpoint is corrupt, no records have been ' +
     'lost. Stop the\nbroker and delete the file. The broker rebuilds it from the log at the ' +
@@ -142,9 +142,9 @@ const ADVICE: Readonly<Record<Remedy, string>> = {
     'If a directory is not a partition, move it out of the data directory. If it is\n' +
     'a partition that was renamed, stop the broker and restore its name.',
   rescan:
-    'If a transaction index is corrupt, stop the broker and delete .kafka_cleanshutdown ' +
-    'and\nrecovery-point-offset-checkpoint. The broker then reads every batch at the next ' +
-    'start and\nrebuilds the index.',
+    'If a transaction index is corrupt, stop the broker and delete the files ' +
+    '.kafka_cleanshutdown and\nrecovery-point-offset-checkpoint from its data directory. At ' +
+    'the next start, the broker reads\nevery batch and rebuilds the index.',
   start: 'The broker repairs any other problems listed above automatically at its next start.',
   none: '',
 }

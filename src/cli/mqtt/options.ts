@@ -19,7 +19,7 @@ export const ROUTE_OPTIONS = {
     type: 'string',
     value: 'TOPIC',
     doc:
-      'Use TOPIC for MQTT messages that a route cannot convert (default: ' +
+      'Send MQTT messages that a route cannot convert to this Kafka topic (default: ' +
       `${DEFAULT_DEAD_LETTER_TOPIC})`,
   },
 } as const

@@ -67,7 +67,7 @@ export async function serveRequests(
       const advice =
         codeOf(error) === 'EADDRINUSE'
           ? adviceIfTaken
-          : 'Choose a directory on a local disk with --data-dir.'
+          : 'Use --data-dir to choose a data directory on a local disk.'
       reject(new StartFailure(`${text} ${advice}`, EXIT_FAILURE, error))
     })
     server.listen(address, resolve)
@@ -116,7 +116,7 @@ export function sendRequest(
     })
     socket.on('end', () => {
       if (!text.endsWith('\n')) {
-        return reject(new StartFailure(`The ${owner} exited before it responded.`))
+        return reject(new StartFailure(`The ${owner} exited before it responded to this command.`))
       }
       const response = JSON.parse(text) as ControlResponse
       if ('reply' in response) resolve(response.reply)

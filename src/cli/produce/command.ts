@@ -57,8 +57,8 @@ export const produceDeclaration = {
       type: 'string',
       value: 'N',
       doc:
-        'Send all records to partition N. Pass \'auto\' to ignore the "partition" field of ' +
-        '--json input',
+        'Send all records to partition N. Pass auto to let the producer choose, even if ' +
+        '--json input has a "partition" field',
     },
     compression: {
       type: 'string',

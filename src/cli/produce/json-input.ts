@@ -57,8 +57,9 @@ function encodeField(
   if (writer === undefined && isDecoded) {
     const options = `--schema-registry URL${name === 'key' ? ' and --key-schema latest' : ''}`
     return new Error(
-      `The ${name} was decoded with a schema when it was consumed. Pass ${options} to ` +
-        'encode it again, or consume without --schema-registry to copy the original bytes.',
+      `The record's ${name} is not the original bytes, because 'samsa consume' decoded it ` +
+        `with a schema. Pass ${options} to encode it again, or consume without ` +
+        '--schema-registry to copy the original bytes.',
     )
   }
   if (writer === undefined || json === undefined) return bytes

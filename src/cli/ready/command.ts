@@ -29,11 +29,15 @@ export const readyDeclaration = {
     },
     set: {
       ...CONFIGURATION_OPTIONS.set,
-      doc: "Pass the same --set value as for 'samsa start' if it affects the broker's address",
+      doc:
+        'Check the broker that was started with this --set value (needed only if it changes ' +
+        "the broker's address)",
     },
     override: {
       ...CONFIGURATION_OPTIONS.override,
-      doc: "Pass the same --override value as for 'samsa start' if it affects the broker's address",
+      doc:
+        'Check the broker that was started with this --override value (needed only if it ' +
+        "changes the broker's address)",
     },
     brokers: { type: 'string', value: 'N', doc: 'Require at least N live brokers (default: 1)' },
     wait: {
@@ -84,7 +88,8 @@ export async function ready(context: CommandContext, words: readonly string[]): 
 async function requireBrokers(client: Client, servers: string, min: number): Promise<void> {
   if (await client.isAtControllers()) return
   const count = (await client.metadata([])).brokers.length
-  if (count === 0) throw new StartFailure(`No broker is ready yet at ${servers}.`)
+  if (count === 0)
+    throw new StartFailure(`The server at ${servers} is responding, but no broker is ready yet.`)
   if (count < min)
     throw new StartFailure(`Only ${count} of ${min} brokers are ready at ${servers}.`)
 }

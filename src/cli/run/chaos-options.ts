@@ -10,15 +10,15 @@ export const CHAOS_OPTIONS = {
   chaos: {
     type: 'boolean',
     doc:
-      'Run the command once normally, then once with each hazard (a simulated delivery ' +
-      'problem): redeliver, lost-ack, skew (twice) and gaps. Exit with 1 if a round fails; ' +
-      'see docs/chaos.md',
+      'Run the command once normally, then once for each hazard (a simulated delivery ' +
+      'problem): redeliver, lost-ack, two variants of skew, and gaps. Exit with code 1 if a ' +
+      'round fails; see docs/chaos.md',
   },
   'chaos-only': {
     type: 'string',
     multiple: true,
     value: 'HAZARD,...',
-    doc: 'Like --chaos, but try only these hazards (repeatable)',
+    doc: 'Like --chaos, but run only the listed hazards, such as redeliver,lost-ack (repeatable)',
   },
   spare: {
     type: 'string',
@@ -33,8 +33,8 @@ export const CHAOS_OPTIONS = {
     multiple: true,
     value: 'TOPIC:KIND,...',
     doc:
-      'Declare that a topic may contain tombstones or duplicates, and add a chaos round that ' +
-      'injects them (repeatable)',
+      'Add a chaos round that injects KIND (tombstones or duplicates) into TOPIC. Use it ' +
+      'for topics that may contain such records (repeatable)',
   },
 } as const satisfies CommandDeclaration['options']
 
@@ -85,7 +85,10 @@ export function chaosPlan(flags: ChaosFlags): ChaosPlan | undefined {
     const rules = [...topics].map((topic) => ({ kind, spare, topic }))
     if (rules.length > 0) return [{ ...round, rules }]
     if (!only.includes(kind)) return []
-    throw usageFailure(`The hazard ${kind} needs a topic. Add --may-hold TOPIC:${kind}.`)
+    throw usageFailure(
+      `The ${kind} hazard requires a topic. Add --may-hold TOPIC:${kind} to name a topic that ` +
+        `may contain ${kind}.`,
+    )
   })
   return { rounds, traffic: { spare, topics: declared.map(({ topic }) => topic) } }
 }
@@ -112,8 +115,8 @@ function declarationsIn(text: string): { readonly topic: string; readonly kind: 
   const [, topic, kinds] = /^([^:]+):(.+)$/s.exec(text) ?? []
   if (topic === undefined || kinds === undefined) {
     throw usageFailure(
-      `Invalid value '${text}' for --may-hold: expected TOPIC:KIND,..., such as ` +
-        'prices:tombstones,duplicates.',
+      `Invalid value '${text}' for --may-hold: expected TOPIC:tombstones, TOPIC:duplicates ` +
+        'or TOPIC:tombstones,duplicates.',
     )
   }
   const problem = invalidTopicName(topic)

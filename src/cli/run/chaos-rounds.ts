@@ -53,7 +53,7 @@ export class ChaosRounds {
     // The signal also reaches the command, which may handle it and exit with any code.
     void this.#context.stopSignal().then((name) => (this.#interruption ??= exitCodeOf(name)))
     const total = 1 + plan.rounds.length
-    this.#say(`Round 1 of ${total}: calm (no hazard)`)
+    this.#say(`Round 1 of ${total}: calm (baseline, no simulated delivery problems)`)
     const calm = await this.#attempt(
       { rules: [], traffic: plan.traffic },
       (start) => start().exited,
@@ -96,9 +96,9 @@ export class ChaosRounds {
     let isStalled = false
     const slow = (elapsedMs: number, untilStopMs: number): void =>
       this.#say(
-        `Round ${name} has been running for ${seconds(elapsedMs, 0)}; the calm round ` +
-          `(without hazards) took ${seconds(calmMs)}. Round ${name} will be stopped in ` +
-          `${seconds(untilStopMs, 0)} unless its hazard fires before then.`,
+        `Round ${name} will be stopped in ${seconds(untilStopMs, 0)} unless its hazard ` +
+          `fires. It has been running for ${seconds(elapsedMs, 0)}, and the round without ` +
+          `hazards took ${seconds(calmMs)}.`,
       )
     const stalled = (idleMs: number): void => {
       isStalled = true

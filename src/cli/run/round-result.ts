@@ -120,8 +120,9 @@ export function hazardResult(
     const when = first.fired + last.fired === 0 ? 'never fired' : 'fired in only one attempt'
     return result(
       'inconclusive',
-      `The command failed twice, but the hazard ${when}. Check whether the tests are flaky or ` +
-        'depend on files or data from an earlier run.',
+      `The command failed in both attempts, but the hazard ${when}, so it may not be the ` +
+        'cause. Check whether the tests are flaky or depend on files or data from an earlier ' +
+        'run.',
     )
   }
   const repetition =
@@ -142,8 +143,8 @@ function possibleCauses(hazard: HazardKind, { fired }: Attempt): string {
   if (fired > 0) return 'A test may be flaky, or a bug may depend on timing.'
   if (hazard !== 'redeliver') return 'A test may be flaky.'
   return (
-    'A test may be flaky. Its timeout may also be too short, because redeliver holds records ' +
-    'back before it fires.'
+    'A test may be flaky, or its timeout may be too short: the redeliver hazard delays ' +
+    'records even before it fires.'
   )
 }
 

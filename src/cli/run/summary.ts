@@ -106,8 +106,8 @@ function details({ hazard, outcome, reason, attempts }: RoundResult): string[] {
   if (last === undefined || (outcome !== 'passed' && outcome !== 'flaky')) return texts
   if (hazard === 'redeliver' && !last.events.some((one) => one.outcome === 'redelivered')) {
     texts.push(
-      'The tests ended before any record was redelivered. In each test, wait until the ' +
-        'group has no lag before you assert.',
+      'The tests ended before Samsa could redeliver a record. In each test, wait until the ' +
+        'consumer group has no lag before you check the results.',
     )
   }
   const missed = [...new Set([...last.skipped.map(({ message }) => message), ...last.notTried])]
@@ -125,8 +125,8 @@ function failureLines(
   const texts = [...messages, ...advice.map((text) => `Probable fix: ${text}`)]
   if (hazard === 'redeliver' || hazard === 'lost-ack') {
     texts.push(
-      'If the affected client is part of the test and not of the application, exempt it with ' +
-        '--spare CLIENT_ID.',
+      'If the affected client belongs to your test code and not to the application, exempt ' +
+        'it from hazards with --spare CLIENT_ID.',
     )
   }
   return [

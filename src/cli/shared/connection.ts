@@ -95,9 +95,9 @@ export function toStartFailure(
     const advice =
       error.cause === undefined
         ? adviceIfNotConnected
-        : 'The connection was accepted and then closed. If a broker is running there, check ' +
+        : 'The server accepted the connection and then closed it. If it is a broker, check ' +
           'its log, and check that the TLS settings and certificate in --command-config match ' +
-          'its listener'
+          "the broker's listener"
     return new StartFailure(`No broker is responding at ${tried}. ${advice}.`, EXIT_FAILURE, error)
   }
   if (error instanceof ClientError && REFUSALS.includes(error.code)) {

@@ -36,8 +36,8 @@ export const READING_OPTIONS = {
   'avro-length-prefix': {
     type: 'boolean',
     doc:
-      'Read records that earlier versions of Samsa wrote with the Avro schema "bytes". ' +
-      'Those records start with a length prefix',
+      'Expect a length prefix in records with the Avro schema "bytes", as written by ' +
+      'earlier versions of Samsa',
   },
 } as const
 
@@ -58,8 +58,8 @@ export const WRITING_OPTIONS = {
   'value-reference': {
     ...text(
       'NAME=SUBJECT',
-      'Resolve the type, import or $ref NAME in the schema file to this registry subject ' +
-        '(repeatable, default version: latest)',
+      "Read the schema's reference NAME (a type, import or $ref) from this registry " +
+        'subject. Append :VERSION to select a version (repeatable, default: latest)',
     ),
     multiple: true,
   },

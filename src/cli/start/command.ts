@@ -143,7 +143,11 @@ export const startDeclaration = {
       value: 'LEVEL',
       doc: 'Log at this level: debug, info, warn or error (default: info)',
     },
-    'log-format': { type: 'string', value: 'FORMAT', doc: 'Log as text or json (default: text)' },
+    'log-format': {
+      type: 'string',
+      value: 'FORMAT',
+      doc: 'Set the log format: text or json (default: text)',
+    },
   },
   examples: [
     'samsa start',
@@ -201,7 +205,7 @@ export async function start(
   } catch (error) {
     await ports.stop()
     if (given === undefined) throw secure?.explained(error) ?? error
-    log.info('Stopped before the broker was ready', { signal: given })
+    log.info('Startup was interrupted before the broker was ready', { signal: given })
     return 0
   }
   let console: ConsolePort | undefined

@@ -79,8 +79,8 @@ export class Seeding {
     const hasRegistry = flags['schema-registry-port'] !== undefined
     if (seed.schemas.length > 0 && flags['control-port'] !== undefined && !hasRegistry) {
       throw usageFailure(
-        'The seed declares schemas, and a reset through --control-port needs a schema ' +
-          'registry to restore them. Add --schema-registry-port 8081.',
+        'The seed contains schemas, so --control-port requires a schema registry to restore ' +
+          'them after a reset. Add --schema-registry-port 8081.',
       )
     }
     const byName = new Map([...declared, ...seed.topics].map((topic) => [topic.name, topic]))

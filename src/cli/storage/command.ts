@@ -47,7 +47,8 @@ export const storageDeclaration = {
     check: 'Check that Samsa can use the data in the directories',
     format: 'Format the directories of a node',
     'version-mapping': 'Print the feature levels of an Apache Kafka release',
-    'feature-dependencies': 'Print the dependencies of a feature level',
+    'feature-dependencies':
+      'Print the other feature levels that the level given with --feature requires',
   },
   options: {
     config: {

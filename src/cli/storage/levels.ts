@@ -112,6 +112,7 @@ function validateLevel(
       `up to ${max}. ` +
       (feature === METADATA_VERSION
         ? `Use --release-version ${nameOfLevel(max)} or earlier.`
-        : `Add --feature ${feature}=${max}, or choose an earlier release.`),
+        : `Add --feature ${feature}=${max} to use the supported level, or choose an earlier ` +
+          'release with --release-version.'),
   )
 }

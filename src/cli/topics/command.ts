@@ -232,7 +232,7 @@ async function alterOne(
   const { errorCode, errorMessage } = (await increasePartitions(client, [name], numPartitions))[0]!
   if (errorCode !== errors.NONE) {
     throw new StartFailure(
-      describeFailure(`No partitions were added to ${name}`, errorCode, errorMessage),
+      describeFailure(`Could not add partitions to topic ${name}`, errorCode, errorMessage),
     )
   }
   done.push(`increased ${name} from ${count} to ${numPartitions} partitions`)

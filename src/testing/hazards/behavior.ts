@@ -119,13 +119,17 @@ export class HazardContext {
   hasRoom(tracked: { readonly size: number }): boolean {
     if (tracked.size < MAX_TRACKED) return true
     const message =
-      'The hazard skips new clients until the next reset, because it already tracks the ' +
-      `maximum of ${MAX_TRACKED} clients.`
+      `The hazard has reached its limit of ${MAX_TRACKED} tracked clients. It ignores new ` +
+      'clients until the broker is reset.'
     this.skip({ reason: 'limit', message })
     return false
   }
 
   skipShareGroup(group: string, why: string): void {
-    this.skip({ reason: 'share-group', group, message: `Group ${group} is a share group, ${why}.` })
+    this.skip({
+      reason: 'share-group',
+      group,
+      message: `The hazard skips group ${group} because it is a share group, ${why}.`,
+    })
   }
 }

@@ -22,8 +22,8 @@ const options = {
   hide: {
     enum: ['even', 'odd'],
     description:
-      "For the skew hazard: whether to delay the even or the odd positions in a consumer's " +
-      'sorted list of partitions (default: even)',
+      "For the skew hazard: which of a consumer's partitions to delay, those at even or at " +
+      'odd positions in sorted order (default: even)',
   },
 }
 
@@ -36,26 +36,26 @@ const event = {
     group: text,
     outcome: {
       ...text,
-      description: 'The outcome of the hazard so far, such as redelivered or written-twice',
+      description: 'What has happened to the record so far, such as redelivered or written-twice',
     },
     commitError: {
       ...text,
       description:
-        'For the redeliver hazard: the error with which the broker rejected the commit of the ' +
-        'removed consumer',
+        'The error that the consumer got when it committed offsets after the redeliver ' +
+        'hazard had removed it from its group',
     },
     isIdempotent: { type: 'boolean' },
     other: {
       type: 'object',
       properties: position,
       description:
-        'The position of the duplicate record, or of the record that was delivered ahead of ' +
-        'this record',
+        'For the lost-ack hazard: the position of the duplicate record. For the skew ' +
+        'hazard: the position of the record that was delivered first',
     },
     message: { ...text, description: 'What happened' },
     advice: {
       ...text,
-      description: 'The likely fix if the application fails because of this event',
+      description: 'The suggested fix if this hazard event makes the application fail',
     },
   },
 }
@@ -98,7 +98,8 @@ export const hazardRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/hazards',
-    summary: 'List the active hazards and what each has done',
+    summary:
+      'List the active hazards, with how often each was triggered and which records it affected',
     answer: { type: 'array', items: hazard },
     run: (kafka) => kafka.hazards.list(),
   },
@@ -111,7 +112,7 @@ export const hazardRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/hazards/{id}',
-    summary: 'Get a hazard and what it has done',
+    summary: 'Get a hazard, with how often it was triggered and which records it affected',
     answer: hazard,
     run: findHazard,
   },

@@ -74,7 +74,7 @@ export class ExtraRecords implements Behavior {
     if (write.batch()?.isTransactional === true) {
       const message =
         `The ${this.#kind} hazard skips transactional writes to ${topic}, because the ` +
-        'records that it inserts would remain after an abort.'
+        'records that it injects would remain even if the transaction were aborted.'
       context.skip({ reason: 'transactional', topic, message })
       return
     }
@@ -92,7 +92,9 @@ export class ExtraRecords implements Behavior {
   #tombstoneFor(topic: string, records: readonly DecodedRecord[]): DecodedRecord | undefined {
     const keyed = records.find(({ key }) => key !== null)
     if (keyed !== undefined) return { ...keyed, value: null }
-    const message = `Cannot insert a tombstone into ${topic} for records that have no key.`
+    const message =
+      `The hazard cannot insert a tombstone into ${topic}, because a tombstone needs a key ` +
+      'and the records have none.'
     this.#context.skip({ reason: 'no-key', topic, message })
     return undefined
   }

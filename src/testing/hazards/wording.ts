@@ -28,8 +28,9 @@ export function describeEvent(event: EventFacts): Wording {
       return {
         message: `${reader} read past ${record}, which is a transaction marker and not a record.`,
         advice:
-          'Do not expect consecutive offsets, or a record just before the end offset. To detect ' +
-          "the end of a partition, compare the consumer's position with the end offset.",
+          'Offsets can have gaps, so do not wait for a record at the end offset minus 1. To ' +
+          "detect the end of a partition, compare the consumer's position with the end " +
+          'offset.',
       }
     case 'tombstones':
       return {
@@ -48,16 +49,16 @@ function describeRedelivery(event: EventFacts): Wording {
   const { clientId, group, commitError, outcome } = event
   const record = positionText(event)
   const removal =
-    `A member (${clientName(clientId)}) was removed from group ${group} after record ` +
-    `${record}, to simulate a long pause.` +
+    `To simulate a long pause, a member (${clientName(clientId)}) was removed from group ` +
+    `${group} after it received record ${record}.` +
     (commitError === undefined ? '' : ` The member's commit was rejected with ${commitError}.`)
   if (outcome === 'never-came-back') {
     return {
       message: `${removal} The consumer did not rejoin the group.`,
       advice:
         commitError === undefined
-          ? 'Keep polling after the consumer loses its partitions, and expect the record to ' +
-            'be delivered again.'
+          ? 'Make the consumer keep polling after it loses its partitions. It must also ' +
+            'handle receiving the record again.'
           : 'Catch the commit error, keep polling, and expect the record to be delivered again.',
     }
   }
@@ -77,8 +78,8 @@ function describeRedelivery(event: EventFacts): Wording {
 function describeLostAck(event: EventFacts): Wording {
   const { clientId, isIdempotent, other, outcome } = event
   const loss =
-    `The broker wrote ${positionText(event)}, but the connection of ${clientName(clientId)} ` +
-    'closed before the response.'
+    `The broker wrote the record at ${positionText(event)}, but the connection to ` +
+    `${clientName(clientId)} closed before the write was acknowledged.`
   if (outcome === 'not-retried') {
     return {
       message: `${loss} The producer did not retry.`,

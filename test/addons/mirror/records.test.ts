@@ -310,7 +310,7 @@ describe('tombstones that the source has removed', () => {
       const run = await bench.once()
       await expectSameLog()
       expect(run.outcome).toBe(0)
-      expect(run.printed()).toMatch(/WARN.*table-0 will be copied again .*delete.retention.ms/)
+      expect(run.printed()).toMatch(/WARN.*table-0 will be copied again, .*delete.retention.ms/)
       await bench.pass(2000)
       expect((await bench.once()).printed()).not.toContain('WARN')
     },
@@ -383,7 +383,7 @@ describe('tombstones that the source has removed', () => {
     hooks.intervene = ({ api }) => (api.name === 'Fetch' ? { delayMs: 10 } : null)
     const run = await bench.once()
     expect(run.outcome).toBe(0)
-    expect(run.printed().match(/WARN.*table-0 may miss deletions/g)).toHaveLength(1)
+    expect(run.printed().match(/WARN.*table-0 may keep records that were deleted/g)).toHaveLength(1)
   })
 })
 

@@ -222,7 +222,7 @@ describe('an offline device', () => {
     await pass(1500)
     expect(payloads(a)).toEqual(['3'])
     expect(said).toContain(
-      'Offsets 1 to 2 of commands-0 were deleted before they could be delivered to an MQTT subscriber',
+      'The records at offsets 1 to 2 of commands-0 were deleted before they could be delivered to an MQTT subscriber',
     )
   })
 })

@@ -69,7 +69,7 @@ test('a message survives an outage of two hours, and is written once', async () 
     bench.advance(60_000)
   }
   expect(car.acknowledged()).toHaveLength(1)
-  expect(said.filter((line) => line.startsWith('Kafka is not accepting'))).toHaveLength(1)
+  expect(said.filter((line) => line.startsWith('Cannot write to Kafka'))).toHaveLength(1)
   await bench.start()
   await until(bench, () => car.acknowledged().length === 2)
   expect(await values('obd')).toEqual(['before', 'during'])

@@ -175,7 +175,7 @@ describe('the _schemas topic', () => {
     const unknown = ['{"keytype":"ASSOC","magic":0}', '{}']
     await kafka.write([['{', 'x'], unknown, schema('a', '"int"'), schema('b', '"long"')])
     expect(await (await kafka.start()).ask('GET /subjects')).toEqual(['a'])
-    expect(kafka.lines.filter((line) => line.includes('Skipped'))).toHaveLength(2)
+    expect(kafka.lines.filter((line) => line.includes('skipped an invalid'))).toHaveLength(2)
   })
 
   test.each([

@@ -15,12 +15,12 @@ test('logs once that the broker is too old for the election', async () => {
   ])
 })
 
-test('warns once when it cannot read new schemas', async () => {
+test('warns once when it cannot read from its schemas topic', async () => {
   const { clock, lines, start } = await onKafka()
   await (await start()).register('a', { schema: '"string"' })
   failRequests('Fetch')
   await passed(clock, 15_000)
-  expect(lines.filter((line) => line.includes('cannot read new schemas'))).toEqual([
+  expect(lines.filter((line) => line.includes('cannot read from its schemas topic'))).toEqual([
     expect.stringContaining('Fetch failed'),
   ])
 })

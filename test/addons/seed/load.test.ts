@@ -83,7 +83,11 @@ test.each<[string, Files, string]>([
   ['topics:\n  a: 1\n  a: 2', {}, 'seed.yaml:3: Invalid YAML: Map keys must be unique'],
   ['topics:\n  a:\n    partitions: 0', {}, "seed.yaml:3: topics.a.partitions: Invalid value '0'"],
   ['topics:\n  a b: 1', {}, 'seed.yaml:2: topics.a b: Invalid topic name'],
-  ['topics:\n  a.b: 1\n  a_b: 1', {}, 'seed.yaml:3: topics.a_b: The name collides with a.b'],
+  [
+    'topics:\n  a.b: 1\n  a_b: 1',
+    {},
+    'seed.yaml:3: topics.a_b: This topic name conflicts with the topic a.b',
+  ],
   ['topics:\n  a:\n    config: {retention.m: 1}', {}, 'did you mean retention.ms?'],
   [WITH_RECORDS, {}, 'seed.yaml:3: topics.t.records: Cannot read /seed/a.jsonl: no such file.'],
   [WITH_RECORDS, { 'a.jsonl': '{"value":1}\n{"vlaue":1}' }, 'a.jsonl:2: The record has no "value"'],

@@ -69,7 +69,9 @@ test("a source with reset 'latest' skips only the records that retention has del
   const warn = vi.fn()
   await run(copying({ reset: 'latest' }), { warn })
   expect(await results()).toEqual(['kept'])
-  expect(warn).toHaveBeenCalledWith(expect.stringContaining('Skipping offsets 1 to 1 of in-0'))
+  expect(warn).toHaveBeenCalledWith(
+    expect.stringContaining('Skipping the records at offsets 1 to 1 of partition in-0'),
+  )
 })
 
 test('a global table continues when the log start offset moves past its last record', async () => {

@@ -19,7 +19,7 @@ test('samsa.release.version accepts a release or a metadata version', () => {
   for (const release of ['2.8', '5.0', '4.5-IV0', '', 'newest']) {
     expect(() => featuresOf(release)).toThrow(`'${release}' for samsa.release.version: expected`)
   }
-  expect(() => featuresOf('3.4', true)).toThrow(/samsa\.scram\.users requires 3\.5-IV2/)
+  expect(() => featuresOf('3.4', true)).toThrow(/samsa\.scram\.users .* require 3\.5-IV2/)
 })
 
 test('samsa.release.version sets feature levels only on the first start', async () => {

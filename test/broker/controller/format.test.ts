@@ -188,9 +188,7 @@ describe('an Apache Kafka directory', () => {
 
   test('is rejected if its standalone voter has another directory ID', () => {
     const kit = apacheDirectory({ [ZERO]: apache.STANDALONE_0_0 })
-    expect(() => kit.start()).toThrow(
-      /lists this controller with directory ID hl9TDVcpSVCcOlnyJeZDFA/,
-    )
+    expect(() => kit.start()).toThrow(/has directory ID hl9TDVcpSVCcOlnyJeZDFA for this controller/)
   })
 
   test('resumes an existing log in the next epoch', () => {

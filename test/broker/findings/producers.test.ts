@@ -149,9 +149,10 @@ test('formats a finding for 80 columns and escapes control characters', () => {
   expect(formatFinding(wire.detectors.findings()[0])).toMatchInlineSnapshot(`
     "  commit-beyond-fetched
         Client shop\\u001b[2J committed offset 2 of orders-0 for group billing, but
-        its position can be at most 1. After a restart or a rebalance, the group
-        skips records or resets its offset.
-        Fix: Commit new OffsetAndMetadata(record.offset() + 1) for the last
-        processed record. Check that the offset belongs to this partition."
+        no consumer has advanced beyond offset 1. After a restart or a rebalance,
+        the group will skip records or reset its offset.
+        Fix: Commit the offset after the last processed record: new
+        OffsetAndMetadata(record.offset() + 1). Check that the offset belongs to
+        this partition."
   `)
 })

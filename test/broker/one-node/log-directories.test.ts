@@ -210,7 +210,7 @@ describe('startup fails', () => {
     const bench = await filled()
     await bench.stop()
     await expect(bench.start(['log.dirs=/b,/c'])).rejects.toThrow('but no __cluster_metadata-0')
-    await expect(bench.start(['log.dirs=/new,/b'])).rejects.toThrow('has no metadata log for them')
+    await expect(bench.start(['log.dirs=/new,/b'])).rejects.toThrow('has no metadata log. Find')
     await expect(bench.start(['log.dirs=/data'])).rejects.toThrow('not the only log directory')
     await bench.start()
     expect(readAll(bench.link(), 't', 1)).toEqual(['v1'])

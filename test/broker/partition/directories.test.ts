@@ -26,7 +26,7 @@ test('of two topics whose names differ only in case, the directory stays with it
     note: (_, line) => expect.fail(line),
   })
   expect(() => directories.claim('Orders', 0, other)).toThrow(
-    'conflicts with the directory orders-0, because this file system is case-insensitive',
+    'conflicts with the existing directory orders-0, because this file system is case-insensitive',
   )
   expect(directories.claim('orders', 0, orders)).toBe('found')
   directories.release('Orders', 0)

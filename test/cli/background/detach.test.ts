@@ -158,7 +158,7 @@ test('only the owner can use the control socket, whatever the umask is', async (
 test('does not report the error of a concurrent start that shares the log', async () => {
   const context = contextOnDisk()
   const winner: SpawnBroker = (words, environment, logFile) => {
-    appendFileSync(logFile, 'samsa: Another broker is starting in this directory.\n')
+    appendFileSync(logFile, 'samsa: Another broker is already starting in this data directory.\n')
     return spawnerOf(readyBroker)(words, environment, logFile)
   }
   expect(await startDetached(winner, context)).toBe(0)

@@ -71,8 +71,8 @@ test.each([
   ['logs verify data', 2, "run 'bin/samsa log verify'"],
   ['logs -d /none', 1, "use 'bin/samsa log' for"],
   ['logs --tail x', 2, "Invalid value 'x' for --tail"],
-  ['log', 2, "'bin/samsa logs' to print"],
-  ['log -f', 2, "'bin/samsa logs' to print"],
+  ['log', 2, "run 'bin/samsa logs' instead"],
+  ['log -f', 2, "run 'bin/samsa logs' instead"],
 ])('samsa %s says what to do', async (line, exitCode, advice) => {
   const context = fakeContext()
   expect(await runCommand(context, line.split(' '))).toBe(exitCode)

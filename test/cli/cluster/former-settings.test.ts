@@ -33,7 +33,7 @@ test('rejects ACLs without an authorizer, even with --force', async () => {
   const text = await checked(bench.broker, ['--force'])
   expect(text).toMatch(/^obstacle +The broker has ACLs, but the node has no authorizer/m)
   expect(text).toMatch(
-    /^risk +The broker had listeners with SASL_PLAINTEXT, but would lose them when it becomes a cluster node/m,
+    /^risk +The broker would lose its SASL_PLAINTEXT listeners when it becomes a cluster node/m,
   )
   expect(text).toContain('No node was moved')
   await bench.broker.stop()
@@ -59,7 +59,7 @@ test('does not turn a broker that required authentication into an open one', asy
   const bench = await BrokerHarness.start({ set: logins })
   await bench.stop()
   expect(await checked(bench, ['--force'])).toMatch(
-    /^obstacle +The broker had listeners with SASL_PLAINTEXT.*No node was moved/ms,
+    /^obstacle +The broker would lose its SASL_PLAINTEXT listeners.*No node was moved/ms,
   )
   expect(await checked(bench, ['--force', ...set(...logins)])).toMatch(
     /^obstacle +.*--command-config/m,
@@ -67,7 +67,7 @@ test('does not turn a broker that required authentication into an open one', asy
   writeFile(bench.memory, '/client.properties', Buffer.from(''))
   const client = ['--command-config', '/client.properties']
   expect(await checked(bench, [...client, ...set(...logins)])).toMatch(
-    /^risk +The broker may have allowed only super users.*--force to accept the risks/ms,
+    /^risk +The broker may have used an authorizer that allowed only super users.*--force to accept the risks/ms,
   )
   expect(await checked(bench, [...client, ...set(...logins, 'authorizer.class.name=')])).toContain(
     'All checks passed',
@@ -81,10 +81,10 @@ test('reports environment variables and log directories that would be left behin
   const both = set(`log.dirs=${DATA}/node1,/more`)
   const environment = { KAFKA_LOG_RETENTION_MS: '-1', KAFKA_HEAP_OPTS: '-Xmx1G', KAFKA_HOME: '/k' }
   expect(await checked(bench, both, environment)).toMatch(
-    /^risk +The node ignores these environment variables: KAFKA_LOG_RETENTION_MS\. Pass log.retention.ms with --set instead\.$/m,
+    /^risk +Cluster nodes ignore these environment variables: KAFKA_LOG_RETENTION_MS\. Use --set KEY=VALUE instead to set log.retention.ms\.$/m,
   )
   expect(await checked(bench, [...both, ...set('log.retention.ms=-1')], environment)).toMatch(
-    /^note +The node will listen on localhost:9092 .*\nAll checks passed/m,
+    /^note +The cluster node will listen on localhost:9092 .*\nAll checks passed/m,
   )
 })
 
@@ -120,7 +120,7 @@ async function brokerWithOldRecords(prepare = (_link) => {}) {
 test('stops a hand-over and names the topics that the default retention would delete from', async () => {
   const bench = await brokerWithOldRecords()
   expect(await checked(bench, ['--force'])).toMatch(
-    /^obstacle +The node would delete records of audit, orders right after.*No node was moved/ms,
+    /^obstacle +As soon as it starts, the node would delete existing records from audit, orders.*No node was moved/ms,
   )
   for (const keep of [
     'log.retention.ms=-1',
@@ -134,12 +134,10 @@ test('stops a hand-over and names the topics that the default retention would de
 test('requires --force if the retention from --set would delete records', async () => {
   const bench = await brokerWithOldRecords()
   const week = set('log.retention.hours=168')
-  expect(await checked(bench, week)).toMatch(
-    /^risk +.* of audit, orders right.*No node was moved/ms,
-  )
+  expect(await checked(bench, week)).toMatch(/^risk +.* from audit, orders: .*No node was moved/ms)
   expect(await checked(bench, [...week, '--force'])).toContain('All checks passed')
   expect(await checked(bench, set('log.retention.ms=-1', 'log.retention.bytes=0'))).toMatch(
-    /^risk +.* of audit, orders, recent, unlimited right/m,
+    /^risk +.* from audit, orders, recent, unlimited: /m,
   )
 })
 
@@ -155,7 +153,7 @@ test('cluster start leaves a single broker unchanged if it would delete records'
   const context = fakeContext({ fs: bench.memory, clock: bench.clock })
   const before = bench.memory.readdir(DATA)
   await expect(cluster(context, ['start', '--data-dir', DATA])).rejects.toThrow(
-    'would delete records of audit, orders',
+    'would delete existing records from audit, orders',
   )
   expect(bench.memory.readdir(DATA)).toEqual(before)
 })
@@ -175,7 +173,7 @@ test('rejects a --set that drops the stored retention of a cluster', async () =>
   const context = fakeContext({ fs: bench.memory, clock: bench.clock })
   await expect(
     cluster(context, ['start', '--data-dir', DATA, ...set('num.partitions=3')]),
-  ).rejects.toThrow('would delete records of audit, orders')
+  ).rejects.toThrow('would delete existing records from audit, orders')
   expect(readPlan(bench.memory, DATA)!.set).toEqual(['log.retention.ms=-1'])
   expect(await checked(bench, set('num.partitions=3'))).toMatch(/^obstacle +.*audit, orders/m)
   expect(await checked(bench, set('num.partitions=3', 'log.retention.ms=-1'))).toContain(
@@ -225,10 +223,10 @@ test("reports records that exceed their topic's own retention.ms unless they age
   })
   const unlimited = 'log.retention.ms=-1'
   expect(await checked(bench, set(unlimited))).toMatch(
-    /^obstacle +.* of orders right.*samsa\.record\.age/m,
+    /^obstacle +.* from orders: .*samsa\.record\.age/m,
   )
   expect(await checked(bench, set(unlimited, 'samsa.record.age=timestamp'))).toMatch(
-    /^risk +.* of orders right/m,
+    /^risk +.* from orders: /m,
   )
   expect(await checked(bench, set(unlimited, 'samsa.record.age=arrival'))).toContain(
     'All checks passed',

@@ -223,7 +223,7 @@ describe('cluster checks', () => {
     [
       '4.0.1',
       { 'metadata.version': 25, 'streams.version': 1 },
-      /^obstacle: .*streams.version 1.* 4\.2\.$/,
+      /^obstacle: .*level 1 of the feature streams.version.* 4\.2\.$/,
     ],
     ['5.0.0', { 'metadata.version': 33 }, /^note: .* is newer/],
   ])('checks Apache Kafka %s against the feature levels %j', (release, levels, sentence) => {

@@ -164,7 +164,7 @@ test('status, kill and restart work in a cluster that mixes Samsa and Apache Kaf
     'Samsa',
   ])
   await expect(on.send({ name: 'leave' })).rejects.toThrow(
-    'must keep running, because some nodes have not been handed over to Apache Kafka yet',
+    'cannot exit yet, because some nodes have not been handed over to Apache Kafka',
   )
   // A node that is already down moves back immediately, without waiting for its own replicas.
   await done(on.send({ name: 'kill', node: 2 }))

@@ -136,7 +136,10 @@ test('cordons old nodes only if the metadata version supports it', () => {
 
 test.each([
   [{ host: 'localhost' }, 'hand-over --host NAME'],
-  [{ machines: 'a,b' }, 'need 3 replicas, each on its own machine, but --plan lists only 2'],
+  [
+    { machines: 'a,b' },
+    'needs 3 machines, one for each replica of a partition, but --plan lists only 2',
+  ],
   [{ machines: 'a,b,old.example:9093' }, 'An existing node already listens on old.example:9093.'],
   [{ level: 20 }, 'requires metadata.version 3.9 or later'],
 ])('reports %j as an obstacle', (wishes, sentence) => {

@@ -105,7 +105,9 @@ describe('a cluster in a path that needs escaping', () => {
 
 test('a hand-over in place is rejected on Windows and for a path with a comma', () => {
   const obstacle = (text: string) => [{ kind: 'obstacle', text: expect.stringContaining(text) }]
-  expect(platformFindings('win32', 'C:\\c\\node1')).toEqual(obstacle('not supported on Windows'))
+  expect(platformFindings('win32', 'C:\\c\\node1')).toEqual(
+    obstacle('On Windows, the cluster cannot be handed over'),
+  )
   expect(platformFindings('linux', 'file:/Doe%2C John/node1')).toEqual(obstacle('/Doe, John/node1'))
   expect(platformFindings('darwin', '/a,/b')).toEqual([])
 })

@@ -70,7 +70,7 @@ async function secureBroker() {
 test('carries over the --secure listener and keeps the plaintext port unchanged', async () => {
   const { context, config } = await secureBroker()
   expect(await run(context, DRY_RUN)).toMatch(
-    /listener that --secure added stays on port 9093.*All checks passed/s,
+    /listener \(from --secure\) on port 9093.*All checks passed/s,
   )
   const plan = withSecureListener(context.fs, DATA, planOf(3))
   const listenersOf = (id) =>
@@ -126,7 +126,7 @@ test.each([[['start']], [DRY_RUN], [['hand-over', '--back']]])(
     const context = fakeContext()
     writePlan(context.fs, DATA, planOf(3))
     context.addFile(`${DATA}/RETIRED`, '')
-    expect(await run(context, words)).toContain('were retired by 4-retire.sh')
+    expect(await run(context, words)).toContain('4-retire.sh retired them')
   },
 )
 

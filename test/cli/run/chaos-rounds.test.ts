@@ -68,7 +68,7 @@ test('runs skew twice, skips a hazard without traffic and explains a failure', a
     'odd',
   ])
   expect(output).toMatchInlineSnapshot(`
-    "samsa: Round 1 of 5: calm (no hazard)
+    "samsa: Round 1 of 5: calm (baseline, no simulated delivery problems)
     samsa: Round 2 of 5: redeliver (a consumer gets a record twice)
     samsa: Round redeliver failed. Repeating it to rule out a flaky test.
     samsa: Round 3 of 5: lost-ack (skipped: the calm round had no traffic for it)
@@ -78,13 +78,13 @@ test('runs skew twice, skips a hazard without traffic and explains a failure', a
     samsa: Results
       calm        passed        2.0 s
       redeliver   FAILED        2.0 s, fired 1 time, 2 attempts
-        A member (client shop) was removed from group billing after record
-        orders-0@4, to simulate a long pause. The group then received orders-0@4
-        again.
+        To simulate a long pause, a member (client shop) was removed from group
+        billing after it received record orders-0@4. The group then received
+        orders-0@4 again.
         Probable fix: Make processing idempotent, and discard buffered records when
         their partition is revoked or lost.
-        If the affected client is part of the test and not of the application,
-        exempt it with --spare CLIENT_ID.
+        If the affected client belongs to your test code and not to the application,
+        exempt it from hazards with --spare CLIENT_ID.
         Repeat: samsa run --chaos-only redeliver -- pytest
         Lesson: 4, "Committed offsets: at most once, at least once" (samsa learn)
         Guide: docs/chaos.md#a-consumer-gets-a-record-twice
@@ -119,7 +119,7 @@ test('shows both attempts of a flaky round, and does not claim to know the cause
       '    Attempt 1: failed with exit code 3, 2.0 s, fired 0 times\n' +
       '    Attempt 2: passed, 2.0 s, fired 1 time\n',
   )
-  expect(results[1].reason).toMatch(/A test may be flaky\. .*holds records back before it fires/)
+  expect(results[1].reason).toMatch(/A test may be flaky, .*delays records even before it fires/)
 })
 
 test('adds the command for PowerShell to a failure', async () => {
@@ -147,8 +147,8 @@ test('announces a hanging round, stops it and fails it even if it then exits wit
   const hang: Step = { fires: true, during: ({ clock }) => clock.advance(600_000) }
   const { outcomes, stops, output } = await play('gaps', [hang, hang])
   expect([outcomes, stops]).toEqual([['failed'], 2])
-  expect(output).toMatch('Round gaps has been running for 32 s; the calm round (without hazards)')
-  expect(output).toMatch('took 2.0 s. Round gaps will be stopped in 35 s')
+  expect(output).toMatch('running for 32 s, and the round without hazards took 2.0 s.')
+  expect(output).toMatch('Round gaps will be stopped in 35 s unless its hazard fires.')
   expect(output).toMatch('Round gaps has made no progress for 66 s. Stopping it.')
   expect(output).toMatch('The command made no progress, so Samsa stopped it.')
 })

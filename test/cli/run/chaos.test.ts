@@ -170,7 +170,9 @@ test('a command that cannot start is reported once', async () => {
   const run = await samsaRun('--chaos --report /out/report.json', () =>
     Promise.reject(new StartFailure(message, 127)),
   )
-  expect(run.error).toBe(`samsa: Round 1 of 6: calm (no hazard)\nsamsa: ${message}\n`)
+  expect(run.error).toBe(
+    `samsa: Round 1 of 6: calm (baseline, no simulated delivery problems)\nsamsa: ${message}\n`,
+  )
   expect(run.report()).toMatchObject({ outcome: 'error', exitCode: 127, error: message })
 })
 
@@ -217,7 +219,7 @@ test('findings include those of brokers that the tests start with samsa/testing'
 test.each([
   ['--chaos-only redelivr', 'Did you mean redeliver?'],
   ['--chaos-only gaps,', "Invalid value '' for --chaos-only"],
-  ['--chaos-only tombstones', 'Add --may-hold TOPIC:tombstones.'],
+  ['--chaos-only tombstones', 'Add --may-hold TOPIC:tombstones to'],
   ['--chaos --may-hold prices', "Invalid value 'prices' for --may-hold"],
   ['--chaos --may-hold prices:gaps', 'expected one of tombstones, duplicates.'],
   ['--chaos --may-hold a/b:duplicates', 'Invalid topic name in --may-hold'],

@@ -229,7 +229,7 @@ test('produce --json encodes the records that consume --json has decoded', async
   await run('produce items @ --value-schema /item.avsc -k :', 'a:{"n":1}\nb:null\n')
   const { out } = await run('consume items @ --json')
   expect((await run('produce copy --json', out.split('\n')[0])).error).toContain(
-    'The value was decoded with a schema',
+    "The record's value is not the original bytes",
   )
   expect((await run('produce copy @ --json --value-subject items-value', out)).code).toBe(0)
   const original = (await run('consume items --json')).out

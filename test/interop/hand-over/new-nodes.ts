@@ -41,7 +41,7 @@ export async function toNewNodes(trial: Trial, options: SceneOptions): Promise<v
   await runScripts(trial, scene, folder, { KAFKA: scene.kafka })
   trial.equal('the launcher has ended', await launcher.ended, 0)
   const again = scene.begin(['start', '--no-console'])
-  const isRejected = (await again.ended) !== 0 && again.printed().includes('were retired')
+  const isRejected = (await again.ended) !== 0 && again.printed().includes('retired them')
   trial.expect('the retired nodes do not start again', isRejected, again.printed())
   await expectOnly(trial, scene, nodes)
   await clients.mark('to new nodes of Apache Kafka')

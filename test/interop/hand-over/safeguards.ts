@@ -39,7 +39,8 @@ export async function secureSingleBroker(trial: Trial): Promise<void> {
   const stopped = scene.begin([...to, '--force'])
   trial.expect(
     'the default retention stops the hand-over',
-    (await stopped.ended) === 1 && stopped.printed().includes('would delete records of audit'),
+    (await stopped.ended) === 1 &&
+      stopped.printed().includes('would delete existing records from audit'),
     stopped.printed(),
   )
   const there = await scene.run(...to, ...keep)

@@ -133,7 +133,8 @@ test('tombstones are reported as not tried for records without a key', async () 
   const hazard = kafka.hazards.add('tombstones', { topic: 'orders' })
   await kafka.produce('orders', 'a')
   expect(hazard.notTried).toBe(
-    'Cannot insert a tombstone into orders for records that have no key.',
+    'The hazard cannot insert a tombstone into orders, because a tombstone needs a key and ' +
+      'the records have none.',
   )
 })
 

@@ -45,9 +45,9 @@ test('a producer without idempotence writes its first batch twice', async () => 
       outcome: 'written-twice',
       other: { topic: 'orders', partition: 0, offset: 2 },
       message:
-        'The broker wrote orders-0@0, but the connection of client shop closed before the ' +
-        'response. The record was written again as orders-0@2, because the producer is not ' +
-        'idempotent.',
+        'The broker wrote the record at orders-0@0, but the connection to client shop closed ' +
+        'before the write was acknowledged. The record was written again as orders-0@2, ' +
+        'because the producer is not idempotent.',
       advice: expect.stringMatching(
         /enable\.idempotence=true.*kafkajs.*enable_idempotence=True.*spring\.kafka\.producer/,
       ),

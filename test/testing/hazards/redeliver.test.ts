@@ -50,8 +50,8 @@ describe.each([
         outcome: 'redelivered',
         commitError: 'UNKNOWN_MEMBER_ID',
         message:
-          'A member (client app) was removed from group billing after record orders-0@0, to ' +
-          "simulate a long pause. The member's commit was rejected with UNKNOWN_MEMBER_ID. " +
+          'To simulate a long pause, a member (client app) was removed from group billing after ' +
+          "it received record orders-0@0. The member's commit was rejected with UNKNOWN_MEMBER_ID. " +
           'The group then received orders-0@0 again.',
         advice: expect.stringContaining('idempotent'),
       },
@@ -287,7 +287,9 @@ test('reports a consumer that stops after its rejected commit', async () => {
   expect(hazard.events).toMatchObject([
     { outcome: 'never-came-back', advice: expect.stringContaining('Catch the commit error') },
   ])
-  expect(await kafka.diagnostics()).toContain('redeliver: A member (client app) was removed')
+  expect(await kafka.diagnostics()).toContain(
+    'redeliver: To simulate a long pause, a member (client app) was removed',
+  )
 })
 
 describe('while records are held back', () => {

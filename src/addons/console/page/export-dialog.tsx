@@ -58,7 +58,8 @@ export function ExportDialog({ topic, query, decoders, onClose }: ExportProps) {
         {isDecoded
           ? 'If you import this file later, the records will contain the decoded text instead ' +
             'of the original bytes.'
-          : 'If you import this file later, the records will contain the original bytes.'}
+          : 'The file contains the original bytes of each key and value, so importing it ' +
+            'restores them unchanged.'}
       </p>
       <Failure error={kept.error} />
       <footer>

@@ -102,7 +102,7 @@ function describeState({ state, startedAt, timeoutMs }: TransactionInfo): string
     return 'The transaction is being aborted. Abort markers are being written to its partitions.'
   const left = timeoutMs - (Date.now() - startedAt)
   const end = left > 0 ? `will time out in ${age(left)}` : 'is about to time out'
-  return `Waiting for the producer to commit or abort. The transaction ${end}.`
+  return `The producer has not committed or aborted yet. The transaction ${end}.`
 }
 
 function PartitionLink({ topic, partition, startOffset }: TransactionPartition) {

@@ -283,7 +283,9 @@ function NewStream({ view, act, close }: NewProps) {
       <Choice label={t`Output topic`} name="stream-to" value={to} choose={setTo}>
         {names}
       </Choice>
-      {topics.length < 2 && <p class="faint">{t`Create a second topic for the output first.`}</p>}
+      {topics.length < 2 && (
+        <p class="faint">{t`Create a second topic first, to use as the output topic.`}</p>
+      )}
       <button
         type="submit"
         class="button main"

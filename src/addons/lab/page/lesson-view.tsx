@@ -68,7 +68,7 @@ function StuckNotice({ course }: Pick<LessonProps, 'course'>) {
   if (course.seemsStuck) {
     return (
       <p class="notice warn stuck" role="status">
-        {t`This step may not be able to finish in the cluster's current state.`}{' '}
+        {t`This step seems stuck. The cluster's current state may prevent it from finishing.`}{' '}
         <button type="button" class="link" data-act="skip" onClick={() => course.skip()}>
           {t`Skip this step`}
         </button>

@@ -112,14 +112,14 @@ export function incompatibilities(
       return protobufIncompatibilities(reader.model, writer.model, sides)
     }
     const message =
-      `The schema type is ${reader.type} in ${sides.reader} and ${writer.type} in ` +
-      `${sides.writer}.`
+      `The schema types differ: ${sides.reader} is ${reader.type}, but ${sides.writer} is ` +
+      `${writer.type}.`
     return [{ code: 'SCHEMA_TYPE_CHANGED', path: '', message }]
   } catch (error) {
     if (!(error instanceof ComparisonTooLarge)) throw error
     const message =
-      `The schemas are too complex to check: comparing ${sides.reader} with ${sides.writer} ` +
-      `${error.message}.`
+      `The schemas are too complex for a compatibility check: comparing ${sides.reader} ` +
+      `with ${sides.writer} ${error.message}.`
     return [{ code: 'COMPARISON_TOO_LARGE', path: '', message }]
   }
 }

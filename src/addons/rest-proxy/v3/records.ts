@@ -202,7 +202,11 @@ async function encoded(
   }
   const text = fields.longText('schema')
   if (text !== undefined && type === undefined)
-    reject(400, `The record's ${of} has a schema field, so it also needs a type field.`)
+    reject(
+      400,
+      `The record's ${of} has a "schema" field but no "type" field. Set "type" to the format ` +
+        'of the schema, such as AVRO.',
+    )
   const chosen = await session.schemas.choose({
     topic,
     of,

@@ -134,7 +134,11 @@ function assignmentsIn(
 ): { partitionIndex: number; brokerIds: number[] }[] {
   return (fields?.names() ?? []).map((id) => {
     if (!/^\d{1,9}$/.test(id))
-      reject(400, `Invalid key ${fields!.pathOf(id)}: expected a partition number.`)
+      reject(
+        400,
+        `Invalid field name ${fields!.pathOf(id)}: the keys of a replica assignment must be ` +
+          'partition numbers.',
+      )
     const brokerIds = fields!.list(id, (items, i) => items.requireInteger(i)) ?? []
     return { partitionIndex: Number(id), brokerIds }
   })

@@ -255,7 +255,9 @@ export class Worker {
     const { topic, partition, fromOffset } = polled
     const expected = task.positions.get(topic)!.next
     if (fromOffset > expected) {
-      const what = `Skipping offsets ${expected} to ${fromOffset - 1} of ${topic}-${partition}`
+      const what =
+        `Skipping the records at offsets ${expected} to ${fromOffset - 1} of partition ` +
+        `${topic}-${partition}`
       this.#options.warn(`${what}: retention deleted them before the application read them`, null)
     } else if (fromOffset < expected) {
       const what = `${topic}-${partition} ends before offset ${expected}`

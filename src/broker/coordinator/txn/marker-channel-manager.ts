@@ -146,9 +146,9 @@ export class TransactionMarkerChannelManager {
         }
         const { transactionalId } = task.ended
         this.#options.note(
-          `Stopped sending markers for transaction '${transactionalId}': ${topic}-${index} ` +
-            `returned ${errorName(errorCode)}, so a newer coordinator or producer has taken ` +
-            'over',
+          `Stopped sending commit or abort markers for transaction '${transactionalId}', ` +
+            `because a newer coordinator or producer has taken over (${topic}-${index} ` +
+            `returned ${errorName(errorCode)})`,
         )
         this.#cancel(task)
       }

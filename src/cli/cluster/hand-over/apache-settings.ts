@@ -166,8 +166,9 @@ function loginFindings(settings: Settings): Finding[] {
     .filter((name) => WITHOUT_MECHANISM.test(name))
     .map((name) =>
       obstacle(
-        `Apache Kafka ignores ${name}. Put the listener and the SASL mechanism in the key, ` +
-          'as in listener.name.plaintext.plain.sasl.jaas.config.',
+        `Apache Kafka ignores ${name} unless the key includes both the listener name and ` +
+          'the SASL mechanism, as in listener.name.plaintext.plain.sasl.jaas.config. Rename ' +
+          'the key.',
       ),
     )
 }

@@ -215,8 +215,8 @@ function settingsFindings(
     configOf(plan, on.directory, plan.first).protocols.get('PLAINTEXT') ?? 'PLAINTEXT'
   if (protocol === 'PLAINTEXT' || options['command-config'] !== undefined) return findings
   const text =
-    `This command must connect to the node, which will require ${protocol}. Pass a client ` +
-    'properties file with --command-config.'
+    `The hand-over must connect to the broker, which will require ${protocol} as a cluster ` +
+    'node. Pass a client properties file with --command-config.'
   return [...findings, obstacle(text)]
 }
 
@@ -241,7 +241,8 @@ function planOf({ context, launching }: Run, hasLauncher: boolean) {
   const before = readPlan(context.fs, directory)
   if (hasLauncher && (port !== undefined || set.length > 0)) {
     throw usageFailure(
-      'Cannot change the ports or settings of a running cluster. Remove --port and --set.',
+      'Cannot change ports or settings while the cluster is running. Run the command ' +
+        'without --port and --set.',
     )
   }
   if (before !== undefined)
@@ -362,7 +363,9 @@ function reportFindings(
   }
   const has = (kind: Finding['kind']): boolean => findings.some((each) => each.kind === kind)
   if (has('obstacle'))
-    throw new StartFailure('No node was moved. Fix the obstacles listed above and try again.')
+    throw new StartFailure(
+      "No node was moved. Fix the problems marked 'obstacle' above and try again.",
+    )
   if (has('risk') && !options.force) {
     throw new StartFailure('No node was moved. Use --force to accept the risks listed above.')
   }

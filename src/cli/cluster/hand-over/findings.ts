@@ -41,8 +41,8 @@ export function platformFindings(platform: NodeJS.Platform, logDirs: string): Fi
   if (!hasPosixTools(platform)) {
     return [
       obstacle(
-        'An in-place hand-over is not supported on Windows. Run the cluster in WSL, or use ' +
-          '--plan to move it to other machines.',
+        'On Windows, the cluster cannot be handed over to Apache Kafka on the same machine. ' +
+          'Run the cluster in WSL, or use --plan to move it to other machines.',
       ),
     ]
   }
@@ -70,9 +70,9 @@ export function levelFindings(release: string, levels: ReadonlyMap<string, numbe
     const known = releaseOf(NEWEST_RELEASED_LEVEL)
     return [
       note(
-        `Apache Kafka ${release} is newer than ${known}, the latest release that this ` +
-          'version of Samsa supports. You can move the nodes back to Samsa as long as you do ' +
-          'not upgrade any feature level.',
+        `Apache Kafka ${release} is newer than this version of Samsa, which supports ` +
+          `releases up to ${known}. You can move the nodes back to Samsa only if you do not ` +
+          'upgrade any feature level, such as metadata.version.',
       ),
     ]
   }
@@ -90,8 +90,8 @@ export function levelFindings(release: string, levels: ReadonlyMap<string, numbe
     const { since = 0, needs = since } = FEATURE_LEVELS.get(feature)?.[found] ?? {}
     if (needs <= newest) return []
     return obstacle(
-      `The cluster uses ${feature} ${found}, which Apache Kafka ${release} does not ` +
-        `support. Use Apache Kafka ${releaseOf(needs)}.`,
+      `The cluster uses level ${found} of the feature ${feature}, which Apache Kafka ` +
+        `${release} does not support. Use Apache Kafka ${releaseOf(needs)}.`,
     )
   })
 }

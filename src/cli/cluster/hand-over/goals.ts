@@ -186,9 +186,10 @@ function editFindings(
   if (ofIdentity.length > 0) {
     return [
       obstacle(
-        'Cannot move back to Samsa, because Apache Kafka settings that identify the node or ' +
-          `its data were edited: ${named(ofIdentity)}. Revert the edits, or stop the node and ` +
-          "run 'samsa start' with the edited properties file.",
+        'Cannot move the node back to Samsa with this command, because you changed settings ' +
+          `that identify the node or its data: ${named(ofIdentity)}. Revert these changes and ` +
+          "try again. To keep them, stop the node and run 'samsa start' with the edited " +
+          'properties file instead.',
       ),
     ]
   }
@@ -196,8 +197,8 @@ function editFindings(
   return [
     risk(
       'Your edits to these Apache Kafka settings will be lost when the node moves back to ' +
-        `Samsa: ${named(edits)}. To keep them, pass them to 'samsa cluster start' with --set. ` +
-        'Stop that command first if it is running.',
+        `Samsa: ${named(edits)}. To keep them, stop 'samsa cluster start' if it is running, ` +
+        'and run it again with --set for each setting.',
     ),
   ]
 }

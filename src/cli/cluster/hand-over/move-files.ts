@@ -115,28 +115,40 @@ function readMe(move: Move): string {
     lines.length === 0
       ? ''
       : `\nEach new machine needs these files, with a certificate for its own name:\n${lines.join('')}`
-  return `Moves cluster ${clusterId} from ${nodesNamed(idsOf(oldNodes))}
-to ${nodesNamed(idsOf(newNodes))} while its clients keep running.
+  return `The scripts in this folder move cluster ${clusterId}
+from ${nodesNamed(idsOf(oldNodes))} to ${nodesNamed(idsOf(newNodes))}.
+Its clients keep running during the migration.
+
+BEFORE YOU START
 
 Every machine needs Java 17, an unpacked Apache Kafka ${release} or later, and a copy
 of this folder. A new node stores its data in that copy, unless you first change
-log.dirs in its properties file. All machines must be able to reach these addresses:
+log.dirs in its properties file.
+
+All machines must be able to reach these addresses:
 ${[...oldNodes, ...newNodes].map((node) => `  node ${node.id}: ${portsOf(node)}\n`).join('')}${secrets}
-Set the environment variable KAFKA to the Apache Kafka directory, then run in order:
-${stepsText(move)}
-Every script can be run again after an interruption. Until you run 4-retire.sh,
-the old nodes keep running and partitions can be moved back to them.
+If topics were created or deleted after this plan was generated, run
+'samsa cluster hand-over --plan' again with the same arguments. The new plan
+skips partitions that have already moved.
+
+Replication is throttled to 50 MB/s per node. To change that, set the
+environment variable THROTTLE to a rate in bytes per second.
 
 Running clients follow the migration automatically. A client that starts after
 4-retire.sh and knows only the old addresses cannot connect, so update
 bootstrap.servers before you run that script.
 
-Replication is throttled to 50 MB/s per node. Set THROTTLE to another rate in
-bytes per second. If topics were created or deleted after this plan was written,
-write it again. The new plan skips partitions that have already moved.
+STEPS
 
-Never start the old nodes after 4-retire.sh. The script marks their directory,
-so that samsa cluster start rejects it.
+Set the environment variable KAFKA to the Apache Kafka directory, then run in order:
+${stepsText(move)}
+Every script can be run again after an interruption. Until you run 4-retire.sh,
+the old nodes keep running and partitions can be moved back to them.
+
+AFTER THE MIGRATION
+
+Never start the old nodes after 4-retire.sh. The script marks their data
+directory as retired, so 'samsa cluster start' refuses to start them.
 `
 }
 
@@ -265,7 +277,9 @@ get_vote() {
 patiently get_vote
 echo Node ${id} has joined the controller quorum.
 `
-  const about = `On ${address.host}: formats the directory of node ${id} and starts it.`
+  const about =
+    `Run this script on ${address.host} to format the data directory of node ${id} and start ` +
+    'the node.'
   return script(about, '$OLD', controller === undefined ? start : start + vote)
 }
 

@@ -93,8 +93,8 @@ export function moveFindings(
   if (copies > newNodes.length) {
     findings.push(
       obstacle(
-        `The partitions need ${copies} replicas, each on its own machine, but --plan lists ` +
-          `only ${newNodes.length}. List more machines.`,
+        `The new cluster needs ${copies} machines, one for each replica of a partition, but ` +
+          `--plan lists only ${newNodes.length}. List more machines.`,
       ),
     )
   }
@@ -127,16 +127,16 @@ export function moveFindings(
   if (plan.hosts !== undefined) {
     findings.push(
       risk(
-        "The nodes listen on different hosts, because an earlier 'samsa cluster hand-over " +
-          "--host' did not finish.",
+        "An earlier 'samsa cluster hand-over --host' did not finish, so only some of the " +
+          'nodes listen on the new host.',
       ),
     )
   }
   if (newNodes.length > 1 && survey.partitions.some(({ replicas }) => replicas.length === 1)) {
     findings.push(
       note(
-        'Topics with one replica will still have only one after the migration. To add ' +
-          "replicas, edit the plan's step*.json files.",
+        'Topics with replication factor 1 will keep that replication factor after the ' +
+          'migration. To add replicas, edit the step*.json files that --plan writes.',
       ),
     )
   }

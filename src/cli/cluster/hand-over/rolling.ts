@@ -47,9 +47,9 @@ export async function clusterFindings(
   if (byHand.length > 0) {
     return [
       obstacle(
-        `Apache Kafka was started manually for ${nodesNamed(byHand)}. Stop that Apache ` +
-          `Kafka process, then run 'samsa cluster restart ${byHand[0]}' so that Samsa manages ` +
-          'the process again.',
+        `Samsa does not manage the Apache Kafka process of ${nodesNamed(byHand)}, because ` +
+          "it was started manually. Stop the process, then run 'samsa cluster restart " +
+          `${byHand[0]}' to let Samsa start it.`,
       ),
     ]
   }

@@ -104,7 +104,7 @@ export class JsonSchema {
   pattern(source: string): Pattern | undefined {
     if (!this.#patterns.has(source)) this.#patterns.set(source, compiled(source))
     if (this.#patterns.size > MAX_PATTERNS)
-      fail(`The schema exceeds the limit of ${MAX_PATTERNS} patterns`)
+      fail(`The schema exceeds the limit of ${MAX_PATTERNS} different regular expressions`)
     return this.#patterns.get(source)
   }
 

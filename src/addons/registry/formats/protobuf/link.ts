@@ -266,8 +266,8 @@ export class ProtoSchema {
     const key = field.mapKey!
     if (!SCALARS.has(key) || /^(double|float|bytes)$/.test(key) || field.oneof !== undefined) {
       fail(
-        `The map ${quoted(field.name)} must have an integer, bool or string key type. A map ` +
-          'also cannot be part of a oneof',
+        `Invalid map field ${quoted(field.name)}: a map must have an integer, bool or ` +
+          'string key, and must not be inside a oneof',
       )
     }
     const plain = { ...field, mapKey: undefined, options: [] }
