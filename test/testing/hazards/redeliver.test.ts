@@ -373,5 +373,6 @@ test('removing the hazard loses no records of a consumer that resets to the end'
   await kafka.waitForGroup('billing')
   await kafka.produce('orders', 'a', 'b')
   await kafka.waitForNoLag('billing')
-  expect(values).toEqual(['a', 'a', 'b'])
+  // Without the hazard, a Fetch of the removed member may deliver b before the member rejoins.
+  expect(values.join('')).toMatch(/^ab?ab$/)
 })
