@@ -29,7 +29,8 @@ export function isRegExp(value: unknown): value is RegExp {
 /** Returns whether `await` would wait for the value. */
 export function isPromise(value: unknown): value is PromiseLike<unknown> {
   if (typeof value !== 'object' && typeof value !== 'function') return false
-  return typeof (value as Partial<PromiseLike<unknown>> | null)?.then === 'function'
+  const candidate: Partial<PromiseLike<unknown>> | null = value
+  return typeof candidate?.then === 'function'
 }
 
 function tagOf(value: unknown): string {

@@ -44,7 +44,7 @@ export class ExportedFiles {
 
 export function tooLarge(limit: string): StartFailure {
   return new StartFailure(
-    `The export exceeds the limit of ${limit} for a seed folder. Export fewer records with ` +
-      '--max, or fewer topics with --topic.',
+    `The export exceeds the limit of ${limit} for a seed folder. ` +
+      'Run samsa export with --max to export fewer records, or with --topic for fewer topics.',
   )
 }

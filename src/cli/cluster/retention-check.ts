@@ -89,7 +89,7 @@ const MAX_TOPIC_NAMES = 50
 function findingOf(cause: Cause, topics: readonly string[], config: BrokerConfig): Finding {
   const loss =
     'As soon as it starts, the node would delete existing records from ' +
-    `${listed(topics, MAX_TOPIC_NAMES)}`
+    listed(topics, MAX_TOPIC_NAMES)
   const isSet = (key: BrokerKeyName): boolean => config.sourceOf(key) !== 'default'
   if (cause === 'timestamps') {
     const text = `${loss}: they arrived recently, but their timestamps are older than retention.ms.`
