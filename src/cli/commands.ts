@@ -79,7 +79,7 @@ export const COMMANDS: readonly Command[] = [
   {
     name: 'embed',
     group: 'broker',
-    summary: 'Run a temporary broker as the child process of a test',
+    summary: 'Run a temporary broker that test code starts as a subprocess',
     run: async (context, words) => (await import('./embed/command.ts')).embed(context, words),
     declaration: async () => (await import('./embed/command.ts')).embedDeclaration,
   },

@@ -560,8 +560,8 @@ export class Producer {
             this.#forget(topic)
             throw new KafkaError(
               errors.INCONSISTENT_TOPIC_ID,
-              `The broker returned outdated metadata for topic ${topic.name}, with the ID of ` +
-                'the deleted topic of that name',
+              `Topic ${topic.name} was deleted or recreated, but the broker's metadata still ` +
+                'has the old topic ID',
             )
           }
         }

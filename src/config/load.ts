@@ -376,10 +376,10 @@ function warnIfPortsDiffer({ settings, warnings }: LoadState): void {
   const other = findPortMismatch(listeners.text, advertised.text)
   if (other === undefined) return
   warnings.push(
-    `The broker advertises ${other.advertisedAddress} (advertised.listeners, from the ` +
-      `${advertised.source}), but listener ${other.name} uses port ${other.port} (listeners, ` +
-      `from the ${listeners.source}). Use the same port in both keys, unless the advertised ` +
-      'port is forwarded to the listener.',
+    `Listener ${other.name} uses port ${other.port}, but clients are told to connect to ` +
+      `${other.advertisedAddress}. Unless that port is forwarded to the listener, use the same ` +
+      `port in listeners (from the ${listeners.source}) and advertised.listeners (from the ` +
+      `${advertised.source}).`,
   )
 }
 

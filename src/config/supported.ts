@@ -68,7 +68,7 @@ function validateRoles(config: BrokerConfig): string | undefined {
     }
     if ((voters.length > 1 || !roles.includes('broker')) && controllerListeners.length === 0) {
       return (
-        'This controller has no listener that other nodes can connect to. Add ' +
+        'This node is a controller, but it has no controller listener for other nodes. Add ' +
         'CONTROLLER://:9093 to `listeners`, and set controller.listener.names=CONTROLLER.'
       )
     }

@@ -42,11 +42,11 @@ export function zooKeeperNotice(config: BrokerConfig): ZooKeeperNotice | undefin
     `${spell(evidence)}=${explicit.get(evidence)!.trim()} suggests that there are other brokers. ` +
       'They do not share topics, records or groups with this one.',
     'To join the brokers into one cluster, give each an empty data directory and the KRaft ' +
-      'settings below. In the list of quorum voters, enter the id and host name of each ' +
-      'broker:',
+      'settings below. Edit the list of quorum voters so that it has one ID@HOST:PORT entry ' +
+      'for each broker:',
     ...kraftSettings(config).map(([key, value]) => `    ${spell(key)}=${value}`),
-    `If you run only this broker, it needs no ZooKeeper. Remove ${setting} to silence this ` +
-      'message.',
+    `If this is your only broker, remove ${setting} to silence this message. Samsa does not ` +
+      'use ZooKeeper.',
   ]
   return { level: 'error', lines }
 }

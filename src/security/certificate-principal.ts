@@ -104,7 +104,8 @@ function splitRules(rules: string): RegExpExecArray[] {
     const rule = form.exec(rest)
     if (rule === null) {
       throw usageFailure(
-        `Invalid rule '${rest}' in ${KEY}: expected DEFAULT or RULE:pattern/replacement/[LU].`,
+        `Invalid rule '${rest}' in ${KEY}: expected DEFAULT or RULE:pattern/replacement/ with ` +
+          'an optional L (lowercase) or U (uppercase), such as RULE:^CN=(.*?),.*$/$1/L.',
       )
     }
     found.push(rule)

@@ -108,8 +108,8 @@ async function clientLogin(properties: ClientProperties, read: ReadFile): Promis
   if (login.user !== '' && !(hasHandler && properties.has(TOKEN_URL))) return login
   if (!properties.has(TOKEN_URL)) {
     throw new StoreError(
-      `OAUTHBEARER requires ${TOKEN_URL}. To use an unsecured token instead, set the option ` +
-        'unsecuredLoginStringClaim_sub in sasl.jaas.config.',
+      `OAUTHBEARER requires ${TOKEN_URL}. To use an unsigned token instead, add ` +
+        'unsecuredLoginStringClaim_sub="USER" to the login module in sasl.jaas.config.',
     )
   }
   const { tokenSource } = await import('./token-source.ts')

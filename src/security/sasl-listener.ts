@@ -81,8 +81,8 @@ export function saslListener(
     if (options === undefined && mechanism === 'OAUTHBEARER' && handler === UNSECURED) {
       context.warn(
         `Listener ${listener} does not accept unsecured OAUTHBEARER tokens, because no ` +
-          'JAAS login module is configured for OAUTHBEARER. To accept them, set ' +
-          `${keyOf(listener, mechanism)}.`,
+          'JAAS login module is configured for OAUTHBEARER. To accept these unsigned tokens, ' +
+          `configure a login module in ${keyOf(listener, mechanism)}.`,
       )
       continue
     }

@@ -54,7 +54,8 @@ const texts = { type: 'object', additionalProperties: text }
 const count = { type: 'integer', minimum: 0 }
 const duration = {
   oneOf: [text, count],
-  description: "Milliseconds, or a string such as '500ms', '30s', '10m', '2h' or '7d'",
+  description:
+    "A duration: a number of milliseconds, or a string such as '500ms', '30s', '10m', '2h' or '7d'",
 }
 const timeoutMs = { ...count, description: 'Wait at most this many milliseconds (default: 4000)' }
 const object = (
@@ -136,7 +137,11 @@ export const ruleSchema = object(
     partition: count,
     group: text,
     clientId: text,
-    nth: { ...count, minimum: 1, description: 'Affect only the nth matching request' },
+    nth: {
+      ...count,
+      minimum: 1,
+      description: 'Affect only one matching request: 1 for the first, 2 for the second, and so on',
+    },
     times: { ...count, minimum: 1, description: 'Affect at most this many requests' },
     then: {
       description: 'What happens to the request',
@@ -199,8 +204,8 @@ export const routes: readonly Route[] = [
     method: 'POST',
     path: '/declared-topics',
     summary:
-      'Declare topics, and create those that do not exist. A reset empties declared topics ' +
-      'instead of deleting them. Each call replaces the previous list',
+      'Declare the topics that a reset empties instead of deleting, and create any that are ' +
+      'missing. Each call replaces the previous list',
     body: object({ topics: topicDeclarations }, ['topics']),
     run: (kafka, { body }) =>
       kafka.declareTopics(fields(body, ['topics'])['topics'] as TopicDeclarations),
@@ -209,8 +214,8 @@ export const routes: readonly Route[] = [
     method: 'POST',
     path: '/declared-topics/current',
     summary:
-      'Declare all existing topics, so that a reset empties them instead of deleting them, ' +
-      'and return the declarations',
+      'Make a reset empty the topics that exist now instead of deleting them. The response ' +
+      'lists these topics',
     answer: object({ topics: topicDeclarations }),
     run: async (kafka) => ({ topics: await kafka.declareCurrentTopics() }),
   },
@@ -218,7 +223,7 @@ export const routes: readonly Route[] = [
     method: 'GET',
     path: '/diagnostics',
     summary: "Get a report for a failed test, with recent requests and the broker's log",
-    query: { topic: { ...text, description: 'Also list the last records of this topic' } },
+    query: { topic: { ...text, description: "Add this topic's latest records to the report" } },
     answer: object({ text }),
     run: async (kafka, { query }) => ({
       text: await kafka.diagnostics(query.get('topic') ?? undefined),
@@ -282,7 +287,7 @@ export const routes: readonly Route[] = [
   {
     method: 'GET',
     path: '/groups/{group}/lag',
-    summary: 'Get the lag of a group (the number of records that it has not committed yet)',
+    summary: "Get a group's lag: the number of records that the group has not committed yet",
     query: { timeoutMs },
     answer: object({ lag: count }),
     run: async (kafka, { path, query, signal }) => {

@@ -168,8 +168,8 @@ function check(rule: FaultRule): void {
   checkEffect(then)
   if (typeof then === 'object' && 'error' in then && !namesTopics(api) && !canReportError(api)) {
     throw usageFailure(
-      `A fault rule cannot make ${api} return an error, because its response has no ` +
-        "top-level error code. Use 'hang' or 'disconnect' instead.",
+      `A fault rule cannot make ${api} return an error, because the ${api} response has no ` +
+        "top-level error code. Set `then` to 'hang' or 'disconnect' instead.",
     )
   }
 }

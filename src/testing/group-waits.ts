@@ -96,9 +96,9 @@ const MAX_GROUPS_LISTED = 20
 
 const SKIPPED_COMMIT_HINT =
   "The group's consumers have fetched these records, but have not committed any offsets " +
-  'since the broker was last reset. Some clients (franz-go, librdkafka with auto commit) ' +
-  'skip a commit if they committed the same offset before the reset. With these clients, ' +
-  'start a new consumer in each test.'
+  'since the broker was last reset. Offsets start at 0 again after a reset, and some clients ' +
+  '(franz-go, librdkafka with auto commit) skip a commit if they committed the same offset ' +
+  'before the reset. With these clients, start a new consumer in each test.'
 
 /** Polls the group's progress until `isEnough` returns true or the wait times out. */
 async function watch(

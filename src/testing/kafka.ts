@@ -491,8 +491,8 @@ export class TestKafka {
     const brokers = nodes ?? single
     if (brokers !== undefined) return brokers
     throw usageFailure(
-      'The control API cannot stop a broker that was started with `samsa start`. To get a ' +
-        'broker that it can stop, use `samsa run` or POST /clusters.',
+      'The control API cannot stop a broker that was started with `samsa start`. Start the ' +
+        'broker with `samsa run` or POST /clusters instead.',
     )
   }
 

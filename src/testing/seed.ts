@@ -30,7 +30,10 @@ export class FixtureSeed {
       brokerSetting: (name) => options.config?.[name],
     })
     if (seed.schemas.length > 0 && options.schemaRegistry === false) {
-      throw usageFailure('The seed declares schemas, so schemaRegistry must not be false.')
+      throw usageFailure(
+        'The seed contains schemas, which need a schema registry. Remove the option ' +
+          'schemaRegistry: false.',
+      )
     }
     return new FixtureSeed(seed, options.log)
   }

@@ -37,9 +37,9 @@ test('keeps an advertised port that differed from the listener port, and warns',
   const config = withFile(text, { port: 5 })
   expect(ports(config)).toEqual([['PLAINTEXT', 5, 443]])
   expect(config.warnings).toEqual([
-    'The broker advertises proxy:443 (advertised.listeners, from the file), but listener ' +
-      'PLAINTEXT uses port 5 (listeners, from the command line). Use the same port in both keys, ' +
-      'unless the advertised port is forwarded to the listener.',
+    'Listener PLAINTEXT uses port 5, but clients are told to connect to proxy:443. Unless that ' +
+      'port is forwarded to the listener, use the same port in listeners (from the command ' +
+      'line) and advertised.listeners (from the file).',
   ])
 })
 
@@ -47,6 +47,8 @@ test('warns if --set listeners does not match the advertised port in the file', 
   const text = 'advertised.listeners=PLAINTEXT://localhost:9092'
   const moved = withFile(text, { set: ['listeners=PLAINTEXT://localhost:5'] })
   expect(moved.warnings).toHaveLength(1)
-  expect(moved.warnings[0]).toContain('localhost:9092 (advertised.listeners, from the file)')
+  expect(moved.warnings[0]).toMatch(
+    /connect to localhost:9092\. .* advertised\.listeners \(from the file\)/,
+  )
   expect(withFile(text, { set: ['listeners=PLAINTEXT://:9092'] }).warnings).toEqual([])
 })

@@ -26,7 +26,7 @@ test.each([
 
 test.each([
   [[THREE, NAMES, BOTH, 'node.id=4'], /node 4 a controller, but .* lists only nodes 1, 2, 3/],
-  [[THREE, CLIENTS], /has no listener that other nodes can connect to/],
+  [[THREE, CLIENTS], /has no controller listener for other nodes/],
   [
     [THREE, CLIENTS, 'process.roles=broker'],
     /includes this node \(1\), but process\.roles is broker/,

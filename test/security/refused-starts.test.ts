@@ -97,6 +97,6 @@ test('a node that others could join logs why they cannot', async () => {
     `listener.name.clients.plain.sasl.jaas.config=${PLAIN}`,
   ])
   expect(lines).toMatch(
-    /will not be able to join this node.*'GSSAPI' for sasl\.mechanism\.inter\.broker\.protocol/,
+    /cannot form a cluster with other nodes.*'GSSAPI' for sasl\.mechanism\.inter\.broker\.protocol/,
   )
 })

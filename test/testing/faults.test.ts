@@ -173,7 +173,7 @@ describe('a fault rule', () => {
     expect(add({ api: 'Produce', then: { delay: 'soon' } })).toThrow('Invalid duration for delay')
     expect(add({ api: 'Produce' })).toThrow('Invalid value undefined for `then` in a fault rule')
     expect(add({ api: 'DescribeConfigs', then: { error: 'NOT_CONTROLLER' } })).toThrow(
-      "Use 'hang' or 'disconnect'",
+      "Set `then` to 'hang' or 'disconnect'",
     )
   })
 })

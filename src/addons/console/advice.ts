@@ -14,9 +14,7 @@ const NO_ACTION_NEEDED = 'No action is needed. Clients expect this error and rec
 
 function adviceForClosedConnection(reason: string): string {
   const found = CLOSED.find(([pattern]) => pattern.test(reason))
-  return (
-    found?.[1] ?? "To see when the connection was closed, search the broker's log for this message."
-  )
+  return found?.[1] ?? "Search the broker's log for this error to see when the connection closed."
 }
 
 const CLOSED: readonly (readonly [pattern: RegExp, advice: string])[] = [

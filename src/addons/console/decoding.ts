@@ -151,8 +151,8 @@ export class RecordDecoder {
       return {
         problem:
           problem ??
-          `Cannot decode this data: schema ${key} was evicted from the console's cache, ` +
-            'because too many schemas are in use.',
+          `Cannot decode this data with schema ${key}: the records use more schemas than the ` +
+            'console can keep in memory at once.',
       }
     }
     const { id, type, name, json: text } = found
@@ -168,8 +168,8 @@ export class RecordDecoder {
   #fetchBlockedReason(part: Part): string | undefined {
     if (this.#unknown[part] < MAX_UNKNOWN_SCHEMAS) return this.#outage
     return (
-      `The console stopped looking up schemas, because too many record ${part}s refer to ` +
-      'schema IDs that are not in the schema registry.'
+      `This ${part} was not decoded. The console stopped looking up schemas, because too many ` +
+      `other ${part}s refer to schema IDs that are not in the schema registry.`
     )
   }
 

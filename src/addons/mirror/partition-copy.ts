@@ -353,8 +353,9 @@ export class PartitionCopy {
 
   async #startAgain(log: MirroredLog): Promise<void> {
     this.#context.log.warn(
-      `Partition ${this.name} will be copied again, because the source cluster may have removed ` +
-        'tombstones (after delete.retention.ms) before the mirror copied them',
+      `Partition ${this.name} will be copied again, because the mirror may have missed ` +
+        'deletions. The source cluster may have removed tombstones older than ' +
+        'delete.retention.ms before they were copied',
     )
     this.invalidatePosition()
     this.#caughtUpTo = 0
@@ -366,9 +367,9 @@ export class PartitionCopy {
     if (this.#firstPass === 'warned') return
     this.#firstPass = 'warned'
     this.#context.log.warn(
-      `The mirror of ${this.name} may keep records that were deleted in the source, because ` +
-        "compaction may remove tombstones before they are copied. The source topic's " +
-        'delete.retention.ms is unknown or shorter than the time needed to copy the partition',
+      `The mirror of ${this.name} may keep records that were deleted in the source. The ` +
+        "source topic's delete.retention.ms is unknown or shorter than the time needed to copy " +
+        'the partition, so compaction may remove tombstones before the mirror copies them',
     )
   }
 }

@@ -244,7 +244,10 @@ export class MirroredTopics {
     const { name: resourceName } = followed
     followed.settings = settings
     for (const key of settings.leftOut)
-      warnOnce(`Skipping the topic configuration ${key}: it cannot be applied to mirrored topics`)
+      warnOnce(
+        `Not copying the topic configuration ${key}: it is specific to the source cluster, or ` +
+          'Samsa does not support its value',
+      )
     const present = target.topic(resourceName)?.settings ?? settings.values
     const configs = [...new Set([...present.keys(), ...settings.values.keys()])]
       .filter((name) => present.get(name) !== settings.values.get(name))
@@ -285,8 +288,8 @@ export class MirroredTopics {
       const errorCode = topics.find((topic) => topic.name === name)?.errorCode
       if (errorCode === errors.TOPIC_AUTHORIZATION_FAILED) {
         warnOnce(
-          `Topic ${name} is no longer visible to this user in the source cluster. The local ` +
-            'copy is kept.',
+          `The mirror no longer has permission to access topic ${name} in the source cluster. ` +
+            'The local copy is kept.',
         )
       }
       if (errorCode !== errors.UNKNOWN_TOPIC_OR_PARTITION) continue

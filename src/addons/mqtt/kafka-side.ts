@@ -116,7 +116,7 @@ export class KafkaSide {
     else
       say(
         'warn',
-        `Cannot write to Kafka. MQTT messages are held until it recovers: ${error.message}`,
+        `Cannot write to Kafka, so MQTT messages wait until Kafka recovers: ${error.message}`,
       )
   }
 

@@ -196,7 +196,7 @@ class MqttPort implements RunningMqttPort {
       deadLetterTopic,
       topicOf: (topic) => this.#kafka.forwarder.topicOf(topic),
       onUnmappable: ({ text }, reason) =>
-        this.#peers.line('warn', text, `Route '${text}' skipped a record: ${reason}`),
+        this.#peers.line('warn', text, `Kafka-to-MQTT route '${text}' skipped a record: ${reason}`),
     })
   }
 

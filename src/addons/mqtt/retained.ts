@@ -259,8 +259,8 @@ export class RetainedMessages {
     this.#hasWarned = true
     const limits = `${MAX_RETAINED_MESSAGES} messages or ${MAX_RETAINED_BYTES} bytes`
     this.#options.warn(
-      `Reached the limit for retained messages (${limits}). New messages are retained only ` +
-        'on MQTT topics that already have a retained message',
+      `Reached the limit for retained messages (${limits}). A message that would exceed ` +
+        'this limit is not retained',
     )
   }
 }

@@ -27,9 +27,10 @@ function checkFilter({ filter, levels }: Route): string | undefined {
   const placeholder = /\{[^{}/]+\}/.exec(filter)?.[0]
   if (placeholder !== undefined) {
     const advice = /^\{(key|header\..+)\}$/.test(placeholder)
-      ? 'To publish from Kafka to devices, write the route as MQTT-TOPIC <= KAFKA-TOPIC'
-      : 'Use the wildcard + to match one level of an MQTT topic. On the right side of =>, {1} ' +
-        'inserts the text that the first wildcard matched'
+      ? 'To publish from Kafka to devices, use <= instead of =>, as in ' +
+        "'devices/{key}/cmd <= commands'"
+      : 'Use the wildcard + to match one level of an MQTT topic. To use the text that the first ' +
+        "wildcard matched, write {1} after =>, as in 'devices/+/up => readings key={1}'"
     return `'${placeholder}' is matched literally. ${advice}`
   }
   const level = levels.find((one) => FOREIGN_WILDCARD.test(one))
@@ -55,6 +56,6 @@ function checkReachable(route: Route, all: readonly Route[]): string | undefined
   const first = all
     .slice(0, all.indexOf(route))
     .find(({ continues, filter }) => !continues && covers(filter, route.filter))
-  const advice = "Swap the two routes, or add 'continue' to the earlier one"
+  const advice = "Swap the two routes, or end the earlier route with 'continue' so that both apply"
   return first && `it never applies, because '${first.text}' comes first. ${advice}`
 }

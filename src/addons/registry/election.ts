@@ -215,7 +215,11 @@ export class Election {
     const why = `another registry has the same URL ${urlOf(this.#options.identity)}`
     this.#state = 'fenced'
     this.#end(`${why}. Give each registry its own host name and restart this one`)
-    this.#options.log.error('This schema registry is now read-only', { why })
+    this.#options.log.error(
+      'This schema registry is now read-only. Give each registry its own host name and restart ' +
+        'this one',
+      { why },
+    )
   }
 
   #end(problem: string): void {

@@ -164,8 +164,9 @@ export class KafkaStore implements Store {
       this.#isCorrectionDue = false
       if (this.#state === 'closed') return
       this.#options.log.warn(
-        'The registry skipped a conflicting record in the schemas topic and failed to ' +
-          'overwrite it with the correct value. It will retry before its next write',
+        'Could not repair the schemas topic, which contains a record that conflicts with the ' +
+          'registered schemas. The registry ignores that record, and will retry the repair ' +
+          'before its next write',
         { why: messageOf(error) },
       )
     }

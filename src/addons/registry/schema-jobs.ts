@@ -82,7 +82,8 @@ function reasonsOf(job: Extract<SchemaJob, { kind: 'compare' }>): string[] {
     } catch (error) {
       if (!(error instanceof InvalidSchema)) throw error
       return [
-        `Cannot check compatibility because version ${version} cannot be parsed: ` + error.message,
+        `Cannot check compatibility with version ${version} of the subject, because that ` +
+          `version's schema cannot be parsed: ${error.message}`,
       ]
     }
     const found = [

@@ -78,13 +78,12 @@ export class Schemas {
 
   /** Returns the registry options, or throws RestError if the proxy has no registry. */
   requireRegistry(): Omit<RegistryOptions, 'clock'> {
-    const how =
-      'samsa start with --schema-registry-port, or samsa rest-proxy with --schema-registry'
+    const how = "'samsa start --schema-registry-port N' or 'samsa rest-proxy --schema-registry URL'"
     return (
       this.#options ??
       reject(
         NOT_SERIALIZED,
-        `This format requires a schema registry, but the proxy has none. Run ${how}.`,
+        `This record format requires a schema registry. Restart the REST proxy with one: ${how}.`,
       )
     )
   }
@@ -185,8 +184,8 @@ function subjectOf(selector: SchemaSelector, recordName: string | undefined): st
   if (recordName === undefined) {
     reject(
       400,
-      `The ${strategy} subject name strategy requires a schema that has a record name. ` +
-        'Specify such a schema in the schema or schema_id field.',
+      `With subject_name_strategy ${strategy}, the subject is derived from the schema's record ` +
+        'name. Set schema or schema_id to a schema that has a record name.',
     )
   }
   return strategy === 'RECORD_NAME' ? recordName : `${topic}-${recordName}`

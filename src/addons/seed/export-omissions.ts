@@ -34,10 +34,10 @@ export function seedableRecords(
 function fitsRequest(topic: string, record: ConsumedRecord, warn: Warn): boolean {
   if (maxSizeOf(record) <= MAX_RECORD_BYTES) return true
   warn(
-    `Skipping the record at offset ${record.offset} of ${topic}-${record.partition}: seeds ` +
-      'are loaded without compression, and the uncompressed record would exceed the default ' +
-      "socket.request.max.bytes (100 MiB). After seeding, send it with 'samsa produce " +
-      "--compression'.",
+    `Skipping the record at offset ${record.offset} of ${topic}-${record.partition}: it is too ` +
+      'large for a seed. Seeds are loaded uncompressed, and the default ' +
+      'socket.request.max.bytes is 100 MiB. After loading the seed, send the record with ' +
+      "'samsa produce --compression'.",
   )
   return false
 }

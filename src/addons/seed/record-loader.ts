@@ -113,8 +113,8 @@ export class RecordLoader {
     const reject = (why: string): never => fail(entry, name, why)
     if (!isObject(given))
       return reject(
-        'Expected an object that selects a schema, such as {"subject": "NAME"}, or null for no ' +
-          'schema.',
+        'Expected an object that names the subject of a schema, such as ' +
+          '{"subject": "orders-value"}, or null for no schema.',
       )
     if (json === undefined) return undefined
     const unknown = Object.keys(given).find((key) => !SELECTOR_FIELDS.includes(key))
@@ -160,7 +160,8 @@ function encode(entry: FileRecord, part: Part, encoder: Encoder): Buffer {
     if (typeof result !== 'string') return result
     if (problem === undefined || (looksLikeJson && reading === text)) problem = result
   }
-  return fail(entry, part, `The ${part} does not match ${encoder.schema.subject}. ${problem}`)
+  const { subject } = encoder.schema
+  return fail(entry, part, `The ${part} does not match the schema of ${subject}. ${problem}`)
 }
 
 function check(entry: FileRecord, record: SeedRecord, rules: TopicRules, nowMs: number): void {

@@ -107,7 +107,7 @@ export class SchemaCatalog {
         versions = fields.versions.items()
       }
     }
-    if (versions.length === 0) field.fail('Expected at least one schema file for this subject.')
+    if (versions.length === 0) field.fail('This subject has no versions. Add a schema file.')
     for (const version of versions) {
       if (version !== field && version.isMap) version.fields(VERSION_FIELDS)
     }

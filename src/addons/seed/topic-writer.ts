@@ -79,14 +79,14 @@ export async function writeTopic(
     const results = await Promise.all(
       starts.map((start, partition) => writePartition(client, plan, { partition, start }, options)),
     )
-    if (results.includes(false)) warnOfGaps(log, name, 'other clients have written to it since')
-  } else warnOfGaps(log, name, 'the seed has changed since')
+    if (results.includes(false)) warnOfGaps(log, name, 'clients then wrote to the topic')
+  } else warnOfGaps(log, name, 'the seed files then changed')
   await applyDeferredConfig(client, topic)
   await markers?.set(name, undefined)
   return isEmpty || isResumed
 }
 
-const ADVICE = 'Delete the topic and restart to seed it again'
+const ADVICE = 'To seed the topic again, delete it and restart the broker'
 
 function warnOfGaps(log: Logger, topic: string, why: string): void {
   log.warn(

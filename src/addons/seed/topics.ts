@@ -42,8 +42,8 @@ export async function createMissingTopics(
       if (await create(client, topic, deadline, options.log)) created++
     } else if (count !== topic.partitions) {
       options.log.warn(
-        `Topic ${topic.name} already exists, so its partition count stays ${count}. The ` +
-          `seed specifies ${topic.partitions}`,
+        `Topic ${topic.name} already exists with a partition count of ${count}, so the seed's ` +
+          `partition count (${topic.partitions}) is ignored`,
       )
     }
   }

@@ -535,7 +535,7 @@ export class KafkaStreams {
   #prepare(): Prepare {
     return preparation(async (error) => {
       if (this.#stopped.signal.aborted) throw error
-      this.#warn('The prepare() method of a serde failed and will be retried', error)
+      this.#warn('Cannot deserialize a record yet, retrying: serde.prepare() failed', error)
       await this.#pause()
     })
   }

@@ -27,7 +27,7 @@ export function configuredFeatures(
     const known = namesUpTo(NEWEST_RELEASED_LEVEL)
     throw usageFailure(
       `Invalid value '${release}' for ${KEY}: expected a release such as 3.9 or 4.4, or ` +
-        `${known}.`,
+        `one of these metadata versions: ${known}.`,
     )
   }
   if (hasUsers && !supportsScram(metadataVersion)) {
@@ -42,8 +42,8 @@ export function configuredFeatures(
     const { max } = SUPPORTED_FEATURES.get(feature) ?? { max: 0 }
     const served = `this version of Samsa supports only levels up to ${max}`
     throw usageFailure(
-      `Invalid value '${release}' for ${KEY}: that release uses level ${level} of the ` +
-        `feature ${feature}, but ${served}. Choose an earlier release.`,
+      `Invalid value '${release}' for ${KEY}: that Kafka release uses ` +
+        `${feature}=${level}, but ${served}. Choose an earlier release.`,
     )
   }
   return features

@@ -35,8 +35,8 @@ export function repairInternalTopics({ config, metadata, note }: RepairOptions):
       if (failure === 0)
         note(
           'info',
-          `The internal topic ${name} had the configuration of a regular topic. Corrected ` +
-            `it by setting ${settings}`,
+          `The internal topic ${name} had the configuration of a regular topic. The broker ` +
+            `added the settings that this topic requires: ${settings}`,
         )
       else
         note(

@@ -291,7 +291,7 @@ function createOutgoingNetwork(
       `Cannot set up ${protocol} connections to other nodes on listener ${listener}: ` +
       error.message
     if (!isSelfContained(config)) throw usageFailure(why)
-    env.log.warn(`Other nodes will not be able to join this node. ${why}`)
+    env.log.warn(`This node can run alone, but cannot form a cluster with other nodes. ${why}`)
     return network
   }
 }

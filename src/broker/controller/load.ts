@@ -182,9 +182,9 @@ function checkVoters(
     const isOther = voter?.voterId === nodeId && voter.voterDirectoryId !== directoryId
     if (!isOther || others.length > 0) return
     throw new StartFailure(
-      `The metadata log in ${path} does not match the data directory: the log has directory ` +
-        `ID ${voter.voterDirectoryId} for this controller, but the data directory has ID ` +
-        `${directoryId}.`,
+      `The metadata log in ${path} belongs to a data directory with directory.id ` +
+        `${voter.voterDirectoryId}, but meta.properties in this data directory has ` +
+        `directory.id ${directoryId}.`,
     )
   }
   const ids = scanned.quorumState?.staticVoters ?? [nodeId]

@@ -11,7 +11,7 @@ export function fixFor(kind: FindingKind, library: Library): string {
 
 const PYTHON_EARLIEST = "Pass auto_offset_reset='earliest' to the consumer."
 const PYTHON_POLL = 'Raise max_poll_interval_ms, or lower max_poll_records.'
-const PYTHON_SEEK = 'Check whether the application calls seek() after an error.'
+const PYTHON_SEEK = 'Check whether the application calls seek() to go back after an error.'
 
 /** For each kind, the advice by library and a sentence that applies to all libraries. */
 const FIXES: Readonly<Record<FindingKind, readonly [Advice, string?]>> = {
@@ -85,6 +85,6 @@ const FIXES: Readonly<Record<FindingKind, readonly [Advice, string?]>> = {
       sarama: 'Mark the last processed message with MarkMessage.',
       unknown: 'Commit the offset of the last processed record plus 1.',
     },
-    'Check that the offset belongs to this partition.',
+    "Also check that the application did not commit another partition's offset.",
   ],
 }

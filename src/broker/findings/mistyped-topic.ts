@@ -81,7 +81,8 @@ export class MistypedTopic {
           kind: 'mistyped-topic',
           message:
             `Client ${writer.name} writes to ${written}, which no client reads, and client ` +
-            `${reader.name} reads ${read}, which no client writes to.`,
+            `${reader.name} reads ${read}, which no client writes to. The topic names are ` +
+            'similar, so one may be a typo.',
           topic,
           fix: fixFor('mistyped-topic', library),
           clientId,

@@ -74,9 +74,9 @@ export class StuckOnRecord {
     const group = members.every((one) => one.group === member.group) ? member.group : undefined
     const message =
       `Client ${peer.name}${group === undefined ? '' : ` of group ${group}`} has received ` +
-      `${topic}-${index}@${offset} at least ${STUCK_AFTER_DELIVERIES} times without ` +
-      'committing it. Later records in the partition are blocked until the client gets past ' +
-      'this record.'
+      `the record at offset ${offset} of ${topic}-${index} at least ${STUCK_AFTER_DELIVERIES} ` +
+      'times without committing it. Later records in the partition are blocked until the client ' +
+      'gets past this record.'
     reader.withdrawStuck ??= this.#evidence.report('stuck-on-record', member.peer, {
       message,
       ...(group !== undefined && { group }),

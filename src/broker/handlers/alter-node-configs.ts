@@ -67,8 +67,8 @@ export function askToAlterConfigs<K extends Kind>(
 }
 
 const REASON_WITHHELD =
-  'The broker rejected this configuration change. To see the reason, resend it in a request ' +
-  "that changes only this broker's configuration."
+  'The broker rejected this configuration change. To see the reason, send the change again ' +
+  "in a separate request that alters only this broker's configuration."
 
 /**
  * Responds with the validation error only if the client is authorized to alter the resource. To

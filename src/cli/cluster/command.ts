@@ -167,7 +167,7 @@ function checkWords(action: string, nodes: readonly string[], options: Options):
   }
   const stray = OF_HAND_OVER.find((name) => options[name] !== undefined && options[name] !== false)
   if (stray !== undefined && action !== 'hand-over') {
-    throw usageFailure(`Option --${stray} applies only to hand-over, not to ${action}.`)
+    throw usageFailure(`Option --${stray} applies only to the hand-over action, not to ${action}.`)
   }
 }
 

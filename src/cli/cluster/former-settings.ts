@@ -54,9 +54,9 @@ export function formerFindings(
   if (former.directories > config.logDirectories.length) {
     findings.push(
       obstacle(
-        `The broker used ${former.directories} log directories and needs all of them as a ` +
-          "cluster node. List them with --set log.dirs=DIR,DIR. List the broker's data " +
-          `directory as ${config.logDirectories[0]}, because it will be moved there.`,
+        `The broker used ${former.directories} log directories, and the cluster node needs all ` +
+          "of them. List them with --set log.dirs=DIR,DIR. In place of the broker's data " +
+          `directory, write ${config.logDirectories[0]}, because the data will be moved there.`,
       ),
     )
   }
@@ -74,8 +74,8 @@ export function formerFindings(
     note(ADD_ON_NOTE),
     note(
       `The cluster node will listen on ${address} and use only the settings passed with ` +
-        '--set. If the single broker read settings such as log.retention.ms from a file or ' +
-        'from environment variables, pass them with --set.',
+        '--set. If you configured the broker with a properties file or environment variables, ' +
+        'pass each of those settings again as --set KEY=VALUE.',
     ),
   ]
 }
@@ -138,7 +138,7 @@ function listenerFindings(
     : `--set listener.security.protocol.map=PLAINTEXT:${first},CONTROLLER:${first}`
   const advice =
     `The broker would lose its ${listed(lost)} listeners when it becomes a cluster node. To ` +
-    `keep them, pass ${settings} and the broker's TLS and SASL settings`
+    `keep them, pass the broker's TLS and SASL settings with --set, and add ${settings}`
   const isChosen = plan.set.some((setting) => /^\s*listeners\s*=/.test(setting))
   if (before.includes('PLAINTEXT') || isChosen) return [risk(`${advice}.`)]
   return [obstacle(`${advice}, or choose other listeners with --set listeners=LIST.`)]
@@ -167,9 +167,9 @@ const AUTHORIZER = 'authorizer.class.name'
 function authorizerFindings({ hasAcls, protocols }: Former, config: BrokerConfig): Finding[] {
   if (config.explicit.has(AUTHORIZER)) return []
   const advice =
-    `the node has no authorizer, so every client would have full access. Set ${AUTHORIZER} ` +
-    `and super.users with --set, or pass --set ${AUTHORIZER}= to continue without an ` +
-    'authorizer.'
+    'the node has no authorizer, so every client would have full access. ' +
+    `Set ${AUTHORIZER} and super.users with --set. To continue without an authorizer, pass an ` +
+    `empty value: --set ${AUTHORIZER}=`
   if (hasAcls) return [obstacle(`The broker has ACLs, but ${advice}`)]
   // An authorizer without ACLs admits only super users and leaves no trace in the metadata log.
   const knewAll = protocols.length > 0 && !protocols.includes('PLAINTEXT')

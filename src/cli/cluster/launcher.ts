@@ -501,14 +501,14 @@ export class Launcher {
       this.#plan = plan
       writePlan(fs, this.#options.directory, plan)
       const text =
-        `Increased the replication factor to ${nodes.length} for the ${count} existing ` +
-        `partitions on node ${first}.`
+        `Increased the replication factor to ${nodes.length} for the ${count} partitions ` +
+        `that node ${first} had as a single broker.`
       this.#tell({ event: 'grown', partitions: count, replicas: nodes.length }, text)
     } catch (error) {
       const why = isError(error) ? error.message : String(error)
       const text =
-        `Could not add replicas to the existing topics of node ${first} (${why}). Samsa ` +
-        'will try again the next time the cluster starts.'
+        `Could not increase the replication factor of the topics that node ${first} had as a ` +
+        `single broker (${why}). Samsa will try again the next time the cluster starts.`
       this.#tell({ event: 'not grown', why }, text)
     }
   }

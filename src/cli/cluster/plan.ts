@@ -256,8 +256,8 @@ function rejectAddressChange(before: ClusterPlan, port: number, host: string | u
   if (host !== undefined && nodeIds(before).some((id) => hostOf(before, id) !== host)) {
     throw usageFailure(
       'Cannot use --host to change the host of an existing cluster (currently ' +
-        `${hostOf(before, before.first)}). Start the cluster without --host, then run: samsa ` +
-        `cluster hand-over --host ${host}`,
+        `${hostOf(before, before.first)}). Start the cluster without --host, then move its ` +
+        `nodes to the new host with 'samsa cluster hand-over --host ${host}'.`,
     )
   }
   if (port !== before.port && before.apache !== undefined) {

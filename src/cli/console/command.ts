@@ -52,8 +52,8 @@ export const consoleDeclaration = {
       multiple: true,
       value: 'NAME=PLACE',
       doc:
-        "Show a cluster under the name NAME. PLACE is a broker's HOST:PORT or the path of a " +
-        'Java client properties file (repeatable)',
+        "Add a cluster to the console, as NAME=HOST:PORT with a broker's address, or as " +
+        'NAME=FILE with a Java client properties file (repeatable)',
     },
     'schema-registry': {
       type: 'string',
@@ -61,9 +61,9 @@ export const consoleDeclaration = {
       value: 'URL',
       doc:
         'Decode and encode records with this schema registry. With several clusters, pass ' +
-        'NAME=URL for each',
+        'NAME=URL, where NAME is a name from --cluster (repeatable)',
     },
-    'read-only': { type: 'boolean', doc: 'Reject all changes to the cluster' },
+    'read-only': { type: 'boolean', doc: 'Do not let console users change the cluster' },
     logs: {
       type: 'string',
       multiple: true,

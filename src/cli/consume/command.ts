@@ -49,8 +49,8 @@ export const consumeDeclaration = {
       value: 'GROUP',
       doc:
         'Join this consumer group, resume from its committed offsets, and commit the ' +
-        'printed records. For partitions without a committed offset, --from-beginning or ' +
-        '--since sets the start',
+        'printed records. --from-beginning and --since apply only to partitions without a ' +
+        'committed offset',
     },
     regex: {
       type: 'boolean',

@@ -95,11 +95,14 @@ export async function readInGroup(
       slowJoin.cancel()
       progress.outage = undefined
       if (consumer.assignment().length === 0) {
-        context.error(`Group ${groupId} has assigned no partitions to this consumer.\n`)
+        context.error(
+          `Group ${groupId} has assigned no partitions to this consumer, so it will receive no ` +
+            'records until a rebalance assigns some.\n',
+        )
       } else if (reading.start === 'latest') {
         printer.explainSilence(
-          `Waiting for new records in ${selection.names.join(', ')}. To read earlier ones, move ` +
-            `the group's offsets with '${context.program} groups reset'.`,
+          `Waiting for new records in ${selection.names.join(', ')}. To read existing records, ` +
+            `stop this command and run '${context.program} groups reset' for the group.`,
         )
       }
       if (!reading.follow) await addEnds(reading, added, (progress.ends ??= new Map()))

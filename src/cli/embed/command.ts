@@ -11,8 +11,8 @@ import { version } from '../version.ts'
 export const embedDeclaration = {
   name: 'embed',
   summary:
-    'Run an in-memory broker as the child process of a test. Print its addresses as one line ' +
-    'of JSON when it is ready, and exit when standard input closes',
+    'Run an in-memory broker that test code starts as a subprocess. When the broker is ready, ' +
+    'print its addresses as one line of JSON. Exit when standard input closes',
   operands: [],
   options: TEST_BROKER_OPTIONS,
   examples: ['samsa embed --topic orders:3'],

@@ -49,7 +49,7 @@ export const exportDeclaration = {
       value: 'URL',
       doc: 'Export schemas from this registry, and write schema-encoded records as JSON',
     },
-    json: { type: 'boolean', doc: 'Print one JSON object per exported topic' },
+    json: { type: 'boolean', doc: 'Print the summary of each exported topic as one line of JSON' },
   },
   examples: [
     'samsa export seed',
@@ -95,7 +95,8 @@ export async function runExport(
     }
   })
   if (options.json) return 0
-  context.out(`To use the seed, run:\n  ${context.program} start --seed ${shellWord(directory)}\n`)
+  const start = `${context.program} start --seed ${shellWord(directory)}`
+  context.out(`To start a broker with the exported data, run:\n  ${start}\n`)
   return 0
 }
 

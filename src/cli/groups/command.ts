@@ -106,7 +106,7 @@ function checkUsage(action: string, names: readonly string[], options: Options):
     )
   }
   if (action !== 'list' && names.length === 0) {
-    throw usageFailure(`The ${action} action requires a group name.`)
+    throw usageFailure(`Missing group name. Use 'samsa groups ${action} GROUP'.`)
   }
   // An empty name usually comes from an unset shell variable, and must not create a group.
   if (action === 'reset' && names[0] === '') throw usageFailure('The group name must not be empty.')
@@ -116,7 +116,7 @@ function checkUsage(action: string, names: readonly string[], options: Options):
   for (const name of Object.values(ACTION_OPTIONS).flat()) {
     const isGiven = [options[name]].flat().some((value) => value !== undefined && value !== false)
     if (isGiven && !allowed.includes(name)) {
-      throw usageFailure(`The ${action} action does not take --${name}.`)
+      throw usageFailure(`'samsa groups ${action}' does not take --${name}.`)
     }
   }
 }

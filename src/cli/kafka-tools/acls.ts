@@ -48,8 +48,9 @@ export const aclsTool = {
     ],
     'resource-pattern-type': [
       'value',
-      "Set the resource pattern type: 'literal' or 'prefixed'. With --list and --remove, " +
-        "'any' and 'match' are also allowed (default: literal)",
+      "Set the resource pattern type: 'literal' or 'prefixed'. With --list or --remove, " +
+        "'any' selects ACLs of both types with the given name, and 'match' selects all ACLs " +
+        'that apply to that name (default: literal)',
     ],
     operation: [
       'value',
@@ -57,8 +58,8 @@ export const aclsTool = {
     ],
     'allow-principal': ['value', 'Allow access for this principal, such as User:alice'],
     'deny-principal': ['value', 'Deny access for this principal, even if another ACL allows it'],
-    'allow-host': ['value', 'Allow access only from this IP address (default: all hosts)'],
-    'deny-host': ['value', 'Deny access only from this IP address (default: all hosts)'],
+    'allow-host': ['value', 'Limit --allow-principal to this IP address (default: all hosts)'],
+    'deny-host': ['value', 'Limit --deny-principal to this IP address (default: all hosts)'],
     principal: ['optional', 'With --list, show only the ACLs of this principal'],
     producer: ['flag', 'Select the ACLs that a producer needs on --topic and --transactional-id'],
     consumer: ['flag', 'Select the ACLs that a consumer needs on --topic and --group'],

@@ -21,7 +21,11 @@ export const clientMetricsTool = {
       'flag',
       'Show the configuration of the subscription given by --name (default: all subscriptions)',
     ],
-    alter: ['flag', 'Create or change a subscription. An empty value resets that setting'],
+    alter: [
+      'flag',
+      'Create or change a subscription. To reset --metrics, --interval or --match to its ' +
+        'default, pass it an empty value',
+    ],
     delete: ['flag', 'Delete a subscription'],
     'bootstrap-server': ['value', 'Connect to the broker at HOST:PORT (required)'],
     name: ['value', 'Select the subscription with this name'],

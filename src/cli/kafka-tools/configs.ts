@@ -59,7 +59,11 @@ export const configsTool = {
     'client-metrics': ['value', 'Select a client metrics subscription'],
     'broker-logger': ['value', 'Select the log levels of the broker with this id'],
     all: ['flag', 'With --describe, include default and inherited values'],
-    'add-config': ['value', 'With --alter, set these values: NAME=VALUE,NAME=[VALUE,VALUE]'],
+    'add-config': [
+      'value',
+      'With --alter, set these comma-separated NAME=VALUE pairs. Put a list in brackets, as in ' +
+        'retention.ms=60000,cleanup.policy=[compact,delete]',
+    ],
     'add-config-file': ['value', 'With --alter, read the values to set from this properties file'],
     'delete-config': ['value', 'With --alter, delete these comma-separated configuration keys'],
   },

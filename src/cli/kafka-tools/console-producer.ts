@@ -23,12 +23,12 @@ export const consoleProducerTool = {
     topic: ['value', 'Send the records to this topic (required)'],
     'reader-property': [
       'value',
-      'Set a line reader property as NAME=VALUE. parse.key, parse.headers and ignore.error ' +
-        'take true or false. key.separator, headers.delimiter, headers.separator, ' +
-        'headers.key.separator and null.marker take text',
+      'Set how input lines are parsed, as NAME=VALUE, such as parse.key=true. Boolean ' +
+        'properties: parse.key, parse.headers, ignore.error. Text properties: key.separator, ' +
+        'headers.delimiter, headers.separator, headers.key.separator, null.marker',
     ],
     property: ['value', 'Deprecated name for --reader-property'],
-    'reader-config': ['value', 'Read line reader properties from this file'],
+    'reader-config': ['value', 'Read --reader-property settings from this properties file'],
     'line-reader': [
       'value',
       'Parse lines with this reader class. Only LineMessageReader is supported',

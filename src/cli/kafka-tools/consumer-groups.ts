@@ -37,8 +37,8 @@ export const consumerGroupsTool = {
     members: ['flag', "With --describe, show the group's members"],
     state: [
       'optional',
-      "With --describe, show the group's state. With --list, show each group's state. Add " +
-        'comma-separated states to list only the groups in those states',
+      "With --describe, show the group's state. With --list, show each group's state, or " +
+        'list only groups in the given states, as in --state Stable,Empty',
     ],
     verbose: [
       'flag',
@@ -59,7 +59,7 @@ export const consumerGroupsTool = {
       'With --reset-offsets, select all topics for which the group has offsets',
     ],
     ...RESET_OPTIONS,
-    timeout: ['value', 'Wait this many milliseconds for a broker (default: 30000)'],
+    timeout: ['value', 'Wait up to this many milliseconds to connect to a broker (default: 30000)'],
   },
 } as const satisfies ToolDeclaration
 

@@ -56,8 +56,8 @@ export const reassignPartitionsTool = {
     ],
     timeout: [
       'value',
-      'Wait up to this many milliseconds for new replicas to be created, so that they can ' +
-        'be moved to the "log_dirs" in the JSON file (default: 10000)',
+      'If the JSON file sets "log_dirs", wait up to this many milliseconds for new replicas to ' +
+        'be created before moving them to those directories (default: 10000)',
     ],
   },
   ignored: {

@@ -56,7 +56,7 @@ export const shareGroupsTool = {
     ],
     'dry-run': ['flag', 'With --reset-offsets, show the new offsets without applying them'],
     execute: ['flag', 'With --reset-offsets, apply the new offsets'],
-    timeout: ['value', 'Wait this many milliseconds for a broker (default: 30000)'],
+    timeout: ['value', 'Wait up to this many milliseconds to connect to a broker (default: 30000)'],
   },
 } as const satisfies ToolDeclaration
 

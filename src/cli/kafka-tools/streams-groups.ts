@@ -48,7 +48,7 @@ export const streamsGroupsTool = {
       "With --delete or --reset-offsets, also delete all of the application's internal topics",
     ],
     ...RESET_OPTIONS,
-    timeout: ['value', 'Wait this many milliseconds for a broker (default: 30000)'],
+    timeout: ['value', 'Wait up to this many milliseconds to connect to a broker (default: 30000)'],
   },
 } as const satisfies ToolDeclaration
 

@@ -139,8 +139,8 @@ const ADVICE: Readonly<Record<Remedy, string>> = {
     'lost. Stop the\nbroker and delete the file. The broker rebuilds it from the log at the ' +
     'next start.',
   move:
-    'If a directory is not a partition, move it out of the data directory. If it is\n' +
-    'a partition that was renamed, stop the broker and restore its name.',
+    'If a directory has an invalid name and holds no partition, move it out of the data ' +
+    'directory.\nIf it holds a partition, stop the broker and restore its name, such as orders-0.',
   rescan:
     'If a transaction index is corrupt, stop the broker and delete the files ' +
     '.kafka_cleanshutdown and\nrecovery-point-offset-checkpoint from its data directory. At ' +

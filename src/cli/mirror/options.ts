@@ -17,7 +17,7 @@ export const mirrorDeclaration = {
     from: {
       type: 'string',
       value: 'HOST:PORT',
-      doc: 'Copy the cluster at this address. Separate several addresses with commas (required)',
+      doc: 'Copy the cluster with these comma-separated bootstrap servers (required)',
     },
     'command-config': {
       type: 'string',
@@ -45,8 +45,8 @@ export const mirrorDeclaration = {
       multiple: true,
       value: 'PATTERN',
       doc:
-        'Copy committed offsets only for groups that match PATTERN (repeatable, default: all ' +
-        'groups)',
+        'Copy committed offsets only for matching groups, where * matches any text ' +
+        '(repeatable, default: all groups)',
     },
     'no-groups': { type: 'boolean', doc: 'Do not copy committed offsets' },
     'max-age': {
@@ -136,8 +136,8 @@ function patterns(option: string, texts: readonly string[]): string[] {
   const wrong = all.find((pattern) => !/^[\w.*?-]+$/.test(pattern))
   if (wrong === undefined) return all
   throw usageFailure(
-    `Invalid value '${wrong}' for ${option}: expected a topic name, in which * matches any ` +
-      'text and ? matches one character.',
+    `Invalid value '${wrong}' for ${option}: expected a topic name or a pattern such as ` +
+      "'orders-*'. Use only letters, digits, '.', '_', '-' and the wildcards * and ?.",
   )
 }
 

@@ -11,15 +11,16 @@ export const ROUTE_OPTIONS = {
     value: 'ROUTE',
     doc:
       "Add a route (repeatable, default: send all MQTT messages to the Kafka topic 'mqtt'). " +
-      "'FILTER => TOPIC' sends MQTT messages to a Kafka topic, and 'MQTT-TOPIC <= TOPIC' " +
-      'sends Kafka records to MQTT. See docs/mqtt.md for route options such as key=KEY',
+      "For example, 'sensors/# => readings' sends MQTT messages to the Kafka topic " +
+      "'readings', and 'devices/{key} <= commands' sends records of the Kafka topic " +
+      "'commands' to MQTT. See docs/mqtt.md for route options such as key=KEY",
   },
-  routes: { type: 'string', value: 'FILE', doc: 'Read routes from FILE, one per line' },
+  routes: { type: 'string', value: 'FILE', doc: 'Read MQTT routes from FILE, one per line' },
   'dead-letter-topic': {
     type: 'string',
     value: 'TOPIC',
     doc:
-      'Send MQTT messages that a route cannot convert to this Kafka topic (default: ' +
+      'Use this Kafka topic for MQTT messages that a route cannot convert to records (default: ' +
       `${DEFAULT_DEAD_LETTER_TOPIC})`,
   },
 } as const

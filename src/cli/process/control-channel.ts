@@ -67,7 +67,7 @@ export async function serveRequests(
       const advice =
         codeOf(error) === 'EADDRINUSE'
           ? adviceIfTaken
-          : 'Use --data-dir to choose a data directory on a local disk.'
+          : 'The file system may not support sockets. Choose a --data-dir on a local disk.'
       reject(new StartFailure(`${text} ${advice}`, EXIT_FAILURE, error))
     })
     server.listen(address, resolve)

@@ -57,8 +57,8 @@ function encodeField(
   if (writer === undefined && isDecoded) {
     const options = `--schema-registry URL${name === 'key' ? ' and --key-schema latest' : ''}`
     return new Error(
-      `The record's ${name} is not the original bytes, because 'samsa consume' decoded it ` +
-        `with a schema. Pass ${options} to encode it again, or consume without ` +
+      `The record's ${name} was decoded to JSON by 'samsa consume' and must be encoded again. ` +
+        `Pass ${options}, or run 'samsa consume' without ` +
         '--schema-registry to copy the original bytes.',
     )
   }

@@ -9,7 +9,7 @@ export const protocolDeclaration = {
   summary: 'List the Kafka protocol requests and versions that Samsa can encode and decode',
   operands: [],
   options: {
-    json: { type: 'boolean', doc: 'Print every message with all its fields as JSON' },
+    json: { type: 'boolean', doc: 'Print the full definition of every message type as JSON' },
   },
   examples: ['samsa protocol', 'samsa protocol --json'],
 } as const satisfies CommandDeclaration

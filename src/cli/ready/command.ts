@@ -25,19 +25,19 @@ export const readyDeclaration = {
     'command-config': CONNECTION_OPTIONS['command-config'],
     port: {
       ...CONFIGURATION_OPTIONS.port,
-      doc: 'Check the broker that was started with this --port value',
+      doc: 'Check the local broker that was started with --port N',
     },
     set: {
       ...CONFIGURATION_OPTIONS.set,
       doc:
-        'Check the broker that was started with this --set value (needed only if it changes ' +
-        "the broker's address)",
+        "Repeat a --set option from the broker's start command, if that option changes the " +
+        "broker's address",
     },
     override: {
       ...CONFIGURATION_OPTIONS.override,
       doc:
-        'Check the broker that was started with this --override value (needed only if it ' +
-        "changes the broker's address)",
+        "Repeat an --override option from the broker's start command, if that option changes " +
+        "the broker's address",
     },
     brokers: { type: 'string', value: 'N', doc: 'Require at least N live brokers (default: 1)' },
     wait: {
@@ -130,7 +130,7 @@ async function configured(
 
 function brokerCountOf(text: string): number {
   if (/^\d{1,6}$/.test(text)) return Number(text)
-  throw usageFailure(`Invalid value '${text}' for --brokers: expected a number of brokers.`)
+  throw usageFailure(`Invalid value '${text}' for --brokers: expected an integer, such as 3.`)
 }
 
 function secondsOf(text: string): number {

@@ -25,8 +25,8 @@ export const CHAOS_OPTIONS = {
     multiple: true,
     value: 'CLIENT_ID',
     doc:
-      "Exempt a client from hazards, such as a test's own producer or consumer. * matches any " +
-      'text and ? one character (repeatable)',
+      "Do not simulate delivery problems for this client, such as a test's own producer or " +
+      'consumer. In the ID, * matches any text and ? matches one character (repeatable)',
   },
   'may-hold': {
     type: 'string',
@@ -67,7 +67,7 @@ export function chaosPlan(flags: ChaosFlags): ChaosPlan | undefined {
   if (!flags.chaos && only.length === 0) {
     if (spare.length === 0 && declared.length === 0) return undefined
     const option = spare.length > 0 ? '--spare' : '--may-hold'
-    throw usageFailure(`Option ${option} has no effect without hazards. Add --chaos.`)
+    throw usageFailure(`Option ${option} requires --chaos or --chaos-only.`)
   }
   if (spare.includes('')) {
     throw usageFailure("Invalid value '' for --spare: expected a client ID, such as 'test-*'.")
@@ -86,8 +86,8 @@ export function chaosPlan(flags: ChaosFlags): ChaosPlan | undefined {
     if (rules.length > 0) return [{ ...round, rules }]
     if (!only.includes(kind)) return []
     throw usageFailure(
-      `The ${kind} hazard requires a topic. Add --may-hold TOPIC:${kind} to name a topic that ` +
-        `may contain ${kind}.`,
+      `Option --chaos-only ${kind} requires a topic to inject ${kind} into. Add --may-hold ` +
+        `TOPIC:${kind}.`,
     )
   })
   return { rounds, traffic: { spare, topics: declared.map(({ topic }) => topic) } }

@@ -96,9 +96,9 @@ export class ChaosRounds {
     let isStalled = false
     const slow = (elapsedMs: number, untilStopMs: number): void =>
       this.#say(
-        `Round ${name} will be stopped in ${seconds(untilStopMs, 0)} unless its hazard ` +
-          `fires. It has been running for ${seconds(elapsedMs, 0)}, and the round without ` +
-          `hazards took ${seconds(calmMs)}.`,
+        `Round ${name} will be stopped in ${seconds(untilStopMs, 0)} unless the command ` +
+          'exits or triggers the simulated problem. This round has been running for ' +
+          `${seconds(elapsedMs, 0)}, and the calm round took ${seconds(calmMs)}.`,
       )
     const stalled = (idleMs: number): void => {
       isStalled = true

@@ -31,7 +31,7 @@ export const runDeclaration = {
       ...TEST_BROKER_OPTIONS.user,
       doc:
         'Require SASL authentication and create this user (repeatable). The command gets the ' +
-        'credentials in KAFKA_SASL_USERNAME and KAFKA_SASL_PASSWORD',
+        "first user's credentials in KAFKA_SASL_USERNAME and KAFKA_SASL_PASSWORD",
     },
     tls: {
       type: 'boolean',
@@ -43,14 +43,16 @@ export const runDeclaration = {
     },
     shared: {
       type: 'boolean',
-      doc: 'Share one broker among parallel test workers (default: one broker per worker)',
+      doc:
+        'Share one broker among the parallel workers of a test runner such as Jest or ' +
+        'pytest-xdist (default: one broker per worker)',
     },
     ...CHAOS_OPTIONS,
     'fail-on-findings': {
       type: 'boolean',
       doc:
-        'Exit with 1 if the command passes but the broker has found probable bugs in its ' +
-        'clients (default: only print the findings)',
+        'Exit with code 1 if the command passes but the broker reports findings, which are ' +
+        'probable bugs in your Kafka clients (default: only print the findings)',
     },
     report: {
       type: 'string',

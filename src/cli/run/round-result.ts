@@ -120,15 +120,15 @@ export function hazardResult(
     const when = first.fired + last.fired === 0 ? 'never fired' : 'fired in only one attempt'
     return result(
       'inconclusive',
-      `The command failed in both attempts, but the hazard ${when}, so it may not be the ` +
-        'cause. Check whether the tests are flaky or depend on files or data from an earlier ' +
-        'run.',
+      `The command failed in both attempts, but the hazard ${when}, so the failures may have ` +
+        'another cause. Check whether the tests are flaky or depend on files or data from an ' +
+        'earlier run.',
     )
   }
   const repetition =
     first.fired > 0
       ? 'The command failed after the hazard fired, but passed on the second attempt.'
-      : 'The command failed although the hazard had not fired, and passed on the second attempt.'
+      : 'The first attempt failed although the hazard had not fired. The second attempt passed.'
   if (last.fired === 0) {
     const reasons =
       first === last ? [] : [repetition, 'The hazard did not fire on the second attempt.']
@@ -143,8 +143,8 @@ function possibleCauses(hazard: HazardKind, { fired }: Attempt): string {
   if (fired > 0) return 'A test may be flaky, or a bug may depend on timing.'
   if (hazard !== 'redeliver') return 'A test may be flaky.'
   return (
-    'A test may be flaky, or its timeout may be too short: the redeliver hazard delays ' +
-    'records even before it fires.'
+    'A test may be flaky, or its timeout may be too short. Records can arrive later than usual ' +
+    'in the redeliver round, even if Samsa has not redelivered any yet.'
   )
 }
 

@@ -61,7 +61,7 @@ export function roundsText(
     const { exitCode } = calm.attempts[0]!
     const problem =
       `The command failed with exit code ${exitCode} in the calm round (without hazards), so ` +
-      'no hazard was tried.'
+      'Samsa skipped the other rounds.'
     return (
       findingsText(findings) + notice(`${problem} Make the command pass without --chaos first.`)
     )

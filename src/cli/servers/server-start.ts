@@ -85,8 +85,8 @@ export async function loginCluster(
   if (login === undefined || login.mechanism === 'OAUTHBEARER') {
     throw usageFailure(
       `The ${who} can check HTTP Basic credentials only if it connects to Kafka with SASL ` +
-        'PLAIN or SCRAM. To turn off authentication, set authentication.method=NONE. Anyone ' +
-        'who can reach its port then has access.',
+        'PLAIN or SCRAM. Configure one of these mechanisms, or set authentication.method=NONE ' +
+        `to let anyone who can reach the ${who} use it without authentication.`,
     )
   }
   const bootstrap = bootstrapOf(settings.servers)

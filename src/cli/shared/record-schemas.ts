@@ -36,8 +36,8 @@ export const READING_OPTIONS = {
   'avro-length-prefix': {
     type: 'boolean',
     doc:
-      'Expect a length prefix in records with the Avro schema "bytes", as written by ' +
-      'earlier versions of Samsa',
+      'Read records that earlier versions of Samsa wrote with the Avro schema "bytes". Those ' +
+      'versions put a length prefix before the data',
   },
 } as const
 
@@ -58,8 +58,8 @@ export const WRITING_OPTIONS = {
   'value-reference': {
     ...text(
       'NAME=SUBJECT',
-      "Read the schema's reference NAME (a type, import or $ref) from this registry " +
-        'subject. Append :VERSION to select a version (repeatable, default: latest)',
+      'Resolve NAME (an Avro type, Protobuf import or $ref in the value schema) to the latest ' +
+        'schema of SUBJECT. Write SUBJECT:VERSION for a specific version (repeatable)',
     ),
     multiple: true,
   },
@@ -260,7 +260,7 @@ export function encodedLine(
     const json = Buffer.from(bytes).toString()
     if (part === 'value' && json.trim() === '') {
       if (line.key === null) return undefined
-      return new Error('The value is empty. To send a tombstone, write null.')
+      return new Error('The value is empty. To send a tombstone, write null as the value.')
     }
     try {
       encoded[part] = json.trim() === 'null' ? null : writer.encode(json)

@@ -33,7 +33,8 @@ export async function withReferences(
     const [, name, subject, given] = /^([^=]+)=(.+?)(?::(\d{1,9}|latest))?$/.exec(option) ?? []
     if (name === undefined || subject === undefined) {
       throw usageFailure(
-        `Invalid reference '${option}': expected NAME=SUBJECT or NAME=SUBJECT:VERSION.`,
+        `Invalid reference '${option}': expected NAME=SUBJECT or NAME=SUBJECT:VERSION, such ` +
+          'as item.proto=item-value:2. NAME is the Avro type, Protobuf import or $ref.',
       )
     }
     const version =

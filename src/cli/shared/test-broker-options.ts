@@ -15,8 +15,8 @@ export const TEST_BROKER_OPTIONS = {
     multiple: true,
     value: 'NAME[:PARTITIONS]',
     doc:
-      'Create a topic (repeatable, default: 1 partition). Resetting the broker through ' +
-      'the control API deletes the records but keeps the topic',
+      'Create this topic, with 1 partition by default (repeatable). Resetting the broker ' +
+      'through the control API deletes the records but keeps the topic',
   },
   seed: {
     type: 'string',
@@ -73,7 +73,9 @@ export function testBrokerOptions(
 function setting(text: string): readonly [string, string] {
   const at = text.indexOf('=')
   if (at > 0) return [text.slice(0, at), text.slice(at + 1)]
-  throw usageFailure(`Invalid value '${text}' for --set: expected KEY=VALUE.`)
+  throw usageFailure(
+    `Invalid value '${text}' for --set: expected KEY=VALUE, such as num.partitions=3.`,
+  )
 }
 
 /** Parses NAME:PASSWORD. The error message omits the value, because it contains a password. */

@@ -49,7 +49,7 @@ function parseEntry(entry: string): SeedTopic {
   if (name === undefined || (policy && validateTopicConfig('cleanup.policy', policy))) {
     throw usageFailure(
       `Invalid entry '${entry}' in ${VARIABLE}: expected NAME:PARTITIONS:REPLICAS, optionally ` +
-        'followed by :compact or :delete.',
+        'followed by :compact or :delete, such as orders:3:1:compact.',
     )
   }
   checkName(name, VARIABLE)

@@ -87,7 +87,7 @@ export const startDeclaration = {
       short: 't',
       multiple: true,
       value: 'NAME[:PARTITIONS]',
-      doc: 'Create a topic unless it exists (repeatable, default: 1 partition)',
+      doc: 'Create this topic if it does not exist, with 1 partition by default (repeatable)',
     },
     seed: {
       type: 'string',
@@ -108,8 +108,8 @@ export const startDeclaration = {
       multiple: true,
       value: 'URL',
       doc:
-        'Allow web pages from this origin to open WebSockets to the MQTT port. Pages from ' +
-        'localhost are always allowed (repeatable)',
+        'Allow web pages from this origin, such as https://example.com, to open WebSockets to ' +
+        'the MQTT port (repeatable). Pages from localhost are always allowed',
     },
     ...ROUTE_OPTIONS,
     'schema-registry-port': {

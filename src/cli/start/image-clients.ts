@@ -25,10 +25,9 @@ export function writeClientFiles(
     const code = codeOf(error)
     if (code === '') throw error
     log.warn(
-      'Cannot write producer.properties and consumer.properties for the command-line tools',
-      {
-        code,
-      },
+      'Cannot write producer.properties and consumer.properties, which command-line tools in ' +
+        'the container use to authenticate',
+      { code },
     )
   }
 }

@@ -10,7 +10,7 @@ import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
 /** Only the existence of this file matters. Its text explains it to users. */
 const FILE = 'samsa.seeded'
 const TEXT =
-  'This file marks a seeded data directory. While it exists, samsa.record.age ' +
+  'This data directory was loaded from a seed folder. While this file exists, samsa.record.age ' +
   "defaults to 'arrival': retention is measured from the time that the broker received a " +
   "record, not from the record's timestamp.\n"
 

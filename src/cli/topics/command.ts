@@ -18,9 +18,9 @@ import { pairOption } from '../shared/option-values.ts'
 export const topicsDeclaration = {
   name: 'topics',
   summary:
-    'List (the default), create, describe, alter or delete topics. For each partition, ' +
-    'describe shows the first offset (start), the next offset (end) and their difference ' +
-    '(count). The count includes transaction markers and records that compaction has removed',
+    'List (the default), create, describe, alter or delete topics. The describe action shows ' +
+    'the start offset, end offset and count of each partition. The count is end minus start, ' +
+    'so it includes transaction markers and records that compaction has removed',
   operands: ['[list|create|describe|alter|delete]', '[TOPIC...]'],
   options: {
     ...CONNECTION_OPTIONS,
@@ -259,8 +259,10 @@ async function checkConfigKeys(
   }
   const near = nearest(unknown, known)
   const advice =
-    near === undefined ? "Run 'samsa topics describe' to see its configs." : `Did you mean ${near}?`
-  throw new StartFailure(`Topic ${topic} was not changed: it has no config ${unknown}. ${advice}`)
+    near === undefined
+      ? `Run 'samsa topics describe ${topic}' to see the topic's configs.`
+      : `Did you mean ${near}?`
+  throw new StartFailure(`Topic ${topic} was not changed: unknown config '${unknown}'. ${advice}`)
 }
 
 async function remove(client: Client, names: readonly string[]): Promise<Outcome> {

@@ -30,8 +30,8 @@ export function checkRule(kind: HazardKind, options: HazardOptions): void {
   }
   if (topic === undefined && (kind === 'tombstones' || kind === 'duplicates')) {
     throw usageFailure(
-      `The '${kind}' hazard requires the 'topic' option. Name a topic in which your ` +
-        `application must expect ${kind} in production.`,
+      `The '${kind}' hazard requires the 'topic' option. Set it to a topic that can ` +
+        `contain ${kind} in production.`,
     )
   }
 }

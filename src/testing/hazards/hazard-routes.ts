@@ -12,7 +12,10 @@ const position = { topic: text, partition: count, offset: count }
 
 const options = {
   group: { ...text, description: 'Affect only the consumers of this group' },
-  topic: { ...text, description: 'Affect only this topic; required for tombstones and duplicates' },
+  topic: {
+    ...text,
+    description: 'Affect only this topic. Required if kind is "tombstones" or "duplicates"',
+  },
   clientId: { ...text, description: 'Affect only the clients with this client ID' },
   spare: {
     type: 'array',
@@ -22,8 +25,8 @@ const options = {
   hide: {
     enum: ['even', 'odd'],
     description:
-      "For the skew hazard: which of a consumer's partitions to delay, those at even or at " +
-      'odd positions in sorted order (default: even)',
+      'If kind is "skew": which of the sorted partitions of a consumer to delay. "even" (the ' +
+      'default) delays the first, third and so on, and "odd" the second, fourth and so on',
   },
 }
 
@@ -36,26 +39,26 @@ const event = {
     group: text,
     outcome: {
       ...text,
-      description: 'What has happened to the record so far, such as redelivered or written-twice',
+      description: 'The outcome so far for the record, such as "redelivered" or "written-twice"',
     },
     commitError: {
       ...text,
       description:
-        'The error that the consumer got when it committed offsets after the redeliver ' +
-        'hazard had removed it from its group',
+        'If kind is "redeliver": the Kafka error for an offset commit that the consumer sent ' +
+        'after being removed from its group',
     },
     isIdempotent: { type: 'boolean' },
     other: {
       type: 'object',
       properties: position,
       description:
-        'For the lost-ack hazard: the position of the duplicate record. For the skew ' +
-        'hazard: the position of the record that was delivered first',
+        'The location of a related record: the duplicate if kind is "lost-ack", or the record ' +
+        'that overtook the delayed record if kind is "skew"',
     },
     message: { ...text, description: 'What happened' },
     advice: {
       ...text,
-      description: 'The suggested fix if this hazard event makes the application fail',
+      description: 'How to fix your application if it fails because of this event',
     },
   },
 }
@@ -74,7 +77,10 @@ const hazard = {
     fired: count,
     events: { type: 'array', items: event },
     skipped: { type: 'array', items: skip },
-    notTried: { type: ['string', 'null'], description: 'Why the hazard has not fired, or null' },
+    notTried: {
+      type: ['string', 'null'],
+      description: 'Why the hazard has not been triggered yet, or null if it has been triggered',
+    },
   },
 }
 
@@ -112,7 +118,9 @@ export const hazardRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/hazards/{id}',
-    summary: 'Get a hazard, with how often it was triggered and which records it affected',
+    summary:
+      'Get a hazard that was turned on with POST /hazards, including its trigger count and the ' +
+      'affected records',
     answer: hazard,
     run: findHazard,
   },

@@ -73,8 +73,8 @@ export class ExtraRecords implements Behavior {
     if (!context.selectsTopic(topic) || context.cluster.isEnding()) return
     if (write.batch()?.isTransactional === true) {
       const message =
-        `The ${this.#kind} hazard skips transactional writes to ${topic}, because the ` +
-        'records that it injects would remain even if the transaction were aborted.'
+        `Cannot inject ${this.#kind} into transactional writes to ${topic}, because the ` +
+        'injected records would remain even if the transaction were aborted.'
       context.skip({ reason: 'transactional', topic, message })
       return
     }
@@ -93,7 +93,7 @@ export class ExtraRecords implements Behavior {
     const keyed = records.find(({ key }) => key !== null)
     if (keyed !== undefined) return { ...keyed, value: null }
     const message =
-      `The hazard cannot insert a tombstone into ${topic}, because a tombstone needs a key ` +
+      `Cannot inject a tombstone into ${topic}, because a tombstone needs a key ` +
       'and the records have none.'
     this.#context.skip({ reason: 'no-key', topic, message })
     return undefined

@@ -307,8 +307,9 @@ export class Redeliver implements Behavior {
     trial.state = 'over'
     trial.retractSkip()
     const message =
-      `Cannot force a redelivery in group ${group}: its transactional commits have no ` +
-      'member ID, so Kafka accepts them even from a removed member.'
+      `Cannot force a redelivery in group ${group}. Samsa does that by removing a member so ` +
+      "that its offset commit fails, but this group's transactional commits have no member ID, " +
+      'so they still succeed.'
     this.#context.skip({ reason: 'transactional', group, clientId, message })
   }
 }

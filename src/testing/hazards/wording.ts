@@ -28,9 +28,9 @@ export function describeEvent(event: EventFacts): Wording {
       return {
         message: `${reader} read past ${record}, which is a transaction marker and not a record.`,
         advice:
-          'Offsets can have gaps, so do not wait for a record at the end offset minus 1. To ' +
-          "detect the end of a partition, compare the consumer's position with the end " +
-          'offset.',
+          'Not every offset holds a record, so the last offset of a partition may never be ' +
+          "delivered. To detect the end of a partition, compare the consumer's position with " +
+          'the end offset.',
       }
     case 'tombstones':
       return {
@@ -83,7 +83,9 @@ function describeLostAck(event: EventFacts): Wording {
   if (outcome === 'not-retried') {
     return {
       message: `${loss} The producer did not retry.`,
-      advice: 'Enable retries and idempotence. A send that fails may still have been written.',
+      advice:
+        "Enable the producer's retries and idempotence. Even if a send reports an error, the " +
+        'record may have been written.',
     }
   }
   if (other === undefined) {

@@ -102,7 +102,7 @@ test('follows topics that are created, expanded, reconfigured, recreated and del
   expect(readAll(here, 'shop.anew')).toEqual(['new', 'newer'])
   await run.stop()
   expect(run.printed().match(/(?<=WARN  ).*/g)).toEqual([
-    'Skipping the topic configuration leader.replication.throttled.replicas: it cannot be applied to mirrored topics',
+    'Not copying the topic configuration leader.replication.throttled.replicas: it is specific to the source cluster, or Samsa does not support its value',
     'Deleted topic shop.deleted because it was deleted in the source cluster',
     'Copying topic shop.anew again because it was recreated in the source cluster',
   ])

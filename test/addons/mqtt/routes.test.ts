@@ -159,7 +159,7 @@ test.each([
   [['a/*/cmd <= t'], "'*' is published literally"],
   [
     ['devices/{key}/cmd => t'],
-    'To publish from Kafka to devices, write the route as MQTT-TOPIC <= KAFKA-TOPIC',
+    "To publish from Kafka to devices, use <= instead of =>, as in 'devices/{key}/cmd <= commands'",
   ],
   [
     ['devices/{id}/up => t'],

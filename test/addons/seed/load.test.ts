@@ -123,7 +123,7 @@ test.each<[string, Files, string]>([
   [
     `${WITH_RECORDS}schemas:\n  t-value: o.avsc`,
     { 'a.jsonl': '{"value":{"id":true}}', 'o.avsc': ORDER },
-    'a.jsonl:1: value: The value does not match t-value.',
+    'a.jsonl:1: value: The value does not match the schema of t-value.',
   ],
   [
     'schemas:\n  s: o.avsc',

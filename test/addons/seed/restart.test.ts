@@ -139,7 +139,7 @@ test('warns once, and writes nothing, if the seed changed after the kill', async
   await target.apply(changed)
   await target.apply(changed)
   expect(await valuesOf(target)).toEqual(['v0', 'v1', 'v6', 'v7'])
-  expect(target.warnings).toEqual([expect.stringContaining('the seed has changed since')])
+  expect(target.warnings).toEqual([expect.stringContaining('the seed files then changed')])
 })
 
 test('leaves seeded topics and offsets alone, and creates the topics added later', async () => {

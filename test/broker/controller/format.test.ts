@@ -188,7 +188,9 @@ describe('an Apache Kafka directory', () => {
 
   test('is rejected if its standalone voter has another directory ID', () => {
     const kit = apacheDirectory({ [ZERO]: apache.STANDALONE_0_0 })
-    expect(() => kit.start()).toThrow(/has directory ID hl9TDVcpSVCcOlnyJeZDFA for this controller/)
+    expect(() => kit.start()).toThrow(
+      /belongs to a data directory with directory\.id hl9TDVcpSVCcOlnyJeZDFA/,
+    )
   })
 
   test('resumes an existing log in the next epoch', () => {

@@ -152,7 +152,7 @@ test('formats a finding for 80 columns and escapes control characters', () => {
         no consumer has advanced beyond offset 1. After a restart or a rebalance,
         the group will skip records or reset its offset.
         Fix: Commit the offset after the last processed record: new
-        OffsetAndMetadata(record.offset() + 1). Check that the offset belongs to
-        this partition."
+        OffsetAndMetadata(record.offset() + 1). Also check that the application did
+        not commit another partition's offset."
   `)
 })

@@ -163,7 +163,7 @@ describe('machine checks', () => {
     [{ free: 2 ** 31 }, /^risk: .* of memory for 3 nodes/],
     [
       { info: 'Exception in thread "main" java.lang.IllegalArgumentException: no\n\tat x' },
-      /^obstacle: Apache Kafka 4.4.0 would not start: IllegalArgumentException: no\.$/,
+      /^obstacle: Apache Kafka 4.4.0 would not start with these settings: IllegalArgumentException: no\.$/,
     ],
     [
       { release: '4.0.1', set: ['num.partitions=3', 'group.streams.max.size=9'] },
@@ -310,7 +310,7 @@ test.each([
   [['hand-over', '/kafka'], "Unexpected argument '/kafka'"],
   [['hand-over', '--plan', 'a,a'], 'would both listen on a:9092'],
   [['hand-over', '--plan', 'a'], 'No cluster was found in ./samsa-cluster'],
-  [['start', '--back'], '--back applies only to hand-over'],
+  [['start', '--back'], '--back applies only to the hand-over action'],
 ])('rejects samsa cluster %j', async (words, sentence) => {
   await expect(cluster(fakeContext(), words)).rejects.toThrow(sentence)
 })

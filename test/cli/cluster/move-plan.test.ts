@@ -138,7 +138,7 @@ test.each([
   [{ host: 'localhost' }, 'hand-over --host NAME'],
   [
     { machines: 'a,b' },
-    'needs 3 machines, one for each replica of a partition, but --plan lists only 2',
+    'needs 3 machines, but --plan lists only 2. Each replica of a partition needs its own machine',
   ],
   [{ machines: 'a,b,old.example:9093' }, 'An existing node already listens on old.example:9093.'],
   [{ level: 20 }, 'requires metadata.version 3.9 or later'],

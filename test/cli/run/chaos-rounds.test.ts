@@ -119,7 +119,9 @@ test('shows both attempts of a flaky round, and does not claim to know the cause
       '    Attempt 1: failed with exit code 3, 2.0 s, fired 0 times\n' +
       '    Attempt 2: passed, 2.0 s, fired 1 time\n',
   )
-  expect(results[1].reason).toMatch(/A test may be flaky, .*delays records even before it fires/)
+  expect(results[1].reason).toMatch(
+    /A test may be flaky, .*later than usual in the redeliver round, even if Samsa has not redelivered any yet/,
+  )
 })
 
 test('adds the command for PowerShell to a failure', async () => {
@@ -147,8 +149,11 @@ test('announces a hanging round, stops it and fails it even if it then exits wit
   const hang: Step = { fires: true, during: ({ clock }) => clock.advance(600_000) }
   const { outcomes, stops, output } = await play('gaps', [hang, hang])
   expect([outcomes, stops]).toEqual([['failed'], 2])
-  expect(output).toMatch('running for 32 s, and the round without hazards took 2.0 s.')
-  expect(output).toMatch('Round gaps will be stopped in 35 s unless its hazard fires.')
+  const unwrapped = output.replaceAll(/\n +/g, ' ')
+  expect(unwrapped).toMatch('running for 32 s, and the calm round took 2.0 s.')
+  expect(unwrapped).toMatch(
+    'Round gaps will be stopped in 35 s unless the command exits or triggers the simulated problem.',
+  )
   expect(output).toMatch('Round gaps has made no progress for 66 s. Stopping it.')
   expect(output).toMatch('The command made no progress, so Samsa stopped it.')
 })

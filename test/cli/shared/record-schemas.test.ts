@@ -140,7 +140,7 @@ test.each([
     '{"a":1}:{"id":1}',
     'The key ends at the first ":". Choose a separator that does not occur in the key.',
   ],
-  ['1:', 'The value is empty. To send a tombstone, write null.'],
+  ['1:', 'The value is empty. To send a tombstone, write null as the value.'],
 ])('the error for %s says whether the key or the value is invalid', async (line, sentence) => {
   const options = '-k : --key-schema /key.json --value-schema /order.avsc'
   expect((await run(`produce keyed @ ${options}`, line)).error).toContain(sentence)
@@ -229,7 +229,7 @@ test('produce --json encodes the records that consume --json has decoded', async
   await run('produce items @ --value-schema /item.avsc -k :', 'a:{"n":1}\nb:null\n')
   const { out } = await run('consume items @ --json')
   expect((await run('produce copy --json', out.split('\n')[0])).error).toContain(
-    "The record's value is not the original bytes",
+    "The record's value was decoded to JSON by 'samsa consume' and must be encoded again",
   )
   expect((await run('produce copy @ --json --value-subject items-value', out)).code).toBe(0)
   const original = (await run('consume items --json')).out

@@ -133,7 +133,7 @@ test('tombstones are reported as not tried for records without a key', async () 
   const hazard = kafka.hazards.add('tombstones', { topic: 'orders' })
   await kafka.produce('orders', 'a')
   expect(hazard.notTried).toBe(
-    'The hazard cannot insert a tombstone into orders, because a tombstone needs a key and ' +
+    'Cannot inject a tombstone into orders, because a tombstone needs a key and ' +
       'the records have none.',
   )
 })

@@ -13,7 +13,10 @@ const STATES: Readonly<Record<string, readonly [kind: string, meaning: string]>>
     'warn',
     'Members are revoking partitions that have been assigned to other members.',
   ],
-  NotReady: ['warn', 'A topic that the group needs is missing.'],
+  NotReady: [
+    'warn',
+    'A source or internal topic of this streams group is missing or has the wrong partition count.',
+  ],
   Dead: ['bad', 'The group is being deleted.'],
 }
 

@@ -78,8 +78,8 @@ export async function openValueSerde(
         fetched.size < MAX_CACHED_SCHEMAS
           ? `The schema ${key} is not in the registry, or has not been fetched yet. Call the ` +
               "serde's prepare() before deserializing."
-          : `Cannot deserialize the record: a serde can load at most ${MAX_CACHED_SCHEMAS} ` +
-              'different schemas, and the records use more.',
+          : `Cannot deserialize the record: it needs schema ${key}, but this serde has already ` +
+              `loaded its limit of ${MAX_CACHED_SCHEMAS} different schemas.`,
       )
     },
   }

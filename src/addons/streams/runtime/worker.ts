@@ -471,7 +471,7 @@ export class Worker {
       for (const [topic, { committed }] of positions) {
         if (!own.has(topic) || committed <= 0) continue
         await purge(client, topic, partition, committed).catch((error: unknown) =>
-          warn(`Cannot delete the processed records of ${topic}-${partition}`, error),
+          warn(`Cannot delete processed records of repartition topic ${topic}-${partition}`, error),
         )
       }
     }

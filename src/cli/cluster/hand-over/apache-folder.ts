@@ -106,7 +106,7 @@ export async function javaFindings(
   { java, release }: Installation,
 ): Promise<Finding[]> {
   const needed = `Apache Kafka ${release} requires Java ${OLDEST_JAVA} or later`
-  const advice = 'Install it, or point JAVA_HOME to it.'
+  const advice = 'Install a supported Java version, or set JAVA_HOME to its directory.'
   const ran = await tools.run([java, '-version'])
   const major = /version "(?:1\.)?(\d+)/.exec(ran?.printed ?? '')?.[1]
   if (major === undefined) {
@@ -133,7 +133,9 @@ export async function settingsFindings(
   // there yet.
   if (ran?.isOk === true || /^Found /m.test(ran?.printed ?? '')) return []
   const reason = javaReason(ran?.printed ?? '') ?? 'it gave no reason'
-  return [obstacle(`Apache Kafka ${apache.release} would not start: ${reason}.`)]
+  return [
+    obstacle(`Apache Kafka ${apache.release} would not start with these settings: ${reason}.`),
+  ]
 }
 
 /**

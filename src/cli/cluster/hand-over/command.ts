@@ -215,8 +215,8 @@ function settingsFindings(
     configOf(plan, on.directory, plan.first).protocols.get('PLAINTEXT') ?? 'PLAINTEXT'
   if (protocol === 'PLAINTEXT' || options['command-config'] !== undefined) return findings
   const text =
-    `The hand-over must connect to the broker, which will require ${protocol} as a cluster ` +
-    'node. Pass a client properties file with --command-config.'
+    `This command must connect to the cluster node, whose listener will use ${protocol}. ` +
+    'Use --command-config to pass a client properties file with the security settings.'
   return [...findings, obstacle(text)]
 }
 

@@ -42,7 +42,8 @@ export function platformFindings(platform: NodeJS.Platform, logDirs: string): Fi
     return [
       obstacle(
         'On Windows, the cluster cannot be handed over to Apache Kafka on the same machine. ' +
-          'Run the cluster in WSL, or use --plan to move it to other machines.',
+          'Run the cluster in WSL, or use --plan HOST,... to write scripts that migrate it to ' +
+          'other machines.',
       ),
     ]
   }
@@ -103,7 +104,7 @@ export function absenceFindings(
   nodeCount: number,
 ): Finding[] {
   if (nodeCount === 1)
-    return [note('The cluster has only one node, so clients must wait while it restarts.')]
+    return [note('The cluster has only one node, so it is offline while that node restarts.')]
   const concerned = survey.partitions.filter(({ replicas, leaving = [] }) =>
     [...replicas, ...leaving].some((id) => moving.includes(id)),
   )

@@ -56,7 +56,7 @@ export function reportNodesLeft(
   if (plan === undefined || left.length === 0) return false
   const nodes = nodeIds(plan).map((id) => ({ id, program: programName(plan.apache?.[id]) }))
   const lines = [
-    `The hand-over is incomplete: ${nodesNamed(left)} did not move to ${goal.name}.`,
+    `The migration is incomplete: ${nodesNamed(left)} did not move to ${goal.name}.`,
     ...nodes.map(({ id, program }) => `  node ${id}  ${program}`),
     `To resume, run: ${command}`,
   ]

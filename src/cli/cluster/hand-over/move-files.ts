@@ -234,7 +234,7 @@ function prepareScript({ hasDynamicQuorum }: Move): string {
     ? 'echo "This cluster already has a dynamic controller quorum."\n'
     : 'tool features upgrade --feature kraft.version=1\n'
   return script(
-    'Enables the dynamic controller quorum (kraft.version 1). This cannot be undone.',
+    'Upgrades to kraft.version 1, so that controllers can be added and removed. Cannot be undone.',
     '$OLD',
     body,
   )

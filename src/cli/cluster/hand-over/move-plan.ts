@@ -93,8 +93,8 @@ export function moveFindings(
   if (copies > newNodes.length) {
     findings.push(
       obstacle(
-        `The new cluster needs ${copies} machines, one for each replica of a partition, but ` +
-          `--plan lists only ${newNodes.length}. List more machines.`,
+        `The new cluster needs ${copies} machines, but --plan lists only ${newNodes.length}. ` +
+          'Each replica of a partition needs its own machine. Add machines to --plan.',
       ),
     )
   }
@@ -135,8 +135,8 @@ export function moveFindings(
   if (newNodes.length > 1 && survey.partitions.some(({ replicas }) => replicas.length === 1)) {
     findings.push(
       note(
-        'Topics with replication factor 1 will keep that replication factor after the ' +
-          'migration. To add replicas, edit the step*.json files that --plan writes.',
+        'Topics with replication factor 1 keep it after the migration. To add replicas, ' +
+          'extend the "replicas" lists in the step*.json files that --plan writes.',
       ),
     )
   }

@@ -47,9 +47,9 @@ export async function clusterFindings(
   if (byHand.length > 0) {
     return [
       obstacle(
-        `Samsa does not manage the Apache Kafka process of ${nodesNamed(byHand)}, because ` +
-          "it was started manually. Stop the process, then run 'samsa cluster restart " +
-          `${byHand[0]}' to let Samsa start it.`,
+        `Apache Kafka was started manually on ${nodesNamed(byHand)}, so Samsa does not manage ` +
+          `that process. Stop the process, then run 'samsa cluster restart ${byHand[0]}' to ` +
+          'let Samsa start the node.',
       ),
     ]
   }
@@ -147,7 +147,8 @@ async function nextNode(
     if (lack !== last.lack) last = { lack, since: now }
     if (now - last.since >= TIMEOUT_MS) {
       throw new StartFailure(
-        `The hand-over made no progress for ${TIMEOUT_MS / 60_000} minutes: ${lack}`,
+        `The cluster is not healthy and has made no progress for ${TIMEOUT_MS / 60_000} ` +
+          `minutes: ${lack}`,
       )
     }
     if (lack !== told.lack && now - told.at >= REPORT_AFTER_MS) {
@@ -169,7 +170,7 @@ export async function statusOf({ send }: Pick<HandOverContext, 'send'>): Promise
   const status = (await send({ name: 'status' })) as LauncherStatus
   if (status.nodes.every(({ program }) => program !== undefined)) return status
   throw new StartFailure(
-    'The cluster was started with an earlier version of Samsa. Stop the cluster and ' +
-      'start it again.',
+    'The cluster was started with an earlier version of Samsa that does not support this ' +
+      'command. Stop the cluster and start it again with this version.',
   )
 }

@@ -195,7 +195,7 @@ export class ProtoSchema {
         if (!type.names.has(field.jsonName)) type.names.set(field.jsonName, field)
       }
       if (type.isMapEntry && !(type.fields.has(1) && type.fields.has(2))) {
-        fail(`The map entry ${type.fullName} needs a key and a value`)
+        fail(`The map entry type ${type.fullName} needs fields numbered 1 (key) and 2 (value)`)
       }
       this.#link(message, file)
     }
@@ -357,7 +357,7 @@ function addField(type: MessageType, field: LinkedField): void {
 function enumType(fullName: string, { values }: Enum): EnumType {
   const first = values[0]?.number ?? fail(`The enum ${fullName} has no values`)
   const numbers = new Map(values.map(({ name, number }) => [name, number]))
-  if (numbers.size < values.length) fail(`The enum ${fullName} has a duplicate value name`)
+  if (numbers.size < values.length) fail(`The enum ${fullName} has two values with the same name`)
   const names = new Map(values.toReversed().map(({ name, number }) => [number, name]))
   return { kind: 'enum', fullName, first, names, numbers }
 }
