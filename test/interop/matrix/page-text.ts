@@ -131,7 +131,7 @@ export const NOTE_TEXT: Readonly<Record<string, string>> = {
   'Writer has no such setting, and every batch is encoded with producer id -1':
     '`Writer` has no setting for idempotence, and sends every batch with producer ID -1.',
   'kcat -G reads as a member of a group, but commits what it printed and nothing else':
-    '`kcat -G` can consume in a group, but it commits only the offsets of the records that it has printed.',
+    '`kcat -G` can consume in a group, but it commits only the records that it has printed, so the scenario cannot choose the offsets to commit.',
   "aiokafka's administrator cannot delete groups": 'The admin client cannot delete groups.',
   'its AdminClient only creates and deletes topics and adds partitions':
     '`AdminClient` can only create topics, delete topics and add partitions.',

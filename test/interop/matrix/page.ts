@@ -136,7 +136,7 @@ function dataDirectories(): string[] {
     '[Moving to and from Apache Kafka](moving.md) describes the steps. `npm run interop -- directories --full` tests all',
     'combinations in the table below, in both directions. Without `--full`, it tests a subset.',
     '',
-    'Metadata versions from 4.0 on are tested with the features of the corresponding release, such as the newer group',
+    'For `metadata.version` 4.0 and later, the tests also use the features of that release, such as the newer group',
     'protocols, eligible leader replicas and a new producer epoch for each transaction. `–` means that the Apache Kafka',
     'release does not support that metadata version.',
     '',
