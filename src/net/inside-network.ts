@@ -21,10 +21,7 @@ export class InsideNetwork {
    * unless a fixed port below `firstOutsidePort` is used.
    */
   readonly outer: Network
-  /**
-   * The network for brokers. Their listeners accept in-memory connections, and also TCP connections
-   * unless the port is a fixed one below `firstOutsidePort`.
-   */
+  /** The network for clients in this process. */
   readonly inner: Network
   readonly #tcp: Network
   readonly #memory: Network

@@ -714,7 +714,8 @@ export class Log {
       const size = active.writtenSize === 0 ? 0 : active.file().handle.size()
       assert(size >= active.writtenSize, `${active.path} has the bytes that were written`)
       this.#roller.resume()
-      // Trims preallocated space. After a crash, zeros inside the log would look like corruption.
+      // This also trims preallocated space from the rolled segments. Recovery after a later crash
+      // would mistake those zeros for corruption.
       this.#roller.finish(this.#offsets.logStartOffset)
     } catch (error) {
       return new LogFailure(this.directory, 'open', error)

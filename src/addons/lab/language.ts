@@ -86,8 +86,8 @@ function filled(text: string, values: readonly Value[]): string {
 function formOf(english: string): RegExp {
   const parts = english.split(/\{\d\}/).map((part) => part.replace(/[^\w ]/g, String.raw`\$&`))
   const form = parts.reduce((head, part) => {
-    // Unless it is quoted or follows a colon, a value is a word or a list of words. Otherwise
-    // “group {1}” would match whole sentences.
+    // A placeholder matches any text after an opening quote or a colon. Elsewhere it matches only a
+    // word or a list of words, so that “group {1}” cannot match a whole sentence.
     const isText = /("|“|: )$/.test(head)
     return `${head}${isText ? '(.+?)' : String.raw`(\S+?(?:, \S+?)*)`}${part}`
   })

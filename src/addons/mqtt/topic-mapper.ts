@@ -19,8 +19,8 @@ import { invalidTopicName, matchTopic, MAX_TEXT_BYTES, overlap } from './topic-f
 export interface TopicMapperOptions {
   readonly routes: readonly AnyRoute[]
   /**
-   * The Kafka topic for dead letters. Its records are not delivered under the MQTT topic in their
-   * header, but by default under kafka/TOPIC.
+   * The Kafka topic for dead letters. The MQTT topic in a dead letter's header is ignored. Unless
+   * an outbound route applies, the record is delivered under kafka/TOPIC.
    */
   readonly deadLetterTopic: string
   /**

@@ -50,7 +50,10 @@ export type ReplicaLocator = (
   index: number,
 ) => { readonly topicId: Uuid; readonly where: 'here' | 'beside' | 'gone' } | undefined
 
-/** A marker file in a future replica that may be incomplete. It holds the source directory's id. */
+/**
+ * The name of the file that marks a future replica as possibly incomplete. It holds the ID of the
+ * source log directory.
+ */
 export const MOVING_FROM = 'samsa.moving.from'
 
 /** Time between attempts while Windows reports that a file is in use. */

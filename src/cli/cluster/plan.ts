@@ -50,10 +50,7 @@ export const MAX_VOTERS = 9
 
 export interface ClusterPlan {
   readonly clusterId: string
-  /**
-   * The client port of the first node. The other nodes use the following ports, skipping
-   * `secure.port`.
-   */
+  /** The ID of the first node. The other nodes have consecutive IDs. */
   readonly first: number
   /**
    * The client port of the first node. The other nodes use the following ports, skipping the first

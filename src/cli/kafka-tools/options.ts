@@ -59,8 +59,8 @@ export class ToolFailure extends Error {
 }
 
 /**
- * An error that is reported without a pointer to --help, usually because a valid command could not
- * be carried out. By default it is printed on standard error, and the tool exits with code 1.
+ * An error whose message is printed unchanged. Unlike with ToolFailure, no --help hint is appended.
+ * By default it is printed on standard error, and the tool exits with code 1.
  */
 export class ToolError extends Error {
   override readonly name = 'ToolError'

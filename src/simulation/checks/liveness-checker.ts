@@ -99,8 +99,8 @@ export class LivenessChecker {
   }
 
   /**
-   * Checks that an unfenced broker is not fenced while the controller stays the same and the
-   * cluster is healthy.
+   * Checks that a serving broker does not become fenced while the controller stays the same and
+   * the cluster is healthy.
    */
   #checkBroker(id: number, controller: number | undefined): void {
     const before = this.#serving.get(id)

@@ -83,7 +83,8 @@ export class ExtraRecords implements Behavior {
     const record = this.#kind === 'duplicates' ? records[0] : this.#tombstoneFor(topic, records)
     if (record === undefined) return
     const producerId = PRODUCER_IDS[this.#kind]
-    // Kafka never writes two batches with the same producer ID, epoch and sequence number.
+    // Continue this producer's sequence numbers, because a real Kafka log never has two batches
+    // with the same producer ID, epoch and sequence number.
     const previous = write.source.target.log.producers.get(producerId)?.batches.at(-1)
     const baseSequence = (previous?.lastSequence ?? -1) + 1
     write.append(buildBatch([record], { producerId, producerEpoch: 0, baseSequence }))

@@ -14,10 +14,7 @@ import type {
 import { byteLengthOf, size } from './format.ts'
 
 export interface Entry {
-  /**
-   * The original content of a resent record. If present, it is sent instead of `text`, unless the
-   * text is split into one record per line.
-   */
+  /** The text in the input field. */
   readonly text: string
   /**
    * The original content of a resent record. If present, it is sent instead of `text`, unless the

@@ -71,10 +71,7 @@ export function changelogOf(context: StoreContext, store: string): ChangelogWrit
   return context.changelog?.(store) ?? { isClosed: false, put, append: put }
 }
 
-/**
- * The store's retention in milliseconds. Its changelog topic keeps records one day longer. If null,
- * a changelog record is kept until its key is deleted.
- */
+/** Declares a store. Each task builds its own instance from the declaration. */
 export interface StoreBuilder<S extends StateStore = StateStore> {
   readonly name: string
   /**
