@@ -125,6 +125,27 @@ test.each(['memory', 'disk'])(
   },
 )
 
+test.each(['memory', 'disk'])('an update does not change an entry that was read (%s)', (kind) => {
+  const entries = kind === 'memory' ? new MemoryEntries() : machine().open()
+  const first = entry(1)
+  entries.set('key', first)
+  const read = entries.get('key')
+  entries.set('key', entry(2))
+  expect([first, read, entries.get('key')]).toEqual([entry(1), entry(1), entry(2)])
+})
+
+test('an empty value is not mistaken for a tombstone, before or after a save', () => {
+  const entries = machine().open()
+  entries.set('deleted', entry(1))
+  entries.save(placeAt(1))
+  entries.set('deleted', null)
+  entries.set('empty', entry(0, 0))
+  const keys = () => Array.from(entries.range('', null), ([key]) => key)
+  expect([keys(), entries.get('deleted')]).toEqual([['empty'], null])
+  entries.save(placeAt(2))
+  expect([keys(), entries.get('deleted')]).toEqual([['empty'], null])
+})
+
 test('an iteration continues after its runs are merged, and deleted entries leave the disk', () => {
   const { clock, memory, open } = machine()
   const entries = open()

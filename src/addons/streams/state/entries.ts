@@ -29,8 +29,11 @@ export interface Entries {
 const CHUNK_KEYS = 128
 
 export class MemoryEntries implements Entries {
-  /** Each entry is in a box, so that an update takes one lookup. */
-  readonly #map = new Map<string, { stored: Stored }>()
+  /**
+   * Entries are updated in place, and callers get copies. Keeping the object of each update would
+   * make it survive garbage collections, which costs time and memory in a large store.
+   */
+  readonly #map = new Map<string, { value: Stored['value']; timestamp: number }>()
   /**
    * The sorted keys. They are built by the first `range` call, because many stores never need them.
    * A chunk is never empty, and is replaced instead of modified so that an iterator can keep using
@@ -44,21 +47,25 @@ export class MemoryEntries implements Entries {
   }
 
   get(key: string): Stored | null {
-    return this.#map.get(key)?.stored ?? null
+    const entry = this.#map.get(key)
+    return entry === undefined ? null : { value: entry.value, timestamp: entry.timestamp }
   }
 
   set(key: string, stored: Stored | null): void {
-    const box = this.#map.get(key)
-    if (box === undefined) {
+    const entry = this.#map.get(key)
+    if (entry === undefined) {
       if (stored !== null) this.add(detached(key), stored)
     } else if (stored === null) {
       this.#map.delete(key)
       this.#reindex(key, false)
-    } else box.stored = stored
+    } else {
+      entry.value = stored.value
+      entry.timestamp = stored.timestamp
+    }
   }
 
-  add(key: string, stored: Stored): void {
-    this.#map.set(key, { stored })
+  add(key: string, { value, timestamp }: Stored): void {
+    this.#map.set(key, { value, timestamp })
     this.#reindex(key, true)
   }
 

@@ -16,7 +16,7 @@ import { type Entries, MemoryEntries } from '../entries.ts'
 import { RecentEntries } from '../recent-entries.ts'
 import type { Stored } from '../state-store.ts'
 import { TimedEntries } from '../timed-entries.ts'
-import { DELETED, type PageCache } from './page.ts'
+import { DELETED, isDeleted, type PageCache } from './page.ts'
 import { hashesOf, merged, Run, type RunMetadata, RunWriter } from './run.ts'
 
 export interface Disk {
@@ -132,7 +132,7 @@ export class DiskEntries implements Entries {
 
   get(key: string): Stored | null {
     const found = this.#changes.get(key) ?? this.#findSaved(key)
-    return found === DELETED ? null : found
+    return exists(found) ? found : null
   }
 
   set(key: string, stored: Stored | null): void {
@@ -140,8 +140,8 @@ export class DiskEntries implements Entries {
     const saved = changed === null || stored === null ? this.#findSaved(key) : null
     const before = changed ?? saved
     if (stored !== null && key < this.#floor) this.#floor = key
-    this.#size += Number(stored !== null) - Number(before !== null && before !== DELETED)
-    this.#changes.set(key, stored ?? (saved === null || saved === DELETED ? null : DELETED))
+    this.#size += Number(stored !== null) - Number(exists(before))
+    this.#changes.set(key, stored ?? (exists(saved) ? DELETED : null))
     this.#unsavedBytes += stored?.value.length ?? 0
     this.#unsavedBytes += changed === null ? key.length + ENTRY_BYTES : -changed.value.length
   }
@@ -174,7 +174,7 @@ export class DiskEntries implements Entries {
         next = `${key}\0`
         // The caller may have changed the entry since the iteration began.
         const stored = this.#changes.get(key) ?? found
-        if (stored === DELETED) continue
+        if (isDeleted(stored)) continue
         isAtFloor = false
         yield [key, stored]
       }
@@ -243,7 +243,7 @@ export class DiskEntries implements Entries {
     function* steps(): Generator<void> {
       let count = 0
       for (const [key, stored] of merged(inputs!.map((run) => run.from('')))) {
-        if (stored !== DELETED || !hidesNothing) writer.add(key, stored)
+        if (!isDeleted(stored) || !hidesNothing) writer.add(key, stored)
         if (++count % STEP_ENTRIES !== 0) continue
         yield
         if (isOver()) return
@@ -356,6 +356,10 @@ export function removeEntries(fs: FileSystem, directory: string): void {
   if (removeFile(fs, join(directory, CHECKPOINT))) fs.syncDirectory(directory)
   for (const name of ownFiles(fs, directory)) fs.unlink(join(directory, name))
   if (fs.readdir(directory).length === 0) fs.rmdir(directory)
+}
+
+function exists(stored: Stored | null): boolean {
+  return stored !== null && !isDeleted(stored)
 }
 
 function* keysOf(entries: Iterable<[string, Stored]>): IterableIterator<[string, Stored]> {

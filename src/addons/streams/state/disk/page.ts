@@ -11,8 +11,13 @@ export interface PageEntry extends Stored {
   readonly value: Uint8Array
 }
 
-/** The tombstone, which hides the entries of its key in older runs. It is compared by identity. */
+/** The tombstone, which hides the entries of its key in older runs. */
 export const DELETED: PageEntry = { value: new Uint8Array(0), timestamp: 0 }
+
+/** Returns true for the tombstone or a copy of it, but not for an entry with an empty value. */
+export function isDeleted({ value }: Stored): boolean {
+  return value === DELETED.value
+}
 
 const HEAD_BYTES = 16
 
@@ -31,7 +36,7 @@ export class PageWriter {
     this.#grow(HEAD_BYTES + key.length + value.length)
     this.#positions.push(at)
     this.#bytes.writeInt32BE(key.length, at)
-    this.#bytes.writeInt32BE(stored === DELETED ? -1 : value.length, at + 4)
+    this.#bytes.writeInt32BE(isDeleted(stored) ? -1 : value.length, at + 4)
     this.#bytes.writeDoubleBE(timestamp, at + 8)
     putBinary(this.#bytes, putBinary(this.#bytes, at + HEAD_BYTES, key), value)
   }
