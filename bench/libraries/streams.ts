@@ -107,11 +107,13 @@ async function prepare(
     const { sample } = await worker.run(job, () => untilCommitted(environment, job))
     rmSync(job.stateDir, { recursive: true, force: true })
     const check = checkOf(variant, size)
-    await readTopic(environment, job.output, ({ key, value }) =>
-      check.add(asBuffer(key!).toString(), asBuffer(value!)),
-    )
+    let results = 0
+    await readTopic(environment, job.output, ({ key, value }) => {
+      check.add(asBuffer(key!).toString(), asBuffer(value!))
+      results++
+    })
     check.end()
-    return sample
+    return { ...sample, results }
   }
 }
 

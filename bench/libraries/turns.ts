@@ -33,11 +33,12 @@ export async function takeTurns(
   for (let round = 0; round < options.rounds; round++) {
     for (const side of round % 2 === 0 ? sides : sides.toReversed()) {
       const before = options.steal()
-      const { records, seconds, cpuSeconds, peakMegabytes } = await run(side)
+      const { records, seconds, cpuSeconds, peakMegabytes, results } = await run(side)
       const figures = {
         recordsPerSecond: rounded(records / seconds),
         cpuUsPerRecord: rounded((cpuSeconds / records) * 1e6),
         peakMegabytes: rounded(peakMegabytes),
+        ...(results !== undefined && { results }),
       }
       runs[side]!.push({ figures, steal: Number(stealShare(before, options.steal()).toFixed(4)) })
     }

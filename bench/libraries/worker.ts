@@ -12,6 +12,8 @@ export interface Sample {
   readonly seconds: number
   readonly cpuSeconds: number
   readonly peakMegabytes: number
+  /** The number of records in the output topic of a streams job. */
+  readonly results?: number
 }
 
 export interface Outcome {

@@ -99,6 +99,7 @@ export function growthLines(small: StoredComparison, large: StoredComparison): s
     return {
       records: records!,
       keys: keys!,
+      results: summaryOf(one, 'samsa', { figure: 'results', better: 'less' }).median,
       'time (s)': records! / speed!,
       'CPU (s)': (records! * cpu!) / 1e6,
       'peak MB': memory!,

@@ -9,7 +9,12 @@ import { pageOf } from '../../bench/report/page.ts'
 import { type Results, type StoredComparison, withLater } from '../../bench/results.ts'
 import { madeUpResults } from './made-up.ts'
 
-type Figures = readonly [recordsPerSecond: number, cpuUsPerRecord: number, peakMegabytes: number]
+type Figures = readonly [
+  recordsPerSecond: number,
+  cpuUsPerRecord: number,
+  peakMegabytes: number,
+  results?: number,
+]
 
 function comparison(
   runs: Partial<Record<Side, readonly Figures[]>>,
@@ -18,8 +23,8 @@ function comparison(
   const { date, commit, machine } = madeUpResults([])
   const stored = Object.entries(runs).map(([side, all]) => [
     side,
-    all.map(([recordsPerSecond, cpuUsPerRecord, peakMegabytes]) => ({
-      figures: { recordsPerSecond, cpuUsPerRecord, peakMegabytes },
+    all.map(([recordsPerSecond, cpuUsPerRecord, peakMegabytes, results = 0]) => ({
+      figures: { recordsPerSecond, cpuUsPerRecord, peakMegabytes, results },
       steal: 0,
     })),
   ])
@@ -109,12 +114,16 @@ describe('the report', () => {
   })
 
   test('growth is the factor between the totals of two sizes', () => {
-    const small = comparison({ samsa: [[250_000, 4, 100]] })
-    const large = comparison({ samsa: [[125_000, 6, 300]] }, { size: scaled(small.size, 10, 10) })
+    const small = comparison({ samsa: [[250_000, 4, 100, 20_000]] })
+    const large = comparison(
+      { samsa: [[125_000, 6, 300, 3_000_000]] },
+      { size: scaled(small.size, 10, 10) },
+    )
     expect(growthLines(small, large).map((line) => line.trim().split(/ {2,}/))).toEqual([
       ['normal', 'large', 'growth'],
       ['records', '500,000', '5,000,000', '10.0x'],
       ['keys', '10,000', '100,000', '10.0x'],
+      ['results', '20,000', '3,000,000', '150.0x'],
       ['time (s)', '2.00', '40.0', '20.0x'],
       ['CPU (s)', '2.00', '30.0', '15.0x'],
       ['peak MB', '100', '300', '3.0x'],
