@@ -97,8 +97,8 @@ export class ChaosRounds {
     const slow = (elapsedMs: number, untilStopMs: number): void =>
       this.#say(
         `Round ${name} will be stopped in ${seconds(untilStopMs, 0)} unless the command ` +
-          'exits or triggers the simulated problem. This round has been running for ' +
-          `${seconds(elapsedMs, 0)}, and the calm round took ${seconds(calmMs)}.`,
+          'exits or Samsa can inject the hazard. This round has been running for ' +
+          `${seconds(elapsedMs, 0)}, and the round without hazards took ${seconds(calmMs)}.`,
       )
     const stalled = (idleMs: number): void => {
       isStalled = true

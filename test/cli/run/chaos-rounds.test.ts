@@ -150,9 +150,9 @@ test('announces a hanging round, stops it and fails it even if it then exits wit
   const { outcomes, stops, output } = await play('gaps', [hang, hang])
   expect([outcomes, stops]).toEqual([['failed'], 2])
   const unwrapped = output.replaceAll(/\n +/g, ' ')
-  expect(unwrapped).toMatch('running for 32 s, and the calm round took 2.0 s.')
+  expect(unwrapped).toMatch('running for 32 s, and the round without hazards took 2.0 s.')
   expect(unwrapped).toMatch(
-    'Round gaps will be stopped in 35 s unless the command exits or triggers the simulated problem.',
+    'Round gaps will be stopped in 35 s unless the command exits or Samsa can inject the hazard.',
   )
   expect(output).toMatch('Round gaps has made no progress for 66 s. Stopping it.')
   expect(output).toMatch('The command made no progress, so Samsa stopped it.')

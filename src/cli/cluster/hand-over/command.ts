@@ -284,7 +284,7 @@ async function untilStopped({ on, context }: Run): Promise<void> {
     throw new StartFailure(`${text}, then run this command again.`)
   on.tell(
     { event: 'waiting', lack: 'the broker is still running.' },
-    `${text}. Waiting for it to stop ...`,
+    `${text}. Waiting for that broker to stop ...`,
   )
   while (await on.fs.isHeld(on.directory)) await on.pause(POLL_INTERVAL_MS)
 }
