@@ -13,8 +13,8 @@ To repeat them, run \`npm run bench -- --libraries\`, and add \`--workload NAME\
   of that process during the run. Java and Node use their default heap limits, so this number shows how much memory
   they take on this machine, and not the least that they could run in.
 - A new process warms up for at least ${WARM_UP_SECONDS.java} seconds with Java and ${WARM_UP_SECONDS.node} seconds with Node, or ${WARM_UP_SECONDS.schemas} second for the schema formats.
-  Related workloads, such as the four counts in memory, share their processes. The later ones warm up with one run,
-  and their peak memory can include memory that an earlier one left behind.`
+  Related workloads, such as the four count workloads with in-memory stores, reuse the same processes. A workload that
+  reuses a process warms up with one run, and its peak memory can include memory from an earlier workload.`
 
 export const LIBRARY_SECTIONS: Readonly<Record<Area, { title: string; text: string }>> = {
   streams: {
@@ -61,7 +61,7 @@ is an order with a customer, an address, one to five items and up to four tags.
 - Samsa validates against a JSON Schema when it serializes a value. The time for ajv therefore also includes
   \`JSON.stringify\` and the conversion to bytes. These rows do not compare validation alone, in which ajv is further
   ahead for nested values.
-- Each process uses two schemas. Samsa decodes the first 64 distinct field names in a process fastest, so an
-  application with many more names decodes more slowly than shown here.`,
+- Each process uses two schemas. Samsa's decoders are optimized for up to 64 distinct field names per process. An
+  application whose schemas have many more field names decodes more slowly than shown here.`,
   },
 }
