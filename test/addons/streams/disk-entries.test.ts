@@ -134,6 +134,19 @@ test.each(['memory', 'disk'])('an update does not change an entry that was read 
   expect([first, read, entries.get('key')]).toEqual([entry(1), entry(1), entry(2)])
 })
 
+test('a key that was looked up before a save has its saved value afterwards', () => {
+  const entries = machine().open()
+  for (const version of [1, 2]) {
+    entries.get('key')
+    entries.set('key', entry(version))
+    entries.save(placeAt(version))
+    expect([entries.get('key')?.timestamp, entries.size]).toEqual([entry(version).timestamp, 1])
+  }
+  entries.set('key', null)
+  entries.save(placeAt(3))
+  expect([entries.get('key'), entries.size]).toEqual([null, 0])
+})
+
 test('an empty value is not mistaken for a tombstone, before or after a save', () => {
   const entries = machine().open()
   entries.set('deleted', entry(1))

@@ -82,6 +82,8 @@ export class DiskEntries implements Entries {
    * change.
    */
   #runs: readonly Run[] = []
+  /** The latest lookup in the runs. An update reads and then writes its key, and both need it. */
+  #lastLookup: { readonly key: string; readonly found: Stored | null } | null = null
   readonly #merging = new Set<Run>()
   /** The files that merges are writing. */
   readonly #outputs = new Set<FileHandle>()
@@ -192,6 +194,7 @@ export class DiskEntries implements Entries {
         const facts = writer.finish()
         file.sync()
         this.#runs = [this.#adopt(file, facts), ...this.#runs]
+        this.#lastLookup = null
       }
       this.#changes = new MemoryEntries()
       this.#unsavedBytes = 0
@@ -223,12 +226,8 @@ export class DiskEntries implements Entries {
 
   #findSaved(key: string): Stored | null {
     return this.#guarded(() => {
-      const hashes = hashesOf(key)
-      for (const run of this.#runs) {
-        const found = run.get(key, hashes)
-        if (found !== null) return found
-      }
-      return null
+      if (this.#lastLookup?.key !== key) this.#lastLookup = { key, found: find(this.#runs, key) }
+      return this.#lastLookup.found
     })
   }
 
@@ -356,6 +355,16 @@ export function removeEntries(fs: FileSystem, directory: string): void {
   if (removeFile(fs, join(directory, CHECKPOINT))) fs.syncDirectory(directory)
   for (const name of ownFiles(fs, directory)) fs.unlink(join(directory, name))
   if (fs.readdir(directory).length === 0) fs.rmdir(directory)
+}
+
+/** Returns the newest entry of a key, which may be a tombstone, or null if no run has one. */
+function find(runs: readonly Run[], key: string): Stored | null {
+  const hashes = hashesOf(key)
+  for (const run of runs) {
+    const found = run.get(key, hashes)
+    if (found !== null) return found
+  }
+  return null
 }
 
 function exists(stored: Stored | null): boolean {
