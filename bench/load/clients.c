@@ -24,7 +24,7 @@
 
 #include "handshake.h"
 
-enum { MOST_PROPERTIES = 16, POOL_BYTES = 4 << 20, MOST_AT_ONCE = 10000, RECORDS_BETWEEN_POLLS = 500, RECORDS_BETWEEN_WAITS = 50 };
+enum { MAX_PROPERTIES = 16, POOL_BYTES = 4 << 20, MAX_CONCURRENT = 10000, RECORDS_BETWEEN_POLLS = 500, RECORDS_BETWEEN_WAITS = 50 };
 
 static struct {
   const char *host;
@@ -32,7 +32,7 @@ static struct {
   int port;
   int64_t rate, records, bytes, consumers, timeoutSeconds;
   Topic topic;
-  char *properties[MOST_PROPERTIES];
+  char *properties[MAX_PROPERTIES];
   int propertyCount;
 } options = {.host = "127.0.0.1",
              .codec = "none",
@@ -73,7 +73,7 @@ static void readOptions(int count, char **arguments) {
       case 'n': options.records = numberOf(name, optarg, 1); break;
       case 'b': options.bytes = numberOf(name, optarg, 1); break;
       case 'x':
-        if (options.propertyCount == MOST_PROPERTIES) fail("there are too many --conf");
+        if (options.propertyCount == MAX_PROPERTIES) fail("there are too many --conf");
         options.properties[options.propertyCount++] = optarg;
         break;
       case 'T': options.timeoutSeconds = numberOf(name, optarg, 1); break;
@@ -242,7 +242,7 @@ static void *consume(void *unused) {
   int64_t *positions = findPositions();
   startClock();
   rd_kafka_queue_t *queue = rd_kafka_queue_new(client);
-  rd_kafka_message_t **messages = malloc(MOST_AT_ONCE * sizeof *messages);
+  rd_kafka_message_t **messages = malloc(MAX_CONCURRENT * sizeof *messages);
   for (int i = 0; i < options.topic.partitions; i++) {
     if (rd_kafka_consume_start_queue(topic, i, positions[i], queue) != 0) {
       fail("consume: %s", rd_kafka_err2str(rd_kafka_last_error()));
@@ -252,7 +252,7 @@ static void *consume(void *unused) {
   while (records < (uint64_t)options.records) {
     // Asking for more records than are left would make the last call wait for its timeout.
     uint64_t left = (uint64_t)options.records - records;
-    ssize_t count = rd_kafka_consume_batch_queue(queue, 100, messages, left < MOST_AT_ONCE ? left : MOST_AT_ONCE);
+    ssize_t count = rd_kafka_consume_batch_queue(queue, 100, messages, left < MAX_CONCURRENT ? left : MAX_CONCURRENT);
     for (ssize_t i = 0; i < count; i++) {
       bytes += takeMessage(positions, messages[i]);
       rd_kafka_message_destroy(messages[i]);

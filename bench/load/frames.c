@@ -22,7 +22,7 @@
 
 #include "handshake.h"
 
-enum { MOST_EVENTS = 256, MOST_FRAMES_PER_WRITE = 64 };
+enum { MAX_EVENTS = 256, MAX_FRAMES_PER_WRITE = 64 };
 /** The error code for a response that does not match its request: Kafka's CORRUPT_MESSAGE. */
 enum { CORRUPT_ANSWER = 2 };
 
@@ -128,8 +128,8 @@ static int gather(const Connection *connection, struct iovec *parts) {
   int count = 0;
   size_t skip = connection->writtenBytes;
   int64_t last = connection->made;
-  if (last > connection->written + MOST_FRAMES_PER_WRITE) {
-    last = connection->written + MOST_FRAMES_PER_WRITE;
+  if (last > connection->written + MAX_FRAMES_PER_WRITE) {
+    last = connection->written + MAX_FRAMES_PER_WRITE;
   }
   for (int64_t i = connection->written; i < last; i++) {
     const Bytes *pieces[] = {&connection->slots[i % options.inFlight].head, &batch, &trailer};
@@ -158,7 +158,7 @@ static void countWritten(Connection *connection, size_t bytes) {
 
 static void writeOut(Connection *connection) {
   while (connection->written < connection->made) {
-    struct iovec parts[3 * MOST_FRAMES_PER_WRITE];
+    struct iovec parts[3 * MAX_FRAMES_PER_WRITE];
     int count = gather(connection, parts);
     ssize_t wrote = writev(connection->fd, parts, count);
     if (wrote < 0 && errno == EINTR) continue;
@@ -261,9 +261,9 @@ static void run(void) {
   living = options.connections;
   firstNs = lastNs = monotonicNs();
   for (int i = 0; i < options.connections; i++) pump(&connections[i], firstNs);
-  struct epoll_event happened[MOST_EVENTS];
+  struct epoll_event happened[MAX_EVENTS];
   while (living > 0) {
-    int count = epoll_wait(events, happened, MOST_EVENTS, options.rate > 0 ? 1 : 1000);
+    int count = epoll_wait(events, happened, MAX_EVENTS, options.rate > 0 ? 1 : 1000);
     if (count < 0 && errno != EINTR) fail("cannot wait for events: %s", strerror(errno));
     if (count == 0 && monotonicNs() - lastNs > (uint64_t)options.timeoutSeconds * 1000000000u) {
       fail("no answer for %lld s, %d connections wait", (long long)options.timeoutSeconds, living);

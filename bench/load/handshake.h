@@ -14,13 +14,13 @@
 #include "result.h"
 #include "wire.h"
 
-enum { MOST_KEYS = 128 };
+enum { MAX_KEYS = 128 };
 
 typedef struct {
   int fd;
   int32_t correlationId;
   /** The highest version that the server supports for each API key, or -1 for none. */
-  int newest[MOST_KEYS];
+  int newest[MAX_KEYS];
   Bytes request, response;
 } Handshake;
 
@@ -79,7 +79,7 @@ static inline Reader ask(Handshake *shake) {
 }
 
 static inline void askVersions(Handshake *shake) {
-  for (int key = 0; key < MOST_KEYS; key++) shake->newest[key] = -1;
+  for (int key = 0; key < MAX_KEYS; key++) shake->newest[key] = -1;
   startFrame(&shake->request, API_VERSIONS, 0, false);
   Reader reader = ask(shake);
   int16_t error = get16(&reader);
@@ -88,7 +88,7 @@ static inline void askVersions(Handshake *shake) {
     int16_t key = get16(&reader);
     get16(&reader);
     int16_t newest = get16(&reader);
-    if (key >= 0 && key < MOST_KEYS) shake->newest[key] = newest;
+    if (key >= 0 && key < MAX_KEYS) shake->newest[key] = newest;
   }
   if (reader.isShort) fail("the answer to ApiVersions ends too early");
 }

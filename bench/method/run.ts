@@ -7,7 +7,7 @@ import { placeOf } from '../servers/fleet.ts'
 import type { Form, Measurement, PeerName, Place, Target, Workload } from '../workload.ts'
 import { stealShare, type StealReading } from './usage.ts'
 
-const MOST_STEAL = 0.04
+const MAX_STEAL = 0.04
 
 export interface PeerRuns {
   readonly runs: Measurement[]
@@ -100,7 +100,7 @@ async function takeTurns(
         const whole = stealShare(before, options.steal())
         const steal = Number.isNaN(measured.steal) ? whole : measured.steal
         // The quick run repeats nothing, because it compares CPU time and has to be short.
-        if (options.isFull && steal > MOST_STEAL && discarded.length < form.rounds) {
+        if (options.isFull && steal > MAX_STEAL && discarded.length < form.rounds) {
           discarded.push(steal)
           options.print(`    ${peer}: repeated, the hypervisor took ${(steal * 100).toFixed(1)} %`)
           continue

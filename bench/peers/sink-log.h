@@ -10,7 +10,7 @@
 #include "../load/result.h"
 #include "../load/wire.h"
 
-enum { BUFFER_BYTES = 256 << 10, DIRECT_BYTES = 32 << 10, MOST_TOPICS = 256 };
+enum { BUFFER_BYTES = 256 << 10, DIRECT_BYTES = 32 << 10, MAX_TOPICS = 256 };
 
 typedef struct {
   int64_t offset, position;
@@ -31,7 +31,7 @@ typedef struct {
   Partition *partitions;
 } Topic;
 
-static Topic topics[MOST_TOPICS];
+static Topic topics[MAX_TOPICS];
 static int topicCount, partitionsPerTopic = 12;
 static const char *directory = "/tmp";
 static Partition **dirty;
@@ -45,7 +45,7 @@ static Topic *findTopic(const uint8_t *name, size_t length, bool mayMake) {
     }
   }
   if (!mayMake) return NULL;
-  if (topicCount == MOST_TOPICS) fail("the sink holds %d topics", MOST_TOPICS);
+  if (topicCount == MAX_TOPICS) fail("the sink holds %d topics", MAX_TOPICS);
   Topic *topic = &topics[topicCount++];
   memcpy(topic->name, name, length);
   topic->partitions = calloc((size_t)partitionsPerTopic, sizeof(Partition));

@@ -22,7 +22,7 @@
 
 #include "sink-log.h"
 
-enum { LIST_OFFSETS = 2, FIND_COORDINATOR = 10, MOST_EVENTS = 256, UNKNOWN_TOPIC = 3 };
+enum { LIST_OFFSETS = 2, FIND_COORDINATOR = 10, MAX_EVENTS = 256, UNKNOWN_TOPIC = 3 };
 enum { OFFSET_OUT_OF_RANGE = 1, UNSUPPORTED_VERSION = 35 };
 
 /** A file range that is sent after the first `at` bytes of the output buffer. */
@@ -443,8 +443,8 @@ int main(int count, char **arguments) {
   printf("listening %d\n", port);
   fflush(stdout);
   while (!isEnding) {
-    struct epoll_event happened[MOST_EVENTS];
-    int got = epoll_wait(events, happened, MOST_EVENTS, 50);
+    struct epoll_event happened[MAX_EVENTS];
+    int got = epoll_wait(events, happened, MAX_EVENTS, 50);
     turn(happened, got > 0 ? got : 0);
   }
   return 0;

@@ -25,7 +25,7 @@ const DOWNGRADE = 2
 const RECORDS = 10
 const BYTES = 100
 /** The longest warm-up in seconds. Each measured run starts with a short warm-up of its own. */
-const MOST_WARM_UP = 20
+const MAX_WARM_UP = 20
 
 interface Result {
   readonly transactions: number
@@ -62,7 +62,7 @@ export const transactions: Workload = {
     if (level !== LEVEL) throw new Error(`${warm.name} has ${FEATURE} ${String(level)}`)
   },
   async warmUp(target, _size, seconds) {
-    const { result } = await commit(target, Math.min(seconds, MOST_WARM_UP), 1)
+    const { result } = await commit(target, Math.min(seconds, MAX_WARM_UP), 1)
     return result.transactions * RECORDS * BYTES
   },
   measure,

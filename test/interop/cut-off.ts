@@ -22,7 +22,7 @@ const PATIENCE_MS = 60_000
 /** After a cut. */
 const COMMITS = 10
 /** A transaction asks once for each partition, and the producer repeats a write now and then. */
-const MOST_QUESTIONS = 1000
+const MAX_QUESTIONS = 1000
 
 interface Story {
   readonly what: string
@@ -74,7 +74,7 @@ async function play(trial: Trial, { what, isCoordinator, listeners }: Story): Pr
   const goesOn = await reached(PATIENCE_MS, () => commits() >= atMend + COMMITS)
   const questions = nodes.requests.get(AddPartitionsToTxn.key) ?? 0
   trial.expect(`${what}: the producer goes on`, goesOn, producer.complaints().slice(-500))
-  trial.expect(`${what}: the coordinator is left in peace`, questions < MOST_QUESTIONS, questions)
+  trial.expect(`${what}: the coordinator is left in peace`, questions < MAX_QUESTIONS, questions)
   trial.figure('transactions given up', producer.of('aborted').length)
   trial.figure('questions to the coordinator', questions)
   trial.figure(`ms until ${COMMITS} more are committed`, Math.round(performance.now() - mendedAt))

@@ -36,8 +36,8 @@ export const limits: Check = {
 const TURN_REQUESTS = 500
 /** A slow machine compares fewer turns, but so many. */
 const SIDE_MS = 15_000
-const LEAST_PAIRS = 40
-const MOST_PAIRS = 120
+const MIN_PAIRS = 40
+const MAX_PAIRS = 120
 
 /** 1,000 idle connections and a reader that takes 1 KB now and then, against produce on one other. */
 async function crowd(trial: Trial): Promise<void> {
@@ -84,7 +84,7 @@ async function compare(trial: Trial): Promise<void> {
     const before = [cpuMs(brokers[0].pid), cpuMs(brokers[1].pid)]
     const end = performance.now() + SIDE_MS
     let pairs = 0
-    for (; pairs < MOST_PAIRS && (pairs < LEAST_PAIRS || performance.now() < end); pairs++) {
+    for (; pairs < MAX_PAIRS && (pairs < MIN_PAIRS || performance.now() < end); pairs++) {
       // Who goes first changes too: the first of a pair finds the machine colder.
       for (const load of pairs % 2 === 0 ? [crowded, alone] : [alone, crowded]) {
         await load.round(TURN_REQUESTS)

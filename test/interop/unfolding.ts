@@ -12,9 +12,9 @@ import { megabytes, residentBytes } from './process.ts'
 import type { Trial } from './trial.ts'
 
 const MEBIBYTE = 1_048_576
-const MOST_WAIT_MS = 50
+const MAX_WAIT_MS = 50
 /** Besides the window of the decoder and what the batch was received in. */
-const MOST_GROWTH = 30e6
+const MAX_GROWTH = 30e6
 /** The largest block of zstd. */
 const BLOCK = 128 * 1024
 const CODECS = ['gzip', 'snappy', 'lz4', 'zstd']
@@ -65,8 +65,8 @@ export async function unfolding(trial: Trial): Promise<void> {
     const grown = residentBytes(broker.pid) - memory
     const costs = `others wait ${waited.toFixed(1)} ms, ${megabytes(grown)} more`
     trial.figure(what, `${await sent}, ${costs}`)
-    trial.bound(`${what}: others wait less than ${MOST_WAIT_MS} ms`, waited < MOST_WAIT_MS, waited)
-    const most = MOST_GROWTH + 2 * windowBytes + 4 * records.length
+    trial.bound(`${what}: others wait less than ${MAX_WAIT_MS} ms`, waited < MAX_WAIT_MS, waited)
+    const most = MAX_GROWTH + 2 * windowBytes + 4 * records.length
     trial.bound(`${what}: it takes less than ${megabytes(most)}`, grown < most, megabytes(grown))
   }
   other.close()

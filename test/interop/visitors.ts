@@ -22,7 +22,7 @@ const DRAIN_MS = 90_000
 /** A visitor that has stopped is closed by its idleness where a port has no handshake. */
 const IDLE_MS = 30_000
 /** Between the third and the last quarter of the play. A socket that stays costs 10 to 50 kB. */
-const MOST_GROWTH_BYTES = 4e6
+const MAX_GROWTH_BYTES = 4e6
 
 const request = (api: string, version: number, body: Parameters<typeof encodeRequest>[2]): Buffer =>
   frame(encodeRequest(api, version, body, { correlationId: 1, clientId: 'visitor' }))
@@ -104,7 +104,7 @@ export async function visitors(trial: Trial): Promise<void> {
     const growth = quarters[3]! - quarters[2]!
     // In a shorter play the heap has not reached its size.
     if (minutes >= 10)
-      trial.expect(`${name}: memory has stopped growing`, growth < MOST_GROWTH_BYTES)
+      trial.expect(`${name}: memory has stopped growing`, growth < MAX_GROWTH_BYTES)
   }
   for (const port of ports) trial.expect(`${port.name} still serves`, await serves(port))
 }

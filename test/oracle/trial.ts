@@ -8,7 +8,7 @@ import { newNames, normalise, TOPIC_PREFIX, type Json } from './normalise.ts'
 
 /** Apache Kafka hashes a password for each delegation token before it reads the next change: hundreds of them
  * take a small machine a minute. */
-const MOST_POLL_MS = 180_000
+const MAX_POLL_MS = 180_000
 
 export interface Entry {
   readonly label: string
@@ -140,7 +140,7 @@ export class Trial {
     client: RawClient,
     ...[api, version, request, done]: Parameters<Trial['poll']>
   ): Promise<Message> {
-    const deadline = performance.now() + MOST_POLL_MS
+    const deadline = performance.now() + MAX_POLL_MS
     for (;;) {
       const outcome = await client.call(api, version, request)
       if (outcome.kind === 'reply' && done(outcome.body)) return outcome.body

@@ -26,7 +26,7 @@ import { startComparedCluster, type ComparedCluster } from './compared-cluster.t
 const MIN = 'min.insync.replicas'
 const [TOPIC, BROKER] = [2, 4]
 /** Sessions of brokers end after nine seconds, and a machine may be slow. */
-const MOST_WAIT_MS = 180_000
+const MAX_WAIT_MS = 180_000
 
 const home = mkdtempSync(path.join(tmpdir(), 'samsa-eligible-'))
 process.on('exit', () => rmSync(home, { recursive: true, force: true }))
@@ -87,7 +87,7 @@ async function live(cluster: ComparedCluster, tell: (line: string) => void): Pro
   const waitForState = async (text: RegExp): Promise<void> => {
     let state = ''
     const matches = async () => text.test((state = await described(cluster, 'pair')))
-    await until(() => `${text}. The last state was: ${state}`, MOST_WAIT_MS, matches, 200)
+    await until(() => `${text}. The last state was: ${state}`, MAX_WAIT_MS, matches, 200)
     tell(state)
   }
   const features = ['metadata.version', 'eligible.leader.replicas.version']
@@ -149,7 +149,7 @@ async function ask<T>(cluster: ComparedCluster, run: (client: Client) => Promise
     const [host, port] = address.split(':')
     return { host: host!, port: Number(port) }
   })
-  const end = performance.now() + MOST_WAIT_MS
+  const end = performance.now() + MAX_WAIT_MS
   for (;;) {
     let client: Client | undefined
     try {

@@ -20,7 +20,7 @@ const CLASSES: Readonly<Record<Tool, string>> = {
   consume: 'org.apache.kafka.tools.consumer.ConsoleConsumer',
 }
 /** For what another node does: a replica catches up, a broker is noticed to be gone. */
-const MOST_TRIES = 30
+const MAX_TRIES = 30
 
 const home = mkdtempSync(path.join(tmpdir(), 'samsa-tools-'))
 process.on('exit', () => rmSync(home, { recursive: true, force: true }))
@@ -57,7 +57,7 @@ async function run(step: Step, cluster: ComparedCluster): Promise<string> {
     for (let tries = 1; ; tries++) {
       const printed = await give(step, cluster)
       const text = comparable(printed, cluster)
-      if (!('until' in step) || step.until.test(text) || tries === MOST_TRIES) return text
+      if (!('until' in step) || step.until.test(text) || tries === MAX_TRIES) return text
     }
   }
   return ''

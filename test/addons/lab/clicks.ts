@@ -2,7 +2,7 @@
 // browser.
 import type { Action, PollSettings } from '../../../src/addons/lab/acts.ts'
 
-const MOST_MS = 240_000
+const MAX_MS = 240_000
 
 export const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms))
 export const find = (query: string) => document.querySelector<HTMLInputElement>(query)
@@ -11,7 +11,7 @@ export async function until<Result>(
   what: string,
   look: () => Result,
 ): Promise<NonNullable<Result>> {
-  const end = Date.now() + MOST_MS
+  const end = Date.now() + MAX_MS
   for (;;) {
     const found = look()
     if (found) return found as NonNullable<Result>

@@ -15,7 +15,7 @@ import { anyAct, oneOf, slipOf } from './slips.ts'
 
 /** In a page, acts come at fractions of a millisecond. */
 const PAUSES_MS = [0, 30.1, 400.7, 416.3, 2000, 2016.7, 9033.4]
-const MOST_WILD_ACTS = 6
+const MAX_WILD_ACTS = 6
 
 export class Learner {
   /** Why each step that was started over could not be done, and what was done before. */
@@ -94,7 +94,7 @@ export async function learn(lesson: Lesson, seed: number): Promise<string[]> {
     await learner.startAt(0)
     for (const [index, { does, checks }] of lesson.steps.entries()) {
       if (checks.length === 0) continue
-      const count = below(random, 2) * (isWild ? 1 + below(random, MOST_WILD_ACTS) : 1)
+      const count = below(random, 2) * (isWild ? 1 + below(random, MAX_WILD_ACTS) : 1)
       for (let i = 0; i < count; i++) {
         const { view } = learner.lab
         const asked = does.length === 0 ? undefined : actOf(oneOf(random, does), view)

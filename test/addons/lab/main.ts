@@ -24,9 +24,9 @@ const SILENCE_MS = 600_000
 /** Of random learners, where neither --learners nor --minutes says how long. */
 const LEARNER_MINUTES = { chromium: 30, firefox: 5 }
 /** Beyond them a figure is slow, which fails nothing. */
-const MOST_VIEW_MS = 2000
-const MOST_STILL_MS = 100
-const MOST_MEGABYTES = 500
+const MAX_VIEW_MS = 2000
+const MAX_FREEZE_MS = 100
+const MAX_MEGABYTES = 500
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -108,7 +108,7 @@ function playIn(browser: BrowserName, page: Awaited<ReturnType<typeof servePage>
       silence.refresh()
       const told = JSON.parse(text)
       if (told.kind === 'view') {
-        measure('first view after', told.ms, MOST_VIEW_MS, 'ms')
+        measure('first view after', told.ms, MAX_VIEW_MS, 'ms')
       } else if (told.kind === 'run') {
         if (!told.isSame) fail(`run ${told.number} goes another way than in Node: ${told.played}`)
         if (told.number % 25 === 0) print(`${browser}: ${told.number} of ${told.of} runs`)
@@ -126,10 +126,10 @@ function playIn(browser: BrowserName, page: Awaited<ReturnType<typeof servePage>
         measure(
           'in ten minutes the page stood still for at most',
           told.longest,
-          MOST_STILL_MS,
+          MAX_FREEZE_MS,
           'ms',
         )
-        measure('its process had at most', megabytes, MOST_MEGABYTES, 'MB')
+        measure('its process had at most', megabytes, MAX_MEGABYTES, 'MB')
       } else {
         if (told.why !== undefined) fail(told.why)
         end()

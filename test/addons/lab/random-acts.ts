@@ -6,7 +6,7 @@ import { Lab } from '../../../src/addons/lab/lab.ts'
 import { digestOf } from './digest.ts'
 
 const ACTS = 12
-const MOST_PAUSE_MS = 900
+const MAX_PAUSE_MS = 900
 const ON_NODES: NodeAction[] = [
   'kill',
   'start',
@@ -41,7 +41,7 @@ export async function playRandom(seed: number): Promise<RandomRun> {
     lab.passTo(to)
   }
   for (let i = 0; i < ACTS; i++) {
-    time += below(random, MOST_PAUSE_MS)
+    time += below(random, MAX_PAUSE_MS)
     await passTo(time)
     const act = anyAct(random, i, lab)
     const event = await lab.act(act)

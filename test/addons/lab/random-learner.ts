@@ -3,8 +3,8 @@
 import { click, find, pause, secondsNow, speedUp, until } from './clicks.ts'
 
 /** In one step, and in one lesson: *The whole lesson again* is among them. */
-const MOST_SLIPS = 12
-const MOST_SLIPS_IN_ALL = 50
+const MAX_MISTAKES = 12
+const MAX_TOTAL_MISTAKES = 50
 /** Of the cluster: longer than the page takes to offer a way on. */
 const PATIENCE_SECONDS = 25
 const TEXTS = ['', ' ', 'coffee', 'tea', 'anna', 'orders', 'readers', '0', '1', '3', '-1', '1e99']
@@ -37,7 +37,7 @@ export async function learn(seed: number, lessons: number): Promise<Outcome> {
     await open(outcome.lesson)
     await startOver(stepNow() > 0 ? 'lesson again' : 'step again')
     do {
-      const slips = Math.min(below(MOST_SLIPS), MOST_SLIPS_IN_ALL - outcome.slips)
+      const slips = Math.min(below(MAX_MISTAKES), MAX_TOTAL_MISTAKES - outcome.slips)
       for (let i = 0; i < slips; i++, outcome.slips++) {
         done.push(await slip(below))
         await pause(below(4) === 0 ? below(400) : 20)

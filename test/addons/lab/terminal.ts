@@ -13,7 +13,7 @@ import { stablePort } from '../../apache/port.ts'
 import { until } from '../../kit/until.ts'
 import { lessonFiles } from './lesson-files.ts'
 
-const MOST_MS = 120_000
+const MAX_MS = 120_000
 /** Commands that stay until Ctrl-C, or until another terminal has done something. */
 const STAYS =
   /--watch|--follow|--group readers$|^node (totals|slow)|echo tea \| samsa produce promises/
@@ -107,14 +107,14 @@ function type(line: string): ChildProcess {
 }
 
 async function ended(child: ChildProcess, code: number): Promise<void> {
-  if (running.has(child)) await once(child, 'close', { signal: AbortSignal.timeout(MOST_MS) })
+  if (running.has(child)) await once(child, 'close', { signal: AbortSignal.timeout(MAX_MS) })
   assert.equal(child.exitCode, code, printed)
 }
 
 function waitForOutput(pattern: RegExp): Promise<void> {
   return until(
     () => `${pattern} in:\n${printed}`,
-    MOST_MS,
+    MAX_MS,
     () => pattern.test(printed),
   )
 }

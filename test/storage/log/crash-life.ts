@@ -15,7 +15,7 @@ import { expireSegments } from '../../../storage/log/retention.ts'
 
 const DIRECTORY = '/logs/t-0'
 /** Of one batch. */
-const MOST_RECORDS = 2
+const MAX_RECORDS = 2
 
 interface Sent {
   readonly bytes: Buffer
@@ -255,7 +255,7 @@ export class CrashLife extends CleanerKit {
   }
 
   #batchAt(offset: number): Sent | undefined {
-    for (let base = offset; base >= 0 && base > offset - MOST_RECORDS; base--) {
+    for (let base = offset; base >= 0 && base > offset - MAX_RECORDS; base--) {
       const sent = this.#sent.get(base)
       if (sent !== undefined) return sent.records.has(offset) ? sent : undefined
     }

@@ -24,7 +24,7 @@ import org.apache.kafka.common.TopicPartition;
 
 final class Member implements ConsumerRebalanceListener {
     /** Above this many records the consumer pauses, so that the queue is bounded. */
-    private static final int MOST_QUEUED = 5_000;
+    private static final int MAX_QUEUED = 5_000;
 
     private final KafkaConsumer<byte[], byte[]> consumer;
     private final Queue<FutureTask<?>> tasks = new ConcurrentLinkedQueue<>();
@@ -137,7 +137,7 @@ final class Member implements ConsumerRebalanceListener {
         boolean isFull;
         synchronized (lock) {
             for (ConsumerRecord<byte[], byte[]> record : records) queued.add(record);
-            isFull = queued.size() >= MOST_QUEUED;
+            isFull = queued.size() >= MAX_QUEUED;
             lock.notifyAll();
         }
         if (isFull) consumer.pause(consumer.assignment());

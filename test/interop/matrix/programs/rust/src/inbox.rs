@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use serde_json::Value;
 
 /// What a background consumer may have read ahead of the runner.
-const MOST_RECORDS: usize = 10_000;
+const MAX_RECORDS: usize = 10_000;
 
 #[derive(Default)]
 pub struct Inbox {
@@ -40,7 +40,7 @@ impl Inbox {
     }
 
     pub fn is_full(&self) -> bool {
-        self.content.lock().unwrap().records.len() >= MOST_RECORDS
+        self.content.lock().unwrap().records.len() >= MAX_RECORDS
     }
 
     pub fn put(&self, partition: i32, record: Value) {
