@@ -1,11 +1,12 @@
-// Samsa's own commands and a small streams application as processes, for checks of src/client.
+// Runs Samsa's own commands and a small streams application as child processes, for the checks of
+// src/client.
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { type Program, programOutput, startProgram } from '../kit/program.ts'
 import type { Trial } from './trial.ts'
 
-/** Runs a command of `bin/samsa` to its end. Rejects with its output if it fails. */
+/** Runs a `bin/samsa` command to completion. Rejects with its output if it fails. */
 export function samsa(words: readonly string[], input?: string): Promise<string> {
   const options = { timeoutMs: 120_000, ...(input !== undefined && { input }) }
   return programOutput(process.execPath, ['bin/samsa', ...words], options)
@@ -19,7 +20,7 @@ export function startNode(trial: Trial, words: readonly string[]): Program {
   return program
 }
 
-/** Starts an application that writes the number of records of each key. It prints "running". */
+/** Starts a streams application that counts records by key. It prints "running" once started. */
 export function startCounting(
   trial: Trial,
   options: { bootstrapServers: string; from: string; to: string; processingGuarantee?: string },
@@ -42,7 +43,7 @@ export function startCounting(
   return startNode(trial, [file])
 }
 
-/** The committed records of a topic as sorted lines of `key:value`. */
+/** Returns the committed records of a topic as sorted lines of `key:value`. */
 export async function linesOf(server: string, topic: string): Promise<string[]> {
   const words = ['consume', topic, '-b', server, '--from-beginning', '--committed', '-k', ':']
   const printed = await samsa(words)

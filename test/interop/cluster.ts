@@ -1,8 +1,12 @@
-// Three nodes as processes of their own, one of which is killed, paused or restarted at random, the
-// active controller too, while Java, librdkafka and kafkajs write with acks=all and idempotence and
-// read in groups. Compared are the logs, not what the groups read: of what was acknowledged nothing is
-// missing, doubled or out of order, and the replicas hold the same bytes.
-// `--minutes=M` (1) is how long, `--seed=N` chooses the faults.
+// Checks that a three-node cluster loses no records under faults. Each node is a process. One node
+// at a time, sometimes the active controller, is killed, paused or restarted at random. Meanwhile
+// Java, librdkafka and kafkajs clients produce with acks=all and idempotence, and consume in
+// groups.
+//
+// The check examines the logs, not the records that the groups consumed. No acknowledged record may
+// be missing, duplicated or out of order, and the replicas must hold the same bytes.
+//
+// `--minutes=M` sets the duration (default: 1). `--seed=N` selects the sequence of faults.
 import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { median } from '../../bench/method/statistics.ts'
@@ -18,9 +22,9 @@ import type { Check, Trial } from './trial.ts'
 
 const PARTITIONS = 6
 const PER_SECOND = '400'
-/** A node that stood still tells of the cluster as it was until it has heard of the others. */
+/** A resumed node reports stale cluster state until it has heard from the other nodes. */
 const RESUMED_MS = 1000
-/** An answer that was on its way when the node was killed may still be read so long after. */
+/** A response that was in flight when its node was killed may still be read this much later. */
 const IN_FLIGHT_MS = 100
 
 export const cluster: Check = {
@@ -79,7 +83,7 @@ async function startWriters(trial: Trial, nodes: SamsaCluster): Promise<Writer[]
   return writers
 }
 
-/** One fault after another, each when the one before is healed. */
+/** Injects faults one at a time, each after the cluster has recovered from the previous one. */
 async function disturb(
   trial: Trial,
   nodes: SamsaCluster,
@@ -126,7 +130,7 @@ async function disturb(
   trial.bound('writes go on within 3 s of a kill', worst! <= 3000, gaps.map(Math.round))
 }
 
-/** Milliseconds until each of these partitions has acknowledged a record after the kill. */
+/** Returns the milliseconds from the kill until each of these partitions acknowledges a record. */
 async function untilWritten(
   writers: readonly Writer[],
   partitions: readonly string[],
@@ -167,7 +171,10 @@ function judge(trial: Trial, { topic, child }: Writer, sent: unknown, found: Ent
   )
 }
 
-/** The segments of a follower need not begin where those of its leader do. */
+/**
+ * Compares the replicas of each partition byte for byte. The segments are concatenated first,
+ * because a follower may roll its segments at different offsets than the leader.
+ */
 function judgeReplicas(trial: Trial, directory: string): void {
   const logOf = (node: string, partition: string): Buffer => {
     const place = path.join(directory, node, partition)

@@ -1,5 +1,5 @@
-// python3-confluent-kafka (librdkafka): an idempotent producer, and a group that another member joins
-// and leaves, eager and cooperative.
+// Checks python3-confluent-kafka (librdkafka) with an idempotent producer, and with a consumer
+// group that a second member joins and leaves, under both eager and cooperative rebalancing.
 import path from 'node:path'
 import { hostPort } from '../apache/apache.ts'
 import { programOutput } from '../kit/program.ts'
@@ -60,7 +60,8 @@ function judge(trial: Trial, protocol: string, found: Triple[], acknowledged: Tr
   const places = new Map(
     acknowledged.map(([id, partition, offset]) => [id, `${partition} ${offset}`]),
   )
-  // Delivered again after a rebalance is a group's right; stored twice is another offset.
+  // A group may receive a record again after a rebalance. The record was stored twice only if it
+  // appears at two different offsets.
   const stored = new Map<number, Set<string>>()
   for (const [id, partition, offset] of found) {
     const at = stored.get(id) ?? new Set()
@@ -86,7 +87,7 @@ function records(child: Child): Triple[] {
   return child.of('records').flatMap((event) => event['records'] as Triple[])
 }
 
-/** The number of partitions it owns now, by what it was told. */
+/** Returns how many partitions the member owns now, according to its rebalance events. */
 function owned(child: Child): number {
   const partitions = new Set<number>()
   for (const event of child.events) {

@@ -1,7 +1,11 @@
-// kill -9, again and again, under idempotent producers of every codec with acks=all, a group that commits and a
-// cleaner that never rests: nothing that was acknowledged or committed may be gone, doubled or out of order, of
-// a compacted topic the last record of each key, and it serves again at once. The clients stand for other
-// machines: they are niced, so that their queues of the down time do not take the starting broker's core.
+// Checks crash recovery by repeatedly killing the broker with SIGKILL. Meanwhile idempotent
+// producers write with every codec and acks=all, a group commits offsets, and the log cleaner runs
+// continuously. No acknowledged record may be lost, duplicated or reordered, and no committed
+// offset may be lost. A compacted topic must keep the last record of each key. The broker must also
+// serve requests again promptly.
+//
+// The clients would normally be on other machines, so they run under `nice`. Otherwise the backlog
+// that they build up during the outage would take CPU time from the starting broker.
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { loadavg } from 'node:os'
@@ -24,10 +28,10 @@ import type { Check, Trial } from './trial.ts'
 
 export const TOPIC = 'ledger'
 export const GROUP = 'readers'
-/** Two of each codec. */
+/** Two partitions for each codec. */
 export const PARTITIONS = 10
 export const CODECS = 'none,gzip,snappy,lz4,zstd'
-/** Compacted, one partition of each codec. */
+/** A compacted topic with one partition for each codec. */
 const TABLE = 'table'
 const TABLE_PARTITIONS = 5
 const KEYS = 97
@@ -37,9 +41,12 @@ const COMPACTED = {
   'min.cleanable.dirty.ratio': '0',
   'delete.retention.ms': '1000',
 }
-/** Where a machine is slow a start after a kill may take as long as so many on an empty directory: found 2 to 4. */
+/**
+ * On a slow machine, a restart after a kill may take this many times as long as a start on an empty
+ * directory. Measured ratios are 2 to 4.
+ */
 const FIRST_STARTS = 5
-/** After how many kills that one is measured again. */
+/** The start on an empty directory is measured again after this many kills. */
 const KILLS_BETWEEN = 4
 const RESTLESS_CLEANER = { 'log.cleaner.backoff.ms': '20' }
 
@@ -108,7 +115,8 @@ async function killed(trial: Trial): Promise<void> {
     const now = unfinishedSwaps(place.dataDir)
     leftOvers.push(...[...swaps].filter(([file, id]) => now.get(file) === id).map(([file]) => file))
     times.push(ms)
-    // Printed beside, to tell a slow start from a busy machine; the wall is what counts.
+    // This is reported only to distinguish a slow start from a busy machine. The limit applies to
+    // wall-clock time.
     ownTimes.push(ms - waitedMs(broker.pid))
     for (const [partition, offset] of promised) {
       const found = (await committedOffsets(broker.bootstrap, GROUP)).get(`${TOPIC}-${partition}`)
@@ -144,7 +152,7 @@ async function killed(trial: Trial): Promise<void> {
   await judgeGroup(trial, broker, producer, member)
 }
 
-/** Of a broker that has nothing to recover, beside the same clients. */
+/** Measures the start time of a broker that has nothing to recover, while the same clients run. */
 async function firstStartMs(): Promise<number> {
   const from = performance.now()
   const broker = await startSamsa({ config: RESTLESS_CLEANER })
@@ -154,7 +162,10 @@ async function firstStartMs(): Promise<number> {
   return ms
 }
 
-/** `--kills=FROM-TO` of a long run: the number of a kill says how long after an acknowledgement it is. */
+/**
+ * Parses `--kills=FROM-TO`, which selects a range of kills from a long run. A kill's number
+ * determines how long after an acknowledgement it happens.
+ */
 function chosenKills(trial: Trial): [number, number] {
   const [from, to] = (trial.settings.get('kills') ?? '').split('-').map(Number)
   if (to === undefined) return [1, 20]
@@ -197,8 +208,10 @@ function isLoss({ missing, twice, disordered }: Findings): boolean {
   return missing.length + twice.length + disordered.length > 0
 }
 
-/** As it is when a loss is first seen: the cleaner goes on, and with it what there is to look at. What
- * vanishes meanwhile is not copied. */
+/**
+ * Copies the data directory when a loss is first detected, because the log cleaner keeps changing
+ * the evidence. Files that are deleted during the copy are left out.
+ */
 function keepAside(dataDir: string): void {
   const aside = `${dataDir}-at-the-first-loss`
   if (!existsSync(aside)) spawnSync('cp', ['-a', dataDir, aside])
@@ -222,7 +235,7 @@ export async function judgeGroup(
   trial.figure('commits refused', member.of('refused').length)
 }
 
-/** The numbers that a member has read. */
+/** Tracks the distinct record numbers that a group member has consumed. */
 class Reading {
   readonly #member: Child
   readonly #numbers = new Set<number>()
@@ -242,7 +255,9 @@ class Reading {
     return this.#numbers.size
   }
 
-  /** How long it takes is the machine's affair, as long as it goes on. */
+  /**
+   * Waits for `total` records. Machines vary in speed, so it gives up only when progress stalls.
+   */
   async all(total: number): Promise<void> {
     for (let before = -1; this.count() < total && before < this.count();) {
       before = this.count()
@@ -251,7 +266,7 @@ class Reading {
   }
 }
 
-/** The newest offset by partition that the member was told is committed. */
+/** Returns the latest offset of each partition whose commit was confirmed to the member. */
 function committedBy(member: Child): Map<number, number> {
   const offsets = new Map<number, number>()
   for (const event of member.of('committed')) {

@@ -1,6 +1,7 @@
-// Java's transactional producer writes while the leader of one of its partitions cannot reach the
-// coordinator. It gives up, aborts, and writes with the next epoch, so that writes of several epochs
-// wait at that leader. When the way is whole again it has to go on.
+// Checks that Java's transactional producer recovers from a network partition. While the leader of
+// one of its partitions cannot reach the transaction coordinator, the producer times out, aborts
+// and writes again with the next epoch. Writes from several epochs therefore queue up at that
+// leader. The producer must resume once the network is restored.
 import path from 'node:path'
 import { AddPartitionsToTxn } from '../../protocol/api/24-add-partitions-to-txn.ts'
 import { apacheLibs, requireTool } from '../apache/libs.ts'
@@ -19,9 +20,12 @@ const TRANSACTIONAL_ID = 'impatient'
 const TRANSACTION = 1
 const CUT_MS = 25_000
 const PATIENCE_MS = 60_000
-/** After a cut. */
+/** The number of transactions that must commit after the network is restored. */
 const COMMITS = 10
-/** A transaction asks once for each partition, and the producer repeats a write now and then. */
+/**
+ * The limit on AddPartitionsToTxn requests between nodes. A transaction causes one request for each
+ * partition, and the producer occasionally retries a write.
+ */
 const MAX_QUESTIONS = 1000
 
 interface Story {
@@ -58,7 +62,8 @@ async function play(trial: Trial, { what, isCoordinator, listeners }: Story): Pr
   const producer = new Child(trial, 'producer', 'java', [...JVM, '-cp', libs, program, ...words])
   const commits = (): number => producer.of('committed').length
   await until('the first transactions', 2 * PATIENCE_MS, () => commits() >= 3)
-  // Between two transactions: markers that cannot be written would keep the next epoch away.
+  // Cut the network between two transactions. Otherwise the transaction markers could not be
+  // written, and the producer would never get its next epoch.
   const before = commits()
   await until('one more', PATIENCE_MS, () => commits() > before)
   await sleep(150)

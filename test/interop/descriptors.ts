@@ -1,5 +1,6 @@
-// 2,000 partitions and `ulimit -n 256`: every one takes records and gives them back, before and after
-// restarts, and a crowd of connections takes no descriptor that partitions need.
+// Checks a broker with 2,000 partitions under `ulimit -n 256`. Every partition must accept and
+// return records, before and after restarts. A flood of connections must not use up the file
+// descriptors that the partitions need.
 import { connect, type Socket } from 'node:net'
 import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
@@ -15,7 +16,7 @@ import type { Check, Trial } from './trial.ts'
 
 const DESCRIPTORS = 256
 const PER_TOPIC = 100
-/** More than the process may have open. */
+/** More connections than the process has file descriptors. */
 const CROWD = 400
 
 export const descriptors: Check = {
@@ -58,7 +59,7 @@ function textOf(topic: string, index: number, round: number): string {
   return `<${topic}-${index} round ${round}>`
 }
 
-/** A record of this round into each partition, then all rounds back from each. */
+/** Produces this round's record to each partition, then fetches the records of all rounds. */
 async function writeAndRead(trial: Trial, broker: Cluster, { topics, round }: Work): Promise<void> {
   const client = await RawClient.open(broker.bootstrap)
   let written = 0
@@ -87,7 +88,7 @@ async function write(client: RawClient, name: string, round: number): Promise<nu
   return taken.length
 }
 
-/** How many partitions have the records of all rounds, each in its place. */
+/** Returns the number of partitions that hold the records of all rounds, in order. */
 async function readBack(client: RawClient, topic: string, round: number): Promise<number> {
   const partitions = Array.from({ length: PER_TOPIC }, (_, partition) => ({
     partition,
@@ -110,8 +111,10 @@ async function readBack(client: RawClient, topic: string, round: number): Promis
   }).length
 }
 
-/** More connections than there are descriptors: the surplus is refused, who is in goes on, partitions
- * too, and when they are gone there is room again. */
+/**
+ * Opens more connections than there are file descriptors. The broker must reject the surplus, keep
+ * serving existing connections and all partitions, and accept new connections once the flood ends.
+ */
 async function crowd(trial: Trial, broker: Cluster, topic: string): Promise<void> {
   const client = await RawClient.open(broker.bootstrap)
   const sockets = await Promise.all(Array.from({ length: CROWD }, () => open(broker.bootstrap)))
@@ -142,7 +145,7 @@ async function crowd(trial: Trial, broker: Cluster, topic: string): Promise<void
 function open({ host, port }: Endpoint): Promise<Socket> {
   return new Promise((resolve) => {
     const socket = connect(port, host)
-    // Refused ones are closed at once, perhaps before they are seen to be connected.
+    // The broker closes a rejected connection immediately, possibly before `connect` is emitted.
     socket.on('error', () => socket.destroy())
     socket.once('close', () => resolve(socket))
     socket.once('connect', () => resolve(socket))

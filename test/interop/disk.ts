@@ -1,5 +1,6 @@
-// What a broker left on disk, read without its own code: sizes of partitions and the headers of their
-// batches (magic 2: attributes at 21, producer id at 43, record count at 57).
+// Reads partition sizes and record batch headers from a data directory, without using Samsa's own
+// code. In a magic 2 batch, the attributes are at byte 21, the producer ID at byte 43 and the
+// record count at byte 57.
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import path from 'node:path'
 
@@ -9,7 +10,7 @@ export interface BatchHead {
   readonly records: number
 }
 
-/** The .log files of a topic, in order of partition and offset. */
+/** Returns the .log files of a topic, ordered by offset within each partition. */
 function segmentFiles(dataDir: string, topic: string): string[] {
   const isPartition = new RegExp(`^${topic}-\\d+$`)
   return readdirSync(dataDir)
@@ -21,7 +22,10 @@ function segmentFiles(dataDir: string, topic: string): string[] {
     })
 }
 
-/** What a compaction has begun and not ended, by path; the inode tells one file from the next. */
+/**
+ * Finds the .cleaned and .swap files of unfinished compactions, and maps each path to its inode.
+ * The inode distinguishes a file from a later one with the same name.
+ */
 export function unfinishedSwaps(dataDir: string): Map<string, number> {
   const found = new Map<string, number>()
   for (const dir of readdirSync(dataDir, { withFileTypes: true })) {

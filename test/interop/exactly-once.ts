@@ -1,7 +1,7 @@
-// Kafka Streams counts words with exactly_once_v2 while its broker is killed with -9 every few
-// seconds, and once the application too. Its output is judged as a consumer of committed
-// transactions sees it: each word is counted from 1 to its last number, without a gap and without a
-// number twice.
+// Checks exactly-once processing. Kafka Streams counts words with exactly_once_v2 while a broker is
+// killed with SIGKILL every few seconds. The application is killed too, but less often. A
+// read_committed consumer must see each word's count rise from 1 to its final value, without gaps
+// or duplicates.
 import path from 'node:path'
 import { hostPort } from '../apache/apache.ts'
 import type { Endpoint } from '../apache/cluster.ts'
@@ -24,7 +24,7 @@ import type { Check, Trial } from './trial.ts'
 const PARTITIONS = 2
 const LINES_PER_SECOND = 300
 const WORDS_PER_LINE = 4
-/** It stops when nothing new is committed for so long. */
+/** The check fails if no new count is committed for this long. */
 const PATIENCE_MS = 60_000
 
 export const exactlyOnce: Check = {
@@ -46,7 +46,7 @@ export const exactlyOnceStreams: Check = {
   run: (trial) => count(trial, (one) => oneBroker(one, QUICK), [STREAMS_PROTOCOL]),
 }
 
-/** As the classic protocol is set in WordCountDemo's properties. */
+/** Matches the timeouts that word-count-demo.ts sets for the classic protocol. */
 const QUICK = {
   'group.streams.min.heartbeat.interval.ms': '500',
   'group.streams.heartbeat.interval.ms': '500',
@@ -54,12 +54,12 @@ const QUICK = {
   'group.streams.session.timeout.ms': '6000',
 }
 
-/** What is killed while words are counted. */
+/** The broker or cluster whose nodes are killed while the application counts words. */
 interface Victim {
   readonly bootstrap: Endpoint
-  /** For clients: all that serve. */
+  /** The `bootstrap.servers` value for clients, which lists all brokers. */
   readonly servers: string
-  /** Kills a broker and brings it back. */
+  /** Kills a broker and restarts it. */
   strike(): Promise<void>
 }
 
@@ -91,7 +91,8 @@ async function threeNodes(trial: Trial): Promise<Victim> {
       await nodes.command({ name: 'kill', node })
       await sleep(1000)
       await nodes.command({ name: 'restart', node })
-      // With two copies gone nobody may write, which is another story.
+      // Wait for a full ISR. With two replicas missing, all writes would fail, and that is not what
+      // this check tests.
       await nodes.whole()
     },
   }
@@ -141,7 +142,7 @@ async function count(
     { delivered: sent, failures: [] },
   )
   await counts.untilTotal(Number(sent) * WORDS_PER_LINE, demo)
-  // What would come twice comes late.
+  // Any duplicates would arrive after the expected total has been reached.
   await sleep(2000)
   trial.figure('kills of a broker', kills)
   trial.figure('counts that were written and taken back', stored(victim) - counts.total())
@@ -169,7 +170,7 @@ function startDemo(
   const demo = startWordCount(bootstrap, scratch, [
     `bootstrap.servers=${servers}`,
     'processing.guarantee=exactly_once_v2',
-    // Records leave long before their transaction ends, so that a kill finds some to take back.
+    // Records are sent long before their transaction commits, so a kill leaves some to abort.
     'commit.interval.ms=500',
     'producer.linger.ms=5',
     ...protocol,
@@ -178,14 +179,14 @@ function startDemo(
   return demo
 }
 
-/** Records of the output, also those of transactions that were aborted. */
+/** Counts the records in the output topic, including those of aborted transactions. */
 function stored({ servers }: Victim): number {
   const all = ['-X', 'isolation.level=read_uncommitted', '-o', 'beginning', '-f', '%o\n']
   const args = ['-b', servers, '-C', '-t', OUTPUT, '-e', '-q', ...all]
   return runProgram('kcat', args).trimEnd().split('\n').length
 }
 
-/** What the reader has seen: of each word the numbers in their order. */
+/** Tracks the counts that the reader has consumed, and checks that they rise by 1 for each word. */
 class Counts {
   readonly #reader: Child
   readonly #last = new Map<string, number>()
@@ -221,7 +222,7 @@ class Counts {
     return this.untilTotal(this.total() + count, demo)
   }
 
-  /** As long as it goes on. */
+  /** Waits for `total` counts. Throws if progress stalls for `PATIENCE_MS`. */
   async untilTotal(total: number, demo: Program): Promise<void> {
     let seen = this.total()
     for (let since = performance.now(); seen < total;) {

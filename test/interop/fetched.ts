@@ -1,11 +1,12 @@
-// Directories of the cache outside the tree (TEST_CACHE_DIR, else ~/.cache/samsa), each filled once: whole
-// or not at all, and anew when a pin or a source it is made from changes. Knows nothing of what is in them.
+// Manages directories in the cache outside the repository (TEST_CACHE_DIR, default:
+// ~/.cache/samsa). Each directory is filled once, atomically. A new one is created when a pinned
+// version or a source file changes. The caller decides what goes into it.
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { cacheDir } from '../apache/libs.ts'
 
-/** A directory filled once per content of the files `from`. */
+/** Returns a cache directory keyed by the content of the files `from`, and fills it if needed. */
 export function fetched(
   name: string,
   from: readonly string[],
@@ -28,7 +29,7 @@ export function fetched(
   return dir
 }
 
-/** Registries and mirrors fail now and then; three times in a row is a reason to stop. */
+/** Makes up to three attempts, because package registries and mirrors fail occasionally. */
 export function retried<T>(attempt: () => T): T {
   for (let tries = 1; ; tries++) {
     try {

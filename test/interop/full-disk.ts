@@ -1,6 +1,7 @@
-// A disk that is really full: the data directory is a tmpfs of 48 MB in a mount namespace of its own. An
-// idempotent producer and a group that commits go on through it (librdkafka), room comes back in several
-// ways, and the broker is stopped, killed and started on it: nothing acknowledged may be gone or doubled.
+// Checks the broker on a full disk. The data directory is on a 48 MB tmpfs in a private mount
+// namespace. An idempotent producer and a group that commits offsets (both librdkafka) keep running
+// throughout. Space is freed in several ways, and the broker is stopped, killed and restarted while
+// the disk is full. No acknowledged record may be lost or duplicated.
 import {
   closeSync,
   existsSync,
@@ -26,17 +27,19 @@ import { PYTHON, requireKcat, requirePython } from './prepare.ts'
 import type { Check, Trial } from './trial.ts'
 
 const DISK_MEGABYTES = 48
-/** What producers may find on a full disk: the ends of the last blocks of ten logs, and the reserve when
- * the broker has given it up. */
+/**
+ * The number of bytes that producers may still be able to write to a full disk: the unused part of
+ * the last block of ten logs, plus the broker's reserve file once it has been deleted.
+ */
 const LEFT_OVERS = 128 * 1024
 const STORAGE_ERROR = 56
 const NOT_COORDINATOR = 16
 const NO_ERROR = 0
-/** A topic of 8 MB, to be deleted for its room. */
+/** A topic of 8 MB that is deleted to free space. */
 const BALLAST = 'ballast'
-/** The same, whose segments retention lets go. */
+/** Another topic of 8 MB, whose segments are deleted by retention to free space. */
 const AGING = 'aging'
-/** Where our own Produce requests go. */
+/** The topic for the check's own Produce requests. */
 const PROBED = 'probed'
 
 export const fullDisk: Check = {
@@ -94,7 +97,7 @@ class Story {
     trial.expect('the broker lives on a full disk and answers Metadata', metadata !== null)
     if (metadata === null) return
     const created = await errorOfCreate(broker, 'new')
-    // A last block of the metadata log may have room for it.
+    // The new topic may still fit into the last block of the metadata log.
     trial.expect(
       'CreateTopics on a full disk is refused, or done',
       [STORAGE_ERROR, NO_ERROR].includes(created),
@@ -102,7 +105,7 @@ class Story {
     )
     trial.equal('Produce is refused there', await errorOfProduce(broker), STORAGE_ERROR)
     const commits: unknown[] = []
-    // About as much as a block has room for.
+    // Each commit is about the size of a disk block, so the first may still fit.
     for (let i = 0; i < 3; i++) commits.push(await errorOfCommit(broker))
     trial.expect('a commit is refused there', commits.includes(NOT_COORDINATOR), commits)
     const line = readFileSync(broker.logFile, 'utf8').match(/the disk of .*/)?.[0] ?? ''
@@ -146,7 +149,8 @@ class Story {
     this.#disk.fill()
     const outcome = await start().catch((error: unknown) => String(error))
     const isTold = typeof outcome !== 'string' || /file system is full/.test(outcome)
-    // Without its reserve, where the metadata had to take it, a start cannot write a byte.
+    // If metadata writes have already used up the reserve, the broker cannot write anything at
+    // startup.
     this.#trial.expect('after kill -9 a start on the full disk works, or says why not', isTold)
     this.#trial.figure('the start on the full disk', typeof outcome === 'string' ? 'told' : 'works')
     this.#disk.free()
@@ -168,7 +172,7 @@ class Story {
     return next
   }
 
-  /** Leaves no byte, and waits until the broker has found that out. */
+  /** Fills the disk completely, and waits until the broker rejects Produce requests. */
   async #fill(broker: Cluster): Promise<void> {
     await until('Produce to be refused', 20_000, async () => {
       this.#disk.fill()
@@ -191,9 +195,12 @@ class Story {
   }
 }
 
-/** A tmpfs that only we see: a process holds its namespace, and is the way to it from outside. */
+/**
+ * A tmpfs in a private mount namespace. A child process keeps the namespace alive, and other
+ * processes reach the files through that child's /proc/PID/root.
+ */
 export class Disk {
-  /** Where it is for programs that were started behind the words of `enter` (root only). */
+  /** The mount point as seen by commands that are prefixed with `enter`, which requires root. */
   readonly directory: string
   readonly enter: readonly string[]
   readonly #root: string
@@ -222,12 +229,12 @@ export class Disk {
     return path.join(this.#root, name)
   }
 
-  /** Of the records of a topic. */
+  /** Returns the total size of a topic's log segments. */
   bytesOf(topic: string): number {
     return logBytes(this.path('data'), topic)
   }
 
-  /** Until not one byte more is taken. */
+  /** Appends to a filler file until not even one more byte fits. */
   fill(): void {
     const file = openSync(this.path('filler'), 'a')
     try {
@@ -266,7 +273,7 @@ async function createAging({ bootstrap }: Cluster): Promise<void> {
 }
 
 async function fillBallast(broker: Cluster, topic: string): Promise<void> {
-  // Of today: nothing has had its time.
+  // Use the current time, so that retention does not delete the records yet.
   const records = batch([{ key: 'k', value: 'v'.repeat(1_000_000) }], { baseTimestamp: Date.now() })
   const topicData = [{ name: topic, partitionData: [{ index: 0, records }] }]
   for (let i = 0; i < 8; i++) {
@@ -274,7 +281,7 @@ async function fillBallast(broker: Cluster, topic: string): Promise<void> {
   }
 }
 
-/** Of a batch that is larger than what a last block may have room for. */
+/** Produces a batch too large for the rest of a disk block, and returns the error code. */
 async function errorOfProduce(broker: Cluster): Promise<unknown> {
   const records = batch([{ key: 'k', value: 'v'.repeat(100_000) }])
   const topicData = [{ name: PROBED, partitionData: [{ index: 0, records }] }]

@@ -1,7 +1,9 @@
-// Three nodes that take records with acks=all as fast as this machine can write them, three times each.
-// Heartbeats and the quorum's fetches share an event loop with all that: no broker may be fenced, which
-// would show as a partition in a later leader epoch, and no other controller elected.
-// `--minutes=M` (1) is how long.
+// Checks that a three-node cluster stays stable at full load: acks=all and replication factor 3, as
+// fast as the machine can write. Broker heartbeats and the quorum's fetches share an event loop
+// with that traffic. No broker may be fenced, which would show up as a higher leader epoch, and the
+// active controller must not change.
+//
+// `--minutes=M` sets the duration (default: 1).
 import { runLoad } from '../../bench/method/load.ts'
 import { SamsaCluster } from './samsa-cluster.ts'
 import type { Check } from './trial.ts'
@@ -10,7 +12,7 @@ const TOPIC = 'load'
 const PARTITIONS = 6
 const BYTES = 1000
 const RECORDS_PER_LOAD = 2_000_000
-/** The disk holds some seconds of it. */
+/** Retains only a few seconds of this load, so that it fits on the disk. */
 const SETTINGS = { 'segment.bytes': String(64 << 20), 'retention.bytes': String(256 << 20) }
 const SET = ['log.retention.check.interval.ms=5000', 'log.initial.task.delay.ms=5000']
 

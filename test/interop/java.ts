@@ -1,5 +1,6 @@
-// Java: Apache's own tools of 4.3.1 and 2.8.2 and applications with clients 4.4.0, 2.8.2 and 2.1.1
-// against the running broker; then its tool for segments on the files that were written.
+// Checks Java clients. Runs Apache Kafka's command line tools (4.3.1 and 2.8.2) and applications
+// that use clients 4.4.0, 2.8.2 and 2.1.1 against the broker. Then reads the broker's files with
+// DumpLogSegments.
 import { readdirSync, statSync } from 'node:fs'
 import path from 'node:path'
 import { hostPort } from '../apache/apache.ts'
@@ -18,7 +19,7 @@ export const java: Check = {
   about: "Java clients and Apache's tools, old and new; its tool for segments reads the files",
   async run(trial) {
     requireTool('java', ['-version'])
-    // Small, so that there are snapshots of the metadata to read.
+    // A low threshold ensures that there are metadata snapshots to read.
     const config = { 'metadata.log.max.record.bytes.between.snapshots': '1500' }
     const broker = await trial.broker({ config })
     const tools = new Toolbox(trial, apacheLibs('4.3.1'))
@@ -80,7 +81,7 @@ async function applications(trial: Trial, broker: Cluster): Promise<void> {
   }
 }
 
-/** DumpLogSegments on every file of the stopped broker. */
+/** Runs DumpLogSegments on each kind of file that the stopped broker has written. */
 async function dumps(trial: Trial, broker: Cluster, tools: Toolbox): Promise<void> {
   const dump = async (what: string, files: readonly string[], ...decoder: string[]) => {
     const args = ['--files', files.join(','), ...decoder]

@@ -1,5 +1,5 @@
-// kafkajs: three members of one group on six partitions while they join, leave and are killed. The
-// members are processes, so that a killed one says nothing to anybody.
+// Checks a kafkajs consumer group of three members on six partitions, while members join, leave and
+// are killed. Each member is a process, so that it can be killed without notifying the broker.
 import path from 'node:path'
 import { hostPort } from '../apache/apache.ts'
 import { until } from '../kit/until.ts'
@@ -54,7 +54,10 @@ export const kafkajs: Check = {
   },
 }
 
-/** Until exactly these share all partitions, in the newest generation that anyone knows. */
+/**
+ * Waits until exactly the `living` members own all partitions, in the latest generation that any
+ * member has seen.
+ */
 async function settled(all: readonly Child[], living: readonly Child[]): Promise<void> {
   await until(
     `${living.map(({ name }) => name).join(', ')} to share the partitions`,
@@ -71,7 +74,7 @@ async function settled(all: readonly Child[], living: readonly Child[]): Promise
   )
 }
 
-/** Until each has accepted another commit. */
+/** Waits until each member has made another successful commit. */
 async function working(members: readonly Child[]): Promise<void> {
   const before = members.map((member) => member.of('committed').length)
   await until('each to commit', 30_000, () =>
@@ -79,7 +82,7 @@ async function working(members: readonly Child[]): Promise<void> {
   )
 }
 
-/** The highest accepted commit by partition. */
+/** Returns the highest successfully committed offset of each partition. */
 function accepted(members: readonly Child[]): Map<number, number> {
   const offsets = new Map<number, number>()
   for (const event of members.flatMap((member) => member.of('committed'))) {
@@ -123,8 +126,9 @@ function judge(trial: Trial, members: readonly Child[], source: Child, count: nu
   const ordered = [...generations].sort(([left], [right]) => left - right)
   trial.figure('generations', ordered.length)
   trial.expect('there were at least five generations', ordered.length >= 5)
-  // A generation that the next one overtook before every member had synced is not whole by nature: its
-  // parts may be missing, never shared. Those that lasted were awaited above, whole.
+  // If a generation was superseded before every member had synced, some of its assignments are
+  // missing, but they must never overlap. `settled` has already verified that the stable
+  // generations are complete.
   const shared = ordered.filter(([, partitions]) => new Set(partitions).size !== partitions.length)
   const whole = ordered.filter(([, partitions]) => partitions.length === PARTITIONS.length)
   trial.figure('generations that every member synced in', whole.length)
@@ -138,8 +142,9 @@ function judge(trial: Trial, members: readonly Child[], source: Child, count: nu
 
 function committed(trial: Trial, members: readonly Child[], source: Child): void {
   const backwards: string[] = []
-  // In a generation a partition has one member, whose commits come in its order. When the harness read
-  // them orders nothing: the pipes of two members wait for it together.
+  // Within a generation a partition has one owner, which reports its commits in order. The order in
+  // which the harness read the events of different members is meaningless, because their pipes may
+  // have had data ready at the same time.
   const commits = members
     .flatMap((member) => member.of('committed'))
     .sort((left, right) => generationOf(left) - generationOf(right))

@@ -1,5 +1,5 @@
-// kcat (librdkafka): what a person does first. A real word list through every codec and back, and the
-// ways to say where to begin.
+// Checks the first things that a user tries with kcat (librdkafka): producing and consuming a real
+// word list with every codec, and the different ways to choose a start offset.
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { hostPort } from '../apache/apache.ts'
@@ -56,7 +56,8 @@ async function streamWords(trial: Trial, broker: Cluster): Promise<void> {
   const plain = sizes.get('none')!
   for (const codec of CODECS.slice(1)) {
     const ratio = sizes.get(codec)! / plain
-    // librdkafka sends a batch that compression makes larger as it is: the odd one of a few records.
+    // librdkafka sends a batch uncompressed if compression would make it larger. This happens to
+    // the occasional batch of only a few records.
     const heads = batchHeads(broker.dataDir, `words-${codec}`)
     const marked = heads.filter((head) => head.codec === CODECS.indexOf(codec))
     const share = recordsOf(marked) / recordsOf(heads)
@@ -81,7 +82,7 @@ async function positions(trial: Trial, broker: Cluster): Promise<void> {
   }
   await createTopics(broker.bootstrap, ['places'], 1)
   await run(broker, ['-P', '-t', 'places'], numbers(0, 10))
-  // Later than all of these, and not later than any of the next.
+  // This timestamp is later than all records so far, and no later than any of the next ten.
   const middle = Date.now() + 1
   await until('the next millisecond', 1000, () => Date.now() >= middle)
   await run(broker, ['-P', '-t', 'places'], numbers(10, 10))

@@ -1,5 +1,6 @@
-// What hostile, idle and slow connections cost the others: CPU per request, memory, order, service.
-// Raw sockets, because no client library does this on purpose.
+// Checks how hostile, idle and slow connections affect other clients: CPU time per request, memory
+// use, response order and availability. It uses raw sockets, because no client library misbehaves
+// like this on purpose.
 import { connect, type Socket } from 'node:net'
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
@@ -34,18 +35,21 @@ export const limits: Check = {
 }
 
 const TURN_REQUESTS = 500
-/** A slow machine compares fewer turns, but so many. */
+/** After this time, a slow machine stops early, once it has measured `MIN_PAIRS` pairs of turns. */
 const SIDE_MS = 15_000
 const MIN_PAIRS = 40
 const MAX_PAIRS = 120
 
-/** 1,000 idle connections and a reader that takes 1 KB now and then, against produce on one other. */
+/**
+ * Measures memory use while one connection produces alongside 1,000 idle connections and a slow
+ * reader.
+ */
 async function crowd(trial: Trial): Promise<void> {
   const place = { port: await stablePort(), dataDir: path.join(trial.directory(), 'data') }
   let broker = await trial.broker(place)
   await createTopics(broker.bootstrap, ['load', 'big'], 1)
   await fill(broker)
-  // A new process, so that what it keeps of the records just written is not in the figures.
+  // Restart the broker, so that cached copies of the records just written are not measured.
   await broker.stop()
   broker = await trial.broker(place)
   const load = await Load.open(broker)
@@ -63,9 +67,12 @@ async function crowd(trial: Trial): Promise<void> {
   await broker.stop()
 }
 
-/** Two brokers take turns, one of them in a crowd; then the crowd changes sides, so that a difference
- * between the two processes cancels out. Turns are short, because the machine gets slower and faster
- * within tenths of a second. All that a broker uses counts, between its turns too: nothing escapes. */
+/**
+ * Compares the CPU time per request of two brokers that take turns handling requests. One of them
+ * also has the idle connections and the slow reader. The roles are then swapped, so that any
+ * difference between the two processes cancels out. Turns are short, because the machine's speed
+ * varies within tenths of a second. The CPU time that a broker uses between its turns counts too.
+ */
 async function compare(trial: Trial): Promise<void> {
   const brokers = [await trial.broker(), await trial.broker()] as const
   const loads: Load[] = []
@@ -79,13 +86,13 @@ async function compare(trial: Trial): Promise<void> {
   for (const side of [0, 1, 1, 0]) {
     const crowd = await gather(brokers[side]!)
     const [crowded, alone] = [loads[side]!, loads[1 - side]!]
-    // Connecting is not what is measured, nor the garbage of it.
+    // Keep the cost of connecting, and of collecting its garbage, out of the measurement.
     await crowded.round(5000)
     const before = [cpuMs(brokers[0].pid), cpuMs(brokers[1].pid)]
     const end = performance.now() + SIDE_MS
     let pairs = 0
     for (; pairs < MAX_PAIRS && (pairs < MIN_PAIRS || performance.now() < end); pairs++) {
-      // Who goes first changes too: the first of a pair finds the machine colder.
+      // Alternate the order too, because the first turn of a pair runs on a colder machine.
       for (const load of pairs % 2 === 0 ? [crowded, alone] : [alone, crowded]) {
         await load.round(TURN_REQUESTS)
       }
@@ -106,7 +113,7 @@ async function compare(trial: Trial): Promise<void> {
   for (const broker of brokers) await broker.stop()
 }
 
-/** Until the compilers of the broker are through with the path: two rounds in a row cost the same. */
+/** Sends requests until the broker's JIT has warmed up and rounds no longer get cheaper. */
 async function warmUp(load: Load, requests: number): Promise<void> {
   let before = await load.round(requests)
   for (let round = 0; round < 15; round++) {
@@ -134,11 +141,11 @@ async function gather(broker: Cluster): Promise<{ leave: () => void }> {
   }
 }
 
-/** Produce requests of one batch of 1 KB on one connection, each sent when the one before is answered. */
+/** Sends Produce requests with a single 1 KB batch on one connection, one request at a time. */
 class Load {
   readonly #client: RawClient
   readonly #pid: number
-  /** Always the same: what is measured is the broker, not who encodes. */
+  /** The request is encoded once, so that the harness's encoding does not affect the results. */
   readonly #request: Buffer
 
   private constructor(client: RawClient, pid: number) {
@@ -155,14 +162,14 @@ class Load {
     return new Load(await RawClient.open(broker.bootstrap), broker.pid)
   }
 
-  /** CPU microseconds of the broker per request. */
+  /** Sends this many requests, and returns the broker's CPU time per request in microseconds. */
   async round(requests: number): Promise<number> {
     const before = cpuMs(this.#pid)
     for (let i = 0; i < requests; i++) await this.once()
     return ((cpuMs(this.#pid) - before) * 1000) / requests
   }
 
-  /** Milliseconds until it was answered without an error. */
+  /** Sends one request and returns its latency in milliseconds. Throws if the request fails. */
   async once(): Promise<number> {
     const from = performance.now()
     const outcome = await this.#client.sendFrame('Produce', 9, this.#request, { timeoutMs: 30_000 })
@@ -177,7 +184,7 @@ class Load {
   }
 }
 
-/** More than socket buffers take, so that a reader can be slow. */
+/** Produces more data than the socket buffers can hold, so that a slow reader causes a backlog. */
 async function fill(broker: Cluster): Promise<void> {
   const client = await RawClient.open(broker.bootstrap)
   const records = batch([{ key: 'k', value: 'v'.repeat(900_000) }])
@@ -188,7 +195,7 @@ async function fill(broker: Cluster): Promise<void> {
   client.close()
 }
 
-/** Asks for 50 MB and takes 1 KB every 50 ms. */
+/** Sends a Fetch request for 50 MB, and reads the response at 1 KB every 50 ms. */
 async function slowReader(broker: Cluster): Promise<{ hasBegun(): boolean; end(): void }> {
   const socket = await open(broker.bootstrap)
   socket.pause()
@@ -211,7 +218,10 @@ async function slowReader(broker: Cluster): Promise<{ hasBegun(): boolean; end()
   }
 }
 
-/** Three ways to speak something else: that connection ends, the log names it, the others go on. */
+/**
+ * Sends three kinds of data that are not valid Kafka requests. Each time, the broker must close
+ * that connection, log a warning and keep serving the other connections.
+ */
 async function garbage(trial: Trial): Promise<void> {
   const broker = await trial.broker()
   await createTopics(broker.bootstrap, ['load'], 1)
@@ -253,7 +263,10 @@ async function garbage(trial: Trial): Promise<void> {
   await broker.stop()
 }
 
-/** 50 connections announce 90 MB each, which is allowed, and send nothing, or a byte a second. */
+/**
+ * Opens 50 connections that each announce a 90 MB request, which is within the limit, and then send
+ * either nothing or one byte per second.
+ */
 async function announcements(trial: Trial): Promise<void> {
   const broker = await trial.broker()
   await createTopics(broker.bootstrap, ['load'], 1)

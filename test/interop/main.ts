@@ -1,11 +1,24 @@
-// `npm run interop [-- NAME ...] [--full] [--keep] [--development] [--list] [--prepare] [--client=NAME,...]
-// [--scenario=TEXT] [--write] [--kills=FROM-TO] [--minutes=N] [--seed=N]`: real clients and tools against a broker of
-// this checkout, one check per file. `--prepare` only fetches what is needed. The brokers run as Apache Kafka would
-// (samsa.profile=kafka) unless `--development` is given. `--client` and `--scenario` say which part of the matrix
-// runs, `--scenario` which hand-overs of directories, which logins of security and which part of groups, mqtt, limits, cut-off or hand-over; `--write`
-// writes the files of the matrix anew; `--kills` are those of the crash check; `--minutes` is how long cluster, limits,
-// full-load, share-kills and exactly-once play; `--seed` is the first one of logs and cleaners, and the faults of cluster.
-// `--secure` lets the nodes of cluster and full-load ask for TLS and a login on each listener.
+// Runs the interoperability checks, which test real clients and tools against a broker built from
+// this checkout.
+//
+// Usage: npm run interop [-- NAME... OPTION...]
+//
+//   --list             List the checks
+//   --prepare          Only fetch what the checks need
+//   --full             Run every combination instead of a selection
+//   --keep             Keep the logs and directories of failed checks
+//   --development      Use samsa.profile=development (default: kafka, which behaves like Apache
+//                      Kafka)
+//   --client=NAME,...  Run only these clients in matrix and security
+//   --scenario=TEXT    Run only part of matrix, directories, security, groups, mqtt, limits,
+//                      cut-off or hand-over
+//   --write            Regenerate the files of the matrix
+//   --kills=FROM-TO    Run only this range of kills in crash
+//   --minutes=N        Set the duration of cluster, limits, full-load, share-kills, exactly-once,
+//                      streams-cluster and hand-over
+//   --seed=N           Set the first seed of logs and cleaners, and select the faults of cluster,
+//                      share-groups, streams-cluster and streams-kills
+//   --secure           Require TLS and authentication on every listener in cluster and full-load
 import { existsSync } from 'node:fs'
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { confluent } from './confluent.ts'
@@ -147,10 +160,13 @@ if (unknown.length > 0) {
   process.exitCode = failed === 0 ? 0 : 1
 }
 
-/** One after another, those that sleep beside them; their reports come when they are whole. */
+/**
+ * Runs the checks one at a time. Checks that mostly wait run in parallel with the others, and their
+ * reports are printed at the end.
+ */
 async function runAll(): Promise<void> {
   const sleepers = chosen.length === 1 ? [] : chosen.filter(({ isMostlyAsleep }) => isMostlyAsleep)
-  // To fetch a library holds up all that runs beside it.
+  // Fetch the libraries first, because a download would block the checks that run in parallel.
   if (sleepers.length > 0) await prepare()
   const delay = monitorEventLoopDelay()
   delay.enable()
@@ -161,7 +177,8 @@ async function runAll(): Promise<void> {
   })
   for (const check of chosen) if (!sleepers.includes(check)) await run(check, print)
   for (const report of reports) print(await report)
-  // What one check does at once the others wait for: seconds would be seen in what they time.
+  // Synchronous work in one check blocks the others. A delay of seconds would distort their
+  // timings.
   print(`\nat most ${Math.round(delay.max / 1e6)} ms of the harness's own work at once`)
 }
 

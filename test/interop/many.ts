@@ -1,5 +1,5 @@
-// 10,000 partitions in one process: what they take of memory and descriptors, how long a start takes
-// after a clean stop and after kill -9, and how long the event loop is held up meanwhile.
+// Checks one broker with 10,000 partitions. Measures memory use, file descriptors, the start time
+// after a clean shutdown and after SIGKILL, and how long the event loop is blocked.
 import {
   closeSync,
   existsSync,
@@ -22,15 +22,18 @@ import type { Check, Trial } from './trial.ts'
 
 const TOPICS = 10
 const PER_TOPIC = 1000
-/** An idle broker without a topic takes some 60 MB of it. */
+/** An idle broker without topics already uses about 60 MB of this budget. */
 const BUDGET_BYTES = 240e6
-/** Of CPU for each partition: about three times what the usual machine needs. */
+/** CPU time budgets per partition, about three times what a typical machine needs. */
 const WRITE_MS = 1.2
 const STOP_MS = 1.8
 const START_MS = 0.5
-/** Or, where calls of the system are dear, so many times what it takes to look at each file: found 4.3 to 6.4. */
+/**
+ * If system calls are slow, a start may instead use this multiple of the CPU time that `lookAtAll`
+ * takes. Measured ratios are 4.3 to 6.4.
+ */
 const START_LOOKS = 9
-/** Of a start without any. */
+/** The CPU time allowed for a start without partitions. It is added to each budget. */
 const EMPTY_START_MS = 1500
 const OPEN_FILES = 1000
 const SAYS_STALLS = `--require ${path.resolve('test/interop/stalls.cjs')}`
@@ -102,13 +105,15 @@ interface Shape {
   readonly perTopic: number
 }
 
-/** What stalls.cjs printed when the process ended. */
+/** Returns the event loop delays that stalls.cjs printed when the process exited. */
 function stallsIn(broker: Cluster): string {
   const found = [...readFileSync(broker.logFile, 'utf8').matchAll(/event loop held up: (.*)/g)]
   return found.at(-1)?.[1] ?? 'unknown'
 }
 
-/** Milliseconds of CPU to open, read and close each file of the partitions. */
+/**
+ * Measures the CPU milliseconds needed to open each partition file, read up to 4 KB and close it.
+ */
 function lookAtAll(dataDir: string): number {
   const before = process.cpuUsage()
   const bytes = Buffer.alloc(4096)
@@ -123,7 +128,7 @@ function lookAtAll(dataDir: string): number {
   return Math.round((user + system) / 1000)
 }
 
-/** Milliseconds of the whole process, as stalls.cjs printed them. */
+/** Returns the total CPU milliseconds of the process, as printed by stalls.cjs on exit. */
 function cpuAtEnd(broker: Cluster): number {
   const found = [...readFileSync(broker.logFile, 'utf8').matchAll(/CPU of the process: (\d+) ms/g)]
   return Number(found.at(-1)?.[1])
@@ -139,7 +144,7 @@ async function inspect(trial: Trial, broker: Cluster, when: string): Promise<voi
   trial.expect(`${when}: fewer than ${OPEN_FILES + 64} open`, open < OPEN_FILES + 64, open)
 }
 
-/** One request per topic; how many partitions took their record. */
+/** Sends one Produce request per topic, and returns how many partitions accepted their record. */
 async function produce(broker: Cluster, { topics, perTopic }: Shape): Promise<number> {
   const records = batch([{ key: 'k', value: 'v' }])
   const client = await RawClient.open(broker.bootstrap)

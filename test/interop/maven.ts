@@ -1,9 +1,9 @@
-// Jars from a Maven repository, pinned by a pom file, in the cache outside the tree.
+// Downloads the jars that a pom file pins into the cache outside the repository.
 import { requireTool } from '../apache/libs.ts'
 import { runProgram } from '../kit/program.ts'
 import { fetched } from './fetched.ts'
 
-/** The directory of everything the project in `pom` needs to run. */
+/** Returns the directory that holds all runtime dependencies of the project in `pom`. */
 export function mavenLibs(name: string, pom: string): string {
   return fetched(name, [pom], (fresh) => {
     requireTool('mvn', ['-v'])

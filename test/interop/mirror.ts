@@ -1,5 +1,6 @@
-// `samsa mirror` with Apache Kafka as its source: over SASL_SSL, as a user who may only read. Java and
-// kcat write there; kcat reads on both sides, and the batches are compared byte for byte.
+// Checks `samsa mirror` with Apache Kafka as its source, over SASL_SSL and as a read-only user.
+// Java and kcat produce to the source. kcat consumes from both sides, and the record batches are
+// compared byte for byte.
 import { createHash } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
@@ -126,7 +127,7 @@ async function startSource(trial: Trial, home: string) {
   })
   trial.after(() => apache.stop())
   const there = { host: '127.0.0.1', port }
-  // Read and DescribeConfigs on topics, Describe on groups.
+  // Grant Read and DescribeConfigs on topics, and Describe on groups.
   const creations = [
     [2, 3],
     [2, 10],
@@ -182,7 +183,7 @@ async function limited(trial: Trial, words: readonly string[]): Promise<void> {
   const limits = ['--topic', 'bulk', '--max-size', '2MB', '--max-age', '1h']
   const printed = await programOutput(process.execPath, [...words, ...limits])
   const { bytes } = JSON.parse(printed.trim().split('\n').at(-1)!) as { bytes: number }
-  // The first batch, of up to 1 MB, comes whole.
+  // The first batch, which can be up to 1 MB, is always copied in full.
   trial.expect('--max-size 2MB fetches 2 to 3 MB of 100', bytes > 2e6 && bytes < 3.2e6, printed)
 }
 
@@ -222,7 +223,7 @@ async function endsOf(at: Endpoint, name: string): Promise<[number, number]> {
   }
 }
 
-/** Both ends, and a hash of the batches without their leader epochs. */
+/** Returns the start and end offsets, and a hash of the batches without their leader epochs. */
 async function logOf(at: Endpoint, name: string): Promise<string> {
   const [start, end] = await endsOf(at, name)
   const client = await connect(at)
@@ -247,7 +248,7 @@ async function logOf(at: Endpoint, name: string): Promise<string> {
   }
 }
 
-/** Every key with its value. */
+/** Returns a topic's configuration as sorted `key=value` strings. */
 async function settingsOf(at: Endpoint, resourceName: string): Promise<string[]> {
   const resources = [{ resourceType: 2, resourceName, configurationKeys: null }]
   const [result] = list(await ask(at, 'DescribeConfigs', 4, { resources }), 'results')
@@ -261,7 +262,7 @@ function kcat(at: Endpoint, words: readonly string[], input?: string): Promise<s
   return programOutput('kcat', ['-b', hostPort(at), ...words], options)
 }
 
-/** 27 records are committed, 10 aborted, and the group readers commits an offset. */
+/** Commits 27 records, aborts 10, and commits an offset for the group `readers`. */
 function transactions(at: Endpoint): Promise<string> {
   const classes = ['-cp', path.join(apacheLibs('4.4.0'), '*')]
   const program = path.resolve('test/interop/java/Transactions.java')

@@ -1,5 +1,6 @@
-// Samsa's commands, mirror, REST proxy and streams against old releases of Apache Kafka with
-// ZooKeeper. `--brokers=2.4.1,0.11.0.3` chooses other releases; those before 1.0 need Java 8 on PATH.
+// Checks Samsa's commands, mirror, REST proxy and streams library against old, ZooKeeper-based
+// releases of Apache Kafka. `--brokers=2.4.1,0.11.0.3` selects other releases. Releases before 1.0
+// need Java 8 on the PATH.
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { stablePort } from '../apache/port.ts'

@@ -1,4 +1,5 @@
-// The packed tarball on Node 24: what test/package.ts does in the gate with the oldest Node that is promised.
+// Checks the packed tarball on Node 24 by running test/package.ts. CI also runs that test directly,
+// on the oldest supported Node version.
 import path from 'node:path'
 import { programOutput } from '../kit/program.ts'
 import { newestNode } from './prepare.ts'

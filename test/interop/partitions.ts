@@ -1,4 +1,5 @@
-// A broker with 1,000 partitions stops and is killed, and comes back with all of them and no complaint.
+// Checks that a broker with 1,000 partitions recovers all of them without logging a warning, both
+// after a clean shutdown and after SIGKILL.
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import type { Cluster } from '../apache/cluster.ts'

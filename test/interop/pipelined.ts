@@ -1,4 +1,5 @@
-// 100 requests written at once on one connection, each of which reads what the one before wrote.
+// Checks pipelining. Sends 100 requests at once on one connection, and each request must see the
+// effects of the requests before it.
 import { batch } from '../oracle/batch.ts'
 import type { Message } from '../oracle/codec.ts'
 import { RawClient, type Outcome } from '../oracle/raw-client.ts'
@@ -9,7 +10,7 @@ interface Step {
   readonly api: string
   readonly version: number
   readonly request: Message
-  /** What the answer has to show; compared by its JSON. */
+  /** Extracts the value from the response that is compared, as JSON, with `expected`. */
   readonly shows: (body: Message) => unknown
   readonly expected: unknown
 }
@@ -32,7 +33,8 @@ export async function pipelined(trial: Trial): Promise<void> {
   })
   const found = await Promise.all(outcomes)
   const blind: unknown[] = []
-  // A client that matches answers by their order decodes nonsense, or another body, if one is missing.
+  // The client matches responses to requests by order. If a response is missing, it decodes garbage
+  // or the response to another request.
   found.forEach((outcome, i) => {
     const { api, shows, expected } = all[i]!
     const seen = outcome.kind === 'reply' ? shows(outcome.body) : outcome.kind
@@ -49,7 +51,7 @@ export async function pipelined(trial: Trial): Promise<void> {
   await broker.stop()
 }
 
-/** Ten requests about one topic, from its creation to its end. */
+/** Returns ten requests that take one topic from creation to deletion. */
 function story(i: number): Step[] {
   const name = `story-${i}`
   const records = batch([{ key: 'k', value: `value ${i}` }])

@@ -1,4 +1,4 @@
-// samsa/streams of the last release that ran on kafkajs, built from this repository's history.
+// Builds samsa/streams from Git history, at the last release that was based on kafkajs.
 import { execFile } from 'node:child_process'
 import { symlinkSync } from 'node:fs'
 import path from 'node:path'
@@ -11,7 +11,7 @@ export const RELEASE = 'cef1a64'
 
 const run = promisify(execFile)
 
-/** Resolves with the URL of its module, which is removed when the trial ends. */
+/** Resolves with the URL of the built module, which is removed when the trial ends. */
 export async function releasedStreams(trial: Trial): Promise<string> {
   const directory = trial.directory()
   const archive = path.join(directory, 'source.tar')

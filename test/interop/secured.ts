@@ -1,5 +1,5 @@
-// TLS and logins for a whole cluster of the harness: the settings of its nodes, and how its clients come in. They
-// find it in the variables that `samsa run` sets, too.
+// Configures TLS and SASL for a test cluster and its clients. Clients in child processes get their
+// settings from the same environment variables that `samsa run` sets.
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { systemClock } from '../../base/clock.ts'
@@ -14,11 +14,11 @@ const MODULE = 'org.apache.kafka.common.security.plain.PlainLoginModule required
 const CLIENT = 'username="alice" password="secret"'
 
 export interface Login {
-  /** SASL_SSL on each listener, also between nodes. */
+  /** Node settings that enable SASL_SSL on every listener, including those between nodes. */
   readonly set: readonly string[]
-  /** Of clients in this process. */
+  /** The authenticating `Network` for clients in this process. */
   readonly network: Network
-  /** Properties of librdkafka. */
+  /** The client properties for librdkafka. */
   readonly properties: Readonly<Record<string, string>>
 }
 

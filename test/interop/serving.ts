@@ -1,11 +1,13 @@
-// How long a broker takes from the start of its process to the first answers that a client can use.
+// Measures the time from the start of a broker's process until it can serve clients.
 import type { Endpoint } from '../apache/cluster.ts'
 import { RawClient } from '../oracle/raw-client.ts'
 import { sleep } from '../kit/until.ts'
 import { answer, list } from './ask.ts'
 
-/** Asks until Metadata shows a leader for each partition of these topics and a Fetch of the first
- * topic's partitions succeeds; resolves with the milliseconds since `from`. */
+/**
+ * Polls until Metadata shows a leader for each partition of these topics and a Fetch of the first
+ * topic's partitions succeeds. Resolves with the milliseconds since `from`.
+ */
 export async function untilServing(
   endpoint: Endpoint,
   topics: readonly string[],

@@ -1,6 +1,6 @@
-// Java's share consumers on three nodes, whose acknowledgements are refused: because the leader is
-// killed, and because it cannot reach the share coordinator. A record of a refused acknowledgement comes
-// again, or __share_group_state holds it as acknowledged.
+// Checks Java share consumers on three nodes when acknowledgements fail, either because the leader
+// is killed or because it cannot reach the share coordinator. After a failed acknowledgement, the
+// record must be redelivered, unless __share_group_state has it as acknowledged.
 import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { decodeShareRecord } from '../../src/broker/coordinator/share/record-codec.ts'
@@ -31,7 +31,7 @@ export const shareKills: Check = {
   about: 'a share group on three nodes, which are killed in turn (--minutes=N, 1 by default)',
   async run(trial) {
     requireTool('java', ['-version'])
-    // The whole history stays in the log.
+    // Postpone pruning, so that __share_group_state keeps its full history.
     const nodes = await SamsaCluster.start(trial, [
       'share.coordinator.state.topic.prune.interval.ms=86400000',
     ])
@@ -84,7 +84,10 @@ async function judge(
   trial.figure('of those never delivered again', unconfirmed.length)
 }
 
-/** As `partition,offset`: what a node's copy of __share_group_state has ever called acknowledged. */
+/**
+ * Returns every `partition,offset` that a node's replica of __share_group_state has ever recorded
+ * as acknowledged.
+ */
 function acknowledgedOnDisk(directory: string): Set<string> {
   const found = new Set<string>()
   const segments = readdirSync(directory, { recursive: true, encoding: 'utf8' }).filter((name) =>
@@ -110,7 +113,7 @@ export const shareCutOff: Check = {
     requireTool('java', ['-version'])
     requireKcat()
     const nodes = await RelayedNodes.start(trial)
-    // Without followers the leader gives out records while it is cut off.
+    // With no followers, the leader can still deliver new records while it is cut off.
     const topics = [{ name: TOPIC, numPartitions: PARTITIONS, replicationFactor: 1, configs: [] }]
     await ask(nodes.endpoint(1), 'CreateTopics', 5, { topics, timeoutMs: 30_000 })
     await configureGroup(nodes.endpoint(1), FROM_THE_START)
@@ -124,8 +127,9 @@ export const shareCutOff: Check = {
       placesOf([consumer], event).has(`${partition},${offset}`)
     await write('first')
     await until('the first record', HEAL_MS, () => has('accepted', 0))
-    // Locks last 30 s, and the leader tries for 26 s: the time of the first lock ends meanwhile, that
-    // of the second one after the refusal.
+    // Acquisition locks last 30 s, and the leader retries the state write for 26 s. With this
+    // delay, the first record's lock timeout falls within the retries, and the second record's
+    // comes after the acknowledgement has failed.
     await sleep(6000)
     nodes.cut({ node: leader, listeners: ['BROKERS'], how: 'refusing' })
     await write('second')

@@ -1,6 +1,7 @@
-// A share group of Java's KafkaShareConsumer under load: members are killed, records released and rejected at
-// random. Each record ends accepted or given up, none comes again whose acceptance was confirmed, and those
-// that nobody can use are in the dead letter topic.
+// Checks a share group of Java's KafkaShareConsumer under load, while members are killed and
+// records are released and rejected at random. Every record must end up accepted or archived. No
+// record may be redelivered after its acceptance was confirmed, and the records that no member can
+// process must be in the dead letter topic.
 import path from 'node:path'
 import { below, seededRandom } from '../../base/random.ts'
 import { hostPort } from '../apache/apache.ts'
@@ -18,7 +19,7 @@ export const GROUP = 'workers'
 const DEAD_LETTERS = 'dlq.work'
 const PARTITIONS = 4
 const MEMBERS = 3
-/** One of so many records is of no use to anybody. */
+/** One in this many records cannot be processed by any member. */
 const BAD_ONE_OF = 500
 const CONFIG = {
   'errors.deadletterqueue.auto.create.topics.enable': 'true',
@@ -80,7 +81,10 @@ export async function configureGroup(
   if (refused.length > 0) throw new Error(`settings refused: ${JSON.stringify(refused)}`)
 }
 
-/** Gives all members that ever were, when everything is settled. */
+/**
+ * Runs the workload until every record is accepted or archived. Returns all members, including the
+ * killed ones.
+ */
 async function work(trial: Trial, broker: Cluster, count: number): Promise<Child[]> {
   const random = seededRandom(Number(trial.settings.get('seed') ?? 1))
   const program = path.resolve('test/interop/java/ShareMember.java')
@@ -112,7 +116,7 @@ async function work(trial: Trial, broker: Cluster, count: number): Promise<Child
   return members
 }
 
-/** Records behind the group's start, as its coordinator knows it. */
+/** Returns the group's total lag as its coordinator reports it, or Infinity if it is unknown. */
 async function unsettled(at: Endpoint): Promise<number> {
   const groups = [{ groupId: GROUP, topics: null }]
   const reply = await ask(at, 'DescribeShareGroupOffsets', 1, { groups })
@@ -139,7 +143,10 @@ async function valuesOf(broker: Cluster, topic: string): Promise<ReadonlySet<str
 
 export type Place = readonly [partition: number, offset: number]
 
-/** What the members have reported, held against each other by the clock of this machine. */
+/**
+ * Summarizes the members' events. It compares their timestamps, which all come from this machine's
+ * clock, to find records that were redelivered after their acceptance was confirmed.
+ */
 export function storyOf(members: readonly Child[]) {
   const confirmedAt = new Map<string, number>()
   for (const { at, records } of members.flatMap((member) => member.of('accepted'))) {

@@ -1,5 +1,5 @@
-// Loaded into the broker by --require: says at its end how long its event loop was held up, and what
-// it has cost.
+// Loaded into the broker with --require. On exit, it prints how long the event loop was blocked and
+// how much CPU time the process used.
 const { monitorEventLoopDelay } = require('node:perf_hooks')
 const delay = monitorEventLoopDelay({ resolution: 1 })
 delay.enable()

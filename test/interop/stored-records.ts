@@ -1,5 +1,5 @@
-// Acknowledged records stay and deleted ones stay deleted: across a restart with reused sequence
-// numbers, across a move between log directories, and when a segment is damaged.
+// Checks that acknowledged records are kept and deleted records stay deleted: across a restart with
+// reused sequence numbers, across a move between log directories, and when a segment is damaged.
 import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { hostPort } from '../apache/apache.ts'
@@ -98,7 +98,7 @@ async function damage(trial: Trial): Promise<void> {
   const broker = await start(trial, place, 'samsa')
   await createTopics(place.endpoint, [TOPIC], 1, { 'segment.bytes': '1048576' })
   for (let i = 0; i < 12; i++) await produce(place.endpoint, [`${i}:${LARGE}`])
-  // Otherwise the records are served from memory.
+  // Restart the broker, because it would otherwise serve the records from memory.
   await broker.end('stop')
   await start(trial, place, 'samsa')
   const segment = path.join(place.dataDir, `${TOPIC}-0`, '00000000000000000000.log')

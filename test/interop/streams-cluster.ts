@@ -1,6 +1,8 @@
-// samsa/streams on three nodes as processes of their own, two instances with transactions and two
-// without, while leaders are moved and nodes are killed. No result is missing; with transactions none
-// is there twice and every count is exact. `--minutes=M` (1) is how long, `--seed=N` chooses the faults.
+// Checks samsa/streams on a three-node cluster while partition leaders are moved and nodes are
+// killed. Four instances run as processes, two with transactions and two without. No result may be
+// missing. With transactions, no result may be duplicated and every count must be exact.
+//
+// `--minutes=M` sets the duration (default: 1). `--seed=N` selects the sequence of faults.
 import { systemClock } from '../../base/clock.ts'
 import { below, seededRandom } from '../../base/random.ts'
 import { type Client, connectClient } from '../../src/client/index.ts'
@@ -43,7 +45,10 @@ export const streamsCluster: Check = {
   },
 }
 
-/** Also the leaders of changelogs, repartition topics and coordinators move. */
+/**
+ * Kills nodes and moves partition leaders at random, including the leaders of changelog topics,
+ * repartition topics and the coordinators' internal topics.
+ */
 async function disturb(trial: Trial, nodes: SamsaCluster, client: Client): Promise<void> {
   const seed = Number(trial.settings.get('seed') ?? 1)
   const random = seededRandom(seed)
@@ -55,7 +60,7 @@ async function disturb(trial: Trial, nodes: SamsaCluster, client: Client): Promi
     for (let round = 0; round < 12; round++) {
       const { name, partitions } = topics[below(random, topics.length)]!
       const partition = below(random, partitions.length)
-      // A replica may have left the ISR since the look at the cluster.
+      // The move can fail, because the replica may have left the ISR since `whole` returned.
       await moveLeader(client, { topic: name!, partition, to: 1 + below(random, 3) }).then(
         () => moves++,
         () => undefined,

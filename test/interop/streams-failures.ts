@@ -1,5 +1,5 @@
-// An application of samsa/streams whose functions throw for some results, as a process of its own.
-// The healthy results must all arrive. `--brokers=HOST:PORT` uses an existing, fresh cluster.
+// Checks a samsa/streams application, in its own process, whose functions throw for some results.
+// All other results must arrive. `--brokers=HOST:PORT` uses an existing, empty cluster.
 import path from 'node:path'
 import { Codecs } from '../../protocol/records/index.ts'
 import { createTopics } from '../../src/client/admin.ts'

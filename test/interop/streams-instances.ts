@@ -1,5 +1,6 @@
-// Instances of samsa/streams come and go on one broker: those of an earlier release beside today's, and
-// some that are killed or stand still. `--brokers=HOST:PORT` takes a fresh cluster of any make instead.
+// Checks samsa/streams on one broker while instances join and leave. Instances of an earlier
+// release run alongside current ones, and some instances are killed or paused.
+// `--brokers=HOST:PORT` uses an existing, empty cluster of any Kafka implementation instead.
 import path from 'node:path'
 import { systemClock } from '../../base/clock.ts'
 import { below, seededRandom } from '../../base/random.ts'
@@ -29,7 +30,7 @@ import {
 import { HEAL_MS } from './samsa-cluster.ts'
 import type { Check, Trial } from './trial.ts'
 
-/** The least that brokers allow. */
+/** The lowest session timeout that brokers allow by default. */
 const SESSION = { sessionTimeoutMs: 6000 }
 const COST_RECORDS = 30_000
 const COST_ROUNDS = 3
@@ -48,7 +49,8 @@ export const streamsUpgrade: Check = {
     }
     const stopSending = sendNumbers(client, NAMES)
     const seats = [await start(old), await start(old)]
-    // The member that stays leads the group: old leads new, new leads old, new leads new.
+    // The member that stays becomes the group leader. This covers an old leader with a new member,
+    // a new leader with an old member, and two new members.
     for (const [turn, options] of [today, old, today, today].entries()) {
       const leaving = seats[turn % 2]!
       expectAlive(trial, leaving)
@@ -83,7 +85,7 @@ export const streamsKills: Check = {
       await instances[victim]!.kill()
       instances[victim] = start()
     }
-    // One that wakes up after its session believes that it still has its tasks.
+    // An instance that resumes after its session has expired still believes that it owns its tasks.
     await untilShared(client, 'exact')
     for (const instance of instances) await instance.first('working', HEAL_MS)
     instances[0]!.pause()
@@ -152,7 +154,7 @@ export const streamsState: Check = {
     const send = async (from: number, before: number) => {
       for (let first = from; first < before; first += 10_000) {
         const records = Array.from({ length: Math.min(10_000, before - first) }, (_, i) => {
-          // In no order: rising keys would be the easy case.
+          // Scatter the keys, because ascending keys would be the easy case.
           return { key: Buffer.from(`${Math.imul(first + i, 2654435761)}`), value: Buffer.of() }
         })
         await produce(client, 'large-in', records)
@@ -218,14 +220,14 @@ async function create(client: Client, names: readonly string[]): Promise<void> {
   for (const name of topics) await client.topic(name, true)
 }
 
-/** How many partitions each member of a stable group has. */
+/** Returns how many partitions each member has, or an empty list if the group is not stable. */
 async function sharesOf(client: Client, groupId: string): Promise<number[]> {
   const group = await describeGroup(client, groupId)
   if (group?.state !== 'Stable') return []
   return group.members.map(({ assigned }) => assigned.flatMap((one) => one.partitions).length)
 }
 
-/** Each of two members has half of the input and half of the repartition topic. */
+/** Waits until two members each own half of the input topic and half of the repartition topic. */
 function untilShared(client: Client, groupId: string): Promise<void> {
   return until(`two members of ${groupId} to share its tasks`, HEAL_MS, async () => {
     return (await sharesOf(client, groupId)).join() === [PARTITIONS, PARTITIONS].join()

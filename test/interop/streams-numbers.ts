@@ -1,5 +1,5 @@
-// What the checks of samsa/streams share: instances of node/numbers.mjs, the numbers that they are
-// sent, and the judgement of their results.
+// Shared code for the samsa/streams checks. It starts instances of node/numbers.mjs, produces
+// numbers for them, and verifies their results.
 import path from 'node:path'
 import { Codecs } from '../../protocol/records/index.ts'
 import { type Client, consume, Producer } from '../../src/client/index.ts'
@@ -9,7 +9,7 @@ import { HEAL_MS } from './samsa-cluster.ts'
 import type { Trial } from './trial.ts'
 
 export const PARTITIONS = 4
-/** As in numbers.mjs. */
+/** This must match numbers.mjs. */
 const KEYS = 97
 const NUMBERS_A_TICK = 10
 const TICK_MS = 50
@@ -21,16 +21,18 @@ export function topicsOf(name: string): string[] {
   return [`${name}-in`, `${name}-out`, `${name}-counts`]
 }
 
-/** `options` are those of numbers.mjs. */
+/** Starts an instance of numbers.mjs, and passes `options` to it. */
 export function startInstance(trial: Trial, brokers: string, name: Name, options = {}): Child {
   const program = path.resolve('test', 'interop', 'node', 'numbers.mjs')
   const words = [program, brokers, name, GUARANTEES[name], JSON.stringify(options)]
   return new Child(trial, name, process.execPath, words)
 }
 
-/** With `--state=disk` instances have a state directory and a standby; `--protocol=streams` chooses
- * the protocol of their group, whose standbys are the broker's affair. `--cache=BYTES` turns the
- * record cache on. */
+/**
+ * Returns the instance options that the command line selects. `--state=disk` gives each instance a
+ * state directory and a standby replica. `--protocol=streams` selects the streams group protocol,
+ * in which the broker decides the number of standbys. `--cache=BYTES` enables the record cache.
+ */
 export function stateOptions(trial: Trial): object {
   const groupProtocol = trial.settings.get('protocol') ?? 'classic'
   const bytes = trial.settings.get('cache')
@@ -49,7 +51,10 @@ export function expectAlive(trial: Trial, instances: readonly Child[]): void {
   trial.equal('instances that have stopped', reasons, [])
 }
 
-/** The function that it returns ends it, and resolves with how many numbers each topic has. */
+/**
+ * Starts producing numbers. The returned function stops it, and resolves with the number of records
+ * in each input topic.
+ */
 export function sendNumbers(client: Client, names: readonly string[]): () => Promise<number> {
   const producer = new Producer({ client })
   let [sent, acknowledged] = [0, 0]
@@ -68,7 +73,10 @@ export function sendNumbers(client: Client, names: readonly string[]): () => Pro
   }
 }
 
-/** No result is missing. With transactions none is there twice, and every count is exact. */
+/**
+ * Checks that no result is missing. With transactions, also checks that no result is duplicated and
+ * that every count is exact.
+ */
 export async function judge(trial: Trial, client: Client, name: Name, sent: number): Promise<void> {
   const numbers = Array.from({ length: sent }, (_, number) => number)
   const due = (key: number): number => numbers.filter((number) => number % KEYS === key).length

@@ -1,5 +1,5 @@
-// The taxi example as its README runs it: Debian's python3-kafka 2.0.2, four programs as printed in a
-// tutorial, the broker with its own defaults on a free port.
+// Checks the taxi example as its README describes it: four programs quoted from a tutorial,
+// Debian's python3-kafka 2.0.2, and a broker with default settings on a free port.
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { requirePython } from './prepare.ts'

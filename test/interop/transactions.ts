@@ -1,6 +1,7 @@
-// Transactions with five client libraries. Each program writes, commits and aborts, commits an offset in a
-// transaction, lets a second producer fence the first, and reads what is committed: once as with Apache Kafka 3.9,
-// once with transaction.version 2, which the newest Java client uses.
+// Checks transactions with five client libraries. Each program produces, commits and aborts,
+// commits an offset in a transaction, fences its first producer with a second one, and consumes the
+// committed records. The programs run twice: with transaction.version 0, as in Apache Kafka 3.9,
+// and with transaction.version 2, which the newest Java client uses.
 import path from 'node:path'
 import { hostPort } from '../apache/apache.ts'
 import type { Endpoint } from '../apache/cluster.ts'
@@ -57,7 +58,7 @@ function javaProgram(): string[] {
   return ['java', ...JVM, '-cp', libs, path.resolve('test/interop/java/Transactions.java')]
 }
 
-/** With the interpreter of the matrix, which has the library. */
+/** Returns a command that uses the matrix's Python interpreter, which has the library installed. */
 function pythonProgram(library: string, file: string): string[] {
   const [interpreter] = clients.find(({ name }) => name === library)!.prepare()
   return [interpreter!, '-B', path.resolve('test/interop/python', file)]

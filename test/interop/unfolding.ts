@@ -1,4 +1,5 @@
-// What batches that unfold to hundreds of megabytes cost the other clients: their longest wait, and memory.
+// Checks how batches that decompress to hundreds of megabytes affect the latency of other clients
+// and the broker's memory use.
 import { errorName } from '../../protocol/errors.ts'
 
 import { putVarint } from '../../protocol/records/varint.ts'
@@ -13,19 +14,19 @@ import type { Trial } from './trial.ts'
 
 const MEBIBYTE = 1_048_576
 const MAX_WAIT_MS = 50
-/** Besides the window of the decoder and what the batch was received in. */
+/** The memory growth allowed in addition to the decoder's window and the receive buffers. */
 const MAX_GROWTH = 30e6
-/** The largest block of zstd. */
+/** The maximum size of a zstd block. */
 const BLOCK = 128 * 1024
 const CODECS = ['gzip', 'snappy', 'lz4', 'zstd']
 
-/** One record in a zstd frame of blocks that each repeat one byte: four bytes for 128 KB. */
+/** Builds a zstd frame that holds one record. Its RLE blocks each encode 128 KB in four bytes. */
 function repeated(megabytesLong: number, windowLog: number): Buffer {
   const count = (megabytesLong * MEBIBYTE) / BLOCK
   const value = count * BLOCK
   const record = Buffer.alloc(32)
   let end = putVarint(record, 0, value + 16)
-  // Attributes, timestamp, offset; no key.
+  // The attributes, timestamp delta and offset delta are 0. The key length is -1 (zigzag 1).
   record[end + 3] = 1
   end = putVarint(record, end + 4, value)
   const frame = Buffer.alloc(9 + end + 4 * count)
@@ -43,7 +44,7 @@ function repeated(megabytesLong: number, windowLog: number): Buffer {
 interface Case {
   readonly what: string
   readonly records: Buffer
-  /** How far back its decoder has to look. */
+  /** The size of the window that the decoder needs for this batch. */
   readonly windowBytes: number
 }
 
@@ -53,7 +54,7 @@ export async function unfolding(trial: Trial): Promise<void> {
   await createTopics(broker.bootstrap, ['large', 'small'], 1)
   const other = await RawClient.open(broker.bootstrap)
   const all = cases()
-  // Its compilers are through with both paths.
+  // Warm up the broker's JIT for both the large and the small requests.
   await longestWait(other, (await prepared(broker, all[0]!.records))())
   const calm = await longestWait(other, new Promise((resolve) => setTimeout(resolve, 2000)))
   trial.figure('longest wait of a producer alone, ms', calm.toFixed(1))
@@ -91,7 +92,10 @@ function cases(): Case[] {
   return [...fine, ...tooLarge]
 }
 
-/** Sends it when it is called: what the other client waits for is the broker, not who encodes. */
+/**
+ * Encodes the request in advance and returns a function that sends it, so that the encoding time
+ * does not count towards the other client's latency.
+ */
 async function prepared(broker: Cluster, records: Buffer): Promise<() => Promise<string>> {
   const client = await RawClient.open(broker.bootstrap)
   const topicData = [{ name: 'large', partitionData: [{ index: 0, records }] }]
@@ -106,7 +110,7 @@ async function prepared(broker: Cluster, records: Buffer): Promise<() => Promise
   }
 }
 
-/** Milliseconds that one small write took at most, until `end`. */
+/** Sends small Produce requests until `end` settles, and returns the highest latency in ms. */
 async function longestWait(client: RawClient, end: Promise<unknown>): Promise<number> {
   const state = { isOver: false }
   const settled = end.finally(() => (state.isOver = true))

@@ -1,6 +1,7 @@
-// Connections as they really come, to every port that Samsa opens: health checks, clients that stop in
-// the middle of a handshake, half-closed sockets, silent ones. None of them closes its own socket after
-// it has ended its side or stopped, so whatever gives the descriptors back is Samsa.
+// Checks that no port of Samsa leaks connections. It simulates the visitors that real servers get:
+// health checks, clients that stop in the middle of a handshake, half-closed sockets and silent
+// connections. A visitor that has half-closed or gone silent never closes its own socket, so only
+// Samsa can release the file descriptors.
 import { once } from 'node:events'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { connect, type Socket } from 'node:net'
@@ -17,11 +18,17 @@ import { megabytes, residentBytes } from './process.ts'
 import type { Trial } from './trial.ts'
 
 const VISITS_PER_MINUTE = 500
-/** Three times what Samsa allows for a handshake or a request. */
+/** Three times Samsa's timeout for a handshake or a request. */
 const DRAIN_MS = 90_000
-/** A visitor that has stopped is closed by its idleness where a port has no handshake. */
+/**
+ * The value of `connections.max.idle.ms`. On a port without a handshake, this timeout closes the
+ * connection of a silent visitor.
+ */
 const IDLE_MS = 30_000
-/** Between the third and the last quarter of the play. A socket that stays costs 10 to 50 kB. */
+/**
+ * The memory growth allowed between the third and the last quarter of the run. A leaked socket
+ * costs 10 to 50 kB.
+ */
 const MAX_GROWTH_BYTES = 4e6
 
 const request = (api: string, version: number, body: Parameters<typeof encodeRequest>[2]): Buffer =>
@@ -31,7 +38,7 @@ const SASL = [
   request('SaslHandshake', 1, { mechanism: 'PLAIN' }),
   request('SaslAuthenticate', 1, { authBytes: Buffer.from('\0alice\0secret') }),
 ]
-/** MQTT 3.1.1 with a keep-alive of ten seconds and no client id, as alice. */
+/** An MQTT 3.1.1 CONNECT packet for user alice, with a 10 s keep-alive and no client ID. */
 const CONNECT = Buffer.from('101b00044d51545404c2000a00000005616c6963650006736563726574', 'hex')
 const get = (target: string): Buffer =>
   Buffer.from(`GET ${target} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n`)
@@ -43,11 +50,11 @@ interface Port {
   readonly name: string
   readonly port: number
   readonly hasTls?: boolean
-  /** What a proper client sends at first, each part behind the answer to the one before. */
+  /** A well-behaved client's first requests. Each is sent after the previous one's response. */
   readonly opening: readonly Buffer[]
-  /** Of the answer to the last of them. */
+  /** The pattern that the response to the last opening request must match. */
   readonly answer?: RegExp
-  /** A second way to stop in the middle. */
+  /** An incomplete request, which gives visitors a second way to stop in the middle. */
   readonly torso?: Buffer
 }
 
@@ -102,14 +109,17 @@ export async function visitors(trial: Trial): Promise<void> {
     const quarters = quartersOf(resident[i]!)
     trial.figure('RSS in the four quarters', quarters.map(megabytes).join(', '))
     const growth = quarters[3]! - quarters[2]!
-    // In a shorter play the heap has not reached its size.
+    // In a shorter run, the heap has not yet reached its steady size.
     if (minutes >= 10)
       trial.expect(`${name}: memory has stopped growing`, growth < MAX_GROWTH_BYTES)
   }
   for (const port of ports) trial.expect(`${port.name} still serves`, await serves(port))
 }
 
-/** `open` holds the kind of each visit whose connection Samsa has not closed yet. */
+/**
+ * Runs the visits. In the result, `open` maps each connection that Samsa has not closed yet to its
+ * kind of visit.
+ */
 async function play(trial: Trial, ports: readonly Port[], minutes: number) {
   const kinds = STAGES.flatMap((stage) =>
     Object.entries(LEAVES).flatMap(([how, leave]) =>
@@ -147,7 +157,7 @@ interface Visit {
   readonly closed: () => void
 }
 
-/** Plays a client up to its stage; resolves with the socket that it speaks on. */
+/** Acts as a client up to the given stage. Resolves with the TCP or TLS socket that it uses. */
 async function advance(tcp: Socket, { port, stage, hello, closed }: Visit): Promise<Socket> {
   await once(tcp, 'connect')
   if (stage === 'half a TLS hello') tcp.write(hello.subarray(0, hello.length >> 1))
@@ -171,13 +181,13 @@ async function exchange(socket: Socket, bytes: Buffer): Promise<string> {
 }
 
 async function secured(socket: Socket): Promise<Socket> {
-  // Whose certificate it is does not matter here.
+  // The server's identity does not matter for this check.
   const top = connectTls({ socket, rejectUnauthorized: false })
   await once(top, 'secureConnect', { signal: AbortSignal.timeout(DRAIN_MS) })
   return top
 }
 
-/** The first bytes of a real client. */
+/** Returns the ClientHello of a real TLS client. */
 function tlsHello(): Promise<Buffer> {
   return new Promise((resolve) => {
     const socket = new Duplex({ read: () => undefined, write: (bytes) => resolve(bytes) })
@@ -200,7 +210,10 @@ async function serves({ port, hasTls, opening, answer = /[^]/ }: Port): Promise<
   }
 }
 
-/** A broker with every kind of listener, a plain one for MQTT without TLS, a console and a lab. */
+/**
+ * Starts a broker with every kind of listener, a second broker for MQTT without TLS, a console and
+ * a lab.
+ */
 async function startAll(trial: Trial) {
   const home = trial.directory()
   const numbers: number[] = []
@@ -276,7 +289,7 @@ function descriptorsOf(pid: number): number {
   return readdirSync(`/proc/${pid}/fd`).length
 }
 
-/** The median of each. */
+/** Splits the samples into four quarters, and returns the median of each. */
 function quartersOf(samples: readonly number[]): number[] {
   const length = Math.floor(samples.length / 4)
   return [0, 1, 2, 3].map((i) => median(samples.slice(i * length, (i + 1) * length)))
