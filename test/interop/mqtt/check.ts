@@ -1,5 +1,5 @@
-// MQTT with real programs: the clients of five languages, and fleets of devices under which everything is
-// killed. `--scenario=TEXT` plays the parts with that in their name.
+// Checks MQTT with real clients in five languages, and with fleets of devices while the servers are
+// killed and restarted. `--scenario=TEXT` runs only the parts whose names contain TEXT.
 import { runProgram } from '../../kit/program.ts'
 import { requireInstalled, requireKcat, requirePython } from '../prepare.ts'
 import type { Check, Trial } from '../trial.ts'

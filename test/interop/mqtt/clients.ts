@@ -1,8 +1,13 @@
-// Real MQTT clients on Samsa's own port, in 3.1.1 and 5. Each program is run twice. `before`: its clients
-// connect with a kept session, subscribe to clients/NAME/cmd, publish `hello` with QoS 2 to clients/NAME/up,
-// and leave. `after`, when Samsa was killed and kcat has written a command: they connect again and take it.
-// Subscription and command have QoS 2, so each client first responds to the PUBREL packets of a restored session.
-// In MQTT 5 both messages have a user property `trace`. Each client prints a line of JSON.
+// Checks real MQTT 3.1.1 and MQTT 5 clients against Samsa's own MQTT port. Each program runs twice:
+//
+// - `before`: its clients connect with a persistent session, subscribe to clients/NAME/cmd, publish
+//   `hello` with QoS 2 to clients/NAME/up, and disconnect.
+// - `after`: once Samsa has been killed and restarted and kcat has produced a command, the clients
+//   reconnect and receive the command.
+//
+// The subscription and the command use QoS 2, so each client first responds to the PUBREL packets
+// of a restored session. In MQTT 5, both messages have the user property `trace`. Each client
+// prints one line of JSON.
 import path from 'node:path'
 import { requireTool } from '../../apache/libs.ts'
 import { programOutput, runProgram } from '../../kit/program.ts'
@@ -100,7 +105,10 @@ export async function clients(trial: Trial): Promise<void> {
   }
 }
 
-/** A request of MQTT 3.1.1 does not say where its answer goes: `usual` does. */
+/**
+ * Replies to a request through Kafka. An MQTT 3.1.1 request has no response topic, so its reply
+ * goes to `usual`.
+ */
 async function answer(kcat: Kcat, offset: number, usual: string): Promise<void> {
   const [value, ...headers] = (await kcat(`-C -t questions -o ${offset} -c 1 -f %s,%h`)).split(',')
   const header = value!.endsWith('5')

@@ -1,6 +1,6 @@
-// MQTT devices (paho) that lose what they are connected to. Everything is killed or stopped under them,
-// and every message has to be in Kafka at the end, in the order of its device. They send by themselves, or
-// answer commands that kcat writes to Kafka. The reader is kcat.
+// Checks that a fleet of MQTT devices (paho) loses no messages while the servers are killed or
+// stopped. In the end, every message must be in Kafka, in order for each device. The devices either
+// publish on their own or respond to commands that kcat produces. kcat also reads the results.
 import path from 'node:path'
 import { programOutput } from '../../kit/program.ts'
 import { Child } from '../child.ts'
@@ -13,15 +13,18 @@ const DEVICES = 20
 const MESSAGES = 5000
 export const ALL_MESSAGES = DEVICES * MESSAGES
 const TOPIC = 'fleet'
-/** The first one also matches the commands: one that came back would be found among the answers. */
+/**
+ * The first route also matches the commands, so a command that looped back into Kafka would show up
+ * among the responses.
+ */
 const ROUTES = [`fleet/+/+ => ${TOPIC} key={1}`, 'fleet/{key}/cmd <= commands']
 const PATIENCE_MS = 600_000
-/** Seconds that messages may take from Mosquitto to Kafka. */
+/** How many times to poll, once a second, for messages to get from Mosquitto to Kafka. */
 const LOOKS = 120
 
 interface Fleet {
   readonly devices: Child
-  /** Settles while the messages of about this share of all are on their way. */
+  /** Resolves at roughly this fraction of all messages, while messages are still in flight. */
   reach(share: number): Promise<void>
 }
 
@@ -32,7 +35,10 @@ export const sending: StartFleet = (trial, { port }) => {
   return Promise.resolve({ devices, reach: (share) => counted(devices, share * ALL_MESSAGES) })
 }
 
-/** The commands are written share by share: else they would all have left Kafka before the first kill. */
+/**
+ * Devices that respond to commands. The commands are produced in portions, because otherwise they
+ * would all be delivered before the first kill.
+ */
 export const answering: StartFleet = async (trial, { port, kafka }) => {
   const devices = start(trial, 'obedient.py', port)
   await devices.first('subscribed', PATIENCE_MS)
@@ -75,7 +81,7 @@ export async function behindMosquitto(
   await fleet.reach(0.4)
   await samsa.killAndStart()
   await fleet.reach(0.6)
-  // It writes down what it holds; killed, it would forget it.
+  // Stop Mosquitto cleanly, so that it saves its queued messages. SIGKILL would lose them.
   await mosquitto.stop()
   await mosquitto.start()
   await fleet.reach(0.8)
@@ -104,7 +110,7 @@ async function judge(trial: Trial, fleet: Fleet, kafka: number): Promise<void> {
     trial.figure('commands that came twice', Number(twice))
   }
   let found = await read(kafka)
-  // What the devices know to be in Mosquitto may still be on its way.
+  // Messages that Mosquitto has acknowledged may still be on their way to Kafka.
   for (let looks = 0; looks < LOOKS && !isWhole(found); looks++) {
     await sleep(1000)
     found = await read(kafka)
@@ -129,7 +135,7 @@ function isWhole(found: ReadonlyMap<string, readonly number[]>): boolean {
   return [...found.values()].every((numbers) => new Set(numbers).size === MESSAGES)
 }
 
-/** The numbers of each device in their order: they have one key, so they are in one partition. */
+/** Returns each device's numbers in log order. They share a key, so they are in one partition. */
 async function read(kafka: number): Promise<Map<string, number[]>> {
   const args = ['-b', `127.0.0.1:${kafka}`, '-m', '60', '-C', '-t', TOPIC, '-e', '-q']
   const printed = await programOutput('kcat', [...args, '-o', 'beginning', '-f', '%k %s %h\n'])

@@ -1,4 +1,4 @@
-// A Mosquitto that bridges to Samsa's own port in both directions, with its default settings.
+// Checks a two-way Mosquitto bridge, with default settings, to Samsa's own MQTT port.
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { stablePort } from '../../apache/port.ts'

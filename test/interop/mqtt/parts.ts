@@ -1,5 +1,5 @@
-// What carries the messages of devices, as processes that are killed and started again: Samsa with its
-// own MQTT port, or Mosquitto with `samsa mqtt` and Samsa behind it.
+// Runs the servers that carry the devices' messages as processes that can be killed and restarted:
+// either Samsa with its own MQTT port, or Mosquitto connected to Samsa through `samsa mqtt`.
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { stablePort } from '../../apache/port.ts'
@@ -42,7 +42,7 @@ export async function startBehindMosquitto(
   return { kafka, port, samsa, mosquitto, bridge }
 }
 
-/** A program that is started several times with the same words. */
+/** A program that can be restarted with the same command line. */
 export class Part {
   readonly #logFile: string
   readonly #isReady: RegExp

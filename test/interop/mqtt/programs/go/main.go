@@ -1,4 +1,5 @@
-// sleeper PORT before|after, with both Go clients of paho: see clients.ts.
+// Runs the scenario in mqtt/clients.ts with both of paho's Go clients.
+// Usage: sleeper PORT before|after
 package main
 
 import (

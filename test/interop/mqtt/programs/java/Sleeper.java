@@ -1,4 +1,5 @@
-// Sleeper PORT before|after, with the clients of paho and HiveMQ: see clients.ts.
+// Runs the scenario in mqtt/clients.ts with the Java clients of paho and HiveMQ.
+// Usage: Sleeper PORT before|after
 import static com.hivemq.client.mqtt.MqttGlobalPublishFilter.ALL;
 import static com.hivemq.client.mqtt.datatypes.MqttQos.EXACTLY_ONCE;
 

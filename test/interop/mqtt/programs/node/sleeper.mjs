@@ -1,4 +1,5 @@
-// sleeper.mjs MODULES PORT before|after, with MQTT.js: see clients.ts.
+// Runs the scenario in mqtt/clients.ts with MQTT.js.
+// Usage: sleeper.mjs MODULES PORT before|after
 import { createRequire } from 'node:module'
 import path from 'node:path'
 

@@ -1,6 +1,7 @@
-# MQTT devices (paho): devices.py PORT DEVICES MESSAGES. Each publishes the numbers from 0 on to
-# fleet/NAME/seq with QoS 1, connects again when it has to, and ends when every number is acknowledged.
-# Prints JSON lines: how many are acknowledged, and at the end how often a device had to connect.
+# Simulates MQTT devices (paho). Each publishes numbers, counting up from 0, to fleet/NAME/seq with
+# QoS 1. It reconnects when necessary, and stops when every number is acknowledged. Prints JSON
+# lines with the number of acknowledged messages and, at the end, the total number of connections.
+# Usage: devices.py PORT DEVICES MESSAGES
 import json
 import sys
 import threading
@@ -41,7 +42,8 @@ class Device:
     def run(self):
         self.client.connect_async("127.0.0.1", port, keepalive=30)
         self.client.loop_start()
-        # paho may send a message that is published during CONNACK before those that it has queued.
+        # Wait for CONNACK. paho may send a message that is published while it handles CONNACK ahead
+        # of the messages that it has already queued.
         self.connected.wait()
         for number in range(messages):
             self.room.acquire()

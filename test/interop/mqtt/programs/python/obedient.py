@@ -1,6 +1,8 @@
-# MQTT devices (paho) that answer commands: obedient.py PORT DEVICES COMMANDS. Every second one speaks MQTT 5.
-# Each subscribes once, with a session that is kept, to fleet/NAME/cmd, and publishes each command to
-# fleet/NAME/seq. Prints JSON lines: how many different commands have come, and at the end what was wrong.
+# Simulates MQTT devices (paho) that respond to commands. Every second device uses MQTT 5. Each
+# subscribes once to fleet/NAME/cmd with a persistent session, and republishes each command to
+# fleet/NAME/seq. Prints JSON lines with the number of distinct commands received and, at the end,
+# any problems that the devices detected.
+# Usage: obedient.py PORT DEVICES COMMANDS
 import json
 import sys
 import time

@@ -1,4 +1,5 @@
-# sleeper.py PORT before|after, with paho: see clients.ts.
+# Runs the scenario in mqtt/clients.ts with paho's Python client.
+# Usage: sleeper.py PORT before|after
 import json
 import queue
 import sys
