@@ -1,4 +1,5 @@
-// Clients log in over SASL_SSL at Samsa and at Apache Kafka, and are refused by both with the same words.
+// Checks that clients authenticate over SASL_SSL with both Samsa and Apache Kafka, and that they
+// report the same errors when either broker rejects them.
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { systemClock } from '../../../base/clock.ts'
@@ -30,7 +31,7 @@ interface Files {
   readonly expired: string
   readonly ca: string
   readonly otherCa: string
-  /** Signed the expired certificate. */
+  /** The CA certificate that signed the expired certificate. */
   readonly oldCa: string
 }
 
@@ -47,7 +48,7 @@ interface Case {
   readonly isRefused: boolean
 }
 
-/** Users that lack one right, with their ACLs. */
+/** Users that each lack a permission, with their ACLs. */
 const LACKING = {
   'make topics': { user: 'eve', acls: [] },
   write: { user: 'reader', acls: [['--operation=Create', '--operation=Read', '--topic=*']] },
@@ -129,11 +130,11 @@ function judge(
   const shown = ({ ...said }: Said): string =>
     'error' in said ? plain(said.error) : said.read.join()
   trial.equal(what, shown(ours), shown(apaches))
-  // Both could be wrong in the same way.
+  // Also check the expected outcome, because both brokers could be wrong in the same way.
   trial.expect(`${what}: ${isRefused ? 'refused' : 'served'}`, 'error' in ours === isRefused, ours)
 }
 
-/** Without what differs between two runs at the same broker. */
+/** Masks the parts of an error message that vary between runs, such as ports and timestamps. */
 function plain(text: string): string {
   return text
     .replaceAll(/'localhost', \d+/g, 'BROKER')
@@ -163,7 +164,7 @@ function settingsOf(client: SecurityClient, each: Case, place: Place, files: Fil
 function certificates(directory: string): Files {
   const now = systemClock().now()
   const [fresh, other] = [ownCertificates(NAMES, now), ownCertificates(NAMES, now)]
-  // They last ten years.
+  // The certificates are valid for ten years, so these have expired.
   const old = ownCertificates(NAMES, now - 11 * YEAR_MS)
   const write = (name: string, text: string): string => {
     const file = path.join(directory, name)
@@ -179,7 +180,7 @@ function certificates(directory: string): Files {
   }
 }
 
-/** The same for both brokers. */
+/** Returns the listener and security settings that both brokers use. */
 function settings(files: Files, ports: { readonly good: number; readonly expired: number }) {
   const passwords = WITH_PASSWORD.map((user) => `user_${user}="secret"`).join(' ')
   const jaas = (mechanism: Mechanism): string =>
@@ -243,7 +244,7 @@ async function atApache(trial: Trial, files: Files): Promise<Place> {
   return placeOf({ ...cluster, bootstrap: { host: '127.0.0.1', port } }, ports)
 }
 
-/** With the users of SCRAM, and the ACLs. */
+/** Creates the SCRAM credentials and the ACLs, and returns the broker's addresses. */
 async function placeOf(
   { name, bootstrap }: Cluster,
   ports: { readonly good: number; readonly expired: number },
@@ -252,7 +253,7 @@ async function placeOf(
     const place = ['--bootstrap-server', hostPort(bootstrap)]
     return programOutput(process.execPath, ['bin/samsa', 'kafka', tool, ...place, ...words])
   }
-  // A request takes each user once.
+  // An AlterUserScramCredentials request can alter each user only once.
   for (const mechanism of ['SCRAM-SHA-256', 'SCRAM-SHA-512']) {
     const alice = ['--entity-type', 'users', '--entity-name', 'alice']
     await run('configs', '--alter', ...alice, '--add-config', `${mechanism}=[password=secret]`)

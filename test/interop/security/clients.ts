@@ -1,5 +1,5 @@
-// The clients of the check: how each is prepared and told what to do, and which mechanisms it has. All print one
-// line: what they read, or the error that their library reported.
+// The clients of the security check: how each is built and configured, and which SASL mechanisms it
+// supports. Each prints one line, with the values that it consumed or its library's error.
 import { readdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { apacheLibs, requireTool } from '../../apache/libs.ts'
@@ -13,16 +13,16 @@ const PROGRAMS = 'test/interop/security/programs'
 export const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'OAUTHBEARER'] as const
 export type Mechanism = (typeof MECHANISMS)[number]
 
-/** What a program is told. */
+/** The settings that are passed to a client program. */
 export interface Settings {
   /** HOST:PORT */
   readonly bootstrap: string
   readonly mechanism: Mechanism
   readonly user: string
   readonly password: string
-  /** An unsecured token of the user, for clients that make none. */
+  /** An unsecured JWT for the user, for clients that cannot create their own. */
   readonly token: string
-  /** File with the authority that the client trusts. */
+  /** The path of the CA certificate that the client trusts. */
   readonly ca: string
   readonly topic: string
   readonly group: string
@@ -32,13 +32,16 @@ export type Said = { readonly read: readonly string[] } | { readonly error: stri
 
 export interface SecurityClient {
   readonly name: string
-  /** Mechanisms with which it can log in nowhere, for this reason. */
+  /** The mechanisms with which the client fails against both brokers, each with the reason. */
   readonly lacks?: Partial<Record<Mechanism, string>>
-  /** Fetches and builds what it needs; returns how it is run. `file` is free for it. */
+  /**
+   * Fetches and builds the client, and returns a function that runs it. That function may write its
+   * settings to `file`.
+   */
   prepare(): (settings: Settings, file: string) => Promise<Said>
 }
 
-/** Seen at Apache Kafka 4.4, which checks it since CVE-2024-56128. */
+/** Observed with Apache Kafka 4.4, which verifies the nonce since the fix for CVE-2024-56128. */
 const OLD_NONCE = 'the librdkafka 2.0 of Debian repeats another nonce than it was sent'
 
 export const securityClients: readonly SecurityClient[] = [
@@ -58,7 +61,7 @@ export const securityClients: readonly SecurityClient[] = [
 
 type Run = ReturnType<SecurityClient['prepare']>
 
-/** Runs a program that reads its settings from a file of JSON. */
+/** Runs a program that reads its settings from a JSON file. */
 function withFile(command: readonly string[]): Run {
   const [program, ...words] = command
   return async (settings, file) => {
@@ -94,7 +97,7 @@ function go(command: string): Run {
 
 function java(): Run {
   const source = `${PROGRAMS}/java/Login.java`
-  // The client alone has no Jackson, which OAUTHBEARER needs.
+  // Use the broker's jars, because OAUTHBEARER needs Jackson and kafka-clients does not include it.
   const libs = apacheLibs('4.4.0')
   const classes = fetched('security-java', [source], (fresh) => {
     requireTool('javac', ['-version'])
@@ -128,7 +131,7 @@ function java(): Run {
   }
 }
 
-/** It creates no topics: the broker does, when it writes. */
+/** kcat cannot create topics, so it relies on automatic topic creation when it produces. */
 function kcat(): Run {
   requireKcat()
   return async ({ bootstrap, mechanism, user, password, ca, topic, group }) => {

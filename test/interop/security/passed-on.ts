@@ -1,5 +1,6 @@
-// A controller with an authorizer and a login, and a broker with neither for its clients: what an
-// anonymous client asks of the broker is decided with the rights of that client.
+// Checks that forwarded requests are authorized as the original client. The controller has an
+// authorizer and requires authentication, but the broker has neither for its clients. A request
+// that the broker forwards for an anonymous client must get only that client's permissions.
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { systemClock } from '../../../base/clock.ts'
@@ -26,7 +27,7 @@ export async function checkPassedOn(trial: Trial): Promise<void> {
   trial.after(() => client.close())
   const used = [{ name: 'used', topicId: ZERO_UUID }]
   await client.send(Metadata, { topics: used, allowAutoTopicCreation: true })
-  // The controller decides this one behind the creation that Metadata has asked for.
+  // The controller handles this request after the automatic creation that Metadata triggered.
   const topic = { name: 'asked', numPartitions: 1, replicationFactor: 1 }
   const topics = [{ ...topic, assignments: [], configs: [] }]
   const created = await client.send(CreateTopics, { topics, timeoutMs: 30_000 })

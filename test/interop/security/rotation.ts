@@ -1,6 +1,6 @@
-// Three nodes with TLS between them move to a new authority in the steps of docs/security.md, and one
-// is restarted after each step. librdkafka writes with acks=all all the time, and a console that was
-// started before stays connected.
+// Checks CA rotation. Three nodes that use TLS between them switch to a new CA by following the
+// steps in docs/security.md, and one node is restarted after each step. librdkafka produces with
+// acks=all throughout, and a console that was started beforehand must stay connected.
 import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import type { Cluster } from '../../apache/cluster.ts'
@@ -20,7 +20,7 @@ const IDS = [1, 2, 3]
 const TOPIC = 'rotation'
 const PARTITIONS = 3
 const HEAL_MS = 60_000
-/** Leaders move at each restart. */
+/** Writes may pause this long, because partition leaders move at each restart. */
 const LONGEST_PAUSE_MS = 5000
 const WAYS = ['files', 'files, and AlterConfigs of the same path', 'AlterConfigs'] as const
 
@@ -33,7 +33,7 @@ const STEPS: readonly { name: string; store: Store; text: (id: number) => string
   { name: 'new keys', store: 'keystore', text: (id) => issue(`node ${id}`, { by: NEW }).store },
   { name: 'only the new one trusted', store: 'truststore', text: () => NEW.certificate },
 ]
-/** The console has stores as a node has. */
+/** A pseudo node ID for the console, which has a keystore and a truststore like the nodes. */
 const CONSOLE = 0
 
 export async function checkRotation(trial: Trial): Promise<void> {
@@ -88,7 +88,10 @@ async function rotate(trial: Trial, way: Way): Promise<void> {
   await nodes.kill()
 }
 
-/** The function gives the longest pause so far, in milliseconds. */
+/**
+ * Returns a function that gives the longest time so far, in milliseconds, that any partition has
+ * gone without an acknowledgement.
+ */
 function watchPauses(trial: Trial, writer: Child): () => number {
   const lastAt = Array.from({ length: PARTITIONS }, () => performance.now())
   let [seen, longest] = [0, 0]
@@ -103,7 +106,10 @@ function watchPauses(trial: Trial, writer: Child): () => number {
   return () => Math.round(longest)
 }
 
-/** Each node is restarted once, so at the end none of its first connections is left. */
+/**
+ * Starts a console. Each node is later restarted once, so none of the console's original
+ * connections survives to the end.
+ */
 async function startConsole(trial: Trial, nodes: Nodes) {
   const port = await stablePort()
   const properties = nodes.file(CONSOLE, 'properties')
@@ -198,7 +204,10 @@ class Nodes {
     for (const node of this.#running.values()) await node.kill()
   }
 
-  /** As the node sees it that has just read the metadata anew. */
+  /**
+   * Returns whether node `id` reports a full ISR for every partition. Callers ask the node that has
+   * just restarted, because it has reloaded the metadata.
+   */
   async areInSync(id: number): Promise<boolean> {
     const reply = await ask(this.plain(id), 'Metadata', 9, { topics: [{ name: TOPIC }] })
     const partitions = list(list(reply, 'topics')[0]!, 'partitions')

@@ -1,4 +1,4 @@
-// Samsa and Apache Kafka accept and reject the same signed OAUTHBEARER tokens.
+// Checks that Samsa and Apache Kafka accept and reject the same signed OAUTHBEARER tokens.
 import { generateKeyPairSync, type KeyObject, sign } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'

@@ -1,5 +1,7 @@
-// Java's client logs in, creates a topic, writes and reads it in a group: Login FILE, with the properties of the
-// client and the names `topic` and `group`. Prints a line: what it read, or the error.
+// Authenticates with the Java client, creates a topic, produces a record and consumes it in a
+// group. Prints one line, with the consumed value or the error.
+// Usage: Login FILE
+// FILE holds the client properties, plus the keys `topic` and `group`.
 import java.io.FileReader;
 import java.time.Duration;
 import java.util.List;

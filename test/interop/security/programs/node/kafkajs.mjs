@@ -1,4 +1,5 @@
-// kafkajs logs in, creates a topic, writes and reads it in a group: kafkajs.mjs MODULES FILE.
+// Authenticates with kafkajs, creates a topic, produces a record and consumes it in a group.
+// Usage: kafkajs.mjs MODULES FILE
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import path from 'node:path'

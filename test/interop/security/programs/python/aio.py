@@ -1,4 +1,4 @@
-# aiokafka logs in, creates a topic, writes and reads it in a group.
+# Authenticates with aiokafka, creates a topic, produces a record and consumes it in a group.
 import asyncio
 
 from aiokafka import AIOKafkaConsumer, AIOKafkaProducer

@@ -1,4 +1,4 @@
-# kafka-python logs in, creates a topic, writes and reads it in a group.
+# Authenticates with kafka-python, creates a topic, produces a record and consumes it in a group.
 from kafka import KafkaConsumer, KafkaProducer
 from kafka.admin import KafkaAdminClient
 from kafka.net.sasl.oauth import AbstractTokenProvider

@@ -1,4 +1,4 @@
-# confluent-kafka logs in, creates a topic, writes and reads it in a group.
+# Authenticates with confluent-kafka, creates a topic, produces a record and consumes it in a group.
 import time
 
 from confluent_kafka import Consumer, KafkaError, KafkaException, Producer
@@ -6,7 +6,7 @@ from confluent_kafka.admin import AdminClient, NewTopic
 
 from told import answer, told
 
-# Errors that librdkafka only mentions while it goes on trying.
+# librdkafka reports these errors only to error_cb and keeps retrying. Treat them as fatal.
 FINAL = (KafkaError._AUTHENTICATION, KafkaError._SSL)
 WAIT = 20
 

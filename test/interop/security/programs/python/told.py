@@ -1,5 +1,6 @@
-# What every Python program of the check is told, and how it answers: PROGRAM FILE prints one line of JSON,
-# the values that it read or the error that the library reported.
+# Input and output for the Python clients of the security check. Each runs as `PROGRAM FILE`, reads
+# its settings from FILE, and prints one line of JSON with the consumed values or the library's
+# error.
 import json
 import sys
 
@@ -10,7 +11,7 @@ def told():
 
 
 def answer(play, settings):
-    """`play` returns the texts that it read. The process ends at once: some libraries go on trying."""
+    """Prints what `play` returns or raises, then exits at once, as some libraries keep retrying."""
     import os
 
     try:

@@ -1,4 +1,5 @@
-// Command franz logs in with franz-go, creates a topic, writes and reads it in a group.
+// Command franz authenticates with franz-go, creates a topic, produces a record and consumes it in
+// a group.
 package main
 
 import (

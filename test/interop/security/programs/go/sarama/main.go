@@ -1,4 +1,5 @@
-// Command sarama logs in with IBM/sarama, creates a topic, writes and reads it in a group.
+// Command sarama authenticates with IBM/sarama, creates a topic, produces a record and consumes it
+// in a group.
 package main
 
 import (
@@ -10,7 +11,7 @@ import (
 	"security/told"
 )
 
-// conversation is SCRAM, which sarama leaves to its users.
+// conversation implements the SCRAM client, which sarama requires its users to supply.
 type conversation struct {
 	*scram.ClientConversation
 	hash scram.HashGeneratorFcn
@@ -54,7 +55,7 @@ func settings(s told.Settings) *sarama.Config {
 	return config
 }
 
-// reader takes the first record.
+// reader consumes and commits the first record.
 type reader struct{ read chan string }
 
 func (reader) Setup(sarama.ConsumerGroupSession) error   { return nil }

@@ -1,4 +1,4 @@
-// Package told reads what a program of the check is told, and prints how it went: one line of JSON.
+// Package told reads the settings of a client program, and prints its result as one line of JSON.
 package told
 
 import (
@@ -10,15 +10,15 @@ import (
 	"time"
 )
 
-// Patience is how long a whole run may take.
+// Patience is the timeout for a whole run.
 const Patience = 25 * time.Second
 
-// Settings are those of one run.
+// Settings holds the parameters of one run.
 type Settings struct {
 	Bootstrap, Mechanism, User, Password, Token, CA, Topic, Group string
 }
 
-// TLS trusts the authority of the settings and no other.
+// TLS returns a configuration that trusts only the CA certificate in the settings.
 func (s Settings) TLS() *tls.Config {
 	text, err := os.ReadFile(s.CA)
 	if err != nil {
@@ -29,7 +29,7 @@ func (s Settings) TLS() *tls.Config {
 	return &tls.Config{RootCAs: pool, ServerName: "localhost"}
 }
 
-// Answer plays and prints the texts that were read, or the error.
+// Answer calls play with the settings, and prints the consumed values or the error.
 func Answer(play func(Settings) ([]string, error)) {
 	text, err := os.ReadFile(os.Args[1])
 	if err != nil {
