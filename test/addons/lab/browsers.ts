@@ -1,4 +1,5 @@
-// Browsers without a window that open a page, which tells what it found by a POST to /report.
+// Serves the lab page and opens it in headless browsers. The page sends its results in POST
+// requests to /report.
 import { spawn } from 'node:child_process'
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { createServer } from 'node:http'
@@ -14,7 +15,7 @@ const COMMANDS: Record<BrowserName, (profile: string, url: string) => readonly s
     '--no-sandbox',
     '--disable-gpu',
     '--window-size=1440,900',
-    // Nobody looks, and it shall play nevertheless.
+    // Keep the page running at full speed although it is not visible.
     '--disable-background-timer-throttling',
     '--disable-renderer-backgrounding',
     `--user-data-dir=${profile}`,
@@ -25,7 +26,7 @@ const COMMANDS: Record<BrowserName, (profile: string, url: string) => readonly s
 
 const TYPES = { '.html': 'text/html', '.js': 'text/javascript', '.css': 'text/css' }
 
-/** Serves a folder and what `extra` holds, each by its name. */
+/** Serves the files of `folder`. An entry in `extra` adds or overrides the file with its name. */
 export async function servePage(folder: string, extra: ReadonlyMap<string, string>) {
   let report: (text: string) => void = () => undefined
   const server = createServer((request, response) => {
@@ -61,11 +62,14 @@ export async function servePage(folder: string, extra: ReadonlyMap<string, strin
   }
 }
 
-/** Opens the address. `close` ends the browser, `pageMemory` tells the megabytes of its page. */
+/**
+ * Opens `url` in a new browser. `close` kills the browser, and `pageMemory` returns the page's
+ * memory use in MB.
+ */
 export function openBrowser(name: BrowserName, url: string) {
   const profile = mkdtempSync(path.join(tmpdir(), `samsa-lab-${name}-`))
   const [program, ...words] = COMMANDS[name](profile, url)
-  // A group of its own: a browser is many processes.
+  // A browser has many processes, so it gets its own process group.
   const child = spawn(program!, words, { stdio: 'ignore', detached: true })
   if (child.pid === undefined) {
     rmSync(profile, { recursive: true })
@@ -86,13 +90,13 @@ export function openBrowser(name: BrowserName, url: string) {
   }
 }
 
-/** Of the largest process that draws pages; what it shares with others counts in part. */
+/** Returns the proportional set size (PSS) in MB of the largest renderer in the process group. */
 function memoryOfPage(group: number): number {
   const sizes = readdirSync('/proc')
     .filter((name) => /^\d+$/.test(name))
     .map((pid) => {
       try {
-        // Name in parentheses, state, parent, process group.
+        // The process name, in parentheses, is followed by the state, parent and process group.
         const stat = readFileSync(`/proc/${pid}/stat`, 'utf8').replace(/^.*\) /, '')
         if (Number(stat.split(' ')[2]) !== group) return 0
         const command = readFileSync(`/proc/${pid}/cmdline`, 'utf8')
@@ -100,7 +104,7 @@ function memoryOfPage(group: number): number {
         const memory = readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8')
         return Number(/^Pss:\s+(\d+)/m.exec(memory)![1]) / 1024
       } catch {
-        // It has ended meanwhile.
+        // The process has exited in the meantime.
         return 0
       }
     })

@@ -1,5 +1,4 @@
-// Does acts in the page of the lab as a person does: with its fields and buttons. Runs in a
-// browser.
+// Performs lab actions through the page's fields and buttons, as a user would. Runs in a browser.
 import type { Action, PollSettings } from '../../../src/addons/lab/acts.ts'
 
 const MAX_MS = 240_000
@@ -51,7 +50,7 @@ export async function setSpeed(speed: string) {
 
 export const secondsNow = () => Number.parseFloat(find('.now')!.textContent!)
 
-/** Seconds of the cluster. */
+/** Waits until the cluster's clock has advanced by `seconds`. */
 export async function letPass(seconds: number) {
   const end = secondsNow() + seconds
   await until('time to pass', () => secondsNow() >= end)
@@ -68,7 +67,7 @@ async function write(act: Extract<Action, { readonly do: 'write' }>) {
   await press('write')
 }
 
-/** Records share a batch when they are written while the time stands still. */
+/** Writes the records while the lab is paused, so that they share a batch. */
 async function writeAtOnce({ more = [], ...act }: Extract<Action, { readonly do: 'write' }>) {
   await press('play')
   for (const value of [act.value, ...more]) await write({ ...act, value })
@@ -108,7 +107,7 @@ async function consume(act: Extract<Action, { readonly do: 'consume' }>) {
 }
 
 async function doToGroup(act: Extract<Action, { readonly do: 'tune' | 'rewind' | 'dismiss' }>) {
-  // A lesson lets all leave, whether there is somebody or not.
+  // A lesson may dismiss the members of a group that has none.
   const members = `.members:has([data-group="${act.group}"]) .client:not(.gone)`
   if (act.do === 'dismiss' && find(members) === null) return
   await open(`group ${act.group}`)
@@ -116,7 +115,7 @@ async function doToGroup(act: Extract<Action, { readonly do: 'tune' | 'rewind' |
   await press(act.do)
 }
 
-/** A message is caught while it travels. */
+/** Drops a Produce response by clicking it while it is in flight. */
 async function lose() {
   await click('.message.reply[title^="Produce"]')
   await press('lose')
@@ -172,11 +171,11 @@ export async function doAct(act: Action) {
       await open(`node ${act.node}`)
       return press(`${act.do} ${act.node}`)
     case 'start':
-      // A lesson starts all nodes, whichever are down.
+      // A lesson may start a node that is already running.
       if (find(`.node.down[data-node="${act.node}"]`) === null) return
       return press(`start ${act.node}`)
     case 'pause':
-      // A lesson pauses a node that may be paused already.
+      // A lesson may pause a node that is already paused.
       return find(`[data-act="pause ${act.node}"]`)?.click()
     case 'clean':
       return press('clean')

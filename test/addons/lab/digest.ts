@@ -1,6 +1,6 @@
 import type { LabEvent } from '../../../src/addons/lab/events.ts'
 
-/** FNV-1a, over all that the events say. */
+/** Returns the length and FNV-1a hash of the events' JSON, for comparing two runs. */
 export function digestOf(events: readonly LabEvent[]): string {
   const text = JSON.stringify(events)
   let hash = 0x811c9dc5

@@ -1,5 +1,6 @@
-// Runs in a browser, in the page of the lab: plays random runs again, does what each step of each
-// lesson says, and lets ten minutes pass. Reports to test/addons/lab/main.ts.
+// The part of the browser tests that runs in the lab page. It replays random runs, follows the
+// steps of each lesson, runs a cluster for ten simulated minutes, and runs random learners. It
+// reports to test/addons/lab/main.ts.
 import type { LabEvent } from '../../../src/addons/lab/events.ts'
 import { actOf } from '../../../src/addons/lab/instructions.ts'
 import type { Step } from '../../../src/addons/lab/lesson.ts'
@@ -48,7 +49,7 @@ async function playRuns() {
   worker.terminate()
 }
 
-/** A moment that is visited again shows what it showed the first time. */
+/** Checks that seeking back to an earlier position of a recording shows the same state again. */
 function isTheSameAgain(events: readonly LabEvent[]) {
   const recording = new Recording()
   recording.add(events, Infinity)
@@ -68,13 +69,13 @@ function isTheSameAgain(events: readonly LabEvent[]) {
 async function doStep(step: Step) {
   const lesson = () => find('.lesson')!.dataset
   if (step.checks.length === 0) return
-  // A step that waits for time may be over before the test has come to it.
+  // A step that only waits for time to pass may be complete before the test reaches it.
   const needsHands = step.does.some((line) => !line.startsWith('pause'))
   if (needsHands && lesson()['done'] === 'true') throw new Error('it is done before')
-  // Hands are slow: as a person would, the test lets time run fast only while it waits.
+  // Clicks take time, so the test speeds up the clock only while it waits, as a user would.
   await setSpeed(step.does.some((line) => line.startsWith('drop')) ? '0.1×' : '1×')
   for (const line of step.does) {
-    // The message is caught on the stage, before it is known here.
+    // `doAct` finds the message in the page, before its ID is known here.
     if (line.startsWith('drop')) await doAct({ do: 'lose', message: 0 })
     else {
       await doAct(await until(line, () => actOf(line, viewNow())))
@@ -127,7 +128,7 @@ async function playLearners() {
 
 const MINUTES = 10
 
-/** Three nodes, a producer and a consumer, for ten minutes of theirs. */
+/** Runs three nodes, a producer and a consumer for ten simulated minutes. */
 async function playLong() {
   await choose(-1)
   await doAct({ do: 'consume', group: 'readers', commits: 'after' } as never)

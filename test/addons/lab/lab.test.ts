@@ -124,7 +124,7 @@ test('an unreplicated record is lost with its leader, and the story reports it',
   expect(epoch).toBeGreaterThan(0)
   for (const node of [1, 2, 3]) expect(lab.view.records.has(`${node}/orders-0/0`)).toBe(false)
   expect([...lostFrom('orders-0', lab.view).values()]).toMatchObject([{ value: 'only here' }])
-  // The page draws it only in the log that had it.
+  // The page draws the lost record only in the log that had it.
   expect([1, 2, 3].map((node) => lostFrom('orders-0', lab.view, node).size)).toEqual([1, 0, 0])
   expect(news).toEqual([
     `Node 1 is down, so the controller elected node ${leader} as the leader of orders-0 (leader epoch ${epoch})`,

@@ -1,6 +1,6 @@
-// A learner without a browser. In each step of a lesson it slips or plays around, takes its time,
-// and then presses *Show me*; where that does not end the step, it starts the step over. The run
-// must never die, and the story must stay readable.
+// Simulates a learner without a browser. In each step of a lesson, the learner may make a mistake
+// or experiment, wait, and then press "Show me". If that does not complete the step, the learner
+// restarts it. The run must never crash, and the lab's messages must stay readable.
 import assert from 'node:assert'
 import { below, randomOf } from '../../../base/random.ts'
 import type { Action } from '../../../src/addons/lab/acts.ts'
@@ -13,14 +13,14 @@ import { playSteps, StepNeverDone } from '../../../src/addons/lab/script.ts'
 import { momentsOf } from '../../../src/addons/lab/story.ts'
 import { anyAct, oneOf, slipOf } from './slips.ts'
 
-/** In a page, acts come at fractions of a millisecond. */
+/** Some pauses are fractional, because actions in the page do not happen on whole milliseconds. */
 const PAUSES_MS = [0, 30.1, 400.7, 416.3, 2000, 2016.7, 9033.4]
 const MAX_WILD_ACTS = 6
 
 export class Learner {
-  /** Why each step that was started over could not be done, and what was done before. */
+  /** For each restarted step, why it could not be completed and the actions that led there. */
   readonly startOvers: string[] = []
-  /** Since the cluster began. */
+  /** The actions since the current cluster started. */
   done: string[] = []
   lab!: Lab
   readonly #lesson: Lesson
@@ -48,7 +48,7 @@ export class Learner {
     lab.passTo(end)
   }
 
-  /** *Show me*, unless the step is done; *Start over* where that does not help. */
+  /** Presses "Show me" unless the step is complete, and restarts the step if that fails. */
   async finish(index: number): Promise<void> {
     const step = this.#lesson.steps[index]!
     if (this.isDone(step)) return
@@ -63,13 +63,13 @@ export class Learner {
     }
   }
 
-  /** Whatever was done to the cluster, it serves again when its nodes and links do. */
+  /** Restores all links and nodes, and checks that the cluster recovers from any earlier action. */
   async recover(): Promise<void> {
     const links = [...this.lab.view.cuts.keys()].map((link) => `mend ${link.replace('>', ' to ')}`)
     const does = [...links, ...NODES.flatMap((id) => [`resume node ${id}`, `free node ${id}`])]
     const step = { title: 'The cluster recovers', does, checks: [] }
     await playSteps(this.lab, [step], this.#hear)
-    // A node may be stopping yet, or give up only now over the disk that was full.
+    // A node may still be stopping, or may fail only now because its disk was full.
     for (let round = 0; round < 12; round++) {
       const checks = ['3 nodes are running', 'there is a controller']
       if (checks.every((check) => holds(check, this.lab.view) === true)) return
@@ -85,7 +85,10 @@ export class Learner {
   }
 }
 
-/** Even seeds only slip; odd ones do anything. Throws with all that was done. */
+/**
+ * Plays a lesson and returns the learner's `startOvers`. With an even seed the learner makes only
+ * ordinary mistakes, and with an odd seed it acts at random. An error lists the actions taken.
+ */
 export async function learn(lesson: Lesson, seed: number): Promise<string[]> {
   const random = randomOf(seed, 'learner')
   const learner = new Learner(lesson)

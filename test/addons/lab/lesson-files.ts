@@ -1,9 +1,9 @@
-// The lessons that come with Samsa. Their translations lie beside them, as NAME.de.md.
+// Reads the built-in lessons. Their translations are in the same folder, as NAME.de.md.
 import { readdirSync, readFileSync } from 'node:fs'
 
 export const LESSONS = 'src/addons/lab/lessons'
 
-/** Name and text of each English file. */
+/** Returns the file name and text of each English lesson. */
 export function lessonFiles(): [string, string][] {
   return readdirSync(LESSONS)
     .filter((name) => /^[^.]+\.md$/.test(name))

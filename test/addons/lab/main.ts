@@ -1,8 +1,13 @@
-// `npx tsx test/addons/lab/main.ts [chromium] [firefox] [--only page|runs|lessons|long|learner] [--seed N]
-// [--check WORDS] [--runs N] [--lesson 08] [--learners N] [--minutes N]`: the lab in real browsers.
-// Random runs with random acts give the same history there as in Node, each lesson is played to its
-// end by clicks that do what its text says, ten minutes of a cluster cost the page little, and a
-// learner who does anything comes to the end of each lesson.
+// Tests the lab in real browsers.
+//
+//   npx tsx test/addons/lab/main.ts [chromium] [firefox] [--only page|runs|lessons|long|learner]
+//     [--seed N] [--check WORDS] [--runs N] [--lesson 08] [--learners N] [--minutes N]
+//
+//   page     The checks in page-checks.ts pass.
+//   runs     Runs with random actions produce the same events in the browser as in Node.
+//   lessons  Each lesson can be completed by clicking as its text says.
+//   long     Measures the page's pauses and memory use during ten simulated minutes.
+//   learner  A learner who clicks at random can still complete each lesson.
 import { readFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { build } from 'esbuild'
@@ -11,19 +16,19 @@ import { checkPage } from './page-checks.ts'
 import { playRandom } from './random-acts.ts'
 
 const PAGE = 'dist/pages/lab'
-/** A browser that has just started is busy with itself; people come to the page later. */
+/** Delays the visit by four seconds, because a browser is busy right after it starts. */
 const WAITING = `<!doctype html>
 <title>Waits</title>
 <script>setTimeout(() => location.replace('/' + location.search), 4000)</script>
 `
-/** A promise that nobody awaits fails without a word to the page. */
+/** Forwards the worker's unhandled rejections, which the page would otherwise not see. */
 const IN_WORKER = `addEventListener('unhandledrejection', ({ reason }) =>
   new BroadcastChannel('errors').postMessage('in the worker: ' + (reason?.stack ?? reason)));
 `
 const SILENCE_MS = 600_000
-/** Of random learners, where neither --learners nor --minutes says how long. */
+/** How long random learners run if neither --learners nor --minutes is given. */
 const LEARNER_MINUTES = { chromium: 30, firefox: 5 }
-/** Beyond them a figure is slow, which fails nothing. */
+/** A result above one of these limits is marked as slow, but does not fail the run. */
 const MAX_VIEW_MS = 2000
 const MAX_FREEZE_MS = 100
 const MAX_MEGABYTES = 500

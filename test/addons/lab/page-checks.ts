@@ -1,5 +1,5 @@
-// The frame of the lab under a real mouse and keyboard, in Chromium: keys, bookmarks, languages,
-// small screens, and servers that do not deliver the page.
+// Tests the lab's user interface in Chromium with real mouse and keyboard input: shortcuts,
+// bookmarks, languages, small screens, and servers that serve the page incorrectly.
 import assert from 'node:assert/strict'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -89,7 +89,7 @@ const CHECKS: Record<string, Check> = {
     await page.fill('[name="key"]', 'anna')
     await page.selectOption('[name="acks"]', '0')
     await page.locator('.cell button.value').first().click()
-    // The first lesson has its first moment at once, so its stage is never taken away.
+    // The first lesson shows its initial state immediately, so its view is never unmounted.
     await page.click('[data-open="start over"]')
     await page.click('[data-act="lesson again"]')
     await atStep(page, 0)
@@ -119,7 +119,7 @@ const CHECKS: Record<string, Check> = {
     visit,
   ) {
     await visit('lesson=15&step=5')
-    // The page's clock stands: each report of the worker comes sooner than the next drawing is due.
+    // Freeze the page's clock, so that each worker report arrives before the next redraw is due.
     await page.evaluate('performance.now = () => 0')
     await page.click('[data-open="start over"]')
     const atArrival = await page.evaluate<{ isStuck: boolean; seconds: number }>(SHOW_ON_THE_WAY)
@@ -142,7 +142,7 @@ const CHECKS: Record<string, Check> = {
     await page.evaluate(`(${SEEK})(0)`)
     await page.click('[data-act="kill 2"]')
     await page.click('[data-act="kill 3"]')
-    // It waits for a transaction that a single node cannot begin.
+    // "Show me" waits for a transaction, which cannot begin with only one node running.
     await page.click('[data-act="show"]')
     await page.locator('.runs button').first().click()
     assert.equal(await page.isEnabled('[data-act="show"]'), true)
@@ -266,7 +266,10 @@ const CHECKS: Record<string, Check> = {
   },
 }
 
-/** Presses *Show me* where nothing can come of it. The page says so after 20 s of the cluster. */
+/**
+ * Presses "Show me" in a step that cannot be completed. The page must report that the step is stuck
+ * after 20 simulated seconds.
+ */
 async function showsInVain(page: Page) {
   for (const node of [2, 3]) await page.locator(`[data-act="kill ${node}"]`).last().click()
   for (let i = 0; i < 3; i++) await page.click('[data-act="faster"]')
@@ -334,7 +337,7 @@ const OUT_OF_SIGHT = `[
   }),
 ]`
 
-/** Runs those whose name contains `named`. Returns the number of failures. */
+/** Runs the checks whose names contain `named`, and returns the number of failures. */
 export async function checkPage(print: (line: string) => void, named = ''): Promise<number> {
   const [server, browser] = [await servePage(PAGE, new Map()), await startBrowser()]
   let failures = 0

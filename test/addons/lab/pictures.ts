@@ -1,6 +1,7 @@
-// `npx tsx test/addons/lab/pictures.ts [NAME ...]`: pictures of the lab at moments that matter, wide and
-// narrow, light and dark, to be looked at. Needs `npm run build:pages` and Chromium; writes to
-// logs/lab.
+// Takes screenshots of the lab at key moments for visual review: wide and narrow, light and dark.
+// Needs `npm run build:pages` and Chromium, and writes to logs/lab.
+//
+//   npx tsx test/addons/lab/pictures.ts [NAME ...]
 import { mkdirSync, readFileSync } from 'node:fs'
 import type { RecordedAction } from '../../../src/addons/lab/acts.ts'
 import { encodeSharedRun } from '../../../src/addons/lab/address.ts'
@@ -18,11 +19,11 @@ const FOLDER = 'logs/lab'
 
 interface Moment {
   readonly lesson: string
-  /** Steps of the lesson that are done. */
+  /** The number of completed steps. */
   readonly steps: number
-  /** Done then, each with the milliseconds that pass after it. */
+  /** The `do:` lines to run after those steps, each with the milliseconds that pass after it. */
   readonly then?: readonly (readonly [line: string, ms: number])[]
-  /** Clicked one after the other. */
+  /** Selectors of the elements to click, in order. */
   readonly clicks?: readonly string[]
 }
 
@@ -139,7 +140,7 @@ if (isWanted('handout')) await take('handout', '&lesson=14&handout')
 await browser.close()
 server.close()
 
-/** The moment as an address: played in Node, shown in the browser. */
+/** Plays the lesson up to the moment in Node, and returns the run encoded for the page's URL. */
 async function placeOf({ lesson, steps, then = [] }: Moment): Promise<string> {
   const { setup, steps: all } = readLesson(
     readFileSync(`src/addons/lab/lessons/${lesson}.md`, 'utf8'),
@@ -161,7 +162,7 @@ async function placeOf({ lesson, steps, then = [] }: Moment): Promise<string> {
   return encodeSharedRun({ version, lesson, step, acts, time: lab.now })
 }
 
-/** The run is played once for each language; the looks only change the window around it. */
+/** Plays the run once per language. Each look changes only the viewport and the color scheme. */
 async function take(name: string, query: string, clicks: readonly string[] = []): Promise<void> {
   for (const language of ['en', 'de']) {
     const page = await browser.newPage()
@@ -170,7 +171,7 @@ async function take(name: string, query: string, clicks: readonly string[] = [])
     await page.locator('.caption progress').waitFor({ state: 'detached', timeout: 300_000 })
     await page.waitForTimeout(100)
     for (const control of clicks) {
-      // A message has no size of its own, so Playwright would wait for it.
+      // A message element has no size, so Playwright's click() would wait for it to become visible.
       await page.locator(control).first().dispatchEvent('click')
       await page.waitForTimeout(200)
     }

@@ -1,4 +1,4 @@
-// Runs of the lab in which somebody does something at random now and then.
+// Generates lab runs with random actions at random times.
 import { below, randomOf } from '../../../base/random.ts'
 import type { Action, RecordedAction, NodeAction } from '../../../src/addons/lab/acts.ts'
 import type { LabEvent, Setup } from '../../../src/addons/lab/events.ts'
@@ -22,7 +22,7 @@ export interface RandomRun {
   readonly setup: Setup
   readonly acts: readonly RecordedAction[]
   readonly until: number
-  /** Of all that happened. */
+  /** The digest of all events of the run. */
   readonly digest: string
 }
 

@@ -1,23 +1,25 @@
-// Runs in the page of the lab: a learner who clicks and types whatever the page offers, and then
-// wants to go on. Each seed is one lesson, which has to come to its end.
+// Simulates a learner who clicks and types at random, and then tries to continue the lesson. Each
+// seed selects one lesson, which must be completed. Runs in the lab page.
 import { click, find, pause, secondsNow, speedUp, until } from './clicks.ts'
 
-/** In one step, and in one lesson: *The whole lesson again* is among them. */
+/**
+ * Limits per step and per lesson. The second is needed because a mistake can restart the lesson.
+ */
 const MAX_MISTAKES = 12
 const MAX_TOTAL_MISTAKES = 50
-/** Of the cluster: longer than the page takes to offer a way on. */
+/** In simulated time. It is longer than the page takes to report that a step is stuck. */
 const PATIENCE_SECONDS = 25
 const TEXTS = ['', ' ', 'coffee', 'tea', 'anna', 'orders', 'readers', '0', '1', '3', '-1', '1e99']
 const ODD_TEXTS = ['compact', 'true', '__proto__', '..', '<b>"ä😀', '{1} $&', 'x'.repeat(300)]
 const KEYS = [' ', 'ArrowLeft', 'ArrowRight', 'n', 'p', 'Escape']
-/** Full screen needs a real click, and a link opens another page. */
+/** Excludes full screen, which needs a real click, and links, which open another page. */
 const OFFERED = ':is(button, input, select, summary):not(:disabled, [data-act="full screen"])'
 const PARTS = ['.clients', '.clients', '.nodes', '.nodes', '.topic-bar', '.lab']
 
 export interface Outcome {
   readonly lesson: number
   readonly slips: number
-  /** Steps for which the page had to offer another way on. */
+  /** The number of steps that got stuck and had to be restarted or skipped. */
   readonly deadEnds: number
   readonly why?: string
 }
@@ -25,7 +27,7 @@ export interface Outcome {
 const errors: string[] = []
 addEventListener('error', ({ message }) => errors.push(message))
 addEventListener('unhandledrejection', ({ reason }) => errors.push(String(reason?.stack ?? reason)))
-// main.ts lets the worker report here.
+// main.ts makes the worker report its unhandled rejections on this channel.
 new BroadcastChannel('errors').addEventListener('message', ({ data }) => errors.push(data))
 
 export async function learn(seed: number, lessons: number): Promise<Outcome> {
@@ -57,7 +59,7 @@ export async function learn(seed: number, lessons: number): Promise<Outcome> {
   }
 }
 
-/** The same numbers for a seed; the moments at which the page takes them differ. */
+/** Returns a seeded random number generator. Runs still vary, because the page's timing does. */
 function chanceOf(seed: number) {
   let state = Math.imul(seed, 0x9e3779b1)
   return (count: number) => {
@@ -69,7 +71,7 @@ function chanceOf(seed: number) {
 const stepNow = () => Number(find('.lesson')?.dataset['step'])
 const isDone = () => find('.lesson')?.dataset['done'] === 'true'
 
-/** What is wrong whatever a learner has done. */
+/** Throws if the page shows a problem that no action of a learner may cause. */
 function look(): true {
   const failure = find('.failure pre')?.textContent ?? errors[0]
   if (failure !== undefined) throw new Error(failure)
@@ -91,7 +93,7 @@ async function slip(below: (count: number) => number): Promise<string> {
     [...document.querySelectorAll<HTMLInputElement>(`${part} ${OFFERED}`)].filter(
       (one) => one.offsetParent !== null,
     )
-  // What has just been opened is looked at first.
+  // Prefer the controls of an open panel.
   const [near, all] = [offeredIn(any(PARTS)), offeredIn('.lab')]
   const opened = below(5) === 0 ? [] : offeredIn('.panel')
   const control = any([opened, near, all].find((list) => list.length > 0)!)
@@ -111,13 +113,13 @@ async function slip(below: (count: number) => number): Promise<string> {
   return `${name}=${control.value.slice(0, 12)}`
 }
 
-/** As a mouse does: open panels close. */
+/** Sends mousedown before the click, as a real mouse does, so that open panels close. */
 function press(element: HTMLElement) {
   element.dispatchEvent(new MouseEvent('mousedown', { bubbles: true }))
   element.click()
 }
 
-/** A slip may have led to another lesson. */
+/** Selects the lesson, because a random action may have switched to another one. */
 async function open(lesson: number) {
   press(document.body)
   await pause(20)
@@ -140,7 +142,10 @@ async function startOver(how: string) {
   await arrive()
 }
 
-/** false: the page says that the step may never end, or there is nothing to show and it does not. */
+/**
+ * Tries to complete the step. Returns false if the page reports that the step is stuck, or if the
+ * step has no "Show me" button and does not complete in time.
+ */
 async function finishStep(): Promise<boolean> {
   if (isDone()) return true
   await speedUp()
@@ -159,7 +164,7 @@ async function leaveDeadEnd(triesAgain: boolean) {
     if (await finishStep()) return
     throw new Error(`Show me does not end a fresh step: ${find('.checks')?.textContent}`)
   }
-  // The step may come to its end at any moment, and then nothing is left to skip.
+  // The step may complete at any moment, which removes the button that skips it.
   await click('[data-open="start over"]')
   find('.panel [data-act="skip"]')?.click()
   press(document.body)
@@ -167,7 +172,7 @@ async function leaveDeadEnd(triesAgain: boolean) {
   if (!isDone()) throw new Error('the step is not done after it was skipped')
 }
 
-/** false at the end of the lesson. */
+/** Moves to the next step. Returns false at the end of the lesson. */
 async function goOn(): Promise<boolean> {
   if (find('[data-act="next"]') === null) return false
   const step = stepNow()

@@ -1,4 +1,4 @@
-// Every English sentence that the lab's source marks for translation.
+// Extracts the English strings that the lab's source marks for translation.
 import { readdirSync, readFileSync } from 'node:fs'
 import { keyOf } from '../../../src/addons/lab/language.ts'
 
@@ -17,7 +17,9 @@ export function sentencesIn(source: string): string[] {
   return [...tagged, ...phrases]
 }
 
-/** The literal parts of the template whose text begins at `start`, and the place behind it. */
+/**
+ * Returns the literal parts of the template whose text begins at `start`, and the index after it.
+ */
 function templateAt(code: string, start: number): { parts: string[]; end: number } {
   const parts = ['']
   let depth = 0

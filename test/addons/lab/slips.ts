@@ -1,5 +1,5 @@
-// What a learner does wrong: ordinary slips with what a step asks for, and anything at all that the
-// page offers.
+// Generates a learner's mistakes: small errors in the action that a step asks for, and random
+// actions from those that the page offers.
 import { below, type Random } from '../../../base/random.ts'
 import type { Action, NodeAction } from '../../../src/addons/lab/acts.ts'
 import { isAlive } from '../../../src/addons/lab/group-facts.ts'
@@ -10,7 +10,10 @@ import type { View } from '../../../src/addons/lab/tables.ts'
 export const oneOf = <Item>(random: Random, items: readonly Item[]): Item =>
   items[below(random, items.length)]!
 
-/** The act with a field left as it was, a typing error, or as it is: then it is done twice. */
+/**
+ * Returns the action with a forgotten or wrong field, or a typo. It may also return the action
+ * unchanged, so that the learner performs it twice.
+ */
 export function slipOf(act: Action, random: Random): Action {
   if (act.do === 'write') {
     const { transaction: _, ...outside } = act

@@ -1,6 +1,8 @@
-// `npx tsx test/addons/lab/terminal.ts [NUMBER ...]`: types the commands of each lesson's last step into a
-// shell, one lesson after the other on one real cluster, and looks at what they print. Only the
-// port is another. Needs `npm run build`.
+// Runs the shell commands from the last step of each lesson and checks their output. The lessons
+// run in order on one real cluster, and only the port differs from their text. Needs
+// `npm run build`.
+//
+//   npx tsx test/addons/lab/terminal.ts [NUMBER ...]
 import assert from 'node:assert'
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -14,11 +16,13 @@ import { until } from '../../kit/until.ts'
 import { lessonFiles } from './lesson-files.ts'
 
 const MAX_MS = 120_000
-/** Commands that stay until Ctrl-C, or until another terminal has done something. */
+/**
+ * Commands that keep running until Ctrl-C, or until a command in another terminal unblocks them.
+ */
 const STAYS =
   /--watch|--follow|--group readers$|^node (totals|slow)|echo tea \| samsa produce promises/
 
-/** What the text promises, in all that the lesson's commands have printed. */
+/** The pattern that the combined output of each lesson's commands must match, by lesson number. */
 const PRINTED: Record<string, RegExp> = {
   '01': /"offset":0.*coffee.*\n.*"offset":1.*tea/,
   '02': /^(?=[^]*"partition":1.*coffee)(?=[^]*"partition":1.*cake)(?=[^]*"partition":0.*tea)/,
@@ -96,7 +100,7 @@ function type(line: string): ChildProcess {
   printed += `$ ${line}\n`
   const samsa = `samsa() { case $1 in produce|consume|topics) set -- "$@" -b localhost:${port};; esac
     node ${path.resolve('bin/samsa')} "$@"; }`
-  // A group of its own, for Ctrl-C goes to a group.
+  // Use a separate process group, because Ctrl-C signals a whole group.
   const child = spawn('bash', ['-c', `${samsa}\n${line}`], { cwd: folder, detached: true })
   for (const stream of [child.stdout, child.stderr]) {
     stream.on('data', (chunk: Buffer) => (printed += chunk.toString()))

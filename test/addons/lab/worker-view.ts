@@ -1,5 +1,5 @@
-// Runs in the page of the lab: listens to its worker, so that a test knows the cluster as the `do:`
-// lines of a lesson need it.
+// Tracks the cluster's state from the worker's reports, so that a test can turn a lesson's `do:`
+// lines into actions. Runs in the lab page.
 import type { WorkerCommand, WorkerReport } from '../../../src/addons/lab/worker-protocol.ts'
 import { TableStore } from '../../../src/addons/lab/tables.ts'
 

@@ -292,8 +292,8 @@ test('responds to PUBREC for an unknown identifier with reason code 0x92', async
   expect(await reader.packet('pubrel')).toMatchObject({ messageId: 77, reasonCode: 0x92 })
 })
 
-// MQTT.js does this. After a disconnect it would resend them all, and a clean session cannot
-// recognise the duplicates.
+// MQTT.js sends such bursts. If it were disconnected, it would resend all the messages, and a clean
+// session cannot recognise the duplicates.
 test('accepts a burst of QoS 2 messages beyond the Receive Maximum of the port', async () => {
   const { device, bench, port } = await setUp(5)
   const one = await device().connectFive('one')

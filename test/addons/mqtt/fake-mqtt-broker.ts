@@ -1,5 +1,5 @@
-// An MQTT broker of a few lines for one client: it keeps what is not acknowledged, and sends it again
-// when the client comes back, as a broker does for a session that it keeps.
+// A minimal MQTT broker for one client. It keeps unacknowledged messages and resends them when the
+// client reconnects, as a real broker does for a persistent session.
 import type { Clock } from '../../../base/clock.ts'
 import { PacketLink } from '../../../src/addons/mqtt/packet-link.ts'
 import type { Packet } from '../../../src/addons/mqtt/packets.ts'
@@ -9,27 +9,27 @@ import { format } from './test-device.ts'
 
 export class FakeMqttBroker {
   readonly received: Packet[] = []
-  /** Filters of the session, which outlast its connections. */
+  /** The session's topic filters, which persist across connections. */
   readonly subscribed = new Set<string>()
-  /** What it does with a CONNECT of MQTT 5. */
+  /** How the broker handles an MQTT 5 CONNECT. */
   five: 'refuses' | 'closes' | 'speaks' = 'refuses'
-  /** Of its CONNACK in MQTT 5. */
+  /** The properties of the MQTT 5 CONNACK. */
   properties = {}
-  /** The reason code for a message of the client. */
+  /** Returns the reason code with which a message from the client is acknowledged. */
   reasonOf = (_payload: string): number => 0
-  /** It closes the connection for a message, and says nothing. */
+  /** If this returns true for a message, the broker closes the connection without a response. */
   hangsUpAt = (_payload: string): boolean => false
-  /** So many more connections are closed without an answer. */
+  /** The number of further connections to close without a CONNACK. */
   silences = 0
   /** The protocol level of each CONNECT. */
   readonly levels: number[] = []
   returnCode = 0
   granted = 1
-  /** What the client has published: topic and payload. */
+  /** The messages that the client has published, as `topic payload`. */
   readonly published: string[] = []
-  /** So many more of its messages are acknowledged. */
+  /** The number of further messages from the client to acknowledge. */
   acknowledges = Infinity
-  /** Messages without an acknowledgement, in their order. */
+  /** The messages for the client that it has not acknowledged, in order. */
   readonly waiting: {
     readonly messageId: number
     readonly topic: string
@@ -40,7 +40,7 @@ export class FakeMqttBroker {
   #link: PacketLink | null = null
   #nextId = 1
   #hasSession = false
-  /** A subscription has the option Retain As Published. */
+  /** Whether the last SUBSCRIBE had a filter with the Retain As Published option. */
   #keepsRetainFlag = false
 
   static async start(clock: Clock, network: Network, port: number): Promise<FakeMqttBroker> {
@@ -70,7 +70,7 @@ export class FakeMqttBroker {
     if (this.#link !== null) this.#send(message, false)
   }
 
-  /** Sends what mqtt-packet does not make. */
+  /** Sends raw bytes, for packets that mqtt-packet cannot generate. */
   sendBytes(bytes: Buffer): void {
     this.#link!.sendBytes(bytes)
   }
@@ -129,7 +129,7 @@ export class FakeMqttBroker {
       link.send({ cmd: 'unsuback', messageId: packet.messageId!, granted: [] })
     } else if (packet.cmd === 'pingreq') link.send({ cmd: 'pingresp' })
     else if (packet.cmd === 'puback') {
-      // In the order in which they were sent, or the order of the messages is lost.
+      // The client must acknowledge messages in the order they were sent, or ordering is lost.
       if (this.waiting[0]?.messageId !== packet.messageId) throw new Error('out of order')
       this.waiting.shift()
     }

@@ -1,4 +1,4 @@
-// Samsa's own MQTT port before a broker on memory seams.
+// Runs the built-in MQTT port with a broker, on an in-memory network and file system.
 import { seededRandom } from '../../../base/random.ts'
 import type { Guard } from '../../../src/addons/mqtt/guard.ts'
 import { openMqttPort, type RunningMqttPort } from '../../../src/addons/mqtt/port.ts'
@@ -11,7 +11,7 @@ import { TestDevice } from './test-device.ts'
 
 const PORT = 1883
 
-/** A network whose connections can be cut for good, as by the kill of their process. */
+/** Wraps a network. `kill` permanently closes its connections, as if their process were killed. */
 export function mortal(inner: Network) {
   const sockets: Socket[] = []
   let isDead = false
@@ -83,7 +83,7 @@ export async function start(
     device: () => new TestDevice(bench, PORT),
     values: async (topic: string) =>
       (await passing(bench, recordsOf(client, topic))).map(({ value }) => String(value)),
-    /** `meanwhile` happens while no port runs. */
+    /** Restarts the port, and calls `meanwhile` while it is down. */
     restart: async (
       running: RunningMqttPort,
       how: 'stop' | 'kill' = 'stop',
@@ -94,10 +94,10 @@ export async function start(
       await meanwhile()
       return open(bench, said, routes, guard)
     },
-    /** Writes records as a Kafka client does: `KEY VALUE`, or only a key for a null value. */
+    /** Produces Kafka records. Each line is `KEY VALUE`, or only a key for a null value. */
     write: (topic: string, lines: readonly string[], headers: Record<string, string> = {}) =>
       passing(bench, produce(client, topic, recordsFrom(lines, headers))),
-    /** Lets so much time pass. */
+    /** Advances virtual time by `ms`. */
     pass: (ms: number) => passing(bench, client.sleep(ms)),
   }
 }

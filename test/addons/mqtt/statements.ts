@@ -1,4 +1,4 @@
-// What the tests of the normative statements share, for both versions of MQTT.
+// Shared helpers for the conformance tests of MQTT 3.1.1 and MQTT 5.
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import type { start } from './own-port.ts'
@@ -14,14 +14,14 @@ export function text(value: string | Buffer): number[] {
 export const packet = (head: number, ...body: number[]): Buffer =>
   Buffer.of(head, body.length, ...body)
 
-/** The numbers of all statements, sorted, from the count of each section. */
+/** Returns the sorted numbers of all normative statements, given their count in each section. */
 export function statementsOf(sections: Record<string, number>): string[] {
   return Object.entries(sections)
     .flatMap(([section, count]) => Array.from({ length: count }, (_, i) => `${section}-${i + 1}`))
     .toSorted()
 }
 
-/** The statements of a version that docs/mqtt.md names as not kept, sorted. */
+/** Returns the sorted numbers of the statements that docs/mqtt.md lists as deviations. */
 export function documented(version: '3.1.1' | '5'): string[] {
   const page = readFileSync(path.resolve(import.meta.dirname, '../../../docs/mqtt.md'), 'utf8')
   const section = page

@@ -1,11 +1,11 @@
-// An MQTT client for tests: sends packets and keeps what comes.
+// An MQTT client for tests, which sends packets and records the packets that it receives.
 import { generate, type ISubscription, parser } from 'mqtt-packet'
 import { PacketLink } from '../../../src/addons/mqtt/packet-link.ts'
 import type { IConnectPacket, Packet } from '../../../src/addons/mqtt/packets.ts'
 import type { BrokerHarness } from '../../support/broker-harness.ts'
 import { until } from '../../support/broker-client.ts'
 
-/** mqtt-packet alone: Samsa's own reading and writing of packets is what is tested. */
+/** Uses only mqtt-packet, because Samsa's own packet encoding and decoding are under test. */
 export const format = {
   generate: (packet, protocolVersion = 4) => generate(packet, { protocolVersion }),
   parse(bytes, protocolVersion = 4) {
@@ -19,9 +19,9 @@ export const format = {
 
 export class TestDevice {
   readonly received: Packet[] = []
-  /** Payloads by topic, in their order. */
+  /** The received messages as `topic payload`, in order. */
   readonly messages: string[] = []
-  /** The bytes of each packet that has come. */
+  /** The bytes of each received packet. */
   readonly frames: Buffer[] = []
   /** Responds to PUBLISH with PUBACK or PUBREC. */
   acknowledges = true
@@ -52,7 +52,7 @@ export class TestDevice {
     })
   }
 
-  /** Connects and waits for the answer. */
+  /** Sends CONNECT and waits for the CONNACK. */
   async connect(clientId: string, more: Partial<IConnectPacket> = {}): Promise<this> {
     if (more.protocolVersion === 5) this.link.useMqtt5()
     this.link.send({ cmd: 'connect', clientId, clean: true, keepalive: 0, ...more })
@@ -60,17 +60,17 @@ export class TestDevice {
     return this
   }
 
-  /** The same in MQTT 5. */
+  /** Like `connect`, but with MQTT 5. */
   connectFive(clientId: string, properties = {}, more = {}): Promise<this> {
     return this.connect(clientId, { protocolVersion: 5, properties, ...more })
   }
 
-  /** The messages that have come. */
+  /** Returns the received PUBLISH packets. */
   published() {
     return this.received.filter((packet) => packet.cmd === 'publish')
   }
 
-  /** With QoS 1, where nothing else is said. */
+  /** Subscribes and returns the SUBACK's codes. A filter that is a plain string uses QoS 1. */
   async subscribe(...filters: (string | ISubscription)[]): Promise<unknown> {
     const subscriptions = filters.map((filter) =>
       typeof filter === 'string' ? { topic: filter, qos: 1 as const } : filter,
@@ -94,7 +94,7 @@ export class TestDevice {
     return messageId
   }
 
-  /** Acknowledges what has come, and from now on what comes. */
+  /** Acknowledges all received messages, and turns on acknowledgements for later ones. */
   acknowledgeAll(): void {
     this.acknowledges = true
     for (const packet of this.received) {
@@ -110,7 +110,7 @@ export class TestDevice {
     )
   }
 
-  /** The first packet of a kind that has come or comes. */
+  /** Returns the first received packet of this type, and waits for it if necessary. */
   async packet(cmd: Packet['cmd']): Promise<Packet> {
     const find = () => this.received.find((packet) => packet.cmd === cmd)
     await until(this.#bench, () => find() !== undefined || this.isClosed)

@@ -227,7 +227,7 @@ test('the bridge carries messages of various sizes in both directions over a Web
     'out',
     texts.map((text) => `a ${text}`),
   )
-  // The port would serve plain MQTT too.
+  // The port also serves plain MQTT, so record its first bytes to check that a WebSocket is used.
   let greeting: string | undefined
   const connect = (address, events, connected) => {
     const bytes = (chunk) => {

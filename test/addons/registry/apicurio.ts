@@ -1,4 +1,4 @@
-// Apicurio's registry in memory, at its interface for Confluent's clients.
+// Runs Apicurio Registry with in-memory storage, for use through its Confluent-compatible API.
 import { readdirSync } from 'node:fs'
 import path from 'node:path'
 import { stablePort } from '../../apache/port.ts'
@@ -8,7 +8,7 @@ import { mavenLibs } from '../../interop/maven.ts'
 
 const POM = 'test/addons/registry/verdicts/pom-apicurio.xml'
 
-/** Fetches it; the function starts it. */
+/** Downloads the registry. Returns its URL and a function that starts it with these JVM options. */
 export async function apicurio(
   home: string,
 ): Promise<{ url: string; start: (java: string[]) => Program }> {

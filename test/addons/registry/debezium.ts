@@ -1,5 +1,6 @@
-// Changes of a PostgreSQL table, by Debezium through Kafka Connect into Samsa, as Avro that
-// Confluent's Java client registers. Confluent's deserializer for Python reads them.
+// Streams the changes of a PostgreSQL table into Samsa with Debezium and Kafka Connect. The records
+// are Avro, with schemas registered by Confluent's Java client. Confluent's Python deserializer
+// reads them.
 import assert from 'node:assert/strict'
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'

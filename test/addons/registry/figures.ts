@@ -1,5 +1,6 @@
-// Start, memory and look-ups of `samsa schema-registry` beside Apicurio's registry, each with 100
-// schemas. CPU time stands beside the clock's, because it says the same on a busy machine.
+// Compares the startup time, memory use and lookup rate of `samsa schema-registry` and Apicurio
+// Registry, each with 100 schemas. CPU time is reported along with wall-clock time, because it is
+// stable on a busy machine.
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { Agent, get } from 'node:http'
@@ -56,7 +57,7 @@ async function measured(url: string, start: () => Program): Promise<string> {
       const perSecond = (ms: number): string => ((1000 * LOOK_UPS) / ms).toFixed(0)
       return `${perSecond(performance.now() - from)} look-ups a second (${perSecond(cpuMs(program) - cpuFrom)} a second of CPU)`
     }
-    // The first round is for the compilers.
+    // The first round warms up the JIT compiler.
     await round()
     return `${started}; ${await round()}, then ${megabytes(program)} MB`
   } finally {

@@ -1,5 +1,6 @@
-// Schemas of 1 MB and with 500 references at the registry of `samsa start`, while a client asks the
-// broker of the same process again and again. A wrong answer fails; a late one prints `slow`.
+// Registers 1 MB schemas and schemas with 500 references in the registry of `samsa start`, while a
+// client measures the response time of the broker in the same process. A wrong status code fails
+// the check, and a late response prints `slow`.
 import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { systemClock } from '../../../base/clock.ts'
@@ -16,10 +17,13 @@ const REFERENCES = 500
 const range = (count: number): number[] => Array.from({ length: count }, (_, i) => i)
 const record = (name: string, fields: unknown[]): string =>
   JSON.stringify({ type: 'record', name, fields })
-/** Field numbers of Protobuf from 19,000 to 19,999 are reserved. */
+/** Avoids the field numbers from 19,000 to 19,999, which Protobuf reserves. */
 const numbered = (i: number): number => 20_000 + i
 
-/** `wide` has so many fields, `part` is the i-th small schema, `whole` refers to so many of them. */
+/**
+ * `wide` builds a schema with `count` fields, `part` builds the i-th small schema, and `whole`
+ * builds a schema that references `count` parts.
+ */
 const FORMATS = {
   AVRO: {
     fields: 19_500,

@@ -1,5 +1,6 @@
-// `npx tsx test/addons/registry/main.ts [NAME...]`: the built registry under real programs. Without a name
-// all checks run.
+// Tests the built schema registry with real clients. If no NAME is given, all checks run.
+//
+//   npx tsx test/addons/registry/main.ts [NAME...]
 import { chmodSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -22,7 +23,7 @@ for (const name of wanted) {
   if (!(name in CHECKS))
     throw new Error(`no check ${name}: there are ${Object.keys(CHECKS).join(', ')}`)
   const home = mkdtempSync(path.join(tmpdir(), 'samsa-registry-'))
-  // PostgreSQL has a folder in it, as another user.
+  // PostgreSQL may run as another user, and needs access to its folder inside `home`.
   chmodSync(home, 0o755)
   const ports = ['--port', '0', '--schema-registry-port', '0', '--no-console']
   const words = ['bin/samsa', 'start', '--data-dir', path.join(home, 'logs'), ...ports]

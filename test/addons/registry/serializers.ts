@@ -1,5 +1,5 @@
-// Confluent's own serializers for Python, Go and Node against the registry of `samsa start`: each
-// writes one order in each format, and reads what all have written.
+// Runs Confluent's serializers for Python, Go and Node against the registry of `samsa start`. Each
+// client writes one order in each format, and reads the records of all clients.
 import assert from 'node:assert/strict'
 import path from 'node:path'
 import descriptor from 'protobufjs/ext/descriptor.js'
@@ -28,7 +28,10 @@ const json = {
   },
 }
 
-/** shop.Order is the second message of a file that imports another. */
+/**
+ * Returns a base64 descriptor set in which shop.Order is the second message of a file that imports
+ * another file.
+ */
 function descriptors(): string {
   const [INT32, STRING, MESSAGE] = [5, 9, 11]
   const field = (name: string, number: number, type: number) => ({
@@ -54,7 +57,10 @@ export function python(): string {
   return pythonWith('registry-python', `${CLIENTS}/python/pins.txt`)
 }
 
-/** The package by itself: installed whole it brings 170 MB of clients of key services. */
+/**
+ * Unpacks Confluent's package instead of installing it, because its dependencies include 170 MB of
+ * clients for key management services.
+ */
 function npmPackages(): string {
   return installed('registry-npm', `${CLIENTS}/npm`, (cwd) => {
     const file = runProgram('npm', ['pack', '--silent', '@confluentinc/schemaregistry@1.10.1'], {
@@ -89,7 +95,7 @@ export async function checkSerializers(
     descriptors: descriptors(),
   }
   const records = new Map<string, unknown>()
-  // The first two once more, for what the later ones have written.
+  // The first two clients run again to read the records that the later ones wrote.
   for (const name of ['python', 'npm', 'go', 'python', 'npm']) {
     const [command, ...words] = PROGRAMS[name]()
     const input = JSON.stringify({ ...task, records: [...records.values()] })

@@ -1,6 +1,8 @@
-// `npx tsx test/addons/rest-proxy/beside-apache.ts`: the same requests to the built `samsa rest-proxy`, once
-// before Samsa and once before Apache Kafka. The answers have to be the same, but for what names the
-// cluster, and the brokers' own sentences.
+// Sends the same requests to the built `samsa rest-proxy`, once in front of Samsa and once in front
+// of Apache Kafka. The responses must be equal, except for the cluster ID, the proxy's port, member
+// IDs and error messages.
+//
+//   npx tsx test/addons/rest-proxy/beside-apache.ts
 import path from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { hostPort, startApache } from '../../apache/apache.ts'
@@ -12,10 +14,10 @@ import { startSamsa } from '../../apache/samsa.ts'
 const V2 = 'application/vnd.kafka.v2+json'
 const RECORDS = 'application/vnd.kafka.json.v2+json'
 const ONE = '/consumers/billing/instances/one'
-/** Stands for the URL of the cluster in version 3. */
+/** The cluster's path in the v3 API. `ID` is replaced with the cluster ID. */
 const V3 = '/v3/clusters/ID'
 
-/** Method and path, the status that it has to get, a body and its type. */
+/** The method and path, the expected status, and an optional body with its content type. */
 type Step = readonly [request: string, status: number, body?: object, type?: string]
 
 const first = { topic: 'orders', partition: 0 }

@@ -219,7 +219,7 @@ test('a consumer that closes its connection while it waits loses no records', as
   )) as Socket
   socket.send([Buffer.from(`GET ${url}/records?timeout=10000 HTTP/1.1\r\nhost: localhost\r\n\r\n`)])
   await pass(100)
-  // The proxy cannot distinguish this from a client that has exited.
+  // The proxy cannot distinguish a half-closed connection from a client that has exited.
   halfClose()
   await send('t', 0, 2)
   await pass(1000)

@@ -64,7 +64,7 @@ test.each(IN_ONE_TASK)('%s: results after async operators match Kafka Streams', 
     .map((line) => line.split('\t'))
   const builder = new StreamsBuilder()
   const stream = builder.stream.bind(builder)
-  // Two functions in a row for one topic, and none or one for the other.
+  // Topic `a` gets two asynchronous operators in a row. The other topic gets one or none.
   builder.stream = ((topic) => {
     const once = () => stream(topic, text).mapValuesAsync(dawdler(1), text)
     if (topic === 'a') return once().mapValuesAsync(dawdler(2), text)

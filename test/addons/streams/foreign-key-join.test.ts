@@ -38,7 +38,7 @@ function delayed(kind: 'join' | 'leftJoin' = 'join', failed: ErrorPolicy = 'fail
     after: () => assert.fail('the join has no timers'),
     send(record) {
       if (record.topic === 'out') return results.push([decode(record.key), decode(record.value)])
-      // A response is ordered with the others that the task of its foreign key sends.
+      // Responses are ordered per foreign key, because one task sends all responses for that key.
       const of = record.topic.includes('RESPONSE') ? lane : decode(record.key)
       const bytes = { key: bytesOf(record.key), value: bytesOf(record.value) }
       pending.push({ ...record, ...bytes, partition: 0, offset: 0, lane: `${record.topic} ${of}` })

@@ -85,7 +85,7 @@ test('survives a disconnect during authentication', async () => {
   onTestFinished(() => streams.close())
   const atStart = cut()
   await streams.start()
-  // Its producer connects for the first result.
+  // The application's producer does not connect until it has a result to send.
   const later = cut()
   await kafka.produce('lines', { key: 'a', value: 'x' })
   expect(await Promise.race([counted(), stopped])).toMatchObject({ key: 'a' })

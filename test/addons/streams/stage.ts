@@ -1,4 +1,4 @@
-// A broker in this process, and applications on it that end with the test.
+// Starts an in-process broker and streams applications, which are stopped when the test finishes.
 import { expect, onTestFinished } from 'vitest'
 import { systemClock } from '../../../base/clock.ts'
 import { connectClient } from '../../../src/client/index.ts'
@@ -23,7 +23,7 @@ export async function stage(topics: Record<string, number>, options = {}) {
   const bootstrap = [{ host: host!, port: Number(port) }]
   const client = await connectClient({ network: tcpNetwork(), clock: systemClock(), bootstrap })
   onTestFinished(() => client.close())
-  /** The test fails if the application does, unless it gives its own `failed`. */
+  /** Starts an application. Its failure fails the test, unless `more` has a `failed` handler. */
   const run = async (builder: StreamsBuilder, more: Partial<KafkaStreamsOptions> = {}) => {
     const failures: unknown[] = []
     const failed = (error: unknown) => failures.push(error)
@@ -40,7 +40,7 @@ export async function stage(topics: Record<string, number>, options = {}) {
     await streams.start()
     return streams
   }
-  /** All records of `out` as 'key=value', as soon as there are so many. */
+  /** Waits until `out` has at least `count` records, and returns all of them as 'key=value'. */
   const results = async (count: number) => {
     await kafka.waitFor('out', (_record, all) => all.length >= count, PATIENT)
     return (await kafka.records('out')).map(({ key, value }) => `${key}=${value}`)
@@ -48,7 +48,7 @@ export async function stage(topics: Record<string, number>, options = {}) {
   return { kafka, client, run, results }
 }
 
-/** Real time, in which `skip` rings the alarms of the next milliseconds at once. */
+/** Returns a real clock whose `skip(ms)` immediately fires the timers that are due within `ms`. */
 export function skippingClock() {
   const real = systemClock()
   const waiting = new Map<() => void, number>()

@@ -1,4 +1,5 @@
-// One small topology for each operator and window, by name: those of test/apache/streams/Topologies.java.
+// One small topology for each operator and window type, by name. They mirror the topologies in
+// test/apache/streams/Topologies.java.
 import {
   JoinWindows,
   keyValueStoreBuilder,

@@ -1,9 +1,9 @@
-// What a topology makes of some records, in the lines that test/apache/streams/StreamsGolden.java writes.
+// Runs a topology and records its output in the format of test/apache/streams/StreamsGolden.java.
 import { Serdes, StreamsBuilder, TopologyTestDriver } from '../../../src/addons/streams/index.ts'
 import type { ErrorPolicy, Topology } from '../../../src/addons/streams/index.ts'
 import { topologies } from './topologies.ts'
 
-/** Samsa's lines for the records that went in according to these. */
+/** Returns Samsa's transcript for the input lines of the transcript `lines`. */
 export function transcriptFor(name: string, lines: readonly string[]): string[] {
   const builder = new StreamsBuilder()
   topologies[name]!(builder)

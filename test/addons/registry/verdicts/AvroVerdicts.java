@@ -1,5 +1,5 @@
-// Reads lines of "READER<tab>WRITER". Prints for each whether the reader reads the writer's
-// records, a tab, and the reader as Apache Avro spells it.
+// Reads lines of "READER<tab>WRITER" schemas. For each line, prints whether the reader schema can
+// read the writer's records, a tab, and the reader schema as Apache Avro formats it.
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import org.apache.avro.Schema;

@@ -1,5 +1,5 @@
-// The changes on which Apicurio 2.3.1 and Samsa differ, and why. Samsa has the rules of Confluent's
-// registry; docs/schema-registry.md sums these rows up.
+// Lists the schema changes whose compatibility Apicurio 2.3.1 and Samsa judge differently, with the
+// reasons. Samsa follows Confluent's rules. docs/schema-registry.md summarizes this list.
 export interface Difference {
   readonly type: string
   readonly changes: readonly string[]

@@ -1,6 +1,8 @@
-// `tsx test/addons/registry/verdicts/main.ts [--seed N] [--pairs N]`: random pairs of schemas in each
-// format, and whether one reads the other. For Avro the verdict and the stored text must be those
-// of Apache Avro. Where Apicurio's registry says otherwise, differences.ts must say why.
+// Checks the compatibility of random pairs of schemas in each format. For Avro, the result and the
+// stored text must match Apache Avro's. If Apicurio Registry gives a different result,
+// differences.ts must explain why.
+//
+//   tsx test/addons/registry/verdicts/main.ts [--seed N] [--pairs N]
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'

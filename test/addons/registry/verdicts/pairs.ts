@@ -1,5 +1,5 @@
-// Random schemas, each with a changed copy, and the name of the change. A change goes to a random
-// depth. Half of the pairs are turned round, so "field added" also gives "field added, undone".
+// Generates a random schema, a copy with one change at a random depth, and the name of the change.
+// Half of the pairs are swapped, so "field added" also yields "field added, undone".
 import { below, type Random } from '../../../../base/random.ts'
 import type { SchemaType } from '../../../../src/addons/registry/formats/format.ts'
 
@@ -9,7 +9,10 @@ export interface Pair {
   readonly writer: string
 }
 
-/** Changes a part in place and returns true, or the details of its name; else it does not apply. */
+/**
+ * Each function changes a part of a schema in place. It returns a falsy value if the change does
+ * not apply to that part. If it returns a string, that is appended to the name of the change.
+ */
 type Changes = Record<string, (part) => unknown>
 
 export function randomPair(type: SchemaType, random: Random): Pair {

@@ -1,6 +1,8 @@
-// `tsx test/addons/registry/verdicts/sizes.ts`: schemas of 1 MB or with 500 references, in the shapes that
-// cost most. Each is parsed, normalized, formatted and compared with a changed copy. It must be
-// answered, or refused with InvalidSchema; more than a second of CPU is printed as `slow`.
+// Measures worst-case schemas of 1 MB or with 500 references. Each is parsed, normalized, formatted
+// and compared with a changed copy. Every step must succeed or throw InvalidSchema. A step that
+// takes more than a second of CPU time prints `slow`.
+//
+//   tsx test/addons/registry/verdicts/sizes.ts
 import {
   incompatibilities,
   InvalidSchema,
@@ -17,7 +19,7 @@ const number = (i: number) => (i < 18_000 ? i + 1 : i + 2001)
 const chain = (name: (i: number) => string, text: (i: number) => string) =>
   Array.from({ length: 500 }, (_, i) => ({ name: name(i), text: text(i) }))
 
-/** `T` stands for a type, which differs in the copy. */
+/** `T` is a placeholder for a type that differs between the schema and its copy. */
 const CASES: [SchemaType, string, string, { name: string; text: string }[]?][] = [
   [
     'AVRO',

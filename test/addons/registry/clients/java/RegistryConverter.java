@@ -16,7 +16,7 @@ import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.errors.DataException;
 import org.apache.kafka.connect.storage.Converter;
 
-/** Writes the records of a source connector as Avro, through Confluent's Java client of a registry. */
+/** Writes a source connector's records as Avro, using Confluent's Java registry client. */
 public class RegistryConverter implements Converter {
   private CachedSchemaRegistryClient client;
   private String suffix;
@@ -33,7 +33,7 @@ public class RegistryConverter implements Converter {
     try {
       var schema = new AvroSchema(required(from, new HashMap<>()));
       int id = client.register(topic + suffix, schema);
-      // The other calls of serializers: what the registry answers has to be what it was sent.
+      // Make the other calls that serializers use. The registry must return what was registered.
       if (client.getId(topic + suffix, schema) != id) throw new DataException("another id");
       client.getVersion(topic + suffix, schema);
       var latest = client.getLatestSchemaMetadata(topic + suffix);
