@@ -1,4 +1,5 @@
-// Administration: several clusters, ACLs and users, settings and partitions, groups by lag.
+// Checks the console's administration: multiple clusters, ACLs and users, settings and partitions,
+// and groups sorted by lag.
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import kafkajs from 'kafkajs'

@@ -1,5 +1,5 @@
-// What a person does with the console, on any Kafka: each check is a visit of its own, and ends with an
-// Error that says what was seen instead.
+// Checks common tasks in the console, against Samsa or Apache Kafka. Each check gets a new browser
+// context, and fails by throwing an error that describes what it saw.
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
@@ -14,7 +14,10 @@ import { pythonOf } from '../interop/matrix/clients/python.ts'
 import { JVM } from '../interop/toolbox.ts'
 
 const SCRIPT = '<img src=x onerror=alert(1)><script>alert(2)</script>'
-/** As transactions have to be; on a busy machine a check takes longer than the default timeout. */
+/**
+ * Transactions need at most one request in flight. The timeout is raised because a check can take
+ * longer than the default on a busy machine.
+ */
 const ONE_BY_ONE = { maxInFlightRequests: 1, transactionTimeout: 600_000 }
 const CONSOLE_CONSUMER = 'org.apache.kafka.tools.consumer.ConsoleConsumer'
 const RDKAFKA = `
@@ -34,7 +37,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
       const { host, port } = scene.cluster.bootstrap
       const bootstrap = own?.bootstrap ?? `${host}:${port}`
       const { page } = at
-      // An empty broker says what to type, and it works as it stands.
+      // The console of an empty broker suggests a command, which must work unchanged.
       const command =
         own === undefined
           ? `echo hello | bin/samsa produce greetings -b ${bootstrap}`
@@ -133,7 +136,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
     assert.deepEqual(await first(`from=time:${time}`), names(100, 101, 102, 103, 104))
     await visitor.open('/topics/places')
     await visitor.column(4, 5)
-    // To the oldest, whatever lies between.
+    // Keep scrolling until the oldest record has loaded.
     await until('the oldest record', WAIT_MS, async () => {
       await visitor.page.locator('.rows').evaluate((list) => list.scrollTo(0, list.scrollHeight))
       return (await visitor.column(4)).at(-1) === 'n 0'
@@ -397,7 +400,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
   },
 
   'what Java clients and librdkafka measure themselves is shown': async (_, scene) => {
-    // Apache Kafka takes metrics only with a plugin, and tells them to nobody.
+    // Apache Kafka accepts client metrics only with a plugin, and has no API to read them back.
     if (scene.start === undefined) return
     const own = await scene.start()
     const subscription = ['--alter', '--name', 'all', '--metrics', '*', '--interval', '10000']
@@ -417,7 +420,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
     await at.open('/clients')
     for (const name of ['console-consumer', 'rdkafka-consumer']) {
       await at.page.getByRole('link', { name }).click()
-      // They push for the first time 5 to 15 seconds after they have asked what is wanted.
+      // A client first pushes metrics 5 to 15 seconds after it has fetched its subscription.
       await at.page.getByText('metrics reported by the client').click()
       await at.page.getByText('consumer.connection.creation.total').waitFor()
     }
@@ -528,7 +531,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
         '/transactions',
         '/topics/marked?record=0:0',
         `/topics/marked?q=${group}`,
-        // Only the console of a broker tells of its clients.
+        // Only a broker's built-in console lists clients.
         ...(own === undefined ? [] : ['/clients?usual=yes']),
       ]
       for (const path of pages) {
@@ -546,7 +549,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
 
 const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core'), 'utf8')
 
-/** Of the page as it is now. */
+/** Returns the serious and critical accessibility violations that axe finds in the current page. */
 async function seriousFaults({ page }: Visitor): Promise<string[]> {
   await page.evaluate(AXE)
   return page.evaluate(async () => {
@@ -592,7 +595,7 @@ const DIALOGS = [
   ['/groups?group=seen-by', 'Reset offsets'],
 ] as const
 
-/** As a group that has committed what it read, and is gone. */
+/** Consumes `count` records in a group, commits their offsets and leaves the group. */
 async function readAll(kafka: Kafka, groupId: string, topic: string, count: number): Promise<void> {
   const consumer = kafka.consumer({ groupId })
   await consumer.connect()
@@ -607,7 +610,10 @@ async function readAll(kafka: Kafka, groupId: string, topic: string, count: numb
   await consumer.disconnect()
 }
 
-/** Key, value and headers of all, sorted: an import may spread them differently. */
+/**
+ * Returns the key, value and header `h` of the topic's eight records. They are sorted because an
+ * import may partition them differently.
+ */
 async function recordsOf(kafka: Kafka, topic: string): Promise<string[]> {
   const consumer = kafka.consumer({ groupId: `check ${topic} ${performance.now()}` })
   await consumer.connect()

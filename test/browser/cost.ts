@@ -1,9 +1,11 @@
-// `npx tsx test/browser/cost.ts [ROUNDS]`: what the console costs a broker until somebody opens it, in start
-// time and idle memory. Starts with it and without it take turns, so that a busy machine slows both.
+// Measures how much an unopened console adds to a broker's startup time and idle memory. It
+// alternates runs with and without the console, so that a busy machine slows both equally.
+//
+//   npx tsx test/browser/cost.ts [ROUNDS]
 import { readFileSync } from 'node:fs'
 import { startProgram } from '../kit/program.ts'
 
-/** Of the kernel's clock for processes. */
+/** The length of a clock tick, the unit of the CPU times in /proc/PID/stat. */
 const TICK_MS = 10
 const rounds = Number(process.argv[2] ?? 10)
 const ways = { with: [] as string[], without: ['--no-console'] }
@@ -11,7 +13,7 @@ const took: Record<keyof typeof ways, number[]> = { with: [], without: [] }
 const memory: Record<keyof typeof ways, number[]> = { with: [], without: [] }
 const cpu: Record<keyof typeof ways, number[]> = { with: [], without: [] }
 for (let round = 0; round < 2 * rounds; round++) {
-  // Each goes first in half of the pairs.
+  // Each variant goes first in half of the pairs.
   const way = (round + (round >> 1)) % 2 === 0 ? 'with' : 'without'
   const words = ['bin/samsa', 'start', '--memory', '--port', '0', ...ways[way]]
   const program = startProgram(process.execPath, words, { logFile: 'logs/console-cost.log' })
@@ -21,7 +23,8 @@ for (let round = 0; round < 2 * rounds; round++) {
   const [user, system] = readFileSync(`/proc/${program.pid}/stat`, 'utf8').split(' ').slice(13, 15)
   cpu[way].push(TICK_MS * (Number(user) + Number(system)))
   took[way].push(Number(ready[1]))
-  // Its own: the share of Node's program depends on how many others run it at the moment.
+  // Count only anonymous memory. The share of the Node binary depends on how many other processes
+  // are running it.
   memory[way].push(Number(/^Pss_Anon:\s+(\d+)/m.exec(status)![1]) / 1024)
   await program.stop()
 }

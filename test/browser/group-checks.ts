@@ -1,4 +1,4 @@
-// The page of a group says what it does not know, and a reset what it leaves out.
+// Checks that the group page reports unknown lag, and that a reset reports the partitions it skips.
 import assert from 'node:assert/strict'
 import { call, type Check, commit, create, numbered, send } from './scene.ts'
 

@@ -1,6 +1,8 @@
-// `npx tsx test/browser/large.ts [MILLIONS]`: a topic of 5 million records (1 GB), of which one is wanted.
-// Prints how long a search of the console takes beside `samsa consume | grep`, its memory, and what a
-// producer feels of it. A search that does not find the record fails.
+// Searches for one record in a topic of 5 million records (1 GB). Prints the duration of the
+// console's search compared with `samsa consume | grep`, its memory use, and its effect on a
+// producer's latency. Fails if a search does not find the record.
+//
+//   npx tsx test/browser/large.ts [MILLIONS]
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
@@ -83,7 +85,7 @@ async function search(wish: object): Promise<number> {
   return (JSON.parse(lines.at(-1)!) as { found: number }).found
 }
 
-/** Of single records, one after the other. */
+/** Returns the 99th percentile latency in milliseconds of producing one record at a time. */
 async function p99(count: number, isOver = (): boolean => false): Promise<number> {
   const took: number[] = []
   for (let i = 0; i < count && !isOver(); i++) {

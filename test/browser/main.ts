@@ -1,5 +1,7 @@
-// `npx tsx test/browser/main.ts [samsa|apache] [WORDS OF A CHECK]`: the console in a headless Chromium,
-// against Samsa and against Apache Kafka 4.4. Needs a build, Chromium, Java 17 and Maven.
+// Tests the console in headless Chromium, against Samsa and against Apache Kafka 4.4. Needs a
+// build, Chromium, Java 17 and Maven. TEXT selects the checks whose names contain it.
+//
+//   npx tsx test/browser/main.ts [samsa|apache] [TEXT]
 import { mkdirSync } from 'node:fs'
 import { Kafka, logLevel } from 'kafkajs'
 import { startApache } from '../apache/apache.ts'
@@ -66,7 +68,7 @@ for (const [name, start] of Object.entries(CLUSTERS)) {
       failed++
       const why = error instanceof Error ? error.message : String(error)
       process.stdout.write(`FAILED  ${name}: ${what}\n        ${why.slice(0, 1500)}\n`)
-      // A page that stands still gives no picture.
+      // The screenshot fails if the page hangs.
       const path = `logs/console-${name}-${failed}.png`
       await visitor.page.screenshot({ path }).catch(() => undefined)
     }

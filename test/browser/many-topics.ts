@@ -1,5 +1,7 @@
-// `npx tsx test/browser/many-topics.ts [TOPICS]`: the list of 10,000 topics, from the click until it can be
-// seen, and until the figures of its first rows are there. Needs a build and Chromium.
+// Measures the topic list with 10,000 topics: the time from the click until the list is visible,
+// and until its first rows show their numbers. Needs a build and Chromium.
+//
+//   npx tsx test/browser/many-topics.ts [TOPICS]
 import { Kafka, logLevel } from 'kafkajs'
 import { startBrowser, startWithConsole, Visitor } from './visitor.ts'
 
@@ -13,7 +15,7 @@ interface Times {
   readonly figures: number
 }
 
-/** Runs in the page, frame by frame: nothing of the way to the browser counts. */
+/** Runs in the page and polls once per frame, so that round trips to the browser are not timed. */
 const CLICK = `(async () => {
   const frame = () => new Promise((resolve) => requestAnimationFrame(resolve))
   const cell = (at) =>

@@ -1,5 +1,7 @@
-// `npx tsx test/browser/pictures.ts`: takes the pictures of docs/console.md anew, from a shop that was made
-// for them. Needs a build and Chromium.
+// Regenerates the screenshots in docs/console.md, using sample data for a shop. Needs a build and
+// Chromium.
+//
+//   npx tsx test/browser/pictures.ts
 import { mkdirSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Kafka, logLevel } from 'kafkajs'
@@ -82,7 +84,7 @@ const browser = await startBrowser()
 // The README shows this picture, so take it before the navigation has a badge for client errors.
 await takePicture('records', '/topics/orders?record=1:398')
 
-// What somebody comes to the page of clients for.
+// Cause client errors and connect a consumer, so that the Clients page has something to show.
 const audit = clientOf('audit')
 const [refused, reader] = [
   audit.producer({ retry: { retries: 0 } }),

@@ -1,4 +1,5 @@
-// What a check is given, and how it prepares a cluster and looks at it beside the page.
+// The context that each check receives, and helpers that set up and inspect a cluster without using
+// the page.
 import { type Kafka, Partitioners } from 'kafkajs'
 import type { Browser } from 'playwright-core'
 import type { Cluster } from '../apache/cluster.ts'
@@ -9,7 +10,7 @@ export interface Scene {
   readonly kafka: Kafka
   readonly cluster: Cluster
   readonly url: string
-  /** A broker with its own console; undefined for Apache Kafka, which has none. */
+  /** Starts a broker with a built-in console. It is undefined for Apache Kafka, which has none. */
   readonly start: (() => Promise<OwnConsole>) | undefined
 }
 
@@ -40,7 +41,7 @@ export async function create(
 }
 
 export async function send(kafka: Kafka, topic: string, messages): Promise<void> {
-  // On a busy machine a request is sent again: its records must not be there twice.
+  // On a busy machine a request may be retried, which must not duplicate its records.
   const producer = kafka.producer({
     idempotent: true,
     createPartitioner: Partitioners.DefaultPartitioner,
@@ -50,7 +51,7 @@ export async function send(kafka: Kafka, topic: string, messages): Promise<void>
   await producer.disconnect()
 }
 
-/** A group without members that stands at these offsets, by partition. */
+/** Commits offsets, by partition, for a group without members. */
 export async function commit(
   kafka: Kafka,
   groupId: string,
@@ -66,7 +67,7 @@ export async function commit(
   await admin.disconnect()
 }
 
-/** Asks the console's API, as a program does. */
+/** Calls the console's HTTP API directly and returns the parsed response. */
 export async function call({ url }: Pick<Scene, 'url'>, name: string, asked: unknown) {
   const response = await fetch(`${url}/api/${name}`, {
     method: 'POST',
@@ -88,7 +89,7 @@ export async function register(url: string, subject: string, schema: object): Pr
   return JSON.parse(await response.text()).id
 }
 
-/** So many records in each of so many partitions. */
+/** Returns `each` numbered records for each of the partitions. */
 export function numbered(partitions: number, each: number) {
   return Array.from({ length: partitions * each }, (_, n) => {
     return { partition: n % partitions, value: `${n}` }

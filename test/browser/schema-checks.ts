@@ -1,4 +1,4 @@
-// Records with schemas and binary numbers: read, searched, edited and written in the page.
+// Checks reading, searching, editing and producing records with schemas or binary numbers.
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { Kafka, logLevel } from 'kafkajs'
@@ -37,7 +37,7 @@ async function useSchemas(visitor: Visitor, kafka: Kafka, registry: string): Pro
   await send(kafka, 'avro', [{ value: framed(id, '8280808080808020 04 4c69') }])
   await visitor.open('/topics/avro')
   assert.deepEqual(await visitor.column(4), ['{"id":9007199254740993,"who":"Li"}'])
-  // The live view meets a schema that it does not know yet.
+  // This record arrives in the live view with a schema that the console has not loaded yet.
   await send(kafka, 'avro', [{ value: framed(events, '0202 0a 02 4c69') }])
   assert.equal((await visitor.column(4, 2))[0], '{"by":"Li"}')
   await page.getByRole('searchbox').fill('value.id == 9007199254740993')
@@ -60,7 +60,7 @@ async function useSchemas(visitor: Visitor, kafka: Kafka, registry: string): Pro
   await visitor.button('Produce')
   await page.getByText('Produced to partition 0 at offset 3').waitFor()
   assert.deepEqual(await valueAt(visitor, 'avro', 3), framed(events, '0202 0a 02 416c'))
-  // A new form takes the subject of its topic.
+  // A new Produce form defaults to the topic's subject.
   const other = await visitor.elsewhere({})
   await other.open('/topics/avro')
   await other.button('Produce')

@@ -1,4 +1,4 @@
-// What a person means by a search: text or an expression, and times of the zone that is shown.
+// Checks how a search is interpreted: as text or as an expression, and in the displayed time zone.
 import assert from 'node:assert/strict'
 import { type Check, create, send } from './scene.ts'
 

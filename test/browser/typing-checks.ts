@@ -1,17 +1,18 @@
-// A person types slowly while the page refreshes itself: what was typed stays, and is what counts.
+// Checks slow typing while the page refreshes its data. The typed text must stay in the field, and
+// must be the value that is submitted.
 import assert from 'node:assert/strict'
 import type { Locator } from 'playwright-core'
 import { until } from '../kit/until.ts'
 import { call, type Check, commit, create, numbered, send, WAIT_MS } from './scene.ts'
 import type { Visitor } from './visitor.ts'
 
-/** Until the page has had an answer to the question that it repeats, and has drawn it. */
+/** Waits until the page has received and rendered the next response to the API call it polls. */
 async function refreshed({ page }: Visitor, question: string): Promise<void> {
   await (await page.waitForResponse(`**/api/${question}`)).finished()
   await page.evaluate('new Promise((drawn) => requestAnimationFrame(() => setTimeout(drawn, 50)))')
 }
 
-/** Types the pieces with a refresh behind each. */
+/** Types the pieces and waits for a refresh after each. */
 async function typeSlowly(visitor: Visitor, field: Locator, question: string, pieces: string[]) {
   await field.selectText()
   for (const piece of pieces) {
@@ -20,7 +21,7 @@ async function typeSlowly(visitor: Visitor, field: Locator, question: string, pi
   }
 }
 
-/** The page, the question that it repeats, the clicks that lead to the fields. */
+/** For each form: its page, the API call that the page polls, and the clicks that open the form. */
 const FORMS = [
   ['/topics', 'topics', []],
   ['/topics', 'topics', ['New topic']],
@@ -45,7 +46,7 @@ export const TYPING_CHECKS: Readonly<Record<string, Check>> = {
     const { page } = visitor
     await visitor.open('/groups?group=both')
     await visitor.button('Reset offsets')
-    // The other topic has no such partition.
+    // Select partition 1, which the topic that is typed next does not have.
     await page.getByRole('dialog').locator('select').first().selectOption('1')
     const topic = page.getByRole('combobox', { name: 'Topic' })
     await typeSlowly(visitor, topic, 'group', ['pay', 'ments'])

@@ -1,5 +1,5 @@
-// A console and a Chromium that looks at it. Everything that a page says as an error, and every dialog
-// that a record would open, is kept: there must be none.
+// Starts the console and visits it with Chromium. Page errors and JavaScript dialogs, which markup
+// in a record could open, are collected in `problems`. There must be none.
 import { type Browser, type BrowserContext, chromium, type Page } from 'playwright-core'
 import type { Cluster } from '../apache/cluster.ts'
 import { startProgram } from '../kit/program.ts'
@@ -8,7 +8,7 @@ const WAIT_MS = 60_000
 
 export async function startBrowser(): Promise<Browser> {
   const executablePath = process.env['CHROMIUM'] ?? '/usr/bin/chromium'
-  // As root Chromium has no sandbox.
+  // Chromium cannot use its sandbox when it runs as root.
   return chromium.launch({ executablePath, args: ['--no-sandbox'] })
 }
 
@@ -32,7 +32,7 @@ export async function startConsole(
   return { url: line[0], pid: program.pid, stop: async () => void (await program.stop()) }
 }
 
-/** `samsa start` as a person calls it. */
+/** Runs `samsa start` with its built-in console, as a user would. */
 export async function startWithConsole(more: readonly string[] = []) {
   const words = ['start', '--memory', '--port', '0', '--console-port', '0', ...more]
   const program = startProgram(process.execPath, ['bin/samsa', ...words], {
@@ -59,7 +59,7 @@ export class Visitor {
       void dialog.dismiss()
     })
     page.on('console', (message) => {
-      // Refusals (4xx) are said in the page, and by the browser too.
+      // Ignore the browser's own log entries for 4xx responses, which the page displays.
       const isRefusal = /status of 4\d\d/.test(message.text())
       if (message.type() === 'error' && !isRefusal) this.problems.push(message.text())
     })
@@ -73,7 +73,7 @@ export class Visitor {
     return visitor
   }
 
-  /** The same person with another browser, whose errors count too. */
+  /** Opens a second browser context, whose errors are added to this visitor's `problems`. */
   async elsewhere(options): Promise<Visitor> {
     const other = await Visitor.arrive(this.#context.browser()!, this.url, options)
     other.problems = this.problems
@@ -84,7 +84,7 @@ export class Visitor {
     await this.page.goto(this.url + path)
   }
 
-  /** Texts of a column of the list that is shown; waits until it has so many rows. */
+  /** Waits until the list has at least `least` rows, and returns the texts of column `at`. */
   async column(at: number, least = 1): Promise<string[]> {
     const rows = this.page.locator('.rows [role=rowgroup] [role=row]')
     await rows.nth(least - 1).waitFor()
@@ -94,7 +94,8 @@ export class Visitor {
   }
 
   async button(name: string | RegExp): Promise<void> {
-    // A page without anything offers its main action twice; an open dialog is in front of all.
+    // Prefer an open dialog, which covers the page. Use the first match, because an empty page
+    // shows its main button twice.
     const dialog = this.page.getByRole('dialog')
     const place = (await dialog.count()) > 0 ? dialog : this.page
     await place

@@ -1,4 +1,5 @@
-// Records that the page writes: sent again as the same bytes, and imported once, whatever fails.
+// Checks producing from the console. A resent record must have the same bytes, and an import must
+// not duplicate records after a failure.
 import assert from 'node:assert/strict'
 import { call, type Check, create, type Scene, send } from './scene.ts'
 import type { Visitor } from './visitor.ts'
@@ -32,7 +33,7 @@ async function countOf(scene: Scene, topic: string): Promise<number> {
   return (await call(scene, 'topicFigures', { topics: [topic] })).records[0]
 }
 
-/** The 28th is too large for a topic with Kafka's default. */
+/** The 28th record exceeds Kafka's default max.message.bytes. */
 const THIRTY = Array.from({ length: 30 }, (_, n) => {
   return JSON.stringify({ value: n === 27 ? 'x'.repeat(1_200_000) : `${n}` })
 }).join('\n')
