@@ -1,5 +1,5 @@
-// Tests `start --detach`, `status` and `stop` with real files and sockets. The background process is
-// simulated in this process. test/platforms/smoke.ts runs the real one.
+// Tests `start --detach`, `status` and `stop` with real files and sockets. The background process
+// is simulated in this process. test/platforms/smoke.ts runs the real one.
 import { appendFileSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'

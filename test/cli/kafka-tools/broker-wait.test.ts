@@ -1,4 +1,5 @@
-// Apache's tools wait for a broker that is still starting. test/scripts/startup.ts runs them as processes.
+// Tests that the kafka-*.sh tools wait for a broker that is still starting. test/scripts/startup.ts
+// runs them as processes.
 import { expect, test } from 'vitest'
 import {
   brokerApiVersions,

@@ -1,4 +1,5 @@
-// Runs one of Apache's tools on a broker in memory and takes what it prints.
+// Runs Samsa's versions of the kafka-*.sh tools against an in-memory broker and captures their
+// output.
 import { acls, aclsTool } from '../../../src/cli/kafka-tools/acls.ts'
 import { configs, configsTool } from '../../../src/cli/kafka-tools/configs.ts'
 import { clientMetrics, clientMetricsTool } from '../../../src/cli/kafka-tools/client-metrics.ts'
@@ -52,7 +53,8 @@ import { fakeContext } from '../fake-context.ts'
 
 type Run = (context: CommandContext, options: ToolOptions) => Promise<number>
 
-// Not through the lazy loading of tools.ts: virtual time would run out before a real import.
+// Bypasses the lazy loading in tools.ts, because virtual timeouts would expire before a real import
+// completes.
 const TOOLS: Readonly<Record<string, readonly [ToolDeclaration, Run]>> = {
   topics: [topicsTool, topics],
   producer: [consoleProducerTool, consoleProducer],
@@ -80,15 +82,18 @@ const TOOLS: Readonly<Record<string, readonly [ToolDeclaration, Run]>> = {
 interface RunOptions {
   readonly input?: string
   readonly file?: unknown
-  /** What it holds, if that is no JSON. */
+  /** The raw content of /file.json. Use it instead of `file` for content that is not JSON. */
   readonly text?: string
-  /** Lets the clock run meanwhile. */
+  /** Advances the virtual clock while the tool runs. */
   readonly takesTime?: boolean
-  /** That of the broker where nothing is said; one that logs in. */
+  /** Replaces the broker's network, for example with one that authenticates. */
   readonly network?: Network
 }
 
-/** What a command line prints; a failure is the last line. `file` is the content of /file.json. */
+/**
+ * Runs a command line and returns its standard output, followed by the error message if it fails.
+ * `options.file` is written to /file.json as JSON.
+ */
 export async function run(
   bench: BrokerHarness,
   line: string,
@@ -97,7 +102,7 @@ export async function run(
   return (await sayings(bench, line, options)).out
 }
 
-/** The same with the standard error. */
+/** Like `run`, but returns both standard output and standard error. */
 export async function sayings(bench: BrokerHarness, line: string, options: RunOptions = {}) {
   const tool = launch(bench, line, options)
   if (options.takesTime === true) await tool.until(tool.isOver)
@@ -106,10 +111,12 @@ export async function sayings(bench: BrokerHarness, line: string, options: RunOp
 }
 
 const LONGEST_MS = 60_000
-/** Promises between a reply and what follows from it. */
+/**
+ * The number of microtasks to await after each clock step, so that the tool can handle a response.
+ */
 const STEPS = 30
 
-/** Starts a tool, which goes on while the clock of the bench runs. */
+/** Starts a tool, which makes progress as the harness's clock advances. */
 export function launch(
   bench: BrokerHarness,
   line: string,
@@ -144,7 +151,7 @@ export function launch(
     printed: context.printed,
     ended,
     isOver: () => state.isOver,
-    /** Lets the clock run, so many milliseconds at a time. */
+    /** Advances the clock in steps of `stepMs` until `isReached` returns true. */
     async until(isReached: () => boolean, stepMs = 1): Promise<void> {
       for (let ms = 0; !isReached(); ms += stepMs) {
         if (ms >= LONGEST_MS) throw new Error('the tool does not get there')

@@ -1,4 +1,4 @@
-// When the broker of `samsa start` looks for findings.
+// Tests when the broker of `samsa start` detects findings, and that they reach the console.
 import { expect, test, vi } from 'vitest'
 import { silentLogger } from '../../../base/logger.ts'
 import { systemClock } from '../../../base/clock.ts'
