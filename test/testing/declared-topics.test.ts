@@ -1,4 +1,4 @@
-// Tests the topics that are declared after the fixture has started, and the report for failed tests.
+// Tests topics that are declared after the fixture has started, and the report for failed tests.
 import { afterEach, expect, test } from 'vitest'
 import { startKafka } from '../../src/testing/index.ts'
 

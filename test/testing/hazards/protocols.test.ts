@@ -97,7 +97,9 @@ describe('with one broker', () => {
     return { client, join, commit, isRemoved, fetch: fetcher(client, topicId) }
   }
 
-  /** Returns a function that fetches orders-0. Without an offset, the request lists no partition. */
+  /**
+   * Returns a function that fetches orders-0. Without an offset, the request lists no partition.
+   */
   function fetcher(client, topicId) {
     return async (fetchOffset?: number, { version = 18, ...session } = {}) => {
       const partitions = [{ partition: 0, fetchOffset, partitionMaxBytes: 10_000 }]
