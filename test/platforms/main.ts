@@ -1,4 +1,4 @@
-// Installs the packed tarball in an empty project and runs one smoke test (smoke.ts) in each runtime.
+// Installs the packed tarball in an empty project and runs the smoke test (smoke.ts) per runtime.
 //
 //   npx tsx test/platforms/main.ts [wine] [bun] [deno]   default: all three; needs Linux on x64
 //   npx tsx test/platforms/main.ts node                  the current Node, on any system

@@ -289,7 +289,9 @@ async function produceWithKafkajs(address: string, topic: string, values: readon
 
 let groupCount = 0
 
-/** Reads a topic with one partition in a new group. Large fetches fill the broker's socket buffer. */
+/**
+ * Reads a topic with one partition in a new group. Large fetches fill the broker's socket buffer.
+ */
 async function expectWithKafkajs(address: string, topic: string, expected: readonly Buffer[]) {
   const limits = { maxBytesPerPartition: 8 << 20, maxWaitTimeInMs: 100 }
   const consumer = kafkajs(address).consumer({ groupId: `group-${groupCount++}`, ...limits })

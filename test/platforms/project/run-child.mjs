@@ -1,4 +1,5 @@
-// The command that `samsa run` starts: prints its arguments and the broker's topics, and exits with 7.
+// The command that `samsa run` starts. It prints its arguments and the broker's topics, and exits
+// with code 7.
 import process from 'node:process'
 import { createClient } from './client.mjs'
 
