@@ -1,10 +1,17 @@
-// `npm run sim -- --seed N [--nodes 3|5] [--minutes M] [--moves] [--elr] [--voters] [--dirs]`: plays one run and shows it.
-// With `--moves` partitions move between brokers meanwhile, with `--elr` the controller keeps eligible leader
-// replicas, with `--voters` controllers get and lose votes, with `--dirs` brokers have two log directories.
-// `--open` shows it in the lab, moment by moment.
-// `--seeds FROM-TO` plays many, one after the other, and says which of them fail; `--quorum` plays random
-// schedules of the quorum's rules alone, some thousand a second. `--groups` plays short runs of coordinators
-// and their clients, whose scenes take turns; `--scene NAME` plays that one with every seed.
+// Runs cluster simulations from the command line.
+//
+//   npm run sim -- --seed N [--nodes 3|5] [--minutes M] [--moves] [--elr] [--voters] [--dirs]
+//
+//   --seed N         Run one simulation and print its timeline
+//   --seeds FROM-TO  Run a range of seeds in order and report those that fail
+//   --moves          Reassign partitions between brokers during the run
+//   --elr            Make the controller track eligible leader replicas
+//   --voters         Add and remove voters in the controller quorum
+//   --dirs           Give each broker two log directories
+//   --open           Show the run in the lab, event by event
+//   --quorum         Run random schedules of only the quorum's rules (thousands per second)
+//   --groups         Run short simulations of coordinators and clients, rotating through the scenes
+//   --scene NAME     With --groups, use this scene for every seed
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { setImmediate } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
@@ -73,7 +80,7 @@ function read(args: readonly string[]): Asked | undefined {
   }
 }
 
-/** One seed, with all that happened. */
+/** Runs one seed and prints its timeline. */
 async function show({ from: seed, ...settings }: Asked): Promise<number> {
   const { failure, records, timeline } = await simulate({ seed, ...settings })
   process.stdout.write(`${timeline.join('\n')}\n\n`)
@@ -89,7 +96,7 @@ async function showShort({ from: seed, scene }: Asked): Promise<number> {
   return failure === undefined ? 0 : 1
 }
 
-/** Serves the lab with that run until Ctrl-C. */
+/** Serves the lab until Ctrl-C, and prints the URL that shows this run. */
 async function open({ from: seed, nodes, minutes, ...kinds }: Asked): Promise<number> {
   const { address } = await servePage('dist/pages/lab', new Map())
   const asked = (['moves', 'elr', 'voters', 'dirs'] as const).filter((kind) => kinds[kind])
@@ -123,7 +130,7 @@ async function playAll(asked: Asked): Promise<number> {
       writeFileSync(file, `${timeline.join('\n')}\n${failure.stack}\n`)
       process.stdout.write(`seed ${seed}: ${failure.message.slice(0, 200)} (${file})\n`)
     }
-    // A run never leaves virtual time, so signals get their turn here.
+    // A run never yields to the real event loop, so let signals be handled here.
     await setImmediate()
     if (performance.now() - toldAt > (process.stdout.isTTY ? 500 : 30_000)) tell(seed)
   }

@@ -1,9 +1,9 @@
-// Two random schedules of the quorum's rules for each seed: one of 3 or 5 voters, now and then with
-// an observer; and one of two to seven nodes that get and lose votes.
+// Runs two random schedules of the quorum's rules for each seed. The first has 3 or 5 fixed voters
+// and sometimes an observer. The second has two to seven nodes, and adds and removes voters.
 import { seededRandom } from '../../base/random.ts'
 import { QuorumCluster } from '../broker/raft/quorum-cluster.ts'
 
-/** Some faults need several elections in a certain order: every tenth schedule is long. */
+/** Every tenth schedule is long, because some bugs need several elections in a particular order. */
 const EVENTS = 300
 const MANY_EVENTS = 2000
 
@@ -17,7 +17,7 @@ export function playQuorum(seed: number): Played {
   return fixed.failure === undefined ? playChanges(seed) : fixed
 }
 
-/** `changes`: how often the voters were changed for good. */
+/** Runs the schedule with changing voters. `changes` is the number of committed voter changes. */
 export function playChanges(seed: number): Played & { readonly changes: number } {
   const cluster = new QuorumCluster(seededRandom(seed), 1 + (seed % 4), 1 + (seed % 3), true)
   return { ...play(seed, cluster, 2), changes: cluster.changesCommitted }
