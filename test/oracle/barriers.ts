@@ -1,5 +1,6 @@
-// What a broker does in its own time, awaited by what comes behind it: neither broker says that it has applied
-// a change or ended a round of retention, but both do one after the other.
+// Waits for a broker's background work. Neither broker reports when it has applied a metadata
+// change or finished a retention pass. Both do this work in order, though, so these functions
+// trigger later work of the same kind and wait for its effect.
 import { simpleBatch } from './batch.ts'
 import type { Message } from './codec.ts'
 import { listAt, numberAt, pick } from './pick.ts'
@@ -9,8 +10,10 @@ import type { Trial } from './trial.ts'
 const TOPIC = 2
 const EARLIEST = -2
 
-/** Returns when clients are shown every change that was answered before: a broker reads them in their
- * order, so one more is awaited. */
+/**
+ * Waits until every acknowledged metadata change is visible to clients. A broker reads changes in
+ * order, so this makes one more change and waits to see it.
+ */
 export async function metadataShown(t: Trial): Promise<void> {
   const marks = await marksOf(t)
   const value = String(3_600_000 + marks.count++)
@@ -25,16 +28,20 @@ export async function metadataShown(t: Trial): Promise<void> {
   })
 }
 
-/** Returns when every change that was answered before is in force, in the broker and in its logs: that is a
- * moment after it is shown, and before the next one is read. */
+/**
+ * Waits until every acknowledged metadata change has taken effect in the broker and its logs. A
+ * change takes effect shortly after it becomes visible, and before the broker reads the next one.
+ */
 export async function metadataApplied(t: Trial): Promise<void> {
   await metadataShown(t)
   await metadataShown(t)
 }
 
-/** Returns when a round of retention has begun and ended since now. A round visits a partition once, and the
- * rounds come one after the other: what is due in one partition is deleted in this round, in the next and in
- * the one after that, so that the middle one was whole. */
+/**
+ * Waits until a complete retention pass has run. Passes run one at a time and visit each partition
+ * once. This produces an expired record and waits for its deletion three times in a row, so the
+ * second deletion belongs to a pass that started and finished during the call.
+ */
 export async function retentionRan(t: Trial): Promise<void> {
   const due = await dueOf(t)
   for (let round = 0; round < 3; round++) {
@@ -49,8 +56,11 @@ export async function retentionRan(t: Trial): Promise<void> {
   }
 }
 
-/** Gives a request on another connection the time to arrive and to wait. Neither broker tells that it
- * waits; one that comes late gets the same answer at once, so a slow machine only tries less. */
+/**
+ * Gives a request on another connection time to reach the broker and start waiting. Neither broker
+ * reports that a request is waiting. A request that arrives late gets the same response
+ * immediately, so a slow machine only reduces coverage.
+ */
 export function arrived(): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, 100))
 }
@@ -75,14 +85,14 @@ async function marksOf(t: Trial): Promise<Marks> {
 }
 
 async function dueOf(t: Trial): Promise<Due> {
-  // The records are of 2023.
+  // The records have timestamps from 2023, so they expire immediately.
   const topic = () => makeTopic(t, 'due', 1, { 'retention.ms': '1' })
   const made = dues.get(t) ?? { topic: await topic(), written: 0 }
   dues.set(t, made)
   return made
 }
 
-/** Whether the first of these has no error; anything else is asked again. */
+/** Returns a polling condition that holds when no element of the array at `list` has an error. */
 function isRight(list: string) {
   return (body: Message) => listAt(body, list).every((one) => numberAt(one, 'errorCode') === 0)
 }

@@ -1,5 +1,6 @@
-// Record batches for the oracle's requests, with every header field open to abuse: the broker under test
-// must see what no sane producer sends. Written from the format table, not with our own batch builder.
+// Builds record batches for the oracle's requests. Header fields can be set to invalid values, to
+// send the brokers batches that no real producer would. The encoder follows the format
+// specification and is independent of Samsa's own batch builder.
 import { gzipSync } from 'node:zlib'
 
 export interface TestRecord {
@@ -23,18 +24,18 @@ export interface BatchFields {
   readonly producerEpoch?: number
   readonly baseSequence?: number
   readonly recordCount?: number
-  /** Added to the right length field. */
+  /** This is added to the correct batch length. */
   readonly lengthError?: number
-  /** Xor-ed into the right crc. */
+  /** This is XORed with the correct CRC. */
   readonly crcError?: number
   /** Replaces the encoded records. */
   readonly payload?: Buffer
 }
 
-/** Timestamps of the oracle start here, a fixed day, so that both brokers get the same bytes. */
+/** The base for record timestamps. It is fixed so that both brokers receive the same bytes. */
 export const BASE_TIME = 1_700_000_000_000
 
-/** Kafka's record batch, magic 2. */
+/** Encodes a record batch (magic 2). */
 export function batch(records: readonly TestRecord[], fields: BatchFields = {}): Buffer {
   const attributes = fields.attributes ?? 0
   const plain = Buffer.concat(records.map((record, i) => encodeRecord(record, i)))
@@ -59,7 +60,7 @@ export function batch(records: readonly TestRecord[], fields: BatchFields = {}):
   return bytes
 }
 
-/** A record set of one v2 batch of that many records with short values. */
+/** Encodes a batch of `count` records whose values have `size` bytes. */
 export function simpleBatch(count: number, fields: BatchFields = {}, size = 10): Buffer {
   const records = Array.from({ length: count }, (_, i) => ({
     key: `k${i}`,
@@ -69,7 +70,7 @@ export function simpleBatch(count: number, fields: BatchFields = {}, size = 10):
   return batch(records, fields)
 }
 
-/** A message of the old format (magic 0 or 1) as a record set. */
+/** Encodes a message set with one message in the legacy format (magic 0 or 1). */
 export function oldMessage(magic: 0 | 1, value: string): Buffer {
   const valueBytes = Buffer.from(value)
   const head = magic === 1 ? 14 + 8 : 14

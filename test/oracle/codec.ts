@@ -1,5 +1,5 @@
-// The only file of the oracle that touches our codec: partial requests in, frames out; frames in,
-// decoded answers out; and answers back to bytes, to see that nothing of them was lost.
+// The oracle's adapter for Samsa's message codec. It encodes partial requests as frames and decodes
+// responses. It also re-encodes responses, to check that decoding lost nothing.
 import * as protocol from '../../protocol/index.ts'
 import { isPresent, type Kind } from '../../protocol/schema/kind.ts'
 
@@ -25,7 +25,10 @@ export interface Head {
   readonly headerVersion?: number
 }
 
-/** Header and body, without the length. Members a version lacks are dropped, missing ones filled. */
+/**
+ * Encodes the header and body, without the length prefix. Fields that the version lacks are
+ * dropped, and omitted fields get their defaults.
+ */
 export function encodeRequest(
   name: ApiName,
   version: number,
@@ -49,7 +52,7 @@ export function frame(bytes: Uint8Array): Buffer {
   return Buffer.concat([length, bytes])
 }
 
-/** `bytes` is a whole answer without its length: header and body, to the last byte. */
+/** Decodes a response's header and body, without the length prefix. Throws on trailing bytes. */
 export function decodeReply(name: ApiName, version: number, bytes: Buffer): Message {
   const { key, response } = apiNamed(name)
   const source = new protocol.Reader(bytes)
@@ -59,7 +62,7 @@ export function decodeReply(name: ApiName, version: number, bytes: Buffer): Mess
   return body
 }
 
-/** The answer without its correlation id, as our writer would have sent it. */
+/** Encodes a response with Samsa's writer, without the correlation ID. */
 export function encodeReply(name: ApiName, version: number, body: Message): Buffer {
   const { key, response } = apiNamed(name)
   const out = new protocol.Writer(1024)
@@ -69,7 +72,10 @@ export function encodeReply(name: ApiName, version: number, body: Message): Buff
   return Buffer.from(out.toBuffer().subarray(4))
 }
 
-/** A full draft for one version from a partial one; an unknown member is a slip of the scenario. */
+/**
+ * Fills in the omitted fields for a version. Throws on an unknown field, which is a bug in the
+ * scenario.
+ */
 function complete(kind: Kind, version: number, value: unknown, at: string): unknown {
   const members = kind.members()
   if (members === undefined || value === null || value === undefined) return value

@@ -1,9 +1,13 @@
-// The differences we know and allow: the table in docs/differences.md. A row covers mismatches by API,
-// version range, scenario and path; a row that covers nothing any more fails the run.
+// Reads the known and allowed differences from the table in docs/differences.md. A row matches
+// mismatches by API, version range, scenario and path. A row that no longer matches any fails the
+// run.
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 
-/** The only reasons there are: never an error code, its precedence, a missing field or a range. */
+/**
+ * The only accepted kinds of difference. A different error code, error precedence or range, or a
+ * missing field, is never an accepted kind.
+ */
 const KINDS = ['id', 'time', 'port', 'development default', 'unanswered', 'KAFKA'] as const
 
 export interface Difference {
@@ -23,7 +27,7 @@ export function readDifferences(file = path.resolve('docs', 'differences.md')): 
   return differencesIn(readFileSync(file, 'utf8'))
 }
 
-/** The rows of the table with HEAD. The other tables of the page are for people. */
+/** Parses the table whose header is HEAD. The other tables on the page are ignored. */
 export function differencesIn(page: string): Difference[] {
   const lines = page.split('\n')
   const [head, ...more] = lines.flatMap((line, at) => (line === HEAD ? [at] : []))

@@ -1,5 +1,5 @@
-// Feature levels as scenarios need them: a cluster has some from its format on, and what a scenario
-// changes for itself it changes back.
+// Enables the features that a scenario needs. Some features are enabled when the cluster is
+// formatted. A scenario that enables any other feature disables it again afterwards.
 import type { Message } from './codec.ts'
 import { numberAt } from './pick.ts'
 import type { Trial } from './trial.ts'
@@ -10,7 +10,7 @@ export const UNSAFE_DOWNGRADE = 3
 
 const UNSUPPORTED_VERSION = 35
 
-/** Runs it with the feature on. */
+/** Calls `run` with the feature enabled. */
 export async function withFeature(
   t: Trial,
   feature: string,
@@ -36,7 +36,10 @@ async function setLevel(
   await t.call('UpdateFeatures', 1, request, { label: `${feature} ${maxVersionLevel}` })
 }
 
-/** Apache Kafka answers the change before its broker obeys it. */
+/**
+ * Waits until share groups are enabled. Apache Kafka responds to UpdateFeatures before its broker
+ * applies the change.
+ */
 async function shareGroupsServed(t: Trial): Promise<void> {
   const asked = { groupIds: ['nobody'], includeAuthorizedOperations: false }
   const isServed = (body: Message) => numberAt(body, 'groups.0.errorCode') !== UNSUPPORTED_VERSION

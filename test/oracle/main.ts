@@ -1,8 +1,13 @@
-// `npm run oracle [-- --release 4.4|3.9] [--only NAME,...] [--seed N] [--sequences N] [--against samsa|apache]
-// [--answers FILE]`: plays every scenario, then random sequences, against Apache Kafka 4.4.0 and the broker
-// under test, both formatted with the feature levels of that release, and fails on a difference that
-// docs/differences.md does not list. The scenarios named `security`, `voters`, `at-controller` and
-// `two-nodes` have pairs of clusters of their own. The file gets Apache Kafka's answers.
+// Differential test against Apache Kafka 4.4.0. It runs every scenario, and then random request
+// sequences, against Apache Kafka and the broker under test. It fails on any difference that
+// docs/differences.md does not list.
+//
+//   npm run oracle [-- --release 4.4|3.9] [--only NAME,...] [--seed N] [--sequences N]
+//                  [--against samsa|apache] [--answers FILE]
+//
+// Both clusters are formatted with the feature levels of --release. --answers writes Apache Kafka's
+// responses to FILE. Scenarios with `security`, `voters`, `at-controller` or `two-nodes` in their
+// names run on separate pairs of clusters.
 import { writeFileSync } from 'node:fs'
 import { logTail } from '../kit/program.ts'
 import { listed, readDifferences, type Difference } from './differences.ts'
@@ -61,7 +66,10 @@ function showAll({ api, version, label, by, request, result }: Entry): string {
   return `${api} v${version} [${label}${by === '' ? '' : `, ${by}`}] ${show(request, Infinity)}\n    ${show(result, Infinity)}`
 }
 
-/** Plays them on a fresh pair of clusters; gives the versions that each side has. */
+/**
+ * Runs the scenarios on a new pair of clusters, and returns the API versions that each side
+ * advertises. Returns undefined if there is nothing to run.
+ */
 async function playAll(
   kind: PairKind,
   some: readonly Scenario[],
@@ -92,7 +100,7 @@ async function playAll(
   return pair.ranges
 }
 
-/** Prints it, and gives the exit code. */
+/** Prints the report and returns the exit code. */
 function report(versions: Pair['ranges'] | undefined): number {
   if (versions === undefined) {
     print(`no scenario is called ${only}`)
@@ -117,13 +125,13 @@ function report(versions: Pair['ranges'] | undefined): number {
   return unlisted.length + unfaithful.length + stale.length === 0 ? 0 : 1
 }
 
-/** Slow ones and differing ones as they happen; the details come at the end. */
+/** Prints a progress line if a scenario was slow or had findings. The report has the details. */
 function progress({ scenario, findings, ms }: Played): void {
   if (findings.length === 0 && ms < 2500) return
   process.stderr.write(`${scenario}: ${findings.length} findings, ${(ms / 1000).toFixed(1)} s\n`)
 }
 
-/** Finds the rows that allow its findings; false where one has none. */
+/** Records which listed difference allows each finding. Returns false if any is unlisted. */
 function allow({ scenario, findings }: Played): boolean {
   for (const finding of findings) {
     const row = listed(differences, { ...finding, scenario })
@@ -132,7 +140,10 @@ function allow({ scenario, findings }: Played): boolean {
   return findings.every((finding) => allowed.has(finding))
 }
 
-/** Plays one random sequence; one that differs is cut down and its draws are printed. */
+/**
+ * Runs one random sequence. If it finds an unlisted difference, shrinks the sequence and prints the
+ * remaining draws.
+ */
 async function playSequence(sequenceSeed: number, pair: Pair): Promise<Played> {
   let draws = drawSequence(sequenceSeed, length)
   let attempt = 0
@@ -142,7 +153,8 @@ async function playSequence(sequenceSeed: number, pair: Pair): Promise<Played> {
   }
   let result = await once(draws)
   if (allow(result)) return result
-  // Leave out, from the end, each request without which it still differs; bounded in time.
+  // Working backwards until the deadline, drop each request that is not needed to cause a
+  // difference.
   const deadline = performance.now() + 15_000
   for (let at = draws.length - 1; at >= 0 && performance.now() < deadline; at--) {
     const fewer = draws.filter((_, i) => i !== at)

@@ -1,5 +1,5 @@
-// The short, explicit list of what may differ between two right answers: ids, times, ports, sizes of
-// disks, texts for people, and orders that come out of a Java hash map. Everything else is compared.
+// Masks the values that may differ between two correct responses: IDs, times, ports, disk sizes,
+// human-readable messages, and orders that come from a Java hash map. Everything else is compared.
 
 export type Json =
   | null
@@ -9,7 +9,10 @@ export type Json =
   | readonly Json[]
   | { readonly [key: string]: Json }
 
-/** What one cluster's ids have been called so far in one scenario: order of first appearance. */
+/**
+ * The placeholders assigned to one cluster's IDs in one scenario, numbered in order of first
+ * appearance.
+ */
 export interface Names {
   readonly prefix: string
   readonly known: Map<string, string>
@@ -19,7 +22,7 @@ export function newNames(prefix: string): Names {
   return { prefix, known: new Map() }
 }
 
-/** Present (and not empty) or absent, that is all. */
+/** Human-readable fields. Only whether they are null, empty or non-empty is compared. */
 const TEXTS = new Set([
   'errorMessage',
   'acknowledgeErrorMessage',
@@ -28,7 +31,10 @@ const TEXTS = new Set([
   'message',
   'statusDetail',
 ])
-/** Wall clock times; a date is later than this, a value of the requests is not. */
+/**
+ * Fields that can hold wall-clock times. Values after RECENT are masked. The fixed timestamps that
+ * scenarios normally send are earlier, so they are compared.
+ */
 const TIMES = new Set([
   'logAppendTimeMs',
   'commitTimestamp',
@@ -44,7 +50,7 @@ const TIMES = new Set([
   'maxTimestampMs',
 ])
 const RECENT = 1_760_000_000_000
-/** Positions in the metadata log and its clock: they move by themselves. */
+/** Offsets, epochs and times of the metadata log, which advance without any request. */
 const LIVE = new Set([
   'ApiVersions.finalizedFeaturesEpoch',
   'DescribeQuorum.leaderEpoch',
@@ -59,9 +65,9 @@ const HEX_UUID = /[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}/g
 const UUID_KEYS = /(^|[a-z])(Id|Ids|id|Directory|directoryId)$/
 const ZERO_UUIDS = new Set(['AAAAAAAAAAAAAAAAAAAAAA', 'AAAAAAAAAAAAAAAAAAAAAQ'])
 
-/** Elements that are numbers and not structs. */
+/** The sort key for arrays of plain numbers, which are sorted by value. */
 const ITSELF = ''
-/** Arrays whose order Kafka leaves to a hash map, and the member that orders them here. */
+/** Maps each array that Kafka returns in hash map order to the field that it is sorted by here. */
 const UNORDERED: Readonly<Record<string, string>> = {
   'Metadata.topics': 'name',
   'Metadata.partitions': 'partitionIndex',
@@ -107,18 +113,21 @@ const UNORDERED: Readonly<Record<string, string>> = {
   'DescribeClientQuotas.entries': 'entity',
 }
 
-/** Arrays that end with the topics that are hidden from who asks, in the order of a hash set. */
+/** Arrays that end with the topics that the user is not authorized to see, in hash set order. */
 const HIDDEN_LAST = new Set(['DescribeTopicPartitions.topics'])
 const TOPIC_AUTHORIZATION_FAILED = 29
 
-/** Tables rather than lists: compared row by row, so that a path names the row. */
+/**
+ * Arrays that are converted to objects keyed by the given field, so that the path of a mismatch
+ * names the element instead of its index.
+ */
 const TABLES: Readonly<Record<string, string>> = {
   'ApiVersions.apiKeys': 'apiKey',
   'ApiVersions.supportedFeatures': 'name',
   'ApiVersions.finalizedFeatures': 'name',
 }
 
-/** Elements that belong to somebody else's scenario are not this answer's business. */
+/** An array element is ignored if one of these fields names a resource of another scenario. */
 const OWNER_KEYS = [
   'name',
   'topicName',
@@ -129,7 +138,10 @@ const OWNER_KEYS = [
 ] as const
 
 export const TOPIC_PREFIX = 'o-'
-/** An id can begin with the prefix, too. */
+/**
+ * Matches the names that scenarios create. TOPIC_PREFIX alone is not enough, because a base64 UUID
+ * can start with it too.
+ */
 const NAME_OF_A_RUN = /^o-[0-9a-z]{1,6}-/
 
 export function normalise(api: string, value: unknown, names: Names): Json {
@@ -186,7 +198,10 @@ function isOwn(item: unknown, prefix: string): boolean {
   return true
 }
 
-/** What orders elements whose first member is equal: a nameless topic, members of one subscription. */
+/**
+ * Tie-breakers for elements with equal sort keys, such as topics without a name or group members
+ * with the same subscription.
+ */
 const TIES = ['errorCode', 'groupInstanceId']
 
 function compareBy(key: string, a: unknown, b: unknown): number {
@@ -199,7 +214,7 @@ function compareBy(key: string, a: unknown, b: unknown): number {
   return next === undefined ? 0 : compareBy(next, a, b)
 }
 
-/** Topics without a name are in the order in which their ids were seen first. */
+/** Orders topics without a name by when their IDs were first seen. */
 function compareIds(a: unknown, b: unknown, { known }: Names): number {
   const ranks = [a, b].map((item) => {
     const { topicId } = item as { readonly topicId?: string }
@@ -211,7 +226,8 @@ function compareIds(a: unknown, b: unknown, { known }: Names): number {
 function number(key: string, value: number, names: Names): Json {
   if (key === 'port') return '<port>'
   if (TIMES.has(key) && value > RECENT && Number.isFinite(value)) return '<time>'
-  // Until a quota is free again: less by what the two clusters needed to get there.
+  // Round up to seconds, because the throttle time shrinks by however long each cluster took to
+  // reach this request.
   if (key === 'throttleTimeMs') return Math.ceil(value / 1000) * 1000
   if (DISK_BYTES.has(key)) return value < 0 ? value : '<bytes>'
   if (key === 'producerId' && value >= 0) return named('pid', String(value), names)
@@ -243,10 +259,13 @@ function named(kind: string, value: string, names: Names): string {
   return name
 }
 
-/** Bytes compare as they are, but for what a broker stamps with its clock: LogAppendTime batches. */
+/**
+ * Returns the bytes as hex, masking token HMACs and the producer IDs and broker-assigned timestamps
+ * in record batches.
+ */
 function bytes(key: string, view: ArrayBufferView, names: Names): Json {
   const copy = Buffer.from(Buffer.from(view.buffer, view.byteOffset, view.byteLength))
-  // It is derived from the id of a token.
+  // The HMAC is derived from the token ID, which differs between the clusters.
   if (key === 'hmac' && copy.length > 0) return named('hmac', copy.toString('hex'), names)
   if (key === 'records') maskStampedBatches(copy, names)
   return copy.toString('hex')
@@ -260,7 +279,7 @@ function maskStampedBatches(records: Buffer, names: Names): void {
     const isStamped = (records.readInt16BE(at + 21) & 8) !== 0
     if (isStamped || producerId >= 0) records.writeUInt32BE(0, at + 17)
     if (isStamped) records.writeBigInt64BE(0n, at + 35)
-    // Markers of transactions bear the coordinator's time.
+    // Transaction markers carry the coordinator's wall-clock time.
     if ((records.readInt16BE(at + 21) & 0x20) !== 0) records.fill(0, at + 27, at + 43)
     if (producerId >= 0) {
       const name = named('pid', String(producerId), names)
@@ -276,7 +295,10 @@ export interface Mismatch {
   readonly right: Json | undefined
 }
 
-/** Every leaf where two normalised values differ; a shorter array counts once, at its length. */
+/**
+ * Returns every leaf at which two normalised values differ. Arrays of different lengths add one
+ * mismatch at `.length`, and their extra elements are ignored.
+ */
 export function mismatches(left: Json, right: Json, path = ''): Mismatch[] {
   if (Array.isArray(left) && Array.isArray(right)) {
     const found: Mismatch[] = []

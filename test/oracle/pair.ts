@@ -1,5 +1,6 @@
-// The two running clusters that are compared, as the scenarios need them: without an authorizer, or
-// with one and a user for each set of rights. Ready means that every coordinator answers.
+// Starts the two clusters to compare, in the configuration that the scenarios need: for example,
+// without an authorizer, or with an authorizer and a user for each set of permissions. A pair is
+// ready once its coordinators respond.
 import { startApache } from '../apache/apache.ts'
 import type { Cluster } from '../apache/cluster.ts'
 import { stablePort } from '../apache/port.ts'
@@ -15,7 +16,7 @@ import { ANONYMOUS, passwordOf, SUPER_USER } from './security/users.ts'
 import type { VersionRange } from './trial.ts'
 import { launchTwoNodes } from './two-nodes/launch.ts'
 
-/** Given to both, so that what DescribeConfigs shows of them is comparable. */
+/** Both brokers get these settings, so that their DescribeConfigs responses are comparable. */
 const BROKER_CONFIG = {
   'offsets.topic.replication.factor': '1',
   'transaction.state.log.replication.factor': '1',
@@ -24,7 +25,7 @@ const BROKER_CONFIG = {
   'share.coordinator.state.topic.min.isr': '1',
   'group.initial.rebalance.delay.ms': '0',
   'group.min.session.timeout.ms': '100',
-  // Retention is looked at in its own scenarios: elsewhere the records, of 2023, are to stay.
+  // Retention has its own scenarios. All others must keep their records, which date from 2023.
   'log.retention.ms': '-1',
   'log.initial.task.delay.ms': '300',
   'log.retention.check.interval.ms': '300',
@@ -35,12 +36,12 @@ type Ranges = ReadonlyMap<string, VersionRange>
 
 export interface Pair {
   readonly sides: readonly [Side, Side]
-  /** What both advertise, and what each does. */
+  /** `shared` has the API versions that both sides advertise, and `ranges` those of each side. */
   readonly shared: Ranges
   readonly ranges: readonly [Ranges, Ranges]
-  /** Finalized on both from the start. */
+  /** The feature levels that are finalized on both clusters at startup. */
   readonly levels: ReadonlyMap<string, number>
-  /** Of the broker under test. */
+  /** The log file of the broker under test. */
   readonly logFile: string
   stop(options: { readonly keep: boolean }): Promise<void>
 }
@@ -50,11 +51,16 @@ interface Launched {
   readonly door: Side['door']
 }
 
-/** Without an authorizer; with one; with one that allows what no ACL speaks of; and the controllers of
- * two clusters, whose voters are fixed or can change; and a broker of a two-node cluster. */
+/**
+ * - `open` has no authorizer.
+ * - `secured` has an authorizer.
+ * - `unlisted` has an authorizer that allows access to resources without ACLs.
+ * - `fixed` and `changing` connect to the controller of a static or a dynamic quorum.
+ * - `two-nodes` connects to the broker-only node of a two-node cluster.
+ */
 export type PairKind = 'open' | 'secured' | 'unlisted' | 'fixed' | 'changing' | 'two-nodes'
 
-/** Apache Kafka and `other`, with the feature levels of a release. */
+/** Starts Apache Kafka and `other`, both with the feature levels of `release`. */
 export async function startPair(other: Program, kind: PairKind, release: string): Promise<Pair> {
   const launch = {
     open: (program: Program) => launchOpen(program, release),
@@ -74,7 +80,7 @@ export async function startPair(other: Program, kind: PairKind, release: string)
   }
   try {
     const ranges = await Promise.all([advertised(launched[0]), advertised(launched[1])])
-    // The scenarios of two nodes need no coordinator.
+    // The two-node scenarios need no coordinator.
     if (kind !== 'two-nodes') {
       await Promise.all(launched.map(({ door }, i) => warmUp(door(), ranges[i]!)))
     }
@@ -136,7 +142,7 @@ async function launchSecured(
   return { cluster, door }
 }
 
-/** Of Apache Kafka; throws where the other one is at something else. */
+/** Returns Apache Kafka's finalized feature levels. Throws if the other cluster's differ. */
 async function levelsOf(launched: readonly Launched[]): Promise<Map<string, number>> {
   const [reference, other] = await Promise.all(launched.map(finalized))
   const [wanted, found] = [reference, other].map((levels) =>
@@ -175,7 +181,10 @@ async function advertised({ door }: Launched): Promise<Ranges> {
   )
 }
 
-/** Until coordinators answer for every partition of __consumer_offsets and a producer id is there. */
+/**
+ * Waits until the coordinators of all __consumer_offsets partitions respond and a producer ID can
+ * be allocated.
+ */
 async function warmUp(door: Door, ranges: Ranges): Promise<void> {
   const client = await RawClient.open(door)
   const retry = async (api: string, version: number, request: object, at: string) => {

@@ -1,4 +1,5 @@
-// Reads one value out of a decoded answer by its path: pick(body, 'topics.0.partitions.1.errorCode').
+// Reads a value from a decoded response by its path, as in pick(body,
+// 'topics.0.partitions.1.errorCode').
 import type { Message } from './codec.ts'
 
 export function pick(body: Message, at: string): unknown {

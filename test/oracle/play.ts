@@ -1,4 +1,4 @@
-// Plays one scenario against two clusters at once and compares what was written down.
+// Runs one scenario against two clusters concurrently and compares the two transcripts.
 import { mismatches, type Json } from './normalise.ts'
 import type { Door } from './raw-client.ts'
 import { Trial, type Entry, type Scenario, type TrialOptions } from './trial.ts'
@@ -24,12 +24,12 @@ export interface Finding {
 
 export interface Played {
   readonly scenario: string
-  /** "Api version" of each answer compared. */
+  /** The API name and version of each compared response, such as "Fetch 12". */
   readonly covered: ReadonlySet<string>
-  /** What the reference answered. */
+  /** The transcript of the reference broker (Apache Kafka). */
   readonly entries: readonly Entry[]
   readonly findings: readonly Finding[]
-  /** Answers of the reference that our codec does not repeat byte for byte. */
+  /** The reference broker's responses that Samsa's codec does not re-encode byte for byte. */
   readonly unfaithful: readonly string[]
   readonly ms: number
 }

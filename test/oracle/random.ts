@@ -1,13 +1,13 @@
-// Random request sequences from a seed, over domains small enough that requests meet: few topics, few
-// partitions, all versions, values of which some are invalid. A sequence is data (a list of draws), so a
-// failing one can be cut down to the requests that matter.
+// Generates random request sequences from a seed. They use all API versions, some invalid values,
+// and so few topics and partitions that requests interact. A sequence is a plain list of draws, so
+// a failing sequence can be shrunk to the requests that matter.
 import { below, seededRandom, type Random } from '../../base/random.ts'
 import { simpleBatch } from './batch.ts'
 import { listAt, numberAt, textAt } from './pick.ts'
 import { fetchRequest, gone, makeTopic, produceRequest, usable, type Topic } from './steps.ts'
 import type { Scenario, Trial } from './trial.ts'
 
-/** One request: what kind, and the numbers its fields are drawn from. */
+/** One step of a sequence: the kind of request, and the seed for its field values. */
 export interface Draw {
   readonly kind: keyof typeof KINDS
   readonly seed: number
@@ -61,7 +61,7 @@ const WEIGHTS: Partial<Record<string, number>> = {
 type Step = (t: Trial, state: State, random: Random, label: string) => Promise<void>
 
 const KINDS = {
-  /** One topic that is there for certain, so that the first requests meet something. */
+  /** Creates one topic up front, so that the first requests have a target. */
   async setUp(t, state, _random, label) {
     const topic = await makeTopic(t, 't0', 2)
     state.topics.set(topic.name, topic)
@@ -82,7 +82,7 @@ const KINDS = {
   },
 
   async deleteTopic(t, state, random, label) {
-    // Seldom the one that most requests go to.
+    // Rarely delete t0, which most requests use.
     const name = t.named(one(random, ['t1', 't1', 't1', 't2', 't2', 't0']))
     const version = versionOf(t, 'DeleteTopics', random)
     const which = version >= 6 ? { topics: [{ name }] } : { topicNames: [name] }
@@ -106,7 +106,7 @@ const KINDS = {
   async metadata(t, state, random, label) {
     const version = versionOf(t, 'Metadata', random)
     const topics = one(random, [[{ name: topicName(t, random) }], [], null])
-    // Below v4 a named topic is created, some time later; and v0 has no null.
+    // Before v4, requesting a missing topic creates it asynchronously. v0 does not allow null.
     if (version < 4 && topics !== null && topics.length > 0) return
     if (topics === null && version === 0) return
     await t.call('Metadata', version, { topics, allowAutoTopicCreation: false }, { label })
@@ -195,7 +195,7 @@ const KINDS = {
   },
 
   async join(t, state, random, label) {
-    // At v0 the session timeout is the rebalance timeout: waits longer than a run may take.
+    // Skip v0, which uses the session timeout as the rebalance timeout and would wait too long.
     const version = versionOf(t, 'JoinGroup', random, 1)
     const body = await t.ask(
       'JoinGroup',
@@ -203,7 +203,7 @@ const KINDS = {
       {
         groupId: state.group,
         sessionTimeoutMs: 30_000,
-        // Long enough that a slow machine does not let a member expire between two requests.
+        // This is long enough that no member expires between two requests on a slow machine.
         rebalanceTimeoutMs: 2500,
         memberId: one(random, [state.member, state.member, '', 'nobody']),
         protocolType: 'consumer',
@@ -272,7 +272,10 @@ const KINDS = {
   },
 } satisfies Record<string, Step>
 
-/** Committed offsets of a deleted topic go a moment later, and with the last of them the group. */
+/**
+ * Waits until the group has no committed offsets for a deleted topic. They are removed shortly
+ * after the topic, and the group is removed with its last offset.
+ */
 async function forgotten(t: Trial, groupId: string, topic: string): Promise<void> {
   const request = { groups: [{ groupId, topics: null }] }
   await t.poll('OffsetFetch', t.newest('OffsetFetch', 9), request, (body) => {
@@ -308,7 +311,7 @@ function one<T>(random: Random, options: readonly T[]): T {
   return options[below(random, options.length)]!
 }
 
-/** For a report: the requests of a failing sequence, one a line. */
+/** Formats a failing sequence for the report, as space-separated `kind:seed` pairs. */
 export function showDraws(draws: readonly Draw[]): string {
   return draws.map((draw) => `${draw.kind}:${draw.seed}`).join(' ')
 }

@@ -1,5 +1,6 @@
-// One raw connection to a broker: sends any API at any version, pipelined if asked, and gives back the
-// decoded answer with its bytes, or says that the broker closed the connection or kept silent.
+// A raw connection to a broker that can send any API at any version, with optional pipelining. A
+// call returns the decoded response and its bytes, or reports that the broker closed the connection
+// or did not respond in time.
 import { connect, type Socket } from 'node:net'
 import type { Endpoint } from '../apache/cluster.ts'
 import { decodeReply, encodeRequest, frame, type ApiName, type Message } from './codec.ts'
@@ -11,9 +12,9 @@ export type Outcome =
   | { readonly kind: 'sent' }
   | { readonly kind: 'undecodable'; readonly bytes: Buffer; readonly why: string }
 
-/** Where a client comes in, and as whom. */
+/** The address to connect to, and the credentials to use. */
 export interface Door extends Endpoint {
-  /** Of the mechanism PLAIN; without it nobody is asked for. */
+  /** SASL/PLAIN credentials. Without them, the client does not authenticate. */
   readonly login?: { readonly user: string; readonly password: string }
 }
 
@@ -22,9 +23,9 @@ export interface CallOptions {
   readonly timeoutMs?: number
   /** The version put in the header when it differs from the body's (unknown versions). */
   readonly headerVersion?: number
-  /** The version of the answer, when the broker answers in another one (ApiVersions). */
+  /** The response version, if it differs from the request's, as it can for ApiVersions. */
   readonly replyVersion?: number
-  /** acks=0: nothing comes back; resolves once written. */
+  /** Expects no response, as with acks=0. The call resolves once the request is written. */
   readonly noReply?: boolean
 }
 
@@ -92,7 +93,9 @@ export class RawClient {
     return this.sendFrame(api, options.replyVersion ?? version, frame(bytes), options)
   }
 
-  /** Any bytes at all, for malformed frames; the answer is read as `api` at `version`. */
+  /**
+   * Sends arbitrary bytes, such as a malformed frame. Decodes the response as `api` at `version`.
+   */
   sendFrame(
     api: ApiName,
     version: number,
@@ -114,7 +117,8 @@ export class RawClient {
           resolve(outcome)
         },
       }
-      // After silence nothing on this connection can be told apart: it ends.
+      // Close the connection on a timeout, because later responses could no longer be matched to
+      // their requests.
       const timer = setTimeout(() => {
         resolve({ kind: 'silent' })
         this.close()
@@ -124,7 +128,7 @@ export class RawClient {
     })
   }
 
-  /** Whether the broker closes the connection within that time. */
+  /** Resolves to true if the connection closes within `withinMs`. */
   closes(withinMs: number): Promise<boolean> {
     if (this.#isClosed) return Promise.resolve(true)
     return new Promise((resolve) => {

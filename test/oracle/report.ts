@@ -1,4 +1,5 @@
-// What a run says at its end: each difference once, and the table of APIs by version.
+// Prints the final report of a run: each distinct difference, and a table of results by API and
+// version.
 import { apiNamed } from './codec.ts'
 import type { Difference } from './differences.ts'
 import type { Finding, Played } from './play.ts'
@@ -12,7 +13,10 @@ function findingText(finding: Finding): string {
   return `${finding.scenario} #${finding.step}${where}${label === '' ? '' : ` [${label}]`} ${finding.path}: ${values}`
 }
 
-/** At most `most` kinds per scenario; what is the same at many versions and elements is one kind. */
+/**
+ * Prints up to `most` distinct differences per scenario. Findings that differ only in API version,
+ * array index or user count as one.
+ */
 export function printFindings(findings: readonly Finding[], most: number): void {
   const byScenario = new Map<string, Map<string, Finding[]>>()
   for (const finding of findings) {
@@ -44,7 +48,10 @@ function elsewhere(same: readonly Finding[]): string {
   return ` (${same.length} times, v${Math.min(...versions)}-${Math.max(...versions)}${others})`
 }
 
-/** equal, listed, DIFFERENT, not advertised (by the second side), or - (nothing asked). */
+/**
+ * Prints the state of each API version: "equal", "listed" (a known difference), "DIFFERENT", "not
+ * advertised" (by the broker under test) or "-" (not tested).
+ */
 export function printTable(
   played: readonly Played[],
   allowed: ReadonlyMap<Finding, Difference>,

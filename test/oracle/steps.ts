@@ -1,5 +1,6 @@
-// The steps that many scenarios share: make a topic and wait until it can be used, produce to it, fetch
-// from it, ask for its offsets, join a group. Each is one recorded call.
+// Steps that many scenarios share: creating a topic and waiting until it is usable, producing,
+// fetching, listing offsets and joining a group. Their responses are recorded in the transcript,
+// except for those of polling requests.
 import type { CallOptions, Outcome, RawClient } from './raw-client.ts'
 import { listAt, numberAt, pick, textAt } from './pick.ts'
 import type { Message } from './codec.ts'
@@ -38,7 +39,7 @@ export async function makeTopic(
   return { name, id }
 }
 
-/** Until the broker leads every partition: creation is answered before that. */
+/** Waits until the broker leads every partition. CreateTopics responds before that. */
 export async function usable(t: Trial, name: string, partitions: number): Promise<void> {
   const indexes = Array.from({ length: partitions }, (_, partitionIndex) => partitionIndex)
   const request = { topics: [{ name }], allowAutoTopicCreation: false }
@@ -57,7 +58,10 @@ export async function usable(t: Trial, name: string, partitions: number): Promis
   )
 }
 
-/** Until the broker has forgotten it, its partitions too: deletion is answered before that. */
+/**
+ * Waits until the broker has removed the topic and its partitions. DeleteTopics responds before
+ * that.
+ */
 export async function gone(t: Trial, name: string): Promise<void> {
   const request = { topics: [{ name }], allowAutoTopicCreation: false }
   const isUnknown = (at: string) => (body: Message) => numberAt(body, at) === 3
@@ -198,7 +202,7 @@ export function joinRequest(groupId: string, fields: Message = {}): Message {
   }
 }
 
-/** Joins alone and syncs: a stable group of one member at the newest versions. */
+/** Creates a stable group of one member, using the newest JoinGroup and SyncGroup versions. */
 export async function soleMember(t: Trial, groupId: string, fields: Message = {}): Promise<Member> {
   const version = t.newest('JoinGroup')
   let joined = await t.ask('JoinGroup', version, joinRequest(groupId, fields))
@@ -214,7 +218,7 @@ export async function soleMember(t: Trial, groupId: string, fields: Message = {}
   return member
 }
 
-/** The only member syncs and gives itself everything. */
+/** Sends the SyncGroup request in which a group's only member assigns everything to itself. */
 export async function takeAll(t: Trial, member: Member, fields: Message): Promise<void> {
   const names = { protocolType: 'consumer', protocolName: 'range' }
   const assignments = [{ memberId: member.memberId, assignment: Buffer.from('all') }]
@@ -222,7 +226,7 @@ export async function takeAll(t: Trial, member: Member, fields: Message): Promis
   await t.call('SyncGroup', t.newest('SyncGroup'), request)
 }
 
-/** Until the coordinator of the group has loaded its partition. */
+/** Waits until the group's coordinator has loaded its __consumer_offsets partition. */
 export async function coordinatorReady(t: Trial, groupId: string): Promise<void> {
   await t.poll(
     'OffsetFetch',

@@ -1,18 +1,20 @@
-// One run of one scenario against one cluster: gives the scenario its own names and connections, and
-// writes down every answer in order. It does not know which broker answers; two transcripts of the same
-// scenario are compared afterwards (play.ts).
+// A trial is one run of one scenario against one cluster. It gives the scenario its own resource
+// names and connections, and records the responses in order in a transcript. It does not know which
+// broker it talks to. play.ts compares the two transcripts of a scenario afterwards.
 import { RawClient, type CallOptions, type Door, type Outcome } from './raw-client.ts'
 import { apiName, encodeReply, type ApiName, type Message } from './codec.ts'
 import { listAt, numberAt, show } from './pick.ts'
 import { newNames, normalise, TOPIC_PREFIX, type Json } from './normalise.ts'
 
-/** Apache Kafka hashes a password for each delegation token before it reads the next change: hundreds of them
- * take a small machine a minute. */
+/**
+ * Apache Kafka hashes a password for each delegation token before it reads the next metadata
+ * change. With hundreds of tokens, that takes a minute on a small machine.
+ */
 const MAX_POLL_MS = 180_000
 
 export interface Entry {
   readonly label: string
-  /** The user that asked, where that matters. */
+  /** The user that sent the request, or an empty string if that is irrelevant. */
   readonly by: string
   readonly api: string
   readonly version: number
@@ -33,9 +35,9 @@ export interface VersionRange {
 
 export interface TrialOptions {
   readonly scenario: string
-  /** Where a user comes in; without a name the one who may do everything. */
+  /** Returns the address and credentials for a user (default: the super user). */
   readonly door: (user?: string) => Door
-  /** What both clusters advertise: the versions a scenario goes through. */
+  /** The API versions that both clusters advertise. Scenarios iterate over these. */
   readonly shared: ReadonlyMap<string, VersionRange>
   /** The feature levels that both clusters were formatted with. */
   readonly levels: ReadonlyMap<string, number>
@@ -45,7 +47,7 @@ export interface TrialOptions {
 
 export class Trial {
   readonly entries: Entry[] = []
-  /** Answers that did not re-encode to their own bytes. */
+  /** Responses that did not re-encode to their original bytes. */
   readonly unfaithful: string[] = []
   readonly prefix: string
   readonly #options: TrialOptions
@@ -59,7 +61,7 @@ export class Trial {
     this.#names = newNames(this.prefix)
   }
 
-  /** A topic or group name of this scenario's own; the same on both clusters. */
+  /** Returns a topic or group name that is unique to this scenario and equal on both clusters. */
   named(name: string): string {
     return this.prefix + name
   }
@@ -68,7 +70,7 @@ export class Trial {
     return this.#options.shared.has(api)
   }
 
-  /** Of a feature, as the cluster was formatted. */
+  /** Returns the level of a feature at the time the cluster was formatted. */
   level(feature: string): number {
     return this.#options.levels.get(feature) ?? 0
   }
@@ -85,14 +87,17 @@ export class Trial {
     return this.versions(api, 0, atMost).at(-1) ?? -1
   }
 
-  /** A further connection; a scenario's calls go to its first one unless they name another. */
+  /** Opens another connection. Calls use the trial's main connection unless they pass `on`. */
   async connect(user?: string): Promise<RawClient> {
     const client = await RawClient.open(this.#options.door(user))
     this.#open.push(client)
     return client
   }
 
-  /** Sends, writes the answer down, and returns it. A closed connection is opened anew. */
+  /**
+   * Sends a request, and records and returns the outcome. Reopens the main connection if it is
+   * closed.
+   */
   async call(
     api: ApiName,
     version: number,
@@ -110,7 +115,7 @@ export class Trial {
     return outcome
   }
 
-  /** As call, but the scenario goes on with the answer's body; throws when there is none. */
+  /** Like `call`, but returns the response body. Throws if there is none. */
   async ask(
     api: ApiName,
     version: number,
@@ -122,7 +127,10 @@ export class Trial {
     return outcome.body
   }
 
-  /** Asks without writing down, until `done` says so: coordinators that are still loading. */
+  /**
+   * Repeats a request until `done` returns true, for example while a coordinator is loading. The
+   * responses are not recorded.
+   */
   async poll(
     api: ApiName,
     version: number,
@@ -135,7 +143,7 @@ export class Trial {
     return body
   }
 
-  /** As poll, on a connection that the scenario has opened. */
+  /** Like `poll`, but uses a connection that the scenario has opened. */
   async pollOn(
     client: RawClient,
     ...[api, version, request, done]: Parameters<Trial['poll']>
@@ -153,7 +161,7 @@ export class Trial {
     }
   }
 
-  /** Writes an outcome down; for frames that a scenario built itself. */
+  /** Records an outcome. Scenarios call this for requests that they send without `call`. */
   note(
     label: string,
     seen: { api: ApiName; version: number; request?: unknown; outcome: Outcome; by?: string },
@@ -169,7 +177,10 @@ export class Trial {
     this.entries.push({ label, by, api, version, request, result })
   }
 
-  /** ApiVersions without the APIs that only one side has: the table at the end names those. */
+  /**
+   * Removes the APIs that only one side supports from an ApiVersions response. The table in the
+   * final report lists those.
+   */
   #shared(api: ApiName, body: Message): Message {
     if (api !== 'ApiVersions') return body
     const apiKeys = listAt(body, 'apiKeys').filter((range) =>
@@ -178,7 +189,9 @@ export class Trial {
     return { ...body, apiKeys }
   }
 
-  /** Writes down a fact that is no answer: how long a poll took, which of two came first. */
+  /**
+   * Records an observation other than a response, such as a duration or the order of two events.
+   */
   fact(label: string, value: Json): void {
     this.entries.push({ label, by: '', api: '', version: -1, request: undefined, result: value })
   }

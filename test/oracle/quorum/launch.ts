@@ -1,5 +1,5 @@
-// One controller that others could join, with a port of its own: the scenarios of the quorum come in
-// there. Its voters can change, or kraft.version is 0 and they are fixed.
+// Starts a single combined node with a controller listener, to which the quorum scenarios connect.
+// The quorum is either dynamic (`changing`) or static with kraft.version 0 (`fixed`).
 import { mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'

@@ -1,13 +1,13 @@
-// AddRaftVoter, RemoveRaftVoter and UpdateRaftVoter at a controller that is alone: what each of them
-// refuses, in which order, and with which sentence. A leader is never told of itself: Apache Kafka's
-// ends its process then.
+// Sends AddRaftVoter, RemoveRaftVoter and UpdateRaftVoter to the only controller of a quorum.
+// Compares which requests are rejected, the order of the checks, and the error messages. No request
+// is a valid update of the leader itself, because that makes Apache Kafka exit.
 import { numberAt, textAt } from '../pick.ts'
 import type { Message } from '../codec.ts'
 import type { Scenario, Trial } from '../trial.ts'
 
 const DIRECTORY = 'hl9TDVcpSVCcOlnyJeZDFA'
 const NOWHERE = 'AAAAAAAAAAAAAAAAAAAAAA'
-/** Nobody listens there. */
+/** Nothing listens on this port. */
 const LISTENERS = [{ name: 'CONTROLLER', host: '127.0.0.1', port: 1 }]
 const OTHERS = [{ name: 'OTHER', host: '127.0.0.1', port: 1 }]
 const BOTH = { minSupportedVersion: 0, maxSupportedVersion: 1 }
@@ -16,11 +16,11 @@ const AWAY = 'who is not there'
 
 type Request = readonly [label: string, fields: Message]
 
-/** Both the answer and its sentence, without what differs between two right ones. */
+/** Records the response and its error message, with directory and cluster IDs masked. */
 async function ask(t: Trial, api: string, version: number, [label, request]: Request) {
   const { body } = (await t.call(api, version, request, { label })) as { body?: Message }
   const text = body?.['errorMessage']
-  // What is said of somebody who is away depends on how long ago that was tried.
+  // The message about an unreachable node depends on the time since the last connection attempt.
   if (typeof text !== 'string' || label === AWAY) return
   const shown = text.replaceAll(/directoryId=[\w-]{22}/g, 'directoryId=<id>')
   t.fact(`${api} v${version} ${label}`, shown.replace(/"[\w-]{22}"$/, '<cluster>'))
@@ -91,7 +91,7 @@ async function run(t: Trial, areFixed: boolean): Promise<void> {
       ['only version 0', { ...update, ...node, ...supports(0, 0) }],
       ['who has no vote', { ...update, ...node }],
     ]
-    // Fixed voters are known by their ids alone.
+    // Static voters are identified by node ID alone, without a directory ID.
     if (!areFixed)
       requests.push(['another disk', { ...update, voterId: 1, voterDirectoryId: DIRECTORY }])
     for (const request of requests) await ask(t, 'UpdateRaftVoter', version, request)

@@ -1,5 +1,5 @@
-// Produce: acks, topics that are not there, batches no sane producer sends, and what is answered for a
-// retried, a skipped and a fenced sequence.
+// Scenarios for Produce: acks, unknown topics, malformed batches, and idempotent producers that
+// retry, skip a sequence number or are fenced.
 import { batch, BASE_TIME, encodeRecord, oldMessage, simpleBatch } from '../batch.ts'
 import { numberAt } from '../pick.ts'
 import { fetchFrom, listOffsets, makeTopic, produce, UNKNOWN_ID } from '../steps.ts'
@@ -80,7 +80,7 @@ export const produceBadBatches: Scenario = {
         ]),
       ],
     ]
-    // Each into a partition of its own, behind one good batch.
+    // Each case goes to its own partition, after one valid batch.
     const topic = await makeTopic(t, 'a', cases.length)
     for (const [partition, [label, records]] of cases.entries()) {
       await produce(t, topic, one, { partition })
@@ -138,7 +138,7 @@ export const produceTopicConfigs: Scenario = {
   },
 }
 
-/** The size of the value that makes simpleBatch(1) that many bytes (two-byte lengths inside). */
+/** Returns the value size for which `simpleBatch(1)` is exactly `total` bytes long. */
 function exactly(total: number): number {
   for (let size = 0; ; size++) if (simpleBatch(1, {}, size).length === total) return size
 }
@@ -147,7 +147,7 @@ export const produceZstd: Scenario = {
   name: '00-produce-zstd',
   async run(t) {
     const topic = await makeTopic(t, 'a')
-    // One raw block frame around an encoded record: valid zstd without a compressor.
+    // A frame with one raw block is valid zstd and needs no compressor.
     const zstd = simpleBatch(1, {
       attributes: 4,
       payload: zstdFrame(encodeRecord({ value: 'z' }, 0)),

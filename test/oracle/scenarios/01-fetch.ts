@@ -1,4 +1,5 @@
-// Fetch: every version, limits, mid-batch offsets, what is out of range or unknown, long polls, sessions.
+// Scenarios for Fetch: every version, size limits, mid-batch and out-of-range offsets, unknown
+// topics and partitions, long polling and fetch sessions.
 import { arrived } from '../barriers.ts'
 import { simpleBatch } from '../batch.ts'
 import { listAt, numberAt } from '../pick.ts'
@@ -93,7 +94,8 @@ export const fetchLongPoll: Scenario = {
       t.fact(`${label}: ${atLeast}-${atMost} ms`, ms >= atLeast && ms < atMost)
     }
     await timed('nothing new', { offset: 3, maxWaitMs: 300, minBytes: 1 }, 280, 1500)
-    // What has not to wait could wait for long, so that a slow machine is told from it.
+    // Fetches that should return immediately get a long maxWaitMs, so that a slow machine is not
+    // mistaken for a broker that waits.
     const long = 60_000
     await timed('min bytes 0', { offset: 3, maxWaitMs: long, minBytes: 0 }, 0, 7000)
     await timed('enough', { offset: 0, maxWaitMs: long, minBytes: 1 }, 0, 7000)
@@ -145,10 +147,16 @@ export const fetchSessions: Scenario = {
   },
 }
 
-/** As many refusals in a row mean that no slot is free: Apache's are in eight groups, taken in turn. */
+/**
+ * The session cache is full after this many consecutive failures to open a session. Apache Kafka
+ * splits its cache into eight shards and uses them in turn.
+ */
 const REFUSALS_WHEN_FULL = 16
 
-/** Sessions not yet two minutes old stay; who comes when all slots are taken fetches without one. */
+/**
+ * Sessions younger than two minutes are not evicted. When the cache is full, a new client fetches
+ * without a session.
+ */
 export const fetchSessionsFull: Scenario = {
   name: '01-fetch-sessions-full',
   async run(t) {
@@ -164,7 +172,7 @@ export const fetchSessionsFull: Scenario = {
       refusals = id === 0 ? refusals + 1 : 0
       if (id !== 0) ids.push(id)
     }
-    // Other scenarios may have left a few.
+    // Other scenarios may have left a few sessions open.
     t.fact('there are a thousand slots', ids.length > 900 && ids.length <= 1000)
     await t.ask('Fetch', version, open, { label: 'no slot is free' })
     const oldest = { ...open, topics: [], sessionId: ids[0], sessionEpoch: 1 }

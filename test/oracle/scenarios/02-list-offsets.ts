@@ -1,4 +1,5 @@
-// ListOffsets: the special timestamps -1 to -6, times inside a batch, epochs, and what is refused.
+// Scenarios for ListOffsets: negative (special) timestamps, timestamps inside a batch, leader
+// epochs and invalid requests.
 import { BASE_TIME, batch, simpleBatch } from '../batch.ts'
 import { listOffsets, makeTopic, produce } from '../steps.ts'
 import type { Scenario } from '../trial.ts'
@@ -11,7 +12,7 @@ export const listOffsetsSpecial: Scenario = {
     const empty = await makeTopic(t, 'empty')
     const topic = await makeTopic(t, 'a', 2)
     await produce(t, topic, simpleBatch(3))
-    // The largest timestamp stands in the middle.
+    // The largest timestamp is in the middle of the batch.
     const late = batch([
       { value: 'a', delta: 5 },
       { value: 'b', delta: 70_000 },

@@ -1,5 +1,5 @@
-// Metadata: which topics an empty list, null, a name or an id means at each version, auto-creation, and
-// the members that clients read without being told: controller, epochs, authorised operations.
+// Scenarios for Metadata: which topics an empty list, null, a name or an ID selects at each
+// version, automatic topic creation, and the controller, epoch and authorized operations fields.
 import { UNKNOWN_ID, makeTopic, usable } from '../steps.ts'
 import type { Scenario } from '../trial.ts'
 
@@ -11,7 +11,7 @@ export const metadata: Scenario = {
     for (const version of t.versions('Metadata')) {
       const some = { topics: [{ name: topic.name }, { name: t.named('b') }] }
       await t.call('Metadata', version, { ...some, allowAutoTopicCreation: false })
-      // v0 cannot say "none": its empty list means all. From v1 null means all.
+      // In v0, an empty list means all topics. From v1, it means none, and null means all.
       await t.call('Metadata', version, { topics: [] }, { label: 'empty' })
       if (version >= 1) await t.call('Metadata', version, { topics: null }, { label: 'null' })
       const unknown = { topics: [{ name: t.named('unknown') }], allowAutoTopicCreation: false }
@@ -92,7 +92,7 @@ export const autoCreate: Scenario = {
       await usable(t, name, 1)
       await t.call('Metadata', version, request, { label: 'then' })
     }
-    // Two spellings of one metric name: a collision.
+    // Topic names that differ only in "." and "_" collide, because they map to one metric name.
     await makeTopic(t, 'col.lide', 1)
     const collision = { topics: [{ name: t.named('col_lide') }], allowAutoTopicCreation: true }
     await t.call('Metadata', t.newest('Metadata'), collision, { label: 'collision' })

@@ -1,4 +1,5 @@
-// OffsetCommit, OffsetFetch, OffsetDelete: without members, with members, by id, and what is refused.
+// Scenarios for OffsetCommit, OffsetFetch and OffsetDelete: groups with and without members, topic
+// IDs and invalid requests.
 import type { Message } from '../codec.ts'
 import { coordinatorReady, makeTopic, soleMember, UNKNOWN_ID, type Topic } from '../steps.ts'
 import type { Scenario, Trial } from '../trial.ts'

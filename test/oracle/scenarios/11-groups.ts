@@ -1,5 +1,5 @@
-// The classic group protocol: joining alone and together, member ids, static members, generations,
-// protocols that do not match, leaving, and everything that is asked with a wrong member or group.
+// Scenarios for the classic group protocol: joining with one or more members, member IDs, static
+// members, generations, incompatible protocols, leaving, and requests with a wrong member or group.
 import { arrived } from '../barriers.ts'
 import type { Message } from '../codec.ts'
 import { numberAt, pick, textAt } from '../pick.ts'

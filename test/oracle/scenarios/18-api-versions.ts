@@ -1,4 +1,5 @@
-// ApiVersions: every version, the version we do not know, and the software name check of KIP-511.
+// Scenarios for ApiVersions: every version, unsupported versions, and the validation of the client
+// software name (KIP-511).
 import { frame, encodeRequest } from '../codec.ts'
 import { listAt, numberAt } from '../pick.ts'
 import type { Scenario } from '../trial.ts'
@@ -11,7 +12,7 @@ export const apiVersions: Scenario = {
     for (const version of t.versions('ApiVersions')) {
       await t.call('ApiVersions', version, { ...SOFTWARE, clusterId: null, nodeId: -1 })
     }
-    // The connection lives on after an unknown version: the answer is a v0 body.
+    // An unsupported version gets a v0 response, and the connection stays open.
     const client = await t.connect()
     for (const headerVersion of [6, 99, 32767]) {
       const options = { on: client, headerVersion, replyVersion: 0 }
@@ -40,7 +41,7 @@ export const apiVersions: Scenario = {
   },
 }
 
-/** What closes the connection: keys and versions nobody advertises, and frames that are none. */
+/** Requests that close the connection: unadvertised API keys or versions, and malformed frames. */
 export const badFrames: Scenario = {
   name: '18-bad-frames',
   async run(t) {

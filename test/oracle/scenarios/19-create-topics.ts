@@ -1,4 +1,5 @@
-// CreateTopics: defaults, assignments, names, configs, what is refused and in which order.
+// Scenarios for CreateTopics: defaults, replica assignments, names, configs, invalid requests and
+// the order of the checks.
 import type { Message } from '../codec.ts'
 import { makeTopic, usable } from '../steps.ts'
 import type { Scenario } from '../trial.ts'

@@ -1,4 +1,4 @@
-// DeleteTopics, CreatePartitions and DeleteRecords: what goes, what grows, what is cut, and refusals.
+// Scenarios for DeleteTopics, CreatePartitions and DeleteRecords, with valid and invalid requests.
 import { simpleBatch } from '../batch.ts'
 import { fetchFrom, gone, listOffsets, makeTopic, produce, UNKNOWN_ID, usable } from '../steps.ts'
 import type { Scenario } from '../trial.ts'

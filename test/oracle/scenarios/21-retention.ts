@@ -1,12 +1,13 @@
-// Retention by size, by time and by the start of the log, and DeleteRecords across segments: where a
-// log begins, what a fetch below it is told, and what is still there. Both brokers look three times
-// a second (main.ts); a topic that says nothing keeps its records for ever.
+// Scenarios for retention by size, time and log start offset, and for DeleteRecords across
+// segments. They compare the log start offset, the response to a fetch below it, and the remaining
+// records. Both brokers check retention every 300 ms, and topics keep their records forever by
+// default (see pair.ts).
 import { arrived, metadataApplied, retentionRan } from '../barriers.ts'
 import { BASE_TIME, simpleBatch } from '../batch.ts'
 import { fetchFrom, listOffsets, makeTopic, produce, type Topic } from '../steps.ts'
 import type { Scenario, Trial } from '../trial.ts'
 
-/** Below the public minimum, so that a few batches are several segments. */
+/** This is below the minimum of segment.bytes, so that a few batches fill several segments. */
 const SMALL_SEGMENTS = { 'internal.segment.bytes': '500' }
 const EARLIEST = -2
 const LATEST = -1
@@ -37,16 +38,16 @@ export const retentionByTime: Scenario = {
     await produce(t, old, simpleBatch(2), { label: 'again' })
     await retentionRan(t)
     await ends(t, old)
-    // The first segment is of the future, and so nothing goes.
+    // The first segment has a future timestamp, so no segment is deleted.
     const future = { baseTimestamp: Date.now() + 1_800_000, maxTimestamp: Date.now() + 1_800_000 }
     const kept = await makeTopic(t, 'kept', 1, SMALL_SEGMENTS)
     await produce(t, kept, simpleBatch(1, future, 400))
     for (let i = 0; i < 3; i++) await produce(t, kept, simpleBatch(2, {}, 300))
-    // By the time of the append nothing is old yet.
+    // With LogAppendTime, no record has expired yet.
     const stamping = { ...SMALL_SEGMENTS, 'message.timestamp.type': 'LogAppendTime' }
     const stamped = await makeTopic(t, 'stamped', 1, stamping)
     for (let i = 0; i < 3; i++) await produce(t, stamped, simpleBatch(2, {}, 300))
-    // No time in the records: that of the file counts.
+    // If the records have no timestamps, the segment file's modification time applies.
     const timeless = await makeTopic(t, 'timeless', 1, SMALL_SEGMENTS)
     const none = { baseTimestamp: -1, maxTimestamp: -1 }
     for (let i = 0; i < 3; i++) await produce(t, timeless, simpleBatch(1, none, 400))
@@ -60,7 +61,7 @@ export const retentionByTime: Scenario = {
 export const retentionPolicies: Scenario = {
   name: '21-retention-policies',
   async run(t) {
-    // No cleaner is to come in between: the records are of 2023.
+    // The records date from 2023, so it takes a huge lag to keep the log cleaner from running.
     const configs = { ...SMALL_SEGMENTS, 'min.compaction.lag.ms': '4000000000000' }
     for (const [i, policy] of ['compact', '', 'delete'].entries()) {
       const topic = await makeTopic(t, `p${i}`, 1, { ...configs, 'cleanup.policy': policy })
@@ -81,8 +82,8 @@ export const deleteAcrossSegments: Scenario = {
     for (let i = 0; i < 9; i++) await produce(t, topic, simpleBatch(3, {}, 20))
     for (const offset of [4, 3, 12, 13, 27, 28, -1, -2]) {
       await deleteRecords(t, topic, offset)
-      // Until its next round Apache Kafka keeps the segments below the start, and a search by time
-      // ends in them without having found anything.
+      // Apache Kafka keeps the segments below the log start offset until its next retention pass.
+      // Until then, a lookup by timestamp stops in those segments and finds nothing.
       await retentionRan(t)
       await ends(t, topic)
       for (const at of [3, 12, 13, 26, 27]) {
@@ -127,7 +128,10 @@ async function ends(t: Trial, topic: Topic): Promise<void> {
   await t.call('DescribeLogDirs', t.newest('DescribeLogDirs'), { topics: partitions })
 }
 
-/** The records are there before their limits are, so that both brokers see the same of them. */
+/**
+ * Sets retention limits and waits for a retention pass. Scenarios produce first and set the limits
+ * afterwards, so that retention sees the same records on both brokers.
+ */
 async function limit(t: Trial, topic: Topic, limits: Record<string, string>): Promise<void> {
   const configs = Object.entries(limits).map(([name, value]) => ({
     name,

@@ -1,5 +1,6 @@
-// Transactions in the classic protocol, request by request: a whole one, what is refused in each state, offsets
-// in it, a fenced producer, and what readers and administrators are told meanwhile.
+// Scenarios for the classic transaction protocol: a complete transaction, the requests that each
+// state rejects, transactional offset commits, a fenced producer, and what consumers and admin
+// clients see at each step.
 import { batch } from '../batch.ts'
 import type { Message } from '../codec.ts'
 import { numberAt, textAt } from '../pick.ts'
@@ -22,7 +23,10 @@ interface Producer {
   readonly producerEpoch: number
 }
 
-/** Newer versions add partitions by writing, which needs transaction.version 2. */
+/**
+ * The newest versions for the classic protocol. With newer versions, a write adds its partition
+ * implicitly, which requires transaction.version 2.
+ */
 const CLASSIC = { EndTxn: 4, TxnOffsetCommit: 4, AddPartitionsToTxn: 3, Produce: 11 } as const
 
 async function ready(t: Trial, transactionalId: string): Promise<void> {
@@ -39,7 +43,7 @@ async function ready(t: Trial, transactionalId: string): Promise<void> {
   })
 }
 
-/** Markers are written after EndTxn was answered. */
+/** Waits until the transaction is complete. Its markers are written after EndTxn responds. */
 async function ended(t: Trial, transactionalId: string): Promise<void> {
   const describe = { transactionalIds: [transactionalId] }
   await t.poll('DescribeTransactions', 0, describe, (body) => {

@@ -1,5 +1,6 @@
-// Admin requests that have a plain answer on one broker without an authorizer: ACLs, delegation tokens,
-// elections, reassignments, log directories, quotas and producers; and requests without any time.
+// Scenarios for admin requests that have a simple response on a single broker without an
+// authorizer: ACLs, delegation tokens, elections, reassignments, log directories, quotas and
+// producers. Also covers requests with a zero or negative timeout.
 import { metadataShown } from '../barriers.ts'
 import { simpleBatch } from '../batch.ts'
 import { textAt } from '../pick.ts'

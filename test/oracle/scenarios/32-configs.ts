@@ -1,5 +1,6 @@
-// DescribeConfigs, AlterConfigs, IncrementalAlterConfigs, ListConfigResources: sources, synonyms, types,
-// documentation; append, subtract and delete; topics, brokers, the cluster default, groups.
+// Scenarios for DescribeConfigs, AlterConfigs, IncrementalAlterConfigs and ListConfigResources.
+// They cover config sources, synonyms, types and documentation, and the append, subtract and delete
+// operations. The resources are topics, brokers, the cluster default, groups and client metrics.
 import { metadataApplied, metadataShown } from '../barriers.ts'
 import type { Message } from '../codec.ts'
 import { makeTopic } from '../steps.ts'
@@ -48,7 +49,7 @@ export const describeTopicConfigs: Scenario = {
   },
 }
 
-/** Keys that both brokers are started with, so that values can be compared too. */
+/** These keys have the same values on both brokers, so the values can be compared too. */
 const BROKER_KEYS = [
   'log.retention.ms',
   'log.retention.hours',
@@ -227,7 +228,7 @@ export const alterBrokerConfigs: Scenario = {
   },
 }
 
-/** Subscriptions of client metrics, and groups: their values are checked by the controller alone. */
+/** Alters client metrics subscriptions and group configs, which only the controller validates. */
 export const alterOtherConfigs: Scenario = {
   name: '44-alter-other-configs',
   async run(t) {

@@ -1,6 +1,7 @@
-// Settings of a topic that touch the bytes of its log: what is stored, read back and refused, for
-// each value, and after it was changed on the topic, the broker or for all brokers. A batch that a
-// broker compressed itself is compared by what is in it: libraries differ in how, not in what.
+// Scenarios for topic configs that affect the bytes in the log. They compare what is stored,
+// fetched and rejected for each value, and after a change on the topic, the broker or the cluster
+// default. Batches that a broker compressed are compared by their records, because compression
+// libraries produce different bytes for the same input.
 import { BatchView, nextBatch } from '../../../protocol/records/batch.ts'
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import { decodeRecords } from '../../../protocol/records/decode.ts'
@@ -195,7 +196,9 @@ function compressedRecords(
   return batch(records, { attributes: codec, payload, ...fields })
 }
 
-/** What is in the log, with the sizes and checksums of compressed batches left out. */
+/**
+ * Records the log's content in the transcript, without the sizes and CRCs of compressed batches.
+ */
 async function noteRecords(t: Trial, topic: Topic, label: string): Promise<void> {
   const client = await t.connect()
   const outcome = await client.call('Fetch', t.newest('Fetch'), fetchRequest(topic))
@@ -237,7 +240,7 @@ function describe(bytes: Uint8Array): Json {
   }
 }
 
-/** A broker's clock, or one of the requests' own times. */
+/** Masks a timestamp from the broker's clock, and keeps one that the scenario sent. */
 function time(ms: number): Json {
   return ms > BASE_TIME + 1_000_000_000 ? '<time>' : ms
 }

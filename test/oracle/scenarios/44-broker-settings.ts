@@ -1,5 +1,5 @@
-// Settings of a running broker that change its behaviour: the level of the root logger, replication
-// throttles as cluster defaults, and cordoned log directories.
+// Scenarios for dynamic settings that change a broker's behaviour: the level of the root logger,
+// replication throttles as cluster defaults, and cordoned log directories.
 import { metadataApplied } from '../barriers.ts'
 import type { Message } from '../codec.ts'
 import { numberAt, textAt } from '../pick.ts'
@@ -121,7 +121,7 @@ export const cordonedBroker: Scenario = {
   },
 }
 
-/** Runs on a controller listener, where nobody can check the paths of a broker. */
+/** Runs on a controller listener. A controller cannot validate a broker's directory paths. */
 async function cordonAtController(t: Trial): Promise<void> {
   for (const [operation, value] of [
     [SET, '*'],

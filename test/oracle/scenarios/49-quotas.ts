@@ -1,5 +1,6 @@
-// Quotas of clients that use them up: who is held up, for how long, and by which of several quotas. Each
-// client id has one quota's use of its own, so that the first request too many is told the same time.
+// Scenarios for clients that exceed their quotas: which clients are throttled, for how long, and
+// which of several quotas applies. Usage is tracked separately for each client ID, so the first
+// request over the quota gets the same throttle time on both brokers.
 import { metadataApplied } from '../barriers.ts'
 import { simpleBatch } from '../batch.ts'
 import { makeTopic, produceRequest } from '../steps.ts'
@@ -21,7 +22,7 @@ export const usedUpBytes: Scenario = {
   async run(t) {
     const topic = await makeTopic(t, 'a')
     const user = 'ANONYMOUS'
-    // The first holds.
+    // These are in order of precedence: the first level that has a quota applies.
     const levels: readonly ((id: string) => Entity)[] = [
       (id) => ({ user, 'client-id': id }),
       (id) => ({ user: null, 'client-id': id }),
@@ -57,7 +58,7 @@ export const usedUpMutations: Scenario = {
         on: await t.connect(),
       })
     }
-    // One partition may be created at once, and another one after ten seconds.
+    // The quota allows one partition immediately, and one more every ten seconds.
     await create('first', 3, t.newest('CreateTopics'))
     await create('second', 1, t.newest('CreateTopics'))
     const on = await t.connect()
@@ -66,7 +67,7 @@ export const usedUpMutations: Scenario = {
     await t.call('CreatePartitions', grow, growth, { clientId, on })
     const names = { topicNames: [t.named('first')], timeoutMs: 10_000 }
     await t.call('DeleteTopics', 5, names, { clientId, on: await t.connect() })
-    // Versions that do not know the error.
+    // CreateTopics v5 predates the THROTTLING_QUOTA_EXCEEDED error.
     await create('old', 1, 5)
   },
 }

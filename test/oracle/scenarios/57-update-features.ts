@@ -1,4 +1,5 @@
-// Feature levels, of the whole cluster: what changes them changes them back.
+// The scenario for UpdateFeatures. Feature levels apply to the whole cluster, so it restores every
+// level that it changes.
 import { SAFE_DOWNGRADE, UNSAFE_DOWNGRADE, UPGRADE } from '../features.ts'
 import type { Scenario, Trial } from '../trial.ts'
 
@@ -6,7 +7,7 @@ type Update = readonly [feature: string, level: number, upgradeType: number]
 
 const METADATA = 'metadata.version'
 const TRANSACTIONS = 'transaction.version'
-/** On top of metadata.version and kraft.version. */
+/** The features other than metadata.version and kraft.version. */
 const OTHERS = [
   TRANSACTIONS,
   'group.version',
@@ -55,7 +56,7 @@ export const updateFeatures: Scenario = {
   },
 }
 
-/** Each feature by itself: up, off, and back to where it was. */
+/** Enables a feature, disables it, and restores its original level. */
 async function offAndOn(t: Trial, version: number, feature: string): Promise<void> {
   const was = t.level(feature)
   const ask = (label: string, level: number, upgradeType: number) =>

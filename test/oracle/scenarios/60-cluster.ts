@@ -1,5 +1,6 @@
-// What tools ask about the cluster: DescribeCluster, DescribeTopicPartitions, DescribeLogDirs,
-// DescribeQuorum, OffsetForLeaderEpoch, InitProducerId, and the answers that only must not fail.
+// Scenarios for DescribeCluster, DescribeTopicPartitions, DescribeLogDirs, DescribeQuorum,
+// OffsetForLeaderEpoch, InitProducerId, SCRAM credentials, and other requests that admin tools
+// expect to succeed.
 import { simpleBatch } from '../batch.ts'
 import { makeTopic, produce } from '../steps.ts'
 import type { Scenario } from '../trial.ts'

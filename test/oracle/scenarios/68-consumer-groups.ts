@@ -1,5 +1,6 @@
-// Groups of the consumer protocol: who joins, what each gets when, epochs that do not fit, static members, and
-// what is asked of such a group otherwise. The assignor is range, whose result depends on nothing else.
+// The scenario for the consumer group protocol (KIP-848): joining, the steps of a reassignment,
+// wrong epochs, static members, and other group APIs used on such a group. It uses the range
+// assignor, whose result is deterministic.
 import { metadataApplied } from '../barriers.ts'
 import type { Message } from '../codec.ts'
 import { withFeature } from '../features.ts'
@@ -93,7 +94,7 @@ async function handOver(t: Trial, groupId: string, a: Member, b: Member): Promis
   await describe(t, groupId, 'of two')
 }
 
-/** Members of the classic protocol that the group does not admit. */
+/** Sends JoinGroup requests of the classic protocol that the group rejects. */
 async function rejectedJoins(t: Trial, groupId: string): Promise<void> {
   for (const [label, fields] of [
     ['another protocol type', { protocolType: 'connect' }],

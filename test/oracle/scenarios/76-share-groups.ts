@@ -1,5 +1,5 @@
-// Share groups as members and administrators see them, and the states of their partitions as brokers
-// ask each other for them.
+// Scenarios for share groups: the APIs for members and admin clients, and the inter-broker APIs for
+// share partition state.
 import type { Message } from '../codec.ts'
 import { withFeature } from '../features.ts'
 import { listAt, numberAt, pick } from '../pick.ts'
@@ -48,7 +48,7 @@ export const shareGroups: Scenario = {
   },
 }
 
-/** Until the member has both partitions: how many heartbeats that takes is chance. */
+/** Waits until the member has an assignment. The number of heartbeats that this takes varies. */
 async function join(t: Trial, groupId: string, topic: Topic): Promise<void> {
   const request = {
     groupId,

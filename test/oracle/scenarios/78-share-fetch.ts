@@ -1,5 +1,6 @@
-// ShareFetch and ShareAcknowledge on a partition of a share group, with the state made as the group coordinator
-// makes it: sessions, who gets which records, what may be said of them.
+// The scenario for ShareFetch and ShareAcknowledge: share sessions, which member acquires which
+// records, and which acknowledgements are valid. It initializes the share partition's state itself,
+// as the group coordinator would.
 import { simpleBatch } from '../batch.ts'
 import type { Message } from '../codec.ts'
 import { withFeature } from '../features.ts'
@@ -10,7 +11,7 @@ import type { Scenario, Trial } from '../trial.ts'
 const SHARE_KEYS = 2
 const [ACCEPT, RELEASE, REJECT, RENEW] = [1, 2, 3, 4]
 
-/** A group whose state begins at the start of the topic's partition. */
+/** Initializes the group's state for partition 0 of the topic, with start offset 0. */
 async function beginGroup(t: Trial, groupId: string, { id }: Topic): Promise<void> {
   const key = `${groupId}:${id}:0`
   const finding = { key, keyType: SHARE_KEYS, coordinatorKeys: [key] }
@@ -86,7 +87,8 @@ export const shareFetch: Scenario = {
     const groupId = t.named('group')
     const a = new Member(t, { groupId, topic, memberId: 'a' })
     const b = new Member(t, { groupId, topic, memberId: 'b' })
-    // With the feature it would be the first one for a state that nobody has made.
+    // Skip this if the feature is already enabled. It would then be the first fetch from a share
+    // partition whose state has not been initialized.
     if (t.level('share.version') === 0) await a.fetch('before the feature', 0)
     await withFeature(t, 'share.version', async () => {
       await beginGroup(t, groupId, topic)

@@ -1,5 +1,5 @@
-// Streams groups: internal topics that the broker makes, who gets which tasks when, epochs that do not fit,
-// and what is asked of such a group otherwise.
+// The scenario for streams groups: internal topics that the broker creates, the steps of a task
+// reassignment, wrong epochs, and other group APIs used on such a group.
 import { metadataApplied } from '../barriers.ts'
 import type { Message } from '../codec.ts'
 import { withFeature } from '../features.ts'
@@ -30,7 +30,7 @@ class Member {
     this.#topology = topology
   }
 
-  /** Until the coordinator has seen the internal topics, and given all tasks. */
+  /** Waits until the coordinator has seen the internal topics and assigned all tasks. */
   async settle(): Promise<void> {
     const request = {
       groupId: this.#groupId,
@@ -148,8 +148,10 @@ async function handOver(t: Trial, groupId: string, a: Member, b: Member): Promis
   await describe(t, groupId, 'of two')
 }
 
-/** A running group gets a new assignment when its number of standby replicas changes, but not before
- * its assignment interval has passed. */
+/**
+ * A running group gets a new assignment when its number of standby replicas changes, but not before
+ * its assignment interval has passed.
+ */
 async function standbys(t: Trial, groupId: string, a: Member, b: Member): Promise<void> {
   for (const intervalMs of ['15000', '0']) {
     const configs = [

@@ -1,5 +1,5 @@
-// Requests that do not fit what is there: about topics and partitions that do not exist, and for groups of
-// another type.
+// Scenarios for requests that name a topic or partition that does not exist, or a group of the
+// wrong type.
 import { apis } from '../../../protocol/api/index.ts'
 import { type Fields, requestAbout, whatItNames } from '../../support/place-requests.ts'
 import { apiNamed } from '../codec.ts'
@@ -26,7 +26,7 @@ async function shareCoordinatorReady(t: Trial, groupId: string, { id }: Topic): 
   )
 }
 
-/** These make something, or have members and producers: their own scenarios ask them. */
+/** These APIs create resources or need a member or producer. Their own scenarios cover them. */
 const ELSEWHERE =
   /^(CreateTopics|CreateAcls|.*Heartbeat|.*Txn.*|ShareAcknowledge|.*DescriptionUpdate)$/
 
@@ -72,7 +72,7 @@ const STREAMS_JOIN = {
   copartitionGroups: [],
 }
 
-/** How a member of each type joins. */
+/** The request with which a member joins each type of group. */
 const JOINS: Readonly<Record<string, readonly [api: string, fields: Fields]>> = {
   classic: [
     'JoinGroup',
@@ -91,7 +91,10 @@ const JOINS: Readonly<Record<string, readonly [api: string, fields: Fields]>> = 
 
 const NO_TOPOLOGY = { ...STREAMS_JOIN, topology: null }
 
-/** None of them changes the type of a group, and the last one alone deletes it. */
+/**
+ * Returns requests to send to a group of any type. None changes the group's type, and only the last
+ * can delete the group.
+ */
 function questions(groupId: string): readonly (readonly [api: string, fields: Fields])[] {
   const stranger = { memberId: 'stranger', generationId: 1, generationIdOrMemberEpoch: 1 }
   const nobody = { memberId: null, memberEpoch: -1 }
@@ -157,7 +160,10 @@ export const otherTypes: Scenario = {
   },
 }
 
-/** Without the joins to which an empty group gives way. */
+/**
+ * Returns the requests meant for other group types. Omits joins that would convert an empty group
+ * to another type.
+ */
 function ofOtherTypes(type: string, groupId: string, state: string): (readonly [string, Fields])[] {
   const givesWay = (to: string): boolean =>
     state === 'empty' && [type, to].includes('classic') && ![type, to].includes('share')

@@ -1,4 +1,5 @@
-// Every scenario, in the order of the API keys. One line here puts it into the run.
+// Lists the scenarios for the clusters without an authorizer, roughly in API key order. Adding a
+// module to the list runs every scenario that it exports.
 import type { Scenario } from '../trial.ts'
 import * as produce from './00-produce.ts'
 import * as fetch from './01-fetch.ts'

@@ -1,5 +1,6 @@
-// Who may look at the cluster and change it. Nothing changes for the next user: requests only
-// validate, or name what does not exist, and everybody has a topic of his own to delete.
+// Authorization of requests that describe or change the cluster. To keep one user's requests from
+// affecting the next user, most requests only validate or name resources that do not exist, and
+// each user has a separate topic to delete.
 import type { Message } from '../codec.ts'
 import { usable } from '../steps.ts'
 import type { Trial } from '../trial.ts'

@@ -1,6 +1,6 @@
-// Asks each question as each user: those with names at every version, the others, who differ in one
-// right, at the newest. What changes something for the next user changes it on both
-// sides alike, so questions that destroy come last.
+// Sends each request as each user. The named users send it at every version. The users that differ
+// in a single permission send only the newest version. Side effects carry over to the next user
+// equally on both clusters, so destructive requests must come last.
 import type { ApiName, Message } from '../codec.ts'
 import type { RawClient } from '../raw-client.ts'
 import type { Scenario, Trial } from '../trial.ts'
@@ -10,7 +10,7 @@ import { makeWorld, type World } from './world.ts'
 export interface Question {
   readonly api: ApiName
   readonly label?: string
-  /** The versions that can ask it. */
+  /** `from` and `to` limit the API versions to test (inclusive). */
   readonly from?: number
   readonly to?: number
   readonly request: (version: number, user: string) => Message

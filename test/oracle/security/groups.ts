@@ -1,5 +1,6 @@
-// Who may be in a group, and look at one. Members are refused for other reasons where they are
-// allowed: the answer tells which of the two it was, and nothing is left behind.
+// Authorization of group membership, offsets and group administration. The membership requests are
+// invalid on purpose: an authorized user gets a different error than an unauthorized one, and no
+// member is left behind.
 import type { Message } from '../codec.ts'
 import { asksEverybody, type Question } from './ask-everybody.ts'
 import { committed, type World } from './world.ts'
@@ -52,7 +53,7 @@ function offsetQuestions({ topics, ids, ownId, otherId }: World): Question[] {
 }
 
 const COORDINATORS = { group: 0, transaction: 1, share: 2 }
-/** From version 6 on there are coordinators of share groups, which Samsa has not. */
+/** The last FindCoordinator version without the share coordinator key type. */
 const WITHOUT_SHARE = 5
 
 function findQuestions({ ids, ownId }: World): Question[] {

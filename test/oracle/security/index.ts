@@ -19,5 +19,5 @@ export const securityScenarios: readonly Scenario[] = [
   tokens,
 ]
 
-/** Those that need allow.everyone.if.no.acl.found. */
+/** The scenarios that need allow.everyone.if.no.acl.found. */
 export const unlistedScenarios: readonly Scenario[] = [unlisted]

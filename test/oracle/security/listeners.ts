@@ -1,6 +1,6 @@
-// The configuration of a cluster with an authorizer: a plain listener, one that asks for a password,
-// and StandardAuthorizer. Apache Kafka's broker logs in at its own controller, so that nobody has to
-// be a super user without a login.
+// Configures a cluster with StandardAuthorizer, a PLAINTEXT listener and a SASL/PLAIN listener.
+// Apache Kafka's broker authenticates to its own controller, so that ANONYMOUS does not have to be
+// a super user.
 import { BROKER, NAMED_USERS, passwordOf, SUPER_USER, USERS_BY_RIGHT } from './users.ts'
 
 export interface Listeners {
@@ -12,10 +12,10 @@ export interface Listeners {
 const HOST = '127.0.0.1'
 const LOGIN_MODULE = 'org.apache.kafka.common.security.plain.PlainLoginModule'
 
-/** What nobody has an ACL on is open to everybody. */
+/** Allows all users to access resources that have no ACLs. */
 export const UNLISTED = { 'allow.everyone.if.no.acl.found': 'true' }
 
-/** Keys for both brokers. */
+/** Returns the settings that Samsa and Apache Kafka share. */
 export function securedKeys({ plain, login }: Listeners): Record<string, string> {
   const listeners = `PLAINTEXT://${HOST}:${plain},LOGIN://${HOST}:${login}`
   return {
@@ -30,7 +30,10 @@ export function securedKeys({ plain, login }: Listeners): Record<string, string>
   }
 }
 
-/** What Apache Kafka needs besides: its controller has a port, and its broker a name there. */
+/**
+ * Returns the additional settings for Apache Kafka: a controller listener, and the credentials with
+ * which the broker authenticates to it.
+ */
 export function securedQuorum(listeners: Listeners): Record<string, string> {
   const address = `${HOST}:${listeners.controller}`
   const { listeners: forClients, 'listener.security.protocol.map': protocols } =

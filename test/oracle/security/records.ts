@@ -1,4 +1,4 @@
-// Who may write, read and look at records and topics.
+// Authorization of requests that produce, fetch and describe records and topics.
 import { batch, simpleBatch } from '../batch.ts'
 import type { Message } from '../codec.ts'
 import { fetchRequest, listOffsets, produceRequest, type Topic } from '../steps.ts'
@@ -62,7 +62,10 @@ export function recordQuestions(world: World): readonly Question[] {
   ]
 }
 
-/** With acks=0 a refusal has no answer: the connection closes, so that the producer asks anew. */
+/**
+ * With acks=0, a rejected request gets no response. The broker closes the connection instead, so
+ * that the producer refreshes its metadata.
+ */
 export const unacknowledged: Scenario = {
   name: 'security-acks-0',
   async run(t) {
@@ -102,7 +105,7 @@ export function topicQuestions(world: World): readonly Question[] {
     {
       api: 'Metadata',
       label: 'by name',
-      // Before version 4 a topic that is missing is made.
+      // Before version 4, the missing topic would be created automatically, so leave it out.
       request: (version) => {
         return forVersion(version, { topics: version >= 4 ? byName : byName.slice(0, -1) })
       },
@@ -150,7 +153,7 @@ function produceQuestions({ topics: all, own, ownId, otherId }: World): Question
   const numbered = { producerId: 77, producerEpoch: 0, baseSequence: 0 }
   const inTransaction = batch([{ value: 'v' }], { ...numbered, attributes: TRANSACTIONAL })
   const api = 'Produce'
-  // Older versions are advertised and not served.
+  // Older versions are advertised but not supported.
   const from = 3
   return [
     { api, from, request: ask({}, all, simpleBatch(1)) },

@@ -1,4 +1,4 @@
-// Who may make, see, renew and end delegation tokens (KIP-48, KIP-373).
+// Authorization of creating, describing, renewing and expiring delegation tokens (KIP-48, KIP-373).
 import { metadataApplied } from '../barriers.ts'
 import type { Message } from '../codec.ts'
 import { numberAt, pick } from '../pick.ts'
@@ -14,7 +14,7 @@ const user = (principalName: string): Message => ({ principalType: 'User', princ
 const asked = asksEverybody('security-tokens', async (_world, t) => {
   const ofOwner = await tokenOf(t, 'owner', { renewers: [user('viewer')] })
   await tokenOf(t, 'stranger', { maxLifetimeMs: HOUR_MS })
-  // In the name of another one.
+  // Create a token on behalf of another user.
   const owner = { ownerPrincipalType: 'User', ownerPrincipalName: 'prefixed' }
   const ofPrefixed = await tokenOf(t, SUPER_USER, owner)
   await metadataApplied(t)
@@ -60,7 +60,7 @@ export const tokens: Scenario = {
   async run(t) {
     await asked.run(t)
     const hmac = await tokenOf(t, 'owner', {})
-    // A controller knows a token, and forgets it, when it has read the record.
+    // The controller adds or removes a token only once it has replayed the metadata record.
     for (const by of ['stranger', 'owner', 'owner']) {
       await metadataApplied(t)
       const request = { hmac, expiryTimePeriodMs: -1 }
@@ -71,7 +71,7 @@ export const tokens: Scenario = {
   },
 }
 
-/** Asked for by `by`; gives its secret. */
+/** Creates a delegation token as the user `by`, and returns its HMAC. */
 async function tokenOf(t: Trial, by: string, fields: Message): Promise<Uint8Array> {
   const on = await t.connect(by)
   const request = { renewers: [], maxLifetimeMs: -1, ...fields }

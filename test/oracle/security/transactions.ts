@@ -1,5 +1,5 @@
-// Who may write in transactions, end them and look at them. Producers have an epoch that no
-// coordinator gave, so that nothing changes where they are allowed.
+// Authorization of requests that write in, end and describe transactions. The requests use a
+// producer ID and epoch that no coordinator assigned, so they change nothing even if authorized.
 import type { Message } from '../codec.ts'
 import { asksEverybody, type Question } from './ask-everybody.ts'
 import { committed, type World } from './world.ts'

@@ -1,5 +1,5 @@
-// With allow.everyone.if.no.acl.found: what an ACL speaks of is for those whom it allows, anything else for
-// everybody.
+// Authorization with allow.everyone.if.no.acl.found. A resource with ACLs is accessible only to the
+// users that they allow, and any other resource is accessible to all users.
 import { asksEverybody } from './ask-everybody.ts'
 import { groupQuestions } from './groups.ts'
 import { recordQuestions, topicQuestions } from './records.ts'

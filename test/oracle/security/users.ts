@@ -1,6 +1,7 @@
-// Who asks in the security scenarios. The four named users have rights on some topics, groups and
-// transactional ids; for each right that there is one more user has only that one, and another one
-// all others. Everybody logs in with PLAIN; ANONYMOUS comes in through the plain listener.
+// The users of the security scenarios. Four named users have different permissions on topics,
+// groups and transactional IDs. For each permission there are two more users: one has only that
+// permission, and the other has all except it. Users authenticate with SASL/PLAIN, except
+// ANONYMOUS, which connects to the PLAINTEXT listener.
 
 /** Codes of AclOperation. */
 const OPERATIONS = {
@@ -21,7 +22,7 @@ const OPERATIONS = {
 } as const
 type Operation = keyof typeof OPERATIONS
 
-/** Codes of ResourceType, and what can be allowed on each. */
+/** The code of each ResourceType, and the operations that apply to it. */
 const RESOURCES = {
   topic: {
     code: 2,
@@ -58,14 +59,18 @@ const RESOURCES = {
 } as const satisfies Record<string, { code: number; operations: readonly Operation[] }>
 export type Resource = keyof typeof RESOURCES
 
-/** Has every right without an ACL. */
+/** This user has all permissions without needing an ACL. */
 export const SUPER_USER = 'root'
-/** The brokers themselves. */
+/** The user that brokers authenticate as. */
 export const BROKER = 'broker'
 export const ANONYMOUS = 'ANONYMOUS'
 
-/** All rights on what is called `own`; describe on everything; all rights on what begins with `pre-`
- * but for `pre-denied`; none. */
+/**
+ * - `owner` has all permissions on the resources named `own`.
+ * - `viewer` may describe every topic, group and transactional ID, and the cluster.
+ * - `prefixed` has all permissions on resources that start with `pre-`, except `pre-denied`.
+ * - `stranger` has no permissions.
+ */
 export const NAMED_USERS = ['owner', 'viewer', 'prefixed', 'stranger'] as const
 
 interface Right {
@@ -94,14 +99,14 @@ export interface Acl {
   readonly user: string
   readonly resource: Resource
   readonly operation: Operation
-  /** `*`: any; without a name the only cluster. */
+  /** The resource name, or `*` for any resource (default: `kafka-cluster`). */
   readonly name?: string
   readonly isPrefix?: boolean
   readonly isDenied?: boolean
   readonly host?: string
 }
 
-/** As CreateAcls and, without what only it has, DeleteAcls name it. */
+/** Converts an ACL to an entry of a CreateAcls request. */
 export function creation(acl: Acl): { readonly [member: string]: string | number } {
   const { user, resource, operation, name = 'kafka-cluster', host = '*' } = acl
   return {
@@ -115,7 +120,7 @@ export function creation(acl: Acl): { readonly [member: string]: string | number
   }
 }
 
-/** The ACLs of the users that have one right only, or all but one. */
+/** Returns the ACLs of the users that have one permission, all permissions, or all but one. */
 export function aclsByRight(): Acl[] {
   const everywhere = (resource: Resource) => (resource === 'cluster' ? {} : { name: '*' })
   const all = (user: string): Acl[] =>

@@ -1,5 +1,6 @@
-// What the security scenarios ask about: four topics, groups and transactional ids of the same names,
-// with records, committed offsets and open transactions, and who may do what with them.
+// The fixture for the security scenarios. It creates four topics with records, and groups and
+// transactional IDs of the same names with committed offsets and open transactions. It also creates
+// the ACLs for them.
 import type { Message } from '../codec.ts'
 import { metadataApplied } from '../barriers.ts'
 import { simpleBatch } from '../batch.ts'
@@ -8,16 +9,19 @@ import { coordinatorReady, makeTopic, produce, type Topic, UNKNOWN_ID } from '..
 import type { Trial } from '../trial.ts'
 import { type Acl, aclsByRight, creation, type Resource } from './users.ts'
 
-/** `owner` has `own`; `prefixed` has `pre-a`, and would have `pre-denied`. */
+/**
+ * The user `owner` may access `own`. The user `prefixed` may access `pre-a`, and a DENY ACL
+ * excludes it from `pre-denied`.
+ */
 const NAMES = ['own', 'pre-a', 'pre-denied', 'other'] as const
 type Name = (typeof NAMES)[number]
 
 export interface World {
-  /** Those that are there, and one that is not. */
+  /** The existing topics, followed by `missing`. */
   readonly topics: readonly Topic[]
   readonly own: Topic
   readonly other: Topic
-  /** Of groups and transactional ids, the last of which nobody has used. */
+  /** Names that serve as both group IDs and transactional IDs. The last one does not exist. */
   readonly ids: readonly string[]
   readonly ownId: string
   readonly otherId: string
@@ -58,7 +62,7 @@ export async function makeWorld(
   }
 }
 
-/** Returns when they are in force. */
+/** Creates the ACLs and waits until they take effect. */
 async function grant(t: Trial, acls: readonly Acl[]): Promise<void> {
   await t.ask('CreateAcls', t.newest('CreateAcls'), { creations: acls.map(creation) })
   await metadataApplied(t)
@@ -75,7 +79,7 @@ function aclsByName(t: Trial): Acl[] {
   ]
 }
 
-/** None of them is on everything, so that there are resources without an ACL. */
+/** Returns ACLs without wildcards, so that some resources have no ACL. */
 export function aclsByExactName(t: Trial): Acl[] {
   return [
     { user: 'viewer', resource: 'cluster', operation: 'describe' },
@@ -89,7 +93,7 @@ export function aclsByExactName(t: Trial): Acl[] {
         name: t.named('pre-denied'),
         isDenied: true,
       },
-      // Not from here.
+      // This ACL never applies, because the tests connect from a different host address.
       { user: 'stranger', resource, operation: 'all', name: t.named('other'), host: '10.9.8.7' },
     ]),
   ]
@@ -107,7 +111,7 @@ export function committed(committedOffset: number): Message {
   return { partitionIndex: 0, committedOffset, committedMetadata: '' }
 }
 
-/** In partition 1, so that readers of partition 0 do not wait for its end. */
+/** Opens a transaction on partition 1, so that it does not block consumers of partition 0. */
 async function openTransaction(
   t: Trial,
   transactionalId: string,

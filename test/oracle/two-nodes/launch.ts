@@ -1,5 +1,5 @@
-// A cluster of two nodes: node 1 is a broker and the controller, node 2 only a broker. Scenarios connect
-// to node 2, which forwards requests to the controller and can follow partitions.
+// Starts a two-node cluster. Node 1 is a broker and the controller, and node 2 is only a broker.
+// Scenarios connect to node 2, which forwards requests to the controller and can be a follower.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -12,7 +12,7 @@ import { startSamsa } from '../../apache/samsa.ts'
 const CLUSTER_ID = 'b3JhY2xlLW9mLXNhbXNhMQ'
 export const MAX_SHARE_SESSIONS = 2
 
-/** Settings that would get in the way of the scenarios on one node. */
+/** These settings are tested here because they would interfere with the one-node scenarios. */
 const RESTRICTIONS = {
   'group.coordinator.rebalance.protocols': 'classic',
   'group.share.max.share.sessions': String(MAX_SHARE_SESSIONS),

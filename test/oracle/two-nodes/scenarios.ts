@@ -1,5 +1,5 @@
-// Requests to a broker that is neither the controller nor the leader, and limits that the other clusters of
-// the oracle do not have.
+// Scenarios for a broker that is neither the controller nor the partition leader, and for limits
+// that the oracle's other clusters do not set.
 import { batch } from '../batch.ts'
 import type { Message } from '../codec.ts'
 import { listAt, numberAt, textAt } from '../pick.ts'
@@ -50,7 +50,7 @@ const follower: Scenario = {
   },
 }
 
-/** Creates a topic that node 1 leads and node 2 follows, with one batch of an idempotent producer. */
+/** Creates a topic that node 1 leads and node 2 follows, and produces one idempotent batch. */
 async function writeAtLeader(t: Trial, name: string): Promise<void> {
   const assignments = [{ partitionIndex: 0, brokerIds: [1, 2] }]
   const topics = [{ name, numPartitions: -1, replicationFactor: -1, assignments }]
