@@ -1,5 +1,6 @@
-// Formats, starts and stops a one-node Apache Kafka (combined broker and controller, static quorum) in
-// a temp directory on free loopback ports, and runs Apache's command line tools.
+// Formats, starts and stops a one-node Apache Kafka (combined broker and controller, with a static
+// quorum by default) in a temporary directory on free loopback ports. Also runs Apache Kafka's
+// command line tools.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'

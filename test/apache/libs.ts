@@ -26,7 +26,7 @@ export function apacheLibs(version: ApacheVersion): string {
   return resolvedJars(version, pom, 'dependency:copy-dependencies')
 }
 
-/** Runs a goal of Maven's dependency plug-in once per pom, and returns the directory of the jars. */
+/** Runs a Maven dependency plug-in goal once per pom, and returns the directory of the jars. */
 export function resolvedJars(version: string, pom: string, copyGoal: string): string {
   const digest = createHash('sha256').update(readFileSync(pom)).digest('hex').slice(0, 12)
   const libs = path.join(cacheDir(), `kafka-${version}-${digest}`)

@@ -1,5 +1,6 @@
 // `npm run apache -- [--version 4.4.0] [--release-version 3.9] [--set key=value ...]` starts Apache
-// Kafka for manual testing and prints its address. Ctrl-C stops it.
+// Kafka for manual testing and prints its address. Ctrl-C stops it. With `--for SECONDS`, it stops
+// automatically after that time.
 import { hostPort, startApache } from './apache.ts'
 import type { ApacheVersion } from './libs.ts'
 

@@ -1,3 +1,4 @@
+// Allocates loopback ports for the brokers that the harnesses start.
 import { createServer } from 'node:net'
 
 /**

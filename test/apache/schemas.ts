@@ -1,5 +1,6 @@
-// `npm run schemas`: compares our message tables with the JSON schemas inside the jars of Apache Kafka
-// 4.4.0 (clients, coordinators, metadata, raft, storage), by way of `npm run check:schemas`.
+// `npm run schemas` compares Samsa's message tables with the JSON schemas in the jars of Apache
+// Kafka 4.4.0 (clients, coordinators, metadata, raft and storage). It extracts the schemas and
+// passes them to the script that `npm run check:schemas` runs.
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,6 +1,7 @@
-// Prints which of some probing values Apache Kafka accepts for every configuration key: scope, name,
-// accepted values, refused values. For a broker key the rest of the configuration has its defaults, so the
-// rules over several keys count too; a dynamic change is asked of a running broker (bounds.ts).
+// Probes every configuration key of Apache Kafka with sample values, and prints the scope, name,
+// accepted values and rejected values. A broker key is validated with the rest of the configuration
+// at its defaults, so rules that span several keys apply too. Dynamic changes are probed on a
+// running broker instead (see dynamic-bounds.ts).
 
 import java.math.BigDecimal;
 import java.util.ArrayList;
@@ -93,7 +94,10 @@ public class ConfigBounds {
     }
   }
 
-  /** And those that the validator names, as they are and in capitals. */
+  /**
+   * Returns a few fixed strings, the words that the validator names, and one of those words in
+   * upper case.
+   */
   private static List<String> words(ConfigDef.ConfigKey key) {
     List<String> words = new ArrayList<>(List.of("", "x", "x,x", "x,"));
     Matcher named = Pattern.compile("[\\w-]+").matcher(String.valueOf(key.validator));
@@ -102,7 +106,10 @@ public class ConfigBounds {
     return words.stream().distinct().toList();
   }
 
-  /** Around zero, around each bound that the validator names, and around half and twice the default. */
+  /**
+   * Returns numbers around zero, around each bound that the validator names, and around half and
+   * twice the default.
+   */
   private static List<String> numbers(ConfigDef.ConfigKey key) {
     TreeSet<BigDecimal> around = new TreeSet<>(List.of(BigDecimal.ZERO));
     Matcher bound = Pattern.compile("-?\\d+").matcher(String.valueOf(key.validator));

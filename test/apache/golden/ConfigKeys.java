@@ -1,5 +1,6 @@
-// Prints every configuration key of the pinned Apache Kafka, as its own ConfigDef objects have it:
-// scope, name, type, default (null: none), dynamic update mode, listed or internal.
+// Prints every configuration key in the ConfigDef objects of the pinned Apache Kafka version:
+// scope, name, type, default (null if there is none), dynamic update mode, and whether the key is
+// listed or internal.
 
 import java.util.Map;
 import java.util.TreeMap;

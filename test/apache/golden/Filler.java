@@ -1,5 +1,6 @@
-// Fills a generated message with seeded values, guided by the Schema of one version: a field that the
-// version does not carry keeps its default, as its writer demands. Four cases per version.
+// Fills a generated message with seeded random values, following the Schema of one version. A field
+// that the version lacks keeps its default, as the message's writer requires. There are four cases
+// per version.
 import java.lang.reflect.Field;
 import java.lang.reflect.ParameterizedType;
 import java.nio.ByteBuffer;
@@ -19,7 +20,10 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 
 final class Filler {
-    /** Nothing set; ordinary values; extremes; everything nullable null and every array empty. */
+    /**
+     * DEFAULT sets nothing, TYPICAL uses ordinary values and EDGE uses extreme values. NULLS sets
+     * every nullable field to null and leaves all other arrays empty.
+     */
     enum Case { DEFAULT, TYPICAL, EDGE, NULLS }
 
     private static final long SAFE = (1L << 53) - 1;
@@ -134,7 +138,10 @@ final class Filler {
         return options[random.nextInt(options.length)];
     }
 
-    /** The edges of a string: empty, past one varint byte of compact length, every UTF-8 width. */
+    /**
+     * The edge cases are an empty string, lengths that need a two-byte varint in a compact string,
+     * and characters of every UTF-8 width.
+     */
     private String text() {
         if (kind != Case.EDGE) return "text-" + random.nextInt(100_000);
         return pick("", "x".repeat(127), "y".repeat(130), "\u00e9\u4e16\ud83d\ude42", "\u0000");
@@ -154,7 +161,7 @@ final class Filler {
             new SimpleRecord(1_700_000_000_001L, null, bytes()));
     }
 
-    /** The Java member of a schema field: "topic_id" is topicId. */
+    /** Returns the Java field for a schema field, such as topicId for "topic_id". */
     private static Field member(Class<?> type, String schemaName) {
         String wanted = schemaName.replace("_", "").toLowerCase();
         for (Field field : type.getDeclaredFields()) {

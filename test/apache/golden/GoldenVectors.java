@@ -1,6 +1,8 @@
-// Writes the golden vectors: for every message class that Kafka's generator made, at every version it
-// accepts, one line per case with the bytes Apache's own writer produced and the value that Apache's own
-// reader finds in them. Usage: java GoldenVectors OUTPUT_DIRECTORY, with Kafka's jars on the class path.
+// Writes the golden vectors for every generated message class of Apache Kafka, at every version
+// that the class supports. Each case is one line, with the bytes that Apache Kafka's writer
+// produced and the value that its reader decodes from them.
+//
+// Usage: java GoldenVectors OUTPUT_DIRECTORY, with Kafka's jars on the class path.
 import java.io.File;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
@@ -76,7 +78,10 @@ public final class GoldenVectors {
         return (Schema[]) type.getField("SCHEMAS").get(null);
     }
 
-    /** Name (requests and responses without their "Data") to class, in a stable order. */
+    /**
+     * Returns the message classes, sorted by name. The names of requests, responses and their
+     * headers omit the "Data" suffix.
+     */
     private static Map<String, Class<?>> generatedMessages() throws Exception {
         Map<String, Class<?>> found = new TreeMap<>();
         for (String className : classNames()) {

@@ -1,6 +1,8 @@
-// Writes test/golden/records/batches.json: record batches built by Apache Kafka's own classes, with
-// what those classes read back from them. Run once per pinned version, the jars of Apache Kafka 4.4.0
-// on the class path: java -cp 'libs/*' test/apache/golden/RecordBatches.java > test/golden/records/batches.json
+// Generates test/golden/records/batches.json: record batches built by Apache Kafka's own classes,
+// and the values that those classes read back from them. Run it once per pinned version, with the
+// jars of Apache Kafka 4.4.0 on the class path:
+//
+//   java -cp 'libs/*' test/apache/golden/RecordBatches.java > test/golden/records/batches.json
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -149,7 +151,7 @@ public class RecordBatches {
         if (!batch.isValid()) throw new IllegalStateException("built a bad batch");
         List<Record> records = new ArrayList<>();
         for (Record record : batch) records.add(record);
-        // Many records are all alike: their count and a few of them say enough.
+        // The records of a large batch are all alike, so only the first and last are listed.
         List<Record> shown = records.size() > 20 ? List.of(records.get(0), records.get(records.size() - 1)) : records;
         String common = "{\"magic\": " + batch.magic() + ", \"size\": " + batch.sizeInBytes() + ", \"baseOffset\": \"" + batch.baseOffset()
             + "\", \"lastOffset\": \"" + batch.lastOffset() + "\", \"nextOffset\": \"" + batch.nextOffset() + "\", \"crc\": " + batch.checksum()

@@ -1,6 +1,6 @@
-// Prints the golden keys and values of coordinators' records as the formatters of Apache Kafka's
-// console consumer have them: message, version, bytes and JSON, separated by tabs. The argument is
-// the folder of the golden messages.
+// Prints the golden keys and values of coordinator records as the formatters of Apache Kafka's
+// console consumer render them. Each line has the message name, version, bytes and JSON, separated
+// by tabs. The argument is the folder of the golden messages.
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;

@@ -1,5 +1,6 @@
-// A generated message as JSON: every member of the class, those that the version does not carry at their
-// defaults. Bytes are {"$bytes": base64}, 64-bit integers beyond 2^53 are {"$int64": decimal text}.
+// Renders a generated message as JSON. Every field of the class is included, and fields that the
+// version lacks have their defaults. Bytes are written as {"$bytes": base64}, and 64-bit integers
+// with a magnitude of 2^53 or more as {"$int64": decimal text}.
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.nio.ByteBuffer;

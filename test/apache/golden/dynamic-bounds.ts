@@ -1,5 +1,6 @@
-// Which of some values a running Apache Kafka takes for the keys that may change while it runs. Asked of
-// a broker, because there the rules over several keys and the sizes of its thread pools count too.
+// Finds out which sample values Apache Kafka accepts for its dynamic broker configurations. This
+// needs a running broker, which also checks rules that span several keys and the sizes of its
+// thread pools.
 import { numberAt } from '../../oracle/pick.ts'
 import { RawClient } from '../../oracle/raw-client.ts'
 import { startApache } from '../apache.ts'
@@ -7,7 +8,10 @@ import { startApache } from '../apache.ts'
 const BROKER = 4
 const SET = 0
 
-/** `keys` and `bounds` are rows of config-keys.tsv and config-bounds.tsv; gives further rows. */
+/**
+ * Returns the `dynamic` rows for config-bounds.tsv. `keys` and `bounds` hold the rows of
+ * config-keys.tsv and config-bounds.tsv.
+ */
 export async function dynamicBounds(keys: string, bounds: string): Promise<string> {
   const modes = new Map<string, string>()
   for (const [scope, name, , , mode] of rows(keys)) if (scope === 'broker') modes.set(name!, mode!)

@@ -1,6 +1,7 @@
-// `npm run golden`: compiles the Java program beside this file against Apache Kafka 4.4.0 and lets it
-// write test/golden: messages, configuration keys and their bounds, and what Kafka Streams makes of some
-// records. The result is committed; run it again only when the pinned version moves.
+// `npm run golden` compiles the Java programs in this folder against Apache Kafka 4.4.0 and runs
+// them to write test/golden: messages, configuration keys and their bounds, and the output of Kafka
+// Streams for sample records. The result is committed. Regenerate it only when the pinned version
+// changes.
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'

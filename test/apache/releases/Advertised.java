@@ -17,7 +17,9 @@ public class Advertised {
         }
     }
 
-    /** ApiKeys is generated from the schemas' validVersions, listeners and latestVersionUnstable. */
+    /**
+     * ApiKeys is generated from the schemas' validVersions, listeners and latestVersionUnstable.
+     */
     static List<List<Object>> apis(ClassLoader loader) throws Exception {
         Class<?> listeners = loader.loadClass("org.apache.kafka.common.message.ApiMessageType$ListenerType");
         Class<?> keys = loader.loadClass("org.apache.kafka.common.protocol.ApiKeys");

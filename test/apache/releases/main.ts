@@ -1,5 +1,6 @@
-// `npm run releases` checks the table behind samsa.like against the jars of the Apache Kafka releases
-// in pom.xml. With --write, it regenerates the table. To add a release, add its jars to pom.xml.
+// `npm run releases` checks the table that samsa.like uses against the jars of the Apache Kafka
+// releases in pom.xml. With --write, it regenerates the table. To add a release, add its jars to
+// pom.xml.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { runProgram } from '../../kit/program.ts'

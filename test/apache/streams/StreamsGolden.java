@@ -1,9 +1,10 @@
-// Runs each file NAME.txt or NAME.SEED.txt of a directory through the topology of that name, and writes what came out below each record:
-//   = store NAME | = topic NAME      what the topology makes for itself
-//   > topic  timestamp  key  value   a record that goes in ('-' is null)
-//   > wall  milliseconds             the wall clock moves on
-//   < topic  timestamp  key  value   a record that came out
-//   = dropped N                      records that had no effect
+// Runs each NAME.txt or NAME.SEED.txt file in a directory through the topology called NAME, and
+// rewrites the file with the output below each input record. The lines are:
+//   = store NAME | = topic NAME      a state store or internal topic of the topology
+//   > topic  timestamp  key  value   an input record ('-' is null)
+//   > wall  milliseconds             advances the wall clock
+//   < topic  timestamp  key  value   an output record
+//   = dropped N                      the number of dropped records
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -63,7 +64,7 @@ public final class StreamsGolden {
         if (skipsFailures) {
             config.put(StreamsConfig.PROCESSING_EXCEPTION_HANDLER_CLASS_CONFIG, LogAndContinueProcessingExceptionHandler.class);
         }
-        // Otherwise outer joins look for closed windows once in a second of the wall clock.
+        // By default, outer joins check for closed windows only once per wall-clock second.
         config.put(StreamsConfig.InternalConfig.EMIT_INTERVAL_MS_KSTREAMS_OUTER_JOIN_SPURIOUS_RESULTS_FIX, 0L);
         final List<String> read = Stream.of("a", "b").filter(topic -> reads(topology, topic)).toList();
         try (TopologyTestDriver driver = new TopologyTestDriver(topology, config, Instant.ofEpochMilli(0))) {

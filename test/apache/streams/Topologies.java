@@ -1,4 +1,5 @@
-// One small topology for each operator and window, by name. test/addons/streams/topologies.ts has the same.
+// Defines a small named topology for each operator and window type.
+// test/addons/streams/topologies.ts defines the same topologies for Samsa.
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

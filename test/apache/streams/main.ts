@@ -1,5 +1,5 @@
-// Lets Kafka Streams' TopologyTestDriver run one topology for each operator on random records. The
-// second half of `npm run golden` writes what came out into test/golden/streams.
+// Runs one topology per operator on random records, using Kafka Streams' TopologyTestDriver. The
+// last step of `npm run golden` writes the output to test/golden/streams.
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -19,8 +19,10 @@ export function writeStreamsGolden(): void {
   process.stdout.write(`wrote ${results.size} topologies\n`)
 }
 
-/** `inputsOf` gets the names of all topologies, and returns records by NAME or NAME.SEED. The result
- * has the same keys. */
+/**
+ * Runs the topologies in Java and returns their transcripts. `inputsOf` receives the names of all
+ * topologies and returns input lines keyed by NAME or NAME.SEED. The result has the same keys.
+ */
 export function runInJava(
   inputsOf: (names: readonly string[]) => ReadonlyMap<string, readonly string[]>,
 ): Map<string, string> {
@@ -53,7 +55,10 @@ export function runInJava(
   }
 }
 
-/** Records in two topics, some late, some without key or value, and a wall clock that moves. */
+/**
+ * Returns random input lines: records for two topics, some of them late or with a null key or
+ * value, and occasional advances of the wall clock.
+ */
 export function input(seed: number): string[] {
   const random = seededRandom(seed)
   const pick = (from: readonly string[]) => from[below(random, from.length)]!

@@ -1,5 +1,5 @@
-// Samsa's operators beside those of Kafka Streams on fresh records, some of them late. It also
-// compares the final results of the operators with and without the record cache.
+// Compares Samsa's stream operators with those of Kafka Streams on newly generated records, some of
+// them late. It also compares the final results of the operators with and without the record cache.
 //
 //   npx tsx test/apache/streams/seeds.ts [--seed FIRST] [--seeds COUNT] [--only PATTERN]
 import { parseArgs } from 'node:util'
