@@ -1,3 +1,4 @@
+// Checks that every rule in rules.ts still matches its source file and names existing test files.
 import { existsSync, readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { rules } from './rules.ts'
