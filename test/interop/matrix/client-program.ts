@@ -1,20 +1,26 @@
-// What the matrix knows of a client: its name, its pins, and how its program is made on a bare machine.
+// Describes a client in the matrix: its name, its pinned versions, and how to build its program on
+// a fresh machine.
 
 export interface ClientProgram {
-  /** Short, for the command line and the report: `franz-go`, `kafka-clients-3.9.2`. */
+  /** A short name for the command line and the report: `franz-go`, `kafka-clients-3.9.2`. */
   readonly name: string
-  /** For the reader: `franz-go 1.19.5`, `Java kafka-clients 3.9.2`. */
+  /** The display name: `franz-go 1.19.5`, `Java kafka-clients 3.9.2`. */
   readonly title: string
   /** `Java`, `Python`, `Go`, `Rust`, `Node`, `C`. */
   readonly language: string
-  /** Everything that decides what the program is: sources and pins, relative to the checkout. When the
-   * content of one changes, the program runs against Apache Kafka again. */
+  /**
+   * The program's sources and pins, relative to the checkout. When any of these files changes, the
+   * program runs against Apache Kafka again.
+   */
   readonly files: readonly string[]
-  /** It cannot be the second library of a group, because it does not commit. */
+  /** Set if the client cannot be a partner in a group, because it cannot commit chosen offsets. */
   readonly isAlone?: true
-  /** What no scenario shows, for the reader of the page. */
+  /** A remark for the compatibility page about behaviour that no scenario covers. */
   readonly remark?: string
-  /** Fetches and builds what is missing, into the cache outside the tree; cheap when all is there.
-   * Returns the command line; the runner appends `HOST:PORT`. Throws with what to install. */
+  /**
+   * Fetches and builds anything that is missing from the cache outside the repository. This is fast
+   * if the cache is complete. Returns the command line, to which the runner appends `HOST:PORT`. If
+   * a prerequisite is missing, throws an error that says what to install.
+   */
   prepare(): readonly string[]
 }

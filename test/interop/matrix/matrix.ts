@@ -1,5 +1,6 @@
-// Every client with every scenario against Samsa, and against Apache Kafka where the record of that is
-// older than the client: what fails at both is the client's own failing, and stands in the page as such.
+// Runs every scenario with every client against Samsa. A client also runs against Apache Kafka if
+// its recorded results are out of date. A scenario that fails against both is attributed to the
+// client, and the compatibility page lists it that way.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { startApache } from '../../apache/apache.ts'
 import { retried } from '../fetched.ts'
@@ -35,7 +36,7 @@ export const matrix: Check = {
   async run(trial) {
     const wanted = chosenClients(trial)
     const stories = chosenApplications(trial)
-    // To fetch and to compile holds up all that runs beside it: nothing does yet.
+    // Fetching and compiling block everything else in this process, so they are done first.
     for (const one of [...wanted, ...stories]) retried(() => one.prepare())
     const isPart = chosenScenarios(trial).length < scenarios.length
     const known = readApacheRecord()
@@ -66,7 +67,7 @@ function chosenApplications(trial: Trial): readonly Application[] {
   return chosen(applications, trial.settings.get('client'), trial)
 }
 
-/** `--client` names clients and applications alike. */
+/** Filters by `--client`, which accepts the names of both clients and applications. */
 function chosen<T extends { readonly name: string }>(
   all: readonly T[],
   asked: string | undefined,
@@ -86,7 +87,10 @@ function chosenScenarios(trial: Trial): typeof scenarios {
   return scenarios.filter(({ name }) => name.includes(part))
 }
 
-/** Who shares a group with whom: each with the next that can, the last one with the first. */
+/**
+ * Maps each client to its partner in a consumer group: the next client in the list that can be a
+ * partner, wrapping around at the end.
+ */
 function partners(): ReadonlyMap<string, ClientProgram> {
   const around = [...clients, ...clients]
   return new Map(
@@ -133,7 +137,7 @@ function judge(trial: Trial, played: Played, apache: ClientRecord | undefined): 
   )
   const ok = [...outcomes].filter(([, { kind }]) => kind === 'ok').length
   for (const [name, one] of failed) trial.expect(`${client.name}: ${name}`, false, whyOf(one))
-  // A scenario that a client lost at Samsa alone would hide behind the word.
+  // If a scenario passes with Apache Kafka, `lacks` with Samsa would hide a failure.
   for (const [name, one] of outcomes) {
     if (one.kind !== 'lacks' || apache?.outcomes[name]?.kind !== 'ok') continue
     trial.expect(`${client.name}: ${name} is lacking only here`, false, one.why)
@@ -147,14 +151,17 @@ function column(played: Played, apache: ClientRecord | undefined): Column {
   const { client, greeting, outcomes } = played
   const own = new Map<string, string>()
   for (const [name, { kind }] of outcomes) {
-    // The words of the record: those of this run name topics of this run.
+    // Use the recorded message, because this run's message can contain generated topic names.
     const there = apache?.outcomes[name]
     if (kind === 'failed' && there?.kind === 'failed') own.set(name, there.why)
   }
   return { client, greeting, outcomes, own }
 }
 
-/** What the run says of itself has to be what the repository says. */
+/**
+ * Checks that apache.json and the compatibility page match this run, or updates them if `--write`
+ * is given.
+ */
 function keepFiles(
   trial: Trial,
   record: ApacheRecord,
@@ -178,7 +185,7 @@ function keepFiles(
   else trial.expect(`${PAGE} says what came out (${hint})`, readFileSync(PAGE, 'utf8') === page)
 }
 
-/** Only what there still is. */
+/** Returns the records in the order of `named`, and drops records whose name is not listed. */
 function inOrder<T>(
   named: readonly { readonly name: string }[],
   records: Readonly<Record<string, T>>,

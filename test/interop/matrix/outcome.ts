@@ -1,5 +1,5 @@
-// What came out of one scenario with one client at one broker, and the record of what came out at Apache
-// Kafka: `apache.json`, which says for every client from which files it was made.
+// The outcome of running one scenario with one client against one broker. `apache.json` stores the
+// outcomes for Apache Kafka, each with a fingerprint of the files that produced it.
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
@@ -7,12 +7,12 @@ import type { ClientProgram } from './client-program.ts'
 
 export type Outcome =
   | { readonly kind: 'ok' }
-  /** The library has no such thing. */
+  /** The library lacks a feature that the scenario needs. */
   | { readonly kind: 'lacks'; readonly why: string }
   | { readonly kind: 'failed'; readonly why: string; readonly stderr?: string }
 
 export interface ClientRecord {
-  /** Of everything that decides what happens: the program, its pins, the scenarios. */
+  /** A hash of all files that affect the outcomes: the programs, their pins and the scenarios. */
   readonly fingerprint: string
   readonly library: string
   readonly version: string
@@ -37,13 +37,16 @@ export function readApacheRecord(): ApacheRecord {
   return JSON.parse(readFileSync(APACHE_FILE, 'utf8')) as ApacheRecord
 }
 
-/** Changes whenever what the client, or the one it shares a group with, does in a scenario may. */
+/**
+ * Hashes the files that affect how the client, or its partner in a consumer group, behaves in a
+ * scenario.
+ */
 export function fingerprint(client: ClientProgram, partner: ClientProgram): string {
   const shared = ['scenarios', ...SHARED].map((name) => path.join(HERE, name))
   return fingerprintOf([...new Set([...client.files, ...partner.files, ...shared])])
 }
 
-/** Of the content of files and of all files of folders. */
+/** Hashes the paths and contents of the given files. Folders are read recursively. */
 export function fingerprintOf(places: readonly string[]): string {
   const hash = createHash('sha256')
   for (const file of places.flatMap(filesOf).sort()) {
@@ -69,7 +72,7 @@ export function whyOf(outcome: Outcome): string {
   return `${outcome.why} [stderr: ${outcome.stderr}]`
 }
 
-/** Without what is another text in each run. */
+/** Returns the outcome without its stderr output, which differs from run to run. */
 export function lasting(outcome: Outcome): Outcome {
   return outcome.kind === 'failed' ? { kind: 'failed', why: outcome.why } : outcome
 }

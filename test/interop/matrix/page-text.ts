@@ -1,6 +1,6 @@
 // The descriptions in docs/compatibility.md. They are kept apart from the scenarios and the client
-// programs, because any edit to those files changes the fingerprints in apache.json and requires a new
-// run against Apache Kafka. Without an entry here, the page shows the text from those files.
+// programs, because any edit to those files changes the fingerprints in apache.json and requires a
+// new run against Apache Kafka. Without an entry here, the page shows the text from those files.
 
 const CODECS = ['gzip', 'snappy', 'lz4', 'zstd']
 
@@ -124,7 +124,7 @@ export const APPLICATION_TEXT: Readonly<Record<string, string>> = {
     'The syslog daemon forwards 500 lines to a topic with compression, and is restarted partway through.',
 }
 
-/** Keyed by the reason that a client program or a scenario reports for a missing or failed result. */
+/** Keyed by the reason that a client program or scenario reports for a missing or failed result. */
 export const NOTE_TEXT: Readonly<Record<string, string>> = {
   'kcat administrates nothing': 'kcat has no admin operations, which this scenario needs.',
   'kafka-python 2.0.2 has no idempotent producer': 'This version has no idempotent producer.',

@@ -1,4 +1,4 @@
-// docs/compatibility.md, from what came out.
+// Generates docs/compatibility.md from the results of the matrix.
 import { controllerHandlers, handlers } from '../../../src/broker/handlers/index.ts'
 import { NEWER_LEVELS, NEWEST_OF, OLDER_LEVELS } from '../directories/levels.ts'
 import { VERSIONS } from '../directories/matrix.ts'
@@ -15,7 +15,7 @@ export interface Column {
   readonly client: ClientProgram
   readonly greeting: Greeting
   readonly outcomes: ReadonlyMap<string, Outcome>
-  /** Scenarios that fail at Apache Kafka as well, with why. */
+  /** The scenarios that also fail against Apache Kafka, each with its error message. */
   readonly own: ReadonlyMap<string, string>
 }
 
@@ -115,7 +115,7 @@ export function servedRequests(): string[] {
   return rowsOf(handlers)
 }
 
-/** The rows of what only a controller's listener serves. */
+/** The rows for the requests that only a controller listener serves. */
 export function controllerRequests(): string[] {
   const known = new Set(handlers.map(({ api }) => api.key))
   return rowsOf(controllerHandlers.filter(({ api }) => !known.has(api.key)))
@@ -127,7 +127,7 @@ function rowsOf(served: typeof handlers): string[] {
     .map(({ api, min, max }) => `| ${api.key} | ${api.name} | ${min}-${max} |`)
 }
 
-/** What `npm run interop -- directories --full` holds us to. */
+/** Lists the combinations that `npm run interop -- directories --full` tests. */
 function dataDirectories(): string[] {
   return [
     '## Data directories',
@@ -157,7 +157,7 @@ function cell({ client, outcomes, own }: Column, scenario: string, notes: string
   return `${mark} ${note(notes, client.title, own.get(scenario) ?? outcome.why)}`
 }
 
-/** Its number. */
+/** Adds a note unless it already exists, and returns the note's number. */
 function note(notes: string[], title: string, why: string): number {
   const text = `${title}: ${NOTE_TEXT[why] ?? oneLine(why)}`
   const known = notes.indexOf(text)

@@ -1,4 +1,5 @@
-// Whole programs that others wrote: each plays its story at Samsa, and at Apache Kafka when it changed.
+// Tests third-party applications. Each test runs against Samsa, and also against Apache Kafka if
+// the test's files have changed.
 import { rmSync } from 'node:fs'
 import { startApache } from '../../apache/apache.ts'
 import type { Cluster } from '../../apache/cluster.ts'
@@ -6,13 +7,16 @@ import type { Trial } from '../trial.ts'
 import type { Application } from './applications/application.ts'
 import { fingerprintOf, lasting, whyOf, type ApplicationRecord, type Outcome } from './outcome.ts'
 
-/** The records have times of years ago; half a minute after its start a broker would begin to delete them. */
+/**
+ * Delays retention. The test records have timestamps from years ago, so by default a broker would
+ * start to delete them 30 seconds after it starts.
+ */
 export const KEPT = { 'log.initial.task.delay.ms': '3600000' }
 
 export interface ApplicationRow {
   readonly application: Application
   readonly outcome: Outcome
-  /** It fails at Apache Kafka as well, with why. */
+  /** The error message, if the test also fails against Apache Kafka. */
   readonly own: string | undefined
 }
 
@@ -20,7 +24,7 @@ export function isStale(application: Application, record: ApplicationRecord | un
   return record?.fingerprint !== fingerprintOf(application.files)
 }
 
-/** Each at a broker of its own. */
+/** Runs each application's test against a new broker. */
 export async function playApplications(
   trial: Trial,
   chosen: readonly Application[],

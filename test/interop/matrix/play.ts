@@ -1,5 +1,5 @@
-// Plays scenarios with client after client at one broker. Two programs live at a time: the client and the
-// one that shares a group with it, which is the next client.
+// Runs the scenarios with one client after another against the same broker. Each lane runs two
+// programs at a time: the client, and its partner in a consumer group, which is the next client.
 import type { Endpoint } from '../../apache/cluster.ts'
 import type { ClientProgram } from './client-program.ts'
 import { ClientLacks, Driver, type Greeting } from './driver.ts'
@@ -14,10 +14,13 @@ export interface Played {
   readonly seconds: number
 }
 
-/** Clients mostly wait for their groups: two lanes take little more than half the time of one. */
+/**
+ * The number of clients that are tested in parallel. Clients spend most of their time waiting for
+ * their groups, so two lanes take little more than half the time of one.
+ */
 const LANES = 2
 
-/** Plays all of them and hands over what came out, as it comes; resolves with all, in order. */
+/** Runs all clients and calls `each` as each one finishes. Resolves with all results, in order. */
 export async function playInLanes(
   at: Endpoint,
   clients: readonly ClientProgram[],
@@ -34,7 +37,7 @@ export async function playInLanes(
     }
     return all
   })
-  // All lanes end, also when one fails: each has programs to stop.
+  // Wait for all lanes even if one fails, because each lane has programs to stop.
   const ended = await Promise.allSettled(lanes)
   return ended.flatMap((lane) => {
     if (lane.status === 'rejected') throw lane.reason
@@ -42,7 +45,10 @@ export async function playInLanes(
   })
 }
 
-/** `clients` in the order in which they are partners: each of the next, the last one of the first. */
+/**
+ * Runs the clients one after another. If a client's partner is also the next client, the partner's
+ * process is reused.
+ */
 async function* play(
   at: Endpoint,
   clients: readonly ClientProgram[],
@@ -55,7 +61,7 @@ async function* play(
       const from = performance.now()
       if (running?.client !== client) running = await restarted(running, client, at)
       const driver = running
-      // Until there is a partner it is the one to stop.
+      // If the partner fails to start, `running` is still the client, so `finally` stops it.
       const partner = await Driver.start(partners.get(client.name)!, at)
       running = partner
       const outcomes = new Map<string, Outcome>()

@@ -1,19 +1,25 @@
-// Things that are no library and run a story of their own against a cluster: whole programs that others
-// wrote, as they ship. Each runs against Samsa and against Apache Kafka, like the scenarios.
+// An application is an unmodified third-party program, rather than a client library, and has its
+// own test. Like the scenarios, each test runs against both Samsa and Apache Kafka.
 import type { Endpoint } from '../../../apache/cluster.ts'
 
 export interface Application {
-  /** Short, for the command line and the report: `word-count`. */
+  /** A short name for the command line and the report: `word-count`. */
   readonly name: string
-  /** For the reader: `Kafka Streams 4.3.1 WordCountDemo`. */
+  /** The display name: `WordCountDemo of Kafka Streams 4.4.0`. */
   readonly title: string
-  /** What it shows. */
+  /** Describes what the test checks. */
   readonly about: string
-  /** Everything that decides what the story is, relative to the checkout. */
+  /** The files that define the test, relative to the checkout. */
   readonly files: readonly string[]
-  /** Fetches and builds what is missing; cheap when all is there. Throws with what to install. */
+  /**
+   * Fetches and builds anything that is missing. This is fast if the cache is complete. If a
+   * prerequisite is missing, throws an error that says what to install.
+   */
   prepare(): void
-  /** Plays the story with topics of its own at an otherwise empty cluster of one node; `scratch` is an
-   * empty directory that goes afterwards. Throws with what is wrong; leaves no process behind. */
+  /**
+   * Runs the test, which creates its own topics, against an empty single-node cluster. `scratch` is
+   * an empty directory that is deleted afterwards. Throws an error that describes any failures, and
+   * leaves no process running.
+   */
   run(cluster: Endpoint, scratch: string): Promise<void>
 }

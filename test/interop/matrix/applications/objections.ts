@@ -1,4 +1,5 @@
-// What a story has to object to, collected, so that one failure does not hide the next one.
+// Collects the failed assertions of an application's test, so that one failure does not hide the
+// next.
 import type { Judge } from '../../trial.ts'
 
 export class Objections implements Judge {
@@ -16,12 +17,12 @@ export class Objections implements Judge {
     this.expect(what, isEqual, { found, expected })
   }
 
-  /** Runs when the story ends, last first. */
+  /** Registers a cleanup function. When the test ends, these functions run in reverse order. */
   after(cleanUp: () => Promise<void> | void): void {
     this.#cleanUps.push(cleanUp)
   }
 
-  /** Plays the story, cleans up, and throws when there was anything to object to. */
+  /** Runs the test, cleans up, and throws if any assertion failed. */
   static async over(story: (objections: Objections) => Promise<void>): Promise<void> {
     const objections = new Objections()
     try {

@@ -1,5 +1,6 @@
-// The three Go clients: one module (programs/go) that pins them, a command for each and the package they
-// share. Go's own caches keep what it downloads and compiles; the programs go into ours.
+// The three Go clients. One module (programs/go) pins their versions, and contains a command for
+// each client and a shared package. Downloads and intermediate build results go into Go's own
+// caches, and the executables go into the test cache.
 import { readdirSync } from 'node:fs'
 import path from 'node:path'
 import { requireTool } from '../../../apache/libs.ts'
@@ -10,10 +11,11 @@ import type { ClientProgram } from '../client-program.ts'
 const MODULE = 'test/interop/matrix/programs/go'
 const SHARED = [`${MODULE}/go.mod`, `${MODULE}/go.sum`, ...filesOf('lines')]
 
-// The order decides who shares a group with whom. kafka-go cannot with librdkafka, at any broker: it sends a
-// subscription of version 1 without the owned partitions that belong to that version, which librdkafka
-// takes for nobody's, and as the leader it refuses what newer versions have behind the user data
-// (segmentio/kafka-go issues 1128 and 1196; seen with 0.4.51 and librdkafka 2.12.1). franz-go reads it.
+// The order determines which clients share a consumer group. kafka-go cannot share a group with
+// librdkafka on any broker. It sends a version 1 subscription without the owned partitions that
+// this version requires, so librdkafka assigns it no partitions. As the group leader, kafka-go also
+// rejects the fields that newer versions add after the user data (segmentio/kafka-go issues 1128
+// and 1196; seen with 0.4.51 and librdkafka 2.12.1). franz-go can read kafka-go's subscription.
 export const go: readonly ClientProgram[] = [
   {
     ...program('kafka-go', 'segmentio kafka-go 0.4.51', 'segmentio'),

@@ -1,6 +1,6 @@
-// Apache's own Java client: the newest, the last of the 3.x generation and the oldest that Apache Kafka 4
-// supports. One source (programs/java), compiled against each, with one adapter each for what they spell
-// differently.
+// Apache's Java client in three versions: the newest, the last 3.x release, and the oldest that
+// Apache Kafka 4 supports. The same source (programs/java) is compiled against each version, with
+// one adapter class per version for the APIs that differ.
 import { readdirSync } from 'node:fs'
 import path from 'node:path'
 import { requireTool } from '../../../apache/libs.ts'

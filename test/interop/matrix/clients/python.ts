@@ -1,5 +1,5 @@
-// Programs of Python clients, each library in a virtual environment of its own under the cache, from a
-// file of exact versions; and kcat, whose program is Python too.
+// The Python clients. Each library is installed from a file of pinned versions into its own virtual
+// environment in the cache. kcat is here too, because its program is written in Python.
 import path from 'node:path'
 import { runProgram } from '../../../kit/program.ts'
 import { fetched } from '../../fetched.ts'
@@ -48,7 +48,7 @@ export const python: readonly ClientProgram[] = [
   },
 ]
 
-/** The first of `sources` is the program. */
+/** The first file in `sources` is the entry point. */
 function inEnvironment(
   name: string,
   sources: readonly string[],
@@ -61,12 +61,15 @@ function inEnvironment(
   }
 }
 
-/** The interpreter that has the library of this name. */
+/** Returns the path of a Python interpreter that has the named library installed. */
 export function pythonOf(name: string): string {
   return pythonWith(`matrix-python-${name}`, `${PROGRAMS}/pins/${name}.txt`)
 }
 
-/** An interpreter with the libraries of a file of exact versions. `name` is that in the cache. */
+/**
+ * Returns the path of a Python interpreter with the libraries in the requirements file `pins`.
+ * `name` is the name of its environment in the cache.
+ */
 export function pythonWith(name: string, pins: string): string {
   return path.join(environment(name, pins), 'bin', 'python')
 }
@@ -80,7 +83,7 @@ function environment(name: string, pins: string): string {
       const advice = "Debian's python3-venv is missing: run scripts/install-packages.sh"
       throw new Error(advice, { cause: error })
     }
-    // Wheels only: nothing is compiled, and everything that is needed stands in the pins.
+    // Install wheels only, so that nothing is compiled. The pins list every dependency.
     const options = ['--quiet', '--disable-pip-version-check', '--no-deps', '--only-binary=:all:']
     const pip = ['-m', 'pip', 'install', ...options, '-r', path.resolve(pins)]
     runProgram(path.join(fresh, 'bin', 'python'), pip)

@@ -1,5 +1,6 @@
-// The rdkafka crate: librdkafka as the crate brings it, compiled into the program with zlib and zstd. The
-// versions that decide what it is are pinned in Cargo.toml; cargo makes its lock in the cache.
+// The Rust client: the rdkafka crate with its bundled librdkafka, compiled into the program with
+// zlib and zstd. Cargo.toml pins the versions that matter, and cargo creates its lock file in the
+// cache.
 import { copyFileSync, cpSync, readdirSync, rmSync } from 'node:fs'
 import path from 'node:path'
 import { requireTool } from '../../../apache/libs.ts'
@@ -22,7 +23,7 @@ export const rust: readonly ClientProgram[] = [
   },
 ]
 
-/** Leaves the program alone in `fresh`: what it is made of takes more than 100 MB. */
+/** Builds the program in `fresh`, then deletes the build files, which take more than 100 MB. */
 function build(fresh: string): void {
   requireTool('cargo', ['--version'], 'Rust 1.85 or newer')
   requireTool('make', ['--version'], 'scripts/install-packages.sh')
