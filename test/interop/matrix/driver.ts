@@ -1,10 +1,11 @@
-// One client program as a child process: a request is a line of JSON, and so is its answer (README.md).
+// Runs a client program as a child process. Each request and each response is one line of JSON (see
+// README.md).
 import { hostPort } from '../../apache/apache.ts'
 import type { Endpoint } from '../../apache/cluster.ts'
 import { LineProcess } from '../line-process.ts'
 import type { ClientProgram } from './client-program.ts'
 
-/** The library reported a failure; `code` is Kafka's number where it gives one. */
+/** The library reported a failure. `code` is the Kafka error code, if the library provides it. */
 export class ClientFailure extends Error {
   readonly code: number | undefined
 
@@ -14,7 +15,7 @@ export class ClientFailure extends Error {
   }
 }
 
-/** The library has no such thing. */
+/** The library does not support the requested feature. */
 export class ClientLacks extends Error {}
 
 export type Answer = Readonly<Record<string, unknown>>
@@ -35,7 +36,7 @@ export class Driver {
   readonly client: ClientProgram
   readonly #process: LineProcess
   readonly #waiting = new Map<number, Waiting>()
-  /** The exit code; null after a signal, or when it could not be started. */
+  /** The exit code, or null if the process was killed by a signal or could not be started. */
   readonly #ended: Promise<number | null>
   #greeting: Greeting | undefined
   #next = 1
@@ -50,7 +51,7 @@ export class Driver {
     )
   }
 
-  /** Starts the program and lets it introduce itself. */
+  /** Starts the program and waits for its response to `hello`. */
   static async start(client: ClientProgram, at: Endpoint): Promise<Driver> {
     const driver = new Driver(client, client.prepare(), at)
     try {
@@ -66,7 +67,10 @@ export class Driver {
     return this.#greeting!
   }
 
-  /** Rejects with ClientFailure, ClientLacks, or an Error that shows what the program complained of. */
+  /**
+   * Sends a request and resolves with the response. Rejects with ClientFailure, ClientLacks, or an
+   * Error that includes the program's error output.
+   */
   ask(verb: string, members: object = {}, timeoutMs = 30_000): Promise<Answer> {
     const id = this.#next++
     return new Promise((resolve, reject) => {
@@ -92,7 +96,7 @@ export class Driver {
     })
   }
 
-  /** Says bye; resolves with the exit code, null when it had to be killed. */
+  /** Sends `bye`. Resolves with the exit code, or with null if the program had to be killed. */
   async stop(): Promise<number | null> {
     if (this.#process.hasEnded()) return this.#ended
     await this.ask('bye', {}, 10_000).catch(() => undefined)
@@ -130,7 +134,7 @@ export class Driver {
     } else waiting.resolve(answer)
   }
 
-  /** Nobody waits for an answer any more. */
+  /** Rejects all pending requests, and returns `code`. */
   #end(why: string, code: number | null): number | null {
     const error = new Error(`${this.client.name} ${why}:\n${this.complaints()}`)
     for (const waiting of this.#waiting.values()) waiting.reject(error)

@@ -1,5 +1,6 @@
-// What a partition holds, read and written without any client library: the runner's own eyes. Batches
-// are told apart, because a client that was asked to compress and did not has failed.
+// Reads and writes partitions with raw requests, so that the runner does not depend on any client
+// library. Reads preserve batch boundaries and codecs, so that a scenario can detect a client that
+// was configured to compress but did not.
 import {
   BatchView,
   buildBatch,
@@ -26,7 +27,7 @@ export interface RawBatch {
   readonly records: readonly WireRecord[]
 }
 
-/** Everything in one partition from its first offset to its end. */
+/** Reads all batches of a partition, from the earliest offset to the end. */
 export async function readPartition(
   at: Endpoint,
   topic: string,
@@ -75,7 +76,10 @@ export async function readTopic(
   return batches
 }
 
-/** Until every partition of a new topic has a leader that serves: Kafka makes topics known in its own time. */
+/**
+ * Waits until every partition of a new topic has a leader that serves requests. Kafka propagates
+ * new topics asynchronously.
+ */
 export async function untilServed(at: Endpoint, topic: string, partitions: number): Promise<void> {
   const client = await RawClient.open(at)
   try {
@@ -89,7 +93,7 @@ export async function untilServed(at: Endpoint, topic: string, partitions: numbe
   }
 }
 
-/** Appends one batch to a partition that may have no leader yet; returns its base offset. */
+/** Waits for the partition to have a leader, appends one batch, and returns its base offset. */
 export async function appendBatch(
   at: Endpoint,
   topic: string,
@@ -107,7 +111,7 @@ export async function appendBatch(
   return placed!['baseOffset'] as number
 }
 
-/** The earliest offset. */
+/** Looks up the earliest offset of a partition. */
 async function offsetAt(
   client: RawClient,
   topic: string,

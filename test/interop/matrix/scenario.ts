@@ -1,4 +1,4 @@
-// What a scenario is given, and how it disagrees.
+// The interface of a scenario, and the context and assertions that a scenario uses.
 import { isDeepStrictEqual } from 'node:util'
 import type { Endpoint } from '../../apache/cluster.ts'
 import { ask, createTopics, list } from '../ask.ts'
@@ -9,21 +9,21 @@ import type { WireRecord } from './wire-record.ts'
 
 export interface Scenario {
   readonly name: string
-  /** For the reader of the compatibility page: what is shown. */
+  /** Describes what the scenario checks, for the compatibility page. */
   readonly about: string
-  /** Abilities (README.md) without which there is nothing to show. */
+  /** The abilities (see README.md) that the client must have for the scenario to run. */
   readonly needs: readonly string[]
-  /** Throws where what happened is not what has to happen. */
+  /** Throws if the result differs from the expected result. */
   run(stage: Stage): Promise<void>
 }
 
 export class Disagreement extends Error {}
 
-/** One scenario with one client (some need a second) at one cluster. */
+/** The context for running one scenario with one client and its partner against one cluster. */
 export class Stage {
   readonly at: Endpoint
   readonly client: Driver
-  /** Another library in the same group. */
+  /** A different library, for scenarios that need a second member in the same group. */
   readonly partner: Driver
   readonly #prefix: string
 
@@ -34,12 +34,12 @@ export class Stage {
     this.#prefix = prefix
   }
 
-  /** A name nobody else uses at this cluster. */
+  /** Returns a topic or group name that is unique in this cluster. */
   name(what: string): string {
     return `${this.#prefix}.${what}`
   }
 
-  /** A new topic, made without the client. */
+  /** Creates a topic without using the client, and waits until its partitions have leaders. */
   async topic(what: string, partitions = 1): Promise<string> {
     const topic = this.name(what)
     await createTopics(this.at, [topic], partitions)
@@ -47,7 +47,7 @@ export class Stage {
     return topic
   }
 
-  /** A new topic, made by the client, and known to every part of the broker. */
+  /** Creates a topic through the client, and waits until its partitions have leaders. */
   async topicByClient(
     what: string,
     partitions: number,
@@ -72,7 +72,7 @@ export class Stage {
     if (!isTrue) throw new Disagreement(found === undefined ? what : `${what}: ${shown(found)}`)
   }
 
-  /** The library refuses, with Kafka's number where it gives numbers. */
+  /** Expects `attempt` to fail, with the Kafka error code `code` if the library reports codes. */
   async refused(what: string, code: number, attempt: Promise<unknown>): Promise<void> {
     try {
       await attempt
@@ -85,7 +85,7 @@ export class Stage {
     throw new Disagreement(`${what}: it was not refused`)
   }
 
-  /** Polls until it is so; Kafka's answers about groups and topics come in their own time. */
+  /** Polls until `isSo` returns true. Kafka applies group and topic changes asynchronously. */
   async until(what: string, isSo: () => Promise<boolean>, timeoutMs = 20_000): Promise<void> {
     const deadline = performance.now() + timeoutMs
     while (!(await isSo())) {
@@ -105,7 +105,7 @@ export class Stage {
   }
 }
 
-/** The answer of `consume` and `poll`, in order of partition and offset. */
+/** Returns the records of a `consume` or `poll` response, sorted by partition and offset. */
 export function recordsOf(answer: Readonly<Record<string, unknown>>): WireRecord[] {
   const records = answer['records'] as WireRecord[]
   return records.toSorted((a, b) => a.partition - b.partition || a.offset - b.offset)

@@ -1,4 +1,4 @@
-// Bytes that do not compress and are the same in every run.
+// Generates incompressible bytes that are the same in every run.
 
 export function seededBytes(length: number, seed: number): Buffer {
   const bytes = Buffer.alloc(length)

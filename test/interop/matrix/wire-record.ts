@@ -1,4 +1,5 @@
-// Records as the lines between runner and programs hold them: bytes in base64, null for Kafka's null.
+// Records in the JSON format that the runner and the programs exchange. Bytes are encoded as
+// base64, and JSON null stands for a null key or value.
 import { seededBytes } from './seeded-bytes.ts'
 
 export interface WireRecord {
@@ -15,14 +16,14 @@ export type NewWireRecord = Omit<WireRecord, 'partition' | 'offset'> & {
   readonly partition?: number
 }
 
-/** A fixed day, old enough to be told from the time a library would put there. */
+/** A fixed timestamp, old enough to be distinguished from one that a library would assign. */
 export const BASE_TIME = 1_700_000_000_000
 
 export function text(value: string): string {
   return Buffer.from(value).toString('base64')
 }
 
-/** A plain record; everything the library's own choice unless given. */
+/** Creates a record. The library chooses the partition and timestamp unless `rest` sets them. */
 export function record(
   key: string | null,
   value: string | null,
@@ -51,7 +52,10 @@ export function someRecords(count: number, seed: number): NewWireRecord[] {
   )
 }
 
-/** Key, value, headers and timestamp, without where it is: what has to survive the way. */
+/**
+ * Returns the fields that must survive a round trip: key, value, headers and timestamp. Headers and
+ * timestamp are blanked if the library lacks support for them.
+ */
 export function content(
   one: NewWireRecord | WireRecord,
   lacks: Readonly<Record<string, string>> = {},

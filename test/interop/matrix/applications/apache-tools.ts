@@ -1,4 +1,4 @@
-// Apache's command line tools as they ship, many in one JVM.
+// Tests Apache Kafka's unmodified command line tools. Many tools run in one JVM.
 import { readdirSync } from 'node:fs'
 import { apacheLibs, requireTool } from '../../../apache/libs.ts'
 import { cluster } from '../../apache-tools/cluster.ts'

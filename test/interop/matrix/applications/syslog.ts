@@ -1,5 +1,6 @@
-// rsyslog with its Kafka output, as Debian ships it: a daemon of our own (its own settings, no privileges,
-// a free loopback port) takes lines of syslog by TCP and forwards them to a topic.
+// Tests rsyslog with its Kafka output module, as Debian ships it. The test starts a private daemon
+// (own configuration, no privileges, a free loopback port) that receives syslog lines over TCP and
+// forwards them to a topic.
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -29,7 +30,7 @@ export const syslog: Application = {
     try {
       const file = path.join(scratch, 'check.conf')
       writeFileSync(file, settings({ host: '127.0.0.1', port: 9092 }, scratch))
-      // -N1 reads the settings, loads the modules they name, and ends.
+      // With -N1, rsyslogd reads the configuration, loads the modules that it names, and exits.
       requireInstalled('rsyslog-kafka', () => runProgram(RSYSLOGD, ['-N1', '-f', file]))
     } finally {
       rmSync(scratch, { recursive: true })
@@ -63,7 +64,7 @@ async function story(objections: Objections, at: Endpoint, scratch: string): Pro
     'every key is the host',
     records.every(({ key }) => key === text('printer')),
   )
-  // The output takes the time of the message, in seconds.
+  // The output module uses the message's timestamp, truncated to seconds.
   const second = Date.parse('2026-01-02T03:04:05Z')
   objections.expect(
     'every timestamp is the time of the message',
@@ -76,12 +77,12 @@ async function story(objections: Objections, at: Endpoint, scratch: string): Pro
 function start(at: Endpoint, scratch: string): Program {
   const file = path.join(scratch, 'rsyslog.conf')
   writeFileSync(file, settings(at, scratch))
-  // -n: in the foreground; the pid file of the machine's own daemon is left alone.
+  // -n runs in the foreground. -i avoids touching the PID file of the system's rsyslog daemon.
   const args = ['-n', '-f', file, '-i', path.join(scratch, 'rsyslog.pid')]
   return startProgram(RSYSLOGD, args, { logFile: path.join(scratch, 'rsyslog.log') })
 }
 
-/** What it says of itself goes to a file, what comes by TCP to Kafka. */
+/** Configures rsyslog to write its own messages to a file and to forward TCP input to Kafka. */
 function settings(at: Endpoint, scratch: string): string {
   const own = path.join(scratch, 'own.log')
   return `
@@ -105,7 +106,7 @@ function portFile(scratch: string): string {
   return path.join(scratch, 'port')
 }
 
-/** One connection, lines of RFC 5424. */
+/** Sends the lines as RFC 5424 messages over one connection. */
 async function forward(scratch: string, lines: readonly string[]): Promise<void> {
   const file = portFile(scratch)
   const isListening = () => existsSync(file) && readFileSync(file, 'utf8') !== ''

@@ -1,4 +1,4 @@
-// Kafka Streams' own WordCountDemo as a process.
+// Runs the WordCountDemo example of Kafka Streams as a process.
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { hostPort } from '../../../apache/apache.ts'
@@ -9,7 +9,7 @@ import { JVM } from '../../toolbox.ts'
 
 export const WORD_COUNT_POM = 'test/interop/matrix/applications/word-count/pom.xml'
 const DEMO = 'org.apache.kafka.streams.examples.wordcount.WordCountDemo'
-/** Its topics are constants of its code. */
+/** The demo's topic names are hard-coded. */
 export const INPUT = 'streams-plaintext-input'
 export const OUTPUT = 'streams-wordcount-output'
 
@@ -17,14 +17,17 @@ export function wordCountLibs(): string {
   return mavenLibs('matrix-word-count', WORD_COUNT_POM)
 }
 
-/** A Streams application does not leave its group: the next one waits until the first has expired.
- * In the streams protocol the broker says how long that takes. */
+/**
+ * Shortens the session timeout. A Streams application does not leave its group when it stops, so
+ * the next instance waits until the previous session has expired. With the streams protocol, the
+ * broker sets this timeout.
+ */
 const CLASSIC_TIMES = ['session.timeout.ms=6000', 'heartbeat.interval.ms=500']
 
-/** The group protocol of KIP-1071 in place of the classic one. */
+/** Selects the streams group protocol (KIP-1071) instead of the classic protocol. */
 export const STREAMS_PROTOCOL = 'group.protocol=streams'
 
-/** Its state lies in `scratch`/state; `more` are lines of its properties file. */
+/** Starts the demo with its state in `scratch`/state. `more` adds lines to its properties file. */
 export function startWordCount(
   at: Endpoint,
   scratch: string,

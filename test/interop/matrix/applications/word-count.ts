@@ -1,5 +1,6 @@
-// Kafka Streams' own WordCountDemo: it counts, is stopped, loses its state directory, restores itself from
-// its changelog and counts on. Everything it wrote is read and compared with counts made here.
+// Tests the WordCountDemo example of Kafka Streams. The demo counts words and is stopped, and its
+// state directory is deleted. After a restart, it restores its state from the changelog and
+// continues counting. All of its output is compared with counts that this test computes.
 import { readdirSync, rmSync } from 'node:fs'
 import path from 'node:path'
 import type { Endpoint } from '../../../apache/cluster.ts'
@@ -16,7 +17,7 @@ import { INPUT, OUTPUT, startWordCount, WORD_COUNT_POM, wordCountLibs } from './
 const PARTITIONS = 2
 const LINES = 200
 
-/** Each word with every count it had, in the order in which they were written. */
+/** Maps each word to its successive counts, in the order in which they were written. */
 type Counts = Readonly<Record<string, readonly number[]>>
 
 export const wordCount: Application = {
@@ -40,7 +41,7 @@ export const wordCount: Application = {
 async function story(objections: Objections, at: Endpoint, scratch: string): Promise<void> {
   const state = path.join(scratch, 'state')
   await createTopics(at, [INPUT, OUTPUT], PARTITIONS)
-  // Streams ends at once when its input is not there.
+  // Streams exits immediately if its input topic does not exist.
   for (const topic of [INPUT, OUTPUT]) await untilServed(at, topic, PARTITIONS)
   const words: string[] = []
   let demo = start(objections, at, scratch)
@@ -79,13 +80,16 @@ function start(objections: Objections, at: Endpoint, scratch: string): Program {
   return demo
 }
 
-/** SIGTERM, on which the demo closes its streams and commits. */
+/** Sends SIGTERM, which makes the demo close its streams and commit. */
 async function stop(objections: Objections, demo: Program): Promise<void> {
   const code = await demo.stop(30_000)
   objections.equal('it ends after SIGTERM by itself', code, 128 + 15)
 }
 
-/** Lines with capitals and commas, alternately into both partitions; returns their words. */
+/**
+ * Produces lines with capital letters and commas, alternating between the two partitions. Returns
+ * their words in lower case.
+ */
 async function produce(at: Endpoint, from: number): Promise<string[]> {
   const names = ['Gregor', 'samsa', 'awoke', 'one', 'morning', 'from', 'uneasy', 'Dreams', 'found']
   const lines = Array.from({ length: LINES }, (_, i) => {
@@ -104,7 +108,7 @@ async function produce(at: Endpoint, from: number): Promise<string[]> {
   return lines.flatMap((line) => line.toLowerCase().split(', '))
 }
 
-/** What stands in the output as soon as it has a count for each word. */
+/** Waits until the output topic has `total` counts, one per input word, and returns them. */
 async function counted(at: Endpoint, demo: Program, total: number): Promise<Counts> {
   let isOver = false
   void demo.ended.then(() => {
@@ -134,7 +138,7 @@ async function written(at: Endpoint): Promise<Counts> {
   return counts
 }
 
-/** Every word is counted from 1 on, once each time. */
+/** Returns the expected counts: 1, 2, 3 and so on for the occurrences of each word. */
 function countsOf(words: readonly string[]): Counts {
   const counts: Record<string, number[]> = {}
   for (const word of words) {
@@ -144,7 +148,10 @@ function countsOf(words: readonly string[]): Counts {
   return counts
 }
 
-/** What Streams made for itself: a compacted changelog and a repartition topic that it empties. */
+/**
+ * Checks the internal topics that Streams created: a compacted changelog topic, and a repartition
+ * topic from which Streams deletes records.
+ */
 async function internalTopics(objections: Objections, at: Endpoint): Promise<void> {
   const all = list(await ask(at, 'Metadata', 8, { topics: null }), 'topics')
   for (const [kind, policy] of [
@@ -161,7 +168,7 @@ async function internalTopics(objections: Objections, at: Endpoint): Promise<voi
   }
 }
 
-/** Streams deletes from a repartition topic what it has counted. */
+/** Waits until Streams has deleted processed records from the repartition topic. */
 async function purged(at: Endpoint, topic: string): Promise<void> {
   await until(`records deleted from ${topic}`, 20_000, async () => {
     const partitions = [0, 1].map((partitionIndex) => ({ partitionIndex, timestamp: -2 }))

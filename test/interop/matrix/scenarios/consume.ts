@@ -1,4 +1,4 @@
-// What a library reads of a log that it did not write.
+// Consumer scenarios. The runner writes the records, and the client library reads them.
 import { COMPRESSION_TYPES, type NewRecord } from '../../../../protocol/records/index.ts'
 import { sleep } from '../../trial.ts'
 import { appendBatch, readPartition, readTopic } from '../raw-log.ts'
@@ -37,7 +37,7 @@ const byCodec: readonly Scenario[] = COMPRESSION_TYPES.map((codec) => ({
     const all = await contents(stage, topic)
     const count = shapes.length * 3
     same(stage, await consume(stage, topic, [[0, 0]], count), all)
-    // From the middle of a batch: what is before is not handed out.
+    // Start in the middle of a batch. The client must skip the batch's earlier records.
     same(stage, await consume(stage, topic, [[0, 3]], count - 3), all.slice(3))
   },
 }))
@@ -89,7 +89,8 @@ const waiting: Scenario = {
       count: 1,
       timeoutMs: 15_000,
     })
-    // Time to open, to read nothing and to wait; a client that is slower finds the record there.
+    // Give the client time to connect and start waiting on the empty log. A slower client finds the
+    // record already there.
     await sleep(700)
     await appendBatch(stage.at, topic, 0, shapes.slice(0, 1))
     stage.equal(

@@ -1,4 +1,5 @@
-// One group, two libraries: what one of them commits the other goes on from, and they share partitions.
+// Consumer group scenarios. Two libraries use the same group: one resumes from the offsets that the
+// other committed, and they share the partitions.
 import { appendBatch } from '../raw-log.ts'
 import type { Driver } from '../driver.ts'
 import { recordsOf, type Scenario, type Stage } from '../scenario.ts'
@@ -177,7 +178,7 @@ function places(from: number, to: number): string[] {
   )
 }
 
-/** Partition and offset of each, the same as its value says. */
+/** Returns `PARTITION-OFFSET` for each record, sorted. The records' values have the same form. */
 function placesOf(records: readonly WireRecord[]): string[] {
   return records
     .toSorted((a, b) => a.partition - b.partition || a.offset - b.offset)

@@ -1,4 +1,5 @@
-// What a library writes, read back from the log without it.
+// Producer scenarios. The client library writes the records, and the runner reads them back from
+// the log with raw requests.
 import { partitionOfKey } from '../../../../src/client/partitioner.ts'
 import type { Driver } from '../driver.ts'
 import { readPartition, readTopic, type RawBatch } from '../raw-log.ts'

@@ -1,4 +1,4 @@
-// Topics and their settings through a library's administrator.
+// Scenarios that manage topics and their configuration through a library's admin client.
 import { ask, list } from '../../ask.ts'
 import { appendBatch, readPartition } from '../raw-log.ts'
 import type { Scenario, Stage } from '../scenario.ts'

@@ -1,5 +1,5 @@
-<!-- Kafka Streams with its own examples, and where they log to. The newest examples that resolve are those
-     of 4.3.1. -->
+<!-- Kafka Streams, its examples and a logging backend. 4.3.1 is the newest version of the examples
+     that Maven can resolve. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>samsa.test</groupId>

@@ -1,4 +1,4 @@
-// The admin client's part: topics, their configs, committed offsets and groups.
+// The verbs that use the admin client: topics, topic configs, committed offsets and groups.
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -26,7 +26,7 @@ final class Administration {
     Administration(String broker) {
         Properties properties = new Properties();
         properties.put("bootstrap.servers", broker);
-        // Within the patience of the runner.
+        // These timeouts are shorter than the runner's request timeout.
         properties.put("request.timeout.ms", "10000");
         properties.put("default.api.timeout.ms", "20000");
         admin = AdminClient.create(properties);

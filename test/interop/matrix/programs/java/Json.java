@@ -1,5 +1,5 @@
-// Lines of JSON to maps, lists, strings, longs and booleans, and back. Small, because kafka-clients brings no
-// JSON library and the lines hold nothing unusual.
+// Converts between lines of JSON and maps, lists, strings, longs and booleans. kafka-clients
+// includes no JSON library, and the protocol needs only these types.
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,5 +1,6 @@
-// A member of a group on a thread of its own: it polls by itself, keeps what it read until the runner asks for
-// it, and forgets what it no longer owns. The consumer belongs to that thread; others hand it tasks.
+// A group member that polls on its own thread. It queues records until the runner asks for them,
+// and discards the records of revoked partitions. Only that thread uses the consumer; other threads
+// submit tasks to it.
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -29,7 +30,7 @@ final class Member implements ConsumerRebalanceListener {
     private final KafkaConsumer<byte[], byte[]> consumer;
     private final Queue<FutureTask<?>> tasks = new ConcurrentLinkedQueue<>();
     private final Thread thread;
-    /** Guards what follows. */
+    /** Guards `queued`, `owned` and `failure`. */
     private final Object lock = new Object();
     private final Deque<ConsumerRecord<byte[], byte[]>> queued = new ArrayDeque<>();
     private final Set<TopicPartition> owned = new HashSet<>();
@@ -87,7 +88,7 @@ final class Member implements ConsumerRebalanceListener {
         }
         FutureTask<?> task = new FutureTask<>(() -> consumer.commitSync(offsets), null);
         tasks.add(task);
-        // A commit behind the end of the thread would never be answered.
+        // If the polling thread has exited, nothing else would ever run the task.
         if (!thread.isAlive()) task.run();
         task.get();
         return Collections.emptyMap();

@@ -1,6 +1,8 @@
-// The Java client of the matrix: answers each line of standard input with one line of standard output, as
-// test/interop/matrix/README.md says. Program HOST:PORT. One source for all versions of kafka-clients; what the
-// old and the new ones spell differently is in the class ByVersion, of which each build has its own.
+// The matrix program for the Java client. Usage: Program HOST:PORT.
+//
+// It responds to each line of standard input with one line of standard output, as described in
+// test/interop/matrix/README.md. All versions of kafka-clients share this source. Calls that differ
+// between versions are in the class ByVersion, which exists once for each version.
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -31,7 +33,7 @@ public final class Program {
     }
 
     public static void main(String[] args) throws Exception {
-        // Answers alone go to standard output, whatever a library prints.
+        // Reserve standard output for responses. Anything a library prints goes to standard error.
         PrintStream answers = new PrintStream(System.out, false, "UTF-8");
         System.setOut(System.err);
         BufferedReader requests =
@@ -45,7 +47,7 @@ public final class Program {
             answers.flush();
         }
         program.close();
-        // Threads that the library leaves behind do not keep the program.
+        // Exit explicitly, so that leftover library threads do not keep the JVM alive.
         System.exit(0);
     }
 

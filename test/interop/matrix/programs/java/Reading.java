@@ -1,4 +1,5 @@
-// Consumers without a group: records from given offsets, offsets by time, both ends of a partition.
+// The verbs that use a consumer without a group: reading from given offsets, looking up offsets by
+// timestamp, and looking up the earliest and latest offsets.
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,4 +1,5 @@
-// One request of the runner with its members by kind, and the pieces that requests and answers share.
+// A request from the runner, with typed accessors for its fields. Also contains helpers that
+// several verbs share.
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
@@ -21,7 +22,7 @@ final class Request {
         return (String) members.get(name);
     }
 
-    /** A number, or null where JSON has null or no such member. */
+    /** Returns a numeric field, or null if the field is null or absent. */
     Long number(String name) {
         return (Long) members.get(name);
     }
@@ -57,7 +58,7 @@ final class Request {
         return records;
     }
 
-    /** The partition that the first number of each row names. */
+    /** Returns one partition per row. The first element of a row is the partition number. */
     List<TopicPartition> partitionsOf(List<List<Object>> rows) {
         List<TopicPartition> partitions = new ArrayList<>();
         for (List<Object> row : rows) partitions.add(partition(row.get(0)));
@@ -91,7 +92,7 @@ final class Request {
         return row;
     }
 
-    /** What every consumer here has in common. */
+    /** Returns the settings that all consumers in this program share. */
     static Properties consumerProperties(String broker) {
         String bytes = "org.apache.kafka.common.serialization.ByteArrayDeserializer";
         Properties properties = new Properties();
@@ -101,7 +102,7 @@ final class Request {
         properties.put("enable.auto.commit", "false");
         properties.put("auto.offset.reset", "earliest");
         properties.put("max.partition.fetch.bytes", String.valueOf(8 << 20));
-        // Newer clients close only when the fetch that waits at the broker is answered.
+        // Newer clients do not finish closing until the broker responds to the pending fetch.
         properties.put("fetch.max.wait.ms", "100");
         return properties;
     }

@@ -1,4 +1,4 @@
-// The producer's part: one producer for each request.
+// The `produce` verb. Each request creates its own producer.
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -45,7 +45,7 @@ final class Writing {
         properties.put("compression.type", request.text("codec"));
         properties.put("linger.ms", "5");
         properties.put("max.request.size", String.valueOf(8 << 20));
-        // Within the patience of the runner.
+        // These timeouts are shorter than the runner's request timeout.
         properties.put("max.block.ms", "15000");
         properties.put("request.timeout.ms", "10000");
         properties.put("delivery.timeout.ms", "20000");

@@ -1,5 +1,7 @@
-# kcat in the matrix: kcat.py HOST:PORT. One process of kcat for each verb, more where one cannot say it
-# all; what kcat prints as JSON holds all bytes when it is read as Latin-1. Runs on any Python 3.
+# The matrix program for kcat. Usage: kcat.py HOST:PORT. Runs on any Python 3.
+#
+# Each verb starts one kcat process, or several if one command line cannot express the request.
+# kcat's JSON output preserves all bytes if it is decoded as Latin-1.
 import json
 import os
 import re
@@ -33,7 +35,7 @@ def latin(text):
 
 
 def record(line):
-    """A record of kcat's -J: a line of bytes that are Latin-1 as far as we care."""
+    """Parses a line of `kcat -J` output. Decoding it as Latin-1 preserves arbitrary bytes."""
     found = json.loads(line.decode("latin-1"))
     flat = found.get("headers") or []
     headers = [(latin(flat[i]).decode(), latin(flat[i + 1])) for i in range(0, len(flat), 2)]
@@ -48,7 +50,7 @@ def complaint(printed):
 
 
 class Shape:
-    """What all records of one process of kcat have alike."""
+    """The properties that all records sent by one kcat process must have in common."""
 
     def __init__(self, one):
         self.partition = one.get("partition")
@@ -60,7 +62,8 @@ class Shape:
         for name, bytes_or_null in self.headers:
             if "=" in name or b"\0" in (decoded(bytes_or_null) or b""):
                 raise Lacks("a header of kcat is an argument: no byte 0, and no = in its name")
-        # -Z makes all that is empty null; without it nothing is. Any other record goes with both.
+        # With -Z, kcat sends empty keys and values as null, and without it as empty. A record with
+        # a non-empty value and a key that is absent or non-empty can be sent either way.
         self.is_either = bool(value) and key != b""
 
     def fits(self, other):
@@ -87,7 +90,7 @@ class Kcat:
         pass
 
     def _run(self, arguments, given=b""):
-        """Runs kcat to its end; returns what it printed, and what it said beside it."""
+        """Runs kcat until it exits, and returns its stdout and stderr."""
         command = ["kcat", "-b", self._address, *COMMON, *arguments]
         done = subprocess.run(command, input=given, capture_output=True, timeout=WAIT + 10)
         if done.returncode != 0:
@@ -118,7 +121,7 @@ class Kcat:
 
     def _send(self, topic, codec, idempotent, run):
         shape, records = run
-        # Nobody sends these bytes.
+        # The delimiters are random, so that they do not occur in any record.
         between, behind_key = (secrets.token_hex(16).encode() for _ in range(2))
         lines = [
             (b"" if one["key"] is None else decoded(one["key"]) + behind_key)
@@ -136,7 +139,8 @@ class Kcat:
         found = re.findall(rb"delivered to partition (\d+) \(offset (\d+)\)", said)
         if len(found) != len(records):
             raise Refused(f"kcat reports {len(found)} deliveries of {len(records)} records")
-        # Reports come in the order of a partition; of several partitions they say nothing.
+        # Delivery reports are ordered only within a partition, so with several partitions they
+        # cannot be matched to records.
         if len({partition for partition, _ in found}) > 1:
             return [[None, None]] * len(records)
         return [[int(partition), int(offset)] for partition, offset in found]

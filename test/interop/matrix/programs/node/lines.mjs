@@ -1,12 +1,15 @@
-// The line protocol of the matrix for programs on Node: one request a line on standard input, one answer
-// a line on standard output, one after the other. Knows no client library; ../../README.md has the verbs.
+// The matrix's line protocol for the Node programs. Requests arrive on standard input and responses
+// go to standard output, one per line and one at a time. This module does not depend on any client
+// library. ../../README.md lists the verbs.
 import { createInterface } from 'node:readline'
 
-/** Thrown by a verb that the library, not the program, has no way to do. */
+/** Thrown if the library itself, rather than this program, does not support a verb. */
 export class Lacks extends Error {}
 
-/** Answers until `bye` or the end of the input, then closes and ends the process with 0.
- * `codeOf` finds Kafka's number in an error of the library: only a number counts. */
+/**
+ * Handles requests until `bye` or the end of the input, then calls `close` and exits with code 0.
+ * `codeOf` extracts the Kafka error code from a library error. Non-numeric codes are ignored.
+ */
 export async function serve(verbs, { codeOf, close }) {
   for await (const line of createInterface({ input: process.stdin })) {
     if (line.trim() === '') continue
@@ -35,7 +38,7 @@ async function answer(run, verb, request, codeOf) {
   }
 }
 
-/** Resolves when the line has left the process. */
+/** Writes a response, and resolves when it has been flushed. */
 function say(message) {
   return new Promise((resolve) => process.stdout.write(`${JSON.stringify(message)}\n`, resolve))
 }
@@ -50,7 +53,7 @@ export function text(value) {
   return value === null || value === undefined ? null : Buffer.from(value).toString('base64')
 }
 
-/** The first number that `look` finds in an error, in what caused it or in the failures it lists. */
+/** Returns the first number that `look` finds in an error, its causes or its nested errors. */
 export function codeInside(error, look, depth = 0) {
   if (typeof error !== 'object' || error === null || depth > 8) return undefined
   const found = look(error)

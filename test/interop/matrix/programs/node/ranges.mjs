@@ -1,7 +1,8 @@
-// What the `range` assignor of the Java client gives to whom, for libraries that do not bring it:
-// consecutive partitions to the members in the order of their ids, the first ones get one more.
+// The algorithm of the Java client's `range` assignor, for libraries that do not include it.
+// Members are sorted by ID and get consecutive partitions. If the partitions do not divide evenly,
+// the first members get one extra.
 
-/** `members`: each with its id and topics; `counts`: how many partitions a topic has. */
+/** `members` has each member's ID and topics. `counts` maps each topic to its partition count. */
 export function rangesOf(members, counts) {
   const assigned = members.map(({ memberId }) => ({ memberId, assignment: {} }))
   for (const [topic, count] of counts) {

@@ -1,5 +1,5 @@
-// What one background consumer has read and nobody has asked for yet: a bounded queue with its two
-// awaited conditions, "something came" and "there is room again".
+// A bounded queue of the records that a background consumer has read and the runner has not yet
+// requested. Callers can wait for records to arrive or for the queue to have room.
 
 const LIMIT = 10_000
 
@@ -16,14 +16,17 @@ export class Received {
     return this.#records.length >= LIMIT
   }
 
-  /** Takes everything out, to be forgotten or looked at. */
+  /** Removes and returns all records. */
   empty() {
     const all = this.#records.splice(0)
     this.wake()
     return all
   }
 
-  /** At most `count`, once so many are there or the time is over. `isOver` ends it earlier. */
+  /**
+   * Removes and returns up to `count` records. Waits until there are that many, the timeout
+   * expires, or `isOver` returns true.
+   */
   async take(count, timeoutMs, isOver = () => false) {
     const deadline = performance.now() + timeoutMs
     while (this.#records.length < count && performance.now() < deadline && !isOver()) {
@@ -34,7 +37,7 @@ export class Received {
     return taken
   }
 
-  /** Until there may be room, or so many milliseconds. */
+  /** If the queue is full, waits until it changes or the timeout expires. */
   async room(timeoutMs) {
     if (this.isFull()) await this.#change(timeoutMs)
   }
@@ -51,7 +54,7 @@ export class Received {
     })
   }
 
-  /** Whoever waits looks again. */
+  /** Wakes all waiters, so that they check their conditions again. */
   wake() {
     for (const done of this.#waiting) done()
   }

@@ -1,5 +1,5 @@
-# aiokafka in the matrix: aio.py HOST:PORT. Its tasks run in one event loop in a thread of their own; a
-# verb is a coroutine there.
+# The matrix program for aiokafka. Usage: aio.py HOST:PORT. The verbs run as coroutines in one event
+# loop, which has its own thread.
 import asyncio
 import sys
 import threading
@@ -79,7 +79,7 @@ class Background:
         await self._consumer.start()
 
     async def _read(self):
-        # Into the inbox in the same turn of the loop: no revocation comes between.
+        # Queue the records without yielding to the event loop, so no revocation can intervene.
         self._inbox.put(flattened(await self._consumer.getmany(timeout_ms=50, max_records=500)))
 
     def read(self):
@@ -195,7 +195,7 @@ class Aiokafka(Members):
         consumer = AIOKafkaConsumer(**reading(self._address))
         await consumer.start()
         try:
-            # One call each: a call takes one time for a partition.
+            # Make one call per timestamp, because a call takes one timestamp per partition.
             for partition, time_ms in times:
                 place = TopicPartition(topic, partition)
                 at = (await consumer.offsets_for_times({place: time_ms}))[place]
@@ -243,7 +243,7 @@ class Aiokafka(Members):
         return {"configs": {entry[0]: entry[1] for entry in self._configs(topic, names)}}
 
     def alter_configs(self, topic, configs):
-        # It replaces all settings of the topic; an application that means to keep the others reads first.
+        # AlterConfigs replaces all of the topic's overrides, so the existing ones are sent too.
         kept = {entry[0]: entry[1] for entry in self._configs(topic, None) if entry[3] == OF_THE_TOPIC}
         resource = ConfigResource(ConfigResourceType.TOPIC, topic, {**kept, **configs})
         [response] = run(self._admin.alter_configs([resource]))

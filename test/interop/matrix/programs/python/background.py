@@ -1,11 +1,12 @@
-# Consumers of a group in the background, one thread each: polls go on while the runner talks to others.
-# What was read waits in a bounded inbox until the runner asks; what is no longer owned is forgotten.
+# Background group consumers. Each has its own thread, so that it keeps polling while the runner
+# talks to other programs. Records wait in a bounded inbox until the runner asks for them, and the
+# records of revoked partitions are discarded.
 import collections
 import queue
 import threading
 import time
 
-# A full inbox pauses the partitions: polls go on, for they also carry the rebalances.
+# A full inbox pauses the partitions. Polling continues, because it also drives rebalances.
 FULL = 5000
 
 
@@ -25,7 +26,7 @@ class Inbox:
             self._records = collections.deque(kept)
 
     def take(self, count, timeout_ms):
-        """At most `count` records; waits until so many are there or the time is over."""
+        """Returns up to `count` records, once there are that many or the timeout expires."""
         with self._changed:
             self._changed.wait_for(lambda: len(self._records) >= count, timeout_ms / 1000)
             return [self._records.popleft() for _ in range(min(count, len(self._records)))]
@@ -36,9 +37,10 @@ class Inbox:
 
 
 class Member(threading.Thread):
-    """`consumer` is what the library's program makes: read() polls once, briefly, and puts what came into
-    the inbox; pause(), resume(), partitions(), commit(topic, offsets) and close(). All of them
-    are called in this thread only, since not every library allows another one."""
+    """Runs the consumer that `open_consumer` returns. The consumer's read() polls once, briefly,
+    and puts the records into the inbox. It also has pause(), resume(), partitions(), commit(topic,
+    offsets) and close(). Only this thread calls these methods, because some libraries are not
+    thread-safe."""
 
     def __init__(self, open_consumer):
         super().__init__(daemon=True)
@@ -62,7 +64,7 @@ class Member(threading.Thread):
                     is_paused = False
                 self._consumer.read()
             except Exception as error:
-                # Told to the runner at its next request; the member goes on, as an application would.
+                # The next ask() raises the error. The member continues, as an application would.
                 self._failure = error
                 time.sleep(0.1)
         self._obey()
@@ -98,13 +100,14 @@ class Member(threading.Thread):
 
 
 class Members:
-    """The verbs about members, which every library's program has alike."""
+    """The verbs for group members, which all library programs share."""
 
     def __init__(self):
         self._members = {}
 
     def open_member(self, group, topic):
-        """Returns a function from an inbox to a consumer (see Member); each program has its own."""
+        """Returns a function that creates a consumer for an inbox (see Member). Each program
+        implements this."""
         raise NotImplementedError
 
     def join(self, handle, group, topic):

@@ -1,5 +1,5 @@
-# kafka-python 2.0.2 in the matrix: kafka_python_2.py HOST:PORT. The newest of the years in which the
-# library stood still, and what most of its programs still run.
+# The matrix program for kafka-python 2.0.2. Usage: kafka_python_2.py HOST:PORT. This was the latest
+# release for years while development was paused, and most of the library's users still run it.
 import sys
 
 from kafka import TopicPartition
@@ -59,7 +59,7 @@ class KafkaPython2(KafkaPython):
         return {"configs": {entry[0]: entry[1] for entry in self._configs(topic, names)}}
 
     def alter_configs(self, topic, configs):
-        # It replaces all settings of the topic; an application that means to keep the others reads first.
+        # AlterConfigs replaces all of the topic's overrides, so the existing ones are sent too.
         kept = {entry[0]: entry[1] for entry in self._configs(topic, None) if entry[3] == OF_THE_TOPIC}
         resource = ConfigResource(ConfigResourceType.TOPIC, topic, {**kept, **configs})
         for code, text, *_ in self._admin.alter_configs([resource]).resources:

@@ -1,4 +1,4 @@
-# The newest kafka-python in the matrix: kafka_python_3.py HOST:PORT.
+# The matrix program for the newest kafka-python. Usage: kafka_python_3.py HOST:PORT.
 import re
 import sys
 
@@ -13,7 +13,8 @@ LACKS = {"headers.null": "kafka-python 3 takes bytes only for the value of a hea
 
 
 def check(text):
-    """Some answers hold errors as text only, their number first."""
+    """Raises the error in `text`, if any. Some responses report errors only as text that starts
+    with the error code."""
     if text is not None and (found := re.match(r"\[Error (\d+)\]", str(text))):
         raise Refused(str(text), int(found[1]))
 
@@ -73,7 +74,7 @@ class KafkaPython3(KafkaPython):
         return {"state": found["group_state"], "members": len(found["members"])}
 
     def delete_group(self, group):
-        # The answer holds the name of the error's class.
+        # The result is "OK" or the name of the error's class.
         said = self._admin.delete_groups([group])[group]
         if said != "OK":
             raise getattr(errors, said)(group)

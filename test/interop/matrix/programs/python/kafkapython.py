@@ -1,5 +1,5 @@
-# What the programs of kafka-python 2.0.2 and 3 have alike: producing, consuming, and members of groups.
-# Knows nothing of their administrators, which differ.
+# The code that the programs for kafka-python 2.0.2 and 3 share: producing, consuming and group
+# members. Their admin clients differ, so the admin verbs are not here.
 import time
 
 import kafka
@@ -13,8 +13,9 @@ from lines import Refused, decoded, decoded_headers, written
 
 WAIT = 30
 LARGE = 8 << 20
-# Longer than it takes to join: when a poll of kafka-python 3.0.12 is over just then, the member joins again,
-# and now and then it never reads after that (1 in 100 on a busy machine).
+# This must be longer than a group join takes. If a poll in kafka-python 3.0.12 times out during the
+# join, the member joins again, and occasionally never reads afterwards (1 in 100 on a busy
+# machine).
 POLL_MS = 500
 CODECS = ["none", "gzip", "snappy", "lz4", "zstd"]
 
@@ -63,8 +64,8 @@ class Background:
             partition_assignment_strategy=[RangePartitionAssignor],
         )
         self._consumer.subscribe([topic], listener=Forgetting(inbox))
-        # Waits for metadata, now that it is subscribed: a member that learns of its partitions only after it
-        # joined joins again too.
+        # Wait for metadata after subscribing. A member that learns of its partitions only after
+        # joining would also join a second time (see POLL_MS).
         self._consumer.topics()
 
     def read(self):
@@ -81,7 +82,7 @@ class Background:
 
     def commit(self, topic, offsets):
         def noted(offset, note):
-            # Without the leader's epoch, which only one of the versions has a member for.
+            # The leader epoch is left unset (-1). Only one of the two versions has that field.
             epoch = [-1] if "leader_epoch" in OffsetAndMetadata._fields else []
             return OffsetAndMetadata(offset, note or "", *epoch)
 
@@ -155,7 +156,7 @@ class KafkaPython(Members):
         consumer = KafkaConsumer(**reading(self._address))
         try:
             found = []
-            # One call each: a call takes one time for a partition.
+            # Make one call per timestamp, because a call takes one timestamp per partition.
             for partition, time_ms in times:
                 place = TopicPartition(topic, partition)
                 at = consumer.offsets_for_times({place: time_ms})[place]

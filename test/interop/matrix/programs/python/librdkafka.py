@@ -1,4 +1,5 @@
-# confluent-kafka, with the librdkafka of its wheel, in the matrix: librdkafka.py HOST:PORT.
+# The matrix program for confluent-kafka, with the librdkafka that is bundled in its wheel.
+# Usage: librdkafka.py HOST:PORT.
 import sys
 import time
 
@@ -159,7 +160,7 @@ class Librdkafka(Members):
         found = []
         consumer = Consumer(reading(self._address, "unused"))
         try:
-            # One call each: a call answers for a partition once, whatever times it was asked for.
+            # Make one call per timestamp, because a call returns one result per partition.
             for partition, time_ms in times:
                 wanted = [TopicPartition(topic, partition, time_ms)]
                 found += consumer.offsets_for_times(wanted, timeout=WAIT)

@@ -1,5 +1,6 @@
-# The line protocol of the matrix (../../README.md) for programs in Python: reads requests from standard
-# input, calls the method of the verb and prints what it returned. Knows no library of Kafka's.
+# The matrix's line protocol (../../README.md) for the Python programs. Reads requests from standard
+# input, calls the method for each verb and prints its result. This module does not depend on any
+# Kafka library.
 import base64
 import json
 import re
@@ -8,11 +9,11 @@ import traceback
 
 
 class Lacks(Exception):
-    """The library has no such thing."""
+    """The library does not support the requested feature."""
 
 
 class Refused(Exception):
-    """The library reported a failure; `code` is Kafka's number of it where the library gives one."""
+    """The library reported a failure. `code` is the Kafka error code, if the library has it."""
 
     def __init__(self, text, code=None):
         super().__init__(text)
@@ -20,8 +21,9 @@ class Refused(Exception):
 
 
 def serve(program, refused=lambda error: None):
-    """Answers until `bye` or the end of the input. Members of a request are the arguments of the method,
-    in snake case. `refused` turns an exception of the library into a Refused, or returns None."""
+    """Handles requests until `bye` or the end of the input. The fields of a request become the
+    method's arguments, in snake case. `refused` converts a library exception to a Refused, or
+    returns None."""
     for line in sys.stdin:
         request = json.loads(line)
         verb = request["verb"]
@@ -69,7 +71,7 @@ def decoded_headers(record):
 
 
 def written(place, key, value, headers, timestamp):
-    """A record that was read, as the protocol writes it; `place` is its partition and offset."""
+    """Converts a consumed record to the protocol's format. `place` is (partition, offset)."""
     return {
         "partition": place[0],
         "offset": place[1],

@@ -43,7 +43,7 @@ func times(ctx context.Context, admin *kadm.Client, request *lines.Request) (lin
 		if err != nil {
 			return nil, err
 		}
-		// kadm gives the end of the log, without a timestamp, where the broker says -1.
+		// If the broker returns offset -1, kadm returns the log end offset without a timestamp.
 		if one.Timestamp == -1 {
 			one.Offset = -1
 		}

@@ -34,7 +34,7 @@ func (c client) join(request *lines.Request) (lines.Member, error) {
 		kgo.RebalanceTimeout(10*time.Second),
 		kgo.FetchMaxPartitionBytes(maxBytes),
 		kgo.FetchMaxWait(250*time.Millisecond),
-		// A poll and a revocation exclude each other, so nothing that is lost gets into the inbox.
+		// Rebalances wait for the poll, so records of revoked partitions never reach the inbox.
 		kgo.BlockRebalanceOnPoll(),
 		kgo.OnPartitionsAssigned(
 			func(_ context.Context, _ *kgo.Client, gained map[string][]int32) {

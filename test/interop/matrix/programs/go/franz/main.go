@@ -1,4 +1,4 @@
-// Command franz translates the matrix's lines into calls of franz-go (kgo and kadm).
+// Command franz translates the matrix's requests into franz-go calls (kgo and kadm).
 package main
 
 import (
@@ -13,10 +13,10 @@ import (
 	"matrix/lines"
 )
 
-// An answer that takes longer is a failure.
+// A verb fails if it takes longer than this.
 const verbTimeout = 30 * time.Second
 
-// What a record or a fetched partition may measure.
+// The size limit, in bytes, for producing and for fetching from one partition.
 const maxBytes = 8 << 20
 
 type client struct{ address string }
@@ -55,7 +55,7 @@ func (c client) open(options ...kgo.Opt) (*kgo.Client, error) {
 	return kgo.NewClient(append(options, kgo.SeedBrokers(c.address))...)
 }
 
-// asked runs a verb with an admin client of its own, which has seen nothing before.
+// asked runs a verb with a new admin client, so that no cached metadata is used.
 func (c client) asked(
 	verb func(context.Context, *kadm.Client, *lines.Request) (lines.Answer, error),
 ) lines.Verb {

@@ -18,7 +18,7 @@ var codecs = map[string]kgo.CompressionCodec{
 	"zstd":   kgo.ZstdCompression(),
 }
 
-// Of a record whose partition the library chooses.
+// unplaced is the partition number of a record whose partition the library should choose.
 const unplaced = -1
 
 func (c client) produce(request *lines.Request) (lines.Answer, error) {
@@ -41,7 +41,7 @@ func (c client) produce(request *lines.Request) (lines.Answer, error) {
 	for i, record := range request.Records {
 		records[i] = toProduce(request.Topic, record)
 	}
-	// Not RecordDeliveryTimeout: it counts from the timestamp of the record, which may be an old one.
+	// RecordDeliveryTimeout is unsuitable: it counts from the record's timestamp, which may be old.
 	ctx, cancel := context.WithTimeout(context.Background(), verbTimeout)
 	defer cancel()
 	if err := worst(opened.ProduceSync(ctx, records...)); err != nil {
@@ -54,7 +54,8 @@ func (c client) produce(request *lines.Request) (lines.Answer, error) {
 	return lines.Answer{"placed": placed}, nil
 }
 
-// worst prefers what the broker said to what followed from it.
+// worst returns the first error that has a Kafka error code, or else the first error. Errors
+// without a code may be mere consequences of the broker's error.
 func worst(results kgo.ProduceResults) error {
 	for _, result := range results {
 		if _, hasCode := codeOf(result.Err); hasCode {
@@ -118,7 +119,8 @@ func (c client) consume(request *lines.Request) (lines.Answer, error) {
 	return lines.Answer{"records": records}, nil
 }
 
-// placing obeys a partition named in the record and leaves the others to the library's partitioner.
+// placing is a partitioner that uses the record's explicit partition, if it has one, and otherwise
+// delegates to the library's partitioner.
 type placing struct{ others kgo.Partitioner }
 
 func (p placing) ForTopic(topic string) kgo.TopicPartitioner {

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// What a background consumer may have read ahead of the runner.
+// The maximum number of records that a background consumer reads ahead of the runner.
 const inboxRecords = 10_000
 
 // Inbox is the bounded queue between a background consumer and the runner's polls. It hands out
@@ -24,7 +24,7 @@ func NewInbox() *Inbox {
 	return &Inbox{changed: make(chan struct{})}
 }
 
-// Own adds partitions.
+// Own adds partitions to the assignment.
 func (i *Inbox) Own(partitions ...int32) {
 	i.change(func() {
 		i.owned = append(i.owned, partitions...)
@@ -33,7 +33,7 @@ func (i *Inbox) Own(partitions ...int32) {
 	})
 }
 
-// Disown takes partitions away, with their records that were not handed out.
+// Disown removes partitions from the assignment and discards their queued records.
 func (i *Inbox) Disown(partitions ...int32) {
 	i.change(func() {
 		i.owned = slices.DeleteFunc(i.owned, func(partition int32) bool {
@@ -45,7 +45,7 @@ func (i *Inbox) Disown(partitions ...int32) {
 	})
 }
 
-// DisownAll forgets everything, as an eager rebalance does.
+// DisownAll drops all partitions and queued records, as an eager rebalance does.
 func (i *Inbox) DisownAll() {
 	i.change(func() { i.owned, i.records = nil, nil })
 }
@@ -56,7 +56,7 @@ func (i *Inbox) Owned() []int32 {
 	return append([]int32{}, i.owned...)
 }
 
-// WaitForRoom returns false when the context ended first.
+// WaitForRoom blocks while the inbox is full. It returns false if the context is done.
 func (i *Inbox) WaitForRoom(ctx context.Context) bool {
 	for {
 		i.lock.Lock()
@@ -73,7 +73,7 @@ func (i *Inbox) WaitForRoom(ctx context.Context) bool {
 	}
 }
 
-// Put keeps those records whose partition is owned.
+// Put queues the records of owned partitions and discards the others.
 func (i *Inbox) Put(records ...Record) {
 	i.change(func() {
 		for _, record := range records {
@@ -84,7 +84,7 @@ func (i *Inbox) Put(records ...Record) {
 	})
 }
 
-// Take waits until there are `count` records or the time is over.
+// Take waits until there are `count` records or the timeout expires, and returns at most `count`.
 func (i *Inbox) Take(count int, timeout time.Duration) []Record {
 	deadline := time.NewTimer(timeout)
 	defer deadline.Stop()

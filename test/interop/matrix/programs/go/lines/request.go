@@ -1,4 +1,4 @@
-// What the runner sends, as Go values. The protocol is described in test/interop/matrix/README.md.
+// Go types for the runner's requests. The protocol is described in test/interop/matrix/README.md.
 package lines
 
 import (
@@ -6,7 +6,7 @@ import (
 	"fmt"
 )
 
-// Request has the members of every verb; those a verb has not got keep their zero values.
+// Request has the fields of all verbs. Fields that a verb does not use keep their zero values.
 type Request struct {
 	ID         int64             `json:"id"`
 	Verb       string            `json:"verb"`
@@ -27,7 +27,8 @@ type Request struct {
 	Total      int32             `json:"total"`
 }
 
-// Record is one to produce or one that was read. Nil is Kafka's null, an empty slice is not.
+// Record is a record to produce or a record that was read. A nil slice is null in Kafka, and an
+// empty slice is empty.
 type Record struct {
 	Key       []byte   `json:"key"`
 	Value     []byte   `json:"value"`
@@ -37,7 +38,7 @@ type Record struct {
 	Offset    *int64   `json:"offset,omitempty"`
 }
 
-// NewRecord is a record as it was read.
+// NewRecord creates a Record for a record that was read.
 func NewRecord(partition int32, offset int64, timestamp int64, key, value []byte) Record {
 	return Record{
 		Key: key, Value: value, Headers: []Header{},
@@ -62,7 +63,7 @@ func (h *Header) UnmarshalJSON(text []byte) error {
 // Position is [partition, number] or [partition, number, metadata].
 type Position struct {
 	Partition int32
-	// An offset, or a time where the verb asks for times.
+	// An offset, or a timestamp in a `times` request.
 	At       int64
 	Metadata *string
 }
@@ -78,7 +79,7 @@ func (p *Position) UnmarshalJSON(text []byte) error {
 	return unmarshalTuple(text, 2, &p.Partition, &p.At, &p.Metadata)
 }
 
-// MetadataOf is what to commit when the request has null.
+// MetadataOf returns the metadata to commit, which is empty if the request has null.
 func (p Position) MetadataOf() string {
 	if p.Metadata == nil {
 		return ""
@@ -86,7 +87,7 @@ func (p Position) MetadataOf() string {
 	return *p.Metadata
 }
 
-// Partitions is a number of partitions or a list of them, as the verb has it.
+// Partitions is a partition count or a list of partitions, depending on the verb.
 type Partitions struct {
 	Count int32
 	List  []int32

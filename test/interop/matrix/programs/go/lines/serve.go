@@ -1,5 +1,5 @@
-// Package lines is what the Go programs share: reading requests, writing answers, the verbs of a
-// group's member. It knows no client library.
+// Package lines contains the code that the Go programs share: reading requests, writing responses,
+// and the verbs for group members. It does not depend on any client library.
 package lines
 
 import (
@@ -12,10 +12,10 @@ import (
 	"time"
 )
 
-// Answer has the members that the verb promises.
+// Answer holds the response fields of a verb.
 type Answer = map[string]any
 
-// Verb answers one request.
+// Verb handles one request.
 type Verb func(*Request) (Answer, error)
 
 // Member is a consumer that was started in the background.
@@ -25,23 +25,23 @@ type Member interface {
 	Leave() error
 }
 
-// Program is one client library behind the protocol.
+// Program adapts one client library to the protocol.
 type Program struct {
 	Library string
-	// Module is the path whose version go.mod pins.
+	// Module is the library's module path, whose version go.mod pins.
 	Module string
 	Codecs []string
-	// Lacks says why, by ability.
+	// Lacks maps each ability that the library lacks to the reason.
 	Lacks map[string]string
 	Verbs map[string]Verb
 	Join  func(*Request) (Member, error)
-	// CodeOf finds Kafka's number of an error.
+	// CodeOf returns the Kafka error code of an error, if it has one.
 	CodeOf func(error) (int, bool)
 
 	members map[string]Member
 }
 
-// Serve answers until `bye` or the end of the input. Every consumer is closed then.
+// Serve handles requests until `bye` or the end of the input, and then closes all consumers.
 func Serve(program *Program) {
 	program.members = map[string]Member{}
 	in := bufio.NewReaderSize(os.Stdin, 1<<20)
@@ -150,7 +150,7 @@ func (p *Program) leaveAll() error {
 	return errors.Join(failures...)
 }
 
-// versionOf is the version that this program was linked with.
+// versionOf returns the version of the module that this program was linked with.
 func versionOf(module string) string {
 	if build, isThere := debug.ReadBuildInfo(); isThere {
 		for _, dependency := range build.Deps {

@@ -30,7 +30,7 @@ func committed(admin sarama.ClusterAdmin, request *lines.Request) (lines.Answer,
 	return lines.Answer{"offsets": offsets}, nil
 }
 
-// blockOf finds a partition in either form of the response.
+// blockOf finds a partition in the single-group or the multi-group form of an OffsetFetch response.
 func blockOf(
 	found *sarama.OffsetFetchResponse, group, topic string, partition int32,
 ) *sarama.OffsetFetchResponseBlock {

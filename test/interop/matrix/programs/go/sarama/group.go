@@ -60,7 +60,7 @@ func (m *member) watch() {
 	}
 }
 
-// read joins again after every rebalance; a session ends with it.
+// read rejoins the group in a loop, because every rebalance ends the session.
 func (m *member) read(ctx context.Context) {
 	defer close(m.ended)
 	for ctx.Err() == nil {
@@ -115,7 +115,7 @@ func (m *member) Commit(topic string, offsets []lines.Position) error {
 		return errors.New("not in a session: the group is rebalancing")
 	}
 	for _, position := range offsets {
-		// The one goes forwards only, the other backwards only.
+		// MarkOffset only moves the offset forwards, and ResetOffset only moves it backwards.
 		session.MarkOffset(topic, position.Partition, position.At, position.MetadataOf())
 		session.ResetOffset(topic, position.Partition, position.At, position.MetadataOf())
 	}
@@ -123,7 +123,8 @@ func (m *member) Commit(topic string, offsets []lines.Position) error {
 	return m.verify(topic, offsets)
 }
 
-// verify looks at what was committed: the library reports a refusal only in the background.
+// verify reads the committed offsets back, because sarama reports commit errors only
+// asynchronously.
 func (m *member) verify(topic string, offsets []lines.Position) error {
 	admin, err := sarama.NewClusterAdmin(m.client.addresses, settings())
 	if err != nil {

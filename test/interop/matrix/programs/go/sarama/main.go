@@ -1,4 +1,4 @@
-// Command sarama translates the matrix's lines into calls of IBM/sarama.
+// Command sarama translates the matrix's requests into IBM/sarama calls.
 package main
 
 import (
@@ -10,10 +10,10 @@ import (
 	"matrix/lines"
 )
 
-// An answer that takes longer is a failure.
+// A verb fails if it takes longer than this.
 const verbTimeout = 30 * time.Second
 
-// What a record or a fetched partition may measure.
+// The size limit, in bytes, for producing and for fetching from one partition.
 const maxBytes = 8 << 20
 
 type client struct{ addresses []string }
@@ -58,7 +58,7 @@ func settings() *sarama.Config {
 	return config
 }
 
-// asked runs a verb with an admin client of its own, which has seen nothing before.
+// asked runs a verb with a new admin client, so that no cached metadata is used.
 func (c client) asked(
 	verb func(sarama.ClusterAdmin, *lines.Request) (lines.Answer, error),
 ) lines.Verb {

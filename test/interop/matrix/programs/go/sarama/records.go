@@ -17,7 +17,7 @@ var codecs = map[string]sarama.CompressionCodec{
 	"zstd":   sarama.CompressionZSTD,
 }
 
-// Of a record whose partition the library chooses.
+// unplaced is the partition number of a record whose partition the library should choose.
 const unplaced = -1
 
 func (c client) produce(request *lines.Request) (answer lines.Answer, err error) {
@@ -55,7 +55,7 @@ func (c client) produce(request *lines.Request) (answer lines.Answer, err error)
 
 func toProduce(topic string, record lines.Record) *sarama.ProducerMessage {
 	message := &sarama.ProducerMessage{Topic: topic, Partition: unplaced}
-	// An Encoder that is nil is null; one around nothing would be empty.
+	// Leave the Encoder nil for null. An Encoder that wraps no bytes is used for an empty value.
 	if record.Key != nil {
 		message.Key = sarama.ByteEncoder(record.Key)
 	}
@@ -122,7 +122,8 @@ func (c client) consume(request *lines.Request) (answer lines.Answer, err error)
 	return lines.Answer{"records": records}, nil
 }
 
-// forward drains one partition until it is closed, into the reader while there is one.
+// forward drains a partition consumer until it is closed. It forwards messages and errors until
+// `ended` is closed, and discards them afterwards.
 func forward(
 	partition sarama.PartitionConsumer,
 	messages chan<- *sarama.ConsumerMessage, failures chan<- error, ended <-chan struct{},
@@ -152,7 +153,8 @@ func forward(
 	}
 }
 
-// placing obeys a partition named in the record and leaves the others to the library's partitioner.
+// placing is a partitioner that uses the record's explicit partition, if it has one, and otherwise
+// delegates to the library's partitioner.
 type placing struct{ others sarama.Partitioner }
 
 func (p placing) RequiresConsistency() bool { return true }

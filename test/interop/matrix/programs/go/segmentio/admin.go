@@ -43,7 +43,7 @@ func times(
 ) (lines.Answer, error) {
 	offsets := [][]int64{}
 	for _, position := range request.Times {
-		// Not TimeOffsetOf: it counts in nanoseconds, which do not reach beyond the year 2262.
+		// TimeOffsetOf is unsuitable: it uses nanoseconds, which overflow after the year 2262.
 		at := kafka.OffsetRequest{Partition: int(position.Partition), Timestamp: position.At}
 		listed, err := list(ctx, asking, request.Topic, at)
 		if err != nil {

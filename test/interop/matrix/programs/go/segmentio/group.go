@@ -11,8 +11,8 @@ import (
 	"matrix/lines"
 )
 
-// member uses ConsumerGroup, the layer below Reader, which tells what is assigned; it reads each
-// partition with a Reader.
+// member uses ConsumerGroup, the layer below Reader, because it exposes the assignment. Each
+// assigned partition is read with its own Reader.
 type member struct {
 	client client
 	topic  string
@@ -49,7 +49,7 @@ func (c client) join(request *lines.Request) (lines.Member, error) {
 	return m, nil
 }
 
-// run takes up one generation after the other; the library joins by itself.
+// run handles one group generation after another. The library rejoins automatically.
 func (m *member) run(ctx context.Context) {
 	defer close(m.ended)
 	for ctx.Err() == nil {
@@ -79,7 +79,8 @@ func (m *member) set(generation *kafka.Generation) {
 	m.generation = generation
 }
 
-// read ends with the generation: a generation ends with the first of its functions.
+// read consumes one partition until the generation ends. A generation ends as soon as any function
+// that it started returns.
 func (m *member) read(ctx context.Context, assignment kafka.PartitionAssignment) {
 	reader := kafka.NewReader(kafka.ReaderConfig{
 		Brokers: []string{m.client.text}, Topic: m.topic, Partition: assignment.ID,
@@ -100,7 +101,8 @@ func (m *member) read(ctx context.Context, assignment kafka.PartitionAssignment)
 
 func (m *member) Inbox() *lines.Inbox { return m.inbox }
 
-// Commit asks Client as this member: Generation.CommitOffsets knows no metadata.
+// Commit sends OffsetCommit through Client with this member's ID and generation, because
+// Generation.CommitOffsets does not support metadata.
 func (m *member) Commit(topic string, offsets []lines.Position) error {
 	m.lock.Lock()
 	generation := m.generation

@@ -1,4 +1,4 @@
-// Command segmentio translates the matrix's lines into calls of segmentio/kafka-go.
+// Command segmentio translates the matrix's requests into segmentio/kafka-go calls.
 package main
 
 import (
@@ -12,10 +12,10 @@ import (
 	"matrix/lines"
 )
 
-// An answer that takes longer is a failure.
+// A verb fails if it takes longer than this.
 const verbTimeout = 30 * time.Second
 
-// What a record or a fetched partition may measure.
+// The size limit, in bytes, for producing and for fetching from one partition.
 const maxBytes = 8 << 20
 
 type client struct {
@@ -56,7 +56,7 @@ func main() {
 	})
 }
 
-// asked runs a verb with a client of its own, which has seen nothing before.
+// asked runs a verb with a new client, so that no cached metadata is used.
 func (c client) asked(
 	verb func(context.Context, *kafka.Client, *lines.Request) (lines.Answer, error),
 ) lines.Verb {

@@ -20,8 +20,8 @@ var codecs = map[string]kafka.Compression{
 	"zstd":   kafka.Zstd,
 }
 
-// place is what a message carries through the writer: its number in the request and the partition
-// it names, nil where the library chooses.
+// place is attached to each message that passes through the writer. It holds the record's index in
+// the request and its explicit partition, which is nil if the library should choose.
 type place struct {
 	index     int
 	partition *int32
@@ -70,7 +70,8 @@ func (c client) produce(request *lines.Request) (answer lines.Answer, err error)
 
 var murmur2 = kafka.Murmur2Balancer{}
 
-// choose obeys a partition named in the record and leaves the others to the library.
+// choose returns the record's explicit partition, if it has one, and otherwise delegates to the
+// library's murmur2 balancer.
 func choose(message kafka.Message, partitions ...int) int {
 	if named := message.WriterData.(place).partition; named != nil {
 		return int(*named)
@@ -91,7 +92,7 @@ func toProduce(index int, record lines.Record) kafka.Message {
 	return message
 }
 
-// consume fetches through Client: it tells null from empty, which Reader does not.
+// consume fetches through Client because, unlike Reader, it distinguishes null from empty.
 func consume(
 	ctx context.Context, asking *kafka.Client, request *lines.Request,
 ) (lines.Answer, error) {
@@ -110,7 +111,7 @@ func consume(
 	return lines.Answer{"records": records[:min(len(records), request.Count)]}, nil
 }
 
-// fetch reads what is there, waiting a little, and moves the position behind it.
+// fetch returns the available records, waiting briefly for them, and advances `next` past them.
 func fetch(
 	ctx context.Context, asking *kafka.Client, topic string, next *lines.Position, left time.Duration,
 ) ([]lines.Record, error) {
@@ -138,7 +139,7 @@ func fetch(
 		if err != nil {
 			return nil, err
 		}
-		// A batch comes whole, also when its first records lie before what was asked for.
+		// The broker returns whole batches, so skip the records before the requested offset.
 		if record.Offset >= next.At {
 			records = append(records, made)
 			next.At = record.Offset + 1

@@ -1,4 +1,4 @@
-// Transactions with franz-go; prints what came of them as one line of JSON.
+// Runs transactions with franz-go and prints the results as one line of JSON.
 //
 //	transactions HOST:PORT TOPIC GROUP
 package main
@@ -66,7 +66,8 @@ func write(ctx context.Context, client *kgo.Client, topic, value string) {
 	must(client.ProduceSync(ctx, record).FirstErr())
 }
 
-// Offsets without a member of the group: two requests, as a group session sends them.
+// commitOffset commits an offset in the transaction without joining the group. It sends
+// AddOffsetsToTxn and TxnOffsetCommit, as a group session would.
 func commitOffset(ctx context.Context, client *kgo.Client, topic, group string) {
 	id, epoch, err := client.ProducerID(ctx)
 	must(err)

@@ -1,4 +1,5 @@
-// What kafka-clients 2.1.1 calls in its own way: it has no incremental configs, and topics only by name.
+// The calls that are specific to kafka-clients 2.1.1. This version has no incremental config
+// changes, and identifies topics only by name.
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -13,7 +14,7 @@ import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.config.ConfigResource;
 
 final class ByVersion {
-    /** AlterConfigs replaces them all, so what was set before is said again. */
+    /** AlterConfigs replaces all of the topic's overrides, so the existing ones are sent too. */
     static void alterConfigs(AdminClient admin, ConfigResource topic, Map<String, String> changes)
             throws Exception {
         Map<String, String> all = new HashMap<>();

@@ -1,4 +1,4 @@
-// What kafka-clients 3.9.2 calls in its own way.
+// The calls that are specific to kafka-clients 3.9.2.
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;

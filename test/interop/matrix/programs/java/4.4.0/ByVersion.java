@@ -1,4 +1,5 @@
-// What kafka-clients 4.4.0 calls in its own way: groups are more than those of consumers.
+// The calls that are specific to kafka-clients 4.4.0. This version has other group types besides
+// consumer groups.
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;

@@ -1,4 +1,4 @@
-<!-- One of the Java clients of the matrix, and where it logs to. -->
+<!-- One of the Java clients of the matrix, and a logging backend for it. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>samsa.test</groupId>

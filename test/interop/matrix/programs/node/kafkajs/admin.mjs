@@ -24,7 +24,10 @@ export function adminVerbs(library, withAdmin) {
       return { offsets: picked(offsets, partitions) }
     },
 
-    /** The library answers the end where there is no such record; a record never is at the end. */
+    /**
+     * kafkajs returns the log end offset if no record matches. No record has that offset, so it is
+     * translated to -1.
+     */
     async times(admin, { topic, times }) {
       const ends = await admin.fetchTopicOffsets(topic)
       const offsets = []
@@ -71,7 +74,10 @@ export function adminVerbs(library, withAdmin) {
       return { configs: Object.fromEntries(found) }
     },
 
-    /** Only the old AlterConfigs, which replaces all: what is set already is sent along. */
+    /**
+     * kafkajs has only AlterConfigs, which replaces all overrides, so the existing ones are sent
+     * too.
+     */
     async alterConfigs(admin, { topic, configs }) {
       const entries = await topicEntries(admin, topic)
       const present = entries
@@ -91,7 +97,7 @@ export function adminVerbs(library, withAdmin) {
     },
 
     async deleteRecords(admin, { topic, offsets }) {
-      // deleteTopicRecords looks leaders up in metadata that only another call loads.
+      // deleteTopicRecords finds leaders in cached metadata, which another call has to load first.
       await admin.fetchTopicOffsets(topic)
       const partitions = offsets.map(([partition, offset]) => ({ partition, offset: `${offset}` }))
       await admin.deleteTopicRecords({ topic, partitions })
@@ -119,7 +125,7 @@ export function adminVerbs(library, withAdmin) {
   )
 }
 
-/** False is the library's word for this one number, which it does not throw. */
+/** For TOPIC_ALREADY_EXISTS, `createTopics` returns false instead of throwing. */
 function topicExists() {
   const TOPIC_ALREADY_EXISTS = 36
   return Object.assign(new Error('createTopics answered false: the topic exists'), {

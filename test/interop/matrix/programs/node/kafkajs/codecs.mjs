@@ -1,5 +1,5 @@
-// kafkajs compresses with gzip by itself; the other codecs are plug-ins, as its documentation says:
-// kafkajs-snappy, lz4-napi, and the zstd of Node's own zlib (from Node 22.15).
+// kafkajs has built-in support for gzip only. The other codecs are plug-ins, as its documentation
+// describes: kafkajs-snappy, lz4-napi, and zstd from node:zlib (Node 22.15 or later).
 import zlib from 'node:zlib'
 
 export function addCodecs(require, { CompressionCodecs, CompressionTypes }) {

@@ -1,5 +1,5 @@
-// The program of kafkajs: node main.mjs MODULES HOST:PORT, MODULES being the directory with the
-// node_modules that clients/node.ts made from package-lock.json.
+// The matrix program for kafkajs. Usage: node main.mjs MODULES HOST:PORT. MODULES is the directory
+// with the node_modules that clients/node.ts installed from package-lock.json.
 import { createRequire } from 'node:module'
 import path from 'node:path'
 import { bytes, codeInside, serve } from '../lines.mjs'
@@ -34,7 +34,7 @@ async function withAdmin(use) {
   }
 }
 
-/** kafkajs takes headers as an object, so the order of different names is an object's. */
+/** kafkajs takes headers as an object, so different names follow the object's key order. */
 function headersOf(pairs) {
   const headers = {}
   for (const [name, value] of pairs) (headers[name] ??= []).push(bytes(value))
@@ -108,7 +108,7 @@ const verbs = {
 }
 
 await serve(verbs, {
-  // Errors of connections carry a code too, but a word: ECONNREFUSED.
+  // Connection errors also have a `code`, but it is a string such as ECONNREFUSED.
   codeOf: (error) => codeInside(error, ({ code, errorCode }) => errorCode ?? code),
   close: () => Promise.all([...members.values()].map((member) => member.leave())),
 })

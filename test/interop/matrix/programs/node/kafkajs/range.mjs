@@ -1,5 +1,5 @@
-// The `range` assignor for kafkajs, which brings only round robin. Metadata and assignment are those of the
-// consumer protocol, version 0, so members of any library can share a group with it.
+// The `range` assignor for kafkajs, which includes only round robin. Metadata and assignments use
+// version 0 of the consumer protocol, so members from any library can share a group with it.
 import { rangesOf } from '../ranges.mjs'
 
 export function rangeAssigner({ AssignerProtocol }) {
@@ -15,7 +15,7 @@ export function rangeAssigner({ AssignerProtocol }) {
         memberId,
         topics: MemberMetadata.decode(memberMetadata).topics,
       }))
-      // A leader learns of topics it has not subscribed to itself only from the others.
+      // The leader also needs metadata for topics that only other members subscribe to.
       const all = new Set([...topics, ...subscribed.flatMap((member) => member.topics)])
       await cluster.addMultipleTargetTopics([...all])
       const counts = new Map(

@@ -1,5 +1,5 @@
-// Reading with kafkajs: one bounded read without a group of the runner's, and the background members of
-// groups. Knows the library's consumer, nothing of topics' administration.
+// Consuming with kafkajs: the `consume` verb, which reads a limited number of records from given
+// offsets, and group members that run in the background.
 import { text } from '../lines.mjs'
 import { Received } from '../received.mjs'
 import { rangeAssigner } from './range.mjs'
@@ -23,7 +23,7 @@ function recordOf(partition, { key, value, headers, timestamp, offset }) {
 
 let readers = 0
 
-/** kafkajs has no consumer without a group: this takes a group of its own and deletes it afterwards. */
+/** kafkajs cannot consume without a group, so this uses a temporary group and then deletes it. */
 export async function consume(kafka, withAdmin, { topic, from, count, timeoutMs }) {
   const groupId = `reader-${process.pid}-${readers++}`
   const consumer = kafka.consumer({ ...OPTIONS, groupId, allowAutoTopicCreation: false })
@@ -59,7 +59,7 @@ export async function consume(kafka, withAdmin, { topic, from, count, timeoutMs 
   }
 }
 
-/** A consumer in the background, as `join` starts it. */
+/** A background consumer, started by `join`. */
 export class Member {
   #consumer
   #received = new Received()
@@ -86,7 +86,8 @@ export class Member {
     consumer.on(GROUP_JOIN, ({ payload }) => this.#own(payload.memberAssignment[topic] ?? []))
     await consumer.connect()
     await consumer.subscribe({ topic, fromBeginning: true })
-    // Its promise ends with the first join, which may wait for members the runner has yet to start.
+    // Do not await `run`. It resolves after the first join, which may wait for members that the
+    // runner has not started yet.
     consumer
       .run({ autoCommit: false, eachBatch: (batch) => this.#take(batch) })
       .catch((error) => process.stderr.write(`member of ${groupId}: ${error.stack}\n`))
@@ -103,7 +104,10 @@ export class Member {
     }
   }
 
-  /** All partitions are revoked at once in the classic protocol, and positions start anew. */
+  /**
+   * Replaces the assignment and discards queued records. An eager rebalance revokes all partitions
+   * at once and resets their positions.
+   */
   #own(partitions) {
     this.#owned = [...partitions].sort((a, b) => a - b)
     this.#received.empty()

@@ -1,5 +1,5 @@
-// The verbs that ask or administer, as far as node-rdkafka has them: its AdminClient creates and deletes
-// topics and adds partitions; metadata and offsets are asked by a producer or a consumer.
+// The query and admin verbs that node-rdkafka supports. Its AdminClient creates topics, deletes
+// topics and adds partitions. Metadata and offsets are queried through a producer or a consumer.
 import { Lacks } from '../lines.mjs'
 import { called, connected } from './connected.mjs'
 import { consumerOptions } from './reading.mjs'
@@ -17,7 +17,7 @@ export const LACKING = [
 ]
 
 export function askingVerbs(library, base) {
-  /** What only a consumer has needs the name of a group that nothing is done with. */
+  /** Some queries need a consumer, and a consumer needs a group ID even if it never joins. */
   const consumer = (use, group = 'unused') =>
     connected(new library.KafkaConsumer(consumerOptions(base, group)), use)
   const asker = (use) => connected(new library.Producer(base), use)
@@ -44,7 +44,7 @@ export function askingVerbs(library, base) {
     times: ({ topic, times }) =>
       consumer(async (client) => {
         const offsets = []
-        // One question each: two times of one partition in one request get the answer to one of them.
+        // Send one request per timestamp, because a request returns one result per partition.
         for (const [partition, time] of times) {
           const asked = [{ topic, partition, offset: time }]
           const [found] = await called((done) => client.offsetsForTimes(asked, TIMEOUT_MS, done))
@@ -75,7 +75,7 @@ export function askingVerbs(library, base) {
       asker(async (client) => {
         const { topics } = await topicsNow(client, { topic, timeout: TIMEOUT_MS })
         const found = topics.find(({ name }) => name === topic)?.partitions ?? []
-        // It does not hand on the error of a topic, but one without partitions does not exist.
+        // The library does not report topic errors, but no partitions means no such topic.
         if (found.length === 0) throw unknownTopic(topic)
         const sorted = [...found].sort((a, b) => a.id - b.id)
         return { partitions: sorted.length, leaders: sorted.map(({ leader }) => leader) }

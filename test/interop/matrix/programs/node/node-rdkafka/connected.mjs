@@ -1,4 +1,4 @@
-// node-rdkafka's callbacks as promises, and clients that are closed after one use.
+// Helpers that turn node-rdkafka's callbacks into promises and disconnect a client after one use.
 
 /** Calls `start` with a callback (error, value) and resolves with the value. */
 export function called(start) {

@@ -1,5 +1,6 @@
-// The program of node-rdkafka on the system's librdkafka: node main.mjs MODULES HOST:PORT, MODULES being
-// the directory that clients/node.ts made from package-lock.json and built.
+// The matrix program for node-rdkafka, linked with the system's librdkafka.
+// Usage: node main.mjs MODULES HOST:PORT. MODULES is the directory in which clients/node.ts
+// installed and built the packages from package-lock.json.
 import { createRequire } from 'node:module'
 import path from 'node:path'
 import { serve } from '../lines.mjs'
@@ -51,7 +52,7 @@ function isBuiltIn(codec) {
 }
 
 await serve(verbs, {
-  // What librdkafka found out by itself has a negative number of its own.
+  // Negative codes are librdkafka's local errors, not Kafka error codes.
   codeOf: ({ code }) => (code > 0 ? code : undefined),
   close: () => Promise.all([...members.values()].map((member) => member.leave())),
 })

@@ -1,5 +1,5 @@
-// `produce` with node-rdkafka: a producer of its own for each request, delivery reports with opaque
-// numbers to tell the records apart.
+// The `produce` verb for node-rdkafka. Each request creates its own producer. A delivery report
+// identifies its record by the index in `opaque`.
 import { bytes } from '../lines.mjs'
 import { connected } from './connected.mjs'
 

@@ -1,5 +1,6 @@
-// Reading with node-rdkafka: one bounded read of assigned partitions, and the background members of
-// groups, each with one call of `consume` under way at a time.
+// Consuming with node-rdkafka: the `consume` verb, which reads a limited number of records from
+// assigned partitions, and group members that run in the background. Each member has at most one
+// `consume` call in progress.
 import { text } from '../lines.mjs'
 import { Received } from '../received.mjs'
 import { called, connected } from './connected.mjs'
@@ -33,7 +34,7 @@ function recordOf({ partition, offset, timestamp, key, value, headers }) {
   }
 }
 
-/** librdkafka wants the name of a group of every consumer, also of one that assigns itself. */
+/** librdkafka requires a group ID for every consumer, even with manual assignment. */
 export function consume(library, base, { topic, from, count, timeoutMs }) {
   const consumer = new library.KafkaConsumer(consumerOptions(base, 'unused'), TOPIC_OPTIONS)
   consumer.setDefaultConsumeTimeout(POLL_MS)
@@ -51,7 +52,7 @@ export function consume(library, base, { topic, from, count, timeoutMs }) {
   })
 }
 
-/** A consumer in the background, as `join` starts it. */
+/** A background consumer, started by `join`. */
 export class Member {
   #consumer
   #received = new Received()
@@ -100,7 +101,10 @@ export class Member {
     }
   }
 
-  /** What a call under way brings was read before the rebalance: that call is let to end first. */
+  /**
+   * Defers the rebalance until the current `consume` call returns, because the records of that call
+   * were read before the rebalance.
+   */
   #rebalance(code, partitions) {
     if (this.#isPolling) this.#rebalances.push([code, partitions])
     else this.#own(code, partitions)

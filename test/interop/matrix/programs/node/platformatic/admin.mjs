@@ -1,4 +1,4 @@
-// The administrative verbs with @platformatic/kafka. Each opens its own connections and closes them.
+// The admin verbs for @platformatic/kafka. Each verb opens and closes its own connections.
 
 const EARLIEST = -2n
 const LATEST = -1n

@@ -1,5 +1,5 @@
-// The program of @platformatic/kafka: node main.mjs MODULES HOST:PORT, MODULES being the directory with the
-// node_modules that clients/node.ts made from package-lock.json.
+// The matrix program for @platformatic/kafka. Usage: node main.mjs MODULES HOST:PORT. MODULES is
+// the directory with the node_modules that clients/node.ts installed from package-lock.json.
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import path from 'node:path'

@@ -1,4 +1,4 @@
-// `produce` with @platformatic/kafka: a producer of its own for each request.
+// The `produce` verb for @platformatic/kafka. Each request creates its own producer.
 import { bytes } from '../lines.mjs'
 
 export async function produce(library, base, request) {
@@ -10,14 +10,17 @@ export async function produce(library, base, request) {
       topic,
       key: bytes(key),
       value: bytes(value),
-      // Keys of the map are bytes, each its own object, so a name may stand in it twice.
+      // Each map key is a distinct Buffer, so the same header name can occur twice.
       headers: new Map((headers ?? []).map(([name, one]) => [Buffer.from(name), bytes(one)])),
       ...(timestamp === null || timestamp === undefined ? {} : { timestamp: BigInt(timestamp) }),
       ...(partition === undefined ? {} : { partition }),
       metadata: index,
     }
   })
-  /** Its own default differs from Java's for half of all keys; this one of its two does not. */
+  /**
+   * The library's default partitioner differs from Java's for half of all keys. Its compatibility
+   * partitioner matches Java's.
+   */
   const partitioner = (message, key) => {
     const chosen = library.compatibilityPartitioner(message, key ?? undefined)
     partitions[message.metadata] = chosen
@@ -35,7 +38,10 @@ export async function produce(library, base, request) {
   }
 }
 
-/** It tells the first offset of each partition; the records of one request follow each other. */
+/**
+ * Returns each record's partition and offset. The library reports only the base offset of each
+ * partition, and the records of one request have consecutive offsets.
+ */
 function placesOf(partitions, offsets, partitionsCount) {
   const next = new Map(offsets.map(({ partition, offset }) => [partition, Number(offset)]))
   return partitions.map((chosen) => {

@@ -1,4 +1,4 @@
-// The `range` assignor for @platformatic/kafka, which brings round robin and cooperative sticky.
+// The `range` assignor for @platformatic/kafka, which includes round robin and cooperative sticky.
 import { rangesOf } from '../ranges.mjs'
 
 export function rangeAssigner(_current, members, topics, metadata) {

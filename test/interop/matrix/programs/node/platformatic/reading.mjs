@@ -1,5 +1,5 @@
-// Reading with @platformatic/kafka: one bounded read without a group of the runner's, and the background
-// members of groups.
+// Consuming with @platformatic/kafka: the `consume` verb, which reads a limited number of records
+// from given offsets, and group members that run in the background.
 import { text } from '../lines.mjs'
 import { Received } from '../received.mjs'
 import { rangeAssigner } from './range.mjs'
@@ -20,7 +20,7 @@ function recordOf({ partition, offset, timestamp, key, value, headerEntries }) {
 
 let readers = 0
 
-/** It has no consumer without a group: this takes a group of its own and deletes it afterwards. */
+/** The library cannot consume without a group, so this uses a temporary group and deletes it. */
 export async function consume(library, base, withAdmin, { topic, from, count, timeoutMs }) {
   const groupId = `reader-${process.pid}-${readers++}`
   const consumer = new library.Consumer({ ...base, groupId })
@@ -56,7 +56,7 @@ export async function consume(library, base, withAdmin, { topic, from, count, ti
   }
 }
 
-/** A consumer in the background, as `join` starts it. */
+/** A background consumer, started by `join`. */
 export class Member {
   #consumer
   #topic
@@ -64,7 +64,7 @@ export class Member {
   #started
   #received = new Received()
   #owned = []
-  /** What was read while nobody knew whose it is: between a rebalance and the new positions. */
+  /** Records that are held back from the start of a rebalance until the new positions are known. */
   #held = []
   #isSettled = false
 
@@ -84,7 +84,7 @@ export class Member {
     for (const event of ['rebalance', 'leave']) {
       this.#consumer.on(`consumer:group:${event}`, () => this.#unsettle())
     }
-    // Its first join may wait for members the runner has yet to start.
+    // The first join may wait for members that the runner has not started yet, so do not await it.
     this.#started = this.#consumer
       .consume({ ...OPTIONS, topics: [topic], mode: 'committed', fallbackMode: 'earliest' })
       .then((stream) => this.#follow(stream.on('error', complain)))
@@ -93,7 +93,7 @@ export class Member {
 
   #follow(stream) {
     this.#stream = stream
-    // Said when the positions of a new assignment are known.
+    // The stream emits `offsets` when the positions of a new assignment are known.
     stream.on('offsets', () => this.#settle(stream.offsetsToFetch))
     stream.on('data', (message) => {
       const record = recordOf(message)
@@ -115,7 +115,10 @@ export class Member {
     this.#held.push(...this.#received.empty())
   }
 
-  /** It goes on where something is committed, else where it was: what is before that is not read again. */
+  /**
+   * Applies the new assignment. The library resumes at the committed offset, or at its previous
+   * position if there is none. It does not fetch earlier records again, so those stay in the queue.
+   */
   #settle(positions) {
     const found = this.#consumer.assignments?.find(({ topic }) => topic === this.#topic)
     this.#owned = [...(found?.partitions ?? [])].sort((a, b) => a - b)

@@ -1,4 +1,4 @@
-//! The verbs that ask and change topics, offsets and groups, each with a client of its own.
+//! The verbs that query and change topics, offsets and groups. Each verb creates its own client.
 use std::collections::BTreeMap;
 
 use futures_executor::block_on;
@@ -18,7 +18,7 @@ use crate::{consumer_settings, settings, VERB_TIMEOUT};
 type Admin = AdminClient<DefaultClientContext>;
 
 pub fn run(address: &str, request: &Request) -> Answer {
-    // Not a producer's client: asking for a topic with one creates it.
+    // Query through a consumer, because a producer's metadata request would create the topic.
     let asking = |group: &str| -> Result<BaseConsumer, Failure> {
         Ok(consumer_settings(address, group).create()?)
     };
@@ -82,7 +82,7 @@ fn committed(asking: BaseConsumer, request: &Request) -> Answer {
 
 fn times(asking: BaseConsumer, request: &Request) -> Answer {
     let mut offsets = Vec::new();
-    // One at a time: a list has a partition only once.
+    // Make one call per timestamp, because a list can contain a partition only once.
     for (partition, at, _) in request.positions("times") {
         let mut asked = TopicPartitionList::new();
         asked.add_partition_offset(request.text("topic"), partition, Offset::Offset(at))?;
@@ -179,9 +179,9 @@ fn topic_configs(admin: Admin, request: &Request) -> Answer {
     Ok(json!({ "configs": configs }))
 }
 
-/// The crate has only the call that replaces all settings of a topic, so the others are sent along.
-/// It reports every resource as altered, also one whose settings the broker refused (0.39.0,
-/// AlterConfigsFuture does not look at the error of a resource).
+/// The crate supports only AlterConfigs, which replaces all of a topic's overrides, so the existing
+/// ones are sent too. It reports success for every resource, even if the broker rejected the
+/// settings (in 0.39.0, AlterConfigsFuture ignores per-resource errors).
 fn alter_configs(admin: Admin, request: &Request) -> Answer {
     let topic = request.text("topic");
     let resource = described(&admin, topic)?;

@@ -14,7 +14,8 @@ use crate::consumer_settings;
 use crate::inbox::Inbox;
 use crate::lines::{record, Answer, Failure, Request};
 
-/// Runs in the polling thread, so nothing is put in while something is taken away.
+/// Tracks the assignment. The callbacks run in the polling thread, so no record is queued during a
+/// revocation.
 struct Ownership(Arc<Inbox>);
 
 impl ClientContext for Ownership {}
@@ -101,7 +102,7 @@ impl Drop for Member {
         if let Some(reader) = self.reader.take() {
             reader.join().expect("the polling thread ends by itself");
         }
-        // The last owner of a consumer closes it: it leaves its group.
+        // Dropping the last reference closes the consumer, which then leaves its group.
         self.consumer.take();
     }
 }
@@ -115,14 +116,14 @@ fn read(consumer: &BaseConsumer<Ownership>, inbox: &Inbox, is_leaving: &AtomicBo
         }
         match consumer.poll(Duration::from_millis(50)) {
             Some(Ok(message)) => inbox.put(message.partition(), record(&message)),
-            // Librdkafka goes on by itself; the runner sees what it says.
+            // librdkafka recovers automatically. The runner captures the message from stderr.
             Some(Err(error)) => eprintln!("polling: {error}"),
             None => {}
         }
     }
 }
 
-/// A full inbox stops the fetching, never the polling: rebalances go on.
+/// Pauses or resumes fetching. Polling continues while the inbox is full, so rebalances still work.
 fn pause(consumer: &BaseConsumer<Ownership>, is_paused: bool) {
     let changed = consumer.assignment().and_then(|all| match is_paused {
         true => consumer.pause(&all),

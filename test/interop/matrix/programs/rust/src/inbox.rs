@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
-/// What a background consumer may have read ahead of the runner.
+/// The maximum number of records that a background consumer reads ahead of the runner.
 const MAX_RECORDS: usize = 10_000;
 
 #[derive(Default)]
@@ -26,7 +26,7 @@ impl Inbox {
         self.content.lock().unwrap().owned.extend(partitions);
     }
 
-    /// Takes partitions away, with their records that were not handed out.
+    /// Removes partitions from the assignment and discards their queued records.
     pub fn disown(&self, partitions: impl Iterator<Item = i32>) {
         let mut content = self.content.lock().unwrap();
         for lost in partitions {
@@ -51,7 +51,7 @@ impl Inbox {
         }
     }
 
-    /// Waits until there are `count` records or the time is over.
+    /// Returns up to `count` records, once there are that many or the timeout expires.
     pub fn take(&self, count: usize, timeout: Duration) -> Vec<Value> {
         let deadline = Instant::now() + timeout;
         let mut content = self.content.lock().unwrap();

@@ -1,4 +1,5 @@
-//! Requests and answers as JSON, bytes as base64, failures with Kafka's number where there is one.
+//! The line protocol. Requests and responses are JSON, bytes are base64, and failures include the
+//! Kafka error code if there is one.
 use std::time::Duration;
 
 use base64::engine::general_purpose::STANDARD;
@@ -52,7 +53,7 @@ impl From<String> for Failure {
     }
 }
 
-/// One request; a member that its verb promises and that is missing is the runner's fault.
+/// A request from the runner. A missing required field is a bug in the runner and causes a panic.
 pub struct Request(Value);
 
 impl Request {
@@ -130,7 +131,7 @@ fn text(bytes: Option<&[u8]>) -> Value {
     bytes.map(|some| STANDARD.encode(some)).into()
 }
 
-/// A record as it was read.
+/// Converts a consumed record to the protocol's format.
 pub fn record(message: &impl Message) -> Value {
     let headers: Vec<Value> = message
         .headers()

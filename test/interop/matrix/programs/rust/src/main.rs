@@ -1,5 +1,5 @@
-//! Translates the matrix's lines into calls of the rdkafka crate: reads requests, answers each. The
-//! protocol is described in test/interop/matrix/README.md.
+//! Translates the matrix's requests into calls to the rdkafka crate, and responds to each request.
+//! The protocol is described in test/interop/matrix/README.md.
 mod admin;
 mod group;
 mod inbox;
@@ -16,10 +16,10 @@ use serde_json::{json, Value};
 use group::Member;
 use lines::{Answer, Request};
 
-/// An answer that takes longer is a failure.
+/// A verb fails if it takes longer than this.
 pub const VERB_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// What a record or a fetched partition may measure.
+/// The size limit, in bytes, for producing and for fetching from one partition.
 pub const MAX_BYTES: &str = "8388608";
 
 struct Program {
@@ -96,7 +96,7 @@ impl Program {
 
 fn hello() -> Value {
     let (_, librdkafka) = rdkafka::util::get_rdkafka_version();
-    // The crate does not say its own version: it is the one that is pinned.
+    // The crate does not expose its version, so read the pinned version from Cargo.toml.
     let pinned = include_str!("../Cargo.toml")
         .lines()
         .find_map(|line| line.strip_prefix("rdkafka = { version = \"="))
@@ -110,14 +110,14 @@ fn hello() -> Value {
     })
 }
 
-/// What every client of this program is told.
+/// The settings that all clients in this program share.
 pub fn settings(address: &str) -> ClientConfig {
     let mut config = ClientConfig::new();
     config.set("bootstrap.servers", address);
     config
 }
 
-/// A consumer's, whether or not it joins the group.
+/// The settings for every consumer, whether or not it joins the group.
 pub fn consumer_settings(address: &str, group: &str) -> ClientConfig {
     let mut config = settings(address);
     config

@@ -1,4 +1,4 @@
-//! `produce` and `consume`.
+//! The `produce` and `consume` verbs.
 use std::sync::{Arc, Mutex};
 use std::time::Instant;
 
@@ -15,7 +15,7 @@ use crate::{consumer_settings, settings, MAX_BYTES, VERB_TIMEOUT};
 
 type Placed = Result<(i32, i64), KafkaError>;
 
-/// Where each record went, by its number in the request.
+/// The delivery result of each record, with the record's index in the request.
 #[derive(Clone, Default)]
 struct Deliveries(Arc<Mutex<Vec<(usize, Placed)>>>);
 
@@ -47,7 +47,7 @@ pub fn produce(address: &str, request: &Request) -> Answer {
         .set("message.max.bytes", MAX_BYTES)
         .set("message.timeout.ms", VERB_TIMEOUT.as_millis().to_string())
         .set("partitioner", "murmur2_random")
-        // How long a topic may be unknown before that is the answer.
+        // How long a topic may be missing from the metadata before it is reported as unknown.
         .set("topic.metadata.propagation.max.ms", "3000")
         .create_with_context(deliveries.clone())?;
     for (number, one) in request.list("records").iter().enumerate() {
