@@ -1,5 +1,5 @@
-// A log with keyed records, transactions and segments that end where a test says, and a cleaner
-// that runs to its end.
+// A fixture for cleaner tests. It builds a log with keyed records, transactions and segment
+// boundaries that the test chooses, and runs the cleaner on it.
 import { BatchView } from '../../../protocol/records/batch.ts'
 import { type BatchFields, buildBatch, type NewRecord } from '../../../protocol/records/builder.ts'
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'
@@ -18,7 +18,7 @@ export const DAY = 24 * 3600 * 1000
 const NO_LAG: CompactionLag = { minCompactionLagMs: 0, maxCompactionLagMs: Infinity }
 const STEP_BYTES = 300
 
-/** A record as key and value; null: no key, or a tombstone. */
+/** A record's key and value. A null key means no key, and a null value is a tombstone. */
 export type Pair = readonly [key: string | null, value: string | null]
 
 export type Fields = BatchFields & { readonly timestamp?: number }
@@ -32,7 +32,7 @@ export class CleanerKit extends LogKit {
     super({ indexIntervalBytes: 100, ...limits })
   }
 
-  /** The next batch begins a segment. */
+  /** Makes the next batch start a new segment. */
   seal(): void {
     this.#seals = true
   }
@@ -54,7 +54,7 @@ export class CleanerKit extends LogKit {
     return this.take(buildControlBatch(records, this.clock.now(), { ...fields, baseOffset }))
   }
 
-  /** Everything so far is in sealed segments: one more record begins the next. */
+  /** Seals all existing records by appending one more record in a new segment. */
   sealAll(key = 'end'): void {
     this.seal()
     this.put([[key, 'of the log']])
@@ -79,7 +79,7 @@ export class CleanerKit extends LogKit {
     return cleanablePart(log, this.lag, { now: this.clock.now(), lastStableOffset })
   }
 
-  /** undefined when there is nothing to clean. */
+  /** Creates a cleaner, or returns undefined if there is nothing to clean. */
   begin(options: Partial<CleanerOptions> = {}): Cleaner | undefined {
     const { log } = this
     const { firstDirtyOffset, upTo, dirtyBytes } = this.cleanable()
@@ -103,7 +103,7 @@ export class CleanerKit extends LogKit {
     })
   }
 
-  /** Cleans what may be cleaned; throws LogCleaningError. */
+  /** Cleans the cleanable part of the log. Throws LogCleaningError if the cleaner fails. */
   clean(options: Partial<CleanerOptions> = {}): Cleaner {
     const cleaning = this.begin(options)
     if (cleaning === undefined) throw new Error('there is nothing to clean')
@@ -129,7 +129,7 @@ export function recordOf(key: string | null, value: string | null, timestamp = N
   }
 }
 
-/** Every batch of the log, in one line each: offsets, what it is, and its records. */
+/** Formats each batch of the log as one line with its offsets, attributes and records. */
 export function lines(log: Log): string[] {
   const found: string[] = []
   log.forEachBatch(log.logStartOffset, (batch) => {
@@ -144,7 +144,7 @@ export function lines(log: Log): string[] {
   return found
 }
 
-/** `offset:key=value` of each. */
+/** Formats each record as `offset:key=value`. */
 export function recordsOf(batch: BatchView): string[] {
   const bytes = batch.buffer.subarray(batch.start, batch.end)
   const records = decodeRecords(bytes, codecs, 1 << 24)
@@ -156,7 +156,7 @@ function text(bytes: Uint8Array | null): string {
   return bytes === null ? 'null' : Buffer.from(bytes).toString()
 }
 
-/** What `samsa log verify` says of the files, but for notes. */
+/** Returns the findings of `samsa log verify` for the log's files, except notes. */
 export function wrongs(kit: LogKit): string[] {
   return verifyLog(kit.memory, '/logs/t-0')
     .filter(({ severity }) => severity !== 'note')
@@ -168,7 +168,7 @@ export function bases(log: Log): number[] {
   return [...log.segments()].map(({ baseOffset }) => baseOffset)
 }
 
-/** Whole copies of all batches. */
+/** Returns a copy of the bytes of each batch. */
 export function batchBytes(log: Log): Buffer[] {
   const found: Buffer[] = []
   log.forEachBatch(log.logStartOffset, (batch) => {

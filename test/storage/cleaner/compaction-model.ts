@@ -1,5 +1,5 @@
-// Compaction as a list: what remains of batches, straight from the rules of storage/FORMAT.md and
-// without an eye on how the cleaner does it.
+// A model of compaction on a list of batches. It follows the rules in storage/FORMAT.md and is
+// independent of the cleaner's implementation.
 
 interface ModelRecord {
   readonly offset: number
@@ -11,7 +11,7 @@ export interface ModelBatch {
   readonly base: number
   readonly last: number
   readonly producerId?: number
-  /** Which transaction of the log it is of, by number. */
+  /** The number of the transaction that the batch belongs to. */
   readonly txn?: number
   readonly isMarker?: boolean
   horizon?: number
@@ -20,9 +20,9 @@ export interface ModelBatch {
 
 export interface ModelCleaning {
   readonly firstDirty: number
-  /** Bases of the log's segments, the active one last. */
+  /** The base offsets of the log's segments. The last is the active segment. */
   readonly bases: readonly number[]
-  /** Keys that the map holds. */
+  /** The maximum number of keys in the offset map. */
   readonly capacity: number
   readonly now: number
   readonly deleteRetentionMs: number
@@ -46,7 +46,7 @@ export class CompactionModel {
     this.#outcomes.set(txn, how)
   }
 
-  /** The base of the first segment that must stay as it is. */
+  /** Returns the base offset of the first segment that must not be cleaned. */
   limit(bases: readonly number[]): number {
     const open = this.batches.find(({ txn }) => txn !== undefined && !this.#outcomes.has(txn))
     const stable = Math.min(open?.base ?? Infinity, bases.at(-1)!)
@@ -89,7 +89,7 @@ export class CompactionModel {
     let end = firstDirty
     for (const batch of this.batches) {
       if (batch.last < firstDirty || batch.base >= limit) continue
-      // A segment before is read to its end, also where its last offsets are gone.
+      // Earlier segments count as read to their end, even if their last offsets were removed.
       end = Math.max(
         end,
         bases.findLast((base) => base <= batch.base)!,

@@ -1,4 +1,4 @@
-// What every FileSystem promises; the file of each implementation runs it.
+// The conformance suite for FileSystem. The test file of each implementation runs it.
 import { expect, test } from 'vitest'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import {

@@ -1,5 +1,6 @@
-// A sound log to be damaged: two producers, transactions committed and aborted, three leader epochs,
-// three segments with all their files, cleanly closed; and the ways to change bytes of it.
+// A valid, cleanly closed log for corruption tests, with methods that modify its files. It has two
+// producers, committed and aborted transactions, three leader epochs, and three segments with all
+// their files.
 import { BatchView, CRC_AT } from '../../../protocol/records/batch.ts'
 import { putInt32 } from '../../../protocol/records/int.ts'
 import { join } from '../../../storage/fs/path.ts'
@@ -46,7 +47,7 @@ export class Planted {
     this.write(name, (change(bytes) ?? bytes) as Buffer)
   }
 
-  /** Positions of the batches of a segment. */
+  /** Returns the byte position of each batch in a segment. */
   batches(name: string): number[] {
     const bytes = this.bytes(name)
     const positions: number[] = []
@@ -54,7 +55,7 @@ export class Planted {
     return positions
   }
 
-  /** Changes a batch, by its number in the segment, and gives it the right checksum. */
+  /** Modifies the batch at index `number` of a segment and recomputes its checksum. */
   batch(name: string, number: number, change: (batch: BatchView) => void): void {
     const position = this.batches(name).at(number)!
     this.change(name, (bytes) => {

@@ -1,6 +1,7 @@
-// Lets Apache Kafka's own log write the batches of a log of ours, for apache-log.json:
+// Appends the batches of a Samsa log to Apache Kafka's UnifiedLog, to generate apache-log.json:
 //   java -cp '<4.4.0 jars>:.' ApacheLog OUR-DIRECTORY NEW-DIRECTORY/a-0
-// then each file but the .log ones as hex, preallocated indexes without their zeros.
+// Then store each resulting file except the .log files in apache-log.json as hex. Omit the trailing
+// zeros of preallocated indexes.
 import java.io.File; import java.nio.*; import java.nio.file.*; import java.util.*;
 import org.apache.kafka.common.utils.Time; import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.record.internal.*;

@@ -1,6 +1,6 @@
-// One fixed log for Apache Kafka's classes and ours: two producers, one of them transactional with
-// commits and aborts, three leader epochs, three segments. apache-log.json holds the files that
-// Apache's UnifiedLog (4.4.0) made of its batches, written by ApacheLog.java.
+// A fixed log for comparing Samsa's files with Apache Kafka's. It has three leader epochs, three
+// segments and two producers, one of which commits and aborts transactions. apache-log.json holds
+// the files that Apache Kafka's UnifiedLog (4.4.0) wrote for these batches (see ApacheLog.java).
 import { buildBatch } from '../../../protocol/records/builder.ts'
 import { buildControlBatch } from '../../../protocol/records/control.ts'
 import type { Log } from '../../../storage/log/log.ts'

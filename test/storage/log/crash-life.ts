@@ -1,6 +1,6 @@
-// A compacted log in the hands of a test that lets it die at any file operation: what was appended,
-// what was synced, and how far cleanings may have come. Says afterwards, record by record, what a log
-// that was opened again lacks, invents or forgets. Believes no index and no snapshot.
+// A harness that crashes a compacted log at any file operation. It tracks what was appended, what
+// was synced, and how far cleaning may have progressed. After the log is reopened, it reports lost
+// records, unexpected records and wrong producer state. It trusts no index or snapshot.
 import { BatchView } from '../../../protocol/records/batch.ts'
 import type { Survival } from '../../../storage/fs/memory-fs.ts'
 import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
@@ -14,33 +14,33 @@ import { caseOf, indexFaults, type Replay, replayOf, summary } from './log-check
 import { expireSegments } from '../../../storage/log/retention.ts'
 
 const DIRECTORY = '/logs/t-0'
-/** Of one batch. */
+/** The maximum number of records in a batch. */
 const MAX_RECORDS = 2
 
 interface Sent {
   readonly bytes: Buffer
   readonly producerId: number
   readonly isTransactional: boolean
-  /** By offset, `key=value`; none of a marker. */
+  /** `key=value` by offset. Empty for a transaction marker. */
   readonly records: ReadonlyMap<number, string>
 }
 
 export class CrashLife extends CleanerKit {
-  /** By base: all batches that may be there. */
+  /** All batches that may be in the log, by base offset. */
   #sent = new Map<number, Sent>()
   /** Records that were reported as synced and not removed since, by offset. */
   #synced = new Map<number, string>()
-  /** What the checkpoints of the directory say. */
+  /** The values in the log directory's checkpoint files. */
   #recoveryPoint = 0
   #cleanedOffset = 0
   logStartOffset = 0
-  /** Below here cleanings may have been; all of it was synced before. */
+  /** Cleaning may have removed records below this offset. All of them were synced first. */
   #cleanedTo = 0
   readonly #sequences = new Map<number, number>()
-  /** The operation at which it dies was reached. */
+  /** True once the crash requested by `dieAt` has happened. */
   died = false
 
-  /** Everything from now on happens on files that die at operation `at`. */
+  /** Switches to a file system that simulates a process crash at operation `at`. */
   dieAt(at: number): void {
     this.died = false
     this.fs = new FaultyFileSystem(this.memory, ({ index, length }) => {
@@ -55,7 +55,7 @@ export class CrashLife extends CleanerKit {
     throw new Error('nothing was recorded')
   }
 
-  /** Of the next batch of a producer. */
+  /** Returns the producer fields for a producer's next batch. */
   of(producerId: number, transactional = false): Fields {
     const baseSequence = this.#sequences.get(producerId) ?? 0
     return { producerId, producerEpoch: 0, baseSequence, transactional }
@@ -80,7 +80,7 @@ export class CrashLife extends CleanerKit {
     return super.take(batch)
   }
 
-  /** Synced, and the checkpoints are written. */
+  /** Syncs the log and records the values that the checkpoint files would hold. */
   checkpoint(): void {
     ok(this.log.sync())
     this.#synced = this.found(this.log)
@@ -88,7 +88,7 @@ export class CrashLife extends CleanerKit {
     this.#cleanedOffset = this.log.cleaned.upTo
   }
 
-  /** Steps of a cleaning, with `between` after so many of them. */
+  /** Runs a cleaning, and calls `between.does` after `between.steps` steps. */
   compact(between?: { readonly steps: number; readonly does: () => void }): void {
     this.checkpoint()
     const cleaning = this.begin()
@@ -105,8 +105,10 @@ export class CrashLife extends CleanerKit {
     }
   }
 
-  /** Where the second batch begins of the first segment that a cleaning has made and that has so
-   * many. */
+  /**
+   * Returns an offset inside a cleaned segment: the base offset of the second batch in the first
+   * segment that has more than one batch.
+   */
   insideCleaned(): number {
     for (const segment of this.log.segments()) {
       const { writtenSize } = segment
@@ -116,7 +118,7 @@ export class CrashLife extends CleanerKit {
     throw new Error('every segment has one batch or none')
   }
 
-  /** `cut` is the end of a batch, as that of an epoch always is. */
+  /** Truncates the log to `cut`, which must be a batch boundary, as an epoch's end always is. */
   truncate(cut: number): void {
     this.checkpoint()
     this.#synced = new Map([...this.#synced].filter(([offset]) => offset < cut))
@@ -132,7 +134,9 @@ export class CrashLife extends CleanerKit {
     ok(this.log.deleteRecordsBefore(offset))
   }
 
-  /** By size; the start is written to its checkpoint before a segment goes. */
+  /**
+   * Applies retention by size. The log start offset is checkpointed before any segment is deleted.
+   */
   retain(retentionBytes: number): number {
     const limits = this.limits
     this.log.configure({ ...limits, deletes: true, retentionBytes })
@@ -146,7 +150,7 @@ export class CrashLife extends CleanerKit {
     return expired.segments
   }
 
-  /** After a clean stop. */
+  /** Shuts the log down cleanly and reopens it. */
   restart(): Log {
     this.checkpoint()
     ok(this.log.close())
@@ -154,13 +158,13 @@ export class CrashLife extends CleanerKit {
     return this.reopen(true)
   }
 
-  /** The process has ended, and this is left of what was not synced. */
+  /** Simulates a crash. `survivalOf` decides how much unsynced data of each file survives. */
   crash(survivalOf: (path: string) => Survival): void {
     this.memory.crash(survivalOf)
     this.fs = this.memory
   }
 
-  /** The same string stands for the same files with the same expectations. */
+  /** Returns a hash of the files and the expected state, to detect duplicate crash cases. */
   case(): string {
     const sent = [...this.#sent].map(([base, { bytes }]): [number, Buffer] => [base, bytes])
     const points = [this.#recoveryPoint, this.#cleanedOffset, this.logStartOffset, this.#cleanedTo]
@@ -173,8 +177,10 @@ export class CrashLife extends CleanerKit {
     return this.open({ cleanShutdown, ...points, logStartOffset })
   }
 
-  /** What a crash took is not there any more: behind the end, or in a gap before a later segment. What a
-   * cleaning took was there. */
+  /**
+   * Updates the expected state after recovery. Forgets the batches that the crash lost, either
+   * after the log end or in a gap before a later segment. Keeps the batches that cleaning removed.
+   */
   accept(): void {
     const end = this.log.logEndOffset
     const there = new Set(batchesIn(this.log).map((bytes) => new BatchView(bytes).baseOffset))
@@ -189,7 +195,7 @@ export class CrashLife extends CleanerKit {
     this.log.producers.onHighWatermark(this.log.writtenEndOffset)
   }
 
-  /** By offset, `key=value` of all records from the start of the log on. */
+  /** Returns `key=value` by offset for all records from the log start offset on. */
   found(log: Log): Map<number, string> {
     const found = new Map<number, string>()
     log.forEachBatch(log.logStartOffset, (batch) => {
@@ -203,7 +209,7 @@ export class CrashLife extends CleanerKit {
     return found
   }
 
-  /** What is wrong with the log that is open now, one sentence each. */
+  /** Checks the open log and returns one message per problem. */
   faults(): string[] {
     const { log } = this
     const found = this.found(log)
@@ -211,8 +217,10 @@ export class CrashLife extends CleanerKit {
     return [...this.#recordFaults(log, found), ...this.#stateFaults(log, found), ...wrong]
   }
 
-  /** As `faults`, and what is wrong with the files, once they are synced. Whose the directory is is
-   * mended by whoever opens it for its topic. */
+  /**
+   * Like `faults`, but also syncs and verifies the files. Errors in partition.metadata are ignored,
+   * because the broker repairs that file when it opens the partition.
+   */
   faultsOnDisk(): string[] {
     this.checkpoint()
     const found = verifyLog(this.memory, DIRECTORY, { isLive: true }).filter(
@@ -245,7 +253,7 @@ export class CrashLife extends CleanerKit {
     return faults
   }
 
-  /** Whether the record at `offset` is of one of the transactions. */
+  /** Returns true if the record at `offset` belongs to one of the transactions. */
   #isIn(transactions: Replay['aborted'], offset: number): boolean {
     const { producerId, isTransactional } = this.#batchAt(offset)!
     return transactions.some((txn) => {
@@ -262,7 +270,9 @@ export class CrashLife extends CleanerKit {
     return undefined
   }
 
-  /** All that was appended and came to the disk, compacted or not. */
+  /**
+   * Replays every appended batch that reached the disk, including those that were compacted away.
+   */
   #history(log: Log, from = 0): Replay {
     const there = new Set(batchesIn(log).map((bytes) => new BatchView(bytes).baseOffset))
     const first = Math.min(...there, log.logStartOffset)
@@ -274,8 +284,10 @@ export class CrashLife extends CleanerKit {
     return replayOf(batches.map(([, { bytes }]) => bytes))
   }
 
-  /** Producers are those of a replay, and a reader of committed records leaves out what is aborted.
-   * A log that begins later than its producers did may have forgotten what they wrote before. */
+  /**
+   * Checks that the producer state matches a replay, and that a read_committed consumer would skip
+   * exactly the aborted records. A log may have forgotten writes below its start offset.
+   */
   #stateFaults(log: Log, found: ReadonlyMap<number, string>): string[] {
     const whole = this.#history(log)
     const left = this.#history(log, log.logStartOffset)
@@ -298,7 +310,7 @@ export class CrashLife extends CleanerKit {
   }
 }
 
-/** Whole copies of all batches in the files, from before the start of the log too. */
+/** Returns a copy of every batch in the segments, including those below the log start offset. */
 function batchesIn(log: Log): Buffer[] {
   const found: Buffer[] = []
   const window = Buffer.alloc(16 * 1024)

@@ -1,7 +1,7 @@
-// The clock as one process sees it: what it had planned ends with it.
+// A clock for one simulated process, whose timers and callbacks end with that process.
 import type { Alarm, Clock } from '../../../base/clock.ts'
 
-/** Alarms of a process that is gone do not ring. */
+/** Once `isOver` is set, pending timers and end-of-tick callbacks no longer run. */
 export class LifeClock implements Clock {
   isOver = false
   readonly #clock: Clock

@@ -1,5 +1,6 @@
-// Batches of every kind for the random test of the log. Records are encoded and compressed once for all runs;
-// an append stamps a header on a copy of them, which is what makes a million appends affordable.
+// Generates batches of every kind for the randomized log test. Records are encoded and compressed
+// once for all runs. Each append only fills in the header of a copy, which makes a million appends
+// affordable.
 import { type Random, below, seededRandom } from '../../../base/random.ts'
 import {
   ATTRIBUTES_AT,
@@ -20,7 +21,9 @@ import { CONTROL_TYPES, buildControlBatch } from '../../../protocol/records/cont
 import { putInt16, putInt32, putInt64 } from '../../../protocol/records/int.ts'
 import type { ModelBatch, ModelRecord } from './log-model.ts'
 
-/** Batches per codec; their keys are few, so that compaction has work. */
+/**
+ * The number of batch templates per codec. They share few keys, so that compaction has work to do.
+ */
 const BATCHES_OF_A_CODEC = 60
 const KEYS = 12
 
@@ -36,7 +39,7 @@ export interface BatchChoice {
   readonly base: number
   readonly epoch: number
   readonly timestamp: number
-  /** Only records that a compacted topic takes. */
+  /** If true, every record has a key, as a compacted topic requires. */
   readonly isKeyed: boolean
   readonly producer?: {
     readonly id: number
@@ -44,7 +47,7 @@ export interface BatchChoice {
     readonly firstSequence: number
     readonly isTransactional: boolean
   }
-  /** A batch sent again has as many records as the first time. */
+  /** The number of records. A retried batch must have as many as the original. */
   readonly count?: number
 }
 
@@ -131,7 +134,10 @@ function chosen(random: Random, { isKeyed, count }: BatchChoice): Pattern {
   }
 }
 
-/** The same for every seed. Without records' own times: few, as of clients that know none. */
+/**
+ * Builds the batch templates, which are the same for every seed. A few have no timestamps, like
+ * batches from clients that do not set them.
+ */
 function makePatterns(): Pattern[] {
   const random = seededRandom(5)
   const codecs = new Codecs()
@@ -143,7 +149,7 @@ function makePatterns(): Pattern[] {
     const size = [20, 60, 200, 2500][below(random, 4)]!
     const records = Array.from({ length: count }, (_, offsetDelta) => ({
       offsetDelta,
-      // The first record's time is the base timestamp; later ones may be older.
+      // The first record has the base timestamp. Later records may be older.
       timestampDelta: hasTimes && offsetDelta > 0 ? below(random, 30) - 8 : 0,
       key: isKeyed ? `key-${below(random, KEYS)}` : null,
       value:

@@ -1,6 +1,6 @@
-// Whether what is derived from a log agrees with its batches: every entry of every index, in memory
-// and in the files, the aborted transactions, the leader epochs, the producers. Written from the
-// formats (storage/FORMAT.md), it believes no index.
+// Checks that a log's derived data matches its batches: every index entry in memory and on disk,
+// the aborted transactions, the leader epochs and the producer state. The checks follow
+// storage/FORMAT.md and trust no index.
 import { createHash } from 'node:crypto'
 import { BatchView } from '../../../protocol/records/batch.ts'
 import {
@@ -21,7 +21,7 @@ interface Batch {
   readonly epoch: number
 }
 
-/** What is wrong, one sentence each; `fs` also has the index files of sealed segments read. */
+/** Returns one message per problem. With `fs`, also checks the index files of sealed segments. */
 export function indexFaults(log: Log, fs?: FileSystem): string[] {
   const faults: string[] = []
   const segments = [...log.segments()]
@@ -42,7 +42,7 @@ export function indexFaults(log: Log, fs?: FileSystem): string[] {
       time.offsetAt(n),
     ])
     const isSealed = i < segments.length - 1
-    // In memory the largest timestamp stands beside the index, in the file it is the last entry.
+    // In memory, the largest timestamp is kept outside the index. In the file it is the last entry.
     const check = { name: segment.path, batches, isSealed: false }
     faults.push(...offsetFaults(check, offsets), ...timeFaults(check, times))
     const largest = Math.max(-1, ...batches.map(({ maxTimestamp }) => maxTimestamp))
@@ -129,8 +129,10 @@ function epochFaults(log: Log): string[] {
   return faults
 }
 
-/** All files and what is expected of them, as one string: a crash that leaves what another one left is no
- * other case. */
+/**
+ * Returns a hash of all files and the expected state. Crashes with the same hash are the same test
+ * case.
+ */
 export function caseOf(fs: FileSystem, batches: Iterable<[number, Buffer]>, more: unknown): string {
   const hash = createHash('sha1')
   const visit = (path: string): void => {
@@ -149,7 +151,7 @@ export interface Replay {
   readonly aborted: readonly { producerId: number; firstOffset: number; lastOffset: number }[]
 }
 
-/** What whole batches, in order, say of their producers. */
+/** Replays complete batches in order, and returns the producer state and aborted transactions. */
 export function replayOf(batches: Iterable<Uint8Array>): Replay {
   const producers = new Producers()
   const aborted: { producerId: number; firstOffset: number; lastOffset: number }[] = []
@@ -166,7 +168,7 @@ export function replayOf(batches: Iterable<Uint8Array>): Replay {
   return { producers: summary(producers), aborted }
 }
 
-/** Of each producer what a snapshot keeps. */
+/** Returns the fields that a producer snapshot keeps, by producer ID. */
 export function summary(producers: Producers): Map<number, unknown> {
   return new Map([...producers.entries()].map((entry) => [entry.producerId, told(entry)]))
 }

@@ -1,5 +1,5 @@
-// What a log is asked beside its model. Comparisons are of bytes and numbers and throw a sentence: a run asks
-// millions of questions, and only a wrong answer needs words.
+// Compares a log with its model. A run makes millions of comparisons, so they work on bytes and
+// numbers and build an error message only on a mismatch.
 import { type Random, below } from '../../../base/random.ts'
 import { BatchView } from '../../../protocol/records/batch.ts'
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'
@@ -21,7 +21,7 @@ export function same(what: string, found: unknown, expected: unknown): void {
   throw new Error(`${what}: ${JSON.stringify(found)}, expected ${JSON.stringify(expected)}`)
 }
 
-/** After every operation. */
+/** Checks the log's start and end offsets and its recovery point. Runs after every operation. */
 export function checkEnds(log: Log, model: LogModel): void {
   same('log start', log.logStartOffset, model.start)
   same('written end', log.writtenEndOffset, model.written)
@@ -29,7 +29,7 @@ export function checkEnds(log: Log, model: LogModel): void {
   claim(log.recoveryPoint <= model.written, () => `synced up to ${log.recoveryPoint}`)
 }
 
-/** Every written batch from `from` on, its bytes and its epoch. */
+/** Checks the bytes and the leader epoch of every written batch from offset `from` on. */
 export function checkBatches(log: Log, model: LogModel, from = model.start): void {
   const first = model.indexOf(from)
   let at = first
@@ -59,7 +59,10 @@ export interface ReadRequest {
   readonly minOneMessage: boolean
 }
 
-/** A read is a prefix of what is there: never empty where there is something, never too long. */
+/**
+ * Checks that a read returns a prefix of the available data, is not empty if data is available, and
+ * respects its limits.
+ */
 export function checkRead(log: Log, model: LogModel, request: ReadRequest): void {
   const { offset, maxBytes, upTo, minOneMessage } = request
   const slice = log.read(offset, maxBytes, { upTo, minOneMessage })
@@ -87,7 +90,10 @@ export function checkRead(log: Log, model: LogModel, request: ReadRequest): void
   claim(read.last < end, () => `a record at ${read.last} is read below ${end}`)
 }
 
-/** The last offset of the batches that `bytes` begin, which are the model's from `offset` on. */
+/**
+ * Checks that `bytes` are a prefix of the model's batches from `offset` on. Returns the last offset
+ * of the final batch, which may be incomplete.
+ */
 function comparePrefix(bytes: Buffer, model: LogModel, offset: number): { last: number } {
   let last = -1
   let at = 0
@@ -103,7 +109,9 @@ function comparePrefix(bytes: Buffer, model: LogModel, offset: number): { last: 
   return { last }
 }
 
-/** A consumer with isolation.level=read_committed gets what was committed, and nothing else. */
+/**
+ * Checks that a consumer with isolation.level=read_committed gets exactly the committed records.
+ */
 export function checkCommitted(log: Log, model: LogModel, offset: number): void {
   const stable = lastStableOffset(log)
   same('last stable offset', stable, model.lastStableOffset())
@@ -122,7 +130,7 @@ export function checkCommitted(log: Log, model: LogModel, offset: number): void 
     const batch = model.batches[i++]!
     same('batch of a committed read', view.baseOffset, batch.base)
     if (batch.marker === 'abort') skipping.delete(batch.producerId)
-    // Of a batch that compaction emptied nothing is shown.
+    // A consumer sees no records from a marker, or from a batch that compaction emptied.
     if (batch.marker !== undefined || batch.records.length === 0) continue
     const isShown = !view.isTransactional || !skipping.has(view.producerId)
     const isCommitted = batch.txn === undefined || batch.txn.outcome === 'commit'
@@ -142,7 +150,7 @@ export function checkTimes(log: Log, model: LogModel, target: number): void {
   if (model.written < model.end) return
   const largest = maxTimestampOffset(log, DECOMPRESSION)
   if (largest === undefined) {
-    // The largest time may be of a record that was compacted.
+    // The largest timestamp may belong to a record that compaction removed.
     if (model.cleanedTo === 0) same('a record with a time', model.firstAt(0), undefined)
   } else if (largest.offset >= model.start) {
     same('first of the largest time', model.firstAt(largest.timestamp)?.offset, largest.offset)
@@ -150,7 +158,7 @@ export function checkTimes(log: Log, model: LogModel, target: number): void {
   }
 }
 
-/** What the log says of a batch that is to be appended, in the words of the model. */
+/** Checks that the log's validation result for a batch matches the model's. */
 export function checkVerdict(verdict: ProducerVerdict, expected: Judgement): void {
   const words = {
     INVALID_PRODUCER_EPOCH: 'epoch',
@@ -167,7 +175,7 @@ export function checkVerdict(verdict: ProducerVerdict, expected: Judgement): voi
   same('verdict', found, expected)
 }
 
-/** The first model that has all batches of the log, else the first. */
+/** Returns the first model that contains every batch of the log, or `models[0]` if none does. */
 export function modelOf(log: Log, models: readonly [LogModel, ...LogModel[]]): LogModel {
   const isOf = (model: LogModel): boolean => {
     let isWhole = true
@@ -181,7 +189,10 @@ export function modelOf(log: Log, models: readonly [LogModel, ...LogModel[]]): L
   return models.length === 1 ? models[0] : (models.find(isOf) ?? models[0])
 }
 
-/** The bases of the batches that a log has after a restart; each is one that was appended. */
+/**
+ * Returns the base offsets of the batches left after a restart, and checks that each one was really
+ * appended.
+ */
 export function basesLeft(log: Log, model: LogModel): Set<number> {
   const left = new Set<number>()
   log.forEachBatch(log.logStartOffset, (batch) => {
@@ -193,7 +204,7 @@ export function basesLeft(log: Log, model: LogModel): Set<number> {
   return left
 }
 
-/** A read that leaves later, as those of slow consumers do. */
+/** A read whose bytes are consumed later, as with a slow consumer. */
 export interface HeldRead {
   readonly slice: LogSlice
   readonly bytes: Buffer

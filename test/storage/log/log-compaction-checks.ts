@@ -1,4 +1,4 @@
-// Looks at a log that was compacted, record by record, and lets the model take over how it is written now.
+// Checks a compacted log record by record, and updates the model with the rewritten batches.
 import { BatchView } from '../../../protocol/records/batch.ts'
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import { type DecodedRecord, decodeRecords } from '../../../protocol/records/decode.ts'
@@ -10,20 +10,23 @@ import { type LogModel, type ModelBatch, type ModelRecord, timestampOf } from '.
 const codecs = new Codecs()
 
 export interface CompactionCheck extends Compaction {
-  /** It ran to its end; otherwise each batch is as it was before or as it is to be. */
+  /** True if the cleaning finished. Otherwise each batch may be either unchanged or cleaned. */
   readonly isWhole: boolean
-  /** A batch that ends behind it may be lost. */
+  /** A batch whose last offset is at or after this offset may have been lost. */
   readonly left: number
 }
 
-/** A batch that a power loss may have taken. */
+/** A missing batch that a power loss may have removed. */
 export interface Missing {
   readonly batch: ModelBatch
-  /** The cleaner may have taken it before. */
+  /** True if the cleaner may have removed the batch before the power loss. */
   readonly mayBeCompacted: boolean
 }
 
-/** Returns those that are gone, and not for certain by compaction. */
+/**
+ * Checks the result of a cleaning. Returns the missing batches that may have been lost rather than
+ * compacted away.
+ */
 export function checkCompacted(log: Log, model: LogModel, check: CompactionCheck): Missing[] {
   const { upTo, now } = check
   const after = recordsAfter(model, check)
@@ -61,11 +64,14 @@ export function checkCompacted(log: Log, model: LogModel, check: CompactionCheck
 interface Expected {
   readonly records: readonly ModelRecord[]
   readonly check: CompactionCheck
-  /** Of the log: what is below it is nobody's concern. */
+  /** The log start offset. Records below it are not checked. */
   readonly start: number
 }
 
-/** A batch keeps its offsets and who wrote it, and of its records these. */
+/**
+ * Checks that a rewritten batch keeps its offsets and producer fields and has the expected records.
+ * Then updates the model's batch.
+ */
 function take(batch: ModelBatch, bytes: Buffer, expected: Expected): void {
   const { records, check, start } = expected
   const isAsBefore = bytes.equals(batch.bytes)
@@ -78,7 +84,7 @@ function take(batch: ModelBatch, bytes: Buffer, expected: Expected): void {
   claim(Array.isArray(decoded), () => `the batch at ${batch.base} cannot be read`)
   batch.bytes = bytes
   if (batch.marker !== undefined) {
-    // Without its record it stands for its producer.
+    // A marker without its record is kept only to preserve its producer's state.
     if (decoded.length === 0) batch.records = []
     else same(`records of the marker at ${batch.base}`, decoded.length, 1)
     return
@@ -96,7 +102,10 @@ function take(batch: ModelBatch, bytes: Buffer, expected: Expected): void {
   same(`records of the batch at ${batch.base}`, shown, JSON.stringify(wanted))
 }
 
-/** Tombstones and markers of nothing get delete.retention.ms from the first cleaning on. */
+/**
+ * Checks the delete horizon. Tombstones, and markers whose transaction has no records left, are
+ * kept for delete.retention.ms after the first cleaning.
+ */
 function checkHorizon(batch: ModelBatch, view: BatchView, expected: Expected): void {
   const { records, check, start } = expected
   const horizon = view.hasDeleteHorizon ? view.baseTimestamp : undefined

@@ -1,20 +1,24 @@
-// What compaction leaves, by Kafka's rules and one list: of each key its last record, unless that is a tombstone
-// whose time is over; nothing aborted, nothing without a key; all of it where it was; and everything that the table
-// of keys had no room for. A marker may go when nothing of its transaction is left.
+// A model of Kafka's compaction rules. Compaction keeps the last record of each key, unless it is a
+// tombstone past its delete horizon. It removes aborted records and records without a key, and
+// never changes offsets. Records after the point where the offset map filled up are kept unless
+// they are aborted. A marker may be removed once its transaction has no records left.
 import type { LogModel, ModelBatch, ModelRecord } from './log-model.ts'
 
 export interface Compaction {
-  /** Of the last segment that is cleaned; exclusive. */
+  /** The exclusive end offset of the last segment that is cleaned. */
   readonly upTo: number
-  /** What the table of keys covers ends: behind it records stay. */
+  /**
+   * The exclusive end of the range that the offset map covers. Later records are not deduplicated.
+   */
   readonly keysEnd: number
   readonly now: number
   readonly deleteRetentionMs: number
 }
 
 /**
- * What a table of `mostKeys` keys covers, from `from` on, ends here: the first key that finds it full is not looked
- * at (Kafka's Cleaner.buildOffsetMapForSegment). A segment that was read ends where the next of `bases` begins.
+ * Returns the end of the range that an offset map of `mostKeys` keys covers, starting at `from`.
+ * The range ends at the first keyed record that finds the map full (see Kafka's
+ * Cleaner.buildOffsetMapForSegment). A fully read segment ends at the next base offset in `bases`.
  */
 export function endOfKeys(
   { batches }: LogModel,
@@ -39,8 +43,11 @@ export function endOfKeys(
   return upTo
 }
 
-/** The records at and behind the log's start that each batch below `upTo` is to have afterwards. Of a
- * marker: none if it may go once its horizon is over, else its one. */
+/**
+ * Returns the records that each batch between the log start offset and `upTo` must have after the
+ * cleaning. A marker maps to no records if it may be removed after its delete horizon, and to its
+ * one record otherwise.
+ */
 export function recordsAfter(
   model: LogModel,
   { upTo, keysEnd, now }: Compaction,

@@ -1,5 +1,5 @@
-// What the random test of the log does next: steps, offsets, batches and settings, drawn so that most of them are
-// possible and some are not. Knows the model, never the log.
+// Picks random steps, offsets, batches and settings for the randomized log test. Most choices are
+// valid and some are not. They depend only on the model, never on the log under test.
 import { type Random, below } from '../../../base/random.ts'
 import type { LogLimits } from '../../../storage/segment/log-context.ts'
 import { dataBatch } from './log-batches.ts'
@@ -36,7 +36,7 @@ const WEIGHTS = {
 export type Step = keyof typeof WEIGHTS
 
 const TOTAL_WEIGHT = Object.values(WEIGHTS).reduce((sum, weight) => sum + weight, 0)
-/** Steps after which the batches before the last few are as they were. */
+/** Steps that can change only the last few batches of the log. */
 export const QUIET: ReadonlySet<Step> = new Set<Step>([
   'append',
   'mark',
@@ -87,7 +87,7 @@ export function drawnLimits(
   }
 }
 
-/** Mostly of some batch, sometimes outside of the log. */
+/** Returns an offset that is usually inside a batch and sometimes out of range. */
 export function drawnOffset(random: Random, model: LogModel): number {
   if (below(random, 10) === 0) return model.start - 1 + below(random, 3)
   if (below(random, 10) === 0) return Math.max(0, model.end - 1 + below(random, 3))
@@ -107,7 +107,10 @@ export interface Place {
   readonly isCompacted: boolean
 }
 
-/** Without a producer, as the next batch of one, or as one that must be refused. */
+/**
+ * Returns a batch without a producer ID, a producer's next batch, a retry, or a batch that must be
+ * rejected.
+ */
 export function drawnBatch(
   random: Random,
   model: LogModel,
@@ -118,7 +121,7 @@ export function drawnBatch(
     base: model.end + (below(random, 25) === 0 ? below(random, 20) : 0),
     epoch: leaderEpoch,
     timestamp: now + below(random, 50) - 10,
-    // Before it was compacted, a topic may have taken records without keys.
+    // A topic may have accepted records without keys before compaction was enabled.
     isKeyed: isCompacted && below(random, 10) > 0,
   }
   if (below(random, 3) === 0) return dataBatch(random, place)

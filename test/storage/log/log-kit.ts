@@ -1,4 +1,5 @@
-// A log on a crashable memory file system, with a clock that stands still, and batches for it.
+// A fixture for log tests: a log on a crashable in-memory file system with a virtual clock, and
+// helpers that build and read batches.
 import { VirtualClock } from '../../../base/virtual-clock.ts'
 import { seededRandom } from '../../../base/random.ts'
 import { BatchView } from '../../../protocol/records/batch.ts'
@@ -77,7 +78,7 @@ export class LogKit {
     return this.log
   }
 
-  /** Appends `count` records of one batch at the log's end and returns its base offset. */
+  /** Appends one batch of `count` records and returns its base offset. */
   append(count = 1, fields: RecordFields = {}, codecs?: Codecs): number {
     const baseOffset = this.log.logEndOffset
     const batch = records(count, { partitionLeaderEpoch: 0, ...fields, baseOffset }, codecs)
@@ -86,7 +87,7 @@ export class LogKit {
   }
 }
 
-/** Truncates as for a follower: in steps, with `between` after each. */
+/** Truncates in steps, as a follower does, and calls `between` between the steps. */
 export function truncateInSteps(
   { log, clock }: Pick<LogKit, 'log' | 'clock'>,
   offset: number,
@@ -103,7 +104,7 @@ export function truncateInSteps(
   }
 }
 
-/** A batch whose records carry their offsets as values, padded by `text`. */
+/** Builds a batch in which each record's value is its offset followed by `text`. */
 export function records(count: number, fields: RecordFields, codecs?: Codecs): Buffer {
   const { timestamp = NOW, text = '', ...rest } = fields
   const values = Array.from({ length: count }, (_, i) => ({
@@ -114,7 +115,7 @@ export function records(count: number, fields: RecordFields, codecs?: Codecs): B
   return buildBatch(values, rest, codecs)
 }
 
-/** The bytes of a slice in one buffer; releases it. */
+/** Copies the bytes of a slice into one buffer and releases the slice. */
 export function collect(slice: LogSlice | 'OFFSET_OUT_OF_RANGE'): Buffer {
   if (slice === 'OFFSET_OUT_OF_RANGE') throw new Error(slice)
   const bytes = Buffer.allocUnsafe(slice.byteLength)
@@ -131,7 +132,7 @@ export function collect(slice: LogSlice | 'OFFSET_OUT_OF_RANGE'): Buffer {
   return bytes.subarray(0, at)
 }
 
-/** [baseOffset, lastOffset] of every whole batch in the bytes. */
+/** Returns [baseOffset, lastOffset] for every complete batch in `bytes`. */
 export function batchesIn(bytes: Buffer): [number, number][] {
   const found: [number, number][] = []
   const view = new BatchView(bytes)
@@ -143,7 +144,7 @@ export function batchesIn(bytes: Buffer): [number, number][] {
   return found
 }
 
-/** Offsets of all batches of the log, as the replay sees them. */
+/** Returns [baseOffset, lastOffset] for every batch that a replay from offset `from` visits. */
 export function replayed(log: Log, from = 0): [number, number][] {
   const found: [number, number][] = []
   log.forEachBatch(from, (batch) => {
@@ -152,7 +153,7 @@ export function replayed(log: Log, from = 0): [number, number][] {
   return found
 }
 
-/** What a partition's settings say of compaction, by default. */
+/** The default compaction settings of a partition. */
 export const COMPACTION = {
   minCleanableDirtyRatio: 0.5,
   minCompactionLagMs: 0,

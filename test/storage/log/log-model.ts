@@ -1,5 +1,6 @@
-// The log as a list of batches, written from Kafka's rules and not from the code under test: what a correct
-// log says after any operation. Knows no files, segments or indexes, and takes in facts, not bytes.
+// A model of the log as a list of batches. It defines the correct result of every operation, and is
+// written from Kafka's rules rather than from the code under test. It has no files, segments or
+// indexes, and never parses batch bytes.
 
 export interface ModelRecord {
   readonly offsetDelta: number
@@ -11,31 +12,34 @@ export interface ModelRecord {
 export interface ModelBatch {
   readonly base: number
   readonly last: number
-  /** As they stand in the log; compaction rewrites both. */
+  /** The bytes and records as stored in the log. Compaction rewrites both. */
   bytes: Buffer
   records: readonly ModelRecord[]
   readonly epoch: number
-  /** Milliseconds; -1 for none. */
+  /** In milliseconds, or -1 if the batch has no timestamps. */
   readonly baseTimestamp: number
   readonly maxTimestamp: number
-  /** Every record then has the batch's largest timestamp. */
+  /** If true (LogAppendTime), every record has the batch's max timestamp. */
   readonly isAppendTime: boolean
-  /** -1 without one; then the fields behind it say nothing. */
+  /** -1 if the batch has no producer. The producer fields below are then meaningless. */
   readonly producerId: number
   readonly producerEpoch: number
   readonly firstSequence: number
   readonly isTransactional: boolean
   readonly marker: 'commit' | 'abort' | undefined
   readonly coordinatorEpoch: number
-  /** Of a transactional batch, given by the model. */
+  /** The transaction of a transactional batch. The model sets it. */
   txn?: ModelTxn
-  /** When its tombstones, or itself as a marker, may go; given by a compaction. */
+  /** The delete horizon, after which tombstones or a marker may be removed. Compaction sets it. */
   horizon?: number
 }
 
 export interface ModelTxn {
   readonly producerId: number
-  /** As the log knows it: after an opening, the first batch that is left of it. */
+  /**
+   * The first offset as the log knows it. After reopening, this may be that of the first remaining
+   * batch.
+   */
   first: number
   outcome: 'open' | 'commit' | 'abort'
   /** Offset of its marker; Infinity while it is open. */
@@ -52,18 +56,24 @@ export interface ModelProducer {
   epoch: number
   coordinatorEpoch: number
   timestamp: number
-  /** The oldest since its last batch, and since its last marker: who is silent may be forgotten. */
+  /**
+   * The oldest timestamps since the producer's last data batch and since its last marker. They show
+   * whether the producer may have expired in between.
+   */
   sentTimestamp: number
   markedTimestamp: number
-  /** Offset of what it did last: a batch's end or a marker; of its last marker, -1 without one. */
+  /**
+   * `lastOffset` is the last offset of the producer's latest batch or marker. `markedAt` is the
+   * offset of its latest marker, or -1 if it has none.
+   */
   lastOffset: number
   markedAt: number
-  /** The last five of its epoch. */
+  /** The last five batches of the producer's current epoch. */
   sent: SentBatch[]
   open: ModelTxn | undefined
 }
 
-/** What is left of a producer after an opening. */
+/** The state that the log still has for a producer after reopening. */
 export interface Remembered {
   readonly epoch: number
   readonly coordinatorEpoch: number
@@ -77,20 +87,20 @@ export type Judgement = 'accepted' | SentBatch | 'epoch' | 'sequence' | 'txn sta
 const LARGEST_SEQUENCE = 0x7fff_ffff
 
 export class LogModel {
-  /** Also those below `start`. */
+  /** Includes the batches below `start`. */
   batches: ModelBatch[] = []
-  /** With those that compaction took: what their producers did is still known. */
+  /** Includes the batches that compaction removed, because they still count for producer state. */
   history: ModelBatch[] = []
   epochs: { epoch: number; start: number }[] = []
   producers = new Map<number, ModelProducer>()
   txns: ModelTxn[] = []
   start = 0
   end = 0
-  /** What producers did below it may be forgotten. */
+  /** The log may have forgotten producer activity below this offset. */
   knownFrom = 0
-  /** Compaction has been at what is below it. */
+  /** Compaction has processed the offsets below this one. */
   cleanedTo = 0
-  /** Ends of what is written, and of what is on disk for certain. */
+  /** The end offsets of the written data and of the data that is known to be synced. */
   written = 0
   synced = 0
 
@@ -107,7 +117,7 @@ export class LogModel {
     this.epochs = [...this.epochs.filter((entry) => entry.start < start), { epoch, start }]
   }
 
-  /** What a leader or the coordinator answers to a batch, in Kafka's order of checks. */
+  /** Returns the expected validation result for a data batch, using Kafka's order of checks. */
   judge(batch: ModelBatch): Judgement {
     const known = this.producers.get(batch.producerId)
     if (batch.producerId < 0 || known === undefined) return 'accepted'
@@ -164,7 +174,7 @@ export class LogModel {
     return copy
   }
 
-  /** What was cut off is back: the batches are those of `other`. */
+  /** Restores the batches of `other`, as when a power loss undoes a truncation. */
   become(other: LogModel): void {
     const { batches, history, start, end, knownFrom, cleanedTo } = other
     Object.assign(this, { start, end, knownFrom, cleanedTo })
@@ -172,8 +182,10 @@ export class LogModel {
     this.history = [...history]
   }
 
-  /** After an opening the log knows this of a producer (nothing: undefined), and no more: what is judged
-   * from now on is judged by it. */
+  /**
+   * Replaces a producer's state with what the log has after reopening, or removes the producer if
+   * `told` is undefined. Later batches are validated against this state.
+   */
   recall(producerId: number, told: Remembered | undefined): void {
     const known = this.producers.get(producerId)!
     const { open } = known
@@ -187,7 +199,7 @@ export class LogModel {
     Object.assign(known, left, { open: openSince === undefined ? undefined : open })
   }
 
-  /** After a restart: of the batches from `start` on only these are left. */
+  /** Applies a restart. From `start` on, keeps only the batches whose base offset is in `bases`. */
   keep(bases: ReadonlySet<number>, start: number, end: number): void {
     const compacted = new Set(this.history.filter(({ last }) => last < end))
     for (const batch of this.batches) compacted.delete(batch)
@@ -199,14 +211,14 @@ export class LogModel {
     this.#endAt(end)
   }
 
-  /** All that producers have done, with what compaction took. */
+  /** Replaces the history, which includes compacted batches, and rebuilds the producer state. */
   remember(history: ModelBatch[]): void {
     this.history = history
     this.#replay()
   }
 
   #endAt(offset: number): void {
-    // Of a compacted part there is each producer's last batch, and no earlier one to go back to.
+    // The compacted range keeps each producer's last batch, but no earlier one to fall back to.
     if (offset < this.end) this.knownFrom = Math.max(this.knownFrom, this.cleanedTo)
     this.end = this.written = offset
     this.synced = Math.min(this.synced, offset)
@@ -215,14 +227,14 @@ export class LogModel {
     this.#replay()
   }
 
-  /** Producers and transactions as the batches tell them. */
+  /** Rebuilds the producers and transactions from the history. */
   #replay(): void {
     this.producers.clear()
     this.txns = []
     for (const batch of this.history) this.#produce(batch)
   }
 
-  /** Index of the first batch with a record at `offset` or behind it. */
+  /** Returns the index of the first batch whose last offset is at or after `offset`. */
   indexOf(offset: number): number {
     let low = 0
     let high = this.batches.length
@@ -234,13 +246,13 @@ export class LogModel {
     return low
   }
 
-  /** The first offset that a reader of committed records must not see. */
+  /** Returns the first offset that a read_committed consumer must not see. */
   lastStableOffset(): number {
     const unstable = this.txns.filter(({ marker }) => marker >= this.written)
     return Math.min(this.written, ...unstable.map(({ first }) => first))
   }
 
-  /** Where an epoch, or the last one known before it, ended. */
+  /** Returns the end offset of `epoch`, or of the latest known epoch before it. */
   endOf(epoch: number): { epoch: number; endOffset: number } | undefined {
     const latest = this.epochs.at(-1)
     if (latest === undefined || epoch < 0 || epoch > latest.epoch) return undefined
@@ -250,7 +262,10 @@ export class LogModel {
     return { epoch: found, endOffset: this.epochs[next]!.start }
   }
 
-  /** The first written record at or behind the start whose time is `target` or later. */
+  /**
+   * Returns the first written record, from the log start offset on, whose timestamp is at least
+   * `target`.
+   */
   firstAt(target: number): { offset: number; timestamp: number } | undefined {
     for (let i = this.indexOf(this.start); i < this.batches.length; i++) {
       const batch = this.batches[i]!
@@ -308,7 +323,7 @@ export function timestampOf(batch: ModelBatch, record: ModelRecord): number {
   return batch.isAppendTime ? batch.maxTimestamp : batch.baseTimestamp + record.timestampDelta
 }
 
-/** Sequence numbers go round from 2^31 - 1 to 0. */
+/** Adds `by` to a sequence number, wrapping from 2^31 - 1 to 0. */
 export function follow(sequence: number, by: number): number {
   const next = sequence + by
   return next > LARGEST_SEQUENCE ? next - LARGEST_SEQUENCE - 1 : next

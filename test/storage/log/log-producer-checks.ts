@@ -1,6 +1,7 @@
-// What a log knows of its producers beside its model. From one opening to the next both know exactly the same.
-// What an opening, a cut or a failure leaves is read from files: there the log may know less, by the rules of
-// Apache Kafka's ProducerStateManager that stand below; the model takes over what is left, and no more.
+// Compares a log's producer state with the model's. While the log stays open, the two must be
+// identical. After a reopen, a truncation or a failure, the log rebuilds its state from files and
+// may know less, within the rules of Apache Kafka's ProducerStateManager that are cited below. The
+// model then adopts the log's reduced state.
 import type { Log } from '../../../storage/log/log.ts'
 import type { ProducerEntry } from '../../../storage/producers/producers.ts'
 import { firstSequenceOf } from '../../../storage/producers/producers.ts'
@@ -13,7 +14,7 @@ const BATCHES_TO_RETAIN = 5
 
 type IsLongAgo = (timestamp: number) => boolean
 
-/** After every operation. */
+/** Checks that the log and the model have the same producer state. Runs after every operation. */
 export function checkProducers(log: Log, model: LogModel): void {
   same('number of producers', log.producers.size, model.producers.size)
   for (const [id, known] of model.producers) {
@@ -23,7 +24,7 @@ export function checkProducers(log: Log, model: LogModel): void {
   }
 }
 
-/** After an opening, or what is one for the producers. */
+/** Checks the producer state after the log has rebuilt it, and makes the model adopt it. */
 export function recallProducers(log: Log, model: LogModel, isLongAgo: IsLongAgo): void {
   checkRemembered(log, model, isLongAgo)
   for (const id of model.producers.keys()) {
@@ -39,8 +40,10 @@ export function recallProducers(log: Log, model: LogModel, isLongAgo: IsLongAgo)
 }
 
 /**
- * Where a power loss met a compaction, nothing but the producers tells what each of them took: the cleaner goes from
- * the start on, and what it has put in place is on the disk, so from one batch on all that is missing is lost.
+ * Works out which missing batches were lost in a power loss during compaction, and which were
+ * compacted away. Only the producer state can tell them apart. The cleaner works from the start of
+ * the log and its finished output is on disk, so from some batch on, all missing batches were lost.
+ * This function tries each possible boundary.
  */
 export function tellLost(
   log: Log,
@@ -97,9 +100,10 @@ function isAsKnown(entry: ProducerEntry, known: ModelProducer): boolean {
 }
 
 /**
- * Of a producer's batches a snapshot keeps the last (ProducerSnapshot), and a replay takes in those behind it
- * that stand in the log; five are kept (ProducerStateEntry.NUM_BATCHES_TO_RETAIN). So they are its own, in
- * order, and between two of them only those are missing that compaction took.
+ * Checks the batches cached for a producer. A snapshot keeps only the last batch
+ * (ProducerSnapshot), a replay adds the later ones in the log, and at most five are kept
+ * (ProducerStateEntry.NUM_BATCHES_TO_RETAIN). So the cached batches must be the producer's own and
+ * in order, and only compacted batches may be missing between them.
  */
 function checkSent({ producerId, epoch, batches }: ProducerEntry, model: LogModel): void {
   const say = () => `producer ${producerId} sent ${JSON.stringify(batches)}`
@@ -132,31 +136,35 @@ interface Circumstances {
   readonly isLongAgo: IsLongAgo
 }
 
-/** What the log must know of a producer that it has not forgotten. */
+/** Checks the state that the log must have for a producer that it cannot have forgotten. */
 function checkLeft(entry: ProducerEntry, known: ModelProducer, around: Circumstances): void {
   const { model, isLongAgo } = around
   const { producerId: id, batches } = entry
   same(`epoch of producer ${id}`, entry.epoch, known.epoch)
   const since = known.open?.first
-  // Of a transaction that began before the log's start only what is left is replayed.
+  // If a transaction began before the log start offset, only its remaining batches are replayed.
   const isCut = since !== undefined && since < model.knownFrom
   if (!isCut) same(`producer ${id} in a transaction since`, entry.currentTxnFirstOffset, since)
   const certainFrom = Math.max(model.knownFrom, model.cleanedTo)
-  // A marker whose transaction is compacted away goes too, and with it what it said.
+  // Once a transaction is compacted away, its marker is removed too, with its coordinator epoch.
   if (known.markedAt >= certainFrom && !isLongAgo(known.markedTimestamp)) {
     same(`marker of producer ${id}`, entry.coordinatorEpoch, known.coordinatorEpoch)
   }
   const newest = known.sent.at(-1)
   const hasSent = (newest?.lastOffset ?? -1) >= model.knownFrom
-  // An entry that expired before its last marker came is new since then.
+  // If the producer expired before its last marker, the marker created a new entry without batches.
   if (!hasSent || isLongAgo(known.sentTimestamp)) return
   same(`last batch of producer ${id}`, batches.at(-1)?.lastOffset, newest?.lastOffset)
 }
 
-/** Nothing of it is left to be replayed and a snapshot below the start goes (truncateAndReload), or it was silent
- * for producer.id.expiration.ms (isProducerExpired), but for an open transaction; one that began below the start
- * may not be known any more. Of a producer without a batch in its epoch compaction leaves a marker without its
- * record, which says nothing (ProducerAppendInfo.append). */
+/**
+ * Returns true if the log may have forgotten the producer, which can happen in three cases:
+ * 1. No batch is left to replay. Snapshots below the start offset are deleted (truncateAndReload).
+ * 2. It was idle for producer.id.expiration.ms (isProducerExpired) and has no open transaction.
+ *    An open transaction that began below the start offset may itself be forgotten.
+ * 3. It has no data batch in its epoch, and compaction left only an empty marker, which carries no
+ *    state (ProducerAppendInfo.append).
+ */
 function mayBeForgotten(
   { lastOffset, open, sent, timestamp }: ModelProducer,
   { knownFrom, cleanedTo }: LogModel,

@@ -1,6 +1,7 @@
-// Where a log starts after retention, by Kafka's rules: the oldest segment goes while retention.bytes are left
-// without it, then while its newest record is older than retention.ms; never one that is not written whole,
-// nor an active one that is empty. Sizes are the log's own: what a segment is, no model of records knows.
+// Computes the log start offset after retention, by Kafka's rules. The oldest segment is deleted
+// while at least retention.bytes remain without it, and then while its newest record is older than
+// retention.ms. A segment that is not fully written is never deleted, nor is an empty active
+// segment. Segment sizes come from the real log, because the model has no segments.
 import type { Log } from '../../../storage/log/log.ts'
 import type { LogLimits } from '../../../storage/segment/log-context.ts'
 import type { Segment } from '../../../storage/segment/segment.ts'
@@ -9,9 +10,9 @@ import type { LogModel } from './log-model.ts'
 export interface RetentionCheck {
   readonly limits: LogLimits
   readonly now: number
-  /** Segments of one call. */
+  /** The maximum number of segments to delete in one call. */
   readonly most: number
-  /** Of a segment without times: when its file was written last. */
+  /** Returns the file's modification time, which is used for a segment without timestamps. */
   readonly fileTimeOf: (segment: Segment) => number
 }
 
@@ -30,7 +31,7 @@ export function startAfterRetention(log: Log, model: LogModel, check: RetentionC
     (next < all.length - 1 || all[next]!.size > 0)
   while (mayGo() && bytes - all[next]!.size >= limits.retentionBytes) bytes -= all[next++]!.size
   const newest = (segment: Segment, end: number) => {
-    // Of a compacted segment the index may tell the time of a record that is gone.
+    // The index of a compacted segment may still have the timestamp of a removed record.
     const told = model.cleanedTo > segment.baseOffset ? segment.maxTimestamp() : undefined
     const time = told ?? newestIn(model, segment.baseOffset, end)
     return time >= 0 ? time : check.fileTimeOf(segment)

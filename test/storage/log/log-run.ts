@@ -1,6 +1,6 @@
-// One random life of a log beside its model: operations from a seed, faults of the file system, restarts, kills
-// and power failures, and what the partition layer keeps in checkpoint files. Knows how to ask; what the
-// answers have to be stands in log-model.ts and log-checks.ts.
+// Runs a seeded random workload on a log and its model, with file system faults, restarts, kills
+// and power losses. It also simulates the checkpoint files that the partition layer keeps. The
+// expected results are defined in log-model.ts and log-checks.ts.
 import { type Random, below, seededRandom } from '../../../base/random.ts'
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import { BatchView } from '../../../protocol/records/batch.ts'
@@ -39,26 +39,26 @@ import { checkProducers, recallProducers, tellLost } from './log-producer-checks
 import { startAfterRetention } from './log-retention-model.ts'
 import { expireSegments } from '../../../storage/log/retention.ts'
 
-/** Of one seed. */
+/** The number of steps per seed. */
 export const STEPS = 1000
 const EXPIRATION_MS = 3_600_000
 const DIRECTORY = '/logs/t-0'
 const CODECS = new Codecs()
 const HASH_SECRET = Uint8Array.from({ length: 16 }, (_, i) => i * 7)
-/** Bytes of a key in the cleaner's table, as in Apache Kafka. */
+/** The size of an entry in the cleaner's offset map, as in Apache Kafka. */
 const ENTRY_BYTES = 24
-/** Bytes of the table, and how many keys go into it: all, and few of the twelve. */
+/** Offset map sizes and how many keys each holds: all twelve keys, or only a few. */
 const TABLES = [
   { mapBytes: 1000 * ENTRY_BYTES, mostKeys: Infinity },
   { mapBytes: 3 * ENTRY_BYTES, mostKeys: 2 },
   { mapBytes: 7 * ENTRY_BYTES, mostKeys: 6 },
 ] as const
-/** One operation in so many meets a file operation that fails. */
+/** On average, a file operation fault is armed once in this many steps. */
 const FAULT_EVERY = 60
 
 const NO_FAULT: Decide = () => undefined
 
-/** Plays a seed; throws with its last steps. */
+/** Runs one seed. On failure, the error lists the last steps. */
 export function play(seed: number): void {
   const run = new LogRun(seed)
   const steps: string[] = []
@@ -82,21 +82,24 @@ class LogRun {
   readonly model = new LogModel()
   #files: FaultyFileSystem
   #clock: LifeClock
-  /** What the checkpoint files of the log directory say. */
+  /** The recovery point and log start offset in the log directory's checkpoint files. */
   #checkpoint = 0
   #startCheckpoint = 0
   #epoch = 0
   #held: checks.HeldRead[] = []
   #fault: Decide = NO_FAULT
   #faultMet = false
-  /** More than the end of the log may have changed. */
+  /** True if batches other than the last few may have changed. */
   #isChanged = true
   #shared: LogShared
-  /** A cleaning is under way, or ended in the middle: each batch is as before or as after. */
+  /** The cleaning that is running or was interrupted. Each batch is either unchanged or cleaned. */
   #compaction: Compaction | undefined
-  /** Before cuts that failed half-way: until the next sync a power loss may bring it back. */
+  /**
+   * The models from before truncations that failed partway. Until the next sync, a power loss may
+   * restore one of these states.
+   */
   #uncut: LogModel[] = []
-  /** Of these it may have brought one back. */
+  /** The states from `#uncut` that the last power loss may have restored. */
   #returned: LogModel[] = []
   readonly #isCompacted: boolean
   readonly #deleteRetentionMs: number
@@ -131,7 +134,7 @@ class LogRun {
     return name
   }
 
-  /** Closes the log: nothing of it may be left in memory. */
+  /** Closes the log and checks that it leaves no open files or cached bytes. */
   end(): void {
     for (const held of this.#held.splice(0)) checks.checkHeld(held)
     const { log, tail, clock } = this.kit
@@ -149,7 +152,7 @@ class LogRun {
     if (below(this.random, 2) === 0) this.flush()
   }
 
-  /** The transaction coordinator ends a transaction, or says so again. */
+  /** Writes a new or repeated transaction marker, as the transaction coordinator does. */
   mark(): void {
     const { random, model } = this
     const producerId = drawnProducer(random)
@@ -244,7 +247,10 @@ class LogRun {
     if (held !== undefined) this.#look(() => checks.checkHeld(held))
   }
 
-  /** A new leader notes its epoch before its first batch; a replica only with the batch. */
+  /**
+   * Bumps the leader epoch. A new leader records its epoch before its first batch, and a follower
+   * records it only with the batch.
+   */
   raiseEpoch(): void {
     const { model, random, kit } = this
     this.#epoch += 1 + below(random, 2)
@@ -257,10 +263,11 @@ class LogRun {
     const { model, random, kit } = this
     const first = model.indexOf(model.start)
     const chosen = first + below(random, model.batches.length - first + 1)
-    // Not behind a gap: nothing but a batch says at the next start that the log went on to there.
+    // Never truncate to the end of an offset gap. After a restart, only a batch could show that the
+    // log extended that far.
     const before = model.batches[chosen - 1]
     const offset = before === undefined ? model.start : before.last + 1
-    // A batch that reaches over the start of the log stays.
+    // Keep a batch that spans the log start offset.
     if (offset < model.start) return
     this.#dropHeld()
     const may = { left: offset, isCut: true }
@@ -327,7 +334,7 @@ class LogRun {
     this.#drop(expected)
   }
 
-  /** Cleans what may be cleaned, step by step, while the log is appended to and read. */
+  /** Cleans the cleanable range step by step, with appends and reads in between. */
   compact(): void {
     if (!this.#isCompacted) return
     const { kit, model } = this
@@ -384,12 +391,12 @@ class LogRun {
       else if (dice < 4) this.append()
       else if (dice === 5) this.holdRead()
       else if (dice === 6) this.releaseRead()
-      // The log failed, or the process: what is left was looked at.
+      // The log failed or the process crashed. The restart has already checked the remaining data.
       if (this.kit.log !== log) return 'gone'
     }
   }
 
-  /** The start of the log has moved: it is checkpointed, and then what is below it goes. */
+  /** Checkpoints a new log start offset, and then deletes the segments below it. */
   #drop(start: number): void {
     const { model, kit, random } = this
     model.deleteBefore(start)
@@ -434,19 +441,23 @@ class LogRun {
     const losesPower = below(random, 3) === 0
     const { epochs } = model
     if (losesPower) this.#losePower()
-    // What was made anew in memory is not written if nothing else was.
+    // Data that was rebuilt in memory is not written unless something else was, so an earlier
+    // report may be repeated.
     const wasWhole = kit.reports.length === 0
     kit.reports.length = 0
     this.#restart({ cleanShutdown: true, left: model.end })
     if (losesPower || this.#faultMet || !wasWhole) return
     checks.same('reports after a clean stop', JSON.stringify(kit.reports), '[]')
-    // Of an empty log nothing says whether the last epoch that it had is still the last.
+    // An empty log has no batch to confirm that its last epoch is still the latest.
     if (model.start === model.end) return
     const kept = epochs.filter(({ start }) => start < model.end)
     checks.same('epochs after it', JSON.stringify(model.epochs), JSON.stringify(kept))
   }
 
-  /** A kill leaves what was written, and as unsynced as it was: a power loss that follows takes it. */
+  /**
+   * Simulates a kill or a power loss. After a kill, written data survives but is still unsynced, so
+   * a later power loss can lose it.
+   */
   crash(): void {
     const { model, random, kit } = this
     this.#noteBackground()
@@ -466,7 +477,7 @@ class LogRun {
     this.crash()
   }
 
-  /** Judges as a leader does, and appends what is accepted. */
+  /** Validates a batch as a leader does, and appends it if it is accepted. */
   #append(batch: ModelBatch): void {
     const verdict = this.kit.log.producers.validate(new BatchView(batch.bytes), 'client')
     checks.checkVerdict(verdict, this.model.judge(batch))
@@ -479,7 +490,7 @@ class LogRun {
       const { log } = this.kit
       if (log.logEndOffset % 3 > 0) return log.append(bytes, 0, bytes.length, this.#epoch)
       const received = Buffer.from(bytes)
-      // What is read after its release is no batch any more.
+      // Overwrite the buffer on release, so that any later use of it is detected.
       const release = () => void received.fill(0xdd)
       log.appendKept(received, this.#epoch, { byteLength: bytes.length, release })
     }
@@ -490,14 +501,14 @@ class LogRun {
     return drawnLimits(this.random, { isCompacted: this.#isCompacted, hourMs: EXPIRATION_MS })
   }
 
-  /** A process with room for few open files and few indexes has to find its way without them. */
+  /** Sometimes sets low limits for open files and index memory, which the log must cope with. */
   #drawnShared(): LogShared {
     const openFiles = drawn(this.random, Infinity, Infinity, 2)
     const indexBytes = drawn(this.random, Infinity, Infinity, 300)
     return logShared(this.#files, { openFiles, indexBytes })
   }
 
-  /** A file operation soon, of this step, fails. */
+  /** Makes one of the first file operations of this step fail. */
   #armFault(): void {
     const { random } = this
     const at = below(random, 14)
@@ -517,7 +528,7 @@ class LogRun {
     this.#files.decide(NO_FAULT)
   }
 
-  /** What the model wants to know for itself meets no fault. */
+  /** Runs `look` with fault injection disabled, for reads that only the model needs. */
   #calmly<T>(look: () => T): T {
     this.#files.decide(NO_FAULT)
     const found = look()
@@ -525,7 +536,7 @@ class LogRun {
     return found
   }
 
-  /** A look at the log that may meet a fault: then it fails, and nothing else. */
+  /** Runs a read check. An injected fault may fail the read, but must have no other effect. */
   #look(look: () => void): void {
     try {
       look()
@@ -535,7 +546,10 @@ class LogRun {
     }
   }
 
-  /** True when it went well. After a fault the log has stopped; it is opened again, or goes on. */
+  /**
+   * Runs `work` and returns true if it succeeded. If a fault stopped the log, reopens or resumes it
+   * and returns false.
+   */
   #attempt(work: () => LogFailure | undefined | void, may: May = {}): boolean {
     const { log, clock } = this.kit
     let failure: LogFailure | undefined | void
@@ -565,7 +579,7 @@ class LogRun {
       if (below(random, 2) === 0 && this.#goesOn(left, may)) return
     }
     const next = below(random, 3)
-    // What is there now is what the page cache says; the disk may have all of before.
+    // The truncation may have reached only the page cache, so the disk may still have the old data.
     if (next < 2 && may.isCut === true) this.#uncut.push(model.copy())
     if (next === 0) log.abandon()
     else if (next === 1) this.#kill()
@@ -588,7 +602,10 @@ class LogRun {
     checks.same('a failed log refuses', isRefused, true)
   }
 
-  /** There is room again, and the same log serves on with what is in its files. */
+  /**
+   * Tries to resume the failed log from its files, as when disk space is freed. Returns true if it
+   * resumed.
+   */
   #goesOn(left: number, { start }: May): boolean {
     const { model, kit } = this
     const { log } = kit
@@ -604,7 +621,7 @@ class LogRun {
     checks.claim(isPossible, () => `goes on from ${logStartOffset} instead of ${model.start}`)
     model.deleteBefore(logStartOffset)
     this.#adopt(left)
-    // It may have to sync at once what was promised.
+    // The resumed log may immediately run a sync that was due.
     kit.clock.settle()
     this.#noteBackground()
     return true
@@ -622,7 +639,7 @@ class LogRun {
     this.#forgetProcess()
   }
 
-  /** What a process that is gone held. */
+  /** Discards the in-memory state of the process that died. */
   #forgetProcess(): void {
     this.#held = []
     this.#clock.isOver = true
@@ -649,13 +666,13 @@ class LogRun {
       this.#open(stop)
     } catch (error) {
       if (!(error instanceof LogFailure && this.#faultMet)) throw error
-      // The marker of a clean stop was removed by the start that failed.
+      // The failed start has already removed the clean shutdown marker.
       this.#calmDown()
       this.#open({ ...stop, cleanShutdown: false })
     }
     const { log } = kit
     const returned = checks.modelOf(log, [model, ...this.#returned.splice(0)])
-    // What comes back after a cut is not what was let go of at the start since then.
+    // Undoing a truncation does not restore records that were since deleted from the log's start.
     const lastStart = Math.max(model.start, returned.start)
     if (returned !== model) model.become(returned)
     const start = log.logStartOffset
@@ -666,7 +683,10 @@ class LogRun {
     this.#compaction = undefined
   }
 
-  /** As the broker: where a power loss took partition.metadata before the first sync, it is written again. */
+  /**
+   * Rewrites partition.metadata if a power loss removed it before the first sync, as the broker
+   * does.
+   */
   #claimDirectory(): void {
     const { memory } = this.kit
     if (memory.stat(DIRECTORY) === undefined) return
@@ -676,7 +696,10 @@ class LogRun {
     syncFile(memory, writePartitionMetadata(memory, DIRECTORY, TOPIC_ID))
   }
 
-  /** The log is what its files say: the model takes over what is left, once it knows that nothing is lost. */
+  /**
+   * After the log has reloaded its files, checks that no batch below `safeTo` was lost. Then makes
+   * the model adopt the remaining batches.
+   */
   #adopt(safeTo: number): void {
     const { model, kit } = this
     const { log } = kit
@@ -708,7 +731,10 @@ class LogRun {
     recallProducers(log, this.model, (timestamp) => this.#isLongAgo(timestamp))
   }
 
-  /** Of epochs that have no batch left a restart knows what the file says: no batch contradicts. */
+  /**
+   * Adopts the log's leader epochs. For an epoch with no batches left, a restart trusts the
+   * checkpoint file, because no batch can contradict it.
+   */
   #adoptEpochs(): void {
     const { log } = this.kit
     this.model.epochs = log.leaderEpochs.entries().map(({ epoch, startOffset: start }) => ({
@@ -735,7 +761,7 @@ class LogRun {
     this.#noteSynced()
   }
 
-  /** Syncs and writes of the log's own accord. */
+  /** Updates the model with the writes and syncs that the log did in the background. */
   #noteBackground(): void {
     const { model, kit } = this
     const { writtenEndOffset } = kit.log
@@ -764,18 +790,18 @@ class LogRun {
   }
 }
 
-/** A file that could not be closed is told by the next sync. */
+/** Returns true for a failure to close a file, which the next sync reports. */
 function isLate(failure: LogFailure | undefined): boolean {
   return failure !== undefined && /: close /.test(failure.message)
 }
 
-/** What a failure may leave of what was to be done. */
+/** The allowed outcomes of an operation that fails. */
 interface May {
-  /** What is below it stays. */
+  /** Records below this offset must survive. */
   readonly left?: number
-  /** The log may begin here instead. */
+  /** An alternative log start offset that is also acceptable. */
   readonly start?: number
-  /** What was to be cut off may come back after a power loss. */
+  /** True for a truncation. The truncated records may reappear after a power loss. */
   readonly isCut?: boolean
 }
 

@@ -1,4 +1,4 @@
-// Searches by time, with all of their steps at once.
+// Wraps the stepwise timestamp searches so that they run to completion in one call.
 import * as search from '../../../storage/log/time-search.ts'
 
 function whole<Found>(steps: Generator<void, Found>): Found {
