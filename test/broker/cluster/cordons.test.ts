@@ -34,7 +34,10 @@ async function cordon(link, configOperation: number, value: string | null): Prom
   return errorName(responses[0].errorCode)
 }
 
-/** The outcomes of a new topic, a new partition and a reassignment, each with a replica on broker 2. */
+/**
+ * Returns the outcomes of a new topic, a new partition and a reassignment, each with a replica on
+ * broker 2.
+ */
 async function assignmentsToBroker2(): Promise<string[]> {
   const link = bench.link(1)
   const request = (topic: object) => ({ topics: [topic], timeoutMs: 1000, validateOnly: true })

@@ -145,7 +145,8 @@ test('a dead letter is not appended while its topic has too few in-sync replicas
   await bench.until(() => letters.replicas.assignment.isr.length === 1)
   await acknowledge(accept, reject)
   await bench.pass(500)
-  // Each attempt would time out and leave a copy, which becomes visible with the follower's return.
+  // Each append would time out and leave a duplicate that becomes visible when the follower
+  // returns.
   expect(letters.log.logEndOffset).toBe(0)
   bench.boot(3)
   await bench.until(() => letters.highWatermark > 0)

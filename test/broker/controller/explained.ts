@@ -1,5 +1,6 @@
-// A metadata log of Apache Kafka, read again: each change of a partition in it has to be what our controller
-// writes for the event that the records around it tell of, or for the leader's word on who is in sync.
+// Replays a metadata log written by Apache Kafka. Each partition change in it must match what
+// Samsa's controller writes for the broker event in the neighboring records, or for an ISR change
+// requested by the leader.
 import { fenceExpiredBroker } from '../../../src/broker/controller/brokers.ts'
 import { keepsEligibleLeaders } from '../../../src/broker/controller/features.ts'
 import {
@@ -14,8 +15,10 @@ import { validators } from './harness.ts'
 
 type Change = Extract<MetadataRecord, { readonly name: 'PartitionChangeRecord' }>
 
-/** From when eligible leader replicas are kept: the changes that were compared, and those that nothing
- * explains, with what we would have written instead. */
+/**
+ * Compares every partition change made while eligible leader replicas are enabled. Returns the
+ * number compared, and each mismatch with the records that Samsa would have written instead.
+ */
 export function explain(records: readonly MetadataRecord[]): {
   readonly compared: number
   readonly unexplained: readonly string[]
@@ -59,7 +62,10 @@ function decisions(
   return byLeader === undefined ? ofBrokers : [...ofBrokers, byLeader]
 }
 
-/** Partitions change after a broker was unfenced, or has begun to stop. */
+/**
+ * Returns the partition changes that follow `record` if it unfences a broker or starts its
+ * controlled shutdown.
+ */
 function afterwards(state: MetadataState, record: MetadataRecord | undefined) {
   if (record?.name !== 'BrokerRegistrationChangeRecord') return []
   const { brokerId, fenced, inControlledShutdown } = record.value
@@ -67,7 +73,10 @@ function afterwards(state: MetadataState, record: MetadataRecord | undefined) {
   return inControlledShutdown === 0 ? [] : removeBrokerFromIsrs(state, brokerId, validators)
 }
 
-/** And before one is fenced, or comes back as a new process. */
+/**
+ * Returns the partition changes that precede `record` if it fences a broker or registers a new
+ * incarnation.
+ */
 function beforehand(state: MetadataState, record: MetadataRecord | undefined) {
   if (record?.name === 'RegisterBrokerRecord') {
     const { brokerId } = record.value
@@ -78,7 +87,10 @@ function beforehand(state: MetadataState, record: MetadataRecord | undefined) {
   return fenceExpiredBroker(state, record.value.brokerId, validators)
 }
 
-/** Without the directories, where Apache Kafka also writes those that stay as they are. */
+/**
+ * Formats a change for comparison. Omits the directories, because Apache Kafka also writes them
+ * when they are unchanged.
+ */
 function textOf({ version, value }: Change): string {
   const { isr, leader, leaderRecoveryState, eligibleLeaderReplicas: elr, lastKnownElr } = value
   return `v${version} ${JSON.stringify({ isr, leader, leaderRecoveryState, elr, lastKnownElr })}`

@@ -28,7 +28,9 @@ function apacheDirectory(files: Record<string, Buffer>, directoryId = 'xtSHvXVP-
   return kit
 }
 
-/** Partition 0 of a zero topic id without replicas, and no tagged field. */
+/**
+ * A PartitionRecord body for partition 0 with a zero topic ID, no replicas and no tagged fields.
+ */
 const PARTITION_V2_BODY = Buffer.concat([
   Buffer.alloc(4 + 16),
   Buffer.from([1, 1, 1, 1]),

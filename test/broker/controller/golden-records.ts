@@ -1,5 +1,6 @@
-// The metadata log of three nodes of Apache Kafka 4.4 with eligible leader replicas, a record a line, as
-// `npx tsx test/tools/eligible.ts --write` wrote it. Bytes are left out: nothing here needs them.
+// Reads the recorded metadata log of a three-node Apache Kafka 4.4 cluster with eligible leader
+// replicas. `npx tsx test/tools/eligible.ts --write` writes the file, one record per line. Byte
+// fields are omitted because no test needs them.
 import { readFileSync } from 'node:fs'
 import type { MetadataRecord } from '../../../src/broker/controller/records.ts'
 

@@ -1,4 +1,4 @@
-// A controller over a log in memory that commits at once: for tests of what it decides.
+// Runs a controller on an in-memory log that commits immediately, for tests of its decisions.
 import { Deadlines } from '../../../base/deadlines.ts'
 import { seededRandom } from '../../../base/random.ts'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
@@ -54,7 +54,7 @@ export class ControllerUnderTest {
   readonly host: StateMachineHost<ControllerTypes<number>>
   last: Published | undefined
   readonly clock = new VirtualClock()
-  /** How much of the metadata log a broker has. */
+  /** Returns the end offset of a broker's copy of the metadata log. */
   fetchedEnd: (brokerId: number) => number = () => Infinity
   #serial = 0
   #reply: ControllerReply | string | undefined
@@ -127,7 +127,7 @@ export class ControllerUnderTest {
     return this.publisher.image()
   }
 
-  /** Registers and unfences; gives the broker's epoch. */
+  /** Registers and unfences a broker, and returns its epoch. */
   startBroker(id: number, rack: string | null = null): number {
     const { brokerEpoch, errorCode } = this.call('registerBroker', registration(id, rack))
     if (errorCode !== 0) throw new Error(`registration: ${errorCode}`)

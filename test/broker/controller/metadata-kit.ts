@@ -1,4 +1,5 @@
-// A node's metadata on a crashable memory file system: started, killed and started again.
+// Runs a node's metadata log and controller on a crashable in-memory file system, so that tests can
+// start, kill and restart them.
 import { Deadlines } from '../../../base/deadlines.ts'
 import { seededRandom } from '../../../base/random.ts'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
@@ -30,9 +31,9 @@ export class MetadataKit {
   readonly deltas: ImageDelta[] = []
   metadata!: Metadata
   identity: OpenedIdentity | undefined
-  /** Logs that lack room. */
+  /** The logs that reported running out of disk space. */
   readonly starved: StarvedLog[] = []
-  /** When a sync in the background is over. */
+  /** Schedules the completion of a background file operation, such as a sync. */
   defer = (run: () => void): void => this.clock.endOfTurn(run)
   #seed = 1
 
@@ -46,7 +47,7 @@ export class MetadataKit {
     this.fs = this.memory
   }
 
-  /** Opens the directory, formatting it at first. */
+  /** Opens the data directory, and formats it on first use. */
   open(change: Partial<MetadataOptions> = {}, clusterId?: string): Metadata {
     const { fs, clock } = this
     const random = seededRandom(this.#seed++)
@@ -85,7 +86,7 @@ export class MetadataKit {
     return this.metadata
   }
 
-  /** Opens, registers and unfences. */
+  /** Opens the data directory, then registers and unfences the broker. */
   start(change: Partial<MetadataOptions> = {}): Metadata {
     const metadata = this.open(change)
     const codes: number[] = []
@@ -121,7 +122,7 @@ export class MetadataKit {
     return this.call('createTopics', request).topics[0]!.errorCode
   }
 
-  /** kill -9, or power loss where `survives` is not 'written'. */
+  /** Simulates kill -9, or a power loss if `survives` is not 'written'. */
   crash(survives: 'written' | 'synced' | 'torn' = 'written'): void {
     this.memory.crash(() => survives)
     this.clock.settle()
@@ -129,7 +130,7 @@ export class MetadataKit {
   }
 }
 
-/** The image as plain values, without what differs between incarnations and epochs. */
+/** Returns the image as plain values, without the fields that change across restarts. */
 export function essence(image: MetadataImage): unknown {
   return [...snapshotRecords(image)].map((record) => {
     if (record.name === 'RegisterBrokerRecord' || record.name === 'RegisterControllerRecord') {

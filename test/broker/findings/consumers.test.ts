@@ -1,4 +1,4 @@
-// The findings about consumers, and the lawful behaviour that looks similar.
+// Tests the findings about consumers, and that similar but correct behavior is not reported.
 import { beforeEach, describe, expect, test } from 'vitest'
 import { errors } from '../../../protocol/errors.ts'
 import { LIBRDKAFKA, type ScriptedClient, Wire } from './wire.ts'

@@ -1,4 +1,4 @@
-// The findings about producers and topic names, the limits, and the text for a terminal.
+// Tests the findings about producers and topic names, the limits, and the terminal output.
 import { beforeEach, describe, expect, test } from 'vitest'
 import { isTypo } from '../../../src/broker/findings/mistyped-topic.ts'
 import { MAX_PARTITIONS } from '../../../src/broker/findings/partitions.ts'
@@ -12,7 +12,7 @@ beforeEach(() => {
 })
 
 describe('two-partitioners', () => {
-  // The partitions of customer-0 to customer-7 among 3, as each client library chooses them.
+  // The partitions that each client library picks for keys customer-0 to customer-7, out of three.
   const MURMUR2 = [1, 0, 2, 1, 1, 0, 1, 1]
   const CRC32 = [1, 0, 0, 2, 0, 1, 2, 2]
   const FNV1A = [2, 1, 0, 2, 0, 2, 1, 0]

@@ -66,7 +66,7 @@ export class ScriptedClient {
     }
   }
 
-  /** Sends a request. Each takes a millisecond. */
+  /** Sends a request and advances the clock by one millisecond. */
   send(name: string, request: object, reply: object = { errorCode: errors.NONE }): this {
     const { detectors } = this.#wire
     const api = { name } as never

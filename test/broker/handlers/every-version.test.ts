@@ -1,9 +1,10 @@
-// Every handler can encode its response at every version that it serves: on a broker that is the active
-// controller, on a broker that forwards requests to it, and on the controller listener.
+// Checks that every handler can encode its response at every version that it serves: on a broker
+// that is the active controller, on a broker that forwards requests to it, and on the controller
+// listener.
 //
-// The writer rejects a value in a field that the version lacks, unless the schema marks the field as
-// ignorable. So the cluster is set up to have a value for each such field, the requests ask for every
-// optional part, and the test checks that some response really carried each of these fields.
+// The writer rejects a value in a field that the version lacks, unless the schema marks the field
+// as ignorable. So the cluster is set up to have a value for each such field, the requests ask for
+// every optional part, and the test checks that some response really carried each of these fields.
 import { beforeAll, expect, test } from 'vitest'
 import { ZERO_UUID } from '../../../base/uuid.ts'
 import { apiByKey, apis } from '../../../protocol/api/index.ts'
@@ -76,7 +77,7 @@ async function connection(port: number, user: string): Promise<RawLink> {
   return link
 }
 
-/** Sends a request of the set-up to each broker, and returns the response of one that accepts it. */
+/** Sends a setup request to each broker, and returns the response of one that accepts it. */
 async function accepted(name: string, version: number, fields: Fields): Promise<Fields> {
   const request = requestAbout(named(name), version, orders, fields)
   for (const port of BROKERS) {
@@ -99,7 +100,7 @@ beforeAll(async () => {
   orders = { topic: 'orders', topicId: ZERO_UUID, partition: 0 }
   await accepted('CreateTopics', 7, { numPartitions: -1, replicationFactor: -1, brokerIds: [1, 2] })
   orders = { ...orders, topicId: bench.metadata!.topicsByName.get('orders')!.id }
-  // From this level on, voters have directory ids.
+  // From this feature level on, voters have directory IDs.
   await accepted('UpdateFeatures', 2, { feature: 'kraft.version', maxVersionLevel: 1 })
   for (const [keyType, key] of ['g', 't', `g:${orders.topicId}:0`].entries()) {
     await accepted('FindCoordinator', 6, { keyType, coordinatorKeys: [key] })
@@ -121,7 +122,7 @@ beforeAll(async () => {
   }
 })
 
-/** The fields of the requests that reach the optional parts of a response. Each entry is one request. */
+/** Request fields that trigger the optional parts of a response. Each entry is one request. */
 function variantsOf({ name }: Api): (Fields & { place?: Place })[] {
   const quorum = { place: METADATA, leaderId: 1, candidateId: 1 }
   const member = { memberId: 'member', rebalanceTimeoutMs: 60_000 }
@@ -207,7 +208,8 @@ function addFilled(filled: Set<string>, kind: Kind, path: string, value: unknown
   }
 }
 
-// The test authenticates each of its connections with these two, and a connection does so only once.
+// The two SASL APIs are excluded. Each connection has already used them to authenticate, and can do
+// so only once.
 const served = [
   ...handlers.flatMap((handler) => BROKERS.map((port) => ({ handler, port }))),
   ...controllerHandlers.map((handler) => ({ handler, port: CONTROLLER })),
@@ -244,7 +246,7 @@ test.each(keys.map((key) => apiByKey(key)!))('$name responds at every version', 
   expect(unfilled.toSorted()).toEqual(excused.toSorted())
 })
 
-/** Makes the group stable, so that its static leader is told to skip the assignment when it returns. */
+/** Makes the group stable, so that its static leader gets skipAssignment when it rejoins. */
 async function sync(link: RawLink, joined: Fields | undefined): Promise<void> {
   if (joined?.errorCode !== errors.NONE) return
   const { memberId, generationId } = joined

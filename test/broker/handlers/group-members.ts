@@ -1,4 +1,5 @@
-// The requests of one group member, with what they need beyond their point.
+// Builds the requests of a single group member, with defaults for the fields that a test does not
+// care about.
 import { JoinGroup } from '../../../protocol/api/11-join-group.ts'
 import { SyncGroup } from '../../../protocol/api/14-sync-group.ts'
 import { joinGroup } from '../../../src/broker/handlers/11-join-group.ts'
@@ -17,7 +18,7 @@ export function joinBody(memberId = '') {
   }
 }
 
-/** A group g in generation 1 whose only member owns 'p0'; returns its member id. */
+/** Creates group g in generation 1 with one member that owns 'p0', and returns the member ID. */
 export function stableGroup(bench: GroupHarness): string {
   const { memberId } = bench.now(joinGroup, JoinGroup, 3, joinBody())
   const assignments = [{ memberId, assignment: Buffer.from('p0') }]

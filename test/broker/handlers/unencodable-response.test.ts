@@ -44,7 +44,7 @@ test('a controller keeps the connection of the broker that forwarded the request
   expect(bench.failures).toEqual([])
 })
 
-/** A response with one element in each list, and a value that no field can hold in each error code. */
+/** Returns a response with one element in each list of structs, and NaN in each error code. */
 function brokenResponse(kind: Kind, version: number): Record<string, unknown> {
   const present = kind.members()!.filter((member) => isPresent(member, version))
   return Object.fromEntries(

@@ -1,6 +1,7 @@
-// What every machine owes (docs/internals.md, Machines), run on any of them: under random
-// failing appends, delayed commits and lost tails, the hard state always equals the replay of the
-// log, no answer leaves before what its decide saw is committed, and no token is forgotten.
+// A conformance suite for the state machine contract (see "State machines" in docs/internals.md).
+// It injects random append failures, delayed commits and lost log tails, and checks that the hard
+// state always equals a replay of the log, that no response is sent before the records that its
+// `decide` call saw are committed, and that every request is answered or rejected.
 import { describe, expect, test } from 'vitest'
 import { Deadlines } from '../../../base/deadlines.ts'
 import { below, seededRandom, type Random } from '../../../base/random.ts'
@@ -12,9 +13,9 @@ import { seedsOf } from '../../support/seeds.ts'
 export interface ConformanceSubject<T extends StateMachineTypes> {
   machine(): StateMachine<T>
   image(): T['image']
-  /** A fresh token, unique for `serial`. */
+  /** Returns a token that is unique for `serial`. */
   token(serial: number): T['token']
-  /** Any legal input; it expects an answer exactly when `token` is used in it. */
+  /** Returns a random valid input. The input expects a response if and only if it uses `token`. */
   input(
     random: Random,
     token: T['token'],
@@ -46,7 +47,7 @@ interface Batch<RecordType> {
   readonly records: readonly RecordType[]
 }
 
-/** An in-memory log whose appends fail, whose commits lag and whose uncommitted tail gets lost. */
+/** An in-memory log with failing appends, delayed commits and loss of the uncommitted tail. */
 class UnreliableLog<RecordType> implements StateMachineLog<RecordType> {
   batches: Batch<RecordType>[] = []
   end = 0
@@ -63,7 +64,7 @@ class UnreliableLog<RecordType> implements StateMachineLog<RecordType> {
     records: readonly RecordType[],
   ): { firstOffset: number; lastOffset: number } | { failure: string } {
     if (below(this.#random, 12) === 0) return { failure: 'no space left' }
-    // A gap stands for control batches, which machines do not see.
+    // An offset gap simulates control batches, which state machines do not see.
     const firstOffset = this.end + below(this.#random, 2)
     this.batches.push({ firstOffset, records })
     this.end = firstOffset + records.length

@@ -1,4 +1,4 @@
-// Time that moves only when a test says so.
+// A clock that advances only when a test advances it.
 import type { Alarm, Clock } from '../../../base/clock.ts'
 
 export class ManualClock implements Clock {
@@ -29,12 +29,12 @@ export class ManualClock implements Clock {
     this.#turn.push(run)
   }
 
-  /** Ends the turn, and the turns that this begins. */
+  /** Runs the end-of-tick callbacks, including any that they schedule. */
   settle(): void {
     for (let run = this.#turn.shift(); run !== undefined; run = this.#turn.shift()) run()
   }
 
-  /** Time passes while nothing runs (a laptop sleeps): what was due meanwhile comes late. */
+  /** Jumps forward as if the machine had slept. Timers that were due in the meantime fire late. */
   suspend(ms: number): void {
     this.#now += ms
     this.#monotonic += ms

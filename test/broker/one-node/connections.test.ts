@@ -84,7 +84,7 @@ describe('pipelined requests', () => {
   test('a long chain of dependent requests gets its responses in order', () => {
     createTopic(link, 'letters')
     link.ask(FindCoordinator, 4, { coordinatorKeys: ['g'] })
-    // The link fails when a reply comes out of order.
+    // The link fails if a response arrives out of order.
     const checks = Array.from({ length: 9 }, (_, i) => round(i))
     bench.settle()
     for (const check of checks) check()

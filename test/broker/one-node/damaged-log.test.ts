@@ -1,5 +1,5 @@
-// Consumers of a damaged closed segment get an error that reaches the application: never an empty or
-// shorter log, and never an error that clients retry in silence.
+// Tests that consumers of a corrupt closed segment get an error that reaches the application. They
+// must never see an empty or shorter log, or an error that clients retry silently.
 import { describe, expect, test } from 'vitest'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
 import { OffsetCommit } from '../../../protocol/api/08-offset-commit.ts'
@@ -92,7 +92,7 @@ describe('a closed segment that is damaged while the broker runs', () => {
     ['higher', 7],
   ])('does not skip the records of a batch whose base offset became %s', async (_, offset) => {
     const bench = await withClosedSegment()
-    // Without entries in the index, which would disagree with the batch.
+    // This segment is too small for index entries, which would contradict the corrupt batch.
     createTopic(bench.link(), 'small')
     for (let i = 0; i < 10; i++) append(bench.link(), 'small', [`${i}`])
     await bench.settled(bench.broker().logs.roll('small'))

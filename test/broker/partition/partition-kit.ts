@@ -1,4 +1,4 @@
-// A topic and the settings of its partitions, for tests that are not about them.
+// A default topic and default partition settings, for tests that do not depend on their values.
 import type { TopicImage } from '../../../src/broker/controller/image.ts'
 import type { PartitionSettings } from '../../../src/broker/partition/settings.ts'
 import { COMPACTION, LIMITS } from '../../storage/log/log-kit.ts'
@@ -20,7 +20,7 @@ export const SETTINGS: PartitionSettings = {
   decompressedRecordMaxBytes: 2_147_483_639,
 }
 
-/** Topic `t`, led by node 1. */
+/** Returns topic `t` with `count` partitions, all led by node 1. */
 export function topicOf(id: string, count = 1): TopicImage {
   const partitions = Array.from({ length: count }, (_, index) => ({
     topicId: id,

@@ -113,7 +113,7 @@ test.each([
   }
   const isIntact = (found: readonly string[]) => found.map((value, i) => value === values[i])
   expect(isIntact(bench.valuesOnDisk(2, 't-0'))).toEqual([true, true, true])
-  // As the leader it serves them from its tail cache.
+  // Once broker 2 is the leader, it serves the records from its tail cache.
   await bench.stop(1)
   const partition = () => bench.node(2)!.parts!.partitions.get('t', 0)!
   await bench.until(() => partition().leads && partition().highWatermark === 3)

@@ -1,7 +1,8 @@
-// Metadata files as Apache Kafka wrote them (4.4.0, the bootstrap checkpoint by 4.3.1), recorded
-// once; what DumpLogSegments said of them is in the tests that use them.
+// Metadata files recorded from Apache Kafka 4.4.0 (the bootstrap checkpoint is from 4.3.1). The
+// tests that use them expect the contents that DumpLogSegments reported. "Level" means the level of
+// metadata.version.
 
-/** Offsets 0 to 7 of the log of a node with static voters, level 21: first start of 4.4.0. */
+/** Offsets 0 to 7 of the log after the first start of 4.4.0, with static voters at level 21. */
 export const STATIC_LOG = Buffer.from(
   [
     'AAAAAAAAAAAAAABPAAAAAQJdgZSTACAAAAAAAAABof5M9t8AAAGh/kz23///////////////////AAAAAToAAAAI',
@@ -47,7 +48,7 @@ export const STANDALONE_0_0 = Buffer.from(
   'base64',
 )
 
-/** Offsets 0 to 5 of the log that follows it. */
+/** Offsets 0 to 5 of the log that follows STANDALONE_0_0. */
 export const STANDALONE_LOG_START = Buffer.from(
   [
     'AAAAAAAAAAAAAACiAAAAAQLgYZSHACAAAAACAAABof5NEKcAAAGh/k0Qp///////////////////AAAAAzoAAAAI',

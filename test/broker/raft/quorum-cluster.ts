@@ -1,7 +1,8 @@
-// Nodes of a metadata quorum with their logs in memory, driven by chance: messages are late, lost,
-// doubled and reordered; nodes crash and lose what they had not synced. The rules are the ones of
-// src/broker/raft/quorum.ts, the logs are lists of epochs. Where voters change (KIP-853), leaders add and
-// remove them, and disks are replaced. After each event the promises of Raft are checked.
+// A randomized simulation of a metadata quorum. Messages are delayed, lost, duplicated and
+// reordered, and nodes crash and lose unsynced records. The nodes run the state transitions of
+// src/broker/raft/quorum.ts, and each log is an in-memory list of epochs. With dynamic voters
+// (KIP-853), leaders add and remove voters, and disks are replaced. Raft's safety properties are
+// checked after each event.
 import { type Random, below } from '../../../base/random.ts'
 import * as rules from '../../../src/broker/raft/quorum.ts'
 import type { DurableQuorum, LogEnd, Quorum } from '../../../src/broker/raft/quorum.ts'
@@ -12,13 +13,13 @@ import {
 } from '../../../src/broker/raft/quorum-rules.ts'
 import { isCaughtUp, voterChangeBlocker } from '../../../src/broker/raft/reconfiguration.ts'
 
-/** One object for all copies of a record. */
+/** A log record. All replicas share one object, so records can be compared by identity. */
 interface Entry {
   readonly epoch: number
   readonly voters?: Voters | undefined
 }
 
-/** Their directories by node id. */
+/** The voters' directory IDs by node ID. */
 type Voters = ReadonlyMap<number, string>
 
 interface Answer {
@@ -57,19 +58,19 @@ type Message = { readonly from: number; readonly to: number } & (
 )
 
 interface Node {
-  /** With the voters that its log names. */
+  /** `settings` combined with the current voter set from this node's log. */
   rules: QuorumRules
   settings: QuorumRules
-  /** What its disk was formatted with, where voters change. */
+  /** With dynamic voters, the voter set that the node's disk was formatted with. */
   firstVoters: Voters
   quorum: Quorum
   isUp: boolean
-  /** The records from `syncedLength` on a crash may take. */
+  /** A crash may lose the records from `syncedLength` on. */
   log: Entry[]
   syncedLength: number
   disk: DurableQuorum
   checkedUpTo: number
-  /** Of the fetch in flight: its reply is taken once, as over a connection. */
+  /** The ID of the fetch in flight. Its response is handled only once, as on a real connection. */
   fetchId: number
 }
 
@@ -82,7 +83,7 @@ export class QuorumCluster {
   now = 0
   readonly timeline: string[] = []
   readonly #random: Random
-  /** Some schedules are full of crashes, and in some a fetch brings one record at a time. */
+  /** These vary by seed: some runs have many crashes, and some fetch one record at a time. */
   readonly #crashShare: number
   readonly #mostRecords: number
   readonly #jumpShare: number
@@ -94,10 +95,12 @@ export class QuorumCluster {
   readonly #committed: Entry[] = []
   readonly #changes: boolean
   #disks = 0
-  /** How often voters were changed by a record that got committed. */
+  /** The number of committed voter set records. */
   changesCommitted = 0
 
-  /** `changes`: the log names the voters, which may be any of the nodes. */
+  /**
+   * If `changes` is true, voters are dynamic: the log defines them, and any node can become one.
+   */
   constructor(random: Random, voters: number, observers = 0, changes = false) {
     this.#random = random
     this.#changes = changes
@@ -142,7 +145,7 @@ export class QuorumCluster {
     return leaders.toSorted((a, b) => b.quorum.epoch - a.quorum.epoch)[0]
   }
 
-  /** One random event. */
+  /** Simulates one random event. */
   step(): void {
     if (this.#changes) {
       const change = this.#random.float()
@@ -166,7 +169,10 @@ export class QuorumCluster {
     } else this.#restart(node)
   }
 
-  /** No more faults: a leader is found, and what it appends is committed everywhere. */
+  /**
+   * Runs without faults until a leader is elected and its new records are committed on every node.
+   * Throws if that does not happen.
+   */
   heal(): void {
     for (const node of this.nodes) this.#restart(node)
     const before = this.#committed.length
@@ -198,7 +204,7 @@ export class QuorumCluster {
     if (!node.isUp) return
     node.isUp = false
     if (this.#changes) node.fetchId = 0
-    // Of what was not synced any prefix may have reached the disk.
+    // Any prefix of the unsynced records may have reached the disk.
     const kept = node.syncedLength + below(this.#random, node.log.length - node.syncedLength + 1)
     node.log.length = kept
     node.syncedLength = kept
@@ -216,7 +222,7 @@ export class QuorumCluster {
     this.#note(`${node.rules.nodeId} starts as ${quorum.role.name}`)
   }
 
-  /** As a driver carries a new state out. */
+  /** Applies a state transition as the real Raft driver would, and checks the invariants. */
   #move(node: Node, next: Quorum): void {
     const before = node.quorum
     node.quorum = next
@@ -242,7 +248,7 @@ export class QuorumCluster {
     return { ...own, isRemoved: hadVote && !isVoter(own) }
   }
 
-  /** A voter more or less, by a leader that may do so; perhaps one that no longer leads. */
+  /** Lets a leader add or remove one voter if it is allowed to. The leader may be a stale one. */
   #changeVoters(): void {
     const leaders = this.nodes.filter((node) => node.isUp && node.quorum.role.name === 'leader')
     const leader = leaders[below(this.#random, leaders.length)]
@@ -268,12 +274,15 @@ export class QuorumCluster {
     this.#append(leader, voters)
   }
 
-  /** The node that has this vote still has its disk. */
+  /** Returns true if voter `id` still has the directory that `voters` lists for it. */
   #hasDisk(id: number, voters: Voters): boolean {
     return this.nodes[id]!.settings.directoryId === voters.get(id)
   }
 
-  /** Only where every set of voters that may count keeps a majority with a disk. */
+  /**
+   * Replaces a node's disk, but only if a majority keeps its disks in every voter set that could
+   * take effect.
+   */
   #replaceDisk(id: number): void {
     const node = this.nodes[id]!
     const { length } = this.#committed
@@ -336,7 +345,7 @@ export class QuorumCluster {
     this.#move(node, rules.logSynced(node.rules, node.quorum, node.log.length))
   }
 
-  /** Sends what the state asks for, syncs, and fetches. */
+  /** Syncs the node's log, sends the requests that its state requires, and fetches. */
   #work(node: Node): void {
     if (!node.isUp) return
     if (!this.#changes || mustSyncBeforeAck(node.rules)) this.#sync(node)
@@ -363,7 +372,7 @@ export class QuorumCluster {
     this.#send({ kind: 'fetch', from: nodeId, directoryId, to, epoch, offset, last, id })
   }
 
-  /** A request replaces the one that a driver would still have in flight. */
+  /** Queues a message, replacing any in flight of the same kind, sender and recipient. */
   #send(message: Message): void {
     const { from, to, kind } = message
     const isSame = (one: Message): boolean =>
@@ -525,7 +534,10 @@ export class QuorumCluster {
     if (highWatermark === this.#committed.length) this.#checkElectable(highWatermark - 1)
   }
 
-  /** Of the voters that the leader's log names; one whose disk was replaced had the record. */
+  /**
+   * Checks that a majority of the voters in the leader's log have synced the record. A voter whose
+   * disk was replaced counts as having had it.
+   */
   #checkMajority({ rules: own }: Node, offset: number): void {
     const having = own.voters.filter((id) => {
       const { settings, log, syncedLength } = this.nodes[id]!
@@ -536,8 +548,10 @@ export class QuorumCluster {
     throw new Error(`record ${offset} is committed without a majority`)
   }
 
-  /** Whoever lacks a record that was just committed must not find a majority any more, whatever the
-   * others lose of what they have not synced. Else it takes a rare election to show it. */
+  /**
+   * Checks that a node without a newly committed record cannot win an election, even if the other
+   * nodes lose all unsynced records. Otherwise only a rare election would expose the violation.
+   */
   #checkElectable(offset: number): void {
     const durable = this.nodes.map(({ log, syncedLength }) => log.slice(0, syncedLength))
     const ends = durable.map(endOf)
@@ -565,7 +579,7 @@ function endOf(log: readonly Entry[]): LogEnd {
   return { epoch: log.at(-1)?.epoch ?? 0, offset: log.length }
 }
 
-/** The offset after the last record of `epoch` or of the last one before it. */
+/** Returns the offset after the last record whose epoch is at most `epoch`. */
 function endOfEpoch(log: readonly Entry[], epoch: number): number {
   return log.findLastIndex((record) => record.epoch <= epoch) + 1
 }

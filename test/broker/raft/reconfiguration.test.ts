@@ -16,7 +16,7 @@ function rulesWith(ids: readonly number[], votersOffset: number) {
   return { ...own, ...TIMES }
 }
 
-/** Node 1 leads alone; its log has ten records, the last of its own epoch. */
+/** Node 1 is the leader and only voter. Its log has ten records, and the last is from its epoch. */
 function leading() {
   const rules = rulesWith([1], 0)
   const opened = quorum.openQuorum(rules, NEW, { epoch: 1, offset: 9 }, at(0))

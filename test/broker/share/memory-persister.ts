@@ -1,5 +1,5 @@
-// The state of share partitions in memory, kept as the share coordinator keeps it. A test says when
-// an answer comes, and which call fails.
+// An in-memory persister that stores share partition state as the share coordinator does. Tests
+// control when responses arrive and which calls fail.
 import { errors } from '../../../protocol/errors.ts'
 import type {
   PersisterError,
@@ -22,9 +22,9 @@ interface Kept {
 export class MemoryPersister implements SharePersister {
   readonly #kept = new Map<string, Kept>()
   readonly #late: (() => void)[] = []
-  /** Answers wait for `answerNext` or `answerAll`. */
+  /** If true, responses are delayed until `answerNext` or `answerAll` is called. */
   isLate = false
-  /** The error of the next calls; NONE: they succeed. */
+  /** The error code for subsequent calls, or NONE to let them succeed. */
   failsWith: number = errors.NONE
   readonly writes: WriteShareState[] = []
 
@@ -64,7 +64,7 @@ export class MemoryPersister implements SharePersister {
     })
   }
 
-  /** False when no answer is due. */
+  /** Delivers the oldest delayed response. Returns false if there is none. */
   answerNext(): boolean {
     const next = this.#late.shift()
     next?.()
@@ -75,12 +75,12 @@ export class MemoryPersister implements SharePersister {
     while (this.answerNext());
   }
 
-  /** The leader is gone, and with it every answer on its way. */
+  /** Drops all delayed responses, as when the partition leader dies. */
   loseAnswers(): void {
     this.#late.length = 0
   }
 
-  /** The effect takes place at once, as it would where an answer is lost. */
+  /** Applies the call immediately, even if its response is delayed or later lost. */
   #answer(act: () => () => void): void {
     const answer = act()
     if (this.isLate) this.#late.push(answer)
@@ -98,7 +98,7 @@ export class MemoryPersister implements SharePersister {
   }
 }
 
-/** The newer batch wins where two overlap. */
+/** Merges `newer` into `batches`. The newer batch wins where they overlap. */
 function overlaid(batches: readonly StateBatch[], newer: StateBatch): StateBatch[] {
   const kept = batches.flatMap((batch) => {
     const parts: StateBatch[] = []

@@ -1,4 +1,4 @@
-// Names of the error codes that group scripts show.
+// The names that group scripts print for error codes.
 export const ERROR_NAMES: ReadonlyMap<number, string> = new Map([
   [-1, 'UNKNOWN_SERVER_ERROR'],
   [0, 'ok'],

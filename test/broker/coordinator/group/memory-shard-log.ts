@@ -1,14 +1,14 @@
-// A ShardLog in memory: batches back to back, stamped with offset and epoch as a partition does.
+// An in-memory ShardLog. Like a partition, it sets the offset and leader epoch of each batch.
 import { BatchView } from '../../../../protocol/records/batch.ts'
 import type { ShardLog } from '../../../../src/broker/coordinator/shard-log.ts'
 
 export class MemoryShardLog implements ShardLog {
   batches: Buffer[] = []
   epoch = 1
-  /** Batches up to here are committed; by default all are. */
+  /** The high watermark. If null, every readable batch is committed. */
   committed: number | null = null
   refuses = false
-  /** true: what is appended can be read after flush() only. */
+  /** If true, appended batches become readable only after flush(). */
   buffers = false
   #flushed = 0
 
@@ -41,7 +41,7 @@ export class MemoryShardLog implements ShardLog {
   }
 
   endOffset(): number {
-    // Tests also put batches in place as if they were there from before.
+    // Tests also add to `batches` directly, to simulate an existing log.
     return this.buffers ? this.#flushed : this.#logEnd()
   }
 

@@ -1,6 +1,7 @@
-// Plays a text of commands against a group shard and writes down what it answers and logs. A line
-// that begins with "> " is a command, one that begins with "#" a remark; everything else in the
-// file is what the last command caused. Member ids appear as m1, m2 ... in order of appearance.
+// Runs a script of commands against a group shard and prints its responses and log records. A line
+// that starts with "> " is a command, and one that starts with "#" is a comment. Every other line
+// is output of the preceding command. Member IDs appear as m1, m2 and so on, in order of
+// appearance.
 import { ZERO_UUID } from '../../../../base/uuid.ts'
 import type { Caller, GroupExchange } from '../../../../src/broker/coordinator/group/messages.ts'
 import { protocolRecord } from '../../../../src/broker/coordinator/group/protocol-record.ts'
@@ -10,7 +11,7 @@ import { ERROR_NAMES } from './error-names.ts'
 import { ShardHarness } from './shard-harness.ts'
 
 type Arguments = ReadonlyMap<string, string>
-/** Share and streams groups have tests of their own. */
+/** Scripts do not cover share and streams groups, which have their own tests. */
 type PlayedKind = Exclude<keyof GroupExchange, `${'share' | 'streams'}-${string}`>
 
 export function playScript(text: string): string {
@@ -208,7 +209,10 @@ class Player {
     return label ?? ''
   }
 
-  /** Compact: empty, zero and null fields are left out, errors have names, ids are labels. */
+  /**
+   * Formats a response compactly: omits empty, zero and null fields, and prints error names and
+   * member labels.
+   */
   #text(value: unknown): string {
     if (Array.isArray(value)) return `[${value.map((item) => this.#text(item)).join(' | ')}]`
     if (value instanceof Uint8Array) return `'${printable(value)}'`
@@ -285,7 +289,7 @@ function printable(bytes: Uint8Array): string {
   return bytes.length > 6 && bytes[0] === 0 ? 'subscription' : Buffer.from(bytes).toString()
 }
 
-/** ConsumerProtocolSubscription version 0. */
+/** Encodes a ConsumerProtocolSubscription of version 0. */
 export function subscription(topics: readonly string[]): Buffer {
   const head = Buffer.alloc(6)
   head.writeInt32BE(topics.length, 2)

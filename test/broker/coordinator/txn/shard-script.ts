@@ -1,6 +1,6 @@
-// Plays a text of commands against a transaction shard and writes down what it answers, logs and has
-// written elsewhere. Producer ids count from 100; each command about a producer speaks with the id
-// and epoch that this producer was last given, unless it names others.
+// Runs a script of commands against a transaction shard and prints its responses, its log records
+// and the transaction markers that it requests. Producer IDs start at 100. A command uses the ID
+// and epoch that its producer last received, unless it sets `id` or `epoch`.
 import { Deadlines } from '../../../../base/deadlines.ts'
 import { seededRandom } from '../../../../base/random.ts'
 import { errorName } from '../../../../protocol/errors.ts'
@@ -27,7 +27,7 @@ export const IMAGE: TxnImage = {
   maxBatchBytes: 1_048_588,
 }
 
-/** The commands with what came of each, ready to be compared with the file that they came from. */
+/** Returns the script with the actual output after each command, to compare with its file. */
 export function playScript(text: string): string {
   const script = new Script()
   const lines: string[] = []
@@ -109,7 +109,7 @@ class Script {
     return this.#lines
   }
 
-  /** As if the producer had come that far before this shard was loaded. */
+  /** Sets a producer's epoch by appending a record and reloading the shard. */
   #setEpoch(transactionalId: string, producerEpoch: number): void {
     const last = this.#records.findLast((record) => record.transactionalId === transactionalId)!
     this.#records.push({ ...last, value: { ...last.value!, producerEpoch } })

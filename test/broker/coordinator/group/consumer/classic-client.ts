@@ -1,5 +1,6 @@
-// A consumer of the classic protocol as the Java client is one. `eager` gives up everything before it
-// joins again; the cooperative one gives up what it is not to have, and then joins once more.
+// Simulates a Java consumer that uses the classic group protocol. An eager consumer revokes all its
+// partitions before it rejoins. A cooperative consumer revokes only the partitions that are no
+// longer assigned to it, and then rejoins.
 import { errors } from '../../../../../protocol/errors.ts'
 import {
   ConsumerProtocolAssignment,
@@ -18,11 +19,13 @@ type Owned = Map<string, number[]>
 interface Options {
   readonly isEager?: boolean
   readonly instanceId?: string
-  /** Its JoinGroup has version 0, which lacks the rebalance timeout. */
+  /** Sends JoinGroup version 0, which has no rebalance timeout. */
   readonly isOldest?: boolean
-  /** Sent for its second protocol in place of a subscription. */
+  /** The metadata to send for the second protocol instead of a subscription. */
   readonly secondMetadata?: Buffer
-  /** As a leader it gives these partitions, which the topic has not, to the first member. */
+  /**
+   * Nonexistent partitions that this consumer assigns to the first member when it is the leader.
+   */
   readonly invented?: readonly number[]
 }
 
@@ -31,7 +34,7 @@ export class ClassicClient {
   generation = -1
   connection = 1
   state: 'out' | 'joining' | 'joined' | 'in' = 'out'
-  /** As a ConsumerClient has them. */
+  /** The owned partitions as `topicId:partition`, as in ConsumerClient. */
   readonly owned = new Set<string>()
   #assignments: { memberId: string; assignment: Buffer }[] = []
   #life = 0
@@ -43,7 +46,7 @@ export class ClassicClient {
     this.#options = options
   }
 
-  /** The next request of its protocol. */
+  /** Sends the next request: JoinGroup, SyncGroup or Heartbeat. */
   step(): void {
     if (this.state === 'out') this.#join()
     else if (this.state === 'joined') this.#sync()
@@ -136,7 +139,7 @@ export class ClassicClient {
     this.forget()
   }
 
-  /** Its process is gone, and the next one knows nothing. */
+  /** Discards the membership and the owned partitions, as a process restart does. */
   forget(): void {
     this.#life++
     this.memberId = ''
@@ -166,10 +169,13 @@ function partitionsIn(assignment: Uint8Array): number[] {
   return assignedPartitions.flatMap(({ partitions }) => partitions)
 }
 
-/** Partitions of the topic that each leader shares out. */
+/** The number of partitions that a group leader assigns. */
 export const CLASSIC_PARTITIONS = 6
 
-/** What a member has goes to nobody else before it has given it up. */
+/**
+ * Computes the leader's assignment. A partition goes to a new owner only after its current owner
+ * has revoked it.
+ */
 function share(
   reply: JoinGroupResponse,
   { invented = [] }: Options,

@@ -1,5 +1,6 @@
-// A consumer of the new protocol as the Java client is one: it gives up partitions that it is not to
-// have, says so with its next heartbeat, and starts over when it is fenced.
+// Simulates a Java consumer that uses the consumer group protocol (KIP-848). It revokes partitions
+// that are no longer assigned to it, reports that in its next heartbeat, and rejoins when it is
+// fenced.
 import { errors } from '../../../../../protocol/errors.ts'
 import type { ConsumerHeartbeatResponse } from '../../../../../src/broker/coordinator/group/messages.ts'
 import type { ShardHarness } from '../shard-harness.ts'
@@ -11,7 +12,7 @@ export interface ConsumerOptions {
   readonly assignor?: string
   readonly groupId?: string
   readonly rebalanceTimeoutMs?: number
-  /** false: keeps revoked partitions until `giveUp` is called. */
+  /** If false, the consumer keeps revoked partitions until `giveUp` is called. */
   readonly isPrompt?: boolean
 }
 
@@ -19,10 +20,13 @@ export class ConsumerClient {
   memberId: string
   epoch = 0
   connection = 1
-  /** Such as `dG9waWM:3`: what it reads now. */
+  /** The owned partitions as `topicId:partition`, such as `dG9waWM:3`. */
   readonly owned = new Set<string>()
   #wanted: ReadonlySet<string> = new Set()
-  /** What the last heartbeat that arrived told. */
+  /**
+   * The partitions reported in the last successful heartbeat. If null, the next heartbeat sends all
+   * fields.
+   */
   #reported: string | null = null
   #topics: readonly string[] | null
   #hasNewTopics = false
@@ -41,7 +45,7 @@ export class ConsumerClient {
     this.#hasNewTopics = true
   }
 
-  /** The answer, or undefined when it got lost on the way. */
+  /** Sends a heartbeat and returns the response. With `isLost`, drops it and returns undefined. */
   heartbeat(isLost = false): ConsumerHeartbeatResponse | undefined {
     const { instanceId, assignor, pattern, rebalanceTimeoutMs = 60_000 } = this.#options
     const isJoining = this.epoch === 0
@@ -94,7 +98,7 @@ export class ConsumerClient {
     if ([...this.owned].every((one) => this.#wanted.has(one))) this.#start()
   }
 
-  /** Stops reading what it is not to have, and starts with the rest. */
+  /** Releases the revoked partitions and takes ownership of the assigned ones. */
   giveUp(): void {
     for (const one of this.owned) if (!this.#wanted.has(one)) this.owned.delete(one)
     this.#start()
@@ -116,7 +120,7 @@ export class ConsumerClient {
     return reply
   }
 
-  /** It reads nothing, and its next heartbeat joins. */
+  /** Drops all partitions and resets the epoch, so that the next heartbeat rejoins the group. */
   forget(): void {
     this.epoch = 0
     this.owned.clear()
@@ -144,7 +148,7 @@ function listed(owned: ReadonlySet<string>): { topicId: string; partitions: numb
   return Array.from(topics, ([id, partitions]) => ({ topicId: id, partitions }))
 }
 
-/** Heartbeats of all, a second apart, until nobody hears news any more. */
+/** Sends 20 rounds of heartbeats, one second apart, so that the assignment converges. */
 export function settle(bench: ShardHarness, consumers: readonly ConsumerClient[]): void {
   for (let round = 0; round < 20; round++) {
     for (const consumer of consumers) consumer.heartbeat()

@@ -1,4 +1,4 @@
-// Topics as a group shard sees them.
+// Builds the topic metadata that a group shard reads.
 import type { Uuid } from '../../../../../base/uuid.ts'
 import type {
   BrokerImage,
@@ -8,12 +8,12 @@ import type {
 import type { ClusterView } from '../../../../../src/broker/coordinator/group/shard-state.ts'
 import { NO_TOPICS } from '../shard-harness.ts'
 
-/** The same for each topic of that name. */
+/** Derives a deterministic topic ID from the name. */
 export function topicId(name: string): Uuid {
   return Buffer.from(name.padEnd(16, '.')).toString('base64url')
 }
 
-/** Topics by name with their numbers of partitions, in an image at `offset`. */
+/** Builds a cluster view at metadata offset `offset` from partition counts by topic name. */
 export function clusterOf(topics: Record<string, number>, offset = 1, rack = 'a'): ClusterView {
   const images = Object.entries(topics).map(([name, count]): TopicImage => {
     const partitions = Array.from({ length: count }, (_, index) => ({ index, replicas: [1] }))

@@ -1,5 +1,5 @@
-// One thread of a Kafka Streams application: it stops tasks that it is not to have, says so with
-// its next heartbeat, and starts over when it is fenced.
+// Simulates one thread of a Kafka Streams application. It stops tasks that are no longer assigned
+// to it, reports that in its next heartbeat, and rejoins when it is fenced.
 import { errors } from '../../../../../protocol/errors.ts'
 import type {
   StreamsHeartbeatReply,
@@ -26,7 +26,7 @@ export class StreamsClient {
   memberId: string
   epoch = 0
   endpointEpoch = -1
-  /** Such as 0_1: what it works on now. */
+  /** The owned task IDs by role, such as 0_1. */
   readonly owned: { readonly [Name in Role]: Set<string> } = {
     activeTasks: new Set(),
     standbyTasks: new Set(),
@@ -54,7 +54,7 @@ export class StreamsClient {
     return this.#options.processId ?? this.memberId
   }
 
-  /** `isLost`: the answer does not arrive. */
+  /** Sends a heartbeat. With `isLost`, the client acts as if the response never arrived. */
   heartbeat(
     extra: Partial<StreamsHeartbeatRequest> = {},
     { isLost = false } = {},
@@ -105,7 +105,7 @@ export class StreamsClient {
     return reply
   }
 
-  /** It has no tasks, and its next heartbeat joins. */
+  /** Drops all tasks and resets the epochs, so that the next heartbeat rejoins the group. */
   forget(): void {
     this.epoch = 0
     this.endpointEpoch = -1
@@ -151,7 +151,7 @@ const BLANK_HEARTBEAT: StreamsHeartbeatRequest = {
   shutdownApplication: false,
 }
 
-/** Heartbeats of all, a second apart, until nobody hears news any more. */
+/** Sends 20 rounds of heartbeats, one second apart, so that the assignment converges. */
 export function settle(bench: ShardHarness, clients: readonly StreamsClient[]): void {
   for (let round = 0; round < 20; round++) {
     for (const client of clients) client.heartbeat()

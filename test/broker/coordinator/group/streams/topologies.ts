@@ -1,4 +1,4 @@
-// Topologies as Kafka Streams sends them.
+// Builds topologies in the form that Kafka Streams sends to the coordinator.
 import type {
   Subtopology,
   Topology,
@@ -27,7 +27,7 @@ export function topologyOf(...subtopologies: Subtopology[]): Topology {
   return { epoch: 0, subtopologies }
 }
 
-/** Counts words: reads lines, regroups them by word, keeps the counts. */
+/** A word count topology. It reads lines, repartitions them by word and stores the counts. */
 export const WORD_COUNT = topologyOf(
   subtopology('0', { sourceTopics: ['lines'], repartitionSinkTopics: ['words'] }),
   subtopology('1', {
