@@ -1,4 +1,5 @@
-// A region of bytes in memory that is read as told: at once, or in the background by hand.
+// An in-memory ReadableRegion that counts its reads. Tests can delay its background reads and make
+// reads fail.
 import type { ReadableRegion } from '../../src/net/network.ts'
 
 export class FakeRegion implements ReadableRegion {
@@ -7,12 +8,12 @@ export class FakeRegion implements ReadableRegion {
   readonly mayWait: boolean
   readonly descriptor = -1
   readonly position = 0
-  /** End of the furthest read. */
+  /** The end position of the furthest read. */
   readsAhead = 0
-  /** How many reads were in the background, and how many not. */
+  /** `later` counts background reads, and `now` counts synchronous reads. */
   later = 0
   now = 0
-  /** Reads in flight that end by themselves unless `holds`. */
+  /** If true, background reads wait in `held` until the test runs them. */
   holds = false
   readonly held: (() => void)[] = []
   readonly #bytes: Buffer

@@ -1,4 +1,4 @@
-// A served port in a virtual world: what the tests of this folder stand on.
+// The shared fixture for network tests: a listener on an in-memory network with virtual time.
 import { Deadlines } from '../../base/deadlines.ts'
 import { VirtualClock } from '../../base/virtual-clock.ts'
 import { BufferPool } from '../../src/net/buffer-pool.ts'
@@ -27,12 +27,14 @@ export interface WorldOptions {
   readonly window?: MemoryNetworkOptions
   readonly budgetBytes?: number
   readonly maxPerHost?: number
-  /** max.connections; so many more may wait. */
+  /** `total` is max.connections, and `maxWaiting` more connections may wait for a slot. */
   readonly places?: { readonly total: number; readonly maxWaiting: number }
   readonly closed?: boolean
 }
 
-/** A request frame: API key, the body; the reply of the echo is the body. */
+/**
+ * Builds a request frame: a length prefix, the API key and the body, which echo handlers return.
+ */
 export function request(key: number, body: string): Buffer {
   const frame = Buffer.alloc(6 + Buffer.byteLength(body, 'latin1'))
   frame.writeInt32BE(frame.length - 4)
@@ -41,7 +43,7 @@ export function request(key: number, body: string): Buffer {
   return frame
 }
 
-/** A reply frame: a length prefix and the body. */
+/** Builds a response frame: a length prefix and the body. */
 export function reply(body: string): Buffer {
   const frame = Buffer.alloc(4 + Buffer.byteLength(body, 'latin1'))
   frame.writeInt32BE(frame.length - 4)
@@ -49,7 +51,7 @@ export function reply(body: string): Buffer {
   return frame
 }
 
-/** The bodies of the frames in `bytes`; the last one may be cut. */
+/** Returns the bodies of the frames in `bytes`. The last one may be incomplete. */
 export function bodies(bytes: Buffer): string[] {
   const found: string[] = []
   for (let at = 0; at + 4 <= bytes.length; at += 4 + bytes.readInt32BE(at)) {
@@ -105,7 +107,7 @@ export class World {
     if (options.closed !== true) world.listener.open()
     return world
   }
-  /** One more that counts its connections with the others. */
+  /** Binds another listener that shares the connection limits. */
   listen(name: string): Promise<Listener> {
     const address = { host: 'localhost', port: 0 }
     return Listener.bind({
@@ -128,7 +130,7 @@ export class World {
   }
 }
 
-/** A client without manners: sends what it likes, remembers what it gets. */
+/** A client that sends arbitrary bytes and records everything that it receives. */
 export class Raw {
   socket: Socket | null = null
   failure: Error | null = null
@@ -141,7 +143,7 @@ export class Raw {
     this.#clock = clock
   }
 
-  /** Sends in one go and lets everything settle. */
+  /** Sends the parts in one write and runs all pending ticks. */
   send(...parts: Buffer[]): void {
     this.socket!.send(parts)
     this.#clock.settle()

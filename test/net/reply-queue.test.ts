@@ -17,7 +17,7 @@ class Owner implements SlotOwner<Owner> {
     return slots
   }
 
-  /** The text of each part that can leave now. */
+  /** Returns the text of each part that is ready to be sent. */
   ready(): string[] {
     const { parts } = this.queue.takeReady()
     return (parts ?? []).map((part) => Buffer.from(part as Uint8Array).toString())

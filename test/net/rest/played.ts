@@ -1,10 +1,14 @@
-// Promises on virtual time, where Node's streams and HTTP take turns of their own in between.
+// Awaits promises on virtual time, with real event loop ticks in between for Node's streams and
+// HTTP.
 import assert from 'node:assert'
 import { setImmediate } from 'node:timers/promises'
 import type { VirtualClock } from '../../../base/virtual-clock.ts'
 import type { Socket, SocketEvents } from '../../../src/net/network.ts'
 
-/** Time moves only while nothing else does, and for ten minutes at most. */
+/**
+ * Awaits `promise`, and advances virtual time only while nothing else can run. Fails after ten
+ * virtual minutes.
+ */
 export async function played<Value>(clock: VirtualClock, promise: Promise<Value>): Promise<Value> {
   const state = { isDone: false }
   const finish = () => (state.isDone = true)
@@ -25,8 +29,8 @@ export function passed(clock: VirtualClock, ms: number): Promise<void> {
 }
 
 /**
- * The in-memory network has no half-close. Returns a function that tells the port that the client of
- * its newest connection has closed its sending side.
+ * The in-memory network has no half-close. Returns a function that notifies the port that the
+ * client of its newest connection has closed its sending side.
  */
 export function halfCloser(port: { accept(socket: Socket): SocketEvents }): () => void {
   const accept = port.accept.bind(port)
