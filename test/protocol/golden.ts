@@ -6,7 +6,7 @@ export interface GoldenCase {
   readonly version: number
   readonly case: string
   readonly bytes: Buffer
-  /** In our own form: bytes as Buffer, integers beyond 2^53 saturated. */
+  /** The value in Samsa's form: bytes are Buffers, and integers beyond 2^53 saturate. */
   readonly value: Record<string, unknown>
 }
 
@@ -36,10 +36,10 @@ export function goldenCases(message: string): readonly GoldenCase[] {
   })
 }
 
-/** The one member of Apache's classes that is on the wire in no version that 4.4 accepts. */
+/** The only field of Apache Kafka's classes that is in no version that 4.4 accepts. */
 const HISTORICAL = { message: 'ShareFetchRequest', member: 'partitionMaxBytes' }
 
-/** Our form of a value of the file; members named `without` are left out. */
+/** Converts a value from a golden file to Samsa's form, omitting fields named `without`. */
 function ours(value: unknown, without: string | undefined): unknown {
   if (value === null || typeof value !== 'object') return value
   if (Array.isArray(value)) return value.map((item) => ours(item, without))

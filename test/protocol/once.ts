@@ -1,6 +1,9 @@
 import type { Message } from '../../protocol/schema/message.ts'
 
-/** Makes the reader or writer of a version once: to compile it costs more than to read with it. */
+/**
+ * Caches the reader or writer for each message version, because compiling one costs more than using
+ * it.
+ */
 export function once<Made>(
   make: (message: Message, version: number) => Made,
 ): (message: Message, version: number) => Made {

@@ -1,5 +1,5 @@
-// Random values of any message, as a reader of the version would give them: fields that the version
-// lacks have their default.
+// Generates random values for any message, in the form that decoding a given version returns.
+// Fields that the version lacks have their default.
 import type { Random } from '../../base/random.ts'
 import { below } from '../../base/random.ts'
 import type { Kind, Member } from '../../protocol/schema/kind.ts'
@@ -71,7 +71,10 @@ const ALPHABETS = [
   ['🦊', 'a'],
 ]
 
-/** Short and long, ASCII and not, around the borders of one- and two-byte lengths. */
+/**
+ * Returns a short or long string, ASCII or not, so that both one-byte and two-byte length prefixes
+ * occur.
+ */
 function randomString(random: Random): string {
   const letters = ALPHABETS[below(random, ALPHABETS.length)]!
   const length = below(random, 10) === 0 ? 35 + below(random, 100) : below(random, 12)

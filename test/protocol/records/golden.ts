@@ -1,5 +1,5 @@
-// The batches that Apache Kafka's own classes built, and what those classes read back from them
-// (test/apache/golden/RecordBatches.java).
+// Loads the batches that Apache Kafka's own classes built, and the values that those classes read
+// back from them (see test/apache/golden/RecordBatches.java).
 import { readFileSync } from 'node:fs'
 
 export interface GoldenRecord {

@@ -101,7 +101,8 @@ describe('chunked decompression', () => {
 
   test('buffers twice the window size of a zstd frame plus one block', () => {
     const packed = Buffer.from(zstdEncode(Buffer.alloc(24 * MB, 'some text, ')))
-    // RFC 8878, 3.1.1.1.2: a window of 2^(10 + 11) bytes, which libzstd asks for at its default level.
+    // RFC 8878, 3.1.1.1.2: a window of 2^(10 + 11) bytes, which libzstd asks for at its default
+    // level.
     packed[5] = 11 << 3
     const { fault, output, room } = inPieces(ZSTD, packed, 24 * MB)
     expect([fault, output.length, room]).toEqual([undefined, 24 * MB, 5.25 * MB])
