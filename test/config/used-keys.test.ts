@@ -34,7 +34,10 @@ const literalsByFile = sources()
   })
 const named = new Set(literalsByFile.flatMap((literals) => [...literals]))
 
-/** A broker key is also used through the topic or group key that falls back to it, or that it bounds. */
+/**
+ * A broker key also counts as used if a used topic or group key falls back to it or is bounded by
+ * it.
+ */
 function isUsed(name: string): boolean {
   if (named.has(name)) return true
   const [, kind, rest] = /^group\.(\w+)\.(?:min|max)\.(.+)$/.exec(name) ?? []
