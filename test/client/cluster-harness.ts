@@ -1,4 +1,4 @@
-// A cluster on virtual time with the administrative operations that disturb clients.
+// Runs a cluster on virtual time, with helpers for the admin operations that disrupt clients.
 import assert from 'node:assert/strict'
 import { AlterClientQuotas } from '../../protocol/api/49-alter-client-quotas.ts'
 import { deleteTopics } from '../../src/client/admin.ts'

@@ -1,5 +1,5 @@
-// Brokers of a few lines over the real connection code, for the client's tests: every node knows
-// all topics, and serves the partitions it leads.
+// Minimal fake brokers on the real connection code, for client tests. Every node knows all topics
+// and serves the partitions that it leads.
 import { Deadlines } from '../../base/deadlines.ts'
 import { VirtualClock } from '../../base/virtual-clock.ts'
 import { Fetch } from '../../protocol/api/01-fetch.ts'
@@ -44,13 +44,13 @@ export class FakeCluster {
   readonly network = memoryNetwork(this.clock)
   readonly asked: string[] = []
   readonly topics = new Map<string, FakePartition[]>()
-  /** The highest ApiVersions that the nodes know. */
+  /** The highest version of ApiVersions that the nodes support. */
   apiVersionsMax = 4
-  /** Where the nodes say that they are; default: where they are. */
+  /** The address that all nodes advertise. By default, each advertises its real address. */
   advertised: { readonly host: string; readonly port: number } | undefined
-  /** Answers nothing at all. */
+  /** If true, no node responds. */
   isMute = false
-  /** As a frozen process: takes connections and answers nothing. */
+  /** A node that accepts connections but never responds, like a frozen process. */
   muteNode: number | undefined
   readonly #ports: number[] = []
 
@@ -70,7 +70,7 @@ export class FakeCluster {
     return partitions
   }
 
-  /** Lets virtual time run while `work` waits: promises settle between the turns. */
+  /** Advances virtual time until `work` settles, and lets promises run between ticks. */
   async run<T>(work: Promise<T>): Promise<T> {
     const state = { isDone: false }
     const finish = () => {
@@ -249,7 +249,7 @@ export class FakeCluster {
               errorCode: isLed ? 0 : errors.NOT_LEADER_OR_FOLLOWER,
               highWatermark: partition.end,
               abortedTransactions: null,
-              // The last batch is cut, as Kafka may cut it.
+              // The last batch is truncated, as it may be in a response from Kafka.
               records: isLed ? Buffer.concat([...from.slice(0, 2), ...cut(from[2])]) : null,
             }
           }),

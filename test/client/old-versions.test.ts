@@ -10,7 +10,9 @@ import { Peer } from '../../src/net/peer.ts'
 import { send, startHarness } from './cluster-harness.ts'
 
 const codecs = new Codecs()
-/** The highest versions of Produce, Fetch, ListOffsets, Metadata, the group APIs and CreateTopics. */
+/**
+ * The highest versions of Produce, Fetch, ListOffsets, Metadata, the group APIs and CreateTopics.
+ */
 const RELEASES = {
   '2.8': { 0: 9, 1: 12, 2: 6, 3: 11, 8: 8, 9: 7, 10: 3, 11: 7, 12: 4, 13: 4, 14: 5, 19: 7 },
   '1.0': { 0: 5, 1: 6, 2: 2, 3: 5, 8: 3, 9: 3, 10: 1, 11: 2, 12: 1, 13: 1, 14: 1, 19: 2 },
@@ -19,7 +21,10 @@ const RELEASES = {
 
 afterEach(() => void vi.restoreAllMocks())
 
-/** From now on links see these versions. Returns the requests that exceed them. */
+/**
+ * Makes the broker appear to support at most these versions. The returned list collects the
+ * requests that exceed them.
+ */
 function advertise(highest: Record<number, number>): string[] {
   const exceeding: string[] = []
   // oxlint-disable-next-line typescript/unbound-method -- both are called with their own `this`

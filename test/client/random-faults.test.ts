@@ -1,6 +1,7 @@
-// Producers and a consumer on virtual time, while topics are deleted, recreated and resized, leaders
-// move, and brokers restart, throttle and limit request sizes. When the faults have stopped, every
-// send has settled, and every acknowledged record that is still in its topic arrives exactly once.
+// Runs producers and a consumer on virtual time, while topics are deleted, recreated and resized,
+// leaders move, and brokers restart, throttle and limit request sizes. When the faults have
+// stopped, every send has settled, and every acknowledged record that is still in its topic arrives
+// exactly once.
 import assert from 'node:assert/strict'
 import { test } from 'vitest'
 import { below, randomOf } from '../../base/random.ts'
