@@ -1,4 +1,4 @@
-// A service of a compose file, as an engine would start it.
+// Reads a service from a Compose file, with the settings that a container engine starts it with.
 import path from 'node:path'
 import { runProgram } from '../kit/program.ts'
 
@@ -6,14 +6,14 @@ export interface Service {
   readonly environment: Readonly<Record<string, string>>
   readonly ports: readonly { readonly host: number; readonly container: number }[]
   readonly healthcheck: string | undefined
-  /** Files and folders of the host that it mounts. */
+  /** Host files and folders that are copied into the container's file system. */
   readonly mounts?: readonly { readonly from: string; readonly to: string }[]
-  /** undefined: that of the image. */
+  /** Defaults to the image's command. */
   readonly command?: readonly string[]
   readonly entrypoint?: string
-  /** Folders of the host that it shares: their content outlives the container. */
+  /** Host folders that are bind-mounted, so their content outlives the container. */
   readonly binds?: readonly { readonly from: string; readonly to: string }[]
-  /** Folders of the image that are mount points, as those of named volumes are. */
+  /** Image folders that get an empty tmpfs, so that they are mount points like named volumes. */
   readonly volumes?: readonly string[]
 }
 

@@ -1,5 +1,5 @@
-// One container: the image's file system with a process tree and a network of its own, and the user and
-// environment that the image names.
+// Runs one container without a container engine. It has the image's file system, user and
+// environment, and its own PID and network namespaces.
 import { chmodSync, cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { programOutput, runProgram, startProgram } from '../kit/program.ts'
@@ -11,13 +11,13 @@ const START_MS = 60_000
 
 export interface Container {
   line(pattern: RegExp): Promise<RegExpMatchArray>
-  /** Puts an executable file into it, as `docker cp` does. */
+  /** Writes an executable file into the container, as `docker cp` does. */
   write(file: string, text: string): Promise<void>
-  /** A shell command inside, such as a health check; rejects when it fails. */
+  /** Runs a shell command, such as a health check, in the container. Rejects if it fails. */
   run(command: string): Promise<void>
-  /** SIGTERM to its first process; resolves with the exit code. */
+  /** Sends SIGTERM to the container's PID 1, and resolves with the exit code. */
   stop(): Promise<number | null>
-  /** What an engine does after its patience: a shell as first process does not hear SIGTERM. */
+  /** Sends SIGKILL, as an engine does after its stop timeout. A shell as PID 1 ignores SIGTERM. */
   kill(): Promise<number | null>
 }
 
@@ -48,11 +48,11 @@ export function startContainer(
     ),
   ].join(' && ')
   const isolate = ['unshare', '--mount', '--pid', '--fork', '--kill-child']
-  // Not sh, which may drop variables on their way.
+  // Use bash, because sh may drop environment variables that have a hyphen in their name.
   const shell = ['bash', '-c', `${mounts} && exec "$@"`, 'sh']
   const words = [...enter, ...isolate, ...shell, ...inside, ...environment, ...command]
   const program = startProgram('ip', words, { logFile: path.join(root, 'tmp', 'container.log') })
-  /** With the first process of a tree all others end. */
+  /** Signals PID 1. When it exits, the kernel kills all other processes in the container. */
   const end = (signal: NodeJS.Signals): Promise<number | null> => {
     for (const first of childrenOf(program.pid)) process.kill(first, signal)
     return program.ended
@@ -80,9 +80,9 @@ export function startContainer(
   }
 }
 
-/** As an engine does it, but for changes, which stay in the copy. */
+/** Emulates a mount by copying. Unlike with a real mount, changes do not reach the host. */
 function mount(from: string, to: string, root: string): void {
-  // Within the image, where links lead elsewhere.
+  // Resolve the path in a chroot, because symbolic links point elsewhere outside the image.
   const folder = runProgram('chroot', [root, 'realpath', '-m', path.dirname(to)]).trim()
   mkdirSync(path.join(root, folder), { recursive: true })
   cpSync(from, path.join(root, folder, path.basename(to)), { recursive: true })

@@ -1,5 +1,5 @@
-// docker/Dockerfile built by buildah. Its base stands in for the official image of Node: Debian's
-// packages, kept in the cache, with the Node and npm of this machine.
+// Builds docker/Dockerfile with buildah. The base image is a cached substitute for the official
+// Node image, made from Debian's packages and this machine's Node and npm.
 import {
   existsSync,
   mkdtempSync,
@@ -15,11 +15,11 @@ import { cacheDir } from '../apache/libs.ts'
 import { runProgram } from '../kit/program.ts'
 
 export interface Image {
-  /** Its file system, in which one container at a time runs. */
+  /** The root of the image's file system. All containers run in it, without a copy of their own. */
   readonly root: string
   readonly environment: readonly string[]
   readonly command: readonly string[]
-  /** Volumes are empty again, and the files that containers edit as they were. */
+  /** Empties the volumes and restores the files that containers edit. */
   reset(): void
   remove(): void
 }
@@ -34,7 +34,7 @@ const EDITED = [
   '/usr/local/lib/node_modules/samsa/config/consumer.properties',
 ]
 
-/** Keeps the base from run to run, in the cache. */
+/** Builds the image. The base image stays in the cache between runs. */
 export function buildImage(): Image {
   const scratch = mkdtempSync(path.join(tmpdir(), 'samsa-container-'))
   const settings = path.join(scratch, 'storage.conf')
@@ -97,7 +97,7 @@ function assertHealthcheck({ User, Healthcheck }: Inspected['Docker']['config'])
   throw new Error(`the image runs as ${User}, with the health check ${JSON.stringify(Healthcheck)}`)
 }
 
-/** A small Debian with a user `node`, as the official images of Node have. */
+/** Returns a minimal Debian root file system with a `node` user, as in the official Node images. */
 function debian(): string {
   const made = path.join(cacheDir(), `debian-node-${process.version}`)
   if (existsSync(made)) return made
@@ -122,7 +122,7 @@ function debian(): string {
   return made
 }
 
-/** How npm of this machine reaches its registry. */
+/** Returns the npmrc lines that this machine's npm needs to reach its registry. */
 function npmSettings(): string {
   const settings = JSON.parse(runProgram('npm', ['config', 'ls', '--json'])) as Record<
     string,
@@ -134,7 +134,7 @@ function npmSettings(): string {
     .join('')
 }
 
-/** Where this machine gets its Debian packages. */
+/** Returns the URL of this machine's Debian mirror. */
 function mirror(): string {
   const found = /\bhttps?:\/\/\S+\/debian\b/.exec(runProgram('apt-get', ['indextargets']))
   if (found === null) throw new Error('apt-get knows no mirror of Debian: run apt-get update')

@@ -1,7 +1,8 @@
-// `npx tsx test/container/main.ts`: builds docker/Dockerfile without a container engine, and starts the
-// broker's service of ordinary compose files, and what Testcontainers' modules do, with the image in place
-// of theirs. kcat reaches each broker from its host and from another container. Needs root, buildah,
-// debootstrap, iproute2, kcat and python3-yaml.
+// `npx tsx test/container/main.ts [NAME...]` builds docker/Dockerfile without a container engine
+// and tests the image as a replacement for other Kafka images. It starts the broker service of
+// typical Compose files and replays the steps of the Testcontainers modules. kcat connects to each
+// broker from the host and from another container. Requires root, buildah, debootstrap, iproute2,
+// kcat and python3-yaml.
 import assert from 'node:assert/strict'
 import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -14,7 +15,7 @@ import { Networks } from './networks.ts'
 import { type Engine, SCENARIOS } from './scenarios.ts'
 import { MODULES } from './testcontainers.ts'
 
-/** Where another container reaches the service `broker` of a file; 9092 where nothing is said. */
+/** The port on which other containers reach `broker`, by Compose file (default: 9092). */
 const INSIDE: Readonly<Record<string, number>> = {
   'host-and-container': 19_092,
   kraft: 19_092,
@@ -23,7 +24,7 @@ const INSIDE: Readonly<Record<string, number>> = {
   'apache-ssl': 19_093,
   'confluent-sasl-ssl': 19_093,
 }
-/** How clients log in at those that ask for it. The certificate is no authority's. */
+/** Client properties for brokers that require TLS or SASL. No trusted CA signed the certificate. */
 const TLS = ['enable.ssl.certificate.verification=false']
 const USER = ['sasl.username=client', 'sasl.password=client-secret']
 const LOGINS: Readonly<Record<string, readonly string[]>> = {
@@ -36,7 +37,7 @@ const LOGINS: Readonly<Record<string, readonly string[]>> = {
   'testcontainers-scram': [...options('SASL_SSL', 'SCRAM-SHA-512'), ...TLS, ...USER],
   'testcontainers-scram-zookeeper': [...options('SASL_SSL', 'SCRAM-SHA-512'), ...TLS, ...USER],
 }
-/** What Bitnami's README has people type inside. */
+/** Returns the command that Bitnami's README tells users to run inside the container. */
 const toolOf = (role: string): string =>
   `kafka-console-${role}.sh --${role}.config /opt/bitnami/kafka/config/${role}.properties ` +
   '--bootstrap-server broker:9092 --topic inside'
@@ -44,7 +45,7 @@ const README = `echo hello | ${toolOf('producer')} && ${toolOf('consumer')} --fr
 const TYPED: Readonly<Record<string, string>> = { bitnami: README, 'bitnami-sasl': README }
 const READY = /Transitioning from RECOVERY to RUNNING/
 
-/** All where none is named. */
+/** The names of the checks to run (default: all). */
 const wanted = process.argv.slice(2)
 const isWanted = (name: string): boolean => wanted.length === 0 || wanted.includes(name)
 const image = buildImage()
@@ -105,7 +106,7 @@ async function check(
   inside: number,
   beside?: Service,
 ): Promise<void> {
-  // Before its broker: `depends_on` does not wait either.
+  // Start the registry before the broker, since `depends_on` does not wait for readiness either.
   registry = beside && startContainer(image, networks, beside, 'client')
   running = startContainer(image, networks, service)
   await running.line(READY)
@@ -118,7 +119,10 @@ async function check(
   done(name)
 }
 
-/** A schema that the host registers is found from the broker's container, also after a restart. */
+/**
+ * Registers a schema from the host, restarts the registry, and then fetches the schema from the
+ * broker's network namespace.
+ */
 async function servesSchemas(name: string, service: Service): Promise<void> {
   const { host, container } = service.ports[0]!
   const curl = ['curl', '-sS', ...(name in LOGINS ? ['-u', 'client:client-secret'] : [])]
@@ -140,7 +144,7 @@ async function servesSchemas(name: string, service: Service): Promise<void> {
   registry = undefined
 }
 
-/** A record that a client on the host sends is read by one in another container, and back. */
+/** Checks that a record produced on the host is consumed in another container, and vice versa. */
 async function reached(name: string, { ports }: Service, inside: number): Promise<void> {
   const stop = await networks.publish(ports)
   const host = `localhost:${ports[0]!.host}`
@@ -168,7 +172,10 @@ interface Client {
   read(address: string, topic: string): readonly string[]
 }
 
-/** The kcat of Debian logs in nowhere by SCRAM: it repeats another nonce than it was sent. */
+/**
+ * Returns kcat commands, or records.py commands for SCRAM. Debian's kcat cannot authenticate with
+ * SCRAM, because it replies with a different nonce than the one it received.
+ */
 function clientOf(login: readonly string[]): Client {
   if (!login.some((property) => property.includes('SCRAM'))) {
     const words = login.flatMap((property) => ['-X', property])

@@ -1,5 +1,6 @@
-// Three network namespaces joined by a bridge, as an engine lays them out: the host with the bridge, the
-// broker's container and a client's, which may be a schema registry. Everything is removed at the end.
+// Creates three network namespaces joined by a bridge, as a container engine does: the host, which
+// has the bridge, the broker's container, and a client's container, which may run a schema
+// registry. All of them are removed at the end of the run.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
@@ -15,7 +16,7 @@ const ADDRESSES: Readonly<Record<Side, string>> = {
   broker: '172.31.7.2',
   client: '172.31.7.3',
 }
-/** An engine's userland proxy: a published port of the host leads into the container. */
+/** Forwards published host ports to a container, like an engine's userland proxy. */
 const PROXY = `const net = require('node:net')
 let left = process.argv.length - 1
 for (const pair of process.argv.slice(1)) {
@@ -34,7 +35,7 @@ export class Networks {
     for (const side of ['host', 'broker', 'client'] as const) {
       ip('netns', 'add', this.name(side))
       this.#in(side, 'link', 'set', 'lo', 'up')
-      // `ip netns exec` lays these files over those of /etc.
+      // `ip netns exec` mounts these files over their counterparts in /etc.
       const files = path.join('/etc/netns', this.name(side))
       mkdirSync(files, { recursive: true })
       writeFileSync(path.join(files, 'hosts'), this.hosts(side))
@@ -56,7 +57,7 @@ export class Networks {
     return `${this.#prefix}-${side}`
   }
 
-  /** The host does not know the names of containers. */
+  /** Returns the content of /etc/hosts. The host cannot resolve container names. */
   hosts(side: Side): string {
     const containers =
       side === 'host' ? '' : `${ADDRESSES.broker} broker\n${ADDRESSES.client} schema-registry\n`
@@ -73,7 +74,7 @@ export class Networks {
     return () => proxy.kill('SIGKILL')
   }
 
-  /** A program of this machine, on that side. */
+  /** Runs one of this machine's programs in the network namespace of `side`. */
   run(side: Side, program: readonly string[], input?: string): Promise<string> {
     const command = ['netns', 'exec', this.name(side), ...program]
     return programOutput('ip', command, { timeoutMs: 60_000, ...(input && { input }) })

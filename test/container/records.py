@@ -1,5 +1,7 @@
-# One record with a newer librdkafka than kcat's: records.py write TOPIC NAME=VALUE... takes it from its input,
-# records.py read TOPIC NAME=VALUE... prints it. The pairs are properties of the client.
+# Produces or consumes one record with a newer librdkafka than kcat's.
+#   records.py write TOPIC NAME=VALUE...   produces the record from standard input
+#   records.py read TOPIC NAME=VALUE...    consumes the record and prints it
+# The NAME=VALUE pairs are client properties.
 import sys
 
 from confluent_kafka import Consumer, KafkaException, Producer

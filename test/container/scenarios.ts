@@ -1,5 +1,5 @@
-// Checks that need more than one start of one broker: volumes that outlive their container, clusters,
-// and containers in other roles.
+// Checks that need more than a single start of one broker: volumes that outlive their container,
+// clusters, and containers in other roles.
 import assert from 'node:assert/strict'
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
@@ -10,7 +10,7 @@ import type { Image } from './image.ts'
 
 export interface Engine {
   readonly image: Image
-  /** A folder of the host for volumes. */
+  /** A host folder in which volumes are created. */
   readonly scratch: string
   start(service: Partial<Service>): Container
 }
@@ -69,7 +69,10 @@ export const SCENARIOS: Readonly<Record<string, (engine: Engine) => Promise<void
     }
   },
 
-  /** Three brokers of a ZooKeeper compose file become one cluster with the variables that they print. */
+  /**
+   * Three brokers from a ZooKeeper-based Compose file form one cluster after they are restarted
+   * with the environment variables that they print.
+   */
   async 'zookeeper-cluster'(engine) {
     const startNode = (id: number, more = {}): Container =>
       engine.start({

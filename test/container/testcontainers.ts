@@ -1,5 +1,6 @@
-// What the Kafka modules of Testcontainers do with an image: an environment, a command that waits for a
-// script, the script that they copy in once the mapped port is known, and the line they wait for.
+// Describes how the Kafka modules of Testcontainers start an image: the environment, a command that
+// waits for a start script, the script that they copy in once the mapped port is known, and the log
+// line that they wait for.
 import path from 'node:path'
 import type { Service } from './compose.ts'
 
@@ -8,9 +9,9 @@ export interface Module {
   readonly service: Service
   readonly start: { readonly file: string; readonly text: string }
   readonly ready: RegExp
-  /** A shell command that it runs inside before clients come. */
+  /** A shell command that the module runs in the container before clients connect. */
   readonly afterwards?: string
-  /** The port for other containers; 9092 where nothing is said. */
+  /** The port on which other containers reach the broker (default: 9092). */
   readonly inside?: number
 }
 
@@ -32,7 +33,7 @@ const KRAFT = {
   KAFKA_CONTROLLER_QUORUM_VOTERS: '1@localhost:9094',
 }
 const RUNNING = /Transitioning from RECOVERY to RUNNING/
-/** The port that the engine chose for the one that clients use. */
+/** The host port to which the engine maps the client port. */
 const MAPPED = 33_001
 
 function waitingFor(file: string, shell = ''): string[] {
@@ -69,7 +70,7 @@ const FORMAT = 'kafka-storage format --ignore-formatted -t'
 const STORE = path.resolve(import.meta.dirname, '../security/stores/ec.p12')
 const ADD_USER = `${FORMAT} "${KRAFT.CLUSTER_ID}" -c /etc/kafka/kafka.properties --add-scram`
 
-/** The module for Node with a listener for SCRAM over TLS. Its shell is the first process. */
+/** Describes the Node module with a listener for SCRAM over TLS. Its shell runs as PID 1. */
 function withScram(name: string, mode: Record<string, string>, before: string): Module {
   const file = `/tmp/${name}.sh`
   const [entrypoint, ...command] = waitingFor(file)
@@ -96,7 +97,7 @@ function withScram(name: string, mode: Record<string, string>, before: string): 
         ),
       },
       mounts: [{ from: STORE, to: '/etc/kafka/secrets/server.keystore.pfx' }],
-      // The user has to be made in the directory that the broker then opens.
+      // The SCRAM user must be created in the data directory that the broker then opens.
       volumes: ['/var/lib/kafka/data'],
       ports: [{ host: MAPPED, container: 9096 }],
       healthcheck: undefined,
