@@ -1,7 +1,8 @@
-// `npx tsx test/tools/eligible.ts`: three brokers of Apache Kafka and then three of Samsa live through the
-// same story of eligible leader replicas (KIP-966). Both have to answer the same, and each change of a partition
-// that Apache Kafka writes has to be what our controller writes for the same event. `--write` keeps its records
-// for npm test. Needs Java 17 and Maven.
+// `npx tsx test/tools/eligible.ts` runs the same eligible leader replicas scenario (KIP-966) on
+// three Apache Kafka brokers and then on three Samsa brokers. The responses must match, and each
+// partition change that Apache Kafka writes must equal the one that Samsa's controller writes for
+// the same event. `--write` saves Apache Kafka's metadata records as the golden file for
+// `npm test`. Requires Java 17 and Maven.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -25,7 +26,7 @@ import { startComparedCluster, type ComparedCluster } from './compared-cluster.t
 
 const MIN = 'min.insync.replicas'
 const [TOPIC, BROKER] = [2, 4]
-/** Sessions of brokers end after nine seconds, and a machine may be slow. */
+/** Broker sessions expire after nine seconds, and the machine may be slow. */
 const MAX_WAIT_MS = 180_000
 
 const home = mkdtempSync(path.join(tmpdir(), 'samsa-eligible-'))
@@ -46,7 +47,7 @@ process.exit(problems.length === 0 ? 0 : 1)
 
 interface Told {
   readonly answers: readonly string[]
-  /** Each min.insync.replicas that was written, and whose eligible leaders were cleared. */
+  /** Each min.insync.replicas value written to the metadata log, and each ClearElrRecord. */
   readonly minimums: readonly string[]
   readonly records: readonly MetadataRecord[]
 }
@@ -106,7 +107,7 @@ async function live(cluster: ComparedCluster, tell: (line: string) => void): Pro
   ]
   await ask(cluster, (client) => client.send(CreateTopics, { topics }, { to: 'controller' }))
   await waitForState(/^1 leads, in sync 1,2;/)
-  // A clean stop, and then the leader is gone: the other one is eligible.
+  // The follower stops cleanly, and then the leader is killed. The follower is eligible to lead.
   await cluster.stop(2)
   await waitForState(/in sync 1; eligible 2;/)
   await cluster.kill(1)
@@ -114,7 +115,7 @@ async function live(cluster: ComparedCluster, tell: (line: string) => void): Pro
   await waitForState(/^2 leads/)
   await cluster.start(1)
   await waitForState(/in sync 1,2;/)
-  // Both die, one after the other: the last leader leads, and nobody before it is back.
+  // Both replicas are killed in turn. No leader is elected until the last leader is back.
   await cluster.kill(1)
   await waitForState(/in sync 2; eligible 1;/)
   await cluster.kill(2)
@@ -122,7 +123,7 @@ async function live(cluster: ComparedCluster, tell: (line: string) => void): Pro
   await waitForState(/^-1 leads/)
   await cluster.start(2)
   await waitForState(/^2 leads, in sync 1,2;/)
-  // Another minimum, and nobody is eligible any more.
+  // Changing min.insync.replicas clears the eligible leader replicas.
   await cluster.stop(1)
   await waitForState(/in sync 2; eligible 1;/)
   await alter(TOPIC, 'pair', '1')
@@ -143,7 +144,7 @@ async function described(cluster: ComparedCluster, name: string): Promise<string
   return `${leaderId} leads, in sync ${isr}; eligible ${eligibleLeaderReplicas}; last ${lastKnownElr}`
 }
 
-/** Of any broker that is there. */
+/** Calls `run` with a client of any reachable broker, and retries errors until the timeout. */
 async function ask<T>(cluster: ComparedCluster, run: (client: Client) => Promise<T>): Promise<T> {
   const bootstrap = cluster.addresses.map((address) => {
     const [host, port] = address.split(':')

@@ -1,6 +1,6 @@
-// `npx tsx test/tools/main.ts`: three brokers of Apache Kafka and three of Samsa are administrated with
-// Apache's own tools (steps.ts), and what these print is compared line by line, but for names and
-// times. Needs Java 17 and Maven.
+// `npx tsx test/tools/main.ts` administers three Apache Kafka brokers and three Samsa brokers with
+// Apache Kafka's tools (steps.ts). It compares the output line by line, ignoring addresses,
+// generated IDs and times. Requires Java 17 and Maven.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -19,13 +19,13 @@ const CLASSES: Readonly<Record<Tool, string>> = {
   produce: 'org.apache.kafka.tools.ConsoleProducer',
   consume: 'org.apache.kafka.tools.consumer.ConsoleConsumer',
 }
-/** For what another node does: a replica catches up, a broker is noticed to be gone. */
+/** Attempts for steps that wait on the cluster, such as for a replica to catch up. */
 const MAX_TRIES = 30
 
 const home = mkdtempSync(path.join(tmpdir(), 'samsa-tools-'))
 process.on('exit', () => rmSync(home, { recursive: true, force: true }))
 
-/** Files that were written, by what is in them. */
+/** Maps the content of each JSON file written so far to its path. */
 const files = new Map<string, string>()
 
 const clusters = [
@@ -47,7 +47,7 @@ for (const step of STEPS) {
 process.stdout.write(`${STEPS.length - failed} passed, ${failed} failed\n`)
 process.exit(failed === 0 ? 0 : 1)
 
-/** What is to be the same for both. */
+/** Runs a step, and returns the normalized output that is compared between the clusters. */
 async function run(step: Step, cluster: ComparedCluster): Promise<string> {
   if ('stop' in step) await cluster.stop(step.stop)
   else if ('kill' in step) await cluster.kill(step.kill)
@@ -66,7 +66,7 @@ async function run(step: Step, cluster: ComparedCluster): Promise<string> {
 function give(step: Extract<Step, { tool: Tool }>, cluster: ComparedCluster): Promise<Printed> {
   const servers = ['--bootstrap-server', cluster.addresses.slice(0, 2).join(',')]
   const words = step.words.map((word) => (word.startsWith('{') ? fileOf(word) : word))
-  // Some tools have a command of their own before the options.
+  // Some tools take a subcommand before their options.
   const all = words[0]!.startsWith('--')
     ? [...servers, ...words]
     : placed(step.tool, words, servers)
@@ -100,7 +100,7 @@ function comparable({ code, out, error }: Printed, cluster: ComparedCluster): st
     .replaceAll(`${home}/${cluster.name}`, 'HOME')
     .replace(/TopicId: \S+/g, 'TopicId: ID')
     .replace(/console-consumer-\S+/g, 'MEMBER')
-    // The coordinator is where chance has put its partition.
+    // The coordinator's broker depends on the random placement of its partition.
     .replace(/NODE\d\s+\(\d\)/, 'COORDINATOR')
     .replace(
       /^(LeaderId|LeaderEpoch|HighWatermark|MaxFollowerLag|MaxFollowerLagTimeMs): .*$/gm,
@@ -108,7 +108,7 @@ function comparable({ code, out, error }: Printed, cluster: ComparedCluster): st
     )
     .replace(/^\d\s+(\S+)\s+\d+\s+\d+\s+\d{13}\s+\d{13}\s+(?=Leader|Follower)/gm, 'N $1 ')
     .split('\n')
-    // The places in the code where an exception came from.
+    // Remove empty lines and stack traces.
     .filter((line) => line.trim() !== '' && !/^\s+at |^Caused by|^\s+\.\.\. \d+/.test(line))
   return [`exit ${code}`, ...lines.map((line) => line.trimEnd())].join('\n')
 }

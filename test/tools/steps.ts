@@ -1,16 +1,17 @@
-// What an administrator does with three brokers, in an order in which each step finds what it needs.
+// The administration steps that main.ts runs on three brokers. The order matters, because later
+// steps use the state that earlier ones create.
 
 export type Step =
-  /** Given to both clusters, and compared. */
+  /** Runs on both clusters, and the outputs are compared. */
   | { readonly tool: Tool; readonly words: readonly string[]; readonly input?: string }
-  /** Repeated until it prints that; then the last output is compared. */
+  /** Repeats until the output matches `until`. The last outputs are compared. */
   | { readonly tool: Tool; readonly words: readonly string[]; readonly until: RegExp }
-  /** A row of docs/differences.md: Samsa has to print that, whatever Apache Kafka does. */
+  /** A difference listed in docs/differences.md. Only Samsa's output is checked, with `ownWay`. */
   | { readonly tool: Tool; readonly words: readonly string[]; readonly ownWay: RegExp }
   | { readonly stop: number }
   | { readonly kill: number }
   | { readonly start: number }
-  /** Before it starts again. */
+  /** Empties a stopped node's data directory before it starts again. */
   | { readonly replaceDisk: number }
 
 export type Tool =
@@ -24,7 +25,7 @@ export type Tool =
   | 'produce'
   | 'consume'
 
-/** The words of a command; a word in the form of JSON becomes a file. */
+/** Builds a step. Each of `files` is written to a JSON file, whose path becomes an argument. */
 function step(tool: Tool, text: string, ...files: readonly object[]): Step & { words: string[] } {
   return { tool, words: [...text.split(' '), ...files.map((file) => JSON.stringify(file))] }
 }
@@ -97,7 +98,7 @@ export const STEPS: readonly Step[] = [
   step('groups', '--delete-offsets --group readers --topic lines'),
   step('groups', '--delete --group readers'),
   step('groups', '--describe --group readers'),
-  // The last replica in sync comes back without its records.
+  // The last in-sync replica comes back with an empty disk.
   step('topics', '--create --topic two --replica-assignment 2:3 --config min.insync.replicas=1'),
   { ...step('produce', '--topic two --request-required-acks all'), input: 'a\n' },
   { kill: 2 },
