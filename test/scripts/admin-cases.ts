@@ -1,4 +1,4 @@
-// The tools that look into a cluster and change it.
+// Cases for the admin tools that inspect and change a cluster.
 import type { Case } from './cases.ts'
 
 function of(tool: Case['tool']) {

@@ -1,4 +1,5 @@
-// What people type and scripts run, in an order in which each finds what it needs.
+// Defines the `Case` type, and cases for everyday topic, console and consumer group commands. The
+// order matters, because later cases use the state that earlier ones create.
 
 export interface Case {
   readonly tool:
@@ -24,16 +25,16 @@ export interface Case {
     | 'kafka-storage'
   readonly words: readonly string[]
   readonly input?: string
-  /** Without --bootstrap-server. */
+  /** Run the tool without --bootstrap-server. */
   readonly isAlone?: boolean
-  /** --bootstrap-server follows the other words. */
+  /** Put --bootstrap-server after the other arguments. */
   readonly serverLast?: boolean
   readonly comparesError?: boolean
-  /** The warnings that Apache's tool logs are compared, without time and class. */
+  /** Also compare logged warnings, without their timestamps and class names. */
   readonly comparesWarnings?: boolean
-  /** Both tools ask the same broker: they print its ids and times. */
+  /** Run both tools against the same broker, because the output has its IDs and timestamps. */
   readonly onFirstBroker?: boolean
-  /** The lines come in any order. */
+  /** Ignore the order of the output lines. */
   readonly isUnordered?: boolean
 }
 

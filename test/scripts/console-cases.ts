@@ -1,4 +1,5 @@
-// What the console tools read, print and commit, where a reset leads, and subscriptions to metrics.
+// Cases for what the console tools read, print and commit, for offset resets, and for client
+// metrics subscriptions.
 import { stringHash } from '../../base/java-map.ts'
 import type { Case } from './cases.ts'
 
@@ -25,7 +26,10 @@ function send(topic: string, input: string, ...properties: readonly string[]): C
 const HEADERS = 'parse.headers=true'
 const SHOWN = ['headers', 'key', 'epoch'].map((name) => `--formatter-property print.${name}=true`)
 const FORMATTER = '--formatter org.apache.kafka.tools.consumer.'
-/** The partition of __consumer_offsets that keeps the group; in the others the readers' own groups write. */
+/**
+ * The __consumer_offsets partition of the group `away`. The console consumers' own groups write to
+ * other partitions.
+ */
 const OF_AWAY = stringHash('away') % 50
 const LONG = 'a-topic-with-a-name-of-many-letters'
 const RESET = '--reset-offsets --group away --dry-run'

@@ -1,5 +1,5 @@
-// Feature levels of releases, of a cluster and of new directories. Here Apache's tools know the levels of
-// Apache Kafka 4.4.0.
+// Cases for the feature levels of releases, of a cluster and of newly formatted directories. For
+// these cases, Apache's tools run with the feature levels of Apache Kafka 4.4.0.
 import type { Case } from './cases.ts'
 
 const ERROR = { comparesError: true }

@@ -1,4 +1,4 @@
-// kafka-consumer-groups on groups of both protocols, whose members group-members.ts keeps there.
+// Cases for kafka-consumer-groups, on the classic and consumer groups from group-members.ts.
 import type { Case } from './cases.ts'
 
 function groups(text: string, more: Partial<Case> = {}): Case {

@@ -1,5 +1,5 @@
-// Groups for the tools to look at, the same on each broker that is asked for: members choose their own ids
-// where the protocol lets them.
+// Creates the consumer groups that the tools inspect. The groups are the same on every broker,
+// because members choose their own IDs if the protocol allows it.
 import { systemClock } from '../../base/clock.ts'
 import { CreateTopics } from '../../protocol/api/19-create-topics.ts'
 import {
@@ -18,7 +18,7 @@ const TOPICS = { orders: 3, pay: 2 }
 const ORDERS = { topics: ['orders'] }
 const HEARTBEAT_MS = 1000
 
-/** They stay until the process ends. */
+/** Creates the groups. Their active members keep sending heartbeats until the process exits. */
 export async function startMembers(port: number): Promise<void> {
   const connect = (clientId: string): Promise<Client> =>
     connectClient({
@@ -48,7 +48,7 @@ export async function startMembers(port: number): Promise<void> {
   const pattern = { memberId: 'member-4', topics: { pattern: 'p.*' } }
   await join(await connect('matching'), 'pattern', pattern)
   await joinClassic(await connect('old'), 'old')
-  // A group of the newer protocol takes in members of the older one.
+  // A group that uses the consumer protocol also accepts classic members.
   await join(await connect('new'), 'mixed', { memberId: 'member-5', ...ORDERS })
   await joinClassic(await connect('old'), 'mixed')
   for (const group of ['modern', 'fixed', 'pattern', 'old', 'mixed']) await settled(client, group)

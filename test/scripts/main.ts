@@ -1,6 +1,8 @@
-// `npx tsx test/scripts/main.ts [LIST [WORDS]]`: each command of the lists of cases, or each with these words, is given to
-// Apache Kafka's tool on one broker and to the script of bin/ on another, and what they print is compared line by line.
-// The lists are clients, console, admin, features, security, groups, shares and streams; startup runs startup.ts. Needs Java 17 and Maven.
+// `npx tsx test/scripts/main.ts [LIST [WORDS]]` compares the scripts in bin/ with Apache Kafka's
+// tools. It runs each case with Apache's tool on one broker and with Samsa's script on another, and
+// compares the output line by line. WORDS selects the cases whose arguments contain that text. LIST
+// is clients, console, admin, features, security, groups, shares or streams, or startup to run
+// startup.ts. Requires Java 17 and Maven.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -42,20 +44,20 @@ const CLASSES = {
   'kafka-features': 'org.apache.kafka.tools.FeatureCommand',
   'kafka-storage': 'kafka.tools.StorageTool',
 } as const
-/** What these print is in the jars, not in the broker's answers. */
+/** The output of these tools depends on their jars, so they run with the newest release's jars. */
 const NEWEST: readonly Case['tool'][] = ['kafka-features', 'kafka-storage']
 
 interface Printed {
   readonly code: number | null
   readonly out: string
-  /** The first line of the standard error: what follows is a table of options, or a stack. */
+  /** The first line of standard error. The rest is a table of options or a stack trace. */
   readonly error: string
 }
 
 const scratch = mkdtempSync(path.join(tmpdir(), 'samsa-scripts-'))
 process.on('exit', () => rmSync(scratch, { recursive: true, force: true }))
 
-/** What a word of a command stands for: a file with this content. */
+/** An argument with one of these names is replaced by the path of a file with this JSON content. */
 const FILES: Readonly<Record<string, unknown>> = {
   OFFSETS: { partitions: [{ topic: 'pay', partition: 0, offset: 1 }], version: 1 },
   MOVES: { version: 1, partitions: [{ topic: 'pay', partition: 0, replicas: [1] }] },
@@ -64,14 +66,14 @@ const FILES: Readonly<Record<string, unknown>> = {
 for (const [name, content] of Object.entries(FILES)) {
   writeFileSync(path.join(scratch, name), JSON.stringify(content))
 }
-/** Offsets of one group, and of two. */
+/** CSV files for --from-file, with the offsets of one group or of two. */
 const PLANS = {
   PLAN: 'orders,0,2\norders,1,1000\n',
   LINES: 'lines,0,1\nlines,1,1000\n',
   PLANS: 'idle,orders,2,1\nother,pay,0,2\n"other",pay,1,0\n',
 }
 for (const [name, text] of Object.entries(PLANS)) writeFileSync(path.join(scratch, name), text)
-/** Who may do everything on the brokers that ask for a login. */
+/** The login module and credentials of the super user on the brokers that require SASL. */
 const MODULE = 'org.apache.kafka.common.security.plain.PlainLoginModule required'
 const ADMIN = `username="admin" password="secret"`
 writeFileSync(
@@ -80,7 +82,7 @@ writeFileSync(
 )
 const NAMED = [...Object.keys(FILES), ...Object.keys(PLANS), 'ADMIN']
 
-/** Configurations with a directory of their own for each side, to be formatted. */
+/** Node configurations for `kafka-storage format`. Each side gets its own data directories. */
 const NODES = {
   STATIC: 'quorum.voters=1@',
   NEWEST: 'quorum.voters=1@',
@@ -150,14 +152,16 @@ async function samsa(name: string, port: number, set: readonly string[]): Promis
   return `localhost:${port}`
 }
 
-/** Both tools ask Apache Kafka. */
+/**
+ * Starts Apache Kafka with consumer groups. Both tools run against Apache Kafka for these cases.
+ */
 async function withMembers(): Promise<string> {
   const { bootstrap } = await startApache({ heapMegabytes: 256 })
   await startMembers(bootstrap.port)
   return `localhost:${bootstrap.port}`
 }
 
-/** Apache's tool asks Apache Kafka, and the script of bin/ asks Samsa. */
+/** Starts a broker with streams groups: Apache Kafka for Apache's tool, Samsa for the script. */
 async function withStreams(name: string): Promise<string> {
   const config = { 'group.streams.initial.rebalance.delay.ms': '0' }
   if (name === 'apache') {
@@ -172,8 +176,10 @@ async function withStreams(name: string): Promise<string> {
   return address
 }
 
-/** Brokers with logins, ACLs and delegation tokens: here it is Apache's tool on Apache Kafka, and the
- * script of bin/ on Samsa. */
+/**
+ * Starts a broker with SASL, ACLs and delegation tokens: Apache Kafka for Apache's tool, and Samsa
+ * for the script in bin/.
+ */
 async function secured(name: string): Promise<string> {
   const config = {
     'listener.security.protocol.map': 'CONTROLLER:PLAINTEXT,PLAINTEXT:SASL_PLAINTEXT',
@@ -208,7 +214,7 @@ async function run(one: Case, address: string, isApache: boolean): Promise<Print
   const all = one.serverLast ? [...given, ...server] : [...server, ...given]
   const { code, out, error } = await printedBy([...command, ...all], input)
   const first = one.comparesError ? error.trimStart().split('\n')[0]! : ''
-  // Without a configuration Java logs to the ordinary output.
+  // Without a Log4j configuration, Apache's tools log to standard output.
   const logged = /^.*\bWARN (?:\S+ - )?(.*)\n/gm
   const warnings = one.comparesWarnings ? [...(error + out).matchAll(logged)] : []
   const rest = one.comparesWarnings ? out.replace(logged, '').trimStart() : out
@@ -230,11 +236,11 @@ function sorted(text: string): string {
     .join('\n')
 }
 
-/** What differs from broker to broker is left out. */
+/** Masks or removes the parts of the output that differ from broker to broker. */
 function comparable(text: string, address: string): string {
   return (
     text
-      // Some are as long as an id.
+      // Remove generated group names first, because some are 22 characters long, like an ID.
       .replace(/^console-consumer-\d+\n/gm, '')
       .replaceAll(address.replace('localhost', '127.0.0.1'), 'ADDRESS')
       .replaceAll(address, 'ADDRESS')
@@ -245,17 +251,17 @@ function comparable(text: string, address: string): string {
       .replace(/TopicId: \S+/g, 'TopicId: ID')
       .replace(/^\S{22}$|(?<=directory\.id=)\S{22}/gm, 'ID')
       .replace(/Epoch: \d+$/gm, 'Epoch: OFFSET')
-      // Of delegation tokens: id, secret and times.
+      // Mask the ID, HMAC and timestamps of delegation tokens.
       .replace(/tokenId : \S{22}/g, 'tokenId : ID')
       .replace(/^\S{22} {1,}\S{86}==/gm, 'ID HMAC')
       .replace(/\d{4}-\d\d-\d\dT\d\d:\d\d/g, 'MINUTE')
       .replace(/CreateTime:\d+/g, 'CreateTime:TIME')
-      // Of members in the classic protocol.
+      // Mask the generated IDs of classic members.
       .replace(/\b(old-)[0-9a-f-]{36}/g, '$1ID')
       .replace(/(?<=^mixed +)[\w-]{22}(?= )/gm, 'ID')
-      // Samsa's broker says more than Apache's.
+      // Samsa adds a suggestion that Apache Kafka's message does not have.
       .replace(/ \(did you mean .*\)/, '')
-      // Java has them in another order each time.
+      // Apache's tools list these values in a different order on each run.
       .replace(
         /(?<=^Invalid state list .* are: |one of the following scenarios: |takes one of these options: ).*/gm,
         'ALL',

@@ -1,5 +1,5 @@
-// The tools for ACLs and delegation tokens, on brokers that ask for a login. Apache's tools print ACLs
-// in no order, so their lines are sorted.
+// Cases for the ACL and delegation token tools, on brokers that require SASL. Apache's tools print
+// ACLs in no fixed order, so the lines are sorted.
 import type { Case } from './cases.ts'
 
 function acls(text: string, more: Partial<Case> = {}): Case {

@@ -1,4 +1,4 @@
-// Share groups without members, and groups of all kinds.
+// Cases for kafka-share-groups on groups without members, and for kafka-groups.
 import type { Case } from './cases.ts'
 
 function shares(text: string, more: Partial<Case> = {}): Case {

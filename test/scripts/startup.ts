@@ -1,6 +1,7 @@
-// `npx tsx test/scripts/main.ts startup [samsa|apache]`: tools that are called while their broker is still
-// starting, as in init containers. The scripts of bin/ run against `kafka-server-start.sh -daemon`, and
-// Apache Kafka's tools against Apache Kafka, with the same expectations. Apache Kafka needs Java 17 and Maven.
+// `npx tsx test/scripts/main.ts startup [samsa|apache]` tests tools that are called while their
+// broker is still starting, as in init containers. The scripts in bin/ run against
+// `kafka-server-start.sh -daemon`, and Apache Kafka's tools run against Apache Kafka, with the same
+// expectations. Apache Kafka requires Java 17 and Maven.
 import assert from 'node:assert/strict'
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
@@ -21,7 +22,10 @@ const CLASSES = {
 interface Side {
   readonly rounds: number
   command(tool: keyof typeof CLASSES): readonly string[]
-  /** Formats the directory. Returns a function that starts the broker and returns its stop function. */
+  /**
+   * Formats the directory. Returns a function that starts the broker and resolves with a function
+   * that stops it.
+   */
   prepare(home: string, properties: string): Promise<() => Promise<() => Promise<unknown>>>
 }
 

@@ -1,4 +1,5 @@
-// kafka-streams-groups on the groups of streams-members.ts: one that runs, some without members.
+// Cases for kafka-streams-groups, on the groups from streams-members.ts. One group is active, and
+// the others have no members.
 import type { Case } from './cases.ts'
 
 function streams(text: string, more: Partial<Case> = {}): Case {

@@ -1,4 +1,4 @@
-// Streams groups for the tools to look at, the same on each broker that is asked for.
+// Creates the streams groups that the tools inspect. The groups are the same on every broker.
 import { systemClock } from '../../base/clock.ts'
 import { CreateTopics } from '../../protocol/api/19-create-topics.ts'
 import { StreamsGroupHeartbeat } from '../../protocol/api/88-streams-group-heartbeat.ts'
@@ -26,7 +26,7 @@ const LEAVING = -1
 
 type Reply = ResponseOf<typeof StreamsGroupHeartbeat>
 
-/** They stay until the process ends. */
+/** Creates the groups. The member of `counts` keeps sending heartbeats until the process exits. */
 export async function startStreamsMembers(port: number): Promise<void> {
   const client = await connectClient({
     network: tcpNetwork(),
@@ -54,7 +54,7 @@ export async function startStreamsMembers(port: number): Promise<void> {
   await commitOffsets(client, 'plain', new Map([['lines', new Map([[0, 1]])]]))
 }
 
-/** Counts words, with internal topics as Kafka Streams names them. */
+/** Returns a word count topology, with internal topics named as Kafka Streams names them. */
 function topologyFor(group: string) {
   const words = `${group}-words-repartition`
   return topologyOf(
