@@ -1,4 +1,5 @@
-// What the tools say of the cluster itself: its id, quorum, features, directories and versions.
+// Checks what Apache Kafka's tools report about the cluster: its ID, quorum, features, log
+// directories and API versions.
 import { TOOLS, type Tools } from './tools.ts'
 
 export async function cluster(tools: Tools): Promise<void> {
@@ -35,7 +36,7 @@ async function identity(tools: Tools, status: string): Promise<void> {
   ])
   const [, id] = /Cluster ID: (\S+)/.exec(printed) ?? []
   tools.equal('its cluster is that of the quorum', /ClusterId:\s+(\S+)/.exec(status)?.[1], id)
-  // Version 3.9 does not know the command.
+  // Version 3.9 has no list-endpoints command.
   if (tools.version === '3.9.2') return
   const endpoints = await tools.use('kafka-cluster list-endpoints', `${TOOLS}.ClusterTool`, [
     'list-endpoints',

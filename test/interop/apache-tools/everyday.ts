@@ -1,4 +1,5 @@
-// What everybody does with Apache's tools: topics, the console producer and consumer, configs, offsets.
+// Checks everyday uses of Apache Kafka's tools: topics, the console producer and consumer, configs
+// and offsets.
 import { sortedLines, tableRows, TOOLS, type Tools } from './tools.ts'
 
 export const LINES = 500

@@ -1,5 +1,6 @@
-// Apache's tools that measure and verify: how they fare is not judged, only that each record is counted.
-// The verifying ones end in a shutdown hook, so that they have a JVM each.
+// Runs Apache Kafka's performance tools and its verifiable producer and consumer. The checks cover
+// record counts, not performance. The verifiable clients finish in a shutdown hook, so each needs
+// its own JVM.
 import { tool } from '../../apache/apache.ts'
 import { TOOLS, type Tools } from './tools.ts'
 

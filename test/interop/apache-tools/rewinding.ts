@@ -1,4 +1,5 @@
-// Groups and offsets by hand: reset in every way, exported and imported, deleted; records deleted.
+// Manages a consumer group with Apache Kafka's tools: resets its offsets in several ways, exports,
+// imports and deletes them, and then deletes the group and some records.
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { sortedLines, tableRows, TOOLS, type Tools } from './tools.ts'
@@ -65,7 +66,7 @@ export async function rewinding(tools: Tools, scratch: string): Promise<void> {
   await deletedRecords(tools, scratch)
 }
 
-/** Four records in each of two partitions, read by the group. */
+/** Produces four records to each of two partitions, and consumes them in the group. */
 async function filled(tools: Tools): Promise<void> {
   const { consoleProducer, readerProperty } = tools.dialect
   const topics = `${TOOLS}.TopicCommand`
@@ -75,7 +76,7 @@ async function filled(tools: Tools): Promise<void> {
   await tools.shows('both partitions are led', topics, describe, (described) => {
     return described.match(/Leader: 1/g)?.length === 2
   })
-  // By murmur2 a, b, c and e belong to partition 0, the others to partition 1.
+  // murmur2 maps the keys a, b, c and e to partition 0, and the others to partition 1.
   const lines = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h'].map((key) => `${key}\t${key}`)
   const producing = ['--topic', TOPIC, readerProperty, 'parse.key=true', '--sync']
   await tools.use('console producer', consoleProducer, producing, `${lines.join('\n')}\n`)
@@ -136,7 +137,7 @@ async function deletedRecords(tools: Tools, scratch: string): Promise<void> {
   }
 }
 
-/** Partition and new offset of each row; 3.9 prints its rows without line breaks. */
+/** Returns each row's partition and new offset. Version 3.9 prints rows without line breaks. */
 function offsetsIn(printed: string): number[][] {
   const row = new RegExp(`${GROUP}\\s+${TOPIC}\\s+(\\d+)\\s+(\\d+)`, 'g')
   const found = [...printed.matchAll(row)].map(([, partition, offset]) => {

@@ -1,5 +1,5 @@
-// Apache's command line tools of one version, told apart by the names that moved between versions, as a
-// story uses them: each call has to end well, and what it printed is judged.
+// Runs one version of Apache Kafka's command-line tools and checks their results. Hides the class
+// and option names that differ between versions.
 import { hostPort } from '../../apache/apache.ts'
 import type { Endpoint } from '../../apache/cluster.ts'
 import type { Toolbox, ToolResult } from '../toolbox.ts'
@@ -9,7 +9,7 @@ export const TOOLS = 'org.apache.kafka.tools'
 
 export type ToolsVersion = '4.3.1' | '3.9.2'
 
-/** What the versions call differently. */
+/** The class and option names that differ between versions. */
 const DIALECTS = {
   '4.3.1': {
     consoleProducer: `${TOOLS}.ConsoleProducer`,
@@ -27,8 +27,10 @@ const DIALECTS = {
 
 export interface ToolsOptions {
   readonly version: ToolsVersion
-  /** How long the cluster may take to show what it acknowledged: Apache's brokers learn of topics after
-   * the answer. */
+  /**
+   * How long an acknowledged change may take to become visible. Apache Kafka's brokers learn of a
+   * new topic only after the response has been sent.
+   */
   readonly patienceMs: number
 }
 
@@ -49,7 +51,7 @@ export class Tools {
     this.#patienceMs = options.patienceMs
   }
 
-  /** Runs `kafka-...` to its end, which has to be a good one; returns what it printed. */
+  /** Runs a tool, checks that it succeeds, and returns its standard output. */
   async use(
     what: string,
     className: string,
@@ -60,7 +62,7 @@ export class Tools {
     return checked(this.judge, `${this.version} ${what}`, result)
   }
 
-  /** Like `use`, again until it prints what is expected or patience ends. */
+  /** Like `use`, but retries until the output is as expected or `patienceMs` has elapsed. */
   async shows(
     what: string,
     className: string,
@@ -79,7 +81,7 @@ export class Tools {
     }
   }
 
-  /** What a tool prints that may end badly. */
+  /** Runs a tool that may fail, and returns its standard output and standard error. */
   async says(className: string, args: readonly string[]): Promise<string> {
     const { out, err } = await this.#run(className, args)
     return out + err
@@ -95,7 +97,7 @@ export class Tools {
 
   #run(className: string, args: readonly string[], input?: string): Promise<ToolResult> {
     const at = ['--bootstrap-server', this.at]
-    // kafka-cluster takes its command first, the others of its kind take it last.
+    // kafka-cluster expects its subcommand before --bootstrap-server, and other tools after it.
     const isFirst = className.endsWith('.ClusterTool')
     return this.#toolbox.run(className, isFirst ? [...args, ...at] : [...at, ...args], input)
   }
@@ -111,7 +113,7 @@ function isGood({ code, out, err }: ToolResult): boolean {
   return code === 0 && !/Exception/.test(out + err)
 }
 
-/** The lines that say anything, in order. */
+/** Returns the non-empty lines, sorted. */
 export function sortedLines(printed: string): string[] {
   return printed
     .split('\n')
@@ -119,7 +121,7 @@ export function sortedLines(printed: string): string[] {
     .sort()
 }
 
-/** The cells of the rows of a table that begin with this one, in order. */
+/** Returns the table rows whose first cell is `first`, sorted and split into cells. */
 export function tableRows(printed: string, first: string): string[][] {
   return sortedLines(printed)
     .map((line) => line.trim().split(/\s+/))
