@@ -1,6 +1,7 @@
-// `npm run interop -- directories`: one data directory, both programs. Hand-overs (`--full`: the whole
-// product, and every level of the metadata), directories that Samsa has to refuse, Apache's own tools on
-// our files, and docs/moving.md.
+// `npm run interop -- directories` checks that Samsa and Apache Kafka can use the same data
+// directory. It covers hand-overs between them, directories that Samsa must reject, Apache Kafka's
+// tools on Samsa's files, and docs/moving.md. `--full` runs every combination of hand-over and
+// every metadata.version level.
 import { requireTool } from '../../apache/libs.ts'
 import { inLanes } from '../lanes.ts'
 import type { Check, Trial } from '../trial.ts'
@@ -36,7 +37,7 @@ export const directories: Check = {
       .map(({ run }) => run)
     if (part !== undefined) return inLanes(handOvers)
     const moved = trial.isFull ? VERSIONS : VERSIONS.slice(0, 1)
-    // The longest first.
+    // Start the longest checks first.
     await inLanes([
       ...moved.map((version) => () => moving(trial, version)),
       () => apachesTools(trial),
@@ -46,7 +47,7 @@ export const directories: Check = {
   },
 }
 
-/** One that cannot go on is no reason to leave out the others. */
+/** Wraps a hand-over so that an error is recorded as a failure and the others still run. */
 function toTheEnd(trial: Trial, title: string, act: () => Promise<void>) {
   const run = () =>
     act().catch((error: unknown) => {

@@ -1,5 +1,5 @@
-// A directory and who runs on it: Samsa and Apache Kafka take turns with the same server.properties, so
-// the only thing that changes is the program.
+// Formats a data directory and runs Samsa or Apache Kafka on it. Both use the same
+// server.properties, so only the broker implementation changes.
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import type { Endpoint } from '../../apache/cluster.ts'
@@ -18,7 +18,7 @@ export interface Place {
   /** The path of server.properties. */
   readonly properties: string
   readonly standalone: boolean
-  /** Whose feature levels a format gives it, as `--release-version` takes it. */
+  /** The `--release-version` value that selects the feature levels at format time. */
   readonly release: string
   readonly endpoint: Endpoint
   readonly controller: Endpoint
@@ -32,7 +32,7 @@ export interface Running {
 }
 
 const CLUSTER_ID = 'ZGlyZWN0b3JpZXMtbW92ZQ'
-/** What of Apache Kafka tells whether it recovered something. */
+/** The Apache Kafka loggers that report log recovery. */
 const RECOVERY_LOGGERS = ['kafka.log', 'org.apache.kafka.storage.internals.log']
 
 export async function newPlace(
@@ -47,7 +47,7 @@ export async function newPlace(
   const dataDir = path.join(home, 'data')
   const properties = path.join(home, 'server.properties')
   const port = options.port ?? (await stablePort())
-  // Every program here knows 3.9.
+  // Every broker under test supports the feature levels of 3.9.
   const { standalone = false, release = '3.9', config = {} } = options
   const controllerPort = options.controllerPort ?? (await stablePort())
   const text = serverProperties({ dataDir, port, controllerPort, standalone, config })
@@ -64,7 +64,7 @@ export async function newPlace(
   }
 }
 
-/** By Samsa's own or by Apache's `storage format`. */
+/** Formats the data directory with the `storage format` command of Samsa or Apache Kafka. */
 export async function format(
   place: Place,
   by: BrokerName,
@@ -82,7 +82,7 @@ export async function format(
   if (code !== 0) throw new Error(`samsa ${args.join(' ')}: ${logTail(program.logFile)}`)
 }
 
-/** Runs until it serves. */
+/** Starts a broker, and resolves when it is ready to serve requests. */
 export async function start(trial: Trial, place: Place, name: BrokerName): Promise<Running> {
   const home = path.join(place.home, `${readdirSync(place.home).length}-${name}`)
   mkdirSync(home)
@@ -112,7 +112,7 @@ async function startSamsa(place: Place): Promise<Program> {
   return program
 }
 
-/** This checkout's own, with anything of the place as its arguments. */
+/** Starts this checkout's bin/samsa with `args`, logging to a new file in `place.home`. */
 export function samsa(place: Pick<Place, 'home'>, args: readonly string[]): Program {
   const logFile = path.join(place.home, `samsa-${readdirSync(place.home).length}.log`)
   return startProgram(process.execPath, ['bin/samsa', ...args], { logFile })

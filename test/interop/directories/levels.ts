@@ -1,13 +1,13 @@
-// The levels of metadata.version that Samsa and Apache Kafka share, and the ones below them.
+// Lists the metadata.version levels that both Samsa and Apache Kafka support, and some older ones.
 import type { ApacheVersion } from '../../apache/libs.ts'
 
 export interface Level {
   readonly number: number
-  /** As `--release-version` takes it. */
+  /** The name that `--release-version` accepts. */
   readonly name: string
 }
 
-/** From the oldest on that Samsa and Apache Kafka 4 can be at. */
+/** The levels up to 3.9, starting with the oldest that Samsa and Apache Kafka 4 support. */
 export const OLDER_LEVELS: readonly Level[] = [
   { number: 7, name: '3.3-IV3' },
   { number: 8, name: '3.4-IV0' },
@@ -26,7 +26,7 @@ export const OLDER_LEVELS: readonly Level[] = [
   { number: 21, name: '3.9-IV0' },
 ]
 
-/** What each release of Apache Kafka 4 gives a new directory, with the features that go with it. */
+/** The level at which each Apache Kafka 4 release formats a directory, with matching features. */
 export const NEWER_LEVELS: readonly Level[] = [
   { number: 25, name: '4.0-IV3' },
   { number: 27, name: '4.1-IV1' },
@@ -35,18 +35,18 @@ export const NEWER_LEVELS: readonly Level[] = [
   { number: 33, name: '4.4-IV2' },
 ]
 
-/** The newest level that each release can be at, and its default. */
+/** The newest level that each release supports, which is also its default. */
 export const NEWEST_OF: { readonly [Version in ApacheVersion]: Level } = {
   '3.9.2': { number: 21, name: '3.9-IV0' },
   '4.3.1': { number: 30, name: '4.3-IV0' },
   '4.4.0': { number: 33, name: '4.4-IV2' },
 }
 
-/** Apache Kafka 3.9 still makes them, nobody newer does. */
+/** Levels at which Apache Kafka 3.9 can still format a directory, but newer releases cannot. */
 export const TOO_OLD: readonly Level[] = [
   { number: 4, name: '3.3-IV0' },
   { number: 6, name: '3.3-IV2' },
 ]
 
-/** Below it no user of SCRAM can be written down. */
+/** The first level at which SCRAM credentials can be stored in the metadata log. */
 export const FIRST_WITH_SCRAM = 11

@@ -1,5 +1,5 @@
-// A node with two log directories changes hands in the middle of moves between them: each program
-// ends the moves that the other began, and clients see the same before and after.
+// Hands over a node with two log directories while replicas are moving between them. Each broker
+// must finish the moves that the other started, and clients must see the same state afterwards.
 import path from 'node:path'
 import type { Trial } from '../trial.ts'
 import { until } from '../../kit/until.ts'

@@ -1,6 +1,7 @@
-// A directory changes hands: one side fills it and ends, the other serves exactly that, adds more and
-// ends, and the first one goes on with all of it. Views are taken through the wire and compared line by
-// line; what either side says in its log about repairs counts as well.
+// Hands a data directory over between Samsa and Apache Kafka. The first broker fills it and exits.
+// The second must serve exactly the same data, then adds more and exits. The first then continues
+// with all of it. The state is read over the Kafka protocol and compared line by line, and both
+// brokers' logs are checked for signs of repairs.
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import type { ApacheVersion } from '../../apache/libs.ts'
@@ -20,7 +21,7 @@ interface Cell {
   readonly origin: Origin
   readonly version: ApacheVersion
   readonly ending: Ending
-  /** The default of that version without. */
+  /** Defaults to the default level of `version`. */
   readonly level?: Level
 }
 
@@ -32,15 +33,17 @@ const ORIGINS: readonly Origin[] = [
 ]
 export const VERSIONS: readonly ApacheVersion[] = ['4.4.0', '4.3.1', '3.9.2']
 
-/** Every origin with every version and both endings. */
+/** Every combination of origin, version and ending. */
 export const PRODUCT: readonly Cell[] = ORIGINS.flatMap((origin) =>
   VERSIONS.flatMap((version) =>
     (['stop', 'kill'] as const).map((ending) => ({ origin, version, ending })),
   ),
 )
 
-/** Every older level with every version. Who formats it and how they end take turns, so that each level is
- * made by both programs and meets both endings. */
+/**
+ * Every older level with every version. The origin and the ending alternate, so that each level is
+ * formatted by both implementations and is tested with both a clean stop and a kill.
+ */
 export const AT_OLDER_LEVELS: readonly Cell[] = OLDER_LEVELS.flatMap((level, row) =>
   VERSIONS.map((version, column) => ({
     origin: (row + column) % 2 === 0 ? 'samsa' : 'apache static',
@@ -50,7 +53,7 @@ export const AT_OLDER_LEVELS: readonly Cell[] = OLDER_LEVELS.flatMap((level, row
   })),
 )
 
-/** Each level of Apache Kafka 4 with every version that can be at it, made by both programs. */
+/** Each Apache Kafka 4 level with every version that supports it, formatted by both brokers. */
 export const AT_NEWER_LEVELS: readonly Cell[] = NEWER_LEVELS.flatMap((level, row) =>
   VERSIONS.filter((version) => NEWEST_OF[version].number >= level.number).flatMap(
     (version, column) =>
@@ -63,7 +66,7 @@ export const AT_NEWER_LEVELS: readonly Cell[] = NEWER_LEVELS.flatMap((level, row
   ),
 )
 
-/** The level that is farthest from what the others are at. */
+/** The oldest supported level, which differs most from the levels of the other default cases. */
 const AT_OLDEST_LEVEL: Cell = {
   origin: 'samsa',
   version: '4.4.0',
@@ -71,7 +74,10 @@ const AT_OLDEST_LEVEL: Cell = {
   level: OLDER_LEVELS[0]!,
 }
 
-/** Each origin, each version and both endings at least once; docs/moving.md adds a clean stop of ours. */
+/**
+ * The default cases, which cover each origin, version and ending at least once. The check of
+ * docs/moving.md adds a clean stop of Samsa.
+ */
 export const CHOSEN: readonly Cell[] = [
   { origin: 'samsa', version: '4.4.0', ending: 'kill' },
   { origin: 'apache static', version: '4.4.0', ending: 'stop' },
@@ -83,19 +89,22 @@ export const CHOSEN: readonly Cell[] = [
 const CONFIG = {
   ...PATIENT_GROUPS,
   ...DEAD_LETTER_CONFIG,
-  // Small, so that each side also writes and reads snapshots of the metadata.
+  // Keep this small, so that both brokers also write and read metadata snapshots.
   'metadata.log.max.record.bytes.between.snapshots': '3000',
-  // Where a log begins is written from time to time, and kill -9 must not come before.
+  // Log start offsets are checkpointed periodically, and the test waits for that before kill -9.
   'log.flush.start.offset.checkpoint.interval.ms': '1000',
 }
 
-/** Who formats and runs it first and last, and who runs it in between. */
+/**
+ * Returns the broker that formats the directory and runs first and last (`one`), and the broker
+ * that runs in between (`other`).
+ */
 function brokersOf({ origin, version }: Cell): { one: BrokerName; other: BrokerName } {
   const isOurs = origin.startsWith('samsa')
   return isOurs ? { one: 'samsa', other: version } : { one: version, other: 'samsa' }
 }
 
-/** For the reader, and for `--scenario=TEXT`. */
+/** Returns the title that the report shows and that `--scenario=TEXT` is matched against. */
 export function titleOf(cell: Cell): string {
   const { origin, ending, level } = cell
   const { one, other } = brokersOf(cell)
@@ -111,7 +120,7 @@ export async function changeHands(trial: Trial, cell: Cell): Promise<void> {
   const what = titleOf(cell)
   const standalone = origin.endsWith('standalone')
   const place = await newPlace(trial, { standalone, release: level.name, config: CONFIG })
-  // Samsa's own first start formats; the voters of a quorum that can change are named before.
+  // Samsa formats on its first start, but the voters of a dynamic quorum must be set beforehand.
   if (!isOurs || standalone || cell.level !== undefined) await format(place, one)
   const hands = new Hands(trial, place, ending, what)
   const first = await hands.take(one)
@@ -131,7 +140,7 @@ interface Offset {
   readonly offset: number
 }
 
-/** One directory on its way. */
+/** Passes one data directory from broker to broker, and checks each hand-over. */
 class Hands {
   holder!: Running
   readonly #trial: Trial
@@ -153,7 +162,7 @@ class Hands {
     return this.holder
   }
 
-  /** From one to the next, which has to show the same. */
+  /** Stops or kills `from`, starts `to`, and checks that clients see the same state. */
   async pass(from: Running, to: BrokerName): Promise<void> {
     const before = await viewOf(from)
     if (this.#ending === 'kill') await this.#startsAreWritten(before)
@@ -172,7 +181,7 @@ class Hands {
     }
   }
 
-  /** What whoever runs says the metadata is at. */
+  /** Checks the metadata.version that the running broker reports. */
   async judgeLevel(expected: number): Promise<void> {
     const name = 'metadata.version'
     const found = (await finalizedLevels(this.holder)).get(name)
@@ -183,7 +192,7 @@ class Hands {
     )
   }
 
-  /** What the processes said while they had the directory, and what it looks like. */
+  /** Checks the brokers' logs for repairs, and the data directory for stray partitions. */
   judgeLogs(): void {
     const bad = this.#held.flatMap((running) => complaints(running, this.#ending))
     this.#trial.expect(`${this.#what}: nobody has to repair anything`, bad.length === 0, bad)
@@ -191,7 +200,10 @@ class Hands {
     this.#trial.equal(`${this.#what}: no directory is astray`, strays, [])
   }
 
-  /** A crash before it would bring deleted records back, with either program. */
+  /**
+   * Waits until the log start offsets are checkpointed. With either broker, a crash before the
+   * checkpoint would bring deleted records back.
+   */
   async #startsAreWritten(view: View): Promise<void> {
     const file = path.join(this.#place.dataDir, 'log-start-offset-checkpoint')
     for (const name of ['rolled', 'trimmed']) {
@@ -219,33 +231,36 @@ class Hands {
   }
 }
 
-/** What Apache Kafka says in its normal life, and not of the directory it was given. */
+/** Log messages that are expected and do not indicate a problem with the data directory. */
 const HARMLESS = [
   /Performing controller activation/,
-  // On a slow machine.
+  // Apache Kafka logs this on a slow machine.
   /Exceptionally slow controller event/,
-  // It registers itself before it knows that it leads, is refused, and registers again.
+  // The controller registers before it knows that it is the leader, is rejected, and retries.
   /Unexpected error handling request RequestHeader\(apiKey=CONTROLLER_REGISTRATION/,
-  // Of each who asks for a coordinator while the first of them has its topic made.
+  // Logged for each coordinator lookup while the first lookup is still creating the internal topic.
   /Auto topic creation failed for __\w+ with error 'TOPIC_ALREADY_EXISTS'/,
-  // On a slow machine its own broker is late with a heartbeat and is fenced; it loads them again.
+  // On a slow machine the broker misses a heartbeat and is fenced. It then reloads the offsets.
   /Failed to load metadata from __consumer_offsets-\d+ .* the partition is not online or is no longer/,
-  // At its stop a member of a share group loses its connection, and its coordinator is gone by then.
+  // During shutdown a share group member is disconnected after its coordinator has stopped.
   /Exception while getting share coordinator/,
   /PersisterStateManager\]: Unable to find node to use for coordinator lookup/,
   /Failed to write the share group state for share partition/,
-  // The record that the workload put there, past its coordinator.
+  // Caused by the record that the workload writes to __consumer_offsets, bypassing the coordinator.
   /HighWatermarkUpdate failed due to New committed offset 1 of __consumer_offsets-0/,
   /Unknown (record type|message key with version) 99 while loading/i,
   /Attempting to close NetworkClient that has already been closed/,
-  // It is preallocated: behind a kill the zeros that nothing was written over yet are cut off.
+  // The segments of `rolled` are preallocated, so recovery after a kill truncates trailing zeros.
   /Found invalid messages in log segment \S+\/rolled-0\/\d+\.log at byte offset/,
   /trailing zeros truncated: \S+\/rolled-0\/\d+\.log at byte/,
-  // Of every partition that is added to a topic that it knows.
+  // Apache Kafka logs this for every partition that is added to an existing topic.
   /Expected partition grown-\d with topic id \S+ to exist, but it was missing\. Creating/,
 ]
 
-/** Lines of a log that say something had to be put right; after a clean stop a look is too much. */
+/**
+ * Returns the log lines that indicate a problem or a repair. After a clean stop, running log
+ * recovery at all counts as a problem.
+ */
 function complaints({ name, log }: Running, ending: Ending): string[] {
   const repairs =
     ending === 'stop'
@@ -255,7 +270,7 @@ function complaints({ name, log }: Running, ending: Ending): string[] {
     log()
       .split('\n')
       .filter((line) => repairs.test(line) && !HARMLESS.some((known) => known.test(line)))
-      // Of the metadata log it always looks at the last segment.
+      // Apache Kafka always recovers the last segment of the metadata log.
       .filter((line) => !/partition=__cluster_metadata-0.*Recovering unflushed/.test(line))
       .map((line) => `${name}: ${line}`)
   )

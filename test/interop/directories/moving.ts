@@ -1,6 +1,7 @@
-// docs/moving.md as a program: its blocks of shell are one script, its blocks of text what must have been
-// printed by then. Kafka's scripts are shims around the jars from Maven; where things are comes in by the
-// variables that the document itself defines. A command that did not run is a failure.
+// Runs docs/moving.md as a test. Its `sh` blocks form one script, and each `text` block lists
+// output that the preceding `sh` block must print. Kafka's scripts are shims around the jars from
+// Maven. Paths and ports are passed in through the variables that the document defines. A command
+// that did not run counts as a failure.
 import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { TOOLS_VERSION, type ApacheVersion } from '../../apache/libs.ts'
@@ -10,13 +11,16 @@ import { startProgram } from '../../kit/program.ts'
 import type { Trial } from '../trial.ts'
 
 const DOCUMENT = 'docs/moving.md'
-/** The stories before it have clusters: test/interop/hand-over and mirror.ts play them. */
+/**
+ * The first section to run. Earlier sections need clusters, and are covered by
+ * test/interop/hand-over and mirror.ts.
+ */
 const FIRST = '\n## Move a data directory manually'
 const TOOLS = 'org.apache.kafka.tools'
-/** The script takes a minute on a machine of its own. */
+/** The script takes about a minute on an idle machine. */
 const PATIENCE_MS = 600_000
 
-/** Kafka's scripts that are tools, and those that are the broker. */
+/** Main classes of Kafka's tool scripts. BROKER_SCRIPTS use the jars of the version under test. */
 const SCRIPTS: Readonly<Record<string, string>> = {
   'kafka-topics.sh': `${TOOLS}.TopicCommand`,
   'kafka-console-producer.sh': `${TOOLS}.ConsoleProducer`,
@@ -30,10 +34,10 @@ const BROKER_SCRIPTS: Readonly<Record<string, string>> = {
   'kafka-storage.sh': 'kafka.tools.StorageTool',
 }
 
-/** A fenced block: its language, where it stands, its lines. */
+/** A fenced code block of the document. */
 interface Block {
   readonly language: string
-  /** Of its first line in the document, from 1. */
+  /** The 1-based line number of the block's first line in the document. */
   readonly line: number
   readonly lines: readonly string[]
 }
@@ -42,7 +46,7 @@ export async function moving(trial: Trial, version: ApacheVersion): Promise<void
   const page = readFileSync(DOCUMENT, 'utf8')
   const first = page.indexOf(FIRST)
   if (first < 0) throw new Error(`${DOCUMENT} has no section${FIRST}`)
-  // Lines keep their numbers.
+  // Blank out the earlier sections, so that line numbers stay the same.
   const text = page.slice(0, first).replaceAll(/[^\n]/g, '') + page.slice(first)
   const blocks = blocksOf(text)
   const strange = blocks.filter(({ language }) => language !== 'sh' && language !== 'text')
@@ -83,12 +87,12 @@ function blocksOf(text: string): Block[] {
   return blocks
 }
 
-/** As many lines as the document, so that a line number means the same in both. */
+/** Builds a script with as many lines as the document, so that line numbers match. */
 function scriptOf(blocks: readonly Block[], length: number): string[] {
   const script = Array.from({ length }, () => '')
   for (const { language, line, lines } of blocks) {
     if (language !== 'sh') continue
-    // On the line of the fences.
+    // Replace the fences with markers that delimit the block's output.
     script[line - 2] = `echo ':: ${line}'`
     script[line - 1 + lines.length] = `echo '::'`
     for (const [i, text] of lines.entries()) script[line - 1 + i] = text
@@ -96,7 +100,10 @@ function scriptOf(blocks: readonly Block[], length: number): string[] {
   return script
 }
 
-/** Lines that begin a command: here-documents are one, comments and empty lines none. */
+/**
+ * Returns the numbers of the lines that start a command. A here-document is part of its command,
+ * and comments and empty lines are skipped.
+ */
 function commandLines(script: readonly string[]): number[] {
   const found: number[] = []
   let ending: string | undefined
@@ -111,7 +118,7 @@ function commandLines(script: readonly string[]): number[] {
   return found
 }
 
-/** Commands with arguments in the running text that no block has: they would be untested. */
+/** Returns inline commands with arguments that appear in no `sh` block, and so are untested. */
 function lonelyCommands(text: string, script: readonly string[]): string[] {
   const prose = text.replaceAll(/^```[\s\S]*?^```/gm, '').replaceAll(/\([^)]*`[^)]*\)/g, '')
   const inline = [...prose.matchAll(/`([^`]+)`/g)].map(([, code]) => code!)
@@ -120,10 +127,10 @@ function lonelyCommands(text: string, script: readonly string[]): string[] {
     .filter((code) => !UPGRADE.has(code) && !script.some((line) => line.includes(code)))
 }
 
-/** Raises the directory above what older releases of Apache Kafka continue. */
+/** Not run, because older Apache Kafka releases could not open the upgraded directory. */
 const UPGRADE = new Set(['kafka-features.sh upgrade --release-version 4.4'])
 
-/** What a block of text says was printed by the shell block before it. */
+/** Returns each `text` block with the line number of the `sh` block that must print it. */
 function promises(blocks: readonly Block[]): { after: number; lines: readonly string[] }[] {
   let after = 0
   return blocks.flatMap(({ language, line, lines }) => {
@@ -135,7 +142,7 @@ function promises(blocks: readonly Block[]): { after: number; lines: readonly st
 interface Ran {
   readonly code: number | null
   readonly out: string
-  /** `set -x`, with line numbers. */
+  /** The output of `set -x`, with line numbers. */
   readonly traced: string
 }
 
@@ -156,8 +163,8 @@ async function run(trial: Trial, version: ApacheVersion, script: readonly string
     PORT: String(port),
     CONTROLLER_PORT: String(controllerPort),
   }
-  // The trace has a file of its own, away from what the commands print; at any end the brokers that the
-  // script has left go with it.
+  // The trace goes to its own file, apart from the commands' output. However the script exits, the
+  // trap stops any brokers that it left running.
   const begin =
     `exec 9>${trace}; BASH_XTRACEFD=9; PS4='+\${LINENO}:'; trap 'set +e; jobs -p | xargs -r kill; wait' EXIT; ` +
     `set -euxo pipefail; . ${file}`
@@ -167,7 +174,7 @@ async function run(trial: Trial, version: ApacheVersion, script: readonly string
     env,
   })
   trial.after(() => program.kill())
-  // It waits for brokers: one that does not start would keep it for ever.
+  // The script waits for brokers, so it would hang if one failed to start.
   const timer = setTimeout(() => void program.stop(), PATIENCE_MS)
   const code = await program.ended
   clearTimeout(timer)
@@ -178,7 +185,7 @@ async function run(trial: Trial, version: ApacheVersion, script: readonly string
   }
 }
 
-/** KAFKA/bin as Apache's tarball has it, and `samsa` of this checkout. */
+/** Creates $KAFKA/bin as in Apache Kafka's tarball, and a `samsa` that runs this checkout. */
 function shims(kafka: string, version: ApacheVersion): void {
   const bin = path.join(kafka, 'bin')
   const ours = path.join(kafka, 'ours')
@@ -188,7 +195,7 @@ function shims(kafka: string, version: ApacheVersion): void {
     chmodSync(file, 0o755)
   }
   const java = (of: ApacheVersion, className: string) => {
-    // Quoted, for the star of the class path.
+    // The options are quoted so that the shell does not expand the * in the class path.
     const options = [...jvmOptions(of, 512), ...loggingOptions(kafka)]
     return `java ${options.map((option) => `'${option}'`).join(' ')} ${className}`
   }

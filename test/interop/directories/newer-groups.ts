@@ -1,12 +1,16 @@
-// Groups of the newer protocols in a directory that changes hands (KIP-848, KIP-1071): their members go on with
-// what they had, whoever coordinates them, and one of them goes or comes each time.
+// Runs consumer groups (KIP-848) and streams groups (KIP-1071) across directory hand-overs. Members
+// must keep their assignments under the new coordinator, and one member leaves or joins after each
+// hand-over.
 import { sleep } from '../../kit/until.ts'
 import { list, type Message, Wire } from './wire.ts'
 
 const TOPIC = 'places'
 const PARTITIONS = 4
 const PATIENCE_MS = 60_000
-/** So that no member is late while a broker starts, and nobody waits for an assignment. */
+/**
+ * Broker configuration that keeps sessions from expiring during a restart, and disables the initial
+ * rebalance delay of streams groups.
+ */
 export const PATIENT_GROUPS = {
   ...Object.fromEntries(
     ['consumer', 'share', 'streams'].flatMap((protocol) => [
@@ -17,7 +21,7 @@ export const PATIENT_GROUPS = {
   'group.streams.initial.rebalance.delay.ms': '0',
 }
 
-/** Partitions of a topic, or tasks of a part of a topology. */
+/** Partitions of a topic, or tasks of a subtopology. */
 interface Part extends Message {
   readonly partitions: readonly number[]
 }
@@ -28,7 +32,7 @@ interface Protocol {
   readonly joins: (memberId: string) => Message
   readonly goesOn: Message
   readonly owns: (parts: readonly Part[]) => Message
-  /** null: nothing new. */
+  /** Returns the assignment in a response, or null if it has not changed. */
   readonly isGiven: (reply: Message) => readonly Part[] | null
 }
 
@@ -118,7 +122,9 @@ class Group {
     this.#enter()
   }
 
-  /** Those who were there keep what they had; then one goes, or another one comes. */
+  /**
+   * Checks that members kept their assignments. Then one leaves (in round 1) or a new one joins.
+   */
   async goOn(wire: Wire, round: number): Promise<void> {
     const had = this.#shares()
     await this.settle(wire)
@@ -130,7 +136,7 @@ class Group {
     await this.settle(wire)
   }
 
-  /** Until each has something, all is given out, and nothing moves any more. */
+  /** Heartbeats until each member has a partition, all are assigned, and nothing changes. */
   async settle(wire: Wire): Promise<void> {
     const deadline = performance.now() + PATIENCE_MS
     let before = ''
@@ -161,7 +167,7 @@ export class NewerGroups {
     this.#groups = groups
   }
 
-  /** Of those protocols that the cluster has. */
+  /** Creates a group for each protocol that the cluster's features enable. */
   static async begin(wire: Wire, features: ReadonlyMap<string, number>): Promise<NewerGroups> {
     const groups: Group[] = []
     if (features.has('group.version')) groups.push(new Group(CONSUMERS, 'newer-consumers'))
@@ -179,7 +185,7 @@ export class NewerGroups {
   }
 }
 
-/** How each kind of group is described; the version is one that all releases with such groups have. */
+/** The API that describes each group type, at a version that all releases with that type have. */
 const DESCRIPTIONS = {
   classic: ['DescribeGroups', 5],
   consumer: ['ConsumerGroupDescribe', 1],
@@ -187,7 +193,7 @@ const DESCRIPTIONS = {
   streams: ['StreamsGroupDescribe', 0],
 } as const
 
-/** What clients are told of a group. */
+/** Describes a group, in a form that can be compared between brokers. */
 export async function describedGroup(wire: Wire, groupId: string, type: string): Promise<Message> {
   const [api, version] = DESCRIPTIONS[type as keyof typeof DESCRIPTIONS]
   const named = type === 'classic' ? { groups: [groupId] } : { groupIds: [groupId] }
@@ -199,7 +205,10 @@ export async function describedGroup(wire: Wire, groupId: string, type: string):
   return { ...group, members, ...(type === 'streams' && { topology: uncounted(group) }) }
 }
 
-/** The partitions of changelogs are known again when the first member has spoken. */
+/**
+ * Returns the topology with changelog topics reduced to their names. After a restart, their
+ * partition counts are unknown until the first member sends a heartbeat.
+ */
 function uncounted({ topology }: Message): Message {
   const { subtopologies, ...rest } = topology as { subtopologies: Message[] }
   const parts = subtopologies.map((part) => {

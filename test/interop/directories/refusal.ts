@@ -1,5 +1,5 @@
-// Directories that Samsa must not touch: it ends with one sentence that names what it lacks, and nothing
-// on the disk is different afterwards, not even the time of a directory.
+// Checks data directories that Samsa must reject. It must exit with one error message that names
+// the problem, and change nothing on disk, not even a directory's timestamps.
 import { lstatSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
@@ -13,10 +13,10 @@ import { format, newPlace, type Place, samsa, start } from './host.ts'
 import { unknownRecord } from './unknown-record.ts'
 import { Wire } from './wire.ts'
 
-/** Sentences on the error output begin so. */
+/** Matches an error message on standard error. */
 const SENTENCE = /^samsa: .*$/m
 
-/** Each by itself. */
+/** Returns the checks, which are independent of each other. */
 export function refusals(trial: Trial): (() => Promise<void>)[] {
   return [
     () => runningBroker(trial),
@@ -26,7 +26,7 @@ export function refusals(trial: Trial): (() => Promise<void>)[] {
   ]
 }
 
-/** Apache Kafka 3.9 can be at these, Apache Kafka 4 cannot. */
+/** Checks a level that Apache Kafka 3.9 supports but Apache Kafka 4 does not. */
 async function olderFormat(trial: Trial, level: Level): Promise<void> {
   const place = await newPlace(trial, { release: level.name })
   await format(place, '3.9.2')
@@ -61,7 +61,7 @@ async function foreignRecord(trial: Trial): Promise<void> {
   await refused(trial, place, 'a snapshot with a record of an unknown type', named)
 }
 
-/** Partitions are in both; each for itself is refused. */
+/** Spreads partitions over two log directories. Samsa must reject either directory on its own. */
 async function twoDirectories(trial: Trial): Promise<void> {
   const home = trial.directory()
   const [one, other] = [path.join(home, 'one'), path.join(home, 'other')]
@@ -100,7 +100,7 @@ async function runningBroker(trial: Trial): Promise<void> {
 async function refused(trial: Trial, place: Place, what: string, named: RegExp): Promise<void> {
   const before = await listing(place.dataDir)
   const program = samsa(place, ['start', place.properties])
-  // One that serves has not refused: it is killed, which is no exit code.
+  // If the broker starts instead of rejecting the directory, kill it. The exit code is then null.
   void program.line(/started/, 30_000).then(
     () => program.kill(),
     () => undefined,
@@ -115,8 +115,10 @@ async function refused(trial: Trial, place: Place, what: string, named: RegExp):
   trial.expect(`${what}: not one byte was written`, changed.length === 0, changed)
 }
 
-/** Every path below with its size, times, mode and content; a checksum, since Apache Kafka's empty index
- * files are gigabytes of zeros. */
+/**
+ * Lists every path under `root` with its mode, size, timestamps and content checksum. The content
+ * itself is not kept, because Apache Kafka's empty index files add up to gigabytes of zeros.
+ */
 async function listing(root: string): Promise<Map<string, string>> {
   const found = new Map<string, string>()
   const visit = async (file: string) => {

@@ -1,5 +1,6 @@
-// A share group in a directory that changes hands (KIP-932): what one side was told of records holds on the
-// other, and those that a member had and said nothing of are delivered again.
+// Runs a share group (KIP-932) across directory hand-overs. Acknowledgements sent to one broker
+// must still hold on the next, and records that were acquired but not acknowledged must be
+// redelivered.
 import { buildBatch } from '../../../protocol/records/builder.ts'
 import { until } from '../../kit/until.ts'
 import type { Running } from './host.ts'
@@ -11,14 +12,14 @@ const DEAD_LETTERS = 'dlq.jobs'
 const EACH_TIME = 10
 const [ACCEPT, RELEASE, REJECT] = [1, 2, 3]
 
-/** Of the brokers. */
+/** Broker configuration that creates the dead-letter topic automatically. */
 export const DEAD_LETTER_CONFIG = { 'errors.deadletterqueue.auto.create.topics.enable': 'true' }
 
 export class SharedRecords {
   readonly #hasDeadLetters: boolean
   #memberEpoch = 0
   #topicId = ''
-  /** Stays open until its broker has ended: a member that leaves gives back what it has. */
+  /** Stays open until the broker has exited, because disconnecting releases acquired records. */
   #wire: Wire | undefined
   #sessionEpoch = 0
   #produced = 0
@@ -29,7 +30,7 @@ export class SharedRecords {
     this.#hasDeadLetters = hasDeadLetters
   }
 
-  /** `level`: of share.version. */
+  /** `level` is the finalized level of the share.version feature. */
   static async begin(broker: Running, level: number): Promise<SharedRecords> {
     const records = new SharedRecords(level >= 2)
     const wire = await records.#enter(broker)
@@ -49,7 +50,7 @@ export class SharedRecords {
     return records
   }
 
-  /** The same member, with another broker. */
+  /** Continues as the same member on another broker. */
   async goOn(broker: Running): Promise<void> {
     this.#wire?.close()
     await this.#enter(broker)
@@ -62,7 +63,10 @@ export class SharedRecords {
     return this.#wire
   }
 
-  /** All open records come, and only these; then some of each kind are settled, and the rest is kept. */
+  /**
+   * Produces more records, and checks that exactly the unsettled records are delivered. Then
+   * accepts three, releases one, rejects one, and leaves the rest acquired.
+   */
   async #work(): Promise<void> {
     await this.#beat()
     await this.#produce()

@@ -1,5 +1,6 @@
-// Three nodes, each a broker and a controller, change hands together: whoever runs them elects a leader of the
-// quorum, has every record and every committed offset, and goes on with the groups.
+// Hands over all nodes of a three-node cluster at once. Each node is both a broker and a
+// controller. The new cluster must elect a quorum leader, have every record and committed offset,
+// and continue to serve the groups.
 import { randomBytes } from 'node:crypto'
 import { programOutput } from '../../kit/program.ts'
 import { requireKcat } from '../prepare.ts'
@@ -16,7 +17,7 @@ import { list, Wire } from './wire.ts'
 export interface Trio {
   readonly one: BrokerName
   readonly other: BrokerName
-  /** Fixed by the settings, or by the metadata log (KIP-853). */
+  /** Whether the voters are set by controller.quorum.voters or by the metadata log (KIP-853). */
   readonly voters: 'static' | 'changing'
   readonly ending: Ending
 }
@@ -89,7 +90,7 @@ const CONFIG = {
   'default.replication.factor': '3',
   'min.insync.replicas': '2',
   'offsets.topic.replication.factor': '3',
-  // All groups have one coordinator.
+  // With one partition, all groups have the same coordinator.
   'offsets.topic.num.partitions': '1',
 }
 
@@ -122,7 +123,7 @@ class Nodes {
     }
     const last = this.#cluster.nodes.at(-1)!
     for (const node of this.#cluster.nodes) {
-      // One of three is no quorum any more, and Apache Kafka asks for minutes whether it may stop.
+      // The last node has no quorum, so Apache Kafka would retry controlled shutdown for minutes.
       await node.end(node === last && node.name !== 'samsa' ? 'kill' : 'stop')
     }
   }
@@ -138,7 +139,7 @@ class Nodes {
     })
   }
 
-  /** More records, an offset, and members that come and go. */
+  /** Produces records and commits an offset. After round 0, also changes the groups' members. */
   async goOn(round: number): Promise<void> {
     const lines = Array.from({ length: EACH_TIME }, (_, i) => `${this.#produced + i}:${round}`)
     const produce = ['-P', '-t', TOPIC, '-K', ':', '-X', 'acks=all']
@@ -155,7 +156,7 @@ class Nodes {
     })
   }
 
-  /** What was acknowledged before is there, with all replicas in sync. */
+  /** Checks that all acknowledged data is still there, and that all replicas are in sync. */
   async judge(): Promise<void> {
     const { name } = this.#cluster.node(1)
     const say = (fact: string) => `${this.#what}: ${name} ${fact}`

@@ -1,5 +1,6 @@
-// Apache's own tools on what Samsa wrote, new and old: every file is dumped, the metadata shell shows the
-// image of our snapshot, and it says what clients were told; the quorum is described as Apache's is.
+// Runs a new and an old version of Apache Kafka's tools on data that Samsa wrote. DumpLogSegments
+// must read every file, the metadata shell must show in Samsa's snapshot what clients saw, and
+// kafka-metadata-quorum must describe the quorum as it does for Apache Kafka.
 import { copyFileSync, readdirSync, statSync } from 'node:fs'
 import path from 'node:path'
 import { hostPort, tool } from '../../apache/apache.ts'
@@ -14,7 +15,7 @@ import { begin } from './workload.ts'
 const TOOLS = 'org.apache.kafka.tools'
 const BAD = /exception|mismatch|isvalid: false|could not|error at|unknown|not valid|\?\?\?/i
 
-/** A tool by name and version, at a class of that release. */
+/** The tools of one release. `dump` is the name of its DumpLogSegments class. */
 interface Tools {
   readonly version: ApacheVersion
   readonly box: Toolbox
@@ -34,7 +35,7 @@ export async function apachesTools(trial: Trial): Promise<void> {
       dump: 'kafka.tools.DumpLogSegments',
     },
   ]
-  // A snapshot after every record.
+  // Take a snapshot after every record.
   const config = { 'metadata.log.max.record.bytes.between.snapshots': '1' }
   const place = await newPlace(trial, { config })
   const ours = await start(trial, place, 'samsa')
@@ -51,7 +52,7 @@ export async function apachesTools(trial: Trial): Promise<void> {
   await apache.end('stop')
 }
 
-/** What the tool says of either broker; offsets and epochs go on. */
+/** Returns kafka-metadata-quorum's fields, except offsets and epochs, which keep increasing. */
 async function quorums(
   trial: Trial,
   both: readonly Tools[],
@@ -109,7 +110,7 @@ async function dumps(trial: Trial, tools: Tools, place: Place): Promise<void> {
   await dump('the metadata log', metadata, decoder)
 }
 
-/** Files with something in them. */
+/** Returns the non-empty files whose directory and name match the patterns. */
 function filesOf(place: Place, directory: RegExp, file: RegExp): string[] {
   return readdirSync(place.dataDir)
     .filter((name) => directory.test(name))
@@ -121,7 +122,7 @@ function filesOf(place: Place, directory: RegExp, file: RegExp): string[] {
     .filter((each) => statSync(each).size > 0)
 }
 
-/** Paths of the metadata shell with what has to stand there. */
+/** Maps paths in the metadata shell to their expected content. */
 type Facts = ReadonlyMap<string, RegExp>
 
 async function factsOf(broker: Running): Promise<Facts> {
@@ -151,8 +152,10 @@ async function factsOf(broker: Running): Promise<Facts> {
   }
 }
 
-/** A copy of the newest snapshot, once it holds all that the log does: at its stop the broker may
- * take another one, in which no partition has a leader. */
+/**
+ * Waits until the newest snapshot covers the whole metadata log, and returns the path of a copy.
+ * During shutdown the broker may take another snapshot, in which no partition has a leader.
+ */
 async function currentSnapshot(place: Place, broker: Running): Promise<string> {
   const wire = await Wire.open(broker.endpoint)
   try {
@@ -178,7 +181,7 @@ function newestSnapshot(place: Place): string {
     .at(-1)!
 }
 
-/** `tree /image` is the whole of it; one more command as a person would ask. */
+/** Checks the whole image with `tree /image`, and one partition with `cat`, as a user would. */
 async function shell(
   trial: Trial,
   version: ApacheVersion,
@@ -206,8 +209,11 @@ async function shell(
 
 const ATTEMPTS = 5
 
-/** The shell of 4.3.1 now and then runs its command before it has read the snapshot, or never ends, so it
- * is asked again until `isWhole`. A JVM for each, since it closes the output of its process. */
+/**
+ * Runs a metadata shell command, and retries until `isWhole` accepts the output. The shell of 4.3.1
+ * sometimes hangs, or runs the command before it has loaded the snapshot. Each attempt needs its
+ * own JVM, because the shell closes the process's standard output.
+ */
 async function ask(
   version: ApacheVersion,
   snapshot: string,
@@ -226,7 +232,10 @@ async function ask(
   return out
 }
 
-/** Directories end with a colon, two more spaces are one level deeper, a file is its only line. */
+/**
+ * Parses the output of `tree`. Directory names end with a colon, each level is indented by two
+ * spaces, and a file's content is the single line below its name.
+ */
 function parseTree(text: string): Map<string, string> {
   const found = new Map<string, string>()
   const names: string[] = []

@@ -1,5 +1,5 @@
-// Transactions: ended ones, which every reader has to see in the same way afterwards, and one that is left
-// open by one side and ended by the next.
+// Writes transactions for directory hand-overs: completed ones, which must look the same to
+// consumers afterwards, and one that is left open on one broker and completed on the next.
 import { buildBatch } from '../../../protocol/records/builder.ts'
 import { until } from '../../kit/until.ts'
 import type { Running } from './host.ts'
@@ -14,7 +14,7 @@ export interface OpenTransaction {
   readonly producerEpoch: number
 }
 
-/** Committed, aborted, committed: records of one topic and offsets of one group. */
+/** Commits, aborts and commits a transaction, each with records and a group's offsets. */
 export async function endedTransactions(broker: Running): Promise<void> {
   const wire = await Wire.open(broker.endpoint)
   try {
@@ -31,7 +31,7 @@ export async function endedTransactions(broker: Running): Promise<void> {
   }
 }
 
-/** A producer that died in the middle of a transaction, after the ended ones. */
+/** Leaves a transaction open, as if its producer had died. Call it after `endedTransactions`. */
 export async function openTransaction(broker: Running): Promise<OpenTransaction> {
   const wire = await Wire.open(broker.endpoint)
   try {
@@ -93,7 +93,7 @@ async function begin(wire: Wire, transactionalId: string, text: string): Promise
 
 async function end(wire: Wire, transaction: OpenTransaction, committed: boolean): Promise<void> {
   await wire.done('EndTxn', 3, { ...transaction, committed })
-  // It is answered before the markers are written everywhere and the coordinator has noted that.
+  // EndTxn responds before all markers are written and the coordinator has recorded completion.
   const asked = { transactionalIds: [transaction.transactionalId] }
   await until('the end of the transaction', 30_000, async () => {
     const reply = await wire.done('DescribeTransactions', 0, asked)

@@ -1,9 +1,9 @@
-// A metadata snapshot with a record that no release of Apache Kafka writes yet.
+// Adds a record to a metadata snapshot, of a type that no Apache Kafka release writes yet.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { dataBatch } from '../../../src/broker/raft/snapshot.ts'
 
-/** Puts a record of type 99 in front of the footer of the newest snapshot; returns its name. */
+/** Inserts a type 99 record before the newest snapshot's footer, and returns the file name. */
 export function unknownRecord(dataDir: string): string {
   const directory = path.join(dataDir, '__cluster_metadata-0')
   const snapshots = readdirSync(directory).filter((name) => name.endsWith('.checkpoint'))

@@ -1,12 +1,13 @@
-// Everything that clients can see of a broker, as lines that two brokers must have in common: topics and
-// their ids, what is configured, every stored byte, offsets by time and epoch, groups, quotas.
+// Captures the state that clients can see of a broker, as lines that must be equal before and after
+// a hand-over: topics and their IDs, configs, every stored byte, offsets by timestamp and by leader
+// epoch, groups and quotas.
 import { createHash } from 'node:crypto'
 import { reached } from '../../kit/until.ts'
 import type { Running } from './host.ts'
 import { describedGroup } from './newer-groups.ts'
 import { list, type Message, Wire } from './wire.ts'
 
-/** A line's name and what the broker says. */
+/** Maps the name of each line to the value that the broker reports. */
 export type View = ReadonlyMap<string, string>
 
 export async function viewOf(broker: Running): Promise<View> {
@@ -15,7 +16,8 @@ export async function viewOf(broker: Running): Promise<View> {
   const say = (name: string, value: unknown) => void lines.set(name, plain(value))
   try {
     let metadata: Message = {}
-    // On a slow machine Apache's broker is late with a heartbeat, and its replicas are offline for a moment.
+    // On a slow machine Apache Kafka can miss a heartbeat, which briefly takes its replicas
+    // offline.
     await reached(30_000, async () => {
       metadata = await wire.done('Metadata', 12, { topics: null })
       return list(metadata, 'topics').every((topic) =>
@@ -28,7 +30,7 @@ export async function viewOf(broker: Running): Promise<View> {
     for (const topic of topics) viewTopic(topic, say)
     await viewConfigs(wire, topics, say)
     for (const topic of topics) {
-      // Members that lose their connection give records back, which is written there.
+      // Disconnecting members release their records, which writes to this topic.
       if (topic['name'] === '__share_group_state') continue
       for (const { partitionIndex } of list(topic, 'partitions')) {
         await viewPartition(wire, topic['name'] as string, partitionIndex as number, say)
@@ -42,7 +44,7 @@ export async function viewOf(broker: Running): Promise<View> {
   }
 }
 
-/** Lines that are in one view only, or say something else there. */
+/** Describes the lines that are missing from one view or differ between the two. */
 export function differences(before: View, after: View): string[] {
   const names = new Set([...before.keys(), ...after.keys()])
   return [...names]
@@ -52,7 +54,7 @@ export function differences(before: View, after: View): string[] {
     )
 }
 
-/** Both from shortly before they differ. */
+/** Returns excerpts of both strings, starting shortly before their first difference. */
 function parting(one: string, other: string): string {
   let at = 0
   while (one[at] === other[at]) at++
@@ -60,7 +62,7 @@ function parting(one: string, other: string): string {
   return [one, other].map((text) => text.slice(from, at + 160)).join(' -> ')
 }
 
-/** Of the features that the cluster has. */
+/** Returns the finalized level of each of the cluster's features. */
 export async function finalizedLevels({ endpoint }: Running): Promise<Map<string, number>> {
   const wire = await Wire.open(endpoint)
   try {
@@ -95,7 +97,7 @@ const DYNAMIC_BROKER_CONFIG = 2
 const DYNAMIC_DEFAULT_BROKER_CONFIG = 3
 const DYNAMIC = [DYNAMIC_TOPIC_CONFIG, DYNAMIC_BROKER_CONFIG, DYNAMIC_DEFAULT_BROKER_CONFIG]
 
-/** Only what somebody set: defaults are each broker's own. */
+/** Captures only dynamic configs, because defaults differ between the brokers. */
 async function viewConfigs(wire: Wire, topics: readonly Message[], say: Say): Promise<void> {
   const resources = [
     ...topics.map(({ name }) => ({ resourceType: 2, resourceName: name, configurationKeys: null })),
@@ -140,7 +142,7 @@ async function viewPartition(wire: Wire, topic: string, index: number, say: Say)
   const asked = [...times].slice(0, 12).flatMap((time) => [time, time + 1])
   for (const time of asked) say(`${name} by time ${time}`, await at(time))
   await viewCommitted(wire, topic, index, say)
-  // The newest epoch goes on with each restart; where the earlier ones ended stays.
+  // Skip the newest epoch, which can change with a restart. Earlier epochs keep their end offsets.
   for (const epoch of [...epochs].slice(0, -1)) {
     say(`${name} end of epoch ${epoch}`, await endOfEpoch(wire, topic, index, epoch))
   }
@@ -175,7 +177,7 @@ async function fetchFrom(
   return Buffer.from(records)
 }
 
-/** What a reader of committed records is told to leave out. */
+/** Captures the last stable offset and aborted transactions that a read_committed fetch returns. */
 async function viewCommitted(wire: Wire, topic: string, index: number, say: Say): Promise<void> {
   const earliest = (await offsetAt(wire, topic, index, -2)).offset
   const place = { partition: index, fetchOffset: earliest, partitionMaxBytes: 4_000_000 }
@@ -209,7 +211,7 @@ async function viewGroups(wire: Wire, say: Say): Promise<void> {
   for (const group of groups) {
     say(`group ${group}`, await describedGroup(wire, group, types.get(group)!))
   }
-  // The offsets of share groups are their coordinator's.
+  // The share coordinator stores the offsets of share groups, so OffsetFetch does not apply.
   const asked = groups
     .filter((groupId) => types.get(groupId) !== 'share')
     .map((groupId) => ({ groupId, topics: null }))

@@ -1,5 +1,5 @@
-// One connection for the trials of directories: asks until a freshly started broker is ready to answer,
-// and takes every other error as the end of the trial.
+// A broker connection for the directory checks. It retries requests until a newly started broker is
+// ready, and throws on any other error.
 import type { Endpoint } from '../../apache/cluster.ts'
 import type { Message } from '../../oracle/codec.ts'
 import { RawClient } from '../../oracle/raw-client.ts'
@@ -8,7 +8,7 @@ import { sleep } from '../../kit/until.ts'
 
 export { list, type Message }
 
-/** "Not yet", in the first moments of a broker: loading, electing, creating an internal topic. */
+/** Errors that occur while a broker loads state, elects leaders or creates an internal topic. */
 const NOT_YET = new Set([3, 5, 6, 7, 14, 15, 16, 79])
 const PATIENCE_MS = 30_000
 
@@ -26,7 +26,7 @@ export class Wire {
     return new Wire(await RawClient.open(endpoint), clientId)
   }
 
-  /** The answer, whatever it says. */
+  /** Sends a request, and returns the response without checking its error codes. */
   async ask(api: string, version: number, request: Message): Promise<Message> {
     const options = { clientId: this.#clientId, timeoutMs: 30_000 }
     const outcome = await this.#client.call(api, version, request, options)
@@ -35,7 +35,10 @@ export class Wire {
     throw new Error(`${api} v${version}: ${why}`)
   }
 
-  /** The answer when no error code of it is set; `fatal` are those not to wait out. */
+  /**
+   * Sends a request, and returns the first response that has no error code. Retries on the NOT_YET
+   * codes, except those in `fatal`, and throws on any other error or on timeout.
+   */
   async done(
     api: string,
     version: number,
@@ -60,7 +63,7 @@ export class Wire {
   }
 }
 
-/** Every errorCode in an answer that is not 0, at any depth. */
+/** Returns every non-zero error code in a response, at any depth. */
 function errorCodes(value: unknown): number[] {
   if (Array.isArray(value)) return value.flatMap(errorCodes)
   if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return []

@@ -1,5 +1,5 @@
-// What is put into a directory before it changes hands, and what each side adds: everything that has to
-// survive, through the wire alone, so that the same bytes go to whoever runs.
+// Writes the state that must survive a directory hand-over, and adds more after each hand-over. It
+// uses only the Kafka protocol, so Samsa and Apache Kafka receive the same bytes.
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import { buildBatch, type BatchFields, type NewRecord } from '../../../protocol/records/builder.ts'
 import { until } from '../../kit/until.ts'
@@ -15,13 +15,13 @@ import { SharedRecords } from './shared-records.ts'
 import { finalizedLevels } from './view.ts'
 import { list, Wire } from './wire.ts'
 
-/** Long ago, and so only safe where nothing is deleted by age. */
+/** This timestamp is old, so it is only safe in topics without time-based retention. */
 const BASE_TIME = 1_700_000_000_000
 const KEPT = { 'retention.ms': '-1' }
 const GROUP = 'readers'
 const MEMBERS = 'members'
 
-/** What the next side has to know of the earlier one. */
+/** The client state that carries over from one broker to the next. */
 export interface Past {
   readonly producerId: number
   /** Batches of the idempotent producer that were acknowledged. */
@@ -29,14 +29,14 @@ export interface Past {
   readonly memberId: string
   readonly generationId: number
   readonly producerIds: Set<number>
-  /** Of a producer that has written and not yet said how it ends. */
+  /** A transaction that has written records but is not yet committed or aborted. */
   transaction: OpenTransaction
   readonly newerGroups: NewerGroups
-  /** undefined: the cluster has no share groups. */
+  /** Undefined if the cluster does not support share groups. */
   readonly sharedRecords: SharedRecords | undefined
 }
 
-/** The first side: topics, records, offsets, deletions. */
+/** Fills the first broker with topics, records, deletions, transactions, groups and configs. */
 export async function begin(broker: Running): Promise<Past> {
   const wire = await Wire.open(broker.endpoint)
   try {
@@ -83,7 +83,7 @@ export async function begin(broker: Running): Promise<Past> {
   }
 }
 
-/** Each further side: more of everything, on top of what it found. Throws what went wrong. */
+/** Continues the workload on the next broker, building on the existing state. Throws on failure. */
 export async function goOn(broker: Running, past: Past, round: number): Promise<void> {
   const wire = await Wire.open(broker.endpoint)
   try {
@@ -111,7 +111,7 @@ export async function goOn(broker: Running, past: Past, round: number): Promise<
     const grow = { name: 'grown', count: 3 + round, assignments: null }
     const growth = { topics: [grow], timeoutMs: 30_000, validateOnly: false }
     await wire.done('CreatePartitions', 3, growth)
-    // Apache's answers come before its broker has read the metadata.
+    // Apache Kafka responds before its broker has applied the metadata change.
     await until(
       'the new partitions',
       30_000,
@@ -129,7 +129,10 @@ async function partitions(wire: Wire, name: string): Promise<number> {
   return list(topic!, 'partitions').length
 }
 
-/** State that only Apache Kafka can make so far and Samsa has to keep. */
+/**
+ * Writes extra state on Apache Kafka that Samsa must preserve: a quota, a SCRAM user if `hasScram`
+ * is set, and a record of an unknown type.
+ */
 export async function foreignState(broker: Running, hasScram: boolean): Promise<void> {
   const wire = await Wire.open(broker.endpoint)
   try {
@@ -151,9 +154,9 @@ async function makeUser(wire: Wire): Promise<void> {
   await wire.done('AlterUserScramCredentials', 0, { deletions: [], upsertions })
 }
 
-/** In __consumer_offsets: a record of a type that nobody knows yet. Loading passes over it. */
+/** Writes a record of an unknown type to __consumer_offsets. The coordinator skips it on load. */
 async function recordOfTheFuture(broker: Running): Promise<void> {
-  // The only client that may produce there.
+  // Only this client ID may produce to internal topics.
   const wire = await Wire.open(broker.endpoint, '__admin_client')
   try {
     const record = { timestamp: Date.now(), key: Buffer.from([0, 99, 1]), value: Buffer.from('?') }
@@ -168,7 +171,7 @@ async function createTopics(wire: Wire): Promise<void> {
     ...KEPT,
     'segment.bytes': '1048576',
     'index.interval.bytes': '4096',
-    // kill -9 leaves a tail of zeros, which the other side has to make do with.
+    // kill -9 leaves trailing zeros in the segment, which the next broker must handle.
     preallocate: 'true',
   }
   await makeTopic(wire, 'codecs', 3, KEPT)
@@ -203,7 +206,7 @@ async function configure(wire: Wire): Promise<void> {
     { resourceType: 4, resourceName: '1', configs: [set('log.cleaner.threads', '2')] },
   ]
   await wire.done('IncrementalAlterConfigs', 1, { resources, validateOnly: false })
-  // A topic shows the broker's new default when Apache's broker has read the metadata.
+  // Topics show the new default only after Apache Kafka's broker has applied the metadata change.
   const key = { configurationKeys: ['max.message.bytes'] }
   const asked = { resources: [{ resourceType: 2, resourceName: 'stamped', ...key }] }
   await until('the new default', 30_000, async () => {
@@ -230,11 +233,11 @@ async function initProducer(wire: Wire): Promise<number> {
   return (await wire.done('InitProducerId', 4, request))['producerId'] as number
 }
 
-/** The next batch in sequence; a broker that lost the producer's state refuses it or says so. */
+/** Produces the next batch in sequence. A broker that lost the producer's state may reject it. */
 async function idempotent(wire: Wire, past: Past): Promise<void> {
   const { producerId, sequences } = past
   const fields = { producerId, producerEpoch: 0, baseSequence: 5 * sequences.length }
-  // Of today: a producer is forgotten a day after the time of its last batch.
+  // Use the current time, because producer state expires a day after the last batch's timestamp.
   const records = [0, 1, 2, 3, 4].map((i) => ({
     timestamp: Date.now(),
     key: Buffer.from(`${i}`),
@@ -245,7 +248,7 @@ async function idempotent(wire: Wire, past: Past): Promise<void> {
   sequences.push({ batch, offset })
 }
 
-/** A producer that did not see the answer sends again: the same offset, nothing new in the log. */
+/** Resends the last batch, as after a lost response. The broker must return the original offset. */
 async function sentAgain(wire: Wire, { sequences }: Past): Promise<void> {
   const { batch, offset } = sequences.at(-1)!
   const again = await produce(wire, 'once', 0, batch)
@@ -271,9 +274,9 @@ async function commit(wire: Wire, past: Past, round: number): Promise<void> {
   await wire.done('OffsetCommit', 8, { groupId: MEMBERS, ...somebody, topics: [topics[0]!] })
 }
 
-/** One member that stays: half an hour of session outlives every restart. */
+/** Joins a classic group with a 30-minute session timeout, which outlasts every restart. */
 async function join(wire: Wire): Promise<{ memberId: string; generationId: number }> {
-  // Whoever asks first makes the topic of the offsets.
+  // The first FindCoordinator request creates __consumer_offsets.
   await wire.done('FindCoordinator', 4, { keyType: 0, coordinatorKeys: [GROUP, MEMBERS] })
   const half = { sessionTimeoutMs: 1_800_000, rebalanceTimeoutMs: 1_800_000 }
   const protocols = [{ name: 'range', metadata: SUBSCRIPTION }]
@@ -286,13 +289,13 @@ async function join(wire: Wire): Promise<{ memberId: string; generationId: numbe
   return { memberId, generationId }
 }
 
-// ConsumerProtocol, version 0: the topic "codecs"; its partition 0; no user data.
+// ConsumerProtocol v0 without user data: subscribes to "codecs" and assigns its partition 0.
 const SUBSCRIPTION = Buffer.from('0000000000010006636f64656373ffffffff', 'hex')
 const ASSIGNMENT = Buffer.from('0000000000010006636f646563730000000100000000ffffffff', 'hex')
 
 const codecs = new Codecs()
 
-/** Five records: keys, none, empty ones, headers with and without values, times out of order. */
+/** Builds five records with null and empty fields, varied headers and out-of-order timestamps. */
 function variety(fields: BatchFields, seed: number): Buffer {
   const time = BASE_TIME + seed * 1000
   const bytes = (text: string) => Buffer.from(text)
@@ -311,7 +314,7 @@ function variety(fields: BatchFields, seed: number): Buffer {
   return buildBatch(records, fields, codecs)
 }
 
-/** Ten records that no codec makes smaller matter: 100 KB. */
+/** Builds an uncompressed batch of ten records, 100 KB in total. */
 function bulk(seed: number): Buffer {
   const records = Array.from({ length: 10 }, (_, i) => ({
     timestamp: BASE_TIME + seed * 10_000 + i,
