@@ -1,4 +1,5 @@
-// A member of a group (Java): GroupMember BROKERS GROUP TOPIC consumer|classic. Prints what README.md says.
+// A consumer group member that uses the Java client. README.md describes its output.
+//   GroupMember BROKERS GROUP TOPIC consumer|classic
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -49,7 +50,7 @@ public final class GroupMember implements ConsumerRebalanceListener {
             consumer.subscribe(Collections.singleton(args[2]), new GroupMember());
             while (isRunning) read(consumer);
         } catch (KafkaException error) {
-            // The launcher of single files stumbles over what it is thrown.
+            // Java's source-file launcher mishandles exceptions thrown from main, so exit here.
             error.printStackTrace();
             System.exit(1);
         }

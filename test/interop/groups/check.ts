@@ -1,6 +1,6 @@
-// Consumers of four libraries in one group of the consumer protocol, while members and the broker are
-// killed; then the same through a rolling change from the classic protocol and back, and with one member of the
-// new protocol that is taken back.
+// Runs consumers of four client libraries in one group that uses the consumer protocol (KIP-848),
+// while members and the broker are killed. Then tests a rolling migration from the classic protocol
+// and back, and a single consumer-protocol member that joins a classic group and leaves.
 import path from 'node:path'
 import { hostPort } from '../../apache/apache.ts'
 import type { Cluster } from '../../apache/cluster.ts'
@@ -27,7 +27,7 @@ import {
 const TOPIC = 'numbers'
 const PARTITIONS = 12
 const PER_SECOND = 400
-/** A dead member is found by its session, which a group may not have shorter than this. */
+/** This must outlast the session timeout, which is how a dead member is detected. */
 const PATIENCE_MS = 120_000
 
 export const groups: Check = {
@@ -87,7 +87,7 @@ class Stage {
     this.#broker = await this.trial.broker({ ...this.#place, config: CONFIG })
   }
 
-  /** As ListGroups says it. */
+  /** Returns the group type that ListGroups reports. */
   async typeOf(group: string): Promise<unknown> {
     const reply = await ask(this.#broker.bootstrap, 'ListGroups', 5, {
       statesFilter: [],
@@ -96,7 +96,7 @@ class Stage {
     return list(reply, 'groups').find(({ groupId }) => groupId === group)?.['groupType']
   }
 
-  /** Every partition is read by one of these, and each of these reads some. */
+  /** Waits until all partitions are assigned to `members`, and each member has at least one. */
   async settled(members: readonly GroupMember[]): Promise<void> {
     const what = `${members.map(({ child }) => child.name).join(', ')} to share ${PARTITIONS}`
     await until(what, PATIENCE_MS, () => {
@@ -107,7 +107,10 @@ class Stage {
     })
   }
 
-  /** What was acknowledged until now has been read by somebody. */
+  /**
+   * Checks that every record acknowledged so far was consumed, that no partition had two owners at
+   * once, and that no committed record was consumed again.
+   */
   async judge(group: string, members: readonly GroupMember[]): Promise<void> {
     const promised = [...acknowledged(this.#producer)].map(([id]) => id)
     const missing = (): number[] => {
@@ -161,16 +164,19 @@ async function killed(stage: Stage): Promise<void> {
   await leave(stage.trial, living)
 }
 
-/** In which order members are replaced. Java is the first one of the group, and goes as late as it can: librdkafka
- * as the leader of a classic group puts data of its own into assignments, with which Apache Kafka does not change
- * the protocol of a group either. And @platformatic/kafka asks for the offsets of a classic member without its
- * generation, which Apache Kafka refuses while another member speaks the consumer protocol. */
+/**
+ * The order in which members are replaced. Java joins the group first, so it is the leader, and is
+ * replaced as late as possible. As the leader of a classic group, librdkafka adds its own user data
+ * to assignments, and Apache Kafka does not convert such a group either. Also, as a classic member,
+ * the Platformatic client fetches offsets without its generation, which Apache Kafka rejects while
+ * another member uses the consumer protocol.
+ */
 const ORDER: { readonly [To in Protocol]: readonly Library[] } = {
   consumer: ['platformatic', 'librdkafka', 'franz-go', 'java'],
   classic: ['librdkafka', 'franz-go', 'java', 'platformatic'],
 }
 
-/** One member after the other is replaced by one that speaks the other protocol. */
+/** Replaces the members one at a time with members that use the other protocol. */
 async function changed(stage: Stage): Promise<void> {
   const group = 'changed'
   const { trial } = stage
@@ -196,8 +202,11 @@ async function changed(stage: Stage): Promise<void> {
   await leave(trial, living)
 }
 
-/** A member of the new protocol joins two classic ones and closes. No other member comes or goes, so only the
- * coordinator can make them take over; the second time it is killed first. */
+/**
+ * A consumer-protocol member joins two classic members and then leaves. No other member joins or
+ * leaves, so only the coordinator can trigger the rebalance in which they take over its partitions.
+ * The second time, the broker is killed before that rebalance.
+ */
 async function canary(stage: Stage): Promise<void> {
   const group = 'canary'
   const { trial } = stage
@@ -208,7 +217,7 @@ async function canary(stage: Stage): Promise<void> {
     const tried = stage.start('java', group, 'consumer')
     members.push(tried)
     await stage.settled([...old, tried])
-    // Stopped processes send no heartbeat before the broker is gone.
+    // Pause the classic members so that they cannot heartbeat before the broker is killed.
     if (isKilled) for (const { child } of old) child.pause()
     await leave(trial, [tried])
     if (isKilled) await stage.restartBroker()
@@ -224,7 +233,7 @@ async function canary(stage: Stage): Promise<void> {
 async function leave(trial: Trial, members: readonly GroupMember[]): Promise<void> {
   for (const { child } of members) {
     const code = await child.signal('SIGTERM')
-    // A JVM that was asked to end says so.
+    // A JVM exits with code 143 after SIGTERM.
     if (code !== 0 && code !== 143) trial.equal(`${child.name} leaves`, code, 0)
   }
 }

@@ -1,5 +1,5 @@
-# A member of a group (librdkafka): group_member.py BROKERS GROUP TOPIC consumer|classic. Prints what
-# README.md says.
+# A consumer group member that uses librdkafka. README.md describes its output.
+#   group_member.py BROKERS GROUP TOPIC consumer|classic
 import json
 import signal
 import sys

@@ -1,5 +1,5 @@
-// A member of a group (@platformatic/kafka): member.mjs MODULES BROKERS GROUP TOPIC consumer|classic. Prints
-// what README.md says.
+// A consumer group member that uses @platformatic/kafka. README.md describes its output.
+//   member.mjs MODULES BROKERS GROUP TOPIC consumer|classic
 import { writeSync } from 'node:fs'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -29,7 +29,7 @@ const consumer = new Consumer({
 })
 consumer.on('error', (error) => say('error', { text: String(error) }))
 
-// It has no event that names them: whatever it takes for its partitions is told when it does.
+// The library has no event that lists assigned partitions, so intercept writes to `assignments`.
 let owned = new Set()
 let assignments = consumer.assignments
 Object.defineProperty(consumer, 'assignments', {

@@ -1,4 +1,5 @@
-// The member programs of README.md, one for each client library, and what their lines say together.
+// Starts the member programs described in README.md, one per client library, and analyses their
+// combined output.
 import path from 'node:path'
 import { apacheLibs, requireTool } from '../../apache/libs.ts'
 import { runProgram } from '../../kit/program.ts'
@@ -45,7 +46,7 @@ export interface GroupMember {
   readonly child: Child
   readonly library: Library
   readonly protocol: Protocol
-  /** Wall time of its kill -9. */
+  /** The wall-clock time at which the member was killed with SIGKILL. */
   killedAt: number | null
 }
 
@@ -72,7 +73,7 @@ export async function killMember(member: GroupMember): Promise<void> {
   member.killedAt = Date.now()
 }
 
-/** Partitions that it reads now, by what it said. */
+/** Returns the partitions that the member currently owns, according to its events. */
 export function partitionsOf({ child }: GroupMember): Set<number> {
   const owned = new Set<number>()
   for (const { event, partitions } of child.events) {
@@ -111,7 +112,7 @@ function tenuresOf({ child, killedAt }: GroupMember): Tenure[] {
   return all
 }
 
-/** Times at which two members had a partition at once. */
+/** Describes each period in which two members owned the same partition. */
 export function shared(members: readonly GroupMember[]): string[] {
   const all = members.flatMap(tenuresOf).sort((left, right) => left.from - right.from)
   const found: string[] = []
@@ -124,7 +125,10 @@ export function shared(members: readonly GroupMember[]): string[] {
   return found
 }
 
-/** Records that came again although a commit behind them was answered before their reader began. */
+/**
+ * Describes the records that were consumed again, although a later offset had been committed before
+ * the partition was assigned to the consumer.
+ */
 export function forgotten(members: readonly GroupMember[]): string[] {
   const commits = members.flatMap(({ child }) =>
     child.of('committed').flatMap(({ at, offsets }) =>

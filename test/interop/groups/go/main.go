@@ -1,5 +1,5 @@
-// Command member is a member of a group (franz-go): member BROKERS GROUP TOPIC consumer|classic. Prints what
-// README.md says.
+// Command member is a consumer group member that uses franz-go. README.md describes its output.
+// Usage: member BROKERS GROUP TOPIC consumer|classic
 package main
 
 import (
@@ -50,7 +50,7 @@ func main() {
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
 		kgo.DisableAutoCommit(),
 		kgo.FetchMaxWait(100 * time.Millisecond),
-		// A poll and a revocation exclude each other: what was read is committed before it is lost.
+		// Commit polled records before a rebalance can revoke their partitions.
 		kgo.BlockRebalanceOnPoll(),
 		kgo.OnPartitionsAssigned(tell("assigned", topic)),
 		kgo.OnPartitionsRevoked(tell("revoked", topic)),
