@@ -1,8 +1,11 @@
-// All clients of a hand-over in one JVM: Clients BROKERS PARTITIONS PERSECOND KIND,...
-// An idempotent producer writes 0, 1, 2 ... to each partition of "in". The kinds read it: groups of the
-// protocols classic, consumer and share, a transactional copier to "out", Kafka Streams counting to "counts".
-// Lines of the input: "mark" prints each client's longest pause since the last mark; "finish BROKERS" lets all
-// come to the end, reads the three topics there and prints what is wrong with them.
+// Runs all clients of a hand-over test in one JVM.
+//   Clients BROKERS PARTITIONS PERSECOND KIND,...
+// An idempotent producer writes 0, 1, 2 ... to each partition of "in". Each KIND reads that topic:
+// a classic, consumer or share group, a transactional copier that writes to "out", or a Kafka
+// Streams application that writes counts to "counts".
+// On standard input, "mark" prints each client's longest pause since the last mark.
+// "finish BROKERS" stops the producer, lets the other clients catch up, reads the three topics from
+// BROKERS and prints any problems.
 import java.io.*;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -30,7 +33,7 @@ public final class Clients {
     static volatile String brokers;
     static int partitions;
 
-    /** The records that a client has got through, and its longest time without one. */
+    /** The records that a client has processed, and its longest pause between two records. */
     static final class Progress {
         final Set<String> records = new HashSet<>();
         long last = System.nanoTime(), longest, again;
@@ -111,7 +114,8 @@ public final class Clients {
                     producer.send(new ProducerRecord<>("in", partition, "" + partition, number), (place, error) -> {
                         if (error != null) WRONG.add("the producer was told " + error);
                         else progress.add(partition + ":" + number);
-                        // One partition may wait while the others go on.
+                        // Count send latency too, since one partition can stall while others
+                        // continue.
                         synchronized (progress) { progress.longest = Math.max(progress.longest, System.nanoTime() - at); }
                     });
                 }
@@ -128,7 +132,7 @@ public final class Clients {
         return new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
     }
 
-    /** The classic member has a session that Apache Kafka refuses by default. */
+    /** The classic member uses a session timeout that Apache Kafka rejects by default. */
     static void read(Progress progress, String protocol) throws Exception {
         var consumer = protocol.equals("classic")
             ? consumer("group.id", protocol, "session.timeout.ms", "5000", "heartbeat.interval.ms", "1000")
@@ -143,7 +147,7 @@ public final class Clients {
             var group = new ConfigResource(ConfigResource.Type.GROUP, "share");
             admin.incrementalAlterConfigs(Map.of(group, List.of(earliest))).all().get();
         }
-        // Until every broker knows the setting.
+        // Wait until every broker has applied the group config.
         Thread.sleep(2000);
         var text = new StringDeserializer();
         var consumer = new KafkaShareConsumer<>(settings("group.id", "share"), text, text);
@@ -153,7 +157,7 @@ public final class Clients {
         }
     }
 
-    /** After any failure both clients begin anew, at the committed offsets. */
+    /** After any failure, recreates both clients and resumes from the committed offsets. */
     static void copy(Progress progress) throws Exception {
         while (true) {
             var text = new StringSerializer();
@@ -204,7 +208,7 @@ public final class Clients {
         brokers = now;
         for (String topic : List.of("in", "out", "counts")) check(topic, total, until);
         for (var client : CLIENTS.entrySet()) {
-            // What the copier committed without hearing of it stands in its topic.
+            // The copier may not learn that a commit succeeded, so only "out" is checked for it.
             if (client.getKey().equals("copier")) continue;
             while (client.getValue().size() < total && System.currentTimeMillis() < until) Thread.sleep(200);
             if (client.getValue().size() != total) WRONG.add(client.getKey() + " has " + client.getValue().size() + " of " + total);
@@ -213,7 +217,7 @@ public final class Clients {
         System.out.println("{\"event\":\"done\",\"records\":" + total + ",\"again\":" + each(progress -> progress.again) + ",\"wrong\":[" + wrong + "]}");
     }
 
-    /** Each partition holds 0, 1, 2 ... without a gap, and all together as many as were acknowledged. */
+    /** Checks that each partition holds 0, 1, 2 ... without gaps, and that the total is `total`. */
     static void check(String topic, int total, long until) throws Exception {
         try (var consumer = consumer()) {
             var all = IntStream.range(0, partitions).mapToObj(i -> new TopicPartition(topic, i)).toList();

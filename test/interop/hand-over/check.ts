@@ -1,5 +1,6 @@
-// Clusters that go from Samsa to Apache Kafka and back while clients work, by `samsa cluster hand-over`.
-// `--scenario=NAME,...` chooses among the scenarios; `--minutes=M` (10) is how long both programs live together.
+// Moves clusters from Samsa to Apache Kafka and back with `samsa cluster hand-over`, under client
+// load. `--scenario=NAME,...` selects scenarios. `--minutes=M` sets how long the mixed cluster of
+// the `together` scenario runs (default: 10).
 import type { Check, Trial } from '../trial.ts'
 import { aloneOnFullDisk, mishaps, thereAndBack, together } from './in-place.ts'
 import { toNewNodes } from './new-nodes.ts'

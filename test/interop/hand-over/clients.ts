@@ -1,4 +1,5 @@
-// The clients that work through a hand-over (Clients.java), and the judgement of what they and the logs hold.
+// Runs the clients that keep working during a hand-over (Clients.java), and checks their records
+// and the replicas' logs.
 import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { runProgram } from '../../kit/program.ts'
@@ -22,7 +23,7 @@ export class Clients {
     this.#child = child
   }
 
-  /** Resolves when each of them has got records through. */
+  /** Resolves when every client has processed at least one record. */
   static async start(trial: Trial, scene: Scene): Promise<Clients> {
     const libs = path.join(
       mavenLibs('hand-over-streams', path.resolve('test/apache/streams/pom.xml')),
@@ -60,7 +61,7 @@ export class Clients {
     this.#trial.figure(`longest pause in s, ${during}`, shown.join(', '))
   }
 
-  /** `brokers` are those of now. */
+  /** Stops the clients and checks their records. `brokers` lists the current broker addresses. */
   async finish(brokers: string): Promise<void> {
     this.#child.say(`finish ${brokers}`)
     const { records, again, wrong } = await this.#child.first('done', PATIENCE_MS)
@@ -72,7 +73,10 @@ export class Clients {
   }
 }
 
-/** Of stopped nodes that all have every partition. Segments need not begin at the same offsets. */
+/**
+ * Checks that all replicas hold the same bytes. The nodes must be stopped, and each must host every
+ * partition. Segment boundaries may differ.
+ */
 export function judgeReplicas(trial: Trial, directories: readonly string[]): void {
   const partitions = TOPICS.flatMap((topic) =>
     Array.from({ length: PARTITIONS }, (_, i) => `${topic}-${i}`),

@@ -1,5 +1,6 @@
-// A folder like that of an unpacked Apache Kafka, from Maven's jars: libs/, and scripts in bin/ that call the same
-// classes as Apache's. The tools are those of the newest release that has them.
+// Builds a folder like an unpacked Apache Kafka distribution from Maven's jars: libs/, and scripts
+// in bin/ that run the same classes as Apache's. The admin tools come from the newest release that
+// has them.
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { apacheLibs, TOOLS_VERSION } from '../../apache/libs.ts'
@@ -8,7 +9,7 @@ import { mavenLibs } from '../maven.ts'
 
 export type Release = '4.4.0' | '4.3.1' | '4.0.1'
 
-/** For nodes on a machine with little to spare. */
+/** JVM options for running several nodes on a machine with little memory and CPU. */
 export const SMALL_JVM = {
   KAFKA_HEAP_OPTS: '-Xmx384m',
   KAFKA_JVM_PERFORMANCE_OPTS: '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC',
@@ -23,7 +24,7 @@ const TOOLS = {
   topics: 'org.apache.kafka.tools.TopicCommand',
 }
 
-/** The server always starts as with -daemon. */
+/** Creates the distribution. Its kafka-server-start.sh always behaves as if given -daemon. */
 export function unpack(folder: string, release: Release): void {
   const libs =
     release === '4.0.1'

@@ -1,5 +1,5 @@
-// Hand-overs in which every node keeps its directory and address: there and back, both programs together, and
-// what may go wrong on the way.
+// Tests hand-overs in which every node keeps its data directory and address: a round trip, a mixed
+// cluster of Samsa and Apache Kafka, and failures during the hand-over.
 import path from 'node:path'
 import { Disk } from '../full-disk.ts'
 import type { Trial } from '../trial.ts'
@@ -8,7 +8,7 @@ import { Clients, judgeReplicas } from './clients.ts'
 import { freePorts, Scene, type SceneOptions, succeeded } from './scene.ts'
 
 const NODES = [1, 2, 3]
-/** Until every client has come over the last change. */
+/** Time for every client to recover from the last change. */
 const SETTLE_MS = 10_000
 
 export async function thereAndBack(trial: Trial, options: SceneOptions): Promise<void> {
@@ -46,7 +46,10 @@ async function end(trial: Trial, scene: Scene, clients: Clients): Promise<void> 
   )
 }
 
-/** Two voters of Apache Kafka and one of Samsa, then the other way round; `--minutes` in all. */
+/**
+ * Kills nodes in a mixed cluster, first with two Apache Kafka voters and one Samsa voter, then the
+ * other way round. `--minutes` sets the total duration.
+ */
 export async function together(trial: Trial): Promise<void> {
   const scene = new Scene(trial)
   await scene.start()
@@ -54,7 +57,7 @@ export async function together(trial: Trial): Promise<void> {
   const halfMs = Number(trial.settings.get('minutes') ?? 10) * 30_000
   const killed: string[] = []
   const killInTurn = async (): Promise<void> => {
-    // Whole rounds, so that each node has its turn.
+    // Run complete rounds, so that every node is killed equally often.
     for (const until = performance.now() + halfMs; performance.now() < until;) {
       for (const { id, program } of (await scene.status()).nodes) {
         const isActive = (await scene.whole()) === id
@@ -95,7 +98,7 @@ export async function mishaps(trial: Trial): Promise<void> {
     await scene.expectPrograms('and Samsa runs all nodes', ['samsa', 'samsa', 'samsa'])
   }
   await fails('without Java the command says so', { JAVA_HOME: scene.home }, /requires Java 17/)
-  // The checks do not pass it on, so that only the start fails.
+  // The preflight checks do not pass KAFKA_OPTS to Java, so only the node's start fails.
   const agent = { KAFKA_OPTS: '-javaagent:no-such.jar' }
   await fails(
     'a node that does not start is put back',
@@ -131,7 +134,7 @@ export async function mishaps(trial: Trial): Promise<void> {
   await end(trial, scene, clients)
 }
 
-/** The directory of `samsa start`, on a disk that is full at first. */
+/** Hands over the data directory of a single `samsa start` broker, on a disk that starts full. */
 export async function aloneOnFullDisk(trial: Trial): Promise<void> {
   const disk = await Disk.mount(trial, 128)
   const directory = path.join(disk.directory, 'data')

@@ -1,6 +1,7 @@
-// A move to other machines by the scripts of `hand-over --plan` and Apache Kafka's tools. The machines are other
-// loopback addresses, or other ports where certificates name the host. The way back takes the same scripts,
-// written for the other direction, with Samsa's own bin/ in the place of Apache Kafka's.
+// Moves a cluster to other machines with the scripts from `hand-over --plan` and Apache Kafka's
+// tools. The machines are simulated by other loopback addresses, or by other ports when TLS
+// certificates fix the host name. The move back uses the same scripts, generated for the opposite
+// direction, with Samsa's bin/ in place of Apache Kafka's.
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { apacheSettings } from '../../../src/cli/cluster/hand-over/apache-settings.ts'
@@ -58,7 +59,7 @@ export async function toNewNodes(trial: Trial, options: SceneOptions): Promise<v
   await expectOnly(trial, scene, ofSamsa)
   await clients.mark('back to new nodes of Samsa')
   await clients.finish(serversOf(ofSamsa))
-  // Until followers have the last markers of transactions.
+  // Wait for the followers to replicate the last transaction markers.
   await sleep(3000)
   await killNodesIn(back)
   judgeReplicas(
@@ -150,7 +151,7 @@ async function writeWayBack(scene: Scene, from: Side, to: Side): Promise<void> {
   for (const [name, text] of files) writeFileSync(path.join(to.folder, name), text)
 }
 
-/** Those that the scripts started in the background, known by their settings in that folder. */
+/** Kills the nodes that the scripts started, identified by a properties file in `folder`. */
 async function killNodesIn(folder: string): Promise<void> {
   const pids = readdirSync('/proc')
     .map(Number)

@@ -1,5 +1,5 @@
-// One cluster of `samsa cluster` that changes hands, as a user has it: its commands, an Apache Kafka to hand it
-// to, and on request TLS, logins, ACLs and a quota.
+// The fixture for hand-over tests: a `samsa cluster` that is driven through its command line, an
+// Apache Kafka distribution to hand it over to, and optionally TLS, SASL, ACLs and a quota.
 import { spawn } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
@@ -31,7 +31,7 @@ import { type Release, SMALL_JVM, unpack } from './distribution.ts'
 
 export const TOPICS = ['in', 'out', 'counts']
 export const PARTITIONS = 3
-/** For a machine that has other work. */
+/** The timeout is long because the machine may be busy. */
 export const PATIENCE_MS = 900_000
 const QUOTA = 5_000_000
 const SAMSA = [process.execPath, path.resolve('bin', 'samsa')]
@@ -42,17 +42,17 @@ const FEW = ['offsets.topic', 'transaction.state.log', 'share.coordinator.state.
 export interface SceneOptions {
   readonly release?: Release
   readonly isSecure?: boolean
-  /** Where the cluster lies, and the words before each command that lead there. */
+  /** The data directory, and the command prefix that enters the namespace where it is mounted. */
   readonly place?: { readonly directory: string; readonly enter: readonly string[] }
 }
 
-/** A command under way. */
+/** A running command. */
 export interface Running {
-  /** Both outputs, so far. */
+  /** Returns the standard output and standard error printed so far. */
   printed(): string
-  /** Its exit code. */
+  /** Resolves with the exit code. */
   readonly ended: Promise<number | null>
-  /** Rejects where it ends before it has printed that. */
+  /** Resolves when the command has printed `text`. Rejects if it exits first. */
   says(text: string): Promise<void>
   signal(name: NodeJS.Signals): void
 }
@@ -60,11 +60,11 @@ export interface Running {
 export class Scene {
   readonly home: string
   readonly directory: string
-  /** The folder of Apache Kafka. */
+  /** The folder of the Apache Kafka distribution. */
   readonly kafka: string
   readonly release: Release
   port = 0
-  /** Of clients, and of the administrator; undefined without logins. */
+  /** The properties files for clients and for the administrator. Undefined without SASL. */
   clientFile: string | undefined
   adminFile: string | undefined
   readonly #trial: Trial
@@ -78,7 +78,7 @@ export class Scene {
     this.kafka = path.join(this.home, 'kafka')
     this.release = options.release ?? '4.4.0'
     unpack(this.kafka, this.release)
-    // Nodes of Apache Kafka outlive whoever started them.
+    // Apache Kafka nodes outlive the process that started them.
     const endApache = (): void => {
       for (const each of apacheProcesses()) {
         const file = settingsArgument(each)
@@ -90,12 +90,12 @@ export class Scene {
     trial.after(async () => {
       endApache()
       process.off('exit', endApache)
-      // Until nodes that end with their launcher have left the directory.
+      // Wait until the nodes that exit with their launcher have stopped using the directory.
       await sleep(3000)
     })
   }
 
-  /** Three nodes of Samsa at the level of the release, with the topics of the clients. */
+  /** Starts three Samsa nodes at the feature levels of `release`, and creates the topics. */
   async start(): Promise<Running> {
     const level = `samsa.release.version=${this.release.replace(/\.\d+$/, '')}`
     const set = [...FEW, level, ...(this.#options.isSecure === true ? await this.#secure() : [])]
@@ -114,7 +114,7 @@ export class Scene {
   async #secure(): Promise<string[]> {
     const before = { ...process.env }
     const { set } = await securedLogin(this.home)
-    // The next scene may have no logins.
+    // Remove the variables that securedLogin added, because the next scene may not use SASL.
     for (const name of Object.keys(process.env)) if (!(name in before)) delete process.env[name]
     this.clientFile = path.join(this.home, 'client.properties')
     this.adminFile = path.join(this.home, 'admin.properties')
@@ -127,7 +127,7 @@ export class Scene {
     return [...set, `authorizer.class.name=${authorizer}`, 'super.users=User:node']
   }
 
-  /** `samsa cluster WORDS`. */
+  /** Starts `samsa cluster WORDS`. */
   begin(words: readonly string[], variables: NodeJS.ProcessEnv = {}): Running {
     const login = this.adminFile === undefined ? [] : ['--command-config', this.adminFile]
     return this.samsa(['cluster', ...words, '--data-dir', this.directory, ...login], variables)
@@ -160,7 +160,7 @@ export class Scene {
     }
   }
 
-  /** To its end. Rejects where it fails. */
+  /** Runs `samsa cluster WORDS` to completion and returns its output. Rejects if it fails. */
   async run(...words: readonly string[]): Promise<string> {
     return succeeded(this.begin(words))
   }
@@ -194,7 +194,7 @@ export class Scene {
     }
   }
 
-  /** Each of these brokers refuses what no ACL allows, and knows the quota. */
+  /** Checks that each broker enforces the ACLs and knows the quota. */
   async expectRules(brokers: string): Promise<void> {
     if (this.adminFile === undefined) return
     const found: unknown[] = []
@@ -231,7 +231,7 @@ export class Scene {
   }
 }
 
-/** What it printed. Rejects where it fails. */
+/** Waits for the command to exit and returns its output. Rejects if the exit code is not 0. */
 export async function succeeded(command: Running): Promise<string> {
   const code = await command.ended
   if (code !== 0) throw new Error(`exit code ${code}:\n${command.printed()}`)
@@ -266,10 +266,10 @@ async function setRules(client: Client): Promise<void> {
   await client.send(AlterClientQuotas, { entries: [{ entity, ops }], validateOnly: false })
 }
 
-/** Nodes take a port and the one 100 above it. */
+/** Each node uses one port for clients, and the port 100 above it for its controller. */
 const SPAN = 103
 
-/** The first of a row of ports that are all free. */
+/** Returns the first port of a range of consecutive free ports. */
 export async function freePorts(): Promise<number> {
   let first = await stablePort()
   for (let last = first; last - first < SPAN;) {
