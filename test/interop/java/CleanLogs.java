@@ -1,7 +1,7 @@
-// Compacts partition directories with Apache Kafka's own cleaner. A line of stdin is one of them, fields
-// with a space between: directory, first dirty offset, delete.retention.ms, segment bytes,
-// index.interval.bytes, the time to take for now. A line of stdout is what became of it, as JSON: the
-// offset up to which the log was compacted, or an error.
+// Compacts partition directories with Apache Kafka's log cleaner. Each line of stdin is a request
+// with these space-separated fields: directory, first dirty offset, delete.retention.ms, segment
+// bytes, index.interval.bytes, and the timestamp to use as the current time. Each line of stdout is
+// a JSON result with the offset up to which the log was compacted, or an error.
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.InputStreamReader;
@@ -26,7 +26,7 @@ import org.apache.kafka.storage.internals.utils.Throttler;
 import org.apache.kafka.storage.log.metrics.BrokerTopicStats;
 
 public final class CleanLogs {
-    /** Wall time that stands still. */
+    /** A clock whose wall-clock time is fixed. */
     private static final class FixedTime implements Time {
         private final long now;
 
@@ -76,12 +76,12 @@ public final class CleanLogs {
         UnifiedLog log = open(fields, time, scheduler);
         try {
             log.updateHighWatermark(log.logEndOffset());
-            // Bytes per second without a bound worth naming; a fixed time has no pauses.
+            // Effectively unthrottled. It uses the system clock, because FixedTime cannot sleep.
             Throttler throttler = new Throttler(Double.MAX_VALUE, 300, "cleaner", "bytes", Time.SYSTEM);
             Cleaner cleaner = new Cleaner(
                     0, new SkimpyOffsetMap(4 << 20), 1 << 20, 1 << 21, 0.9, throttler, time, tp -> { });
             LogToClean part = toClean(log, Long.parseLong(fields[1]), time);
-            // Such a log the manager does not give to a cleaner.
+            // LogCleanerManager would not pass a log without cleanable bytes to a cleaner.
             if (part.cleanableBytes() == 0) return part.firstDirtyOffset();
             return cleaner.clean(part).getKey();
         } finally {
@@ -105,7 +105,7 @@ public final class CleanLogs {
                 new LogDirFailureChannel(1), true, Optional.<Uuid>empty());
     }
 
-    /** The bounds that the cleaner's manager would choose, which are not public. */
+    /** Returns the range that LogCleanerManager would clean, by calling its non-public method. */
     private static LogToClean toClean(UnifiedLog log, long firstDirty, Time time) throws Exception {
         Method choose = LogCleanerManager.class.getDeclaredMethod(
                 "cleanableOffsets", UnifiedLog.class, Optional.class, long.class);

@@ -1,6 +1,7 @@
-// What a Java application does, in calls that clients 2.1 to 4.4 all have: ClientRound BROKER TOPIC COUNT.
-// Creates the topic, produces with each codec, consumes in a group, commits, asks, deletes. Prints one
-// JSON line.
+// A typical Java application that uses only APIs common to clients 2.1 to 4.4.
+//   ClientRound BROKER TOPIC COUNT
+// Creates the topic, produces with each codec, consumes in a group, commits, queries offsets and
+// configs, and deletes the topic. Prints the results as one line of JSON.
 import java.time.Duration;
 import java.util.Collections;
 import java.util.HashMap;

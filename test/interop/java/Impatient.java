@@ -1,6 +1,7 @@
-// Transactions without end, each with its number in every partition. A write that takes a few seconds is given
-// up; the transaction is aborted, and the next one has the next epoch.
-// Java Impatient.java SERVERS TOPIC PARTITIONS TRANSACTIONAL_ID
+// Runs transactions forever, each of which writes its number to every partition. A write times out
+// after a few seconds. The transaction is then aborted, and the next one uses the next producer
+// epoch.
+//   java Impatient.java SERVERS TOPIC PARTITIONS TRANSACTIONAL_ID
 import java.time.Duration;
 import java.util.*;
 import org.apache.kafka.clients.producer.*;
@@ -26,7 +27,7 @@ public class Impatient {
   }
 
   static void transact(Producer<String, String> producer, String topic, int partitions) throws Exception {
-    // The markers of the last transaction are written by then.
+    // Give the broker time to write the previous transaction's markers.
     Thread.sleep(300);
     producer.beginTransaction();
     String value = String.valueOf(number++);

@@ -1,4 +1,4 @@
-// An idempotent Java producer that never gives up, and a member of a group that reads the same topic:
+// An idempotent Java producer that retries forever, and a group member that reads the same topic:
 //   Ledger BROKERS TOPIC PARTITIONS PERSECOND GROUP
 // Sends 0, 1, 2 ... until SIGTERM, number N to partition N mod PARTITIONS, and prints every
 // acknowledgement, as ledger.py does.

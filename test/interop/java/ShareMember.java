@@ -1,6 +1,7 @@
-// A member of a share group that says of each record what became of it, at random from a seed, and reports
-// what the broker has confirmed or refused. Values that begin with "bad" are never accepted.
-// Java ShareMember.java HOST:PORT TOPIC GROUP SEED
+// A share group member that accepts, releases or rejects each record at random, based on SEED. It
+// prints the accepted records that the broker confirmed, and those for which it returned an error.
+// Values that start with "bad" are never accepted.
+//   java ShareMember.java HOST:PORT TOPIC GROUP SEED
 import java.time.Duration;
 import java.util.*;
 import org.apache.kafka.clients.consumer.*;

@@ -1,6 +1,7 @@
-// Runs the command line tools of Apache Kafka one after another in one JVM: a line of stdin is a command,
-// base64 fields with a space between: stdin of the tool, class name, arguments. A line of stdout is what
-// became of it: exit code, output and error output as base64 in JSON.
+// Runs Apache Kafka's command-line tools one after another in a single JVM. Each line of stdin is a
+// command with these space-separated base64 fields: the tool's stdin, its class name and its
+// arguments. Each line of stdout is a JSON result with the exit code, and with the tool's stdout
+// and stderr in base64.
 import java.io.BufferedReader;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -15,7 +16,7 @@ import java.util.List;
 import org.apache.kafka.common.utils.Exit;
 
 public final class Tools {
-    /** Thrown where a tool would end the JVM. */
+    /** Thrown when a tool tries to exit the JVM. */
     private static final class Ended extends RuntimeException {
         final int code;
 
@@ -25,7 +26,7 @@ public final class Tools {
         }
     }
 
-    /** What the tool asked for first: some catch what is thrown at them and ask again. */
+    /** The tool's first exit attempt. Some tools catch the exception and try to exit again. */
     private static volatile Ended first;
 
     private static Ended ended(int code, String message) {
@@ -34,7 +35,7 @@ public final class Tools {
         return ended;
     }
 
-    /** Some tools keep the stream they first saw, so the stream stays and its target changes. */
+    /** A stream with a replaceable target, because some tools cache the first stream they see. */
     private static final class Switch extends OutputStream {
         private volatile OutputStream target;
 
@@ -80,7 +81,7 @@ public final class Tools {
                     + "\",\"err\":\"" + base64(complained) + "\"}");
             report.flush();
         }
-        // The threads that tools leave behind do not keep the JVM.
+        // Halt, so that threads left behind by the tools do not keep the JVM alive.
         Runtime.getRuntime().halt(0);
     }
 

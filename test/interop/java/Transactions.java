@@ -1,5 +1,5 @@
-// Transactions as an application writes them with the Java client; prints what came of them as one line of JSON.
-// Java Transactions.java HOST:PORT TOPIC GROUP
+// Runs transactions with the Java client, and prints the results as one line of JSON.
+//   java Transactions.java HOST:PORT TOPIC GROUP
 import java.time.Duration;
 import java.util.*;
 import org.apache.kafka.clients.consumer.*;
