@@ -1,6 +1,6 @@
-// `npm run interop -- logs`: Apache's DumpLogSegments reads every file of partition directories that the
-// log engine left behind, finds nothing wrong, and says of each batch, record and entry what `samsa log`
-// says. One JVM for all. `--full` plays many more lives.
+// `npm run interop -- logs` runs Apache Kafka's DumpLogSegments on partition directories written by
+// Samsa's log engine. It must find no errors, and must agree with `samsa log` on every batch,
+// record and index entry. All dumps share one JVM. `--full` generates many more directories.
 import { readdirSync } from 'node:fs'
 import path from 'node:path'
 import { apacheLibs, requireTool, TOOLS_VERSION } from '../../apache/libs.ts'
@@ -11,7 +11,7 @@ import { samsa, wordsOf } from './our-words.ts'
 
 const DUMP = 'org.apache.kafka.tools.DumpLogSegments'
 const FILES = /\.(log|index|timeindex|txnindex|snapshot)$/
-/** What DumpLogSegments says of files only when something is wrong with them. */
+/** Matches output that DumpLogSegments prints only for a damaged file. */
 const BAD =
   /exception|mismatch|isvalid: false|could not|out of order|not found|invalid bytes|corrupt/i
 
@@ -37,7 +37,7 @@ export const logs: Check = {
   },
 }
 
-/** `--seed=N`: the first of the lives. */
+/** Returns the seed of the first directory, from `--seed=N` (default: 1). */
 function seedOf(trial: Trial): number {
   return Number(trial.settings.get('seed') ?? 1)
 }
@@ -92,7 +92,7 @@ async function judgeTheirs(trial: Trial, box: Toolbox, left: readonly Life[]): P
   trial.expect(same, different.length === 0 && lines > 0, different.slice(0, 5))
 }
 
-/** Lines by the file that they are about. */
+/** Groups the output lines by the file that they describe. */
 function sectionsOf(out: string): Map<string, string[]> {
   const sections = new Map<string, string[]>()
   let lines: string[] = []

@@ -1,6 +1,7 @@
-// `npm run interop -- cleaners`: the same random histories of keys, tombstones and transactions compacted
-// by Apache Kafka's own cleaner and by ours: what is left has to be the same, batch by batch and record by
-// record. Three rounds each, so that delete horizons are met before they are due and after.
+// `npm run interop -- cleaners` compacts the same random histories of keys, tombstones and
+// transactions with Apache Kafka's log cleaner and with Samsa's. The remaining batches and records
+// must be identical. Each history has three rounds, so that the cleaners see delete horizons both
+// before and after they expire.
 import { cpSync, mkdirSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { below, seededRandom } from '../../../base/random.ts'
@@ -93,7 +94,7 @@ async function compare(
     sum.removed += before - found.length
     sum.horizons += found.filter((line) => /"deleteHorizonMs":\d/.test(line)).length
     firstDirtyOffset = end
-    // Sometimes before the horizons of this round are due, sometimes behind them.
+    // The next round starts either before or after this round's delete horizons expire.
     goesOnMs = now + below(random, 2 * deleteRetentionMs + 1000)
   }
 }
@@ -104,7 +105,7 @@ interface Request {
   readonly now: number
 }
 
-/** Returns where what is clean ends. */
+/** Compacts the log with Samsa's cleaner, and returns the offset at which the clean part ends. */
 async function cleanOurs(directory: string, request: Request): Promise<number> {
   const clock = new VirtualClock(request.now)
   const log = Log.open({
@@ -158,7 +159,7 @@ async function cleanOurs(directory: string, request: Request): Promise<number> {
   return end
 }
 
-/** Real files under a virtual clock: turns of both, until what was waited for has come. */
+/** Runs the virtual clock and the event loop in turn, until the real file I/O has completed. */
 async function settled(clock: VirtualClock, waited: { isOver: boolean }): Promise<void> {
   for (;;) {
     clock.settle()
@@ -167,7 +168,7 @@ async function settled(clock: VirtualClock, waited: { isOver: boolean }): Promis
   }
 }
 
-/** One JVM that compacts directory after directory. */
+/** Runs Apache Kafka's cleaner, in one JVM for all directories. */
 class ApacheCleaner {
   readonly #jvm: Child
   #count = 0
@@ -196,8 +197,11 @@ class ApacheCleaner {
   }
 }
 
-/** Batches, records, aborted transactions and segments, one a line. Of compressed batches not the bytes:
- * the codecs of two languages need not write the same. */
+/**
+ * Returns one line per batch, record, segment and non-empty transaction index. The size and CRC of
+ * compressed batches are omitted, because the two implementations' codecs may produce different
+ * bytes.
+ */
 async function left(directory: string): Promise<string[]> {
   const { lines } = await samsa(['log', 'dump', directory, '--records'])
   const words = lines.map((line) => {
@@ -206,7 +210,7 @@ async function left(directory: string): Promise<string[]> {
   })
   for (const name of readdirSync(directory).sort()) {
     if (name.endsWith('.log')) words.push(name)
-    // Apache makes the file when it looks into it.
+    // Skip empty transaction indexes, because Apache Kafka creates the file when it reads it.
     const isIndex = name.endsWith('.txnindex')
     const bytes = isIndex ? readFileSync(path.join(directory, name)) : Buffer.alloc(0)
     if (bytes.length > 0) words.push(`${name} ${bytes.toString('hex')}`)

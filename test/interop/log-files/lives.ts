@@ -1,5 +1,6 @@
-// Partition directories as the log engine leaves them on the real disk after a random life: appends of
-// every kind and codec, transactions, rolls, truncations, deleted records, kills and clean restarts.
+// Writes partition directories to the real disk by running a random sequence of operations (a
+// "life") on the log engine: appends of every kind and codec, transactions, segment rolls,
+// truncations, record deletions, kills and clean restarts.
 import { below, type Random, seededRandom } from '../../../base/random.ts'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
 import { buildBatch, type NewRecord } from '../../../protocol/records/builder.ts'
@@ -16,7 +17,7 @@ export const TOPIC_ID = 'S0ME-topic_id-22-chars'
 const PRODUCERS = 4
 const KEYS = 12
 
-/** Far behind all that these lives last. */
+/** Much longer than any generated history lasts. */
 export const NEVER_MS = 1e12
 
 export const LIMITS: LogLimits = {
@@ -38,9 +39,9 @@ export interface LifeOptions {
   readonly directory: string
   readonly seed: number
   readonly operations: number
-  /** Only appends and restarts, every record with a key, sealed segments: what compaction is for. */
+  /** Generates input for compaction: keyed records, no truncation or deletion, and a final roll. */
   readonly isKeyed?: boolean
-  /** Goes on with a directory that was cleanly closed, from this time on. */
+  /** If set, reopens a cleanly closed directory and starts the clock at this time. */
   readonly goesOnMs?: number
 }
 
@@ -50,7 +51,7 @@ export interface Life {
   readonly endMs: number
 }
 
-/** Plays one life to its end. */
+/** Runs one random sequence of operations, and then closes or abandons the log. */
 export function live(options: LifeOptions): Life {
   return new Player(options).play()
 }
@@ -134,7 +135,7 @@ class Player {
     const known = this.#log.producers.get(producerId)
     const choice = this.#below(10)
     const isOpen = known?.currentTxnFirstOffset !== undefined
-    // 4000 and 4001 are idempotent, the others transactional.
+    // Producers 4000 and 4001 are idempotent, and the others are transactional.
     if (choice < (this.#options.isKeyed === true ? 2 : 4)) this.#appendRecords({})
     else if (producerId < 4002) this.#appendRecords(this.#produced(producerId))
     else if (isOpen && choice < 7) this.#appendMarker(producerId)
@@ -172,7 +173,7 @@ class Player {
     return { baseOffset: this.#log.logEndOffset, partitionLeaderEpoch: this.#epoch }
   }
 
-  /** Text without line ends, so that a tool's line is one record. */
+  /** Returns a record without line breaks, so that the dump tools print one line per record. */
   #record(): NewRecord {
     const hasKey = this.#options.isKeyed === true || this.#below(4) > 0
     const text = String(this.#below(1_000_000)).repeat(1 + this.#below(20))
@@ -186,7 +187,7 @@ class Player {
     }
   }
 
-  /** Mostly rising, as clients' clocks do. */
+  /** Returns a timestamp that usually increases but sometimes goes back, as client clocks do. */
   #time(): number {
     this.#clock.advance(this.#below(1000))
     return this.#clock.now() - (this.#below(5) === 0 ? this.#below(5000) : 0)

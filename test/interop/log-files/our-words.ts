@@ -1,5 +1,5 @@
-// What `samsa log dump` and `samsa log index` say of files, in the words of Apache's DumpLogSegments, so
-// that the two can be compared line by line.
+// Converts the output of `samsa log dump` to the format of Apache Kafka's DumpLogSegments, so that
+// the two can be compared line by line.
 import { join, nameOf } from '../../../storage/fs/path.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import { runCommand } from '../../../src/cli/commands.ts'
@@ -9,7 +9,7 @@ import { systemClock } from '../../../base/clock.ts'
 
 type Json = Readonly<Record<string, unknown>>
 
-/** Runs one command in this process; its exit code and its JSON lines. */
+/** Runs a `samsa` command in this process, and returns its exit code and parsed JSON lines. */
 export async function samsa(words: readonly string[]): Promise<{ code: number; lines: Json[] }> {
   let out = ''
   const context: CommandContext = {
@@ -38,7 +38,7 @@ export async function samsa(words: readonly string[]): Promise<{ code: number; l
   return { code, lines: lines.map((line) => JSON.parse(line) as Json) }
 }
 
-/** The lines that DumpLogSegments has to print below "Dumping FILE". */
+/** Returns the lines that DumpLogSegments is expected to print after "Dumping FILE". */
 export async function wordsOf(directory: string, name: string): Promise<string[]> {
   const path = join(directory, name)
   const base = Number(name.slice(0, 20))
