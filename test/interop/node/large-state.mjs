@@ -1,6 +1,8 @@
-// An application of samsa/streams with 1 KB of state for each key of `large-in`, which counts the
-// key's records exactly once: large-state.mjs BROKERS STATE_DIR. Says how many keys it has. A line on
-// standard input makes it add up the counts. Runs until SIGTERM.
+// A samsa/streams application that counts the records of each key in `large-in` exactly once, with
+// 1 KB of state per key.
+//   large-state.mjs BROKERS STATE_DIR
+// Prints the number of keys periodically. On a line of standard input, prints how many keys have
+// each count. Runs until SIGTERM.
 import { KafkaStreams, Serdes, StreamsBuilder } from 'samsa/streams'
 
 const [bootstrapServers, stateDir] = process.argv.slice(2)

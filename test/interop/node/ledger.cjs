@@ -1,14 +1,15 @@
-// An idempotent producer (kafkajs) and a member of a group that reads the same topic:
+// An idempotent producer (kafkajs) and a group member that reads the same topic:
 //   node ledger.cjs BROKERS TOPIC PARTITIONS PERSECOND GROUP
 // Sends 0, 1, 2 ... until SIGTERM, number N to partition N mod PARTITIONS, and prints every
-// acknowledgement, as ledger.py does. What it cannot send it leaves out: sent again by the program, it
-// could be there twice. Each send() is for one partition: when a leader moves to a broker that has answered
-// another part of the same send(), kafkajs 2.2.4 forgets the records and uses their sequence numbers again.
+// acknowledgement, as ledger.py does. A failed send() is not repeated, because that could duplicate
+// records. Each send() covers one partition to avoid a bug in kafkajs 2.2.4: if a leader moves to a
+// broker that has already responded to another part of the same send(), kafkajs drops the records
+// and reuses their sequence numbers.
 const [brokers, topic, partitions, perSecond, groupId] = process.argv.slice(2)
 const { readFileSync } = require('node:fs')
 const { Kafka, Partitioners, logLevel } = require('kafkajs')
 
-// As `samsa run` tells it.
+// `samsa run` sets these variables.
 const { KAFKA_SASL_USERNAME: username, KAFKA_SASL_PASSWORD: password } = process.env
 const { KAFKA_SSL_CA_LOCATION: authority } = process.env
 const login = {

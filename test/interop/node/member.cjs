@@ -4,7 +4,7 @@ const { writeSync } = require('node:fs')
 const [broker, groupId, topic] = process.argv.slice(2)
 const { Kafka, logLevel } = require('kafkajs')
 
-// Written at once: what was printed is known even after kill -9.
+// Write synchronously, so that no output is lost on kill -9.
 const say = (event) => writeSync(1, `${JSON.stringify(event)}\n`)
 
 let generation = -1

@@ -1,7 +1,8 @@
 // An application of samsa/streams: numbers.mjs BROKERS NAME GUARANTEE OPTIONS
 // Sends each number of NAME-in through a repartition topic to NAME-out, and counts the numbers of
-// each key into NAME-counts. Runs until SIGTERM. OPTIONS is JSON: `library` is the module to take,
-// `suffix` is added to NAME, after `stopAfter` numbers it closes; the rest are options of KafkaStreams.
+// each key into NAME-counts. Runs until SIGTERM. OPTIONS is JSON: `library` is the module to
+// import, `suffix` is appended to NAME, and `stopAfter` closes the application after that many
+// numbers. All other fields are KafkaStreams options.
 const [bootstrapServers, stem, processingGuarantee, options] = process.argv.slice(2)
 const { library = 'samsa/streams', suffix = '', stopAfter, ...more } = JSON.parse(options)
 const { KafkaStreams, Serdes, StreamsBuilder } = await import(library)

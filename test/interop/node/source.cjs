@@ -1,6 +1,7 @@
-// A producer (kafkajs) and the eye on the group: node source.cjs BROKER GROUP TOPIC COUNT PERSECOND.
-// Sends the numbers 0 to COUNT-1 and prints those acknowledged, and every committed offset it sees,
-// until SIGTERM.
+// A producer (kafkajs) that also monitors a group's committed offsets.
+//   node source.cjs BROKER GROUP TOPIC COUNT PERSECOND
+// Sends the numbers 0 to COUNT-1 and prints the acknowledged ranges. Prints the group's committed
+// offsets until SIGTERM.
 const [broker, groupId, topic, count, perSecond] = process.argv.slice(2)
 const { Kafka, Partitioners, logLevel } = require('kafkajs')
 

@@ -1,5 +1,5 @@
-// Transactions with kafkajs; prints what came of them as one line of JSON.
-// transactions.cjs HOST:PORT TOPIC GROUP
+// Runs transactions with kafkajs, and prints the results as one line of JSON.
+//   transactions.cjs HOST:PORT TOPIC GROUP
 const { Kafka, logLevel } = require('kafkajs')
 
 const [server, topic, groupId] = process.argv.slice(2)
@@ -45,7 +45,7 @@ async function main() {
   await consumer.connect()
   await consumer.subscribe({ topic, fromBeginning: true })
   const values = []
-  // A batch of markers alone ends it, which eachBatch does not see.
+  // The log ends with a batch of only transaction markers, which eachBatch does not receive.
   await new Promise((resolve) => {
     consumer.on(consumer.events.END_BATCH_PROCESS, ({ payload }) => {
       if (Number(payload.lastOffset) + 1 >= Number(high)) resolve()
