@@ -1,5 +1,6 @@
-# Reads what WordCountDemo wrote, from the beginning and as long as it lives: counts.py BROKER TOPIC PARTITIONS
-# Takes committed transactions only. A record is a word and how often it was seen: 8 bytes, big-endian.
+# Reads the output of WordCountDemo from the beginning until SIGTERM, with read_committed isolation.
+#   counts.py BROKER TOPIC PARTITIONS
+# Each record's key is a word, and its value is the count as an 8-byte big-endian integer.
 import json
 import signal
 import struct
@@ -19,7 +20,7 @@ def stop(*_):
 signal.signal(signal.SIGTERM, stop)
 consumer = Consumer({
     "bootstrap.servers": broker,
-    # librdkafka wants a name; the partitions are assigned by hand and nothing is committed.
+    # librdkafka requires a group ID, although assignment is manual and nothing is committed.
     "group.id": "counts",
     "enable.auto.commit": False,
     "isolation.level": "read_committed",

@@ -1,9 +1,11 @@
-# Idempotent producers (librdkafka) that never give up:
+# Idempotent producers (librdkafka) that retry forever:
 #   ledger.py BROKER TOPIC PARTITIONS PERSECOND CODEC,... [KEYS]
-# Sends 0, 1, 2 ... until SIGTERM, then flushes. A partition belongs to the producer of one codec, so its
-# records have an order. Without KEYS the value is the number; with KEYS a record has one of that many keys,
-# or at first one of its own, which decides the partition, a value of random text, null for every tenth number, and the number as a header.
-# Prints every acknowledgement: what was printed was promised to somebody.
+# Sends 0, 1, 2 ... until SIGTERM, then flushes. There is one producer per codec, and each partition
+# is written by only one producer, so its records are ordered.
+# Without KEYS, the value is the number. With KEYS, each record has one of that many keys (the first
+# records have unique keys), and the key determines the partition. The value is then random text, or
+# null for every tenth number, and the number is in a header.
+# Prints every acknowledgement, so each printed record is one that the broker must not lose.
 import collections
 import json
 import logging
@@ -20,11 +22,11 @@ from login import LOGIN
 broker, topic, partitions, per_second = sys.argv[1], sys.argv[2], int(sys.argv[3]), int(sys.argv[4])
 codecs = sys.argv[5].split(",")
 keys = int(sys.argv[6]) if len(sys.argv) > 6 else 0
-# The first records have keys of their own, which every later compaction has to keep.
+# The first records have unique keys, so every later compaction must keep them.
 KEYS_WRITTEN_ONCE = 50
 is_running = True
 acknowledged = []
-# By partition: records that librdkafka has acknowledged by itself, and whose delivery reports are to come.
+# Per partition, the number of implicitly acknowledged records that await their delivery reports.
 implied = collections.Counter()
 
 
@@ -38,15 +40,15 @@ def stop(*_):
 
 
 class Lines(logging.Handler):
-    """Only librdkafka's log tells its implicit acknowledgement from an answer without an offset."""
+    """Counts implicit acks. Only the log distinguishes them from responses without an offset."""
 
     def emit(self, record):
         line = record.getMessage()
         found = re.search(r"\[(\d+)\] (\d+) message\(s\) implicitly acked", line)
         if found:
             implied[int(found[1])] += int(found[2])
-        # After a bump of its epoch it sends batches again that a former leader may have replicated. No broker
-        # can know them under the new epoch: this line explains records that are there twice.
+        # After an epoch bump, librdkafka resends batches that a former leader may have replicated.
+        # No broker can deduplicate them under the new epoch, so this log line explains duplicates.
         if found or "bumped epoch" in line or record.levelno > logging.DEBUG:
             print(line, file=sys.stderr)
 
@@ -115,7 +117,7 @@ def send(number):
             **members,
         )
     except KafkaException:
-        # Calls error_cb, which says why.
+        # Polling calls error_cb, which prints the cause.
         producer.poll(0)
         raise
 
@@ -126,7 +128,7 @@ sent = 0
 started = time.monotonic()
 while is_running:
     due = int((time.monotonic() - started) * per_second)
-    # While the broker is away the queues stay short: what is not sent is not under test.
+    # Keep the queues short while the broker is down, because unsent records test nothing.
     while sent < due and sum(map(len, producers)) < 5000:
         send(sent)
         sent += 1

@@ -1,4 +1,4 @@
-# How a program of the harness logs in, by the variables that `samsa run` sets: properties of librdkafka.
+# Builds librdkafka's TLS and SASL properties from the environment variables that `samsa run` sets.
 import os
 
 NAMES = {

@@ -1,5 +1,7 @@
-# A member of a group (librdkafka): member.py BROKER GROUP TOPIC [eager|cooperative]. Prints one JSON line
-# per assignment and per batch of records, commits after each; SIGTERM makes it leave.
+# A consumer group member that uses librdkafka.
+#   member.py BROKER GROUP TOPIC [eager|cooperative]
+# Prints one JSON line per assignment and per batch of records, and commits after each batch. Leaves
+# the group on SIGTERM.
 import json
 import signal
 import sys

@@ -1,4 +1,4 @@
-"""Transactions with aiokafka; prints what came of them as one line of JSON.
+"""Runs transactions with aiokafka, and prints the results as one line of JSON.
 
 transactions_aiokafka.py HOST:PORT TOPIC GROUP
 """

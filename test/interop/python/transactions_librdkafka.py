@@ -1,4 +1,4 @@
-"""Transactions with confluent-kafka; prints what came of them as one line of JSON.
+"""Runs transactions with confluent-kafka, and prints the results as one line of JSON.
 
 transactions_librdkafka.py HOST:PORT TOPIC GROUP
 """

@@ -1,6 +1,6 @@
 # An idempotent producer (librdkafka) of lines of text: words.py BROKER TOPIC PARTITIONS PERSECOND
-# Sends line 0, 1, 2 ... until SIGTERM, then flushes and prints how many were acknowledged. Which words a line has
-# follows from its number, so whoever knows the number of lines knows every count.
+# Sends line 0, 1, 2 ... until SIGTERM, then flushes and prints how many were acknowledged. A line's
+# words depend only on its number, so the number of lines determines every word count.
 import json
 import signal
 import sys
