@@ -44,7 +44,7 @@ const byCodec: readonly Scenario[] = COMPRESSION_TYPES.map((codec) => ({
 
 const largeRecords: Scenario = {
   name: 'consume 1 MB',
-  about: 'records of 1,000,000 bytes, larger than what a client asks for at a time',
+  about: 'four records of 1,000,000 bytes each',
   needs: ['consume', 'large'],
   async run(stage) {
     const topic = await stage.topic('consume-large')
