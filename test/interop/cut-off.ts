@@ -48,7 +48,9 @@ export const cutOff: Check = {
     requireTool('java', ['-version'])
     requireKcat()
     const wanted = trial.settings.get('scenario') ?? ''
-    for (const story of STORIES) if (story.what.includes(wanted)) await play(trial, story)
+    const stories = STORIES.filter(({ what }) => what.includes(wanted))
+    if (stories.length === 0) throw new Error(`No scenario of cut-off matches '${wanted}'`)
+    for (const story of stories) await play(trial, story)
   },
 }
 

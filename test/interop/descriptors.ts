@@ -45,8 +45,8 @@ export const descriptors: Check = {
     await crowd(trial, broker, topics[0]!)
     const complaints = readFileSync(broker.logFile, 'utf8')
       .split('\n')
-      .filter((line) => / (WARN|ERROR) /.test(line) && !line.includes('refused'))
-    trial.equal('the log has no warning but of refused connections', complaints.slice(0, 5), [])
+      .filter((line) => / (WARN|ERROR) /.test(line) && !/connection from .* rejected/.test(line))
+    trial.equal('the log warns only about rejected connections', complaints.slice(0, 5), [])
   },
 }
 

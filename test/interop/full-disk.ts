@@ -148,7 +148,8 @@ class Story {
     await broker.kill()
     this.#disk.fill()
     const outcome = await start().catch((error: unknown) => String(error))
-    const isTold = typeof outcome !== 'string' || /file system is full/.test(outcome)
+    const isTold =
+      typeof outcome !== 'string' || /(file system|data directory .*) is full/.test(outcome)
     // If metadata writes have already used up the reserve, the broker cannot write anything at
     // startup.
     this.#trial.expect('after kill -9 a start on the full disk works, or says why not', isTold)

@@ -14,6 +14,7 @@
 //                      cut-off or hand-over
 //   --write            Regenerate the files of the matrix
 //   --kills=FROM-TO    Run only this range of kills in crash
+//   --kills=N          Set the number of kills in streams-kills
 //   --minutes=N        Set the duration of cluster, limits, full-load, share-kills, exactly-once,
 //                      streams-cluster and hand-over
 //   --seed=N           Set the first seed of logs and cleaners, and select the faults of cluster,

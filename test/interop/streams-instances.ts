@@ -78,6 +78,7 @@ export const streamsKills: Check = {
     const instances = [start(), start()]
     const stopSending = sendNumbers(client, ['exact'])
     const kills = Number(trial.settings.get('kills') ?? 6)
+    if (!Number.isInteger(kills)) throw new Error('streams-kills expects a number in --kills')
     for (let kill = 0; kill < kills; kill++) {
       for (const instance of instances) await instance.first('working', HEAL_MS)
       await sleep(below(random, 1000))

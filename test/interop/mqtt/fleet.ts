@@ -132,6 +132,7 @@ async function judge(trial: Trial, fleet: Fleet, kafka: number): Promise<void> {
 }
 
 function isWhole(found: ReadonlyMap<string, readonly number[]>): boolean {
+  if (found.size < DEVICES) return false
   return [...found.values()].every((numbers) => new Set(numbers).size === MESSAGES)
 }
 

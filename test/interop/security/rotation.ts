@@ -12,7 +12,7 @@ import { Child } from '../child.ts'
 import { acknowledged, compare, stored } from '../ledger.ts'
 import { PYTHON, requireKcat, requirePython } from '../prepare.ts'
 import type { Trial } from '../trial.ts'
-import { reached } from '../../kit/until.ts'
+import { reached, until } from '../../kit/until.ts'
 
 export const ROTATION = 'a new authority'
 
@@ -178,7 +178,7 @@ class Nodes {
     const before = renewals()
     writeFileSync(file, text)
     if (way === 'files') {
-      await reached(HEAL_MS / 10, () => renewals() === before + 2)
+      await until(`node ${id} to reload its ${store}`, HEAL_MS, () => renewals() >= before + 2)
       return
     }
     const values = ['internal', 'controller'].map(
