@@ -1,7 +1,15 @@
 // Checks that need more than a single start of one broker: volumes that outlive their container,
 // clusters, and containers in other roles.
 import assert from 'node:assert/strict'
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmdirSync,
+  writeFileSync,
+} from 'node:fs'
 import path from 'node:path'
 import { runProgram } from '../kit/program.ts'
 import type { Service } from './compose.ts'
@@ -54,6 +62,8 @@ export const SCENARIOS: Readonly<Record<string, (engine: Engine) => Promise<void
       'test "$(samsa consume orders --from-beginning)" = tea && samsa topics list | grep payments'
     // The second start must not duplicate the record.
     for (let start = 0; start < 2; start++) await runAndRemove(engine, service, check)
+    // All containers share the image's root, so later ones would treat the mount point as a seed.
+    rmdirSync(path.join(engine.image.root, 'seed'))
   },
 
   async 'released-data'(engine) {
