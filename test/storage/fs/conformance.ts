@@ -29,7 +29,7 @@ export function fileSystemConformance(fresh: () => Place): void {
     return 'no error'
   }
 
-  test('a file that is created can be written, read and measured', () => {
+  test('a new file can be written and read, and reports its size', () => {
     const { fs, directory } = fresh()
     const handle = fs.open(`${directory}/a`, 'create')
     handle.write(bytes('hello'), 0, 5, 0)
@@ -43,7 +43,7 @@ export function fileSystemConformance(fresh: () => Place): void {
     expect(readFile(fs, `${directory}/a`)?.toString()).toBe('Jello')
   })
 
-  test('a write behind the end leaves zeros, a truncated file is cut or padded with zeros', () => {
+  test('a write past the end leaves zeros, and truncate shortens or pads with zeros', () => {
     const { fs, directory } = fresh()
     const handle = fs.open(`${directory}/a`, 'create')
     handle.write(bytes('z'), 0, 1, 3)
@@ -53,7 +53,7 @@ export function fileSystemConformance(fresh: () => Place): void {
     expect(readFile(fs, `${directory}/a`)).toEqual(Buffer.from([0, 0, 0, 0, 0]))
   })
 
-  test('large files keep every byte across the borders of chunks', () => {
+  test('large files keep every byte across chunk boundaries', () => {
     const { fs, directory } = fresh()
     const content = Buffer.allocUnsafe(700_000)
     for (let i = 0; i < content.length; i++) content[i] = (i * 31 + (i >> 8)) & 0xff
@@ -71,7 +71,7 @@ export function fileSystemConformance(fresh: () => Place): void {
     expect(cut?.subarray(262_144)).toEqual(Buffer.alloc(56))
   })
 
-  test('the modes of open tell what is there from what is not', () => {
+  test('each open mode handles existing and missing files', () => {
     const { fs, directory } = fresh()
     expect(codeOf(() => fs.open(`${directory}/a`, 'read'))).toBe('ENOENT')
     expect(codeOf(() => fs.open(`${directory}/a`, 'read-write'))).toBe('ENOENT')
@@ -88,7 +88,7 @@ export function fileSystemConformance(fresh: () => Place): void {
     reading.close()
   })
 
-  test('directories are made with their parents, listed, and removed when empty', () => {
+  test('directories are created with their parents, listed, and removed when empty', () => {
     const { fs, directory } = fresh()
     fs.mkdir(`${directory}/x/y`)
     fs.mkdir(`${directory}/x/y`)
@@ -105,7 +105,7 @@ export function fileSystemConformance(fresh: () => Place): void {
     expect(codeOf(() => fs.rmdir(`${directory}/x`))).toBe('ENOENT')
   })
 
-  test('stat tells files, directories and nothing apart', () => {
+  test('stat distinguishes files, directories and missing paths', () => {
     const { fs, directory } = fresh()
     replaceFile(fs, `${directory}/a`, 'abc')
     expect(fs.stat(`${directory}/a`)).toMatchObject({ kind: 'file', size: 3 })
@@ -113,7 +113,7 @@ export function fileSystemConformance(fresh: () => Place): void {
     expect(fs.stat(`${directory}/b`)).toBeUndefined()
   })
 
-  test('rename replaces a file and moves a directory with what is in it', () => {
+  test('rename replaces a file and moves a directory with its contents', () => {
     const { fs, directory } = fresh()
     replaceFile(fs, `${directory}/a`, 'new')
     replaceFile(fs, `${directory}/b`, 'old')
@@ -127,7 +127,7 @@ export function fileSystemConformance(fresh: () => Place): void {
     expect(codeOf(() => fs.rename(`${directory}/none`, `${directory}/x`))).toBe('ENOENT')
   })
 
-  test('an open handle outlives the name of its file', () => {
+  test('an open handle keeps working after its file is deleted', () => {
     const { fs, directory } = fresh()
     replaceFile(fs, `${directory}/a`, 'still here')
     const handle = fs.open(`${directory}/a`, 'read')
@@ -139,7 +139,7 @@ export function fileSystemConformance(fresh: () => Place): void {
     handle.close()
   })
 
-  test('the callback forms complete later and do the same', async () => {
+  test('the asynchronous methods complete later and have the same effect', async () => {
     const { fs, directory } = fresh()
     const handle = fs.open(`${directory}/a`, 'create')
     let synchronous = true
@@ -162,7 +162,7 @@ export function fileSystemConformance(fresh: () => Place): void {
     fs.syncDirectory(directory)
   })
 
-  test('names are removed and made durable later, too, and it is told what went wrong', async () => {
+  test('asynchronous deletes and directory syncs complete later and report errors', async () => {
     const { fs, directory } = fresh()
     const done = (begin: (done: (error: Error | null) => void) => void): Promise<unknown> => {
       let synchronous = true
@@ -181,7 +181,7 @@ export function fileSystemConformance(fresh: () => Place): void {
     expect(await done((told) => fs.syncDirectoryLater(`${directory}/b`, told))).toBe('ENOENT')
   })
 
-  test('a directory is locked by one at a time', async () => {
+  test('a directory lock has only one holder at a time', async () => {
     const { fs, directory } = fresh()
     expect(await fs.isHeld(directory)).toBe(false)
     const first = await fs.lock(directory)
