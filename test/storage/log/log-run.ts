@@ -39,8 +39,6 @@ import { checkProducers, recallProducers, tellLost } from './log-producer-checks
 import { startAfterRetention } from './log-retention-model.ts'
 import { expireSegments } from '../../../storage/log/retention.ts'
 
-/** The number of steps per seed. */
-export const STEPS = 1000
 const EXPIRATION_MS = 3_600_000
 const DIRECTORY = '/logs/t-0'
 const CODECS = new Codecs()
@@ -58,25 +56,7 @@ const FAULT_EVERY = 60
 
 const NO_FAULT: Decide = () => undefined
 
-/** Runs one seed. On failure, the error lists the last steps. */
-export function play(seed: number): void {
-  const run = new LogRun(seed)
-  const steps: string[] = []
-  try {
-    while (steps.length < STEPS) {
-      steps.push('…')
-      steps[steps.length - 1] = run.step()
-    }
-    run.end()
-  } catch (error) {
-    const last = steps.slice(-12).join(' ')
-    throw new Error(`seed ${seed}, step ${steps.length} (${last}): ${String(error)}`, {
-      cause: error,
-    })
-  }
-}
-
-class LogRun {
+export class LogRun {
   readonly random: Random
   readonly kit: LogKit
   readonly model = new LogModel()
