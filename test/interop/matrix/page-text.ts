@@ -64,7 +64,7 @@ export const SCENARIO_TEXT: Readonly<Record<string, ScenarioText>> = {
   ],
   'consume 1 MB': [
     'Consume 1 MB records',
-    "The client reads four records of 1,000,000 bytes each.",
+    'The client reads four records of 1,000,000 bytes each.',
   ],
   'consume partitions': [
     'Manual assignment',
