@@ -45,7 +45,7 @@ async function play(trial: Trial, version: string): Promise<void> {
     const options = { bootstrapServers: server, from: 'input', to, processingGuarantee }
     const counting = startCounting(trial, options)
     if (!isAtLeast(oldest)) {
-      const [line] = await counting.line(/ClientError: .*(is too old|before Apache).*/, PATIENCE_MS)
+      const [line] = await counting.line(/ClientError: .*is (too old|older than).*/, PATIENCE_MS)
       trial.figure(`streams, ${to}, fails with`, line)
       continue
     }
