@@ -28,6 +28,7 @@ const PAGES = {
  * src/addons/lab/worker/node. All other exports become functions that throw.
  */
 const BROWSER_EXPORTS = {
+  'node:buffer': ['Buffer'],
   'node:crypto': ['randomBytes'],
   'node:module': ['createRequire'],
   'node:net': ['isIP'],
@@ -58,7 +59,7 @@ const WITHOUT_NODE = {
   },
 }
 
-const WORKER_OPTIONS = {
+export const WORKER_OPTIONS = {
   plugins: [WITHOUT_NODE, versionOnly],
   inject: ['src/addons/lab/worker/node/globals.ts'],
 }

@@ -1,0 +1,2 @@
+// A browser replacement for node:buffer.
+export { Buffer } from './globals.ts'
