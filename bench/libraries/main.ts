@@ -38,7 +38,7 @@ export async function compareLibraries(args: readonly string[]): Promise<number>
   if (options.mode === 'help') process.stdout.write(LIBRARIES_USAGE)
   else if (options.mode === 'list') {
     for (const one of options.workloads)
-      process.stdout.write(`${one.name.padEnd(32)}${one.label}\n`)
+      process.stdout.write(`${one.name.padEnd(31)} ${one.label}\n`)
   } else {
     // Compile first, so that this work does not count as warm-up.
     const peers = options.mode === 'growth' ? [] : options.workloads.flatMap((one) => one.peers)

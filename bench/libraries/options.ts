@@ -3,7 +3,7 @@ import { parseArgs } from 'node:util'
 import { UsageError } from '../options.ts'
 import { CLIENT_WORKLOADS } from './client.ts'
 import { SCHEMAS_WORKLOADS } from './schemas.ts'
-import { STREAMS_WORKLOADS } from './streams.ts'
+import { MIN_RECORDS_PER_KEY, STREAMS_WORKLOADS, withKeys } from './streams.ts'
 import type { LibraryWorkload } from './workload.ts'
 
 export const LIBRARY_WORKLOADS: readonly LibraryWorkload[] = [
@@ -21,7 +21,9 @@ Compare samsa/streams, the client and the schema formats with other libraries.
   --rounds N       Measure N runs of each side (default: 5, or 1 with --growth)
   --scale X        Multiply the records or the duration of each run by X. Below
                    1, the warm-up is also shorter (default: 1)
-  --growth         Run only samsa/streams, at the normal size and with ten times
+  --keys N         Run only streams workloads, with N keys and at least ${MIN_RECORDS_PER_KEY}
+                   records for each key (default: 10000)
+  --growth         Run only samsa/streams, at the given size and with ten times
                    the records and keys, and print how time and memory grow
   --json           Print the results as JSON, and progress to stderr
   --list           List the workloads
@@ -42,6 +44,7 @@ const OPTIONS = {
   workload: { type: 'string', multiple: true },
   rounds: { type: 'string' },
   scale: { type: 'string' },
+  keys: { type: 'string' },
   growth: FLAG,
   json: FLAG,
   list: FLAG,
@@ -60,8 +63,13 @@ export function parseLibraryOptions(args: readonly string[]): LibraryOptions {
   if (!Number.isFinite(scale) || scale <= 0) {
     throw new UsageError(`Invalid value '${values.scale}' for --scale: expected a number above 0`)
   }
-  const offered = mode === 'growth' ? STREAMS_WORKLOADS : LIBRARY_WORKLOADS
-  const workloads = select(offered, values.workload ?? [])
+  const keys = values.keys === undefined ? null : Number(values.keys)
+  if (keys !== null && (!Number.isInteger(keys) || keys < 1)) {
+    throw new UsageError(`Invalid value '${values.keys}' for --keys: expected 1 or more`)
+  }
+  const offered = mode === 'growth' || keys !== null ? STREAMS_WORKLOADS : LIBRARY_WORKLOADS
+  const selected = select(offered, values.workload ?? [])
+  const workloads = keys === null ? selected : selected.map((one) => withKeys(one, keys))
   return { mode, workloads, rounds, scale, isJson: values.json === true }
 }
 

@@ -16,6 +16,8 @@ import type { LibraryWorkload, Run } from './workload.ts'
 /** The default of statestore.cache.max.bytes in Kafka Streams. */
 const CACHE_BYTES = 10 * 1024 * 1024
 const KEYS = 10_000
+/** With fewer records, many of the random keys would be missing, or written only once. */
+export const MIN_RECORDS_PER_KEY = 10
 /** The approximate size of the output and changelog records for one input record. */
 const WRITTEN_BYTES_PER_RECORD = 60
 const COMMIT_TIMEOUT_MS = 60_000
@@ -41,6 +43,20 @@ export const STREAMS_WORKLOADS: readonly LibraryWorkload[] = [
   workloadOf('join-memory', 'Windowed join, in memory', 80_000, { topology: 'join' }),
   workloadOf('join-disk', 'Windowed join, on disk', 50_000, { topology: 'join', isOnDisk: true }),
 ]
+
+/**
+ * Returns a workload with another number of keys. It has its own name and label, so that its
+ * results are published next to those of the normal workload instead of replacing them.
+ */
+export function withKeys(workload: LibraryWorkload, keys: number): LibraryWorkload {
+  if (keys === KEYS) return workload
+  return {
+    ...workload,
+    name: `${workload.name} --keys ${keys}`,
+    label: `${workload.label}, ${keys.toLocaleString('en-US')} keys`,
+    size: { records: Math.max(workload.size.records!, MIN_RECORDS_PER_KEY * keys), keys },
+  }
+}
 
 function count(variant: Omit<Variant, 'topology'>): LibraryWorkload {
   const { isOnDisk, isCached, isExactlyOnce } = variant

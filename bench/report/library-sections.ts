@@ -35,7 +35,8 @@ of 2 seconds, in which each record has one match.
   libraries emit every intermediate count.
 - Kafka Streams otherwise has its default configuration, except for a \`fetch.max.wait.ms\` of 10. This keeps a partition
   that was read to its end from delaying the others.
-- The state is small, so the runs on disk do not show the cost of state that exceeds memory.`,
+- The input has 10,000 keys, unless the row names another number. The state is small enough for the operating system's
+  page cache, so the runs on disk do not show the cost of state that exceeds memory.`,
   },
   client: {
     title: 'Producer and consumer',

@@ -142,10 +142,31 @@ describe('the options', () => {
     expect(names('--growth')).toEqual(names('--workload streams'))
   })
 
-  test.each(['--workload cli', '--growth --workload client', '--rounds 0', '--scale x', '--quick'])(
-    'reject %s',
-    (line) => expect(() => parse(line)).toThrow(UsageError),
-  )
+  test('--keys gives a workload enough records, and results that do not replace the normal ones', () => {
+    const withKeys = (keys) =>
+      parse(`--keys ${keys} --workload streams-count-disk-cached`).workloads
+    expect(withKeys(100_000)).toMatchObject([
+      {
+        name: 'streams-count-disk-cached --keys 100000',
+        label: 'Count, on disk, caches on, 100,000 keys',
+        size: { records: 1_000_000, keys: 100_000 },
+      },
+    ])
+    expect(withKeys(10)[0]!.size).toEqual({ records: 500_000, keys: 10 })
+    expect(withKeys(10_000)[0]!.name).toBe('streams-count-disk-cached')
+    expect(names('--keys 10000')).toEqual(names('--workload streams'))
+  })
+
+  test.each([
+    '--workload cli',
+    '--growth --workload client',
+    '--keys 5 --workload client',
+    '--keys 0',
+    '--keys 1.5',
+    '--rounds 0',
+    '--scale x',
+    '--quick',
+  ])('reject %s', (line) => expect(() => parse(line)).toThrow(UsageError))
 })
 
 test('the sides warm up unmeasured, and then take turns in a changing order', async () => {
