@@ -3,7 +3,7 @@
 import type { Address, Network } from '../../net/network.ts'
 import { EchoFilter } from './echo-filter.ts'
 import type { Traffic } from './forwarder.ts'
-import { KafkaSide, type KafkaSideOptions, type Log } from './kafka-side.ts'
+import { KafkaSide, type KafkaSideOptions, type LogCallback } from './kafka-side.ts'
 import { OutboundPublisher } from './outbound-publisher.ts'
 import { loadPacketFormat } from './packets.ts'
 import type { Version } from './publish.ts'
@@ -107,7 +107,7 @@ export function startBridge(options: BridgeOptions): RunningBridge {
  * Returns the filters to subscribe to. Filters covered by a wider filter are omitted, because a
  * broker may send a message once for each matching subscription.
  */
-function filtersOf(routes: readonly Route[], say: Log): string[] {
+function filtersOf(routes: readonly Route[], say: LogCallback): string[] {
   const all = [...new Map(routes.map((route) => [route.share + route.filter, route])).values()]
   const isInside = (one: Route, other: Route): boolean =>
     other !== one && other.share === one.share && covers(other.filter, one.filter)

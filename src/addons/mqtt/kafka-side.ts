@@ -11,7 +11,7 @@ import { type AnyRoute, inward } from './routes.ts'
 
 type Level = 'info' | 'warn' | 'error'
 /** Writes a log line with optional structured fields. */
-export type Log = (
+export type LogCallback = (
   level: Level,
   message: string,
   facts?: Readonly<Record<string, string | number>>,
@@ -24,7 +24,7 @@ export interface KafkaSideOptions {
   readonly prefersBootstrap?: boolean
   readonly routes: readonly AnyRoute[]
   readonly deadLetterTopic: string
-  readonly say: Log
+  readonly say: LogCallback
   /**
    * Returns additional fields for the traffic log line. A change in the `sent` field also triggers
    * that line.

@@ -13,7 +13,7 @@ import { nameOf } from '../../client/topic-partition.ts'
 import { PoisonMessageDetector, QUIET_MS } from './poison-message-detector.ts'
 import type { Forwarder } from './forwarder.ts'
 import { aged, bytesOf, headerText, isExpired, propertiesOf, TOPIC_HEADER } from './headers.ts'
-import type { Log } from './kafka-side.ts'
+import type { LogCallback } from './kafka-side.ts'
 import { MAX_OUTFLOW_BYTES, MAX_QUEUED_MESSAGES } from './limits.ts'
 import { type OutwardRoute, topicOfRecord } from './outward-routes.ts'
 import type { PacketLink } from './packet-link.ts'
@@ -32,7 +32,7 @@ export interface OutboundPublisherOptions {
    * be delivered back to it.
    */
   readonly markOf: (topic: string) => UserProperty | undefined
-  readonly say: Log
+  readonly say: LogCallback
 }
 
 /** A record that is being published through one route. */

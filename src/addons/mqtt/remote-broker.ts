@@ -7,7 +7,7 @@ import type { Address, Network } from '../../net/network.ts'
 import type { EchoFilter } from './echo-filter.ts'
 import type { Forwarder } from './forwarder.ts'
 import { Intake } from './intake.ts'
-import type { Log } from './kafka-side.ts'
+import type { LogCallback } from './kafka-side.ts'
 import { MAX_TOPIC_ALIASES } from './limits.ts'
 import { OldSubscriptions } from './old-subscriptions.ts'
 import type { OutboundPublisher } from './outbound-publisher.ts'
@@ -37,7 +37,7 @@ export interface RemoteBrokerOptions {
   readonly retains: boolean
   readonly forwarder: Forwarder
   readonly outbound?: OutboundPublisher | undefined
-  readonly say: Log
+  readonly say: LogCallback
   /**
    * Called with null when the connection is established, and with the reason when a connection or a
    * connection attempt fails and will be retried.
