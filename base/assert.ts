@@ -6,7 +6,7 @@ export class BrokenInvariant extends Error {
   override readonly name = 'BrokenInvariant'
 }
 
-/** Assertions stay on in production (see docs/internals.md). */
+/** Assertions stay on in production (see docs/contributing/internals.md). */
 export function assert(condition: boolean, what: string): asserts condition {
   if (!condition) throw new BrokenInvariant(what)
 }

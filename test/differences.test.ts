@@ -1,5 +1,5 @@
 // The oracle needs Apache Kafka and runs rarely, so this test checks that it can parse
-// docs/differences.md.
+// docs/reference/differences.md.
 import { expect, test } from 'vitest'
 import { handlers } from '../src/broker/handlers/index.ts'
 import { differencesIn, readDifferences } from './oracle/differences.ts'

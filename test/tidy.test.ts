@@ -1,6 +1,6 @@
 // Structural rules that the linter cannot check: layers, import cycles, unreachable files, names,
-// the handler table, the lock file and links. .oxlintrc.json has the size limits and banned APIs.
-import { existsSync, readFileSync } from 'node:fs'
+// the handler table and the lock file. .oxlintrc.json has the size limits and banned APIs.
+import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { listFiles, readSource, root, type SourceFile } from './support/source-tree.ts'
@@ -449,23 +449,6 @@ describe('the package', () => {
       }
     }
     expect(missing).toEqual([])
-  })
-
-  test('Markdown links resolve, and links in packaged files stay inside the package', () => {
-    const manifest = readFileSync(path.join(root, 'package.json'), 'utf8')
-    const { files: parts } = JSON.parse(manifest) as { files: string[] }
-    const isPacked = (name: string): boolean =>
-      parts.some((part) => name === part || name.startsWith(`${part}/`))
-    const broken = files
-      .filter((name) => name.endsWith('.md'))
-      .flatMap((name) => {
-        const text = readFileSync(path.join(root, name), 'utf8')
-        return [...text.matchAll(/\]\((?!https?:|mailto:|#)([^)#\s]+)/g)]
-          .map((match) => path.posix.join(path.dirname(name), match[1]!).replace(/\/$/, ''))
-          .filter((to) => !existsSync(path.join(root, to)) || (isPacked(name) && !isPacked(to)))
-          .map((target) => `${name} -> ${target}`)
-      })
-    expect(broken).toEqual([])
   })
 })
 

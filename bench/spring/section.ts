@@ -16,7 +16,7 @@ export function springSection(results: SpringResults | undefined): string[] {
   return [
     '## Spring Boot tests',
     `One unchanged \`@EmbeddedKafka\` class with ten tests ran on Apache Kafka ${versions.apacheKafka}, and on Samsa through
-[one added dependency](java.md#run-embeddedkafka-tests-on-samsa). Each test sends a record through two listeners. The
+[one added dependency](guides/java.md#run-embeddedkafka-tests-on-samsa). Each test sends a record through two listeners. The
 ratio divides Samsa's median by Apache Kafka's. The last column has the same tests with \`@SamsaKafka\`, which also
 resets the broker before each test.`,
     springTable(runs),

@@ -1,5 +1,5 @@
 // Parses the arguments of `samsa COMMAND` into options and operands, using parseArgs from
-// node:util. The same declarations generate the help text and docs/cli.md.
+// node:util. The same declarations generate the help text and docs/reference/commands.md.
 import { parseArgs } from 'node:util'
 import { TERMINAL_COLUMNS, wrapped } from '../../base/wrap.ts'
 import { nearest } from '../config/nearest.ts'

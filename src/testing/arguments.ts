@@ -40,7 +40,9 @@ export function rejectValue(what: string, value: unknown, expected: string): nev
 export function rejectName(message: string, name: string, known: readonly string[]): never {
   const near = nearest(name, known)
   const few =
-    known.length > 10 ? 'see docs/compatibility.md' : `expected one of ${known.join(', ')}`
+    known.length > 10
+      ? 'see docs/reference/compatibility.md'
+      : `expected one of ${known.join(', ')}`
   throw usageFailure(`${message}: ${near === undefined ? few : `did you mean ${near}?`}`)
 }
 

@@ -1,5 +1,5 @@
-// Regenerates the screenshots in docs/console.md, using sample data for a shop. Needs a build and
-// Chromium.
+// Regenerates the screenshots in docs/add-ons/console.md, using sample data for a shop. Needs a
+// build and Chromium.
 //
 //   npx tsx test/browser/pictures.ts
 import { mkdirSync } from 'node:fs'
@@ -79,7 +79,7 @@ await admin.setOffsets({ groupId: 'billing', topic: 'orders', partitions: offset
 await admin.setOffsets({ groupId: 'clicks-per-hour', topic: 'clicks', partitions: offsets })
 await admin.setOffsets({ groupId: 'archive', topic: 'clicks', partitions: offsets.slice(0, 2) })
 
-mkdirSync('docs/console', { recursive: true })
+mkdirSync('docs/images/console', { recursive: true })
 const browser = await startBrowser()
 // The README shows this picture, so take it before the navigation has a badge for client errors.
 await takePicture('records', '/topics/orders?record=1:398')
@@ -169,6 +169,6 @@ async function takePicture(name: string, path: string, colorScheme = 'light'): P
   await visitor.page.locator('.row, td, .standing, .setting, ins').first().waitFor()
   // Rates and charts need two samples. The overview already has them.
   if (name !== 'overview') await visitor.page.waitForTimeout(4000)
-  await visitor.page.screenshot({ path: `docs/console/${name}.png` })
+  await visitor.page.screenshot({ path: `docs/images/console/${name}.png` })
   await visitor.leave()
 }

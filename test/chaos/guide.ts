@@ -1,5 +1,6 @@
-// Runs the examples of docs/chaos-bugs.md as printed. The wrong code must produce the printed output,
-// and the fixed code must pass. With UPDATE_GUIDE=1, the printed output is replaced instead.
+// Runs the examples of docs/reference/chaos-bugs.md as printed. The wrong code must produce the
+// printed output, and the fixed code must pass. With UPDATE_GUIDE=1, the printed output is replaced
+// instead.
 import assert from 'node:assert/strict'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -9,7 +10,7 @@ import { type Check, reportedRun, samsa } from './samsa-run.ts'
 /** The lines that are alike in all results, and that the page leaves out. */
 const GENERAL_ADVICE =
   /^(?: {4}(?:If the affected|Repeat:)[^]*? {4}Guide: .*|samsa: A changed .*\n.*)\n/gm
-const GUIDE = 'docs/chaos-bugs.md'
+const GUIDE = 'docs/reference/chaos-bugs.md'
 
 export function guideChecks(): Check[] {
   const text = readFileSync(GUIDE, 'utf8')

@@ -1,5 +1,5 @@
-// Generates docs/cli.md from the command declarations. cli-page.test.ts compares the file with this
-// output, and `npx vitest run test/cli/cli-page.test.ts -u` rewrites it.
+// Generates docs/reference/commands.md from the command declarations. cli-page.test.ts compares the
+// file with this output, and `npx vitest run test/cli/cli-page.test.ts -u` rewrites it.
 import { type CommandDeclaration, optionRows, usageOf } from '../../src/cli/arguments.ts'
 import { COMMANDS } from '../../src/cli/commands.ts'
 import { table } from '../config/configuration-page.ts'
@@ -89,23 +89,24 @@ samsa kafka TOOL [OPTIONS]
 `
 
 const BACKGROUND_GUIDE =
-  '[Run the broker in the background](command-line.md#run-the-broker-in-the-background)'
+  '[Run the broker in the background](../guides/terminal.md#run-the-broker-in-the-background)'
 
 /** The page that explains each command in more depth. */
 const GUIDES: Readonly<Record<string, string>> = {
-  start: '[Getting started](getting-started.md) and the [configuration keys](configuration.md)',
+  start:
+    '[Getting started](../guides/getting-started.md) and the [configuration keys](configuration.md)',
   status: BACKGROUND_GUIDE,
   logs: BACKGROUND_GUIDE,
   stop: BACKGROUND_GUIDE,
-  completion: '[Enable Tab completion](command-line.md#enable-tab-completion)',
-  cluster: 'the guides to [clusters](cluster.md) and [migration](moving.md)',
-  run: 'the [testing guide](control-port.md)',
-  'schema-registry': 'the [schema registry guide](schema-registry.md)',
-  'rest-proxy': 'the [REST proxy guide](rest-proxy.md)',
-  console: 'the [console guide](console.md)',
-  learn: 'the [guide to the lab](learning.md)',
-  mqtt: 'the [MQTT guide](mqtt.md)',
-  mirror: 'the [mirror guide](mirror.md)',
+  completion: '[Enable Tab completion](../guides/terminal.md#enable-tab-completion)',
+  cluster: 'the guides to [clusters](../guides/cluster.md) and [migration](../guides/migration.md)',
+  run: 'the [testing guide](../guides/control-port.md)',
+  'schema-registry': 'the [schema registry guide](../add-ons/schema-registry.md)',
+  'rest-proxy': 'the [REST proxy guide](../add-ons/rest-proxy.md)',
+  console: 'the [console guide](../add-ons/console.md)',
+  learn: 'the [guide to the lab](../guides/learning.md)',
+  mqtt: 'the [MQTT guide](../add-ons/mqtt.md)',
+  mirror: 'the [mirror guide](../guides/mirror.md)',
   config: 'the [configuration keys](configuration.md)',
-  kafka: "[Apache Kafka's scripts](scripts.md)",
+  kafka: "[Apache Kafka's scripts](kafka-scripts.md)",
 }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { configurationPage } from './configuration-page.ts'
 
-test('docs/configuration.md matches the key tables', async () => {
-  await expect(configurationPage()).toMatchFileSnapshot('../../docs/configuration.md')
+test('docs/reference/configuration.md matches the key tables', async () => {
+  await expect(configurationPage()).toMatchFileSnapshot('../../docs/reference/configuration.md')
 })

@@ -1,5 +1,6 @@
-// Generates docs/configuration.md from the key tables. configuration-page.test.ts compares the file
-// with this output. Run `npx vitest run test/config/configuration-page.test.ts -u` to update it.
+// Generates docs/reference/configuration.md from the key tables. configuration-page.test.ts
+// compares the file with this output. Run `npx vitest run test/config/configuration-page.test.ts
+// -u` to update it.
 import { brokerKeys, groupKeys, topicKeys } from '../../src/config/keys/index.ts'
 import type { Key, KeyTable } from '../../src/config/keys/key.ts'
 import { REMOVED_KEYS } from '../../src/config/keys/removed.ts'
@@ -93,7 +94,7 @@ example, \`KAFKA_NUM_PARTITIONS=3\` sets \`num.partitions=3\`.
   variable is an error.
 - If you set \`KAFKA_ADVERTISED_LISTENERS\` but not \`listeners\`, Samsa listens on the advertised ports on all interfaces.
 
-See [Docker](docker.md) for the variables and defaults of the container image.
+See [Docker](../guides/docker.md) for the variables and defaults of the container image.
 
 ### In a properties file
 

@@ -1,6 +1,6 @@
-// Reads the known and allowed differences from the table in docs/differences.md. A row matches
-// mismatches by API, version range, scenario and path. A row that no longer matches any fails the
-// run.
+// Reads the known and allowed differences from the table in docs/reference/differences.md. A row
+// matches mismatches by API, version range, scenario and path. A row that no longer matches any
+// fails the run.
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 
@@ -23,7 +23,9 @@ export interface Difference {
 
 const HEAD = '| API | Versions | Scenario | Path | Kind | Reason |'
 
-export function readDifferences(file = path.resolve('docs', 'differences.md')): Difference[] {
+export function readDifferences(
+  file = path.resolve('docs', 'reference', 'differences.md'),
+): Difference[] {
   return differencesIn(readFileSync(file, 'utf8'))
 }
 
@@ -32,7 +34,7 @@ export function differencesIn(page: string): Difference[] {
   const lines = page.split('\n')
   const [head, ...more] = lines.flatMap((line, at) => (line === HEAD ? [at] : []))
   if (head === undefined || more.length > 0) {
-    throw new Error(`docs/differences.md: one table has to begin with ${HEAD}`)
+    throw new Error(`docs/reference/differences.md: one table has to begin with ${HEAD}`)
   }
   const below = lines.slice(head + 2)
   const end = below.findIndex((line) => !line.startsWith('|'))
@@ -53,10 +55,12 @@ function parseRow(row: string): Difference {
     kind === undefined ||
     why === undefined
   ) {
-    throw new Error(`docs/differences.md: six cells, please: ${row}`)
+    throw new Error(`docs/reference/differences.md: six cells, please: ${row}`)
   }
   if (!KINDS.some((known) => kind === known || (known === 'KAFKA' && /^KAFKA-\d+$/.test(kind)))) {
-    throw new Error(`docs/differences.md: "${kind}" is no reason for a difference: ${row}`)
+    throw new Error(
+      `docs/reference/differences.md: "${kind}" is no reason for a difference: ${row}`,
+    )
   }
   return { api, versions, scenario: glob(scenario), path: glob(at), kind, why, row, used: false }
 }

@@ -1,6 +1,6 @@
 // Differential test against Apache Kafka 4.4.0. It runs every scenario, and then random request
 // sequences, against Apache Kafka and the broker under test. It fails on any difference that
-// docs/differences.md does not list.
+// docs/reference/differences.md does not list.
 //
 //   npm run oracle [-- --release 4.4|3.9] [--only NAME,...] [--seed N] [--sequences N]
 //                  [--against samsa|apache] [--answers FILE]
@@ -115,7 +115,8 @@ function report(versions: Pair['ranges'] | undefined): number {
   for (const answer of unfaithful) print(`does not re-encode to its own bytes: ${answer}`)
   printTable(played, allowed, versions)
   const stale = only === undefined ? differences.filter((row) => !row.used) : []
-  for (const row of stale) print(`no longer differs, remove from docs/differences.md: ${row.row}`)
+  for (const row of stale)
+    print(`no longer differs, remove from docs/reference/differences.md: ${row.row}`)
   const answers = played.reduce((sum, one) => sum + one.entries.length, 0)
   print(
     `\n${answers} answers of ${played.length} scenarios compared: ${unlisted.length} differences, ` +

@@ -1,8 +1,8 @@
-// Runs the examples in docs/protocol-and-storage.md.
+// Runs the examples in docs/reference/protocol-and-storage.md.
 import { expect, test } from 'vitest'
 import { docExamples, runExample } from '../support/doc-examples.ts'
 
-const examples = docExamples('protocol-and-storage.md')
+const examples = docExamples('reference/protocol-and-storage.md')
 
 /** Returns the values that an example imports, keyed by name. */
 async function importsOf(code: string): Promise<Record<string, unknown>> {

@@ -1,5 +1,5 @@
-// Runs every snippet of docs/testing.md and docs/control-port.md, and the README's fixture example,
-// exactly as printed.
+// Runs every snippet of docs/guides/nodejs.md and docs/guides/control-port.md, and the README's
+// fixture example, exactly as printed.
 import { deepEqual } from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import * as kafkajs from 'kafkajs'
@@ -95,7 +95,7 @@ function callable(code: string): string {
 }
 
 const all = [
-  ...['docs/testing.md', 'docs/control-port.md'].flatMap((file) =>
+  ...['docs/guides/nodejs.md', 'docs/guides/control-port.md'].flatMap((file) =>
     snippets(file, 'js').map((code) => ({ code, file })),
   ),
   ...snippets('README.md', 'js')
@@ -127,8 +127,10 @@ test.each(all)('$file: $code', async ({ code }) => {
   await kafka.stop()
 })
 
-test('the shell commands in docs/control-port.md run', async () => {
-  const commands = snippets('docs/control-port.md', 'sh').flatMap((text) => text.trim().split('\n'))
+test('the shell commands in docs/guides/control-port.md run', async () => {
+  const commands = snippets('docs/guides/control-port.md', 'sh').flatMap((text) =>
+    text.trim().split('\n'),
+  )
   expect(commands.length).toBeGreaterThan(0)
   for (const command of commands) {
     const ran = []

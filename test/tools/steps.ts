@@ -6,7 +6,10 @@ export type Step =
   | { readonly tool: Tool; readonly words: readonly string[]; readonly input?: string }
   /** Repeats until the output matches `until`. The last outputs are compared. */
   | { readonly tool: Tool; readonly words: readonly string[]; readonly until: RegExp }
-  /** A difference listed in docs/differences.md. Only Samsa's output is checked, with `ownWay`. */
+  /**
+   * A difference listed in docs/reference/differences.md. Only Samsa's output is checked, with
+   * `ownWay`.
+   */
   | { readonly tool: Tool; readonly words: readonly string[]; readonly ownWay: RegExp }
   | { readonly stop: number }
   | { readonly kill: number }

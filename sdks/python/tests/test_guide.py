@@ -1,10 +1,10 @@
-"""Runs the snippets of docs/python.md, and the example project."""
+"""Runs the snippets of docs/guides/python.md, and the example project."""
 
 import re
 
 from support import CHECKOUT, PYTEST, Project
 
-GUIDE = (CHECKOUT / "docs" / "python.md").read_text()
+GUIDE = (CHECKOUT / "docs" / "guides" / "python.md").read_text()
 EXAMPLE = CHECKOUT / "examples" / "testing" / "pytest"
 
 

@@ -1,4 +1,5 @@
-// Evaluates the `check:` lines of lessons against the cluster state. docs/learning.md lists them.
+// Evaluates the `check:` lines of lessons against the cluster state. docs/guides/learning.md lists
+// them.
 import { isAborted } from './aborted.ts'
 import {
   consumersOf,
@@ -32,7 +33,9 @@ export function holds(sentence: string, view: View): Verdict {
     const found = form.exec(standard)
     if (found !== null) return test(view, ...found.slice(1).map((text) => text ?? ''))
   }
-  return { problem: `Unknown check “${sentence}”. See docs/learning.md for the supported checks.` }
+  return {
+    problem: `Unknown check “${sentence}”. See docs/guides/learning.md for the supported checks.`,
+  }
 }
 
 type Test = (view: View, ...parts: string[]) => boolean

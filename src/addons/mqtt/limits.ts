@@ -1,5 +1,5 @@
-// Size and count limits of the MQTT port and the bridge. docs/mqtt.md describes what happens when
-// each limit is reached.
+// Size and count limits of the MQTT port and the bridge. docs/add-ons/mqtt.md describes what
+// happens when each limit is reached.
 
 /**
  * The maximum size of an MQTT packet from a device. It is Kafka's default message.max.bytes minus

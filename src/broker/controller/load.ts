@@ -85,7 +85,7 @@ export function decoded(data: DataRecord): MetadataRecord {
   throw new StartFailure(
     `${data.file} contains metadata that this version of Samsa does not support: ${record} ` +
       `(offset ${data.offset}). Nothing was changed. Keep using Apache Kafka with this ` +
-      'directory, or copy its topics over the network as described in docs/moving.md.',
+      'directory, or copy its topics over the network as described in docs/guides/migration.md.',
   )
 }
 

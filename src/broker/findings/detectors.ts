@@ -1,6 +1,6 @@
-// Detects probable bugs in applications from their requests (docs/findings.md). This file routes
-// the requests; each detector has its own file. All brokers of a cluster must share one instance,
-// because a consumer fetches from one broker and commits on another.
+// Detects probable bugs in applications from their requests (docs/reference/findings.md). This file
+// routes the requests; each detector has its own file. All brokers of a cluster must share one
+// instance, because a consumer fetches from one broker and commits on another.
 import type { Clock } from '../../../base/clock.ts'
 import type { Fetch } from '../../../protocol/api/01-fetch.ts'
 import type { Metadata } from '../../../protocol/api/03-metadata.ts'

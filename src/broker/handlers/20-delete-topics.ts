@@ -1,5 +1,5 @@
 // DeleteTopics: forwards the request to the controller. The topic names can be reused as soon as
-// the response is sent. The files are removed in the background (docs/internals.md).
+// the response is sent. The files are removed in the background (docs/contributing/internals.md).
 import { ZERO_UUID } from '../../../base/uuid.ts'
 import type { DeleteTopics } from '../../../protocol/api/20-delete-topics.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -20,7 +20,7 @@ export const deleteTopics = handleCall('deleteTopics', (context, request) => {
 /**
  * Rejects every topic in the request, whether or not it exists, because delete.topic.enable is
  * false. Apache Kafka checks only the controller's setting. Samsa also checks the broker's, because
- * a deletion cannot be undone (docs/differences.md).
+ * a deletion cannot be undone (docs/reference/differences.md).
  */
 function refused(version: number, request: Request): Reply {
   const errorCode = version < 3 ? errors.INVALID_REQUEST : errors.TOPIC_DELETION_DISABLED

@@ -1,8 +1,8 @@
 // Runs one replicated state machine on its log, like Apache Kafka's CoordinatorRuntime (see
-// docs/internals.md). The records from each `decide` call are appended as one atomic batch and
-// applied immediately. Every response, even to a read, is held until the high watermark has passed
-// all records that its `decide` call saw. If an append fails, or the leader epoch changes without a
-// call to `goOn`, the held responses fail and the state is rebuilt from the log.
+// docs/contributing/internals.md). The records from each `decide` call are appended as one atomic
+// batch and applied immediately. Every response, even to a read, is held until the high watermark
+// has passed all records that its `decide` call saw. If an append fails, or the leader epoch
+// changes without a call to `goOn`, the held responses fail and the state is rebuilt from the log.
 import { assert } from '../../../base/assert.ts'
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../../base/deadlines.ts'

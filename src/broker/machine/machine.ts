@@ -1,7 +1,7 @@
 // The interface of a replicated state machine, which the controller and the coordinators implement
-// (see docs/internals.md). `decide` and `apply` are synchronous and deterministic. `decide`
-// reads the replicated state and may modify only unreplicated state. Only `apply` modifies the
-// replicated state, so replaying the log restores it. Effects are plain data that the host
+// (see docs/contributing/internals.md). `decide` and `apply` are synchronous and deterministic.
+// `decide` reads the replicated state and may modify only unreplicated state. Only `apply` modifies
+// the replicated state, so replaying the log restores it. Effects are plain data that the host
 // executes.
 
 /** The type parameters of a state machine. */

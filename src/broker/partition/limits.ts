@@ -73,7 +73,10 @@ function codecOf(type: string): number {
   return type === 'uncompressed' ? 0 : COMPRESSION_TYPES.findIndex((name) => name === type)
 }
 
-/** lz4 is always written at the same level (docs/not-supported.md), and snappy has no levels. */
+/**
+ * lz4 is always written at the same level (docs/reference/not-supported.md), and snappy has no
+ * levels.
+ */
 function levelOf(config: TopicConfig): number | undefined {
   switch (config['compression.type']) {
     case 'gzip':

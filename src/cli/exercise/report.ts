@@ -4,7 +4,7 @@ import { TERMINAL_COLUMNS, wrapped } from '../../../base/wrap.ts'
 import { EXERCISES } from './catalog.ts'
 import type { Reason, RecordPlace } from './failure.ts'
 
-/** The output of --json. docs/exercises.md describes the fields. */
+/** The output of --json. docs/guides/exercises.md describes the fields. */
 export interface CheckReport {
   readonly exercise: string
   readonly passed: boolean

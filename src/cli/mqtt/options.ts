@@ -13,7 +13,7 @@ export const ROUTE_OPTIONS = {
       "Add a route (repeatable, default: send all MQTT messages to the Kafka topic 'mqtt'). " +
       "For example, 'sensors/# => readings' sends MQTT messages to the Kafka topic " +
       "'readings', and 'devices/{key} <= commands' sends records of the Kafka topic " +
-      "'commands' to MQTT. See docs/mqtt.md for route options such as key=KEY",
+      "'commands' to MQTT. See docs/add-ons/mqtt.md for route options such as key=KEY",
   },
   routes: { type: 'string', value: 'FILE', doc: 'Read MQTT routes from FILE, one per line' },
   'dead-letter-topic': {

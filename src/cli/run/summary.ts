@@ -18,12 +18,14 @@ export function seconds(ms: number, decimals = 1): string {
 export function findingsText(findings: readonly Finding[]): string {
   if (findings.length === 0) return ''
   const list = findings.map((finding) => `${formatFinding(finding)}\n`).join('')
-  return notice(`${plural(findings.length, 'finding')} (see docs/findings.md)`) + list
+  return notice(`${plural(findings.length, 'finding')} (see docs/reference/findings.md)`) + list
 }
 
 /** Returns '' if there are no warnings. */
 export function warningsText(warnings: readonly Warning[]): string {
   if (warnings.length === 0) return ''
   const list = warnings.map((warning) => `${formatFinding(warning)}\n`).join('')
-  return notice(`${plural(warnings.length, 'warning')} (see docs/findings.md#warnings)`) + list
+  return (
+    notice(`${plural(warnings.length, 'warning')} (see docs/reference/findings.md#warnings)`) + list
+  )
 }

@@ -89,7 +89,9 @@ export class TraceFiles {
       const unlisted = pages.length - MAX_FILES_LISTED
       if (unlisted > 0) lines[MAX_FILES_LISTED] = `  ${unlisted} more in ${this.#folder}\n`
       const part = all.length > pages.length ? `, for the first of ${all.length} failures` : ''
-      const heading = notice(`Wrote ${plural(pages.length, 'trace')}${part} (see docs/trace.md)`)
+      const heading = notice(
+        `Wrote ${plural(pages.length, 'trace')}${part} (see docs/guides/trace.md)`,
+      )
       return heading + lines.slice(0, MAX_FILES_LISTED + 1).join('')
     } catch (error) {
       if (codeOf(error) === '') throw error

@@ -56,7 +56,9 @@ interface Synonym {
 }
 
 export interface KeyOptions extends Rules {
-  /** A one-sentence description, shown by DescribeConfigs and in docs/configuration.md. */
+  /**
+   * A one-sentence description, shown by DescribeConfigs and in docs/reference/configuration.md.
+   */
   readonly doc: string
   readonly dynamic?: Dynamic
   /** False if Samsa accepts the key for compatibility but does not act on it. */

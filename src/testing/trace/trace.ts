@@ -1,4 +1,4 @@
-// The public interface of a fixture's trace. docs/trace.md is its guide.
+// The public interface of a fixture's trace. docs/guides/trace.md is its guide.
 
 /** Options of `trace.save`. */
 export interface SaveTraceOptions {

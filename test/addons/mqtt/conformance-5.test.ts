@@ -1,5 +1,6 @@
 // Lists the normative statements of MQTT 5 by number, with how the built-in port satisfies each,
-// and tests those that a client can observe. docs/mqtt.md lists the deviations and their reasons.
+// and tests those that a client can observe. docs/add-ons/mqtt.md lists the deviations and their
+// reasons.
 import { expect, test } from 'vitest'
 import { until } from '../../support/broker-client.ts'
 import { start } from './own-port.ts'
@@ -91,7 +92,7 @@ const BUILT_SO: Record<string, string> = {
   '6.0.0-1 6.0.0-2 6.0.0-3 6.0.0-4': 'web-socket.test.ts shows them for both versions',
 }
 
-/** Deviations, which docs/mqtt.md lists. */
+/** Deviations, which docs/add-ons/mqtt.md lists. */
 const NOT_KEPT = '3.1.2-8 3.3.2-17 3.8.4-8 4.4.0-1 4.6.0-6'
 
 const RESUME = { clean: false }
@@ -644,7 +645,7 @@ for (const [statements, what, show] of SHOWN) {
   })
 }
 
-test('every statement is satisfied, applies only to clients, or is listed in docs/mqtt.md', () => {
+test('every statement is satisfied, applies only to clients, or is listed in docs/add-ons/mqtt.md', () => {
   const listed = [...SHOWN.map(([some]) => some), ...Object.keys(BUILT_SO), NOT_OURS, NOT_KEPT]
   expect(listed.join(' ').split(' ').toSorted()).toEqual(statementsOf(SECTIONS))
   expect(documented('5')).toEqual(NOT_KEPT.split(' ').toSorted())

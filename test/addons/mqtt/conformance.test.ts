@@ -1,6 +1,6 @@
 // Lists the normative statements of MQTT 3.1.1 by number, with how the built-in port satisfies
-// each, and tests those that a client can observe. docs/mqtt.md lists the deviations and their
-// reasons.
+// each, and tests those that a client can observe. docs/add-ons/mqtt.md lists the deviations and
+// their reasons.
 import { expect, test } from 'vitest'
 import { until } from '../../support/broker-client.ts'
 import { start } from './own-port.ts'
@@ -74,7 +74,7 @@ const BUILT_SO: Record<string, string> = {
   '7.1.1-1': 'TCP',
 }
 
-/** Deviations, which docs/mqtt.md lists. */
+/** Deviations, which docs/add-ons/mqtt.md lists. */
 const NOT_KEPT = '3.1.2-8 3.8.4-6 4.4.0-1 4.6.0-6 4.7.1-2 4.7.1-3 4.8.0-1'
 
 /** Builds a CONNECT with these flags and these raw bytes after the client id. */
@@ -431,7 +431,7 @@ for (const [statements, what, show] of SHOWN) {
   })
 }
 
-test('every statement is satisfied, applies only to clients, or is listed in docs/mqtt.md', () => {
+test('every statement is satisfied, applies only to clients, or is listed in docs/add-ons/mqtt.md', () => {
   const shown = SHOWN.flatMap(([statements]) => statements.split(' '))
   const notKept = NOT_KEPT.split(' ')
   const listed = [...shown, ...Object.keys(BUILT_SO), ...NOT_OURS.split(' '), ...notKept]

@@ -21,9 +21,12 @@ export function statementsOf(sections: Record<string, number>): string[] {
     .toSorted()
 }
 
-/** Returns the sorted numbers of the statements that docs/mqtt.md lists as deviations. */
+/** Returns the sorted numbers of the statements that docs/add-ons/mqtt.md lists as deviations. */
 export function documented(version: '3.1.1' | '5'): string[] {
-  const page = readFileSync(path.resolve(import.meta.dirname, '../../../docs/mqtt.md'), 'utf8')
+  const page = readFileSync(
+    path.resolve(import.meta.dirname, '../../../docs/add-ons/mqtt.md'),
+    'utf8',
+  )
   const section = page
     .split(/^#+ /m)
     .find((one) => one.startsWith(`Where it differs from MQTT ${version}`))

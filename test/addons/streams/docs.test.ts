@@ -1,9 +1,9 @@
-// Runs the examples of docs/streams.md verbatim.
+// Runs the examples of docs/add-ons/streams.md verbatim.
 import { expect, test } from 'vitest'
 import * as streams from '../../../src/addons/streams/index.ts'
 import { docExamples, runExample } from '../../support/doc-examples.ts'
 
-const examples = docExamples('streams.md')
+const examples = docExamples('add-ons/streams.md')
 
 /** Runs an example with the exports of samsa/streams and the values in `given` in scope. */
 function run(code: string, result: string, given: object = {}): unknown {

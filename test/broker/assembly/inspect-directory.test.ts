@@ -91,7 +91,7 @@ describe('directories that fail inspection', () => {
       `${DATA}/${LOG} contains metadata that this version of Samsa does not support: feature ` +
         'metadata.version at level 34, outside the supported range 7 to 33 (offset 8). Nothing ' +
         'was changed. Keep using Apache Kafka with this directory, or copy its topics over the ' +
-        'network as described in docs/moving.md.',
+        'network as described in docs/guides/migration.md.',
     )
   })
 

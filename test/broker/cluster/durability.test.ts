@@ -1,5 +1,5 @@
-// Tests the cluster guarantees in docs/durability.md by cutting power to all nodes at once after
-// acknowledged writes.
+// Tests the cluster guarantees in docs/reference/durability.md by cutting power to all nodes at
+// once after acknowledged writes.
 import { expect, test } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import type { Survival } from '../../../storage/fs/memory-fs.ts'

@@ -1,7 +1,8 @@
-// A conformance suite for the state machine contract (see "State machines" in docs/internals.md).
-// It injects random append failures, delayed commits and lost log tails, and checks that the hard
-// state always equals a replay of the log, that no response is sent before the records that its
-// `decide` call saw are committed, and that every request is answered or rejected.
+// A conformance suite for the state machine contract (see "State machines" in
+// docs/contributing/internals.md). It injects random append failures, delayed commits and lost log
+// tails, and checks that the hard state always equals a replay of the log, that no response is sent
+// before the records that its `decide` call saw are committed, and that every request is answered
+// or rejected.
 import { describe, expect, test } from 'vitest'
 import { Deadlines } from '../../../base/deadlines.ts'
 import { below, seededRandom, type Random } from '../../../base/random.ts'

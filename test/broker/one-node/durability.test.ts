@@ -1,5 +1,5 @@
-// Tests the guarantees in docs/durability.md for acknowledgements, offset commits and topics when a
-// single broker loses power.
+// Tests the guarantees in docs/reference/durability.md for acknowledgements, offset commits and
+// topics when a single broker loses power.
 import { describe, expect, test } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { OffsetCommit } from '../../../protocol/api/08-offset-commit.ts'

@@ -103,7 +103,7 @@ test('runs skew twice, skips a hazard without traffic and explains a failure', a
         --spare CLIENT_ID or --spare-topic TOPIC.
         Repeat: samsa run --chaos-only redeliver -- pytest
         Lesson: 4, "Committed offsets: at most once, at least once" (samsa learn)
-        Guide: docs/chaos.md#a-consumer-gets-a-record-twice
+        Guide: docs/guides/chaos.md#a-consumer-gets-a-record-twice
       lost-ack    not tried
         No producer wrote a record in the calm round.
       skew-even   passed        2.0 s, fired 1 time

@@ -143,7 +143,7 @@ describe('verdicts', () => {
           --spare CLIENT_ID or --spare-topic TOPIC.
           Repeat: samsa run --chaos-only redeliver -- pytest
           Lesson: 4, "Committed offsets: at most once, at least once" (samsa learn)
-          Guide: docs/chaos.md#a-consumer-gets-a-record-twice
+          Guide: docs/guides/chaos.md#a-consumer-gets-a-record-twice
       samsa: A changed test has found a bug, or is stricter than Kafka allows. In the
              second case, run again with --accept to record it in /accepted.json.
       samsa: 1 hazard round: 1 failed. 1 test broke, 1 test changed.

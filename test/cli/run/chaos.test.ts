@@ -291,7 +291,9 @@ test.each(Object.entries(HAZARD_TEXTS))('the lesson and the guide for %s exist',
 })
 
 test('the commands in the chaos guides are valid', async () => {
-  const guide = ['docs/chaos.md', 'docs/chaos-bugs.md'].map((page) => readFileSync(page)).join('')
+  const guide = ['docs/guides/chaos.md', 'docs/reference/chaos-bugs.md']
+    .map((page) => readFileSync(page))
+    .join('')
   const commands = [...guide.matchAll(/^ *(?:\$ )?samsa (run .*)$/gm)].map(([, line]) => line)
   expect(commands.length).toBeGreaterThan(8)
   for (const command of commands) {

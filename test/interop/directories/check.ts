@@ -1,6 +1,6 @@
 // `npm run interop -- directories` checks that Samsa and Apache Kafka can use the same data
 // directory. It covers hand-overs between them, directories that Samsa must reject, Apache Kafka's
-// tools on Samsa's files, and docs/data-directories.md. `--full` runs every combination of
+// tools on Samsa's files, and docs/guides/data-directories.md. `--full` runs every combination of
 // hand-over and every metadata.version level.
 import { requireTool } from '../../apache/libs.ts'
 import { inLanes } from '../lanes.ts'

@@ -76,7 +76,7 @@ const AT_OLDEST_LEVEL: Cell = {
 
 /**
  * The default cases, which cover each origin, version and ending at least once. The check of
- * docs/data-directories.md adds a clean stop of Samsa.
+ * docs/guides/data-directories.md adds a clean stop of Samsa.
  */
 export const CHOSEN: readonly Cell[] = [
   { origin: 'samsa', version: '4.4.0', ending: 'kill' },

@@ -1,6 +1,6 @@
-// Runs docs/data-directories.md as a test. Its `sh` blocks form one script, and each `text` block
-// lists output that the preceding `sh` block must print. Kafka's scripts are shims around the jars
-// from Maven. Paths and ports are passed in through the variables that the document defines. A
+// Runs docs/guides/data-directories.md as a test. Its `sh` blocks form one script, and each `text`
+// block lists output that the preceding `sh` block must print. Kafka's scripts are shims around the
+// jars from Maven. Paths and ports are passed in through the variables that the document defines. A
 // command that did not run counts as a failure.
 import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
@@ -10,7 +10,7 @@ import { stablePort } from '../../apache/port.ts'
 import { startProgram } from '../../kit/program.ts'
 import type { Trial } from '../trial.ts'
 
-const DOCUMENT = 'docs/data-directories.md'
+const DOCUMENT = 'docs/guides/data-directories.md'
 /** The first section to run. */
 const FIRST = '\n## Move a data directory manually'
 const TOOLS = 'org.apache.kafka.tools'

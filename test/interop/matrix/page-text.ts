@@ -1,6 +1,7 @@
-// The descriptions in docs/compatibility.md. They are kept apart from the scenarios and the client
-// programs, because any edit to those files changes the fingerprints in apache.json and requires a
-// new run against Apache Kafka. Without an entry here, the page shows the text from those files.
+// The descriptions in docs/reference/compatibility.md. They are kept apart from the scenarios and
+// the client programs, because any edit to those files changes the fingerprints in apache.json and
+// requires a new run against Apache Kafka. Without an entry here, the page shows the text from
+// those files.
 
 const CODECS = ['gzip', 'snappy', 'lz4', 'zstd']
 

@@ -1,4 +1,4 @@
-// Generates docs/compatibility.md from the results of the matrix.
+// Generates docs/reference/compatibility.md from the results of the matrix.
 import { controllerHandlers, handlers } from '../../../src/broker/handlers/index.ts'
 import { NEWER_LEVELS, NEWEST_OF, OLDER_LEVELS } from '../directories/levels.ts'
 import { VERSIONS } from '../directories/matrix.ts'
@@ -9,7 +9,7 @@ import { APPLICATION_TEXT, NOTE_TEXT, SCENARIO_TEXT } from './page-text.ts'
 import type { ApplicationRow } from './play-applications.ts'
 import type { Scenario } from './scenario.ts'
 
-export const PAGE = 'docs/compatibility.md'
+export const PAGE = 'docs/reference/compatibility.md'
 
 export interface Column {
   readonly client: ClientProgram
@@ -89,7 +89,7 @@ export function compatibilityPage(
     '',
     'Samsa supports the following requests and versions. Like Apache Kafka, it advertises Produce from version 0, because',
     'librdkafka otherwise disables compression. It rejects Produce requests with versions 0 to 2.',
-    'To offer only the versions of an older Apache Kafka, use [`--like`](older-kafka.md).',
+    'To offer only the versions of an older Apache Kafka, use [`--like`](../guides/older-kafka.md).',
     '',
     'As in Apache Kafka, a CreateTopics, CreatePartitions or DeleteTopics request with a timeout of 0 changes nothing and',
     'returns `REQUEST_TIMED_OUT`. The transactional ID pattern of a ListTransactions request uses RE2 syntax.',
@@ -133,7 +133,7 @@ function dataDirectories(): string[] {
     '## Data directories',
     '',
     "Samsa and Apache Kafka can each start from the other's data directory, both after a clean shutdown and after `kill -9`.",
-    '[Moving to and from Apache Kafka](moving.md) describes the steps. `npm run interop -- directories --full` tests all',
+    '[Moving to and from Apache Kafka](../guides/migration.md) describes the steps. `npm run interop -- directories --full` tests all',
     'combinations in the table below, in both directions. Without `--full`, it tests a subset.',
     '',
     'For `metadata.version` 4.0 and later, the tests also use the features of that release, such as the newer group',

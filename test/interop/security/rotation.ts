@@ -1,6 +1,6 @@
 // Checks CA rotation. Three nodes that use TLS between them switch to a new CA by following the
-// steps in docs/security.md, and one node is restarted after each step. librdkafka produces with
-// acks=all throughout, and a console that was started beforehand must stay connected.
+// steps in docs/guides/security.md, and one node is restarted after each step. librdkafka produces
+// with acks=all throughout, and a console that was started beforehand must stay connected.
 import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import type { Cluster } from '../../apache/cluster.ts'

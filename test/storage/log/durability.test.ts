@@ -1,5 +1,5 @@
-// Checks each guarantee of docs/durability.md against a process crash, a power loss, a full disk
-// and I/O errors, at every file operation in turn.
+// Checks each guarantee of docs/reference/durability.md against a process crash, a power loss, a
+// full disk and I/O errors, at every file operation in turn.
 import { describe, expect, test } from 'vitest'
 import { below, seededRandom } from '../../../base/random.ts'
 import { SyncSlots } from '../../../storage/log/background-sync.ts'

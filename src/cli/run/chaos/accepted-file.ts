@@ -85,7 +85,7 @@ export class AcceptedFile {
 
 function parseEntries(file: string, text: string): AcceptedEntry[] {
   const reject = (problem: string): never => {
-    throw usageFailure(`Invalid file ${file}: ${problem}. See docs/chaos.md for its format.`)
+    throw usageFailure(`Invalid file ${file}: ${problem}. See docs/guides/chaos.md for its format.`)
   }
   let entries: unknown
   try {

@@ -14,7 +14,7 @@ export const CHAOS_OPTIONS = {
     doc:
       'Run the command once normally, then once for each hazard (a simulated delivery ' +
       'problem): redeliver, lost-ack, two variants of skew, and gaps. Exit with code 1 if a ' +
-      'round fails; see docs/chaos.md',
+      'round fails; see docs/guides/chaos.md',
   },
   'chaos-quick': {
     type: 'boolean',

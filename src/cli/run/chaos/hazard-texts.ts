@@ -18,31 +18,31 @@ export const HAZARD_TEXTS: Readonly<Record<HazardKind, HazardText>> = {
   redeliver: {
     summary: 'a consumer gets a record twice',
     lesson: OFFSETS,
-    guide: 'docs/chaos.md#a-consumer-gets-a-record-twice',
+    guide: 'docs/guides/chaos.md#a-consumer-gets-a-record-twice',
   },
   'lost-ack': {
     summary: 'a producer gets no response',
     lesson: IDEMPOTENCE,
-    guide: 'docs/chaos.md#a-producer-gets-no-response',
+    guide: 'docs/guides/chaos.md#a-producer-gets-no-response',
   },
   skew: {
     summary: 'one partition overtakes another',
     lesson: { number: 2, title: 'Keys and partitions' },
-    guide: 'docs/chaos.md#one-partition-overtakes-another',
+    guide: 'docs/guides/chaos.md#one-partition-overtakes-another',
   },
   gaps: {
     summary: 'offsets have gaps',
     lesson: COMPACTION,
-    guide: 'docs/chaos.md#offsets-have-gaps',
+    guide: 'docs/guides/chaos.md#offsets-have-gaps',
   },
   tombstones: {
     summary: 'a topic contains tombstones',
     lesson: COMPACTION,
-    guide: 'docs/chaos.md#a-topic-contains-tombstones',
+    guide: 'docs/guides/chaos.md#a-topic-contains-tombstones',
   },
   duplicates: {
     summary: 'a topic contains duplicates',
     lesson: IDEMPOTENCE,
-    guide: 'docs/chaos.md#a-topic-contains-duplicates',
+    guide: 'docs/guides/chaos.md#a-topic-contains-duplicates',
   },
 }

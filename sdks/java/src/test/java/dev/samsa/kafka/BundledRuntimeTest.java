@@ -266,7 +266,7 @@ class BundledRuntimeTest {
 
   @ParameterizedTest
   @ValueSource(strings = {
-    "docs/java.md", "examples/testing/junit/pom.xml", "examples/testing/spring/pom.xml",
+    "docs/guides/java.md", "examples/testing/junit/pom.xml", "examples/testing/spring/pom.xml",
     "sdks/java/embedded-kafka/pom.xml"
   })
   void theGuideAndTheExamplesNameThisVersion(String file) throws IOException {

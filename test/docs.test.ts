@@ -1,0 +1,90 @@
+// Checks the structure of the manual: links and their anchors, the paths that messages print, the
+// index, and the size limits.
+import { existsSync, readFileSync } from 'node:fs'
+import path from 'node:path'
+import { expect, test } from 'vitest'
+import { listFiles, root } from './support/source-tree.ts'
+
+/** Releases print these paths in messages, reports and sample configuration files. */
+const RELEASED_PATHS = [
+  'docs/chaos.md#a-consumer-gets-a-record-twice',
+  'docs/chaos.md#a-producer-gets-no-response',
+  'docs/chaos.md#a-topic-contains-duplicates',
+  'docs/chaos.md#a-topic-contains-tombstones',
+  'docs/chaos.md#offsets-have-gaps',
+  'docs/chaos.md#one-partition-overtakes-another',
+  'docs/cluster.md',
+  'docs/compatibility.md',
+  'docs/durability.md',
+  'docs/findings.md',
+  'docs/learning.md',
+  'docs/moving.md',
+  'docs/mqtt.md',
+]
+
+const files = listFiles()
+const read = (name: string) => readFileSync(path.join(root, name), 'utf8')
+const withoutCode = (text: string) => text.replaceAll(/^( *)(`{3,}).*?^\1\2$/gms, '')
+const pages = files.filter((name) => /^docs\/(guides|reference|add-ons|contributing)\//.test(name))
+
+/** Returns the targets of a page's relative links, as paths from the root with their anchors. */
+function linksOf(name: string): string[] {
+  const links = read(name).matchAll(/(?:\]\(|src=")(?!https?:|mailto:)([^)"#\s]*)(#[^)\s]*)?/g)
+  return [...links].map(([, file, anchor = '']) => {
+    const target = file === '' ? name : path.posix.join(path.posix.dirname(name), file!)
+    return target.replace(/\/$/, '') + anchor
+  })
+}
+
+/** Returns the anchors that GitHub gives to a page. */
+function anchorsOf(name: string): string[] {
+  const text = withoutCode(read(name))
+  const headings = [...text.matchAll(/^#+ (.*)/gm)].map(([, title]) =>
+    title!
+      .toLowerCase()
+      .replaceAll(/[^\p{L}\p{N} _-]/gu, '')
+      .replaceAll(' ', '-'),
+  )
+  return [...headings, ...[...text.matchAll(/<a id="([^"]+)"/g)].map(([, id]) => id!)]
+}
+
+function resolves(target: string): boolean {
+  const [name, anchor] = target.split('#') as [string, string?]
+  if (!existsSync(path.join(root, name))) return false
+  return anchor === undefined || !name.endsWith('.md') || anchorsOf(name).includes(anchor)
+}
+
+test('Markdown links resolve, and links in packaged files stay inside the package', () => {
+  const { files: parts } = JSON.parse(read('package.json')) as { files: string[] }
+  const isPacked = (target: string) =>
+    parts.some((part) => `${target.split('#')[0]}/`.startsWith(`${part}/`))
+  const broken = files
+    .filter((name) => name.endsWith('.md'))
+    .flatMap((name) =>
+      linksOf(name)
+        .filter((target) => !resolves(target) || (isPacked(name) && !isPacked(target)))
+        .map((target) => `${name} -> ${target}`),
+    )
+  expect(broken).toEqual([])
+})
+
+test('the paths that releases print still resolve', () => {
+  expect(RELEASED_PATHS.filter((target) => !resolves(target))).toEqual([])
+})
+
+test('the source names only current pages', () => {
+  const moved = new Set(RELEASED_PATHS.map((target) => target.split('#')[0]))
+  const outdated = files
+    .filter((name) => /^(base|bin|config|docker|protocol|src|storage)\//.test(name))
+    .flatMap((name) =>
+      [...read(name).matchAll(/(docs\/[\w/-]+\.md)(#[\w-]+)?/g)]
+        .filter(([target, page]) => moved.has(page) || !resolves(target))
+        .map(([target]) => `${name} -> ${target}`),
+    )
+  expect(outdated).toEqual([])
+})
+
+test('the index lists every page', () => {
+  const listed = linksOf('docs/README.md')
+  expect(pages.filter((name) => !listed.includes(name))).toEqual([])
+})
