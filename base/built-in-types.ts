@@ -10,6 +10,11 @@ export function isError(value: unknown, kind: ErrorConstructor = Error): value i
   return kind === Error || (value as Error).name === kind.name
 }
 
+/** Returns a thrown value as an Error, wrapping it if necessary. */
+export function asError(value: unknown): Error {
+  return isError(value) ? value : new Error(String(value))
+}
+
 /** Returns whether the value is a Uint8Array, which includes Buffer. */
 export function isBytes(value: unknown): value is Uint8Array {
   return (

@@ -4,6 +4,7 @@
 import { isError } from '../../base/built-in-types.ts'
 import type { Clock } from '../../base/clock.ts'
 import { Deadlines } from '../../base/deadlines.ts'
+import { Backoff, retry, type RetryOptions } from '../../base/retry.ts'
 import { Metadata } from '../../protocol/api/03-metadata.ts'
 import { DescribeCluster } from '../../protocol/api/60-describe-cluster.ts'
 import type { DraftOf, Read, Shape } from '../../protocol/schema/field.ts'
@@ -12,7 +13,7 @@ import { BufferPool } from '../net/buffer-pool.ts'
 import type { Address, Network } from '../net/network.ts'
 import { LoginRefused, LoginUnanswered, TlsFailure } from '../net/session.ts'
 import { type Peer, PeerError } from '../net/peer.ts'
-import { ClientError, KafkaError } from './errors.ts'
+import { ClientError, hasRetriableCode, KafkaError } from './errors.ts'
 import { Link } from './link.ts'
 import { errors } from '../../protocol/errors.ts'
 
@@ -369,6 +370,23 @@ export class Client {
 
   sleep(ms: number): Promise<void> {
     return new Promise((resolve) => this.clock.at(this.clock.monotonic() + ms, resolve))
+  }
+
+  /** Retries `attempt`, by default on retriable error codes and for the request timeout. */
+  retry<Result>(attempt: () => Promise<Result>, options: RetryOptions = {}): Promise<Result> {
+    const defaults = { timeoutMs: this.requestTimeoutMs, isRetriable: hasRetriableCode }
+    return retry(this.clock, attempt, { ...defaults, ...options })
+  }
+
+  /**
+   * Returns a backoff without a deadline, which switches to another broker if a retry fails too.
+   * `onOutage` is called once for each outage that lasts about a second or longer.
+   */
+  backoff(onOutage?: (error: Error) => void): Backoff {
+    const onRetry = (_: Error, failures: number): void => {
+      if (failures > 1) this.rotateBroker()
+    }
+    return new Backoff(this.clock, { onRetry, onOutage })
   }
 
   /** Closes all connections. Pending requests fail with CLOSED. */

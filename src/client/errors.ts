@@ -1,10 +1,11 @@
 // The client's error types. KafkaError wraps an error code from a broker, and ClientError reports a
 // failure on the client side. Connection failures are reported as PeerError, which is defined with
 // the network code.
-import { isError } from '../../base/built-in-types.ts'
 import { errorFacts, errorName, errors } from '../../protocol/errors.ts'
 import { PeerError } from '../net/peer.ts'
 import { LoginRefused, LoginUnanswered } from '../net/session.ts'
+
+export { asError } from '../../base/built-in-types.ts'
 
 /** An error that carries a Kafka error code, usually from a broker's response. */
 export class KafkaError extends Error {
@@ -83,6 +84,7 @@ export function hasCode(error: unknown, ...codes: readonly number[]): error is K
   return error instanceof KafkaError && codes.includes(error.errorCode)
 }
 
-export function asError(error: unknown): Error {
-  return isError(error) ? error : new Error(String(error))
+/** Returns whether `error` is a KafkaError that is retriable. Connection failures do not count. */
+export function hasRetriableCode(error: unknown): error is KafkaError {
+  return error instanceof KafkaError && error.isRetriable
 }
