@@ -1,5 +1,5 @@
 // The components of one log and its start, end and durability offsets. Log (log.ts) owns them.
-// truncation.ts and undo.ts modify them on its behalf.
+// log-syncer.ts, truncation.ts and undo.ts modify them on its behalf.
 import type { Uuid } from '../../base/uuid.ts'
 import { ProducerStateManager } from '../producers/producer-state.ts'
 import { contextOf, type LogContext, type LogSettings } from '../segment/log-context.ts'
@@ -11,6 +11,14 @@ import { loadLog } from './recovery.ts'
 import type { StopState } from './segment-recovery.ts'
 import { SegmentRoller } from './segment-roller.ts'
 import { TailArena } from './tail-arena.ts'
+
+/** While 'truncating', the log accepts no appends (truncation.ts). */
+export type LogState = 'open' | 'truncating' | 'failed' | 'closed'
+
+/** Whether the log has neither failed nor been closed. */
+export function isUsable(state: LogState): boolean {
+  return state === 'open' || state === 'truncating'
+}
 
 /**
  * The offsets of a log. These invariants hold:

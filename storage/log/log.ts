@@ -20,30 +20,30 @@ import { IncompleteSwapError, SegmentSwap } from '../segment/segment-swap.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { KeptMemory } from '../segment/tail-cache.ts'
 import type { AbortedTxn } from '../segment/txn-index.ts'
-import { BackgroundSync, type SyncSlots, type SyncWaiter } from './background-sync.ts'
+import type { SyncWaiter } from './background-sync.ts'
 import type { CleanedPart } from './cleaned-part.ts'
 import { writeActiveFiles, writeOutdatedIndexes } from './derived-files.ts'
 import type { DirectorySync } from './directory-sync.ts'
 import type { LeaderEpochs } from './epochs.ts'
-import { FlushAlarm } from './flush-alarm.ts'
 import { EMPTY_SLICE, type LogSlice, type ReadOptions, readSlice } from './log-slice.ts'
-import { type LogOffsets, type LogParts, openParts, type PartsOptions } from './log-parts.ts'
+import {
+  isUsable,
+  type LogOffsets,
+  type LogParts,
+  type LogState,
+  openParts,
+  type PartsOptions,
+} from './log-parts.ts'
+import { LogSyncer, type SyncOptions } from './log-syncer.ts'
 import type { SegmentRoller } from './segment-roller.ts'
 import type { TailArena } from './tail-arena.ts'
 import { removeSegments, restarting, truncating, Truncation } from './truncation.ts'
 import { AppendUndo } from './undo.ts'
 
-export interface LogOptions extends PartsOptions {
+export interface LogOptions extends PartsOptions, SyncOptions {
   /** Called on the first append after each flushWrites. */
   readonly onDirty?: (log: Log) => void
-  /** Limits how many logs fsync at the same time, to leave pool threads free for reads. */
-  readonly syncSlots?: SyncSlots
-  /** Called after a background fsync that acknowledgements wait for, and after one that failed. */
-  readonly onSynced?: () => void
 }
-
-/** While 'truncating', the log accepts no appends (truncation.ts). */
-export type LogState = 'open' | 'truncating' | 'failed' | 'closed'
 
 /** Which records a truncation removes: those from an offset on, or all. */
 export type Truncated = 'end' | 'all'
@@ -68,6 +68,7 @@ export class Log {
   readonly #producerState: ProducerStateManager
   readonly #roller: SegmentRoller
   readonly #directory: DirectorySync
+  readonly #syncer: LogSyncer
 
   #state: LogState = 'open'
   #failure: LogFailure | undefined
@@ -78,11 +79,6 @@ export class Log {
   /** True if the indexes, producer snapshot or leader epochs on disk may be out of date. */
   #isChanged: boolean
 
-  /** Created by the first background fsync. */
-  #background: BackgroundSync | undefined
-  readonly #flushAlarm: FlushAlarm
-  /** True while a background fsync that will advance promisedEndOffset is pending. */
-  #isAckSyncPending = false
   /** Set while a cleaned segment is replacing older ones. */
   #swap: SegmentSwap | undefined
   /** The latest truncation. It stays set until the producer state has been rebuilt. */
@@ -108,10 +104,11 @@ export class Log {
     this.leaderEpochs = parts.leaderEpochs
     this.cleaned = parts.cleaned
     this.#isChanged = parts.isChanged
-    this.#flushAlarm = new FlushAlarm(context, () => {
-      if (this.#isUsable()) this.syncLater(() => undefined)
+    this.#syncer = new LogSyncer(this, parts, options, {
+      isChanged: () => this.#isChanged,
+      fail: (cause) => this.#fail('sync', cause),
     })
-    this.#advancePromisedEnd()
+    this.#syncer.advancePromisedEnd()
   }
 
   get directory(): string {
@@ -265,8 +262,8 @@ export class Log {
     } catch (error) {
       return this.#fail('write', error)
     }
-    this.#advancePromisedEnd()
-    this.#flushAlarm.start()
+    this.#syncer.advancePromisedEnd()
+    this.#syncer.flushAlarm.start()
     return this.#failure
   }
 
@@ -295,7 +292,7 @@ export class Log {
       for (const segment of this.#segments.unsynced()) segment.sync()
       if (this.#isChanged) this.#directory.writeEpochs()
       this.#directory.sync()
-      this.#synced(this.#offsets.writtenEndOffset)
+      this.#syncer.advanceRecoveryPoint(this.#offsets.writtenEndOffset)
     })
   }
 
@@ -304,91 +301,7 @@ export class Log {
    * while it runs share the next sync.
    */
   syncLater(done: SyncWaiter): void {
-    this.#syncSoon(done, false)
-  }
-
-  #syncSoon(done: SyncWaiter, isUrgent: boolean): void {
-    const slots = this.#options.syncSlots
-    this.#background ??= new BackgroundSync((synced) => this.#syncInBackground(synced), slots)
-    this.#background.request(done, isUrgent)
-  }
-
-  /** Syncs the segments and then the directory. Calls `done` once, asynchronously. */
-  #syncInBackground(done: SyncWaiter): void {
-    const failure = this.flushWrites()
-    const target = this.#offsets.writtenEndOffset
-    const { cuts } = this.cleaned
-    const segments = this.#isUsable() ? this.#segments.unsynced() : []
-    const next = (error: Error | null): void => {
-      if (failure !== undefined) return done(failure)
-      if (error !== null) return done(this.#failSync(error))
-      if (!this.#isUsable()) return done(this.#failure)
-      const segment = segments.shift()
-      if (segment === undefined) this.#syncDirectoryLater(finish)
-      // The segment was deleted in the meantime.
-      else if (segment.closed) next(null)
-      else segment.syncLater(after)
-    }
-    // Handle a failed fsync without yielding the slot, so that possibly lost data is not served.
-    const after = (error: Error | null): void => {
-      if (error === null) this.#background!.pass(() => next(null))
-      else next(error)
-    }
-    const finish = (error: Error | null): void => {
-      if (!this.#isUsable()) return done(this.#failure)
-      if (error !== null) return done(this.#failSync(error))
-      // Advance the recovery point, unless the log was truncated meanwhile, perhaps below `target`.
-      if (cuts === this.cleaned.cuts) this.#synced(target)
-      done(undefined)
-    }
-    if (segments.length > 0) next(null)
-    else this.#context.clock.endOfTurn(() => next(null))
-  }
-
-  #syncDirectoryLater(done: (error: Error | null) => void): void {
-    try {
-      if (this.#isChanged) this.#directory.writeEpochs()
-    } catch (cause) {
-      return done(cause as Error)
-    }
-    this.#directory.syncLater(done)
-  }
-
-  #failSync(cause: unknown): LogFailure {
-    const failure = this.#fail('sync', cause)
-    this.#options.onSynced?.()
-    return failure
-  }
-
-  #synced(target: number): void {
-    this.#offsets.recoveryPoint = Math.max(this.#offsets.recoveryPoint, target)
-    this.#offsets.promisedEndOffset = Math.max(
-      this.#offsets.promisedEndOffset,
-      this.#offsets.recoveryPoint,
-    )
-    if (this.#offsets.recoveryPoint >= this.#offsets.writtenEndOffset) this.#flushAlarm.stop()
-  }
-
-  /** Advances promisedEndOffset to writtenEndOffset. If flush.messages or more records are
-   * unsynced, the advance waits for a background fsync, shared with records written meanwhile. */
-  #advancePromisedEnd(): void {
-    const { flushMessages } = this.#context.limits
-    if (this.#offsets.writtenEndOffset - this.#offsets.recoveryPoint < flushMessages) {
-      this.#offsets.promisedEndOffset = this.#offsets.writtenEndOffset
-      return
-    }
-    this.#offsets.promisedEndOffset = Math.max(
-      this.#offsets.promisedEndOffset,
-      this.#offsets.recoveryPoint,
-    )
-    if (this.#isAckSyncPending) return
-    this.#isAckSyncPending = true
-    const synced = (): void => {
-      this.#isAckSyncPending = false
-      if (this.#state === 'open') this.#advancePromisedEnd()
-      this.#options.onSynced?.()
-    }
-    this.#syncSoon(synced, true)
+    this.#syncer.request(done, false)
   }
 
   // Roll
@@ -573,7 +486,7 @@ export class Log {
   #truncated(upTo: 'cut' | 'done'): void {
     if (upTo === 'done') this.#truncation = undefined
     this.#state = 'open'
-    this.#advancePromisedEnd()
+    this.#syncer.advancePromisedEnd()
   }
 
   // Replace segments with a cleaned one
@@ -633,11 +546,6 @@ export class Log {
     throw this.#failure ?? new LogFailure(this.directory, operation, why)
   }
 
-  /** Whether the log has neither failed nor been closed. */
-  #isUsable(): boolean {
-    return this.#state === 'open' || this.#state === 'truncating'
-  }
-
   /**
    * Finishes a truncation in progress and writes pending batches, then runs `change` if the log is
    * open.
@@ -659,10 +567,10 @@ export class Log {
     const during = this.#state === 'truncating' ? 'truncate' : operation
     const failure = new LogFailure(this.directory, during, cause)
     this.#failure ??= failure
-    if (!this.#isUsable()) return this.#failure
+    if (!isUsable(this.#state)) return this.#failure
     this.#truncation?.abandon()
     this.#state = 'failed'
-    this.#flushAlarm.stop()
+    this.#syncer.flushAlarm.stop()
     this.#undo = undefined
     this.#isResumeDue = false
     // If the log is corrupt and has no unwritten appends, skip the undo. It would rebuild the
@@ -723,7 +631,7 @@ export class Log {
     this.#state = 'open'
     this.#failure = undefined
     this.#isChanged = true
-    this.#advancePromisedEnd()
+    this.#syncer.advancePromisedEnd()
     return undefined
   }
 
@@ -733,14 +641,7 @@ export class Log {
    * may be appended afterwards. Calls `done` once. `close` retries and reports any failure. */
   syncAhead(done: () => void): void {
     if (this.#state !== 'open' || this.flushWrites() !== undefined) return done()
-    const segments = this.#segments.unsynced()
-    let left = segments.length + 1
-    const finish = (): void => {
-      left--
-      if (left === 0) done()
-    }
-    for (const segment of segments) segment.syncLater(finish)
-    this.#syncDirectoryLater(finish)
+    this.#syncer.syncAhead(done)
   }
 
   /**
@@ -784,7 +685,7 @@ export class Log {
   abandon(): void {
     if (this.#state === 'closed') return
     this.#state = 'closed'
-    this.#flushAlarm.stop()
+    this.#syncer.flushAlarm.stop()
     this.#arena.clear()
     this.#swap?.abandon()
     this.#truncation?.abandon()
