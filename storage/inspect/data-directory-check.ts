@@ -6,7 +6,7 @@ import type { FileSystem } from '../fs/fs.ts'
 import { join } from '../fs/path.ts'
 import { readFile } from '../fs/whole-file.ts'
 import { parsePartitionDirectory } from '../directory/removal.ts'
-import { type Finding, Findings, guarded, type Severity } from './finding.ts'
+import { type FileFinding, FileFindings, guarded, type Severity } from './finding.ts'
 import { checkMetadataSnapshot } from './metadata-files.ts'
 import { type PartitionOptions, type PartitionVerdict, checkPartition } from './partition-check.ts'
 import { readCheckpoint } from './text-files.ts'
@@ -23,7 +23,7 @@ export interface DirectoryOptions extends PartitionOptions {
  * and the comparison of the checkpoints with the partitions.
  */
 export type Part =
-  | { readonly kind: 'directory'; readonly findings: readonly Finding[] }
+  | { readonly kind: 'directory'; readonly findings: readonly FileFinding[] }
   | { readonly kind: 'partition'; readonly name: string; readonly verdict: PartitionVerdict }
 
 export function* checkDataDirectory(
@@ -87,7 +87,7 @@ class DirectoryCheck {
   readonly #fs: FileSystem
   readonly #directory: string
   readonly #options: DirectoryOptions
-  #findings = new Findings()
+  #findings = new FileFindings()
   /** The checkpoint entries, by file and then by partition. */
   readonly #known = new Map<string, Map<string, Known>>()
 
@@ -97,9 +97,9 @@ class DirectoryCheck {
     this.#options = options
   }
 
-  take(): Finding[] {
+  take(): FileFinding[] {
     const found = this.#findings.sorted()
-    this.#findings = new Findings()
+    this.#findings = new FileFindings()
     return found
   }
 

@@ -24,7 +24,7 @@ export type Remedy =
   | 'rescan'
   | 'none'
 
-export interface Finding {
+export interface FileFinding {
   readonly file: string
   /** The byte position in the file, or 0 if the finding concerns the whole file or directory. */
   readonly position: number
@@ -34,22 +34,22 @@ export interface Finding {
 }
 
 /** Reports a finding for one particular file. */
-export type Report = (finding: Omit<Finding, 'file'>) => void
+export type Report = (finding: Omit<FileFinding, 'file'>) => void
 
 /** Further findings in the same file are summarized in one line. */
 const MAX_FINDINGS_PER_FILE = 20
 
 const RANKS: Readonly<Record<Severity, number>> = { error: 2, warning: 1, note: 0 }
 
-export class Findings {
-  readonly #found: Finding[] = []
+export class FileFindings {
+  readonly #found: FileFinding[] = []
   readonly #counts = new Map<string, number>()
   /**
    * For each file over the limit: the first and the most severe omitted finding, and their count.
    */
-  readonly #beyond = new Map<string, { first: Finding; gravest: Finding; count: number }>()
+  readonly #beyond = new Map<string, { first: FileFinding; gravest: FileFinding; count: number }>()
 
-  add(finding: Finding): void {
+  add(finding: FileFinding): void {
     const count = (this.#counts.get(finding.file) ?? 0) + 1
     this.#counts.set(finding.file, count)
     if (count <= MAX_FINDINGS_PER_FILE) {
@@ -70,7 +70,7 @@ export class Findings {
   }
 
   /** Returns the findings by file and position. Ties keep the order in which they were found. */
-  sorted(): Finding[] {
+  sorted(): FileFinding[] {
     const all = [...this.#found]
     for (const { first, gravest, count } of this.#beyond.values()) {
       const { severity, remedy } = gravest
@@ -90,7 +90,7 @@ function compare(a: string, b: string): number {
  * it.
  */
 export function guarded<T>(
-  findings: Findings,
+  findings: FileFindings,
   file: string,
   use: () => T,
   mayBeGone = false,

@@ -11,7 +11,7 @@ import { PARTITION_METADATA } from '../directory/identity.ts'
 import * as names from '../segment/segment-file.ts'
 import { type Decompressor, headerFault, recordsFault } from './batch-checks.ts'
 import { EpochCheck } from './epoch-check.ts'
-import { type Finding, Findings, guarded, type Report } from './finding.ts'
+import { type FileFinding, FileFindings, guarded, type Report } from './finding.ts'
 import { checkMetadataSnapshot, checkQuorumState, checkReach } from './metadata-files.ts'
 import { OrderCheck } from './order-check.ts'
 import { type PartitionFiles, checkNames, partitionFiles } from './partition-files.ts'
@@ -36,7 +36,7 @@ export interface PartitionOptions {
 
 export interface PartitionVerdict {
   readonly directory: string
-  readonly findings: readonly Finding[]
+  readonly findings: readonly FileFinding[]
   readonly segments: number
   readonly batches: number
   readonly records: number
@@ -66,7 +66,7 @@ class PartitionCheck {
   readonly fs: FileSystem
   readonly directory: string
   readonly options: PartitionOptions
-  readonly findings = new Findings()
+  readonly findings = new FileFindings()
   readonly order = new OrderCheck()
   epochs = new EpochCheck(undefined, () => undefined)
   readonly replay: ReplayCheck

@@ -5,12 +5,12 @@ import { pushAll } from '../../base/arrays.ts'
 import type { FileSystem } from '../fs/fs.ts'
 import { META_PROPERTIES } from '../directory/identity.ts'
 import { checkDataDirectory } from './data-directory-check.ts'
-import type { Finding } from './finding.ts'
+import type { FileFinding } from './finding.ts'
 import { type PartitionOptions, checkPartition } from './partition-check.ts'
 import { parsePartitionDirectory } from '../directory/removal.ts'
 
 export { checkDataDirectory } from './data-directory-check.ts'
-export type { Finding, Remedy, Severity } from './finding.ts'
+export type { FileFinding, Remedy, Severity } from './finding.ts'
 export { type PartitionOptions, type PartitionVerdict, checkPartition } from './partition-check.ts'
 
 /**
@@ -21,11 +21,11 @@ export function verifyLog(
   fs: FileSystem,
   directory: string,
   options: PartitionOptions = {},
-): Finding[] {
+): FileFinding[] {
   if (!isDataDirectory(fs, directory)) {
     return [...checkPartition(fs, directory, options).findings]
   }
-  const found: Finding[] = []
+  const found: FileFinding[] = []
   for (const part of checkDataDirectory(fs, directory, options)) {
     pushAll(found, part.kind === 'directory' ? part.findings : part.verdict.findings)
   }

@@ -10,7 +10,7 @@ import { brokerKey, withoutListenerPrefix } from '../../config/keys/index.ts'
 import { SECURITY_PROTOCOLS } from '../../config/listeners.ts'
 import type { BrokerConfig } from '../../config/load.ts'
 import { ADD_ON_NOTE } from './add-ons.ts'
-import { type Finding, listed, note, obstacle, risk } from './hand-over/findings.ts'
+import { type PreflightFinding, listed, note, obstacle, risk } from './hand-over/findings.ts'
 import {
   addressText,
   clientAddress,
@@ -43,7 +43,7 @@ export function formerFindings(
   { fs, environment }: { readonly fs: FileSystem; readonly environment: Environment },
   directory: string,
   plan: ClusterPlan,
-): Finding[] {
+): PreflightFinding[] {
   const former = formerIn(fs, directory, plan.first)
   const config = configOf(plan, directory, plan.first)
   const findings = [
@@ -86,7 +86,7 @@ export function formerRetentionFindings(
   machine: { readonly fs: FileSystem; readonly clock: Clock },
   directory: string,
   plan: ClusterPlan,
-): Finding[] {
+): PreflightFinding[] {
   const config = configOf(plan, directory, plan.first)
   const future = path.resolve(dataDirectory(directory, plan.first))
   const others = config.logDirectories.filter((each) => path.resolve(each) !== future)
@@ -117,7 +117,7 @@ function listenerFindings(
   { protocols: before, secured }: Former,
   config: BrokerConfig,
   plan: ClusterPlan,
-): Finding[] {
+): PreflightFinding[] {
   const now: string[] = config.listeners.flatMap((one) => (one.isController ? [] : one.protocol))
   const lost = before.filter((protocol) => protocol !== 'PLAINTEXT' && !now.includes(protocol))
   const [first] = lost
@@ -164,7 +164,10 @@ function additionalListeners(secured: Former['secured'], plan: ClusterPlan): str
 const AUTHORIZER = 'authorizer.class.name'
 
 /** An explicitly empty authorizer.class.name means that the user wants no authorizer. */
-function authorizerFindings({ hasAcls, protocols }: Former, config: BrokerConfig): Finding[] {
+function authorizerFindings(
+  { hasAcls, protocols }: Former,
+  config: BrokerConfig,
+): PreflightFinding[] {
   if (config.explicit.has(AUTHORIZER)) return []
   const advice =
     'the node has no authorizer, so every client would have full access. ' +
@@ -182,7 +185,7 @@ function authorizerFindings({ hasAcls, protocols }: Former, config: BrokerConfig
  * Reports configuration in environment variables, because the broker may have been started with the
  * same environment.
  */
-function variableFindings(environment: Environment, config: BrokerConfig): Finding[] {
+function variableFindings(environment: Environment, config: BrokerConfig): PreflightFinding[] {
   const unheard = environmentEntries(environment).filter(({ name }) => {
     const isKey = brokerKey(withoutListenerPrefix(name)) !== undefined
     return isKey && !name.startsWith('samsa.') && !config.explicit.has(name)

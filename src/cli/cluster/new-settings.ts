@@ -8,7 +8,7 @@ import { StartFailure, usageFailure } from '../../config/start-failure.ts'
 import type { CommandContext } from '../context.ts'
 import { addOnCommands } from './add-ons.ts'
 import { formerFindings, formerRetentionFindings } from './former-settings.ts'
-import { type Finding, obstacle } from './hand-over/findings.ts'
+import { type PreflightFinding, obstacle } from './hand-over/findings.ts'
 import { checkPlan, type ClusterPlan, configOf, nodeIds, readPlan } from './plan.ts'
 import { RETENTION_KEYS, retentionFindings } from './retention-check.ts'
 
@@ -41,7 +41,11 @@ export function checkChangedStart(
 }
 
 /** Returns an obstacle if a node would reject the settings of `plan` at its start. */
-export function startFindings(machine: Machine, directory: string, plan: ClusterPlan): Finding[] {
+export function startFindings(
+  machine: Machine,
+  directory: string,
+  plan: ClusterPlan,
+): PreflightFinding[] {
   try {
     checkPlan(plan, directory)
     const config = configOf(plan, directory, plan.first)
@@ -68,7 +72,7 @@ export function retentionChangeFindings(
   directory: string,
   before: ClusterPlan,
   after: ClusterPlan,
-): Finding[] {
+): PreflightFinding[] {
   const retentionOf = ({ set }: ClusterPlan): string =>
     set
       .filter((setting) => RETENTION_KEYS.has(setting.split('=')[0]!.trim()))

@@ -23,7 +23,7 @@ import type { BrokerKeyName } from '../../config/keys/index.ts'
 import type { Overrides } from '../../config/layers.ts'
 import type { BrokerConfig } from '../../config/load.ts'
 import { topicConfig } from '../../config/topic.ts'
-import { type Finding, listed, obstacle, risk } from './hand-over/findings.ts'
+import { type PreflightFinding, listed, obstacle, risk } from './hand-over/findings.ts'
 
 export interface NodeData {
   /** The settings that the node is about to start with. */
@@ -76,7 +76,10 @@ export const RETENTION_KEYS: ReadonlySet<string> = new Set([
  * Reports the topics that would lose records. The loss is an obstacle if a default causes it, and a
  * risk if the user has chosen the setting. Throws StartFailure.
  */
-export function retentionFindings(machine: Machine, nodes: readonly NodeData[]): Finding[] {
+export function retentionFindings(
+  machine: Machine,
+  nodes: readonly NodeData[],
+): PreflightFinding[] {
   const losses = nodes.flatMap((node) => lossesOf(machine, node))
   return [...new Set(losses.map(({ cause }) => cause))].toSorted().map((cause) => {
     const topics = new Set(losses.flatMap((loss) => (loss.cause === cause ? loss.topic : [])))
@@ -86,7 +89,11 @@ export function retentionFindings(machine: Machine, nodes: readonly NodeData[]):
 
 const MAX_TOPIC_NAMES = 50
 
-function findingOf(cause: Cause, topics: readonly string[], config: BrokerConfig): Finding {
+function findingOf(
+  cause: Cause,
+  topics: readonly string[],
+  config: BrokerConfig,
+): PreflightFinding {
   const loss =
     'As soon as it starts, the node would delete existing records from ' +
     listed(topics, MAX_TOPIC_NAMES)

@@ -3,7 +3,7 @@
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { nameOf } from '../../../storage/fs/path.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
-import type { Finding } from '../../../storage/inspect/finding.ts'
+import type { FileFinding } from '../../../storage/inspect/finding.ts'
 import { readSnapshot } from '../../../storage/inspect/snapshot-check.ts'
 import { linesOf } from '../../../storage/inspect/text-files.ts'
 import type { ProducerEntry } from '../../../storage/producers/producers.ts'
@@ -43,7 +43,7 @@ function contentOf(fs: FileSystem, path: string): Buffer {
 }
 
 function printSnapshot(bytes: Buffer, printer: LinePrinter, isJson: boolean): number {
-  const faults: Omit<Finding, 'file'>[] = []
+  const faults: Omit<FileFinding, 'file'>[] = []
   const entries = readSnapshot(bytes, (fault) => faults.push(fault))
   for (const { position, what } of faults) {
     if (isJson) printer.line(json({ kind: 'damage', position, what }))

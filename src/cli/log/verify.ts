@@ -2,7 +2,7 @@
 // position, followed by advice. If there are no problems, it prints one line.
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import type {
-  Finding,
+  FileFinding,
   PartitionOptions,
   PartitionVerdict,
   Remedy,
@@ -44,7 +44,7 @@ export async function verify(request: LogRequest): Promise<number> {
 }
 
 interface Found {
-  readonly findings: readonly Finding[]
+  readonly findings: readonly FileFinding[]
   /** The result for a partition. It is absent for findings about the directory itself. */
   readonly verdict?: PartitionVerdict
 }
@@ -68,7 +68,7 @@ function* partsOf(request: LogRequest): Generator<Found> {
   }
 }
 
-function printFinding(printer: LinePrinter, { place }: LogRequest, finding: Finding): void {
+function printFinding(printer: LinePrinter, { place }: LogRequest, finding: FileFinding): void {
   const { file, position, severity, what } = finding
   const prefix = join(place.path, '')
   const name = file.startsWith(prefix) ? file.slice(prefix.length) : file
@@ -89,7 +89,7 @@ class VerifySummary {
     return this.#counts.error + this.#counts.warning === 0
   }
 
-  finding({ severity, remedy }: Finding): void {
+  finding({ severity, remedy }: FileFinding): void {
     this.#counts[severity]++
     if (severity !== 'note') this.#remedies.add(remedy)
   }

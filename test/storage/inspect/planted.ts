@@ -5,7 +5,11 @@ import { BatchView, CRC_AT } from '../../../protocol/records/batch.ts'
 import { putInt32 } from '../../../protocol/records/int.ts'
 import { join } from '../../../storage/fs/path.ts'
 import { readFile, removeFile, writeFile } from '../../../storage/fs/whole-file.ts'
-import { type Finding, type PartitionOptions, verifyLog } from '../../../storage/inspect/verify.ts'
+import {
+  type FileFinding,
+  type PartitionOptions,
+  verifyLog,
+} from '../../../storage/inspect/verify.ts'
 import { APACHE_SEGMENT_BYTES, APACHE_TOPIC_ID, appendApacheLog } from '../log/apache-log.ts'
 import { LogKit } from '../log/log-kit.ts'
 
@@ -65,7 +69,7 @@ export class Planted {
     })
   }
 
-  verify(options: PartitionOptions = { isClean: true }): Finding[] {
+  verify(options: PartitionOptions = { isClean: true }): FileFinding[] {
     return verifyLog(this.kit.memory, DIRECTORY, options)
   }
 }

@@ -10,7 +10,7 @@ import { putInt16, putInt32, putInt64 } from '../../../protocol/records/int.ts'
 import { buildMessageSet } from '../../../protocol/records/legacy.ts'
 import { nameOf } from '../../../storage/fs/path.ts'
 import { removeFile, replaceFile } from '../../../storage/fs/whole-file.ts'
-import { type Finding, type Severity, verifyLog } from '../../../storage/inspect/verify.ts'
+import { type FileFinding, type Severity, verifyLog } from '../../../storage/inspect/verify.ts'
 import { APACHE_TOPIC_ID } from '../log/apache-log.ts'
 import { CleanerKit } from '../cleaner/cleaner-kit.ts'
 import { DIRECTORY, FIRST, Planted, SECOND, THIRD } from './planted.ts'
@@ -29,7 +29,7 @@ interface Expected {
 /** Injects corruption and returns where the first finding is expected. */
 type Plant = (planted: Planted) => Expected
 
-function judged(plant: Plant, options = DEEP): { found: Finding[]; expected: Expected } {
+function judged(plant: Plant, options = DEEP): { found: FileFinding[]; expected: Expected } {
   const planted = new Planted()
   const expected = plant(planted)
   const found = planted.verify(options).filter(({ severity }) => severity !== 'note')

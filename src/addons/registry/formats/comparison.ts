@@ -58,22 +58,22 @@ export class WorkBudget {
 }
 
 /** An incompatibility whose path is still relative to the two types being compared. */
-export interface Finding {
+export interface Mismatch {
   readonly code: string
   readonly path: string
   /** The rest of the message, which follows the path. */
   readonly detail: string
 }
 
-/** Adds the findings of a nested type to those of its parent, prefixing their paths with `step`. */
-export function addBelow(whole: Finding[], step: string, part: readonly Finding[]): void {
-  for (const finding of part) {
+/** Adds the mismatches of a nested type to those of its parent, with `step` before each path. */
+export function addBelow(whole: Mismatch[], step: string, part: readonly Mismatch[]): void {
+  for (const mismatch of part) {
     if (whole.length >= MAX_REASONS) return
-    whole.push({ ...finding, path: step + finding.path })
+    whole.push({ ...mismatch, path: step + mismatch.path })
   }
 }
 
-export function asIncompatibilities(root: string, found: readonly Finding[]): Incompatibility[] {
+export function asIncompatibilities(root: string, found: readonly Mismatch[]): Incompatibility[] {
   return found.slice(0, MAX_REASONS).map(({ code, path: below, detail }) => {
     const whole = root + below
     const path = whole.length > MAX_PATH_LENGTH ? `...${whole.slice(-MAX_PATH_LENGTH)}` : whole

@@ -12,7 +12,7 @@ import { shellWord } from '../../shared/hints.ts'
 import { javaReason } from '../apache-process.ts'
 import { type ApacheKafka, apacheScript, apacheSettingsFile } from '../plan.ts'
 import { allowedUrls, type ApacheSettings, settingsText } from './apache-settings.ts'
-import { type Finding, listed, note, obstacle } from './findings.ts'
+import { type PreflightFinding, listed, note, obstacle } from './findings.ts'
 
 /** The access to the local machine that the checks need. */
 export interface Tools {
@@ -104,7 +104,7 @@ export function heapBytes({ options }: Installation): number {
 export async function javaFindings(
   tools: Tools,
   { java, release }: Installation,
-): Promise<Finding[]> {
+): Promise<PreflightFinding[]> {
   const needed = `Apache Kafka ${release} requires Java ${OLDEST_JAVA} or later`
   const advice = 'Install a supported Java version, or set JAVA_HOME to its directory.'
   const ran = await tools.run([java, '-version'])
@@ -126,7 +126,7 @@ export async function settingsFindings(
   tools: Tools,
   apache: Installation,
   settings: ApacheSettings,
-): Promise<Finding[]> {
+): Promise<PreflightFinding[]> {
   const words = [...toolWords(apache), 'kafka.tools.StorageTool', 'info', '--config']
   const ran = await tools.run(words, settingsText(settings, 'To be checked.'))
   // Ignore what the tool finds in the log directories, because the data may not have been moved
@@ -146,7 +146,7 @@ export async function unknownKeyFindings(
   tools: Tools,
   apache: Installation,
   names: readonly string[],
-): Promise<Finding[]> {
+): Promise<PreflightFinding[]> {
   if (names.length === 0) return []
   // The main method of KafkaConfig prints the documentation of all keys.
   const ran = await tools.run([...toolWords(apache), 'kafka.server.KafkaConfig'])

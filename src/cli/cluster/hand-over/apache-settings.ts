@@ -8,7 +8,7 @@ import { brokerKey, withoutListenerPrefix } from '../../../config/keys/index.ts'
 import { type BrokerConfig, loadConfig } from '../../../config/load.ts'
 import { parseProperties, propertyValue } from '../../../config/properties.ts'
 import { StartFailure } from '../../../config/start-failure.ts'
-import { type Finding, listed, note, obstacle } from './findings.ts'
+import { type PreflightFinding, listed, note, obstacle } from './findings.ts'
 
 export type Settings = ReadonlyMap<string, string>
 
@@ -18,7 +18,7 @@ export interface ApacheSettings {
   readonly ofProfile: readonly string[]
   /** The JAAS file, which is passed to Java in a system property. */
   readonly jaasFile: string | undefined
-  readonly findings: readonly Finding[]
+  readonly findings: readonly PreflightFinding[]
 }
 
 /** Returns the content of a file, or undefined if it does not exist. */
@@ -39,7 +39,7 @@ export function apacheSettings(text: string, read: ReadFile): ApacheSettings {
   const config = loadConfig({ file: { name: 'settings', text } })
   const written = settingsIn(text)
   const settings = new Map([...written].filter(([name]) => !name.startsWith('samsa.')))
-  const findings: Finding[] = []
+  const findings: PreflightFinding[] = []
   const own = [...written.keys()].filter(
     (name) => name.startsWith('samsa.') && !OBSOLETE_KEYS.test(name),
   )
@@ -125,7 +125,7 @@ const STORE = /^((?:listener\.name\.[^.]+\.)?ssl\.(?:key|trust)store\.)(location
  * Sets the type of each keystore and truststore in `settings`. Samsa detects the format from the
  * content, but Apache Kafka needs it configured.
  */
-function nameStores(settings: Map<string, string>, read: ReadFile): Finding[] {
+function nameStores(settings: Map<string, string>, read: ReadFile): PreflightFinding[] {
   return [...settings].flatMap(([name, value]) => {
     const [, store, part] = STORE.exec(name) ?? []
     if (store === undefined || value.trim() === '') return []
@@ -161,7 +161,7 @@ const DER_SEQUENCE = 0x30
 const WITHOUT_MECHANISM =
   /^(listener\.name\.[^.]+\.)?sasl\.(jaas\.config|server\.callback\.handler\.class)$/
 
-function loginFindings(settings: Settings): Finding[] {
+function loginFindings(settings: Settings): PreflightFinding[] {
   return [...settings.keys()]
     .filter((name) => WITHOUT_MECHANISM.test(name))
     .map((name) =>
@@ -183,8 +183,8 @@ const SIGNED_TOKENS =
  */
 export function unverifiedClaimFindings(
   settings: Settings,
-  finding: (text: string) => Finding,
-): Finding[] {
+  finding: (text: string) => PreflightFinding,
+): PreflightFinding[] {
   const missing = [...settings].flatMap(([name, handler]) => {
     const listener = SIGNED_TOKENS.exec(name)?.[1]
     if (listener === undefined || !handler.trim().endsWith('.OAuthBearerValidatorCallbackHandler'))

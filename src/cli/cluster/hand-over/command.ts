@@ -32,7 +32,7 @@ import { rejectIfRetired } from '../retirement.ts'
 import { withSecureListener } from '../secure-listener.ts'
 import { installationIn } from './apache-folder.ts'
 import { unverifiedClaimFindings } from './apache-settings.ts'
-import { type Finding, obstacle, risk } from './findings.ts'
+import { type PreflightFinding, obstacle, risk } from './findings.ts'
 import { type Goal, settingsForApache, toApache, toHost, toSamsa } from './goals.ts'
 import { reportNodesLeft, untilInterrupted } from './interruption.ts'
 import { serversOf, stepsText } from './move-files.ts'
@@ -198,7 +198,7 @@ function settingsFindings(
   { context, on, options }: Run,
   plan: ClusterPlan,
   isSingleBroker: boolean,
-): Finding[] {
+): PreflightFinding[] {
   // Apache Kafka always computes the age of a record from its timestamp.
   const isByArrival = configOf(plan, on.directory, plan.first).get('samsa.record.age') === 'arrival'
   const set = [...plan.set, 'samsa.record.age=timestamp']
@@ -352,7 +352,7 @@ const MARGIN = 'obstacle  '.length
 /** Prints the findings. Throws StartFailure if there is an obstacle, or a risk without --force. */
 function reportFindings(
   { context, on, options, launching }: Run,
-  findings: readonly Finding[],
+  findings: readonly PreflightFinding[],
 ): void {
   const width = Math.max(40, (context.screen?.().columns ?? Infinity) - MARGIN)
   for (const { kind, text } of findings) {
@@ -361,7 +361,8 @@ function reportFindings(
     const line = JSON.stringify({ event: 'finding', kind, text: typed })
     context.log(`${launching.json ? line : kind.padEnd(MARGIN) + lines}\n`)
   }
-  const has = (kind: Finding['kind']): boolean => findings.some((each) => each.kind === kind)
+  const has = (kind: PreflightFinding['kind']): boolean =>
+    findings.some((each) => each.kind === kind)
   if (has('obstacle'))
     throw new StartFailure(
       "No node was moved. Fix the problems marked 'obstacle' above and try again.",

@@ -12,7 +12,7 @@ import { size } from '../../log/print.ts'
 import { hasPosixTools } from '../../platform/spawn.ts'
 import type { PartitionFacts, Survey } from './survey.ts'
 
-export interface Finding {
+export interface PreflightFinding {
   /**
    * An obstacle aborts the command. A risk aborts it unless --force is given. A note is only
    * printed.
@@ -21,15 +21,15 @@ export interface Finding {
   readonly text: string
 }
 
-export function obstacle(text: string): Finding {
+export function obstacle(text: string): PreflightFinding {
   return { kind: 'obstacle', text }
 }
 
-export function risk(text: string): Finding {
+export function risk(text: string): PreflightFinding {
   return { kind: 'risk', text }
 }
 
-export function note(text: string): Finding {
+export function note(text: string): PreflightFinding {
   return { kind: 'note', text }
 }
 
@@ -37,7 +37,7 @@ export function note(text: string): Finding {
  * Checks whether Apache Kafka can be started in place on this platform, with this value of
  * log.dirs.
  */
-export function platformFindings(platform: NodeJS.Platform, logDirs: string): Finding[] {
+export function platformFindings(platform: NodeJS.Platform, logDirs: string): PreflightFinding[] {
   if (!hasPosixTools(platform)) {
     return [
       obstacle(
@@ -65,7 +65,10 @@ export function releaseOf(level: number): string {
 }
 
 /** Checks whether this Apache Kafka release supports the cluster's feature levels. */
-export function levelFindings(release: string, levels: ReadonlyMap<string, number>): Finding[] {
+export function levelFindings(
+  release: string,
+  levels: ReadonlyMap<string, number>,
+): PreflightFinding[] {
   const newest = levelOfRelease(release)
   if (newest === undefined) {
     const known = releaseOf(NEWEST_RELEASED_LEVEL)
@@ -102,7 +105,7 @@ export function absenceFindings(
   survey: Survey,
   moving: readonly number[],
   nodeCount: number,
-): Finding[] {
+): PreflightFinding[] {
   if (nodeCount === 1)
     return [note('The cluster has only one node, so it is offline while that node restarts.')]
   const concerned = survey.partitions.filter(({ replicas, leaving = [] }) =>
@@ -113,7 +116,7 @@ export function absenceFindings(
     ({ replicas, minInsyncReplicas }) =>
       replicas.length > 1 && minInsyncReplicas >= replicas.length,
   )
-  const findings: Finding[] = []
+  const findings: PreflightFinding[] = []
   if (alone.length > 0) {
     findings.push(
       risk(
@@ -143,7 +146,7 @@ export function absenceFindings(
   return [...findings, ...hiddenFindings(survey)]
 }
 
-export function hiddenFindings({ hidden }: Survey): Finding[] {
+export function hiddenFindings({ hidden }: Survey): PreflightFinding[] {
   if (hidden.length === 0) return []
   return [
     risk(
@@ -159,7 +162,11 @@ const NON_HEAP_BYTES = 256 * MEBIBYTE
 /** The disk space needed for the process log, checkpoints and a metadata snapshot. */
 const MIN_DISK_BYTES = 32 * MEBIBYTE
 
-export function memoryFindings(heapBytes: number, count: number, freeBytes: number): Finding[] {
+export function memoryFindings(
+  heapBytes: number,
+  count: number,
+  freeBytes: number,
+): PreflightFinding[] {
   const needed = count * (heapBytes + NON_HEAP_BYTES)
   if (needed <= freeBytes) return []
   return [
@@ -172,7 +179,7 @@ export function memoryFindings(heapBytes: number, count: number, freeBytes: numb
 }
 
 /** Checks the free disk space. Unlike Samsa, Apache Kafka exits when its disk is full. */
-export function diskFindings(directory: string, usableBytes: number): Finding[] {
+export function diskFindings(directory: string, usableBytes: number): PreflightFinding[] {
   if (usableBytes >= MIN_DISK_BYTES) return []
   return [
     obstacle(

@@ -40,7 +40,7 @@ import {
 } from './apache-settings.ts'
 import {
   diskFindings,
-  type Finding,
+  type PreflightFinding,
   levelFindings,
   listed,
   memoryFindings,
@@ -65,8 +65,8 @@ export interface Goal {
    */
   readonly takesEnded: boolean
   /** Runs the checks that do not need a running cluster. */
-  check(plan: ClusterPlan, moving: readonly number[]): Promise<Finding[]>
-  checkLevels(levels: ReadonlyMap<string, number>): Finding[]
+  check(plan: ClusterPlan, moving: readonly number[]): Promise<PreflightFinding[]>
+  checkLevels(levels: ReadonlyMap<string, number>): PreflightFinding[]
   /** Called before the node is stopped. Returns the fields for the launcher's `swap` command. */
   prepare(plan: ClusterPlan, id: number): Promise<Pick<Command, 'apache' | 'host'>>
 }
@@ -170,7 +170,7 @@ function editFindings(
   place: ClusterDirectory,
   plan: ClusterPlan,
   moving: readonly number[],
-): Finding[] {
+): PreflightFinding[] {
   const edits = moving.flatMap((id) => {
     const file = apacheSettingsFile(place.directory, id)
     const bytes = readFile(place.fs, file)
@@ -249,7 +249,7 @@ export function toHost(
   }
 }
 
-async function hostFindings(network: Network, host: string): Promise<Finding[]> {
+async function hostFindings(network: Network, host: string): Promise<PreflightFinding[]> {
   try {
     await (await network.listen({ host, port: 0 }, () => undefined)).close()
     return []

@@ -31,7 +31,14 @@ import {
 } from '../plan.ts'
 import { retirementMarker } from '../retirement.ts'
 import { settingsIn } from './apache-settings.ts'
-import { type Finding, hiddenFindings, note, obstacle, releaseOf, risk } from './findings.ts'
+import {
+  type PreflightFinding,
+  hiddenFindings,
+  note,
+  obstacle,
+  releaseOf,
+  risk,
+} from './findings.ts'
 import { type ClusterDirectory, settingsForApache } from './goals.ts'
 import { type Move, MOVE_FILE, moveFiles, type MovingNode, type OldNode } from './move-files.ts'
 import { reassignmentSteps } from './reassignments.ts'
@@ -76,7 +83,7 @@ export function moveFindings(
   plan: ClusterPlan,
   survey: Survey,
   newNodes: readonly MovingNode[],
-): Finding[] {
+): PreflightFinding[] {
   const findings = hiddenFindings(survey)
   const isLocal = nodeIds(plan).some((id) => isLoopback(hostOf(plan, id)))
   if (isLocal && newNodes.some(({ address }) => !isLoopback(address.host))) {

@@ -6,7 +6,7 @@ import { StartFailure } from '../../../config/start-failure.ts'
 import type { Command } from '../control.ts'
 import type { LauncherStatus } from '../launcher.ts'
 import { type ClusterPlan, nodeIds, readPlan } from '../plan.ts'
-import { absenceFindings, type Finding, obstacle } from './findings.ts'
+import { absenceFindings, type PreflightFinding, obstacle } from './findings.ts'
 import type { Goal, ClusterDirectory } from './goals.ts'
 import {
   describeStoppedNode,
@@ -41,7 +41,7 @@ export async function clusterFindings(
   on: HandOverContext,
   goal: Goal,
   moving: readonly number[],
-): Promise<Finding[]> {
+): Promise<PreflightFinding[]> {
   const status = await statusOf(on)
   const byHand = status.nodes.filter(({ isByHand }) => isByHand).map(({ id }) => id)
   if (byHand.length > 0) {

@@ -2,7 +2,7 @@
 // "Schema Resolution" in the specification and gives the same results as Apache Avro's
 // SchemaCompatibility.
 import { ownValue } from '../../../../../base/own-value.ts'
-import type { Finding, Incompatibility, ComparisonLabels } from '../comparison.ts'
+import type { Mismatch, Incompatibility, ComparisonLabels } from '../comparison.ts'
 import { addBelow, asIncompatibilities, WorkBudget } from '../comparison.ts'
 import { shortened } from '../errors.ts'
 import type { AvroEnum, AvroNamed, AvroRecord, AvroType, AvroUnion } from './schema.ts'
@@ -29,21 +29,21 @@ const PROMOTIONS: Readonly<Record<string, readonly string[]>> = {
   bytes: ['string'],
   string: ['bytes'],
 }
-const NONE: readonly Finding[] = []
+const NONE: readonly Mismatch[] = []
 
 class Comparison {
   readonly #sides: ComparisonLabels
   readonly #budget = new WorkBudget()
-  readonly #known = new Map<AvroNamed, Map<AvroNamed, readonly Finding[]>>()
+  readonly #known = new Map<AvroNamed, Map<AvroNamed, readonly Mismatch[]>>()
   readonly #unions = new Map<AvroUnion, Map<string, AvroType[]>>()
 
   constructor(sides: ComparisonLabels) {
     this.#sides = sides
   }
 
-  compare(reader: AvroType, writer: AvroType): readonly Finding[] {
+  compare(reader: AvroType, writer: AvroType): readonly Mismatch[] {
     return this.#budget.descend(() => {
-      const found: Finding[] = []
+      const found: Mismatch[] = []
       if (writer.kind === 'union') {
         for (const branch of writer.branches) addBelow(found, '', this.compare(reader, branch))
       } else if (reader.kind === 'union') return this.#intoUnion(reader, writer)
@@ -59,10 +59,10 @@ class Comparison {
     })
   }
 
-  #intoUnion(reader: AvroUnion, writer: AvroType): readonly Finding[] {
+  #intoUnion(reader: AvroUnion, writer: AvroType): readonly Mismatch[] {
     const index = this.#indexOf(reader)
     const keys = isNamed(writer) ? new Set([writer.name, writer.fullName]) : ['']
-    let nearest: readonly Finding[] | undefined
+    let nearest: readonly Mismatch[] | undefined
     for (const branch of [...keys].flatMap((key) => index.get(key) ?? [])) {
       const found = this.compare(branch, writer)
       if (found.length === 0) return NONE
@@ -98,8 +98,8 @@ class Comparison {
    * Compares each pair of named types only once. A recursive reference to a pair that is still
    * being compared counts as compatible.
    */
-  #once(reader: AvroNamed, writer: AvroNamed): readonly Finding[] {
-    const ofReader = this.#known.get(reader) ?? new Map<AvroNamed, readonly Finding[]>()
+  #once(reader: AvroNamed, writer: AvroNamed): readonly Mismatch[] {
+    const ofReader = this.#known.get(reader) ?? new Map<AvroNamed, readonly Mismatch[]>()
     this.#known.set(reader, ofReader)
     if (!ofReader.has(writer)) {
       ofReader.set(writer, NONE)
@@ -110,8 +110,8 @@ class Comparison {
     return found
   }
 
-  #named(reader: AvroNamed, writer: AvroNamed): Finding[] {
-    const found: Finding[] = []
+  #named(reader: AvroNamed, writer: AvroNamed): Mismatch[] {
+    const found: Mismatch[] = []
     this.#budget.spend(reader.aliases.length)
     if (reader.name !== writer.name && !reader.aliases.includes(writer.fullName)) {
       found.push(this.#differs('NAME_MISMATCH', 'is named', reader.fullName, writer.fullName))
@@ -126,7 +126,7 @@ class Comparison {
     return found
   }
 
-  #symbols(reader: AvroEnum, writer: AvroEnum, found: Finding[]): void {
+  #symbols(reader: AvroEnum, writer: AvroEnum, found: Mismatch[]): void {
     this.#budget.spend(writer.symbols.length)
     const missing = writer.symbols.filter((symbol) => !reader.indexes.has(symbol))
     if (missing.length === 0 || reader.default !== undefined) return
@@ -136,7 +136,7 @@ class Comparison {
     found.push({ code: 'MISSING_ENUM_SYMBOLS', path: '', detail })
   }
 
-  #fields(reader: AvroRecord, writer: AvroRecord, found: Finding[]): void {
+  #fields(reader: AvroRecord, writer: AvroRecord, found: Mismatch[]): void {
     const { reader: reading, writer: writing } = this.#sides
     for (const field of reader.fields.values()) {
       this.#budget.spend(1 + field.aliases.length)
@@ -156,7 +156,7 @@ class Comparison {
     }
   }
 
-  #differs(code: string, verb: string, read: string, written: string): Finding {
+  #differs(code: string, verb: string, read: string, written: string): Mismatch {
     const { reader, writer } = this.#sides
     return { code, path: '', detail: `${verb} ${read} in ${reader} and ${written} in ${writer}` }
   }

@@ -3,7 +3,7 @@
 // changes. They do not compare the values of `format`, `if`, `contains` and `propertyNames`, but
 // adding one of these can change a schema's kind (see shape.ts).
 import { MatchTooCostly } from '../../../../../base/java-pattern.ts'
-import type { Finding, Incompatibility, ComparisonLabels } from '../comparison.ts'
+import type { Mismatch, Incompatibility, ComparisonLabels } from '../comparison.ts'
 import { addBelow, asIncompatibilities, ComparisonTooLarge, WorkBudget } from '../comparison.ts'
 import { type JsonObject, jsonText } from '../json.ts'
 import { shortened } from '../errors.ts'
@@ -38,12 +38,12 @@ export function jsonIncompatibilities(
 
 interface Shared {
   readonly effort: WorkBudget
-  readonly known: Map<Shape, Map<Shape, readonly Finding[]>>
+  readonly known: Map<Shape, Map<Shape, readonly Mismatch[]>>
   /**
    * The cached results that were reused. They include the empty placeholder of a pair whose
    * comparison was still in progress.
    */
-  readonly assumed: Set<readonly Finding[]>
+  readonly assumed: Set<readonly Mismatch[]>
   isWrong: boolean
 }
 
@@ -54,7 +54,7 @@ type Part = Shape | Subschema
  */
 type Rest = 'open' | 'closed' | JsonObject
 
-const NONE: readonly Finding[] = []
+const NONE: readonly Mismatch[] = []
 const EMPTY: JsonObject = new Map()
 
 class Comparison {
@@ -70,17 +70,17 @@ class Comparison {
     this.#shared = shared
   }
 
-  compare(readerPart: Part, writerPart: Part): readonly Finding[] {
+  compare(readerPart: Part, writerPart: Part): readonly Mismatch[] {
     const [reader, writer] = [this.#reader.of(readerPart), this.#writer.of(writerPart)]
     const { effort, known, assumed } = this.#shared
-    const pairs = known.get(reader) ?? new Map<Shape, readonly Finding[]>()
+    const pairs = known.get(reader) ?? new Map<Shape, readonly Mismatch[]>()
     const before = pairs.get(writer)
     if (before !== undefined) {
       effort.spend(1 + before.length)
       assumed.add(before)
       return before
     }
-    const meanwhile: readonly Finding[] = []
+    const meanwhile: readonly Mismatch[] = []
     known.set(reader, pairs.set(writer, meanwhile))
     const found = effort.descend(() => this.#shapes(reader, writer))
     if (found.length > 0 && assumed.has(meanwhile)) this.#shared.isWrong = true
@@ -90,13 +90,13 @@ class Comparison {
     return found
   }
 
-  #shapes(reader: Shape, writer: Shape): readonly Finding[] {
+  #shapes(reader: Shape, writer: Shape): readonly Mismatch[] {
     if (reader.kind === 'anything' || writer.kind === 'nothing') return NONE
     if (reader.kind === 'reference' || writer.kind === 'reference')
       return this.compare(reader, writer)
     if (reader.parts !== undefined && writer.parts !== undefined)
       return this.#combinations(reader, writer)
-    const tried: (readonly Finding[])[] = []
+    const tried: (readonly Mismatch[])[] = []
     const fits = (read: Part, written: Part) => {
       const found = this.compare(read, written)
       if (this.#reader.of(read).kind === this.#writer.of(written).kind) tried.push(found)
@@ -124,7 +124,7 @@ class Comparison {
       const reversed = new Comparison(this.#writer, this.#reader, this.#sides, this.#shared)
       if (reversed.compare(sub(writer.keywords, 'not')!, sub(reader.keywords, 'not')!).length > 0) {
         found.push(
-          this.#finding(
+          this.#mismatch(
             'NOT_TYPE_EXTENDED',
             '',
             'excludes more values with "not" in %r than in %w',
@@ -135,7 +135,7 @@ class Comparison {
     return found
   }
 
-  #combinations(reader: Shape, writer: Shape): readonly Finding[] {
+  #combinations(reader: Shape, writer: Shape): readonly Mismatch[] {
     const [read, written] = [this.#distinct(reader.parts!), this.#distinct(writer.parts!)]
     const [isReadSingle, isWrittenSingle] = [reader.parts!.length === 1, writer.parts!.length === 1]
     const isComparable =
@@ -146,11 +146,11 @@ class Comparison {
     if (!isComparable) return [this.#differs('COMBINED_TYPE_CHANGED', reader, writer)]
     if (read.length > written.length && reader.kind === 'allOf') {
       return [
-        this.#finding('PRODUCT_TYPE_EXTENDED', '', 'must meet more conditions in %r than in %w'),
+        this.#mismatch('PRODUCT_TYPE_EXTENDED', '', 'must meet more conditions in %r than in %w'),
       ]
     }
     if (read.length < written.length && writer.kind !== 'allOf') {
-      return [this.#finding('SUM_TYPE_NARROWED', '', 'has fewer alternatives in %r than in %w')]
+      return [this.#mismatch('SUM_TYPE_NARROWED', '', 'has fewer alternatives in %r than in %w')]
     }
     const partners = this.#match(read, written)
     if (partners.size === Math.min(read.length, written.length)) return NONE
@@ -166,7 +166,7 @@ class Comparison {
       `${reader.kind} in %r`
     return found.length > 0
       ? found
-      : [this.#finding('COMBINED_TYPE_SUBSCHEMAS_CHANGED', '', detail)]
+      : [this.#mismatch('COMBINED_TYPE_SUBSCHEMAS_CHANGED', '', detail)]
   }
 
   #distinct(parts: readonly Part[]): readonly Part[] {
@@ -208,7 +208,7 @@ class Comparison {
     return partners
   }
 
-  #objects(reader: JsonObject, writer: JsonObject, found: Finding[]): void {
+  #objects(reader: JsonObject, writer: JsonObject, found: Mismatch[]): void {
     const [read, written] = [members(reader, 'properties'), members(writer, 'properties')]
     const [needed, promised] = [namesOf(reader.get('required')), namesOf(writer.get('required'))]
     this.#shared.effort.spend(read.size + written.size + needed.size + promised.size)
@@ -230,7 +230,7 @@ class Comparison {
       if (written.has(name)) {
         if (!isMissed || promised.has(name)) continue
         found.push(
-          this.#finding('REQUIRED_ATTRIBUTE_ADDED', step, 'is required in %r and optional in %w'),
+          this.#mismatch('REQUIRED_ATTRIBUTE_ADDED', step, 'is required in %r and optional in %w'),
         )
         continue
       }
@@ -248,20 +248,20 @@ class Comparison {
             : 'OPTIONAL_PROPERTY'
         const detail =
           'is new in %r, and %w allows any value there, since its additionalProperties is not false'
-        found.push(this.#finding(`${role}_ADDED_TO_OPEN_CONTENT_MODEL`, step, detail))
+        found.push(this.#mismatch(`${role}_ADDED_TO_OPEN_CONTENT_MODEL`, step, detail))
         continue
       }
       if (rest !== 'closed') addBelow(found, step, this.compare(now, rest))
       if (!isMissed) continue
       const detail = 'is required in %r without a default, and is missing from %w'
-      found.push(this.#finding('REQUIRED_PROPERTY_ADDED_TO_UNOPEN_CONTENT_MODEL', step, detail))
+      found.push(this.#mismatch('REQUIRED_PROPERTY_ADDED_TO_UNOPEN_CONTENT_MODEL', step, detail))
     }
     const [dependent, before] = [dependentSchemas(reader), dependentSchemas(writer)]
     this.#shared.effort.spend(dependent.size + before.size)
     for (const [name, now] of dependent) {
       const detail = 'has a dependent schema in %r but not in %w'
       if (before.has(name)) addBelow(found, '', this.compare(now, before.get(name)!))
-      else found.push(this.#finding('DEPENDENCY_SCHEMA_ADDED', `.${shortened(name)}`, detail))
+      else found.push(this.#mismatch('DEPENDENCY_SCHEMA_ADDED', `.${shortened(name)}`, detail))
     }
     for (const key of ['additional', 'unevaluated']) {
       const [now, then] = [sub(reader, `${key}Properties`), sub(writer, `${key}Properties`)]
@@ -286,12 +286,12 @@ class Comparison {
     return rest === 'open' && patterns.size > 0 ? 'closed' : rest
   }
 
-  #arrays(readerKeywords: JsonObject, writerKeywords: JsonObject, found: Finding[]): void {
+  #arrays(readerKeywords: JsonObject, writerKeywords: JsonObject, found: Mismatch[]): void {
     const [reader, writer] = [asTuple(readerKeywords), asTuple(writerKeywords)]
     const [all, before] = [sub(reader, 'items'), sub(writer, 'items')]
     if (all !== undefined && before !== undefined) addBelow(found, '[]', this.compare(all, before))
     else if (all !== undefined) {
-      found.push(this.#finding('SCHEMA_ADDED', '[]', 'has a schema in %r and none in %w'))
+      found.push(this.#mismatch('SCHEMA_ADDED', '[]', 'has a schema in %r and none in %w'))
     }
     const [read, written] = [reader, writer].map((each) => each.get('prefixItems') as Subschema[])
     this.#shared.effort.spend(read!.length + written!.length)
@@ -303,7 +303,7 @@ class Comparison {
       else if (other === 'open') {
         if (this.#reader.of(now).kind === 'anything') continue
         const detail = 'is new in %r, and %w allows any value there'
-        found.push(this.#finding('ITEM_ADDED_TO_OPEN_CONTENT_MODEL', step, detail))
+        found.push(this.#mismatch('ITEM_ADDED_TO_OPEN_CONTENT_MODEL', step, detail))
       } else if (other !== 'closed') addBelow(found, step, this.compare(now, other))
     }
     for (const key of ['additional', 'unevaluated']) {
@@ -312,20 +312,20 @@ class Comparison {
     }
   }
 
-  #removed(what: string, written: Subschema, rest: Rest | Subschema): readonly Finding[] {
+  #removed(what: string, written: Subschema, rest: Rest | Subschema): readonly Mismatch[] {
     if (rest === 'open' || written === false) return NONE
     if (rest !== 'closed') return this.compare(rest, written)
     const detail =
       'is defined in %w, but %r does not define it and allows no additional properties or items'
-    return [this.#finding(`${what}_REMOVED_FROM_CLOSED_CONTENT_MODEL`, '', detail)]
+    return [this.#mismatch(`${what}_REMOVED_FROM_CLOSED_CONTENT_MODEL`, '', detail)]
   }
 
-  #others(what: string, reader: Subschema = true, writer: Subschema = true): readonly Finding[] {
+  #others(what: string, reader: Subschema = true, writer: Subschema = true): readonly Mismatch[] {
     if (reader === true || writer === false) return NONE
     if (reader !== false && writer !== true) return this.compare(reader, writer)
     const [change, how] = reader === false ? ['REMOVED', 'forbidden'] : ['NARROWED', 'restricted']
     return [
-      this.#finding(
+      this.#mismatch(
         `${what}_${change}`,
         '',
         `(additional properties or items) is allowed in %w but ${how} in %r`,
@@ -333,13 +333,13 @@ class Comparison {
     ]
   }
 
-  #differs(code: string, reader: Shape, writer: Shape): Finding {
+  #differs(code: string, reader: Shape, writer: Shape): Mismatch {
     const label = ({ kind, isInteger }: Shape) => (isInteger === true ? 'integer' : kind)
-    return this.#finding(code, '', `is ${label(reader)} in %r and ${label(writer)} in %w`)
+    return this.#mismatch(code, '', `is ${label(reader)} in %r and ${label(writer)} in %w`)
   }
 
   /** `%r` and `%w` stand for the reader and the writer. */
-  #finding(code: string, path: string, detail: string): Finding {
+  #mismatch(code: string, path: string, detail: string): Mismatch {
     const { reader, writer } = this.#sides
     return {
       code,

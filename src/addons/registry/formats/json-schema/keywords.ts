@@ -1,7 +1,7 @@
 // Compares the validation keywords that contain no subschema, such as bounds, patterns and enums,
 // between two JSON Schemas of the same kind. The reader must accept at least what the writer
 // accepts.
-import type { WorkBudget, Finding, ComparisonLabels } from '../comparison.ts'
+import type { WorkBudget, Mismatch, ComparisonLabels } from '../comparison.ts'
 import { type Json, JsonNumber, type JsonObject, jsonText } from '../json.ts'
 import { shortened } from '../errors.ts'
 import type { Shape } from './shape.ts'
@@ -19,8 +19,8 @@ export function compareKeywords(
   writer: Shape,
   sides: ComparisonLabels,
   effort: WorkBudget,
-): Finding[] {
-  const found: Finding[] = []
+): Mismatch[] {
+  const found: Mismatch[] = []
   const [read, written, { kind }] = [reader.keywords, writer.keywords, reader]
   const report = (code: string, detail: string) => found.push({ code, path: '', detail })
   const changed = (
@@ -72,7 +72,7 @@ function compareValues(
   writer: Shape,
   sides: ComparisonLabels,
   effort: WorkBudget,
-): Finding[] {
+): Mismatch[] {
   const [now, before] = [valuesOf(reader, effort), valuesOf(writer, effort)]
   const lost = [...before].find(([identity]) => !now.has(identity))
   if (lost === undefined) return []
@@ -86,7 +86,7 @@ function compareNeeds(
   writer: JsonObject,
   sides: ComparisonLabels,
   effort: WorkBudget,
-): Finding[] {
+): Mismatch[] {
   const before = dependentNames(writer, effort)
   return [...dependentNames(reader, effort)].flatMap(([name, needs]) => {
     const more = [...needs].find((other) => before.get(name)?.has(other) !== true)

@@ -1,6 +1,6 @@
 // Checks whether one Protobuf schema can read data written with another, using the rules of
 // Confluent's registry. Fields are matched by number and messages by name. Enums may change freely.
-import type { Finding, Incompatibility, ComparisonLabels } from '../comparison.ts'
+import type { Mismatch, Incompatibility, ComparisonLabels } from '../comparison.ts'
 import { addBelow, asIncompatibilities, WorkBudget } from '../comparison.ts'
 import { type LinkedField, mapEntryOf, type MessageType, type ProtoSchema } from './link.ts'
 import type { Container } from './syntax.ts'
@@ -11,7 +11,7 @@ export function protobufIncompatibilities(
   writer: ProtoSchema,
   sides: ComparisonLabels,
 ): Incompatibility[] {
-  const found: Finding[] = []
+  const found: Mismatch[] = []
   if (reader.file.package !== writer.file.package) {
     const [read, written] = [reader, writer].map(({ file }) => file.package || 'absent')
     const detail = `is ${read} in ${sides.reader} and ${written} in ${sides.writer}`
@@ -46,8 +46,8 @@ class Comparison {
     this.#sides = sides
   }
 
-  nested(reader: Container, writer: Container, dot = '.'): Finding[] {
-    const found: Finding[] = []
+  nested(reader: Container, writer: Container, dot = '.'): Mismatch[] {
+    const found: Mismatch[] = []
     const read = new Map(reader.messages.map((message) => [message.name, message]))
     for (const message of writer.messages) {
       const [written, same] = [this.#writer.typeOf(message), read.get(message.name)]
@@ -62,7 +62,7 @@ class Comparison {
   }
 
   /** Compares two messages. Each pair is reported only once, at its first occurrence. */
-  #message(reader: MessageType, writer: MessageType): Finding[] {
+  #message(reader: MessageType, writer: MessageType): Mismatch[] {
     const seen = this.#seen.get(reader) ?? new Set()
     if (seen.has(writer)) return []
     this.#seen.set(reader, seen.add(writer))
@@ -88,8 +88,8 @@ class Comparison {
     })
   }
 
-  #oneofs(reader: MessageType, writer: MessageType): Finding[] {
-    const found: Finding[] = []
+  #oneofs(reader: MessageType, writer: MessageType): Mismatch[] {
+    const found: Mismatch[] = []
     const oneofOf = (field: LinkedField) => field.declaration.oneof?.name
     const read = grouped(reader.fields.values(), oneofOf)
     for (const [name, fields] of read) {
@@ -118,7 +118,7 @@ class Comparison {
     return found
   }
 
-  #field(reader: LinkedField, writer: LinkedField): Finding[] {
+  #field(reader: LinkedField, writer: LinkedField): Mismatch[] {
     const { reader: reading, writer: writing } = this.#sides
     const differs = (code: string, read = typeText(reader), written = typeText(writer)) => [
       { code, path: '', detail: `is ${read} in ${reading} and ${written} in ${writing}` },
@@ -141,7 +141,7 @@ class Comparison {
       return differs('FIELD_KIND_CHANGED')
     }
     if (isMap) {
-      const found: Finding[] = []
+      const found: Mismatch[] = []
       for (const [number, step] of [
         [1, '.key'],
         [2, '.value'],
@@ -161,7 +161,7 @@ class Comparison {
     return isOwn && !reader.isGroup ? [] : this.#message(read, written)
   }
 
-  #missing(code: string, role: string): Finding {
+  #missing(code: string, role: string): Mismatch {
     const detail = `is ${role}in ${this.#sides.writer} and missing from ${this.#sides.reader}`
     return { code, path: '', detail }
   }
