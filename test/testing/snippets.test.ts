@@ -1,5 +1,4 @@
-// Runs every snippet of docs/guides/nodejs.md and docs/guides/control-port.md, and the README's
-// fixture example, exactly as printed.
+// Runs every snippet of the fixture's pages, and the README's fixture example, exactly as printed.
 import { deepEqual } from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import * as kafkajs from 'kafkajs'
@@ -49,13 +48,7 @@ function runner() {
     'samsa/testing/node': { useKafka },
     'samsa/testing/vitest': { useKafka },
     'samsa/testing/remote': { remoteKafka: () => remoteKafka(running) },
-    vitest: {
-      expect,
-      test: add,
-      beforeAll: hooks.first,
-      beforeEach: hooks.each,
-      afterAll: hooks.last,
-    },
+    vitest: { expect, test: add, beforeEach: hooks.each },
   }
   const runAll = async () => {
     for (const run of first) await run()
@@ -94,17 +87,17 @@ function callable(code: string): string {
   )
 }
 
+const PAGES = ['docs/guides/nodejs.md', 'docs/guides/control-port.md', 'docs/reference/fixture.md']
+
 const all = [
-  ...['docs/guides/nodejs.md', 'docs/guides/control-port.md'].flatMap((file) =>
-    snippets(file, 'js').map((code) => ({ code, file })),
-  ),
+  ...PAGES.flatMap((file) => snippets(file, 'js').map((code) => ({ code, file }))),
   ...snippets('README.md', 'js')
     .filter((code) => code.includes('samsa/testing'))
     .map((code) => ({ code, file: 'README.md' })),
 ]
 
-test('finds snippets in all three files', () => {
-  expect(new Set(all.map(({ file }) => file)).size).toBe(3)
+test('finds snippets in all four files', () => {
+  expect(new Set(all.map(({ file }) => file)).size).toBe(4)
   expect(all.length).toBeGreaterThan(6)
 })
 

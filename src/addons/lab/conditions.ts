@@ -1,5 +1,5 @@
-// Evaluates the `check:` lines of lessons against the cluster state. docs/guides/learning.md lists
-// them.
+// Evaluates the `check:` lines of lessons against the cluster state. docs/reference/lesson-files.md
+// lists them.
 import { isAborted } from './aborted.ts'
 import {
   consumersOf,
@@ -34,7 +34,9 @@ export function holds(sentence: string, view: View): Verdict {
     if (found !== null) return test(view, ...found.slice(1).map((text) => text ?? ''))
   }
   return {
-    problem: `Unknown check “${sentence}”. See docs/guides/learning.md for the supported checks.`,
+    problem:
+      `Unknown check “${sentence}”. ` +
+      'See docs/reference/lesson-files.md for the supported checks.',
   }
 }
 

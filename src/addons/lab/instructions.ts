@@ -1,4 +1,4 @@
-// Parses the `do:` lines of lessons into actions. docs/guides/learning.md lists them.
+// Parses the `do:` lines of lessons into actions. docs/reference/lesson-files.md lists them.
 import { type Action, type NodeAction, DEFAULT_POLL_SETTINGS } from './acts.ts'
 import { controllerOf, holds, isProduceResponse } from './conditions.ts'
 import { consumersOf, groupsIn, offsetsPartitionOf, isAlive } from './group-facts.ts'
@@ -192,7 +192,7 @@ export function actOf(line: string, view: View): Action | undefined {
   }
   if (rest !== undefined && typeof verdict === 'object') throw new Error(verdict.problem)
   throw new Error(
-    `Unknown action “${line}”. See docs/guides/learning.md for the supported actions.`,
+    `Unknown action “${line}”. See docs/reference/lesson-files.md for the supported actions.`,
   )
 }
 
@@ -237,7 +237,8 @@ function optionOf(text: string): Options {
     if (found !== null) return make(found[1] ?? '')
   }
   throw new Error(
-    `Unknown consumer option “${text}”. See docs/guides/learning.md for the supported options.`,
+    `Unknown consumer option “${text}”. ` +
+      'See docs/reference/lesson-files.md for the supported options.',
   )
 }
 

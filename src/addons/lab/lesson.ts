@@ -1,4 +1,4 @@
-// Parses lesson files. docs/guides/learning.md describes the format for teachers.
+// Parses lesson files. docs/reference/lesson-files.md describes the format for teachers.
 import { isError } from '../../../base/built-in-types.ts'
 import { holds } from './conditions.ts'
 import type { Setup, TopicSetup } from './events.ts'
@@ -130,7 +130,8 @@ class LessonReader {
     else if (word === 'show' && rest === 'the quorum') this.#showsQuorum = true
     else
       throw new Error(
-        `Unknown lesson setting “${word}: ${rest}”. See docs/guides/learning.md for the supported settings.`,
+        `Unknown lesson setting “${word}: ${rest}”. ` +
+          'See docs/reference/lesson-files.md for the supported settings.',
       )
   }
 }

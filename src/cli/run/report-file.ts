@@ -1,4 +1,4 @@
-// Writes the JSON file of `samsa run --report`, whose format docs/guides/chaos.md describes.
+// Writes the JSON file of `samsa run --report`. docs/reference/run-report.md describes its format.
 import path from 'node:path'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { writeFile } from '../../../storage/fs/whole-file.ts'

@@ -83,8 +83,8 @@ describe('lessons', () => {
 })
 
 test('the actions and checks that the manual lists can be parsed', () => {
-  const manual = readFileSync('docs/guides/learning.md', 'utf8')
-  const [acts, checks] = ['### Actions', '### Checks'].map((head) => {
+  const manual = readFileSync('docs/reference/lesson-files.md', 'utf8')
+  const [acts, checks] = ['## Actions', '## Checks'].map((head) => {
     const block = manual.slice(manual.indexOf(head)).split('```')[1]!
     const cells = block.trim().split(/\n+| {2,}/)
     return cells.filter((cell) => !cell.startsWith('also: '))

@@ -1,5 +1,5 @@
 // Decides the outcome of a round from its attempts. These types are also the format of `--report`,
-// which docs/guides/chaos.md describes, so their fields must stay.
+// which docs/reference/run-report.md describes, so their fields must stay.
 import type { Finding } from '../../../telemetry/finding.ts'
 import type { HazardEvent, HazardKind, HazardSkip } from '../../../testing/hazards/hazard.ts'
 import type { TestFailure } from '../../../testing/runners/test-run.ts'
