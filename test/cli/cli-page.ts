@@ -88,6 +88,7 @@ samsa kafka TOOL [OPTIONS]
 \`\`\`
 `
 
+const TERMINAL_GUIDE = '[Working from the command line](../guides/terminal.md)'
 const BACKGROUND_GUIDE =
   '[Run the broker in the background](../guides/terminal.md#run-the-broker-in-the-background)'
 
@@ -101,6 +102,15 @@ const GUIDES: Readonly<Record<string, string>> = {
   completion: '[Enable Tab completion](../guides/terminal.md#enable-tab-completion)',
   cluster: 'the guides to [clusters](../guides/cluster.md) and [migration](../guides/migration.md)',
   run: 'the [testing guide](../guides/control-port.md)',
+  embed: 'the [testing guide](../guides/control-port.md)',
+  topics: TERMINAL_GUIDE,
+  produce: TERMINAL_GUIDE,
+  consume: TERMINAL_GUIDE,
+  groups: TERMINAL_GUIDE,
+  seed: '[Seed data](../guides/seeding.md#load-a-seed-into-a-running-cluster)',
+  export: '[Export a seed](../guides/seeding.md#export-a-seed)',
+  exercise: 'the [guide to the exercises](../guides/exercises.md)',
+  log: '[Damaged partitions](durability.md#damaged-partitions)',
   'schema-registry': 'the [schema registry guide](../add-ons/schema-registry.md)',
   'rest-proxy': 'the [REST proxy guide](../add-ons/rest-proxy.md)',
   console: 'the [console guide](../add-ons/console.md)',

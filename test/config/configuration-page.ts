@@ -88,7 +88,9 @@ Variable names follow the rules of Apache Kafka's container image. To get the ke
 converts the rest to lower case. One underscore becomes a dot, two become an underscore, and three become a dash. For
 example, \`KAFKA_NUM_PARTITIONS=3\` sets \`num.partitions=3\`.
 
-- Bitnami's \`KAFKA_CFG_\` prefix works in the same way as \`KAFKA_\`.
+- Bitnami's \`KAFKA_CFG_\` prefix works in the same way as \`KAFKA_\`, and takes precedence over it.
+- A line of a value that ends in a backslash is joined with the next, as in a properties file. Other backslashes are not
+  escapes.
 - At startup, Samsa logs one warning that lists the \`KAFKA_\` variables that match no key.
 - \`SAMSA_\` variables set the \`samsa.\` keys. For example, \`SAMSA_LOG_LEVEL\` sets \`samsa.log.level\`. An unknown \`SAMSA_\`
   variable is an error.
