@@ -7,9 +7,18 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { type Check, reportedRun, samsa } from './samsa-run.ts'
 
-/** The lines that are alike in all results, and that the page leaves out. */
-const GENERAL_ADVICE =
-  /^(?: {4}(?:If the affected|Repeat:)[^]*? {4}Guide: .*|samsa: A changed .*\n.*)\n/gm
+/** The results of a run in which one test changed. The page shows only the explanation. */
+const RESULTS = new RegExp(
+  [
+    '^samsa: Results',
+    ' {2}calm +passed .*',
+    ' {2}\\S+ +FAILED .*, reached 1 of 1 test',
+    ' {4}CHANGED .*',
+    '(?: {6}\\| .*\\n)+(?<explanation>[^]*?) {4}Probable fix: [^]*',
+    'samsa: .*: 1 failed\\b.* 1 test changed\\.$',
+  ].join('\\n'),
+  'm',
+)
 const GUIDE = 'docs/reference/chaos-bugs.md'
 
 export function guideChecks(): Check[] {
@@ -59,13 +68,9 @@ function createProject(files: ReadonlyMap<string, string>): string {
 }
 
 function compare(command: string, printed: string, stderr: string): void {
-  const actual = `...\n${stderr.slice(stderr.indexOf('samsa: Results')).replaceAll(GENERAL_ADVICE, '')}`
-  // The quoted messages of assertions differ between versions of Node.js.
-  const comparable = (text: string): string =>
-    text.replaceAll(/\d+\.\d s/g, 'N s').replaceAll(/(?:^ {6}\| .*\n)+/gm, '      | MESSAGE\n')
-  if (process.env['UPDATE_GUIDE'] !== '1') {
-    return assert.equal(comparable(actual), comparable(printed))
-  }
+  assert.match(stderr, RESULTS)
+  const actual = `...\n${RESULTS.exec(stderr)!.groups!['explanation']}...\n`
+  if (process.env['UPDATE_GUIDE'] !== '1') return assert.equal(actual, printed)
   const line = `$ samsa ${command}\n`
   writeFileSync(
     GUIDE,
