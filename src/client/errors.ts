@@ -43,6 +43,7 @@ export class ClientError extends Error {
     | 'LOGIN_REFUSED'
     | 'UNSUPPORTED_VERSION'
     | 'BAD_BATCH'
+    | 'BUFFER_FULL'
     | 'CLOSED'
 
   constructor(code: ClientError['code'], message: string, cause?: unknown) {
@@ -77,6 +78,12 @@ export function isRetriableError(error: unknown): error is KafkaError | ClientEr
   // CLOSED is retriable too, because the connection may have closed during this tick. A closed
   // client throws ClientError instead.
   return error.code !== 'MALFORMED_REPLY'
+}
+
+/** Returns whether the broker is too old or the client was closed. */
+export function isClientUnusable(error: unknown): boolean {
+  const { code } = error as Partial<ClientError>
+  return code === 'UNSUPPORTED_VERSION' || (code === 'CLOSED' && !isRetriableError(error))
 }
 
 /** Returns whether `error` is a KafkaError with one of the given error codes. */

@@ -140,9 +140,24 @@ export class Link {
     }
   }
 
-  /** Sends a request that has no response (Produce with acks=0). */
-  send<Q extends Shape, R extends Shape>(api: Api<Q, R>, draft: DraftOf<Q>): void {
-    this.peer.send(api, this.#versionOrThrow(api), draft)
+  /**
+   * Sends a request that has no response (Produce with acks=0), and resolves when the operating
+   * system has taken it. Rejects with PeerError if the connection is closed before then.
+   */
+  async send<Q extends Shape, R extends Shape>(api: Api<Q, R>, draft: DraftOf<Q>): Promise<void> {
+    const { clock, deadlines, requestTimeoutMs } = this.#options
+    const version = this.#versionOrThrow(api)
+    const deadline = deadlines.set(clock.monotonic() + requestTimeoutMs, () =>
+      this.#timeOut(`could not send ${api.name} v${version} within ${requestTimeoutMs} ms`),
+    )
+    try {
+      await new Promise<void>((resolve) => this.peer.send(api, version, draft, resolve))
+    } finally {
+      deadlines.cancel(deadline)
+    }
+    if (this.isOpen()) return
+    const what = `${this.#name()}: the connection was closed while sending ${api.name}`
+    throw this.#timeout ?? new PeerError('CONNECTION_LOST', what)
   }
 
   #versionOrThrow(api: ApiDescriptor, maxVersion?: number): number {
@@ -185,12 +200,15 @@ export class Link {
           deadline = deadlines.set(postponed, expire)
           return
         }
-        const what = `no response to ${call.api.name} v${call.version} within ${timeoutMs} ms`
-        this.#timeout ??= new PeerError('REQUEST_TIMED_OUT', `${this.#name()}: ${what}`)
-        this.peer.close()
+        this.#timeOut(`no response to ${call.api.name} v${call.version} within ${timeoutMs} ms`)
       }
       let deadline = deadlines.set(clock.monotonic() + timeoutMs, expire)
     })
+  }
+
+  #timeOut(what: string): void {
+    this.#timeout ??= new PeerError('REQUEST_TIMED_OUT', `${this.#name()}: ${what}`)
+    this.peer.close()
   }
 
   async #negotiate(): Promise<void> {

@@ -3,6 +3,7 @@
 // a leader change, are retried, but a lost connection is not. The writes are not idempotent, so a
 // retry can create duplicates.
 import { pushAll } from '../../base/arrays.ts'
+import { Backoff } from '../../base/retry.ts'
 import { Produce } from '../../protocol/api/00-produce.ts'
 import { errors } from '../../protocol/errors.ts'
 import { buildBatch, COMPRESSION_TYPES } from '../../protocol/records/index.ts'
@@ -41,7 +42,6 @@ export interface Produced {
 
 /** The approximate maximum size of a batch before compression. */
 const BATCH_BYTES = 512 * 1024
-const RETRY_MS = 50
 
 interface Batch {
   readonly partition: number
@@ -125,7 +125,7 @@ export async function produceBatches(
   batches: readonly Batch[],
   options: ProduceOptions,
 ): Promise<Produced[]> {
-  const deadline = client.clock.monotonic() + client.requestTimeoutMs
+  const backoff = new Backoff(client.clock, { timeoutMs: client.requestTimeoutMs })
   const done: Produced[] = []
   let left = batches
   for (;;) {
@@ -139,10 +139,9 @@ export async function produceBatches(
     pushAll(done, results.filter((result) => !(result instanceof Retry)) as Produced[])
     const again = results.filter((result) => result instanceof Retry)
     if (again.length === 0) return done
-    if (client.clock.monotonic() > deadline) throw again[0]!.error
     client.forget(topic)
+    if (!(await backoff.wait())) throw again[0]!.error
     left = again.map(({ batch }) => batch)
-    await client.sleep(RETRY_MS)
   }
 }
 
@@ -191,7 +190,7 @@ async function sendTo(
   }
   if (acks === 0) {
     const link = await client.link(to.leader)
-    link.send(Produce, draft)
+    await link.send(Produce, draft)
     return group.map(({ partition, count }) => ({ partition, baseOffset: -1, count }))
   }
   const reply = await client.send(Produce, draft, { to: to.leader })

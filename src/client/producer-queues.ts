@@ -1,5 +1,8 @@
 // The producer's record queues for each topic and partition, and the code that builds batches from
 // them. The counterpart in the Java client is RecordAccumulator.
+import type { Clock } from '../../base/clock.ts'
+import { Backoff } from '../../base/retry.ts'
+import { maxSizeOf } from '../../protocol/records/builder.ts'
 import { COMPRESSION_TYPES } from '../../protocol/records/index.ts'
 import type { Codecs, CompressionType } from '../../protocol/records/index.ts'
 import type { TopicMetadata } from './client.ts'
@@ -17,6 +20,8 @@ import type { RecordBuffer } from './record-buffer.ts'
  * offset delta, timestamp delta and length may need longer varints.
  */
 const MAX_DELTA_GROWTH = 12
+/** The estimated memory for the callback of a pending record. */
+const CALLBACK_BYTES = 128
 
 /** The id and epoch by which brokers track the sequence numbers of an idempotent producer. */
 export interface ProducerIdAndEpoch {
@@ -70,7 +75,7 @@ export interface PartitionQueue {
    * caused, it is set to half the record count of the failed batch.
    */
   most: number
-  failures: number
+  readonly backoff: Backoff
 }
 
 export interface TopicState extends Partitioning {
@@ -86,18 +91,46 @@ export interface TopicState extends Partitioning {
   isAsked: boolean
   /** Records whose partition is not known yet. */
   unplaced: (QueuedRecord | RecordBuffer)[]
+  /** The memory of the single records among them. */
+  unplacedBytes: number
   readonly partitionQueues: Map<number, PartitionQueue>
 }
 
 /** Returns the queue of a partition, and creates it if necessary. */
-export function queueOf(topic: TopicState, partition: number): PartitionQueue {
+export function queueOf(topic: TopicState, partition: number, clock: Clock): PartitionQueue {
   let partitionQueue = topic.partitionQueues.get(partition)
   if (partitionQueue === undefined) {
     const start = { queue: [], batch: null, isSent: false, identity: null }
-    partitionQueue = { topic, partition, ...start, sequence: 0, failures: 0, most: Infinity }
+    const backoff = new Backoff(clock, { initialMs: 20 })
+    partitionQueue = { topic, partition, ...start, sequence: 0, backoff, most: Infinity }
     topic.partitionQueues.set(partition, partitionQueue)
   }
   return partitionQueue
+}
+
+/** Estimates the memory that a record takes until it is delivered. */
+export function memoryOf(record: ProducerRecord): number {
+  return maxSizeOf(record) + CALLBACK_BYTES
+}
+
+/** Estimates the memory of all pending records. */
+export function pendingBytesOf(topics: Iterable<TopicState>): number {
+  const sizeOf = ({ builder, runs }: ProducerBatch): number =>
+    builder.size + runs.length * CALLBACK_BYTES
+  let bytes = 0
+  for (const { unplacedBytes, partitionQueues } of topics) {
+    bytes += unplacedBytes
+    for (const { queue, batch } of partitionQueues.values()) {
+      if (batch !== null) bytes += sizeOf(batch.records)
+      for (const queued of queue) bytes += sizeOf(queued)
+    }
+  }
+  return bytes
+}
+
+export function takeUnplaced(topic: TopicState): (QueuedRecord | RecordBuffer)[] {
+  topic.unplacedBytes = 0
+  return topic.unplaced.splice(0)
 }
 
 export function nextBatch(

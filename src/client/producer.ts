@@ -2,9 +2,9 @@
 // callback. With acks=-1 it is idempotent, so retries create no duplicates, unless the client is
 // not authorized to get a producer id. Retriable errors are retried indefinitely. Each partition
 // has at most one batch in flight, and records that arrive in the meantime form the next batch, so
-// batches grow with the load and stay in order. The queues are unbounded, so the caller must limit
-// the number of pending records.
+// batches grow with the load and stay in order.
 import { pushAll } from '../../base/arrays.ts'
+import { retry } from '../../base/retry.ts'
 import { ZERO_UUID } from '../../base/uuid.ts'
 import { Produce } from '../../protocol/api/00-produce.ts'
 import { InitProducerId } from '../../protocol/api/22-init-producer-id.ts'
@@ -12,22 +12,22 @@ import { errors } from '../../protocol/errors.ts'
 import { addSequence } from '../../protocol/records/index.ts'
 import type { Codecs, CompressionType } from '../../protocol/records/index.ts'
 import type { Client, TopicMetadata } from './client.ts'
-import { asError, ClientError, hasCode, isRetriableError, KafkaError } from './errors.ts'
+import { asError, ClientError, hasCode, isClientUnusable, KafkaError } from './errors.ts'
 import type { Link } from './link.ts'
-import { type Partitioner, partitionFor } from './partitioner.ts'
+import { partitionFor } from './partitioner.ts'
 import { appendTo, BATCH_BYTES } from './producer-batch.ts'
 import type { Delivered, ProducerBatch, ProducerRecord, QueuedRecord } from './producer-batch.ts'
-import { NO_PRODUCER_ID, creatorsOf, mayBeCreated } from './producer-queues.ts'
+import { memoryOf, NO_PRODUCER_ID, pendingBytesOf, takeUnplaced } from './producer-queues.ts'
 import { nextBatch, queueOf, recordsOf, unbatch } from './producer-queues.ts'
 import type { ProducerIdAndEpoch, PartitionQueue, TopicState } from './producer-queues.ts'
+import { isRecreated, ProducerTopics, type TopicLookupOptions } from './producer-topics.ts'
 import { RecordBuffer } from './record-buffer.ts'
 import { splitIntoRequests } from './request-size.ts'
 import type { TopicPartition } from './topic-partition.ts'
 
 export type { Delivered, ProducerIdAndEpoch, ProducerRecord }
 
-export interface ProducerOptions {
-  readonly client: Client
+export interface ProducerOptions extends TopicLookupOptions {
   /**
    * Which replicas must acknowledge a write: -1 for all in-sync replicas, 1 for the leader only, or
    * 0 for no acknowledgement. The producer is idempotent only with -1. Default: -1.
@@ -37,19 +37,14 @@ export interface ProducerOptions {
   readonly compression?: CompressionType
   /** The compression codecs. Required unless `compression` is 'none'. */
   readonly codecs?: Codecs
-  /** The hash that maps keys to partitions. Default: 'murmur2'. */
-  readonly partitioner?: Partitioner | undefined
   /**
    * Called with the error of each attempt that will be retried, and with null when producing
    * recovers. Retries have no deadline, so the caller has to report this or give up with `close`. A
    * long throttle is reported as THROTTLING_QUOTA_EXCEEDED.
    */
   readonly trouble?: (error: Error | null) => void
-  /**
-   * New partitions are discovered within this many milliseconds (metadata.max.age.ms). Default:
-   * 60,000.
-   */
-  readonly metadataMaxAgeMs?: number
+  /** `send` fails while records of this total size are pending (buffer.memory). Default: 256 MB. */
+  readonly maxPendingBytes?: number
 }
 
 /** The hooks that a Producer needs to write transactionally. See transactional-producer.ts. */
@@ -72,7 +67,8 @@ export interface Transactions {
   enlist(partitions: readonly TopicPartition[]): Promise<void>
 }
 
-const METADATA_MAX_AGE_MS = 60_000
+/** Far above the limits at which the commands and add-ons stop reading their input. */
+const MAX_PENDING_BYTES = 256 * 1024 * 1024
 /** The first version of Produce that addresses topics by id. */
 const FIRST_BY_ID = 13
 /** A throttle of at least this duration is reported to the `trouble` callback. */
@@ -86,10 +82,7 @@ const SUSPECT_DROPS = 2
  * MESSAGE_TOO_LARGE.
  */
 const MAX_DROPS = 10
-const FIRST_RETRY_MS = 20
-const LAST_RETRY_MS = 1000
-/** The delay between attempts to fetch a topic's metadata or a producer id. */
-const LOOKUP_RETRY_MS = 100
+const THROTTLE_STEP_MS = 1000
 
 /** The result for one partition in a Produce response. */
 interface PartitionResponse {
@@ -136,11 +129,15 @@ export class Producer {
   readonly #options: ProducerOptions
   readonly #transactions: Transactions | undefined
   readonly #acks: -1 | 0 | 1
-  readonly #topics = new Map<string, TopicState>()
+  readonly #topics: ProducerTopics
   /** Partitions that have records to send and no request in flight. */
   readonly #ready = new Set<PartitionQueue>()
-  /** Partitions whose last attempt failed, and topics whose last lookup failed. */
-  readonly #failing = new Set<PartitionQueue | TopicState>()
+  /** Partitions whose last attempt failed. */
+  readonly #failing = new Set<PartitionQueue>()
+  /** An upper bound for the size of the pending records. It is corrected only at the limit. */
+  #pendingBytes = 0
+  /** Whether records have completed since that correction. */
+  #hasShrunk = false
   #identity: ProducerIdAndEpoch | null
   #isIdentityAsked = false
   #isScheduled = false
@@ -153,46 +150,51 @@ export class Producer {
     this.#options = options
     this.#acks = options.acks ?? -1
     this.#identity = this.#acks === -1 ? null : NO_PRODUCER_ID
+    this.#topics = new ProducerTopics(options, {
+      found: (topic, found) => this.#place(topic, found),
+      retrying: (error) => this.#reportError(error),
+      failed: (topic, error) => this.#failTopic(topic, error),
+    })
   }
 
   /**
    * Queues a record. Its bytes must not be modified until `delivered` is called. Order is preserved
    * among records sent to the same explicit `partition`, and among records with the same key as
-   * long as the partition count does not change.
+   * long as the partition count does not change. Fails with BUFFER_FULL at `maxPendingBytes`.
    */
   send(topic: string, record: ProducerRecord, delivered: Delivered): void {
-    if (this.#isClosed) {
-      delivered(new ClientError('CLOSED', 'The producer is closed'))
-      return
-    }
-    const known = this.#topics.get(topic) ?? this.#addTopic(topic)
-    if (known.found !== null && this.#isOutdated(known, record.partition)) this.#forget(known)
-    if (known.found === null) {
-      known.unplaced.push({ record, delivered })
-      void this.#fetchMetadata(known)
-    } else this.#enqueue(known, known.found, record, delivered)
+    if (this.#isClosed) return delivered(new ClientError('CLOSED', 'The producer is closed'))
+    if (this.#isFull()) return delivered(this.#fullError(topic))
+    const bytes = memoryOf(record)
+    this.#pendingBytes += bytes
+    const known = this.#topics.get(topic)
+    const found = this.#topics.current(known, record.partition ?? 0)
+    if (found !== null) return this.#enqueue(known, found, record, delivered)
+    known.unplaced.push({ record, delivered })
+    known.unplacedBytes += bytes
+    void this.#topics.lookUp(known)
   }
 
   /** Returns an empty buffer for `sendAll`. */
   createBuffer(topic: string): RecordBuffer {
-    const known = this.#topics.get(topic) ?? this.#addTopic(topic)
+    const known = this.#topics.get(topic)
     return new RecordBuffer(topic, known.found, known)
   }
 
   /**
    * Queues the records of a buffer that is not empty, as if each had been passed to `send`. The
    * buffer must not be used afterwards. `delivered` is called once, as `whenDelivered` describes.
+   * `maxPendingBytes` does not apply, because the records are in memory already. The caller must
+   * wait for `delivered` before it fills more buffers.
    */
   sendAll(buffer: RecordBuffer, delivered: Delivered): void {
     if (this.#isClosed) return delivered(new ClientError('CLOSED', 'The producer is closed'))
     buffer.whenDelivered(delivered)
-    const known = this.#topics.get(buffer.topic) ?? this.#addTopic(buffer.topic)
-    if (known.found !== null && this.#isOutdated(known, buffer.highestPartition))
-      this.#forget(known)
-    if (known.found === null) {
-      known.unplaced.push(buffer)
-      void this.#fetchMetadata(known)
-    } else this.#enqueueAll(known, known.found, buffer)
+    const known = this.#topics.get(buffer.topic)
+    const found = this.#topics.current(known, buffer.highestPartition)
+    if (found !== null) return this.#enqueueAll(known, found, buffer)
+    known.unplaced.push(buffer)
+    void this.#topics.lookUp(known)
   }
 
   /**
@@ -201,37 +203,30 @@ export class Producer {
    */
   close(): void {
     this.#isClosed = true
+    this.#topics.close()
     const error = new ClientError(
       'CLOSED',
       'The producer was closed before the record was acknowledged',
     )
-    for (const topic of this.#topics.values()) this.#failTopic(topic, error)
+    for (const topic of this.#topics.all()) this.#failTopic(topic, error)
     this.#ready.clear()
   }
 
-  #isOutdated({ found, foundAt }: TopicState, partition: number | null | undefined): boolean {
-    if ((partition ?? 0) >= found!.partitions.length) return true
-    const { metadataMaxAgeMs = METADATA_MAX_AGE_MS } = this.#options
-    return this.#client.clock.monotonic() - foundAt >= metadataMaxAgeMs
-  }
-
-  #forget(topic: TopicState): void {
-    topic.found = null
-    this.#client.forget(topic.name)
-  }
-
-  #addTopic(name: string): TopicState {
-    const unknown = { found: null, placedBy: null, formerId: null, foundAt: 0, isAsked: false }
-    const topic: TopicState = {
-      name,
-      ...unknown,
-      partitioner: this.#options.partitioner,
-      roundRobin: 0,
-      unplaced: [],
-      partitionQueues: new Map(),
+  #isFull(): boolean {
+    const { maxPendingBytes = MAX_PENDING_BYTES } = this.#options
+    if (this.#pendingBytes >= maxPendingBytes && this.#hasShrunk) {
+      this.#hasShrunk = false
+      this.#pendingBytes = pendingBytesOf(this.#topics.all())
     }
-    this.#topics.set(name, topic)
-    return topic
+    return this.#pendingBytes >= maxPendingBytes
+  }
+
+  #fullError(topic: string): ClientError {
+    return new ClientError(
+      'BUFFER_FULL',
+      `Cannot produce to ${topic}, because ${this.#pendingBytes} bytes of earlier records are ` +
+        'still waiting for the broker. Check that the broker is reachable',
+    )
   }
 
   #enqueue(
@@ -246,7 +241,7 @@ export class Producer {
       const what = `Topic ${topic.name} has no partition ${record.partition}`
       return delivered(new KafkaError(errors.UNKNOWN_TOPIC_OR_PARTITION, what))
     }
-    const partitionQueue = queueOf(topic, partitionFor(record, found, topic))
+    const partitionQueue = queueOf(topic, partitionFor(record, found, topic), this.#client.clock)
     appendTo(partitionQueue.queue, record, delivered)
     if (partitionQueue.batch === null) this.#wake(partitionQueue)
   }
@@ -259,7 +254,7 @@ export class Producer {
       return
     }
     for (const [partition, batches] of buffer.queues) {
-      const partitionQueue = queueOf(topic, partition)
+      const partitionQueue = queueOf(topic, partition, this.#client.clock)
       pushAll(partitionQueue.queue, batches)
       if (partitionQueue.batch === null) this.#wake(partitionQueue)
     }
@@ -298,7 +293,7 @@ export class Producer {
     for (const partitionQueue of this.#ready) {
       const { found } = partitionQueue.topic
       if (found === null) {
-        void this.#fetchMetadata(partitionQueue.topic)
+        void this.#topics.lookUp(partitionQueue.topic)
         continue
       }
       this.#ready.delete(partitionQueue)
@@ -373,7 +368,7 @@ export class Producer {
     }
     // Sleeps in steps, because the throttle ends early if the connection is closed.
     while (this.#isThrottled(link)) {
-      await this.#client.sleep(Math.min(Math.ceil(link.throttledMs()), LAST_RETRY_MS))
+      await this.#client.sleep(Math.min(Math.ceil(link.throttledMs()), THROTTLE_STEP_MS))
     }
   }
 
@@ -396,7 +391,7 @@ export class Producer {
     const timeoutMs = this.#client.requestTimeoutMs
     const draft = { transactionalId, acks: this.#acks, timeoutMs, topicData }
     if (this.#acks === 0) {
-      link.send(Produce, draft)
+      await link.send(Produce, draft)
       for (const partitionQueue of partitionQueues)
         this.#handleResponse(partitionQueue, { errorCode: errors.NONE })
       return
@@ -481,7 +476,7 @@ export class Producer {
     // lost.
     if (errorCode === errors.NONE || errorCode === errors.DUPLICATE_SEQUENCE_NUMBER) {
       partitionQueue.sequence = addSequence(partitionQueue.sequence, records.count)
-      partitionQueue.failures = 0
+      partitionQueue.backoff.succeeded()
       partitionQueue.most = Infinity
       this.#finish(partitionQueue, null, baseOffset)
       return
@@ -499,7 +494,8 @@ export class Producer {
       this.#scheduleRetry(partitionQueue, error)
       return
     }
-    const isNeverAppended = partitionQueue.failures === 0 && PRE_APPEND_ERRORS.includes(errorCode)
+    const isNeverAppended =
+      partitionQueue.backoff.failures === 0 && PRE_APPEND_ERRORS.includes(errorCode)
     if (!isNeverAppended) this.#resetProducerId(partitionQueue)
     if (RECORD_ERRORS.includes(errorCode) && records.count > 1) {
       partitionQueue.most = Math.ceil(records.count / 2)
@@ -521,9 +517,10 @@ export class Producer {
   #finish(partitionQueue: PartitionQueue, error: Error | null, baseOffset = -1): void {
     const { records } = partitionQueue.batch!
     partitionQueue.batch = null
+    this.#hasShrunk = true
     this.#failing.delete(partitionQueue)
     const isAnswer = error === null || isRecordError(error)
-    if (isAnswer && this.#failing.size === 0) this.#recovered()
+    if (isAnswer && this.#failing.size === 0 && !this.#topics.isFailing) this.#recovered()
     if (partitionQueue.queue.length > 0) this.#wake(partitionQueue)
     records.complete(error, baseOffset, partitionQueue.partition)
   }
@@ -534,83 +531,21 @@ export class Producer {
       return
     this.#failing.add(partitionQueue)
     this.#reportError(error)
-    this.#forget(partitionQueue.topic)
-    const delay = Math.min(FIRST_RETRY_MS * 2 ** partitionQueue.failures++, LAST_RETRY_MS)
+    this.#topics.forget(partitionQueue.topic)
     const { clock } = this.#client
-    clock.at(clock.monotonic() + delay, () => this.#wake(partitionQueue))
+    clock.at(clock.monotonic() + partitionQueue.backoff.failed(), () => this.#wake(partitionQueue))
   }
 
-  /** Fetches the topic's metadata, retrying until it succeeds or fails permanently. */
-  async #fetchMetadata(topic: TopicState): Promise<void> {
-    if (topic.isAsked) return
-    topic.isAsked = true
-    // A broker that keeps returning the same failing leader may be cut off from the controller.
-    if ([...topic.partitionQueues.values()].some(({ failures }) => failures > 1))
-      this.#client.rotateBroker()
-    const { clock, requestTimeoutMs } = this.#client
-    let outdatedSince: number | undefined
-    while (topic.found === null && !this.#isClosed) {
-      try {
-        const found = await (creatorsOf(topic).has(undefined)
-          ? this.#client.availableTopic(topic.name, true)
-          : this.#findOrCreate(topic))
-        // The metadata has the id of the deleted topic, which usually means that this broker is
-        // lagging. If that lasts for the whole request timeout, assume that the cluster was
-        // restored to its earlier data, and accept the id.
-        if (found.topicId === topic.formerId) {
-          outdatedSince ??= clock.monotonic()
-          if (clock.monotonic() - outdatedSince < requestTimeoutMs) {
-            this.#forget(topic)
-            throw new KafkaError(
-              errors.INCONSISTENT_TOPIC_ID,
-              `Topic ${topic.name} was deleted or recreated, but the broker's metadata still ` +
-                'has the old topic ID',
-            )
-          }
-        }
-        // Records are repartitioned only when none is in flight, which preserves the order for each
-        // key.
-        const isInFlight = (): boolean =>
-          [...topic.partitionQueues.values()].some(({ isSent }) => isSent)
-        if (!this.#isRecreated(topic, found) || !isInFlight()) topic.found = found
-        else await this.#client.sleep(FIRST_RETRY_MS)
-      } catch (error) {
-        if (isFinal(error)) {
-          this.#failTopic(topic, asError(error))
-          // The callbacks of the failed records may have sent new ones.
-          if (topic.unplaced.length === 0) break
-          await this.#client.sleep(LOOKUP_RETRY_MS)
-          continue
-        }
-        this.#failing.add(topic)
-        this.#reportError(asError(error))
-        this.#client.rotateBroker()
-        await this.#client.sleep(LOOKUP_RETRY_MS)
-      }
-    }
-    topic.isAsked = false
-    this.#failing.delete(topic)
-    const { found } = topic
-    if (found === null || this.#isClosed) return
-    topic.foundAt = clock.monotonic()
-    const displaced = this.#isRecreated(topic, found)
-      ? this.#takeForRepartitioning(topic, found)
-      : []
+  /** Queues the records that were waiting for the topic's metadata. */
+  #place(topic: TopicState, found: TopicMetadata): void {
+    const displaced = isRecreated(topic, found) ? this.#takeForRepartitioning(topic, found) : []
     topic.placedBy = { topicId: found.topicId, count: found.partitions.length }
-    for (const item of [...displaced, ...topic.unplaced.splice(0)]) {
+    for (const item of [...displaced, ...takeUnplaced(topic)]) {
       if ('record' in item) this.#enqueue(topic, found, item.record, item.delivered)
       else this.#enqueueAll(topic, found, item)
     }
+    this.#hasShrunk = true
     this.#flushLater()
-  }
-
-  #isRecreated({ placedBy }: TopicState, { topicId, partitions }: TopicMetadata): boolean {
-    if (placedBy === null) return false
-    // Before Apache Kafka 2.8 topics have no ids, so a recreated topic is detected by a lower
-    // partition count. If the id is unchanged, a lower count only means that this broker's metadata
-    // is stale.
-    if (topicId === ZERO_UUID) return partitions.length < placedBy.count
-    return topicId !== placedBy.topicId
   }
 
   /** Removes and returns the records that have to be partitioned again for a recreated topic. */
@@ -633,60 +568,39 @@ export class Producer {
       }
       pushAll(records, recordsOf(partitionQueue.queue.splice(0)))
       if (isKept) continue
-      partitionQueue.failures = 0
+      partitionQueue.backoff.succeeded()
       this.#ready.delete(partitionQueue)
       this.#failing.delete(partitionQueue)
     }
     return records
   }
 
-  /**
-   * Fetches a topic's metadata. A missing topic is created only if one of its pending records
-   * allows that.
-   */
-  async #findOrCreate(topic: TopicState): Promise<TopicMetadata> {
-    const { name } = topic
-    try {
-      return await this.#client.availableTopic(name)
-    } catch (error) {
-      if (!isMissing(error)) throw error
-    }
-    if (await mayBeCreated(topic)) return this.#client.availableTopic(name, true)
-    throw new KafkaError(
-      errors.TOPIC_AUTHORIZATION_FAILED,
-      `The producer is not allowed to create topic ${name}`,
-    )
-  }
-
   async #initProducerId(): Promise<void> {
     if (this.#isIdentityAsked) return
     this.#isIdentityAsked = true
     const draft = { transactionalId: null, transactionTimeoutMs: this.#client.requestTimeoutMs }
-    while (this.#identity === null && !this.#isClosed) {
-      try {
-        const reply = await this.#client.send(InitProducerId, draft)
-        if (reply.errorCode !== errors.NONE)
-          throw new KafkaError(reply.errorCode, 'Failed to get a producer id')
-        this.#identity = reply
-      } catch (error) {
-        // Continue without idempotence if the broker is too old, the client was closed, or it is
-        // not authorized to get a producer id. In the last case, the Produce responses show which
-        // topics it may write to.
-        if (isClientUnusable(error) || hasCode(error, errors.CLUSTER_AUTHORIZATION_FAILED)) {
-          this.#identity = NO_PRODUCER_ID
-          break
-        }
-        this.#reportError(asError(error))
-        await this.#client.sleep(LOOKUP_RETRY_MS)
-      }
+    const attempt = async (): Promise<ProducerIdAndEpoch> => {
+      const reply = await this.#client.send(InitProducerId, draft)
+      if (reply.errorCode === errors.NONE) return reply
+      throw new KafkaError(reply.errorCode, 'Failed to get a producer id')
     }
+    // Continue without idempotence if the broker is too old, the client was closed, or it is not
+    // authorized to get a producer id. In the last case, the Produce responses show which topics it
+    // may write to.
+    this.#identity = await retry(this.#client.clock, attempt, {
+      isRetriable: (error) =>
+        !this.#isClosed &&
+        !isClientUnusable(error) &&
+        !hasCode(error, errors.CLUSTER_AUTHORIZATION_FAILED),
+      onRetry: (error) => this.#reportError(error),
+    }).catch(() => NO_PRODUCER_ID)
     this.#isIdentityAsked = false
     this.#flushLater()
   }
 
   /** Fails all pending records of a topic. */
   #failTopic(topic: TopicState, error: Error): void {
-    const lost: (QueuedRecord | ProducerBatch | RecordBuffer)[] = topic.unplaced.splice(0)
+    const lost: (QueuedRecord | ProducerBatch | RecordBuffer)[] = takeUnplaced(topic)
     for (const partitionQueue of topic.partitionQueues.values()) {
       if (partitionQueue.batch !== null) {
         this.#resetProducerId(partitionQueue)
@@ -698,6 +612,7 @@ export class Producer {
       this.#ready.delete(partitionQueue)
       this.#failing.delete(partitionQueue)
     }
+    this.#hasShrunk = true
     for (const { delivered } of recordsOf(lost)) delivered(error)
   }
 
@@ -712,26 +627,4 @@ export class Producer {
     this.#isTroubled = false
     this.#options.trouble?.(null)
   }
-}
-
-/**
- * Returns whether a topic lookup has failed permanently, because the error is not retriable, the
- * client is unusable or the topic is still missing.
- */
-function isFinal(error: unknown): boolean {
-  return (
-    isMissing(error) ||
-    isClientUnusable(error) ||
-    (error instanceof KafkaError && !error.isRetriable)
-  )
-}
-
-/** Whether the broker is too old or the client was closed. */
-function isClientUnusable(error: unknown): boolean {
-  const { code } = error as Partial<ClientError>
-  return code === 'UNSUPPORTED_VERSION' || (code === 'CLOSED' && !isRetriableError(error))
-}
-
-function isMissing(error: unknown): boolean {
-  return error instanceof KafkaError && error.errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION
 }

@@ -10,7 +10,6 @@ import { errors } from '../../protocol/errors.ts'
 import type { DraftOf, Read, Shape } from '../../protocol/schema/field.ts'
 import type { Api } from '../../protocol/schema/message.ts'
 import { Coordinator } from './admin.ts'
-import { Backoff } from './backoff.ts'
 import type { Client } from './client.ts'
 import type { TopicPartitionOffset } from './consumer.ts'
 import { asError, ClientError, hasCode, isRetriableError, KafkaError } from './errors.ts'
@@ -357,7 +356,7 @@ export class TransactionalProducer {
     const { transactionalId, transactionTimeoutMs = TIMEOUT_MS, trouble } = this.#options
     const client = this.#client
     const deadline = client.clock.monotonic() + transactionTimeoutMs
-    const backoff = new Backoff(client, trouble)
+    const backoff = client.backoff(trouble)
     const errorOf = (reply: Read<R>): number | undefined =>
       codesOf(reply).find((code) => code !== errors.NONE)
     const send = (to: number): Promise<Read<R>> => client.send(api, draft, { to, maxVersion })

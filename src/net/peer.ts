@@ -102,6 +102,7 @@ export class Peer implements SocketEvents {
   readonly #pending: Pending[] = []
   /** Requests that were encoded during this tick, or before the connection was established. */
   #unsent: Part[] = []
+  #whenSent: (() => void)[] = []
   #isFlushing = false
   #nextCorrelationId = 1
   #connectDeadline: Deadline | null = null
@@ -163,14 +164,24 @@ export class Peer implements SocketEvents {
     })
   }
 
-  /** Sends a request that has no response (Produce with acks=0). */
-  send<Q extends Shape, R extends Shape>(api: Api<Q, R>, version: number, draft: DraftOf<Q>): void {
-    if (this.#state !== 'closed') this.#write({ api, version, draft })
+  /**
+   * Sends a request that has no response (Produce with acks=0). `sent` is called once, when the
+   * operating system has taken the request or the connection has failed.
+   */
+  send<Q extends Shape, R extends Shape>(
+    api: Api<Q, R>,
+    version: number,
+    draft: DraftOf<Q>,
+    sent?: () => void,
+  ): void {
+    if (this.#state === 'closed') return sent?.()
+    this.#write({ api, version, draft })
+    if (sent !== undefined) this.#whenSent.push(sent)
   }
 
   /** Closes the connection immediately. Pending requests fail with CLOSED. */
   close(): void {
-    // Flush first, because callers consider requests with acks=0 to be sent already.
+    // Flush first, because a caller may not have waited for a request with acks=0.
     this.#flush()
     this.#fail('CLOSED', 'the connection was closed locally')
   }
@@ -194,7 +205,7 @@ export class Peer implements SocketEvents {
   }
 
   drained(): void {
-    // There is nothing to resume, because maxInFlight already limits the unsent data.
+    // There is nothing to resume, because callers wait for a response or for `sent`.
   }
 
   ended(): void {
@@ -261,7 +272,11 @@ export class Peer implements SocketEvents {
     const parts = this.#unsent
     if (this.#state !== 'open' || parts.length === 0) return
     this.#unsent = []
-    this.#socket!.send(parts)
+    if (this.#whenSent.length === 0) return this.#socket!.send(parts)
+    const waiting = this.#whenSent.splice(0)
+    this.#socket!.send(parts, () => {
+      for (const sent of waiting) sent()
+    })
   }
 
   #replied(buffer: Buffer, start: number, end: number): void {
@@ -324,6 +339,7 @@ export class Peer implements SocketEvents {
     for (const { deadline } of pending) deadlines.cancel(deadline)
     clock.endOfTurn(() => {
       for (const { done } of pending) done(error)
+      for (const sent of this.#whenSent.splice(0)) sent()
       for (const run of waiting) run(error)
     })
   }

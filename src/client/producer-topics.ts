@@ -1,0 +1,193 @@
+// Looks up the topics of a producer, and detects topics that were deleted and recreated. The
+// counterpart in the Java client is ProducerMetadata.
+import { Backoff } from '../../base/retry.ts'
+import { ZERO_UUID } from '../../base/uuid.ts'
+import { errors } from '../../protocol/errors.ts'
+import type { Client, TopicMetadata } from './client.ts'
+import { asError, hasCode, isClientUnusable, KafkaError } from './errors.ts'
+import type { Partitioner } from './partitioner.ts'
+import { creatorsOf, mayBeCreated, type TopicState } from './producer-queues.ts'
+
+export interface TopicLookupOptions {
+  readonly client: Client
+  /** The hash that maps keys to partitions. Default: 'murmur2'. */
+  readonly partitioner?: Partitioner | undefined
+  /**
+   * New partitions are discovered within this many milliseconds (metadata.max.age.ms). Default:
+   * 60,000.
+   */
+  readonly metadataMaxAgeMs?: number
+}
+
+export interface LookupEvents {
+  /** A lookup has set `topic.found`. */
+  found(topic: TopicState, found: TopicMetadata): void
+  /** An attempt has failed and will be retried. */
+  retrying(error: Error): void
+  /** A lookup has failed permanently, so the topic's pending records must fail. */
+  failed(topic: TopicState, error: Error): void
+}
+
+const METADATA_MAX_AGE_MS = 60_000
+
+export class ProducerTopics {
+  readonly #client: Client
+  readonly #options: TopicLookupOptions
+  readonly #events: LookupEvents
+  readonly #topics = new Map<string, TopicState>()
+  readonly #failing = new Set<TopicState>()
+  #isClosed = false
+
+  constructor(options: TopicLookupOptions, events: LookupEvents) {
+    this.#client = options.client
+    this.#options = options
+    this.#events = events
+  }
+
+  /** Whether a lookup is being retried. */
+  get isFailing(): boolean {
+    return this.#failing.size > 0
+  }
+
+  all(): Iterable<TopicState> {
+    return this.#topics.values()
+  }
+
+  /** Returns the state of a topic, and creates it if necessary. */
+  get(name: string): TopicState {
+    return this.#topics.get(name) ?? this.#add(name)
+  }
+
+  /** Returns the topic's metadata, or null if it is unknown, too old or lacks `partition`. */
+  current(topic: TopicState, partition: number): TopicMetadata | null {
+    const { found, foundAt } = topic
+    if (found === null) return null
+    const { metadataMaxAgeMs = METADATA_MAX_AGE_MS } = this.#options
+    const isOld = this.#client.clock.monotonic() - foundAt >= metadataMaxAgeMs
+    if (isOld || partition >= found.partitions.length) this.forget(topic)
+    return topic.found
+  }
+
+  forget(topic: TopicState): void {
+    topic.found = null
+    this.#client.forget(topic.name)
+  }
+
+  /** Fetches the topic's metadata, retrying until it succeeds or fails permanently. */
+  async lookUp(topic: TopicState): Promise<void> {
+    if (topic.isAsked) return
+    topic.isAsked = true
+    // A broker that keeps returning the same failing leader may be cut off from the controller.
+    if ([...topic.partitionQueues.values()].some(({ backoff }) => backoff.failures > 1))
+      this.#client.rotateBroker()
+    const { clock, requestTimeoutMs } = this.#client
+    const backoff = new Backoff(clock)
+    let outdatedSince: number | undefined
+    // Nothing may be awaited between setting `topic.found` and the `found` event, or new records
+    // would overtake those that are waiting.
+    while (topic.found === null && !this.#isClosed) {
+      try {
+        const found = await this.#findOrCreate(topic)
+        // The metadata has the id of the deleted topic, which usually means that this broker is
+        // lagging. If that lasts for the whole request timeout, assume that the cluster was
+        // restored to its earlier data, and accept the id.
+        if (found.topicId === topic.formerId) {
+          outdatedSince ??= clock.monotonic()
+          if (clock.monotonic() - outdatedSince < requestTimeoutMs) {
+            this.forget(topic)
+            throw outdatedIdError(topic.name)
+          }
+        }
+        // Records are repartitioned only when none is in flight, which preserves the order for each
+        // key.
+        if (isRecreated(topic, found) && isInFlight(topic)) await backoff.wait()
+        else topic.found = found
+      } catch (error) {
+        if (isFinal(error)) {
+          this.#events.failed(topic, asError(error))
+          // The callbacks of the failed records may have sent new ones.
+          if (topic.unplaced.length === 0) break
+        } else {
+          this.#failing.add(topic)
+          this.#events.retrying(asError(error))
+          this.#client.rotateBroker()
+        }
+        await backoff.wait()
+      }
+    }
+    topic.isAsked = false
+    this.#failing.delete(topic)
+    if (topic.found === null || this.#isClosed) return
+    topic.foundAt = clock.monotonic()
+    this.#events.found(topic, topic.found)
+  }
+
+  /** Ends all lookups after their current attempt. */
+  close(): void {
+    this.#isClosed = true
+  }
+
+  #add(name: string): TopicState {
+    const unknown = { found: null, placedBy: null, formerId: null, foundAt: 0, isAsked: false }
+    const topic: TopicState = {
+      name,
+      ...unknown,
+      partitioner: this.#options.partitioner,
+      roundRobin: 0,
+      unplaced: [],
+      unplacedBytes: 0,
+      partitionQueues: new Map(),
+    }
+    this.#topics.set(name, topic)
+    return topic
+  }
+
+  /**
+   * Fetches a topic's metadata. A missing topic is created only if one of its pending records
+   * allows that.
+   */
+  async #findOrCreate(topic: TopicState): Promise<TopicMetadata> {
+    const { name } = topic
+    if (creatorsOf(topic).has(undefined)) return this.#client.availableTopic(name, true)
+    try {
+      return await this.#client.availableTopic(name)
+    } catch (error) {
+      if (!hasCode(error, errors.UNKNOWN_TOPIC_OR_PARTITION)) throw error
+    }
+    if (await mayBeCreated(topic)) return this.#client.availableTopic(name, true)
+    throw new KafkaError(
+      errors.TOPIC_AUTHORIZATION_FAILED,
+      `The producer is not allowed to create topic ${name}`,
+    )
+  }
+}
+
+/** Returns whether the queued records were partitioned for an earlier topic of the same name. */
+export function isRecreated({ placedBy }: TopicState, found: TopicMetadata): boolean {
+  if (placedBy === null) return false
+  // Before Apache Kafka 2.8 topics have no ids, so a recreated topic is detected by a lower
+  // partition count. If the id is unchanged, a lower count only means that this broker's metadata
+  // is stale.
+  if (found.topicId === ZERO_UUID) return found.partitions.length < placedBy.count
+  return found.topicId !== placedBy.topicId
+}
+
+function isInFlight({ partitionQueues }: TopicState): boolean {
+  return [...partitionQueues.values()].some(({ isSent }) => isSent)
+}
+
+function outdatedIdError(topic: string): KafkaError {
+  return new KafkaError(
+    errors.INCONSISTENT_TOPIC_ID,
+    `Topic ${topic} was deleted or recreated, but the broker's metadata still has the old topic ID`,
+  )
+}
+
+/**
+ * Returns whether a topic lookup has failed permanently, because the error is not retriable, the
+ * client is unusable or the topic is still missing.
+ */
+function isFinal(error: unknown): boolean {
+  if (!(error instanceof KafkaError)) return isClientUnusable(error)
+  return !error.isRetriable || error.errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION
+}
