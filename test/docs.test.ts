@@ -22,6 +22,11 @@ const RELEASED_PATHS = [
   'docs/mqtt.md',
 ]
 
+const GENERATED = /^docs\/(performance|reference\/(commands|compatibility|configuration))\.md$/
+const MAX_GUIDE_LINES = 300
+/** The limit for the manual, without its generated pages and the design decisions. */
+const MAX_WORDS = 65_000
+
 const files = listFiles()
 const read = (name: string) => readFileSync(path.join(root, name), 'utf8')
 const withoutCode = (text: string) => text.replaceAll(/^( *)(`{3,}).*?^\1\2$/gms, '')
@@ -87,4 +92,17 @@ test('the source names only current pages', () => {
 test('the index lists every page', () => {
   const listed = linksOf('docs/README.md')
   expect(pages.filter((name) => !listed.includes(name))).toEqual([])
+})
+
+test(`a guide has at most ${MAX_GUIDE_LINES} lines`, () => {
+  const guides = pages.filter((name) => /^docs\/(guides|add-ons)\//.test(name))
+  const linesOf = (name: string) => read(name).trimEnd().split('\n').length
+  expect(guides.filter((name) => linesOf(name) > MAX_GUIDE_LINES)).toEqual([])
+})
+
+test(`the manual has at most ${MAX_WORDS} words`, () => {
+  const words = files
+    .filter((name) => /^docs\/(?!decisions\/).*\.md$/.test(name) && !GENERATED.test(name))
+    .flatMap((name) => read(name).match(/\S+/g))
+  expect(words.length).toBeLessThanOrEqual(MAX_WORDS)
 })
