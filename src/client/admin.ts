@@ -2,6 +2,7 @@
 // calling coordinators, listing the groups and transactions of all brokers, and changing topics.
 // Errors for individual topics and groups are returned as Kafka error codes, and the caller turns
 // them into messages.
+import { Backoff } from '../../base/retry.ts'
 import { ZERO_UUID } from '../../base/uuid.ts'
 import { FindCoordinator } from '../../protocol/api/10-find-coordinator.ts'
 import { ListGroups } from '../../protocol/api/16-list-groups.ts'
@@ -16,7 +17,7 @@ import { errors } from '../../protocol/errors.ts'
 import type { ResponseOf } from '../../protocol/schema/message.ts'
 import { PeerError } from '../net/peer.ts'
 import type { Client } from './client.ts'
-import { ClientError, KafkaError } from './errors.ts'
+import { ClientError, hasCode, hasRetriableCode, KafkaError } from './errors.ts'
 
 /** FindCoordinator's key types. The key of share state is `group:topicId:partition`. */
 const KEY_TYPES = { group: 0, transaction: 1, share: 2 } as const
@@ -24,7 +25,6 @@ const KEY_TYPES = { group: 0, transaction: 1, share: 2 } as const
 const FIRST_BATCHED_VERSION = 4
 /** The first version of CreateTopics that accepts -1 for the broker's defaults. */
 const FIRST_WITH_DEFAULTS = 4
-const RETRY_MS = 100
 
 /** Errors that mean the coordinator has moved, is unavailable or is still loading its partition. */
 const COORDINATOR_ERRORS: ReadonlySet<number> = new Set([
@@ -86,7 +86,7 @@ export class Coordinator {
    * KafkaError, PeerError or ClientError.
    */
   find(): Promise<number> {
-    return this.#find(this.#deadline())
+    return this.#find(this.#backoff())
   }
 
   /** Clears the cached coordinator, so that the next request looks it up again. */
@@ -101,33 +101,30 @@ export class Coordinator {
    * for other error codes.
    */
   async ask<Reply>({ send, errorOf, retries = [] }: CoordinatorRequest<Reply>): Promise<Reply> {
-    const deadline = this.#deadline()
+    const backoff = this.#backoff()
     for (;;) {
-      const to = await this.#find(deadline)
+      const to = await this.#find(backoff)
       try {
         const reply = await send(to)
         const code = errorOf(reply) ?? errors.NONE
         if (COORDINATOR_ERRORS.has(code)) this.forget()
-        if (!(COORDINATOR_ERRORS.has(code) || retries.includes(code)) || this.#isPast(deadline))
-          return reply
+        const isRetriable = COORDINATOR_ERRORS.has(code) || retries.includes(code)
+        if (!isRetriable || !(await backoff.wait())) return reply
       } catch (error) {
         this.forget()
-        if (!this.#isRetriableFailure(error, 'coordinator') || this.#isPast(deadline)) throw error
+        if (!this.#isRetriableFailure(error, 'coordinator') || !(await backoff.wait())) throw error
       }
-      await this.#client.sleep(RETRY_MS)
     }
   }
 
-  async #find(deadline: number): Promise<number> {
+  async #find(backoff: Backoff): Promise<number> {
     for (;;) {
       try {
         return this.#nodeId ?? (this.#nodeId = await this.#lookUp())
       } catch (error) {
-        const isRetriable = error instanceof KafkaError && error.isRetriable
-        if (!(isRetriable || this.#isRetriableFailure(error, 'any')) || this.#isPast(deadline))
-          throw error
+        const isRetriable = hasRetriableCode(error) || this.#isRetriableFailure(error, 'any')
+        if (!isRetriable || !(await backoff.wait())) throw error
       }
-      await this.#client.sleep(RETRY_MS)
     }
   }
 
@@ -158,13 +155,9 @@ export class Coordinator {
     return isAbsent && this.#options.waitsForBrokers === true
   }
 
-  #deadline(): number {
+  #backoff(): Backoff {
     const { patienceMs = this.#client.requestTimeoutMs } = this.#options
-    return this.#client.clock.monotonic() + patienceMs
-  }
-
-  #isPast(deadline: number): boolean {
-    return this.#client.clock.monotonic() >= deadline
+    return new Backoff(this.#client.clock, { timeoutMs: patienceMs })
   }
 }
 
@@ -239,17 +232,15 @@ async function askAllNodes<Reply extends { readonly errorCode: number }>(
   what: string,
   send: (to: number) => Promise<Reply>,
 ): Promise<{ readonly node: number; readonly reply: Reply }[]> {
-  const deadline = client.clock.monotonic() + client.requestTimeoutMs
-  const ask = async (node: number): Promise<Reply | undefined> => {
+  const isRetriable = (error: unknown): boolean => hasCode(error, ...COORDINATOR_ERRORS)
+  const ask = (node: number): Promise<Reply | undefined> => {
     if (completeness === 'partial') return send(node).catch(() => undefined)
-    for (;;) {
+    const attempt = async (): Promise<Reply> => {
       const reply = await send(node)
-      if (reply.errorCode === errors.NONE) return reply
-      const isOver =
-        !COORDINATOR_ERRORS.has(reply.errorCode) || client.clock.monotonic() >= deadline
-      if (isOver) throw new KafkaError(reply.errorCode, what)
-      await client.sleep(RETRY_MS)
+      if (reply.errorCode !== errors.NONE) throw new KafkaError(reply.errorCode, what)
+      return reply
     }
+    return client.retry(attempt, { isRetriable })
   }
   const { brokers } = await client.metadata([])
   const replies = await Promise.all(brokers.map(({ nodeId }) => ask(nodeId)))

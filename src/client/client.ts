@@ -74,7 +74,6 @@ interface ClusterCache {
 
 /** The maximum response size. It leaves room for fetch.max.bytes plus protocol overhead. */
 const MAX_REPLY_BYTES = 256 * 1024 * 1024
-const RETRY_MS = 50
 /** The DescribeCluster endpoint type that selects controllers. */
 const CONTROLLERS = 2
 
@@ -339,7 +338,7 @@ export class Client {
   ): Promise<TopicMetadata> {
     const known = this.#cache.topics.get(name)
     if (known !== undefined) return known
-    const deadline = this.clock.monotonic() + this.requestTimeoutMs
+    const backoff = new Backoff(this.clock, { timeoutMs: this.requestTimeoutMs })
     for (;;) {
       const reply = await this.metadata([name], allowAutoTopicCreation)
       const found = reply.topics.find((topic) => topic.name === name)
@@ -348,8 +347,7 @@ export class Client {
       this.forget(name)
       const error = new KafkaError(code, `topic ${name}`)
       const isFatal = !error.isRetriable || (isUnknown(code) && !allowAutoTopicCreation)
-      if (isFatal || this.clock.monotonic() > deadline) throw error
-      await this.sleep(RETRY_MS)
+      if (isFatal || !(await backoff.wait())) throw error
     }
   }
 

@@ -2,6 +2,7 @@
 // assignment, and a member must release partitions before other members receive them. As with the
 // classic protocol, the caller must send heartbeats on time and call `join` again when a heartbeat
 // returns false.
+import { Backoff } from '../../base/retry.ts'
 import { ConsumerGroupHeartbeat } from '../../protocol/api/68-consumer-group-heartbeat.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { ResponseOf } from '../../protocol/schema/message.ts'
@@ -13,7 +14,6 @@ import type { ConsumerGroupMetadata } from './group-offsets.ts'
 import { isMembershipLost, JOINING, LEAVING, LEAVING_TEMPORARILY } from './member-epochs.ts'
 
 const REBALANCE_TIMEOUT_MS = 300_000
-const RETRY_MS = 100
 
 export interface ConsumerProtocolOptions {
   /** A UUID that the member generates once and keeps for its lifetime. */
@@ -140,11 +140,9 @@ export class ConsumerProtocolMember {
    * Rejects with the last retriable error after the request timeout.
    */
   async #sendHeartbeat(): Promise<void> {
-    const { clock, requestTimeoutMs } = this.#client
-    const deadline = clock.monotonic() + requestTimeoutMs
+    const backoff = new Backoff(this.#client.clock, { timeoutMs: this.#client.requestTimeoutMs })
     for (let error = await this.#ask(); error !== null; error = await this.#ask()) {
-      if (clock.monotonic() >= deadline) throw error
-      await this.#client.sleep(RETRY_MS)
+      if (!(await backoff.wait())) throw error
     }
   }
 

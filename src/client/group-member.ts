@@ -2,6 +2,7 @@
 // partitions if it is the leader, and leaves. The caller must send heartbeats on time and call
 // `join` again when a heartbeat returns false. Samsa's tools use this protocol by default, because
 // brokers before Apache Kafka 4.0 support no other.
+import { Backoff } from '../../base/retry.ts'
 import { JoinGroup } from '../../protocol/api/11-join-group.ts'
 import { Heartbeat } from '../../protocol/api/12-heartbeat.ts'
 import { LeaveGroup } from '../../protocol/api/13-leave-group.ts'
@@ -30,7 +31,6 @@ const REBALANCE_TIMEOUT_MS = 300_000
  * rebalance timeout.
  */
 const JOIN_LAPSE_MS = 5000
-const RETRY_MS = 100
 /** The first version of LeaveGroup that accepts a list of members. */
 const FIRST_MANY_MEMBERS = 3
 
@@ -109,18 +109,16 @@ export class GroupMember {
    */
   async join(): Promise<Assignment> {
     const { clock, requestTimeoutMs } = this.#client
-    let deadline: number | undefined
-    for (;;) {
+    let backoff: Backoff | undefined
+    do {
       const joined = await this.#sendJoin()
       const assignment = joined === undefined ? undefined : await this.#sync(joined)
       if (assignment !== undefined) return assignment
-      deadline ??= clock.monotonic() + requestTimeoutMs
-      if (clock.monotonic() >= deadline) {
-        const what = `Failed to join group ${this.#groupId} (last error: ${errorName(this.#lastErrorCode)})`
-        throw new KafkaError(errors.REQUEST_TIMED_OUT, what)
-      }
-      await this.#client.sleep(RETRY_MS)
-    }
+      // The timeout starts after the first attempt, which can take a whole rebalance timeout.
+      backoff ??= new Backoff(clock, { timeoutMs: requestTimeoutMs })
+    } while (await backoff.wait())
+    const what = `Failed to join group ${this.#groupId} (last error: ${errorName(this.#lastErrorCode)})`
+    throw new KafkaError(errors.REQUEST_TIMED_OUT, what)
   }
 
   async #sendJoin(): Promise<ResponseOf<typeof JoinGroup> | undefined> {

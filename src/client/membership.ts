@@ -1,9 +1,9 @@
 // Manages a consumer's group membership for every group protocol. It sends heartbeats, watches for
 // topic changes and rejoins after the consumer has released its partitions. It runs in the
 // background on its own connections, and does not deal with records or offsets.
+import type { Backoff } from '../../base/retry.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { Assignment, Assignor } from './assignor.ts'
-import { Backoff } from './backoff.ts'
 import { Notifier } from './notifier.ts'
 import type { Client } from './client.ts'
 import { ConsumerProtocolMember } from './consumer-protocol-member.ts'
@@ -143,7 +143,7 @@ export class Membership {
     this.#topics = subscription.topics
     this.#changed = subscription.changed
     this.#notifier = new Notifier(client.clock)
-    this.#backoff = new Backoff(client, trouble)
+    this.#backoff = client.backoff(trouble)
     const timed = { ...protocol, rebalanceTimeoutMs, topics: [] }
     this.#member =
       timed.name === 'classic'

@@ -2,6 +2,7 @@
 // a task before another member receives it. Each task is reported to the caller as partitions: the
 // task's partition number in each of its source topics. The caller must send heartbeats on time and
 // call `join` again when a heartbeat returns false.
+import { Backoff } from '../../base/retry.ts'
 import { StreamsGroupHeartbeat } from '../../protocol/api/88-streams-group-heartbeat.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../../protocol/schema/message.ts'
@@ -46,7 +47,6 @@ type Tasks = Readonly<Record<'activeTasks' | 'standbyTasks' | 'warmupTasks', Tas
 
 const NONE: Tasks = { activeTasks: [], standbyTasks: [], warmupTasks: [] }
 const REBALANCE_TIMEOUT_MS = 300_000
-const RETRY_MS = 100
 const MISSING_INTERNAL_TOPICS = 3
 const ASSIGNMENT_DELAYED = 5
 /** Temporary statuses that mean the first assignment is not ready yet. */
@@ -97,6 +97,7 @@ export class StreamsGroupMember {
    * PeerError or ClientError.
    */
   async join(keeps: Assignment): Promise<Assignment> {
+    const backoff = new Backoff(this.#client.clock, { maxMs: 100 })
     for (;;) {
       const kept = this.kept()
       const isGivenUp = [...keeps].every(([topic, partitions]) =>
@@ -110,7 +111,7 @@ export class StreamsGroupMember {
       if (!this.#isCurrent()) continue
       const isEarly = this.#status.some(({ statusCode }) => TRANSIENT_STATUSES.includes(statusCode))
       if (!isEarly || this.#owned.activeTasks.length > 0) break
-      await this.#client.sleep(RETRY_MS)
+      await backoff.wait()
     }
     const { activeTasks, standbyTasks, warmupTasks } = this.#owned
     const tasks = listOf(activeTasks)
