@@ -37,6 +37,8 @@ export interface FakePartition {
   leader: number
   readonly batches: Buffer[]
   end: number
+  /** The error code with which the leader responds to Fetch requests. */
+  fetchErrorCode?: number
 }
 
 export class FakeCluster {
@@ -246,7 +248,7 @@ export class FakeCluster {
             const from = partition.batches.filter((b) => new BatchView(b).nextOffset > fetchOffset)
             return {
               partitionIndex,
-              errorCode: isLed ? 0 : errors.NOT_LEADER_OR_FOLLOWER,
+              errorCode: isLed ? (partition.fetchErrorCode ?? 0) : errors.NOT_LEADER_OR_FOLLOWER,
               highWatermark: partition.end,
               abortedTransactions: null,
               // The last batch is truncated, as it may be in a response from Kafka.

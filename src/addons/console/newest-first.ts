@@ -1,6 +1,7 @@
 // Reads offset ranges of a topic as raw batches, starting with the newest part of each partition.
 // Fetch only reads forward, so the reader moves backward in steps and reads forward within each
 // step. It prefetches the next chunk while the caller processes the current one.
+import { Backoff } from '../../../base/retry.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { BatchView, nextBatch } from '../../../protocol/records/index.ts'
 import {
@@ -54,6 +55,8 @@ interface PartitionScan {
    * step covers.
    */
   bytesPerOffset: number
+  /** Set while fetches from the partition are failing. */
+  backoff?: Backoff | undefined
 }
 
 const STEP_BYTES = 32 * 1024 * 1024
@@ -62,7 +65,6 @@ const MIN_PIECE_BYTES = 64 * 1024
 /** The initial estimate of bytes per offset. */
 const FIRST_GUESS = 1024
 const MAX_GROWTH = 8
-const RETRY_MS = 100
 
 /** A step size that reads each partition in a single pass, oldest record first. */
 export const IN_ONE_STEP = Infinity
@@ -140,6 +142,7 @@ async function fetchNext(
  * any.
  */
 function advance(scan: PartitionScan, answer: FetchedBatches): BatchChunk | undefined {
+  scan.backoff = undefined
   const step = scan.step!
   const { bytes, aborted, highWatermark, lastStableOffset } = answer
   const { partition } = scan
@@ -185,7 +188,7 @@ function finish(scan: PartitionScan, { from, to, bytes }: Step): void {
 
 /**
  * Recovers from a fetch error, such as a leader change or retention deleting unread records.
- * Rejects with KafkaError if the error is not retriable.
+ * Rejects with KafkaError if the error is not retriable or lasts for the request timeout.
  */
 async function recover(
   client: Client,
@@ -205,7 +208,7 @@ async function recover(
     }
   }
   const error = new KafkaError(errorCode, `fetch ${topic}-${partition}`)
-  if (!error.isRetriable) throw error
+  scan.backoff ??= new Backoff(client.clock, { timeoutMs: client.requestTimeoutMs })
+  if (!error.isRetriable || !(await scan.backoff.wait())) throw error
   client.forget(topic)
-  await client.sleep(RETRY_MS)
 }
