@@ -1,6 +1,7 @@
 // Lists, describes and changes topics. Offsets, sizes and policies are requested separately from
 // names, so that a list of 10,000 topics appears immediately.
 import { maxOf } from '../../../base/arrays.ts'
+import { Backoff } from '../../../base/retry.ts'
 import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
 import { DescribeLogDirs } from '../../../protocol/api/35-describe-log-dirs.ts'
@@ -197,21 +198,20 @@ export async function addPartitions(
   await waitForLeaders(client, name, partitions)
 }
 
-const POLL_INTERVAL_MS = 50
-const MAX_POLLS = 100
+const LEADER_WAIT_MS = 5000
 
 /**
  * Waits a limited time until the new partitions have leaders. Brokers learn of them shortly after
  * the controller creates them.
  */
 async function waitForLeaders(client: Client, name: string, minPartitions: number): Promise<void> {
-  for (let polls = 0; polls < MAX_POLLS; polls++) {
+  const backoff = new Backoff(client.clock, { timeoutMs: LEADER_WAIT_MS })
+  do {
     const { topics } = await client.metadata([name])
     const partitions = topics[0]?.partitions ?? []
     if (partitions.length >= minPartitions && partitions.every(({ leaderId }) => leaderId >= 0))
       return
-    await client.sleep(POLL_INTERVAL_MS)
-  }
+  } while (await backoff.wait())
 }
 
 export async function deleteTopic(

@@ -1,5 +1,6 @@
 // The lab's admin client for topics, partitions, configuration and offsets. It retries while the
 // cluster is unavailable, and returns an error message if a request is rejected.
+import { retry } from '../../../base/retry.ts'
 import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
 import { CreatePartitions } from '../../../protocol/api/37-create-partitions.ts'
 import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
@@ -14,7 +15,6 @@ import type { TopicSetup } from './events.ts'
 import { phrase } from './language.ts'
 
 const TIMEOUT_MS = 4000
-const RETRY_MS = 200
 /** Kafka's resource types for configuration requests. */
 const OF_TOPIC = 2
 const OF_BROKERS = 4
@@ -118,17 +118,14 @@ export class TopicAdmin {
    * message. On a retry, the error code `done` counts as success, because it means that an earlier
    * attempt succeeded.
    */
-  async #retry(done: number, ask: () => Promise<Answer>): Promise<string | null> {
-    for (let isRepeated = false; ; isRepeated = true) {
-      const answer = await ask().catch(() => undefined)
-      if (answer !== undefined) {
-        const { errorCode, errorMessage } = answer
-        if (errorCode === errors.NONE || (isRepeated && errorCode === done)) return null
-        const isRetriable = new KafkaError(errorCode, '').isRetriable
-        const isMissing = errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION
-        if (!isRetriable || isMissing) return errorMessage ?? errorName(errorCode)
-      }
-      await this.#client.sleep(RETRY_MS)
+  #retry(done: number, ask: () => Promise<Answer>): Promise<string | null> {
+    const attempt = async (failures: number): Promise<string | null> => {
+      const { errorCode, errorMessage } = await ask()
+      if (errorCode === errors.NONE || (failures > 0 && errorCode === done)) return null
+      const error = new KafkaError(errorCode, '')
+      if (error.isRetriable && errorCode !== errors.UNKNOWN_TOPIC_OR_PARTITION) throw error
+      return errorMessage ?? errorName(errorCode)
     }
+    return retry(this.#client.clock, attempt, { maxMs: 200 })
   }
 }

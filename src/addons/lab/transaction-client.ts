@@ -1,5 +1,6 @@
 // A transactional producer that the user controls step by step: begin, write, commit or abort. It
 // retries each request until it succeeds or fails with a non-retriable error.
+import { retry } from '../../../base/retry.ts'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
 import { InitProducerId } from '../../../protocol/api/22-init-producer-id.ts'
@@ -14,7 +15,6 @@ import { partitionOfKey } from '../../client/partitioner.ts'
 /** The longest timeout that brokers allow by default, so the learner has time to read. */
 const TIMEOUT_MS = 900_000
 const REQUEST_MS = 3000
-const RETRY_MS = 200
 const TRANSACTION = 1
 
 export interface Written {
@@ -136,17 +136,16 @@ export class TransactionClient {
 
   /** Retries an operation. Throws if the error is not retriable or the client is closed. */
   async #repeat<Result>(run: () => Promise<Result>): Promise<Result> {
-    for (;;) {
-      try {
-        return await run()
-      } catch (error) {
-        const isClosed = error instanceof ClientError && error.code === 'CLOSED'
-        if (isClosed || (error instanceof KafkaError && !error.isRetriable)) {
-          this.#hasFailed = true
-          throw error
-        }
-        await this.#client.sleep(RETRY_MS)
-      }
+    try {
+      return await retry(this.#client.clock, run, { isRetriable, maxMs: 200 })
+    } catch (error) {
+      this.#hasFailed = true
+      throw error
     }
   }
+}
+
+function isRetriable(error: unknown): boolean {
+  if (error instanceof ClientError) return error.code !== 'CLOSED'
+  return !(error instanceof KafkaError) || error.isRetriable
 }

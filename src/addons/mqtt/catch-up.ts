@@ -4,9 +4,7 @@
 // for more than one sweep.
 import { errors } from '../../../protocol/errors.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
-import { Backoff } from '../../client/backoff.ts'
 import { byLeader } from '../../client/consume.ts'
-import { asError } from '../../client/errors.ts'
 import { CompletedFetch } from '../../client/completed-fetch.ts'
 import { NO_EPOCH } from '../../client/group-offsets.ts'
 import type { Client, ConsumedRecord } from '../../client/index.ts'
@@ -33,7 +31,6 @@ const FETCH_BYTES = 256 * 1024
 const LIMITS = { maxWaitMs: 0, maxBytes: FETCH_BYTES, partitionMaxBytes: FETCH_BYTES }
 /** The limit on the decompressed size of the records taken from one fetch. */
 const DECODED_BYTES = 4 * 1024 * 1024
-const RETRY_MS = 100
 
 export class CatchUp {
   readonly #options: CatchUpOptions
@@ -65,23 +62,23 @@ export class CatchUp {
   async #sweep(source: FeedPartition, lagging: Set<Subscriber>): Promise<void> {
     const { client } = this.#options
     this.#sweeps.set(source, lagging)
-    const backoff = new Backoff(client, this.#options.trouble)
+    const backoff = client.backoff(this.#options.trouble)
     await client.pause()
     for (let reached = 0; !this.#isClosed;) {
       const offsets = [...unreadOffsets(source, lagging).values()]
       if (offsets.length === 0) break
       const ahead = offsets.filter((offset) => offset >= reached)
       const from = (ahead.length > 0 ? ahead : offsets).reduce((a, b) => Math.min(a, b))
-      let delayMs = RETRY_MS
+      let failure: unknown
       const range = await this.#read(source, from).catch((error: unknown) => {
-        delayMs = backoff.failed(asError(error))
+        failure = error
         return null
       })
       if (range === null) {
         // Refreshing the metadata and retrying recovers from both a lost connection and a leader
         // change.
         client.forget(source.topic)
-        await client.sleep(delayMs)
+        await backoff.wait(failure)
       } else {
         backoff.succeeded()
         this.#deliver(source, range, unreadOffsets(source, lagging))

@@ -1,10 +1,9 @@
 // Creates and reads the compacted topics in which the MQTT port stores its state.
+import { Backoff } from '../../../base/retry.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { Codecs, type DecodedRecord } from '../../../protocol/records/index.ts'
 import { createTopics } from '../../client/admin.ts'
 import { type Client, consume, KafkaError } from '../../client/index.ts'
-
-const RETRY_MS = 200
 
 /**
  * Creates a compacted topic with one partition. Returns false if it already exists.
@@ -35,13 +34,11 @@ export async function createCompacted(
  * PeerError or ClientError.
  */
 export async function untilKnown(client: Client, name: string): Promise<void> {
-  const { clock } = client
-  const deadline = clock.monotonic() + client.requestTimeoutMs
-  while (clock.monotonic() < deadline) {
+  const backoff = new Backoff(client.clock, { timeoutMs: client.requestTimeoutMs })
+  do {
     const { topics } = await client.metadata([name])
     if (topics[0]!.errorCode !== errors.UNKNOWN_TOPIC_OR_PARTITION) return
-    await client.sleep(RETRY_MS)
-  }
+  } while (await backoff.wait())
 }
 
 /**
@@ -53,20 +50,14 @@ export async function readCompacted(
   name: string,
   take: (record: DecodedRecord) => void,
 ): Promise<void> {
-  const { clock } = client
-  // Retry for a while: in a cluster, the topic may have just been created or its leader may still
-  // be starting.
-  const deadline = clock.monotonic() + client.requestTimeoutMs
-  for (;;) {
-    try {
-      for await (const records of consume(client, name, { codecs: new Codecs() })) {
-        for (const record of records) take(record)
-      }
-      return
-    } catch (error) {
-      const isFinal = error instanceof KafkaError && !error.isRetriable
-      if (isFinal || clock.monotonic() > deadline) throw error
-      await client.sleep(RETRY_MS)
+  const read = async (): Promise<void> => {
+    for await (const records of consume(client, name, { codecs: new Codecs() })) {
+      for (const record of records) take(record)
     }
   }
+  // Retry for a while: in a cluster, the topic may have just been created or its leader may still
+  // be starting.
+  await client.retry(read, {
+    isRetriable: (error) => !(error instanceof KafkaError) || error.isRetriable,
+  })
 }

@@ -3,10 +3,9 @@
 // partition.
 import { pushAll, replaceRange } from '../../../base/arrays.ts'
 import type { Alarm, Clock } from '../../../base/clock.ts'
+import type { Backoff } from '../../../base/retry.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { Codecs, type DecodedRecord } from '../../../protocol/records/index.ts'
-import { Backoff } from '../../client/backoff.ts'
-import { asError } from '../../client/errors.ts'
 import { type Client, TopicFollower, LAST_STABLE, listOffsets } from '../../client/index.ts'
 import type { TopicMetadata, TopicPartition } from '../../client/index.ts'
 import { headersOf, propertiesOf } from './headers.ts'
@@ -79,7 +78,7 @@ export class Feed {
   constructor(options: FeedOptions) {
     this.#options = options
     this.#retainedTopics = options.topicMapper.retainedTopics()
-    this.#backoff = new Backoff(options.asking, options.trouble)
+    this.#backoff = options.asking.backoff(options.trouble)
     this.#follower = new TopicFollower({
       client: options.reading,
       asking: options.asking,
@@ -193,7 +192,7 @@ export class Feed {
       return true
     }
     const reply = await asking.metadata(null).catch((error: unknown) => {
-      if (!this.#isClosed) this.#backoff.failed(asError(error))
+      if (!this.#isClosed) this.#backoff.failed(error)
       return null
     })
     if (reply !== null) await this.#followWanted(reply.topics)
@@ -222,10 +221,10 @@ export class Feed {
     this.#restoredFilters = []
     const results = await Promise.allSettled(wanted.map((topic) => this.#follow(topic)))
     const failure = results.find((result) => result.status === 'rejected')
-    if (failure === undefined) return this.#backoff.succeeded()
+    if (failure === undefined) return void this.#backoff.succeeded()
     // Keep the new filters so that the next refresh retries them.
     replaceRange(this.#newFilters, 0, 0, newFilters)
-    if (!this.#isClosed) this.#backoff.failed(asError(failure.reason))
+    if (!this.#isClosed) this.#backoff.failed(failure.reason)
   }
 
   /**

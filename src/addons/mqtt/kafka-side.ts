@@ -1,7 +1,7 @@
 // The Kafka side that the bridge and the MQTT port have in common: the client, the producer, the
 // forwarder and the periodic traffic log.
-import { isError } from '../../../base/built-in-types.ts'
 import type { Alarm, Clock } from '../../../base/clock.ts'
+import { retry } from '../../../base/retry.ts'
 import { Client, Producer } from '../../client/index.ts'
 import type { Address, Network } from '../../net/network.ts'
 import { PeerLog } from '../../net/peer-log.ts'
@@ -36,7 +36,6 @@ export interface KafkaSideOptions {
 }
 
 const REPORT_MS = 10_000
-const RETRY_MS = 1000
 
 export class KafkaSide {
   readonly client: Client
@@ -47,7 +46,7 @@ export class KafkaSide {
   #reportedSent = 0
   #alarm: Alarm | null = null
   #isTroubled = false
-  #isClosed = false
+  readonly #closing = new AbortController()
 
   constructor(options: KafkaSideOptions) {
     this.#options = options
@@ -85,22 +84,19 @@ export class KafkaSide {
    * rejects.
    */
   async reachable(): Promise<boolean> {
-    while (!this.#isClosed) {
-      try {
-        await this.client.bootstrap()
-        this.#troubled(null)
-        return true
-      } catch (error) {
-        if (this.#isClosed) break
-        this.#troubled(isError(error) ? error : new Error(String(error)))
-        await this.client.sleep(RETRY_MS)
-      }
+    const { signal } = this.#closing
+    const onRetry = (error: Error): void => this.#troubled(error)
+    try {
+      await retry(this.client.clock, () => this.client.bootstrap(), { signal, onRetry })
+    } catch {
+      return false
     }
-    return false
+    this.#troubled(null)
+    return true
   }
 
   async close(): Promise<void> {
-    this.#isClosed = true
+    this.#closing.abort()
     this.#alarm?.cancel()
     this.producer.close()
     await this.client.close()

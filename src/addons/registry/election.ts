@@ -2,6 +2,7 @@
 // with Confluent's "sr" protocol, so Samsa and Confluent instances can be mixed. The eligible
 // member with the smallest URL leads. Membership is static, so a restarted member does not wait for
 // its old session to expire.
+import { Backoff } from '../../../base/retry.ts'
 import { JoinGroup } from '../../../protocol/api/11-join-group.ts'
 import { Heartbeat } from '../../../protocol/api/12-heartbeat.ts'
 import { LeaveGroup } from '../../../protocol/api/13-leave-group.ts'
@@ -38,7 +39,6 @@ export interface Term {
 const SESSION_MS = 10_000
 const HEARTBEAT_MS = 1000
 const REBALANCE_MS = 15_000
-const RETRY_MS = 200
 const LEAVE_MS = 1000
 const DUPLICATE_URLS = 1
 
@@ -118,12 +118,14 @@ export class Election {
 
   async #run(): Promise<void> {
     const { log, groupId } = this.#options
+    const backoff = new Backoff(this.#client.clock, { maxMs: 200 })
     let generationId: number | undefined
     while (this.#state === 'running') {
       try {
         this.#coordinator ??= await coordinatorOf(this.#client, groupId)
         generationId ??= await this.#join(this.#coordinator)
         await this.#heartbeat(this.#coordinator, generationId)
+        backoff.succeeded()
         await this.#pause(HEARTBEAT_MS)
       } catch (error) {
         const { errorCode, code } = error as Partial<KafkaError>
@@ -140,7 +142,7 @@ export class Election {
           log.error('Schema registry leader election failed', { why })
         this.#problem = why
         this.#coordinator = undefined
-        await this.#pause(isRetriable ? RETRY_MS : HEARTBEAT_MS)
+        await this.#pause(isRetriable ? backoff.failed() : HEARTBEAT_MS)
       }
     }
   }

@@ -1,6 +1,7 @@
 // Stores the registry's state in a Kafka topic. The elected leader writes to the topic, and the
 // other registries forward changes to it. A registry reads a change back from the topic before it
 // responds.
+import { Backoff } from '../../../base/retry.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { ClientOptions } from '../../client/client.ts'
 import { isRetriableError, type KafkaError } from '../../client/errors.ts'
@@ -39,7 +40,8 @@ const REQUEST_TIMEOUT_MS = 20_000
  * How long to wait for new records in the schemas topic before responding from the current state.
  */
 const CATCH_UP_MS = 1000
-const RETRY_MS = 250
+/** The last attempt of a change starts this long before its deadline. */
+const LAST_ATTEMPT_MS = 250
 /** The header that marks a forwarded request. Confluent's registry sets it too. */
 const FORWARDED = 'x-forward'
 const NEVER_SENT = ['ECONNREFUSED', 'EHOSTUNREACH', 'ENETUNREACH', 'ENOTFOUND', 'EAI_AGAIN']
@@ -54,6 +56,7 @@ export class KafkaStore implements Store {
   readonly #lateWrites: LateWrites
   readonly #queue = new SerialQueue('pending changes')
   readonly #conditions: Conditions
+  readonly #closing = new AbortController()
   #state: 'loading' | 'serving' | 'closed' = 'loading'
   /** The error of the last failed attempt to load the topic. */
   #failure: { readonly error: RestError; readonly isRetriable: boolean } | undefined
@@ -104,6 +107,11 @@ export class KafkaStore implements Store {
   ): Promise<RestReply> {
     const deadline = this.#after(REQUEST_TIMEOUT_MS)
     const isForwarded = request.headers[FORWARDED] === 'true'
+    const backoff = new Backoff(this.#options.client.clock, {
+      timeoutMs: REQUEST_TIMEOUT_MS - LAST_ATTEMPT_MS,
+      maxMs: 250,
+      signal: this.#closing.signal,
+    })
     let outage: RestError | undefined
     for (;;) {
       const term = await this.#election
@@ -111,8 +119,8 @@ export class KafkaStore implements Store {
         // The election also fails when Kafka is unavailable, so report the original error.
         .catch((error: RestError) => Promise.reject(outage ?? error))
       const outcome = term.isOwn
-        ? await this.#enqueueWrite(term, decide, deadline)
-        : await this.#forward(term, request, deadline)
+        ? await this.#enqueueWrite(term, decide, deadline, backoff)
+        : await this.#forward(term, request, backoff)
       if (outcome instanceof RestError) outage = outcome
       else if (outcome !== undefined) return outcome
     }
@@ -124,6 +132,7 @@ export class KafkaStore implements Store {
 
   async close(): Promise<void> {
     this.#state = 'closed'
+    this.#closing.abort()
     this.#conditions.changed()
     await this.#topic.close()
     await this.#election.close()
@@ -173,6 +182,7 @@ export class KafkaStore implements Store {
   }
 
   async #load(): Promise<void> {
+    const backoff = new Backoff(this.#options.client.clock, { signal: this.#closing.signal })
     while (this.#state === 'loading') {
       try {
         this.#clusterId = await this.#topic.clusterId()
@@ -186,7 +196,7 @@ export class KafkaStore implements Store {
         }
         this.#failure = { error: failure, isRetriable: isRetriableError(error) }
         this.#conditions.changed()
-        await this.#pause(4 * RETRY_MS)
+        await backoff.wait()
       }
     }
     this.#conditions.changed()
@@ -212,6 +222,7 @@ export class KafkaStore implements Store {
     term: Term,
     decide: () => Decision | Promise<Decision>,
     deadline: number,
+    backoff: Backoff,
   ): Promise<RestReply | RestError | undefined> {
     let isDecided = false
     const decideOnce = (): Decision | Promise<Decision> => {
@@ -223,9 +234,8 @@ export class KafkaStore implements Store {
     } catch (error) {
       // Do not retry once `decide` has been called, because the records of its change may already
       // have reached the topic.
-      const mayRetry = !isDecided && this.#state !== 'closed' && this.#after(RETRY_MS) < deadline
-      if (!mayRetry || !isRetriableError((error as Error).cause)) throw error
-      await this.#pause(RETRY_MS)
+      const mayRetry = !isDecided && isRetriableError((error as Error).cause)
+      if (!mayRetry || !(await backoff.wait())) throw error
       return toRestError(error)
     }
   }
@@ -280,7 +290,7 @@ export class KafkaStore implements Store {
   async #forward(
     { leader }: Term,
     { method, target, headers, body }: RestRequest,
-    deadline: number,
+    backoff: Backoff,
   ): Promise<RestReply | undefined> {
     const { network, client, tls, identity } = this.#options
     const { authorization } = headers
@@ -314,12 +324,9 @@ export class KafkaStore implements Store {
       return { status, body: text }
     } catch (error) {
       const isUnsent = NEVER_SENT.includes((error as { readonly code?: string }).code ?? '')
-      if (!isUnsent || this.#after(RETRY_MS) >= deadline) {
-        const why = `${urlOf(leader)} did not respond: ${messageOf(error)}`
-        throw restError('forwardingFailed', `The leader registry at ${why}.`)
-      }
-      await this.#pause(RETRY_MS)
-      return undefined
+      if (isUnsent && (await backoff.wait())) return undefined
+      const why = `${urlOf(leader)} did not respond: ${messageOf(error)}`
+      throw restError('forwardingFailed', `The leader registry at ${why}.`)
     }
   }
 
@@ -340,10 +347,6 @@ export class KafkaStore implements Store {
     )
     await this.#conditions.until(() => hasCaughtUp !== undefined, deadline)
     return hasCaughtUp === true
-  }
-
-  #pause(ms: number): Promise<boolean> {
-    return this.#conditions.until(() => this.#state === 'closed', this.#after(ms))
   }
 
   #after(ms: number): number {

@@ -1,14 +1,14 @@
 // Reads the `_schemas` topic into the catalog continuously and appends to it. The topic is created
 // on the first write, by which time all brokers should have started. The caller decides which
 // registry may write.
+import { Backoff } from '../../../base/retry.ts'
 import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { Codecs, type DecodedRecord } from '../../../protocol/records/index.ts'
 import { createTopics } from '../../client/admin.ts'
-import { Backoff } from '../../client/backoff.ts'
 import { Client, type ClientOptions, type TopicMetadata } from '../../client/client.ts'
 import { decodedParts, EARLIEST, LATEST, listOffsets } from '../../client/consume.ts'
-import { asError, KafkaError } from '../../client/errors.ts'
+import { KafkaError } from '../../client/errors.ts'
 import { fetchBatches } from '../../client/fetch-batches.ts'
 import { produce } from '../../client/produce.ts'
 import type { Logger } from '../../../base/logger.ts'
@@ -27,12 +27,6 @@ export interface TopicOptions {
 /** The catalog operations that the reader applies records to. */
 type Target = Pick<Catalog, 'apply' | 'forget'>
 
-const RETRY_MS = 100
-/**
- * The maximum retry delay while the topic is missing or the cluster is unavailable. A request
- * interrupts the delay.
- */
-const LONGEST_RETRY_MS = 2000
 const MIB = 1024 * 1024
 const LIMITS = { maxWaitMs: 5000, maxBytes: MIB, partitionMaxBytes: MIB, committed: false }
 /** The number of records to apply before yielding to the event loop. */
@@ -93,10 +87,11 @@ export class SchemasTopic {
       log.info('Created the schemas topic', { topic: name, replicationFactor })
     else if (errorCode !== errors.TOPIC_ALREADY_EXISTS)
       throw new KafkaError(errorCode, `create ${name}`)
+    const { clock } = this.#client
+    const backoff = new Backoff(clock, { timeoutMs: deadline - clock.monotonic() })
     while ((await this.#found(this.#client)) === undefined) {
-      if (this.#client.clock.monotonic() > deadline)
+      if (!(await backoff.wait()))
         throw restError('timedOut', `Timed out waiting for the topic ${name} to be created.`)
-      await this.#client.sleep(RETRY_MS)
     }
     return true
   }
@@ -179,15 +174,14 @@ export class SchemasTopic {
   async #follow(): Promise<void> {
     const { clock } = this.#reader
     const { log, topic } = this.#options
-    // The backoff is used only for logging. The loop has its own delays, which a request can
-    // interrupt.
-    const backoff = new Backoff(this.#reader, (error) => {
+    const outage = this.#reader.backoff((error) => {
       log.warn('The schema registry cannot read from its schemas topic, retrying', {
         topic,
         why: messageOf(error),
       })
     })
-    let retryMs = RETRY_MS
+    // A request interrupts and resets these delays, but does not end an outage.
+    const delays = new Backoff(clock, { initialMs: 100, maxMs: 2000 })
     while (!this.#isClosed) {
       const wakeups = this.#wakeups
       try {
@@ -196,19 +190,19 @@ export class SchemasTopic {
         const found = await this.#found(this.#reader)
         if (found !== undefined) {
           while (await this.#read(found)) {
-            retryMs = RETRY_MS
-            backoff.succeeded()
+            delays.succeeded()
+            outage.succeeded()
           }
         }
       } catch (error) {
         this.#problem = messageOf(error).replace(/\.$/, '')
         // Failures at startup are not logged here, because the store logs them.
         const isRunning = this.#checkedId !== undefined && !this.#isClosed
-        if (isRunning) backoff.failed(asError(error))
+        if (isRunning) outage.failed(error)
       }
       const isWanted = (): boolean => this.#isClosed || this.#wakeups !== wakeups
-      await this.#conditions.until(isWanted, clock.monotonic() + retryMs)
-      retryMs = this.#wakeups === wakeups ? Math.min(2 * retryMs, LONGEST_RETRY_MS) : RETRY_MS
+      await this.#conditions.until(isWanted, clock.monotonic() + delays.failed())
+      if (this.#wakeups !== wakeups) delays.succeeded()
     }
   }
 

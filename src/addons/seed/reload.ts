@@ -1,4 +1,5 @@
 // Replaces the existing topics of a seed.
+import { Backoff } from '../../../base/retry.ts'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { OPERATIONS } from '../../../protocol/acls.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
@@ -12,7 +13,6 @@ import { type CreateOptions, createTopic } from './topics.ts'
 
 /** A running client can create a deleted topic again, with the broker's defaults. */
 const MAX_ATTEMPTS = 5
-const POLL_MS = 50
 const CHECK_SUFFIX = '-reload-check'
 const MAX_NAME_LENGTH = 249
 /** An ACL or a naming policy may allow only a topic's real name. */
@@ -104,7 +104,7 @@ export async function waitForTopics(
   names: readonly string[],
   deletedIds: ReadonlySet<string>,
 ): Promise<void> {
-  const deadline = client.clock.monotonic() + client.requestTimeoutMs
+  const backoff = new Backoff(client.clock, { timeoutMs: client.requestTimeoutMs, initialMs: 50 })
   const isCurrent = async (to: number): Promise<boolean> => {
     try {
       const draft = { topics: null, allowAutoTopicCreation: false }
@@ -119,8 +119,7 @@ export async function waitForTopics(
     }
   }
   for (const { nodeId } of (await client.metadata([])).brokers) {
-    while (!(await isCurrent(nodeId)) && client.clock.monotonic() < deadline)
-      await client.sleep(POLL_MS)
+    while (!(await isCurrent(nodeId))) if (!(await backoff.wait())) break
   }
   for (const name of names) client.forget(name)
 }

@@ -1,4 +1,5 @@
 // Creates the topics of a seed that do not exist yet.
+import { Backoff } from '../../../base/retry.ts'
 import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import type { Logger } from '../../../base/logger.ts'
@@ -17,7 +18,6 @@ const DEFERRED_KEYS: ReadonlyMap<string, string> = new Map([
 ])
 const TOPIC_RESOURCE = 2
 const SET = 0
-const RETRY_MS = 250
 
 export interface CreateOptions {
   readonly log: Logger
@@ -69,7 +69,11 @@ export async function createTopic(
     value: deferred.has(key) ? DEFERRED_KEYS.get(key)! : value,
   }))
   let { replicationFactor = -1 } = topic
-  for (let attempt = 0; ; attempt++) {
+  const backoff = new Backoff(client.clock, {
+    timeoutMs: deadline - client.clock.monotonic(),
+    maxMs: 250,
+  })
+  for (;;) {
     const wanted = { name, numPartitions, replicationFactor, configs }
     const { errorCode, errorMessage } = (await createTopics(client, [wanted]))[0]!
     if (errorCode === errors.NONE) return true
@@ -77,11 +81,9 @@ export async function createTopic(
     if (errorCode !== errors.INVALID_REPLICATION_FACTOR || replicationFactor === 1) {
       throw new StartFailure(`Cannot create topic ${name}: ${errorMessage ?? errorName(errorCode)}`)
     }
-    if (client.clock.monotonic() < deadline) {
-      if (attempt === 0) log.info(`Waiting for more brokers to join before creating topic ${name}`)
-      await client.sleep(RETRY_MS)
-      continue
-    }
+    if (backoff.failures === 0 && !backoff.isOver)
+      log.info(`Waiting for more brokers to join before creating topic ${name}`)
+    if (await backoff.wait()) continue
     const { length: brokers } = (await client.metadata([])).brokers
     replicationFactor = Math.max(
       1,

@@ -1,4 +1,5 @@
 // The API v3 routes for topics, partitions, replicas and reassignments.
+import { Backoff } from '../../../../base/retry.ts'
 import { Metadata } from '../../../../protocol/api/03-metadata.ts'
 import { CreateTopics } from '../../../../protocol/api/19-create-topics.ts'
 import { ListPartitionReassignments } from '../../../../protocol/api/46-list-partition-reassignments.ts'
@@ -15,7 +16,6 @@ import { type Cluster, type ClusterCall, type ClusterRoutes, listOf } from './re
 const NO_TOPIC = 40403
 /** How long to wait for a topic change to appear in the broker's metadata. */
 const METADATA_WAIT_MS = 2000
-const METADATA_POLL_MS = 10
 const PARTITION = '/topics/{topic}/partitions/{id}'
 
 export const TOPIC_ROUTES: ClusterRoutes = {
@@ -153,11 +153,10 @@ async function awaitMetadata(
   name: string,
   isSeen: (topic: TopicMetadata | undefined) => boolean,
 ): Promise<void> {
-  const deadline = client.clock.monotonic() + METADATA_WAIT_MS
+  const backoff = new Backoff(client.clock, { timeoutMs: METADATA_WAIT_MS, initialMs: 10 })
   // The change has succeeded even if the user may not describe the topic.
   const look = (): Promise<boolean> => findTopic(client, name).then(isSeen, () => true)
-  while (!(await look()) && client.clock.monotonic() < deadline)
-    await client.sleep(METADATA_POLL_MS)
+  while (!(await look())) if (!(await backoff.wait())) return
 }
 
 async function partitionNamed(
