@@ -1,5 +1,6 @@
 // Moves the leadership of a partition as an administrator would: it makes the target the preferred
 // replica, then runs a preferred leader election.
+import { Backoff } from '../../base/retry.ts'
 import { ElectLeaders } from '../../protocol/api/43-elect-leaders.ts'
 import { AlterPartitionReassignments } from '../../protocol/api/45-alter-partition-reassignments.ts'
 import { errors } from '../../protocol/errors.ts'
@@ -9,7 +10,6 @@ import { usageFailure } from '../config/start-failure.ts'
 
 const PREFERRED = 0
 const TIMEOUT_MS = 30_000
-const RETRY_MS = 10
 
 interface Move {
   readonly topic: string
@@ -50,15 +50,14 @@ export async function moveLeader(client: Client, { topic, partition, to }: Move)
 async function elect(client: Client, { topic, partition, to }: Move): Promise<number> {
   const topicPartitions = [{ topic, partitions: [partition] }]
   const draft = { electionType: PREFERRED, topicPartitions, timeoutMs: TIMEOUT_MS }
-  const deadline = client.clock.monotonic() + TIMEOUT_MS
+  const backoff = new Backoff(client.clock, { timeoutMs: TIMEOUT_MS, initialMs: 10, maxMs: 100 })
   for (;;) {
     const reply = await client.send(ElectLeaders, draft)
     const result = reply.replicaElectionResults[0]?.partitionResult[0]
     const errorCode = reply.errorCode || (result?.errorCode ?? errors.NONE)
     if (errorCode !== errors.PREFERRED_LEADER_NOT_AVAILABLE) return errorCode
     const isRunning = (await client.metadata([])).brokers.some(({ nodeId }) => nodeId === to)
-    if (!isRunning || client.clock.monotonic() > deadline) return errorCode
-    await client.sleep(RETRY_MS)
+    if (!isRunning || !(await backoff.wait())) return errorCode
   }
 }
 

@@ -1,6 +1,7 @@
 // `samsa consume TOPIC...` prints records as lines. With a starting point such as --from-beginning,
 // it exits at the end of the topics. Otherwise, or with --follow, it runs until it is stopped. It
 // joins a group and commits offsets only with --group.
+import { Backoff } from '../../../base/retry.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
 import { consume as read } from '../../client/index.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
@@ -17,7 +18,6 @@ import {
   type Reading,
   type SelectedTopic,
   selectTopics,
-  TOPIC_RETRY_MS,
   topicMatcher,
 } from './selection.ts'
 import { findStartOffsets, isStartingPoint, parseStart } from './start.ts'
@@ -206,6 +206,7 @@ async function readTopics(reading: Reading, group: string | undefined): Promise<
  */
 async function readTopic(reading: Reading, first: SelectedTopic): Promise<void> {
   const { client, wait, follow, signal } = reading
+  const backoff = new Backoff(client.clock, { maxMs: 200, signal })
   for (let selected: SelectedTopic | undefined = first; selected && !signal.aborted;) {
     try {
       return await printRecords(reading, selected)
@@ -215,7 +216,7 @@ async function readTopic(reading: Reading, first: SelectedTopic): Promise<void> 
     }
     reading.printer.cancelExplanation()
     client.forget(first.topic)
-    await client.sleep(TOPIC_RETRY_MS)
+    await backoff.wait()
     selected = (await selectTopics({ ...reading, start: 'earliest' }))[0]
   }
 }

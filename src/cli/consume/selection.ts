@@ -1,4 +1,5 @@
 // Selects the topics and partitions that `samsa consume` reads, by name or by regular expression.
+import { Backoff } from '../../../base/retry.ts'
 import { startingOffsets } from '../../client/consume.ts'
 import type { Client } from '../../client/index.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
@@ -46,9 +47,6 @@ export interface SelectedTopic {
 
 /** Refresh metadata often, so that records in new topics and partitions appear soon. */
 export const METADATA_MAX_AGE_MS = 5000
-export const TOPIC_RETRY_MS = 200
-/** Matching a pattern needs the metadata of all topics, so it is retried less often. */
-const PATTERN_RETRY_MS = 1000
 
 /**
  * Returns a predicate for topics whose whole name matches a pattern. Internal topics never match.
@@ -70,6 +68,7 @@ export async function selectTopics(reading: Reading): Promise<SelectedTopic[]> {
   if (reading.selection.matches !== undefined) return selectMatching(reading)
   const { context, client, selection, wait, committed, signal } = reading
   const selected = new Map<string, SelectedTopic>()
+  const backoff = new Backoff(client.clock, { maxMs: 200, signal })
   for (let attempt = 0; ; attempt++) {
     const missing: string[] = []
     for (const topic of selection.names.filter((name) => !selected.has(name))) {
@@ -92,14 +91,15 @@ export async function selectTopics(reading: Reading): Promise<SelectedTopic[]> {
       }
       for (const topic of missing) context.error(`Waiting for topic ${topic}\n`)
     }
-    await client.sleep(TOPIC_RETRY_MS)
-    if (signal.aborted) return []
+    if (!(await backoff.wait())) return []
   }
 }
 
 async function selectMatching(reading: Reading): Promise<SelectedTopic[]> {
   const { context, client, selection, signal } = reading
   const patterns = selection.names.join(' or ')
+  // Matching a pattern needs the metadata of all topics, so it is retried less often.
+  const backoff = new Backoff(client.clock, { initialMs: 500, signal })
   for (let attempt = 0; !signal.aborted; attempt++) {
     const found = await currentTopics(client, selection)
     const start = attempt > 0 ? 'earliest' : reading.start
@@ -111,7 +111,7 @@ async function selectMatching(reading: Reading): Promise<SelectedTopic[]> {
       )
     }
     if (attempt === 0) context.error(`Waiting for a topic that matches ${patterns}\n`)
-    await client.sleep(PATTERN_RETRY_MS)
+    await backoff.wait()
   }
   return []
 }

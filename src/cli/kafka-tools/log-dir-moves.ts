@@ -1,5 +1,6 @@
 // The part of kafka-reassign-partitions that handles "log_dirs". It moves replicas between the log
 // directories of a broker and reports their progress.
+import { Backoff } from '../../../base/retry.ts'
 import { AlterReplicaLogDirs } from '../../../protocol/api/34-alter-replica-log-dirs.ts'
 import { DescribeLogDirs } from '../../../protocol/api/35-describe-log-dirs.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -23,8 +24,6 @@ export interface DirectoryMove extends Replica {
  * copied.
  */
 type LogDirLookup = (replica: Replica) => { readonly current?: string; readonly future?: string }
-
-const RETRY_MS = 100
 
 /**
  * Fetches the log directories of the replicas on these brokers. An unreachable broker is treated as
@@ -60,8 +59,7 @@ export async function beginMoves(
   moves: readonly DirectoryMove[],
   timeoutMs: number,
 ): Promise<void> {
-  const { clock } = context
-  const until = clock.monotonic() + timeoutMs
+  const backoff = new Backoff(context.clock, { timeoutMs })
   for (let left = inOrder(moves); ;) {
     const absent: DirectoryMove[] = []
     for (const move of left) {
@@ -73,13 +71,12 @@ export async function beginMoves(
       }
     }
     if (absent.length === 0) return
-    if (clock.monotonic() >= until) {
+    if (!(await backoff.wait())) {
       const what = `log directory move${absent.length === 1 ? '' : 's'}`
       const names = absent.map(nameOf).join(',')
       throw new ToolError(`Timed out before ${what} could be started for: ${names}`)
     }
     left = absent
-    await new Promise<void>((resolve) => clock.at(clock.monotonic() + RETRY_MS, resolve))
   }
 }
 

@@ -1,5 +1,6 @@
 // `samsa ready` checks whether a broker responds. It is meant for health checks and for scripts
 // that wait for a broker to start.
+import { Backoff } from '../../../base/retry.ts'
 import type { Client } from '../../client/index.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../arguments.ts'
@@ -51,8 +52,6 @@ export const readyDeclaration = {
   examples: ['samsa ready --wait 30 && npm test'],
 } as const satisfies CommandDeclaration
 
-const RETRY_MS = 200
-
 export async function ready(context: CommandContext, words: readonly string[]): Promise<number> {
   const { options, operands } = parseArguments(readyDeclaration, words)
   const seconds = secondsOf(options.wait ?? '0')
@@ -68,8 +67,7 @@ export async function ready(context: CommandContext, words: readonly string[]): 
   const { servers, isGuest } = asked
   const isDefault = (options['bootstrap-server'] ?? operands[0]) === undefined
   if (isDefault && servers === DEFAULT_ADDRESS) await warnOfOtherAddress(context)
-  const { clock } = context
-  const deadline = clock.monotonic() + seconds * 1000
+  const backoff = new Backoff(context.clock, { timeoutMs: seconds * 1000, maxMs: 200 })
   for (;;) {
     try {
       return await withClient(asked.context, servers, async (client) => {
@@ -78,9 +76,9 @@ export async function ready(context: CommandContext, words: readonly string[]): 
         return 0
       })
     } catch (error) {
-      if (!(error instanceof StartFailure) || clock.monotonic() >= deadline) throw error
+      if (!(error instanceof StartFailure) || backoff.isOver) throw error
     }
-    await context.pause(RETRY_MS)
+    await context.pause(backoff.failed())
   }
 }
 

@@ -1,5 +1,6 @@
 // The startup steps that `samsa schema-registry` and `samsa rest-proxy` share: waiting for the
 // cluster, and setting up authentication and TLS.
+import { Backoff } from '../../../base/retry.ts'
 import { parseProperties } from '../../config/properties.ts'
 import type { Client } from '../../client/index.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
@@ -26,8 +27,6 @@ export const WAIT_OPTION = {
   },
 } as const
 
-const RETRY_MS = 250
-
 /** Parses the value of --wait. Throws StartFailure. */
 export function secondsToWait(wait = '0'): number {
   if (/^\d{1,6}$/.test(wait)) return Number(wait)
@@ -43,15 +42,16 @@ export async function waitForCluster(
   servers: string | undefined,
   wait: { readonly seconds: number; readonly stopSignal: Promise<string>; readonly log: Logger },
 ): Promise<boolean> {
-  const deadline = context.clock.monotonic() + wait.seconds * 1000
+  const backoff = new Backoff(context.clock, { timeoutMs: wait.seconds * 1000, maxMs: 250 })
   for (let isFirst = true; ; isFirst = false) {
     try {
       return await withClient(context, servers, requireBroker, { isQuiet: !isFirst })
     } catch (error) {
-      if (!(error instanceof StartFailure) || context.clock.monotonic() >= deadline) throw error
+      if (!(error instanceof StartFailure) || backoff.isOver) throw error
       if (isFirst) wait.log.info('Waiting for the cluster', { why: error.message })
     }
-    if ((await Promise.race([context.pause(RETRY_MS), wait.stopSignal])) !== undefined) return false
+    const pause = context.pause(backoff.failed())
+    if ((await Promise.race([pause, wait.stopSignal])) !== undefined) return false
   }
 }
 

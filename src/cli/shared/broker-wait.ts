@@ -1,4 +1,5 @@
 // Waits for a cluster that is still starting, before a command sends its first request.
+import { retry } from '../../../base/retry.ts'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { type Client, ClientError } from '../../client/index.ts'
 import { PeerError } from '../../net/peer.ts'
@@ -12,28 +13,14 @@ export interface BrokerWait {
   readonly onWaiting: (error: Error) => void
 }
 
-const RETRY_MS = 100
 const QUIET_MS = 2000
 
 /** Resolves when a controller responds or Metadata lists a live broker. Rejects with the latest
  * error on timeout or abort, and at once if a retry cannot help, as with a wrong password. */
-export async function waitForBroker(client: Client, wait: BrokerWait): Promise<void> {
-  const start = client.clock.monotonic()
-  let hasReported = false
-  for (;;) {
-    try {
-      return await probe(client)
-    } catch (error) {
-      const elapsedMs = client.clock.monotonic() - start
-      const isOver = elapsedMs >= wait.timeoutMs || wait.signal?.aborted === true
-      if (isOver || !isRetriable(error)) throw error
-      if (!hasReported && elapsedMs >= QUIET_MS) {
-        hasReported = true
-        wait.onWaiting(error)
-      }
-    }
-    await client.sleep(RETRY_MS)
-  }
+export function waitForBroker(client: Client, wait: BrokerWait): Promise<void> {
+  const { timeoutMs, signal, onWaiting: onOutage } = wait
+  const options = { timeoutMs, signal, isRetriable, maxMs: 100, onOutage, outageMs: QUIET_MS }
+  return retry(client.clock, () => probe(client), options)
 }
 
 async function probe(client: Client): Promise<void> {
