@@ -133,7 +133,7 @@ function dataDirectories(): string[] {
     '## Data directories',
     '',
     "Samsa and Apache Kafka can each start from the other's data directory, both after a clean shutdown and after `kill -9`.",
-    '[Moving to and from Apache Kafka](../guides/migration.md) describes the steps. `npm run interop -- directories --full` tests all',
+    '[Sharing data directories](../guides/data-directories.md) describes the steps. `npm run interop -- directories --full` tests all',
     'combinations in the table below, in both directions. Without `--full`, it tests a subset.',
     '',
     'For `metadata.version` 4.0 and later, the tests also use the features of that release, such as the newer group',
