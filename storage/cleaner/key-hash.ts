@@ -3,6 +3,7 @@
 // secret they cannot be constructed, and five million keys collide by chance with a probability of
 // 4e-26. Apache Kafka uses MD5, for which anyone can construct colliding keys.
 import { assert } from '../../base/assert.ts'
+import { int32LeAt } from '../../base/little-endian.ts'
 
 export const SECRET_BYTES = 16
 const ROUNDS = 2
@@ -16,8 +17,8 @@ export class KeyHash {
   /** `secret` has 16 bytes. */
   constructor(secret: Uint8Array) {
     assert(secret.length === SECRET_BYTES, 'the secret of a key hash has 16 bytes')
-    const [low0, high0] = [littleEndian(secret, 0), littleEndian(secret, 4)]
-    const [low1, high1] = [littleEndian(secret, 8), littleEndian(secret, 12)]
+    const [low0, high0] = [int32LeAt(secret, 0), int32LeAt(secret, 4)]
+    const [low1, high1] = [int32LeAt(secret, 8), int32LeAt(secret, 12)]
     this.#initial.set([
       high0 ^ 0x736f_6d65,
       low0 ^ 0x7073_6575,
@@ -51,8 +52,8 @@ export class KeyHash {
       let high = 0
       let rounds = ROUNDS
       if (word < words - 1) {
-        low = littleEndian(bytes, at)
-        high = littleEndian(bytes, at + 4)
+        low = int32LeAt(bytes, at)
+        high = int32LeAt(bytes, at + 4)
       } else if (word === words - 1) {
         high = length << 24
         for (let i = 0, rest = length & 7; i < rest; i++) {
@@ -104,8 +105,4 @@ export class KeyHash {
       into[to + 1] = h0 ^ h1 ^ h2 ^ h3
     }
   }
-}
-
-function littleEndian(bytes: Uint8Array, at: number): number {
-  return bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)
 }

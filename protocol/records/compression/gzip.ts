@@ -1,6 +1,7 @@
 // Gzip (RFC 1952) through node:zlib, synchronous and with an output limit. Concatenated members are
 // read as one stream. Input that is too large to decompress in one step goes through inflate.ts,
 // which can pause.
+import { uint32LeAt } from '../../../base/little-endian.ts'
 import { zlib } from '../native.ts'
 import { DEFLATE_MATCH_BYTES, DEFLATE_WINDOW_BYTES, Inflate } from './inflate.ts'
 import type { CodecFault, Decoding, Scratch } from './scratch.ts'
@@ -26,7 +27,7 @@ export function gzipBound(bytes: Uint8Array): number {
   const { buffer, byteOffset, length } = bytes
   if (length < MIN_MEMBER_BYTES) return 0
   const isOne = Buffer.from(buffer, byteOffset, length).indexOf(MAGIC, HEADER_BYTES) < 0
-  return isOne ? littleEndian(bytes, length - 4) : length * MAX_RATIO
+  return isOne ? uint32LeAt(bytes, length - 4)! : length * MAX_RATIO
 }
 
 /** Decodes every member. Like zlib, it ignores any bytes after the last member. */
@@ -57,8 +58,7 @@ export function* gzipBlocks(bytes: Uint8Array, scratch: Scratch): Decoding {
     }
     at = inflate.end + 8
     if (at > bytes.length) return 'CORRUPT_MESSAGE'
-    const isIntact =
-      littleEndian(bytes, at - 8) === checksum && littleEndian(bytes, at - 4) === size
+    const isIntact = uint32LeAt(bytes, at - 8) === checksum && uint32LeAt(bytes, at - 4) === size
     if (!isIntact) return 'CORRUPT_MESSAGE'
   } while (bytes[at] === MAGIC[0] && bytes[at + 1] === MAGIC[1])
   return undefined
@@ -82,12 +82,6 @@ function skipHeader(bytes: Uint8Array, start: number): number | undefined {
   }
   if (flags & HEADER_CHECKSUM_BIT) at += 2
   return at < bytes.length ? at : undefined
-}
-
-function littleEndian(bytes: Uint8Array, at: number): number {
-  return (
-    (bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)) >>> 0
-  )
 }
 
 export function gzipDecompress(bytes: Uint8Array, maxBytes: number): Uint8Array | CodecFault {

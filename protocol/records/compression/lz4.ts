@@ -2,6 +2,7 @@
 // block checksums, content size, concatenated frames and skippable frames. It skips the content
 // checksum, because the batch CRC already covers the data. The writer produces independent 64 KB
 // blocks, as Kafka's Java reader requires.
+import { uint32LeAt } from '../../../base/little-endian.ts'
 import {
   type Lz4Block,
   lz4BlockBound,
@@ -51,15 +52,15 @@ export function lz4Bound(bytes: Uint8Array): number {
   const state = { bytes, at: 0 }
   let bound = 0
   while (state.at < bytes.length) {
-    const magic = littleEndian(bytes, state.at) ?? 0
+    const magic = uint32LeAt(bytes, state.at) ?? 0
     if ((magic & 0xffff_fff0) === SKIPPABLE_MAGIC) {
-      state.at += 8 + (littleEndian(bytes, state.at + MAGIC_BYTES) ?? bytes.length)
+      state.at += 8 + (uint32LeAt(bytes, state.at + MAGIC_BYTES) ?? bytes.length)
       continue
     }
     const header = magic === FRAME_MAGIC ? readHeader(state) : undefined
     if (header === undefined) return bound
     for (let word = -1; word !== 0;) {
-      word = littleEndian(bytes, state.at) ?? 0
+      word = uint32LeAt(bytes, state.at) ?? 0
       const size = (word & ~UNCOMPRESSED_BIT) >>> 0
       bound += word & UNCOMPRESSED_BIT ? size : Math.min(size * 255, header.maxBlockBytes)
       state.at += 4 + size + (word !== 0 && header.flags & BLOCK_CHECKSUM_BIT ? 4 : 0)
@@ -108,9 +109,9 @@ interface FrameHeader {
 
 function* readFrame(state: FrameState): Decoding {
   const { bytes } = state
-  const magic = littleEndian(bytes, state.at)
+  const magic = uint32LeAt(bytes, state.at)
   if (magic !== undefined && (magic & 0xffff_fff0) === SKIPPABLE_MAGIC) {
-    state.at += 8 + (littleEndian(bytes, state.at + MAGIC_BYTES) ?? bytes.length)
+    state.at += 8 + (uint32LeAt(bytes, state.at + MAGIC_BYTES) ?? bytes.length)
     return state.at > bytes.length ? 'CORRUPT_MESSAGE' : undefined
   }
   const header = magic === FRAME_MAGIC ? readHeader(state) : undefined
@@ -118,7 +119,7 @@ function* readFrame(state: FrameState): Decoding {
   const { flags, maxBlockBytes } = header
   let frameStart = state.produced
   for (;;) {
-    const word = littleEndian(bytes, state.at)
+    const word = uint32LeAt(bytes, state.at)
     if (word === undefined) return 'CORRUPT_MESSAGE'
     state.at += 4
     if (word === 0) break
@@ -132,7 +133,7 @@ function* readFrame(state: FrameState): Decoding {
         : readCompressedBlock(state, end, maxBlockBytes, history)
     if (fault !== undefined) return fault
     if (flags & BLOCK_CHECKSUM_BIT) {
-      if (littleEndian(bytes, end) !== xxh32(bytes, state.at, end)) return 'CORRUPT_MESSAGE'
+      if (uint32LeAt(bytes, end) !== xxh32(bytes, state.at, end)) return 'CORRUPT_MESSAGE'
       state.at = end + 4
     } else {
       state.at = end
@@ -203,11 +204,4 @@ function readCompressedBlock(
   }
   state.produced = block.outAt
   return undefined
-}
-
-function littleEndian(bytes: Uint8Array, at: number): number | undefined {
-  if (at + 4 > bytes.length) return undefined
-  return (
-    (bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)) >>> 0
-  )
 }

@@ -1,5 +1,6 @@
 // Encodes and decodes one raw snappy block (format_description.txt): the uncompressed length as a
 // varint, followed by literals and copies. Both directions stay within the buffers they are given.
+import { uintLeAt } from '../../../base/little-endian.ts'
 import { NATIVE_FROM_BYTES, copyMatch, isLongMatch } from './match.ts'
 
 const MIN_MATCH = 4
@@ -41,15 +42,17 @@ export function snappyWindow({ from, start, end }: SnappyBlock): number {
     const kind = tag & 3
     if (kind === 0) {
       const extra = Math.max(0, (tag >> 2) - 59)
-      i += 2 + extra + (extra === 0 ? tag >> 2 : littleEndian(from, i + 1, extra))
+      i += 2 + extra + (extra === 0 ? tag >> 2 : (uintLeAt(from, i + 1, extra) ?? end))
       continue
     }
     const distance =
-      kind === 1 ? ((tag >> 5) << 8) | from[i + 1]! : littleEndian(from, i + 1, kind === 2 ? 2 : 4)
+      kind === 1
+        ? ((tag >> 5) << 8) | from[i + 1]!
+        : (uintLeAt(from, i + 1, kind === 2 ? 2 : 4) ?? 0)
     if (distance > largest) largest = distance
     i += kind === 3 ? 5 : kind + 1
   }
-  return largest || 0
+  return largest
 }
 
 /**
@@ -73,7 +76,7 @@ export function snappyDecodeBlock(
         if (length > 60) {
           const extra = length - 60
           if (i + extra > end) return false
-          length = littleEndian(from, i, extra) + 1
+          length = uintLeAt(from, i, extra)! + 1
           i += extra
         }
         const literalEnd = i + length
@@ -99,7 +102,7 @@ export function snappyDecodeBlock(
         break
       default:
         if (i + 4 > end) return false
-        distance = littleEndian(from, i, 4)
+        distance = uintLeAt(from, i, 4)!
         i += 4
     }
     let match = o - distance
@@ -204,10 +207,4 @@ function putCopies(block: SnappyBlock, distance: number, length: number): void {
     }
     rest -= part
   }
-}
-
-function littleEndian(bytes: Uint8Array, at: number, count: number): number {
-  let value = 0
-  for (let i = 0; i < count; i++) value += bytes[at + i]! * 2 ** (8 * i)
-  return value
 }

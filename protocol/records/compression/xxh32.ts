@@ -1,4 +1,5 @@
 // XXH32 with seed 0: the checksum of lz4 frame headers and blocks. Spec: xxhash_spec.md, XXH32.
+import { int32LeAt } from '../../../base/little-endian.ts'
 
 const PRIME_1 = 0x9e37_79b1
 const PRIME_2 = 0x85eb_ca77
@@ -27,7 +28,7 @@ export function xxh32(bytes: Uint8Array, start: number, end: number): number {
   }
   hash = (hash + (end - start)) | 0
   for (; at <= end - 4; at += 4) {
-    hash = Math.imul(rotate(hash + Math.imul(littleEndian(bytes, at), PRIME_3), 17), PRIME_4)
+    hash = Math.imul(rotate(hash + Math.imul(int32LeAt(bytes, at), PRIME_3), 17), PRIME_4)
   }
   for (; at < end; at++) {
     hash = Math.imul(rotate(hash + Math.imul(bytes[at]!, PRIME_5), 11), PRIME_1)
@@ -38,13 +39,9 @@ export function xxh32(bytes: Uint8Array, start: number, end: number): number {
 }
 
 function round(lane: number, bytes: Uint8Array, at: number): number {
-  return Math.imul(rotate(lane + Math.imul(littleEndian(bytes, at), PRIME_2), 13), PRIME_1)
+  return Math.imul(rotate(lane + Math.imul(int32LeAt(bytes, at), PRIME_2), 13), PRIME_1)
 }
 
 function rotate(value: number, by: number): number {
   return (value << by) | (value >>> (32 - by))
-}
-
-function littleEndian(bytes: Uint8Array, at: number): number {
-  return bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)
 }

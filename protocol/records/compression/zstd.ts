@@ -3,6 +3,7 @@
 // checksum, because the batch CRC already covers the data. If node:zlib supports zstd (Node.js
 // 22.15 and later), `decompress` passes it any single frame of at least NATIVE_FROM_BYTES, after
 // the same header checks.
+import { uintLeAt } from '../../../base/little-endian.ts'
 import { type CodecFault, type Decoding, decodeWhole, type Scratch } from './scratch.ts'
 import { ZSTD_BLOCK_BYTES, type ZstdBlock, ZstdBlockDecoder } from './zstd-block.ts'
 import { zstdEncode } from './zstd-encode.ts'
@@ -67,9 +68,9 @@ export class ZstdDecoder {
     let produced = 0
     let at = 0
     do {
-      const magic = littleEndian(bytes, at, 4)
+      const magic = uintLeAt(bytes, at, 4)
       if (magic !== undefined && (magic & 0xffff_fff0) === SKIPPABLE_MAGIC) {
-        at += 8 + (littleEndian(bytes, at + 4, 4) ?? bytes.length)
+        at += 8 + (uintLeAt(bytes, at + 4, 4) ?? bytes.length)
         if (at > bytes.length) return 'CORRUPT_MESSAGE'
         continue
       }
@@ -119,7 +120,7 @@ export class ZstdDecoder {
     blocks.reset()
     for (;;) {
       if (block.end + 3 > inputEnd) return 'CORRUPT_MESSAGE'
-      const header = littleEndian(bytes, block.end, 3)!
+      const header = uintLeAt(bytes, block.end, 3)!
       const kind = (header >> 1) & 3
       const size = header >> 3
       block.start = block.end + 3
@@ -153,9 +154,9 @@ export class ZstdDecoder {
 export function zstdBound(bytes: Uint8Array): number {
   let bound = 0
   for (let at = 0; ;) {
-    const magic = littleEndian(bytes, at, 4) ?? 0
+    const magic = uintLeAt(bytes, at, 4) ?? 0
     if ((magic & 0xffff_fff0) === SKIPPABLE_MAGIC) {
-      at += 8 + (littleEndian(bytes, at + 4, 4) ?? bytes.length)
+      at += 8 + (uintLeAt(bytes, at + 4, 4) ?? bytes.length)
       continue
     }
     const frame = magic === FRAME_MAGIC ? readFrame(bytes, at) : undefined
@@ -163,7 +164,7 @@ export function zstdBound(bytes: Uint8Array): number {
     bound += frame.contentBytes ?? 0
     at = frame.start
     for (let isLast = false; !isLast;) {
-      const header = littleEndian(bytes, at, 3) ?? 1
+      const header = uintLeAt(bytes, at, 3) ?? 1
       const [kind, size] = [(header >> 1) & 3, header >> 3]
       if (frame.contentBytes === undefined)
         bound += kind === COMPRESSED ? frame.maxBlockBytes : size
@@ -176,11 +177,11 @@ export function zstdBound(bytes: Uint8Array): number {
 
 /** Returns true if `bytes` is exactly one frame that does not declare a size above `maxBytes`. */
 function isOneFrame(bytes: Uint8Array, maxBytes: number): boolean {
-  const frame = littleEndian(bytes, 0, 4) === FRAME_MAGIC ? readFrame(bytes, 0) : undefined
+  const frame = uintLeAt(bytes, 0, 4) === FRAME_MAGIC ? readFrame(bytes, 0) : undefined
   if (frame === undefined || (frame.contentBytes ?? 0) > maxBytes) return false
   let at = frame.start
   for (;;) {
-    const header = littleEndian(bytes, at, 3)
+    const header = uintLeAt(bytes, at, 3)
     if (header === undefined) return false
     at += 3 + (((header >> 1) & 3) === RLE ? 1 : header >> 3)
     if (header & 1) return at + (frame.hasChecksum ? 4 : 0) === bytes.length
@@ -205,10 +206,10 @@ function readFrame(bytes: Uint8Array, at: number): Frame | undefined {
     if (windowBytes > MAX_WINDOW_BYTES) return undefined
   }
   const dictionaryBytes = [0, 1, 2, 4][flags & 3]!
-  if (littleEndian(bytes, next, dictionaryBytes) !== 0) return undefined
+  if (uintLeAt(bytes, next, dictionaryBytes) !== 0) return undefined
   next += dictionaryBytes
   const sizeBytes = [single ? 1 : 0, 2, 4, 8][flags >> 6]!
-  const size = littleEndian(bytes, next, sizeBytes)
+  const size = uintLeAt(bytes, next, sizeBytes)
   if (size === undefined) return undefined
   const contentBytes = sizeBytes === 0 ? undefined : sizeBytes === 2 ? size + 256 : size
   if (single) windowBytes = contentBytes!
@@ -219,12 +220,4 @@ function readFrame(bytes: Uint8Array, at: number): Frame | undefined {
     windowBytes,
     maxBlockBytes: Math.min(ZSTD_BLOCK_BYTES, windowBytes),
   }
-}
-
-/** Reads a little-endian integer of `count` bytes. Returns undefined if it extends past the end. */
-function littleEndian(bytes: Uint8Array, at: number, count: number): number | undefined {
-  if (at + count > bytes.length) return undefined
-  let value = 0
-  for (let i = count - 1; i >= 0; i--) value = value * 256 + bytes[at + i]!
-  return value
 }
