@@ -10,6 +10,7 @@ import { endResponse, goneSignal, HALF_CLOSED, readBody } from '../net/http-mess
 import { httpServer } from '../net/http-server.ts'
 import type { Address } from '../net/network.ts'
 import { mayBeJson, crossOriginError } from '../net/cross-origin.ts'
+import { routeFinder } from '../net/rest/routes.ts'
 import { BASIC_CHALLENGE, hasToken } from '../net/token.ts'
 import { type ControlRequest, Lines, type Route, routes } from './control-routes.ts'
 import type { Clusters } from './clusters.ts'
@@ -91,7 +92,6 @@ async function serve(
     }
     const { cluster, pathname } = clusterIn(url.pathname)
     const found = routeTo(request.method ?? '', pathname)
-    if (typeof found === 'string') return fail(response, 404, found)
     const body = await bodyOf(request, response)
     const known = await target
     const { clusters } = known
@@ -145,37 +145,24 @@ function kafkaFor(
   return found
 }
 
-/** Returns the matching route and its path parameters, or an error message. */
+const findRoute = routeFinder(
+  Object.fromEntries(routes.map((route) => [`${route.method} ${route.path}`, route])),
+  decodeURIComponent,
+)
+
+/** Returns the matching route and its path parameters. Throws BadRequest if there is none. */
 function routeTo(
   method: string,
   pathname: string,
-): { readonly route: Route; readonly path: ControlRequest['path'] } | string {
-  const words = pathname.split('/')
-  const others: string[] = []
-  for (const route of routes) {
-    const path = matched(route.path.split('/'), words)
-    if (path === undefined) continue
-    if (route.method === method) return { route, path }
-    others.push(route.method)
-  }
-  if (others.length > 0)
-    return `${pathname} does not support ${method}: expected ${others.join(' or ')}.`
-  return `Unknown path ${pathname}. See /openapi.json for all paths.`
-}
-
-function matched(
-  pattern: readonly string[],
-  words: readonly string[],
-): Readonly<Record<string, string>> | undefined {
-  if (pattern.length !== words.length) return undefined
-  const path: Record<string, string> = {}
-  for (const [i, part] of pattern.entries()) {
-    const word = words[i]!
-    const [, name] = /^\{(\w+)\}$/.exec(part) ?? []
-    if (name === undefined ? part !== word : word === '') return undefined
-    if (name !== undefined) path[name] = decodeURIComponent(word)
-  }
-  return path
+): { readonly route: Route; readonly path: ControlRequest['path'] } {
+  const found = findRoute(method, pathname.split('/').slice(1))
+  if ('target' in found) return { route: found.target, path: Object.fromEntries(found.parameters) }
+  throw new BadRequest(
+    404,
+    found.methods.length > 0
+      ? `${pathname} does not support ${method}: expected ${found.methods.join(' or ')}.`
+      : `Unknown path ${pathname}. See /openapi.json for all paths.`,
+  )
 }
 
 async function bodyOf(request: IncomingMessage, response: ServerResponse): Promise<unknown> {

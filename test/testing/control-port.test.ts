@@ -41,6 +41,26 @@ function ask(method, path, body?: unknown, headers = {}) {
   })
 }
 
+test.each([
+  ['GET', '/nothing', 404, 'Unknown path /nothing. See /openapi.json for all paths.'],
+  ['GET', '/status/', 404, 'Unknown path /status/. See /openapi.json for all paths.'],
+  ['DELETE', '/faults/', 404, 'Unknown path /faults/. See /openapi.json for all paths.'],
+  ['GET', '/st%61tus', 404, 'Unknown path /st%61tus. See /openapi.json for all paths.'],
+  ['GET', '/reset', 404, '/reset does not support GET: expected POST.'],
+  [
+    'PUT',
+    '/topics/a/records',
+    404,
+    '/topics/a/records does not support PUT: expected POST or GET.',
+  ],
+  ['HEAD', '/status', 404, undefined],
+  ['GET', '/topics/%zz/records', 400, 'URI malformed'],
+  ['GET', '/topics/%zz/nothing', 400, 'URI malformed'],
+])('rejects %s %s with status %i', async (method, path, status, error) => {
+  const response = await ask(method, path)
+  expect([response.status, response.answer?.error]).toEqual([status, error])
+})
+
 test('produces, lists and waits for records', async () => {
   const records = [
     { key: 'a', value: { paid: true, lines: [{ id: 1 }] } },

@@ -14,25 +14,65 @@ export type Router<Target> = (request: Pick<RestRequest, 'method' | 'path'>) => 
  * throws RestError 404 or 405.
  */
 export function router<Target>(table: Readonly<Record<string, Target>>): Router<Target> {
-  const routes = Object.entries(table).map(([route, target]) => {
-    const [method, path] = route.split(' ') as [string, string]
-    const segments = path.split('/').filter((segment) => segment !== '')
-    return { method, target, fixed: segments.map((one) => (one.startsWith('{') ? null : one)) }
-  })
+  const find = routeFinder(table)
   return ({ method, path }) => {
-    const fitting = routes.filter(
-      ({ fixed }) =>
-        fixed.length === path.length && fixed.every((one, i) => one === null || one === path[i]),
-    )
-    const found = fitting.find((route) => route.method === (method === 'HEAD' ? 'GET' : method))
-    if (found !== undefined) {
-      return { target: found.target, values: path.filter((_, i) => found.fixed[i] === null) }
+    const found = find(method === 'HEAD' ? 'GET' : method, path)
+    if ('target' in found) {
+      return { target: found.target, values: found.parameters.map(([, value]) => value) }
     }
-    if (fitting.length === 0) throw new RestError(404, `Path not found: /${path.join('/')}.`)
-    const methods = [...new Set(fitting.map((route) => route.method))].join(', ')
+    if (found.methods.length === 0) throw new RestError(404, `Path not found: /${path.join('/')}.`)
+    const methods = [...new Set(found.methods)].join(', ')
     throw new RestError(
       405,
       `The method ${method} is not allowed for /${path.join('/')}. Allowed methods: ${methods}.`,
     )
   }
+}
+
+/** The name and the value of each placeholder, in order. */
+type PathParameters = readonly (readonly [name: string, value: string])[]
+
+/** The first matching route, or else the methods of the routes that match only the path. */
+type Match<Target> =
+  | { readonly target: Target; readonly parameters: PathParameters }
+  | { readonly methods: readonly string[] }
+
+/**
+ * Like `router`, for a server that has its own error responses. `decode` is applied to the segments
+ * that fill placeholders.
+ */
+export function routeFinder<Target>(
+  table: Readonly<Record<string, Target>>,
+  decode = (segment: string): string => segment,
+): (method: string, path: readonly string[]) => Match<Target> {
+  const routes = Object.entries(table).map(([route, target]) => {
+    const [method, path] = route.split(' ') as [string, string]
+    return { method, target, pattern: path.split('/').filter((segment) => segment !== '') }
+  })
+  return (method, path) => {
+    const methods: string[] = []
+    for (const route of routes) {
+      const parameters = matchPath(route.pattern, path, decode)
+      if (parameters === undefined) continue
+      if (route.method === method) return { target: route.target, parameters }
+      methods.push(route.method)
+    }
+    return { methods }
+  }
+}
+
+function matchPath(
+  pattern: readonly string[],
+  path: readonly string[],
+  decode: (segment: string) => string,
+): PathParameters | undefined {
+  if (pattern.length !== path.length) return undefined
+  const parameters: [string, string][] = []
+  for (const [i, part] of pattern.entries()) {
+    const segment = path[i]!
+    const isPlaceholder = part.startsWith('{')
+    if (isPlaceholder ? segment === '' : segment !== part) return undefined
+    if (isPlaceholder) parameters.push([part.slice(1, -1), decode(segment)])
+  }
+  return parameters
 }
