@@ -7,7 +7,6 @@ export const BOUNDED_SPREADS: Readonly<Record<string, number>> = {
   'src/broker/controller/acls.ts': 2,
   'src/broker/partition/periodic-log-tasks.ts': 1,
   'src/broker/quotas/connection-quotas.ts': 1,
-  'src/cli/kafka-tools/cluster.ts': 1,
   'src/cli/kafka-tools/metadata-quorum.ts': 1,
   'src/cli/arguments.ts': 1,
   'src/cli/cluster/command.ts': 1,

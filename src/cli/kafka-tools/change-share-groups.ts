@@ -1,5 +1,4 @@
 // Implements kafka-share-groups --delete, --delete-offsets and --reset-offsets.
-import { maxOf } from '../../../base/arrays.ts'
 import { DeleteShareGroupOffsets } from '../../../protocol/api/92-delete-share-group-offsets.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { askGroupCoordinator, deleteGroup, type ListedGroup } from '../../client/admin.ts'
@@ -11,6 +10,7 @@ import {
   alterShareGroupOffsets,
 } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
+import { column, growing, tableText } from './columns.ts'
 import { describeShareGroup, shareOffsets } from './describe-share-groups.ts'
 import { defaultMessage, javaError } from './java-error.ts'
 import { ToolFailure, type ToolOptions } from './options.ts'
@@ -86,10 +86,6 @@ export async function deleteShareOffsets(
   else if (code !== errors.NONE) {
     print(`\nError: Encounter some unknown error: ${javaError(code, errorMessage)}\n`)
   }
-  const width = maxOf(
-    names.map(({ length }) => length),
-    15,
-  )
   const rows = names.sort().map((name) => {
     if (code !== errors.NONE) return [name, `Error: ${message}`]
     const found = reply.responses.find(({ topicName }) => topicName === name)
@@ -97,8 +93,7 @@ export async function deleteShareOffsets(
     const why = found?.errorMessage ?? defaultMessage(found?.errorCode ?? -1)
     return [name, isDone ? 'Successful' : `Error: ${why}`]
   })
-  const lines = [['TOPIC', 'STATUS'], ...rows]
-  print(`${lines.map(([name, status]) => `\n${name!.padEnd(width)} ${status}`).join('')}\n`)
+  print(`\n${tableText([growing('TOPIC'), column('STATUS')], rows)}`)
 }
 
 export async function resetShareOffsets(

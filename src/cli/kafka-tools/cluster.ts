@@ -5,6 +5,7 @@ import { UnregisterBroker } from '../../../protocol/api/64-unregister-broker.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
+import { column, growing, tableText } from './columns.ts'
 import { javaError } from './java-error.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolError } from './options.ts'
 import { serversOf, withToolClient } from './tool-client.ts'
@@ -55,15 +56,18 @@ async function listEndpoints(client: Client, options: ToolOptions): Promise<stri
   const includeFencedBrokers = options.has('include-fenced-brokers')
   const draft = { includeClusterAuthorizedOperations: false, includeFencedBrokers }
   const { brokers } = await client.send(DescribeCluster, draft)
-  const rows = [
-    ['ID', 'HOST', 'PORT', 'RACK', 'STATE', 'ENDPOINT_TYPE'],
-    ...brokers.map(({ brokerId, host, port, rack, isFenced }) => {
-      const state = isFenced ? 'fenced' : 'unfenced'
-      return [`${brokerId}`, host, `${port}`, rack ?? 'null', state, 'broker']
-    }),
+  const columns = [
+    column('ID', 10),
+    growing('HOST', 0),
+    column('PORT', 10),
+    column('RACK', 10),
+    column('STATE', 10),
+    column('ENDPOINT_TYPE', 15),
   ]
-  const widths = [10, Math.max(...brokers.map(({ host }) => host.length)), 10, 10, 10, 15]
-  return rows.map((row) => `${row.map((cell, i) => cell.padEnd(widths[i]!)).join(' ')}\n`).join('')
+  const rows = brokers.map(({ brokerId, host, port, rack, isFenced }) => {
+    return [brokerId, host, port, rack ?? 'null', isFenced ? 'fenced' : 'unfenced', 'broker']
+  })
+  return tableText(columns, rows)
 }
 
 async function unregister(client: Client, options: ToolOptions): Promise<string> {

@@ -7,6 +7,7 @@ import { DescribeDelegationToken } from '../../../protocol/api/41-describe-deleg
 import { errors } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
+import { column, tableLines } from './columns.ts'
 import { javaError } from './java-error.ts'
 import { type ToolDeclaration, type ToolOptions, ToolError } from './options.ts'
 import { type NamedPrincipal, principalsOf, principalText } from './principals.ts'
@@ -169,21 +170,21 @@ function decoded(hmac: string): Buffer {
   )
 }
 
-const HEADINGS = [
-  'TOKENID',
-  'HMAC',
-  'OWNER',
-  'REQUESTER',
-  'RENEWERS',
-  'ISSUEDATE',
-  'EXPIRYDATE',
-  'MAXDATE',
+const COLUMNS = [
+  column('TOKENID', 15),
+  column('HMAC', 30),
+  column('OWNER', 15),
+  column('REQUESTER', 15),
+  column('RENEWERS', 25),
+  column('ISSUEDATE', 15),
+  column('EXPIRYDATE', 15),
+  column('MAXDATE', 15),
 ]
-const WIDTHS = [15, 30, 15, 15, 25, 15, 15, 15]
 
+/** Kafka's tool prints a line break before and after each line. */
 function table(rows: readonly (readonly string[])[]): string {
-  return [HEADINGS, ...rows]
-    .map((row) => `\n${row.map((cell, i) => cell.padEnd(WIDTHS[i]!)).join(' ')}\n`)
+  return tableLines(COLUMNS, rows)
+    .map((line) => `\n${line}\n`)
     .join('')
 }
 

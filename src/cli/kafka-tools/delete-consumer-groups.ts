@@ -1,11 +1,12 @@
 // Implements kafka-consumer-groups --delete and --delete-offsets, and prints the result for each
 // group or partition.
-import { maxOf, pushAll } from '../../../base/arrays.ts'
+import { pushAll } from '../../../base/arrays.ts'
 import { inHashMapOrder, stringHash } from '../../../base/java-map.ts'
 import { OffsetDelete } from '../../../protocol/api/47-offset-delete.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import { askGroupCoordinator, deleteGroup } from '../../client/admin.ts'
 import { type Client, KafkaError } from '../../client/index.ts'
+import { column, growing, tableText } from './columns.ts'
 import { defaultMessage, javaError } from './java-error.ts'
 import { partitionsNamed } from './topic-partitions.ts'
 
@@ -110,10 +111,6 @@ function headline(groupId: string, errorCode: number | undefined): string {
 }
 
 function outcomesText(outcomes: readonly Outcome[]): string {
-  const width = maxOf(
-    outcomes.map(({ topic }) => topic.length),
-    15,
-  )
   const keyOf = ({ topic, partition }: Outcome): string => `${topic}${partition}`
   const rows = outcomes
     .toSorted((one, other) => (keyOf(one) < keyOf(other) ? -1 : 1))
@@ -122,9 +119,5 @@ function outcomesText(outcomes: readonly Outcome[]): string {
       const status = isDone ? 'Successful' : `Error: ${javaError(errorCode, null)}`
       return [topic, partition < 0 ? '-' : String(partition), status]
     })
-  return `${[['TOPIC', 'PARTITION', 'STATUS'], ...rows]
-    .map(([topic, partition, status]) => {
-      return `\n${topic!.padEnd(width)} ${partition!.padEnd(10)} ${status!.padEnd(15)}`
-    })
-    .join('')}\n`
+  return `\n${tableText([growing('TOPIC'), column('PARTITION', 10), column('STATUS', 15)], rows)}`
 }

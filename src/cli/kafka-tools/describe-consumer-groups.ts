@@ -1,6 +1,5 @@
 // Implements kafka-consumer-groups --describe. It prints the offsets, members or state of classic
 // and consumer groups, in the same tables as Apache Kafka's tool.
-import { maxOf } from '../../../base/arrays.ts'
 import {
   type Client,
   committedOffsetsAndMetadata,
@@ -12,6 +11,7 @@ import {
   type TopicPartitions,
 } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
+import { column, growing, tableText } from './columns.ts'
 
 export type Described = 'offsets' | 'members' | 'state'
 type Group = Awaited<ReturnType<typeof describeConsumerGroup>>
@@ -53,32 +53,6 @@ const REBALANCING: ReadonlySet<string> = new Set([
   'Reconciling',
 ])
 
-interface Column {
-  readonly name: string
-  readonly width: number
-  /** Whether the column widens to fit its longest cell. */
-  readonly grows?: boolean
-}
-
-/** Formats a table with a line break before each row. Every column is padded to its width. */
-function tableText(columns: readonly Column[], rows: readonly (readonly string[])[]): string {
-  const widths = columns.map(({ width, grows }, i) => {
-    return grows === true
-      ? maxOf(
-          rows.map((row) => row[i]!.length),
-          width,
-        )
-      : width
-  })
-  return [columns.map(({ name }) => name), ...rows]
-    .map((row) => `\n${row.map((cell, i) => cell.padEnd(widths[i]!)).join(' ')}`)
-    .join('')
-}
-
-const GROUP = { name: 'GROUP', width: 15, grows: true }
-const CONSUMER_ID = { name: 'CONSUMER-ID', width: 15, grows: true }
-const HOST = { name: 'HOST', width: 15, grows: true }
-
 async function offsetsText(client: Client, group: Group, isVerbose: boolean): Promise<string> {
   const committed = await committedOffsetsAndMetadata(client, group.groupId)
   const readers = group.members
@@ -111,18 +85,18 @@ async function offsetsText(client: Client, group: Group, isVerbose: boolean): Pr
   )
   if (rows.length === 0) return ''
   const columns = [
-    GROUP,
-    { name: 'TOPIC', width: 15, grows: true },
-    { name: 'PARTITION', width: 10 },
-    ...(isVerbose ? [{ name: 'LEADER-EPOCH', width: 15 }] : []),
-    { name: 'CURRENT-OFFSET', width: 15 },
-    { name: 'LOG-END-OFFSET', width: 15 },
-    { name: 'LAG', width: 15 },
-    CONSUMER_ID,
-    HOST,
-    { name: 'CLIENT-ID', width: 0 },
+    growing('GROUP'),
+    growing('TOPIC'),
+    column('PARTITION', 10),
+    ...(isVerbose ? [column('LEADER-EPOCH', 15)] : []),
+    column('CURRENT-OFFSET', 15),
+    column('LOG-END-OFFSET', 15),
+    column('LAG', 15),
+    growing('CONSUMER-ID'),
+    growing('HOST'),
+    column('CLIENT-ID'),
   ]
-  return `${tableText(columns, rows)}\n`
+  return `\n${tableText(columns, rows)}`
 }
 
 function numbersOf(at: OffsetAndMetadata | undefined, end: number | undefined): string[] {
@@ -156,15 +130,15 @@ function countOf(assigned: readonly TopicPartitions[]): number {
 function membersText({ groupId, members, assignmentEpoch }: Group, isVerbose: boolean): string {
   const hasInstances = members.some(({ instanceId }) => (instanceId ?? '') !== '')
   const isMixed = [true, false].every((kind) => members.some((each) => each.isUpgraded === kind))
-  const columns: Column[] = [
-    GROUP,
-    CONSUMER_ID,
-    ...(hasInstances ? [{ name: 'GROUP-INSTANCE-ID', width: 17, grows: true }] : []),
-    HOST,
-    { name: 'CLIENT-ID', width: 15, grows: true },
-    { name: '#PARTITIONS', width: 15 },
-    ...(isVerbose ? VERBOSE_MEMBER : [{ name: '', width: 0 }]),
-    ...(isVerbose && isMixed ? [{ name: 'UPGRADED', width: 0 }] : []),
+  const columns = [
+    growing('GROUP'),
+    growing('CONSUMER-ID'),
+    ...(hasInstances ? [growing('GROUP-INSTANCE-ID', 17)] : []),
+    growing('HOST'),
+    growing('CLIENT-ID'),
+    column('#PARTITIONS', 15),
+    ...(isVerbose ? VERBOSE_MEMBER : [column('')]),
+    ...(isVerbose && isMixed ? [column('UPGRADED')] : []),
   ]
   const rows = members.map((member) => {
     const { memberId, instanceId, clientHost, clientId, assigned } = member
@@ -174,14 +148,14 @@ function membersText({ groupId, members, assignmentEpoch }: Group, isVerbose: bo
     const verbose = [...row, ...verboseOf(member, assignmentEpoch)]
     return isMixed ? [...verbose, String(member.isUpgraded ?? NOTHING)] : verbose
   })
-  return `${tableText(columns, rows)}\n`
+  return `\n${tableText(columns, rows)}`
 }
 
-const VERBOSE_MEMBER: readonly Column[] = [
-  { name: 'CURRENT-EPOCH', width: 15 },
-  { name: 'CURRENT-ASSIGNMENT', width: 20, grows: true },
-  { name: 'TARGET-EPOCH', width: 15 },
-  { name: 'TARGET-ASSIGNMENT', width: 20, grows: true },
+const VERBOSE_MEMBER = [
+  column('CURRENT-EPOCH', 15),
+  growing('CURRENT-ASSIGNMENT', 20),
+  column('TARGET-EPOCH', 15),
+  growing('TARGET-ASSIGNMENT', 20),
 ]
 
 function verboseOf(
@@ -217,17 +191,12 @@ async function stateText(client: Client, group: Group, isVerbose: boolean): Prom
     String(group.members.length),
   ]
   const columns = [
-    GROUP,
-    { name: 'COORDINATOR (ID)', width: 25, grows: true },
-    { name: 'ASSIGNMENT-STRATEGY', width: 20 },
-    { name: 'STATE', width: 20 },
-    ...(isVerbose
-      ? [
-          { name: 'GROUP-EPOCH', width: 15 },
-          { name: 'TARGET-ASSIGNMENT-EPOCH', width: 25 },
-        ]
-      : []),
-    { name: '#MEMBERS', width: 0 },
+    growing('GROUP'),
+    growing('COORDINATOR (ID)', 25),
+    column('ASSIGNMENT-STRATEGY', 20),
+    column('STATE', 20),
+    ...(isVerbose ? [column('GROUP-EPOCH', 15), column('TARGET-ASSIGNMENT-EPOCH', 25)] : []),
+    column('#MEMBERS'),
   ]
-  return `${tableText(columns, [row])}\n`
+  return `\n${tableText(columns, [row])}`
 }

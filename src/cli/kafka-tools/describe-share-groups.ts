@@ -1,6 +1,5 @@
 // Implements kafka-share-groups --describe. It prints the offsets, members or state of share
 // groups, in the same tables as Apache Kafka's tool.
-import { maxOf } from '../../../base/arrays.ts'
 import { DescribeShareGroupOffsets } from '../../../protocol/api/90-describe-share-group-offsets.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { askGroupCoordinator } from '../../client/admin.ts'
@@ -12,6 +11,7 @@ import {
   DescribeGroupError,
 } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
+import { column, growing, tableText } from './columns.ts'
 import type { ToolOptions } from './options.ts'
 
 /**
@@ -92,10 +92,15 @@ function offsetsText(groupId: string, offsets: readonly ShareOffset[], isVerbose
     const epoch = isVerbose ? [shown(leaderEpoch)] : []
     return [groupId, topic, String(partition), ...epoch, shown(startOffset), shown(lag)]
   })
-  const epoch = isVerbose ? ['LEADER-EPOCH'] : []
-  const head = ['GROUP', 'TOPIC', 'PARTITION', ...epoch, 'START-OFFSET', 'LAG']
-  const widths = isVerbose ? [15, 15, 10, 13, 13] : [15, 15, 10, 13]
-  return tableText([head, ...rows], widths, 2)
+  const columns = [
+    growing('GROUP'),
+    growing('TOPIC'),
+    column('PARTITION', 10),
+    ...(isVerbose ? [column('LEADER-EPOCH', 13)] : []),
+    column('START-OFFSET', 13),
+    column('LAG'),
+  ]
+  return `\n${tableText(columns, rows)}`
 }
 
 async function stateText(
@@ -109,10 +114,15 @@ async function stateText(
   const epochs = isVerbose ? [String(group.epoch), String(group.assignmentEpoch)] : []
   const count = String(group.members.length)
   const coordinator = `${host}:${port}  (${id})`
-  const names = isVerbose ? ['GROUP-EPOCH', 'ASSIGNMENT-EPOCH'] : []
-  const head = ['GROUP', 'COORDINATOR (ID)', 'STATE', ...names, '#MEMBERS']
+  const columns = [
+    growing('GROUP'),
+    growing('COORDINATOR (ID)', 25),
+    column('STATE', 15),
+    ...(isVerbose ? [column('GROUP-EPOCH', 12), column('ASSIGNMENT-EPOCH', 17)] : []),
+    column('#MEMBERS'),
+  ]
   const row = [group.groupId, coordinator, group.state, ...epochs, count]
-  return tableText([head, row], isVerbose ? [15, 25, 15, 12, 17] : [15, 25, 15], 2)
+  return `\n${tableText(columns, [row])}`
 }
 
 function membersText({ groupId, members }: DescribedGroup, isVerbose: boolean): string {
@@ -127,30 +137,14 @@ function membersText({ groupId, members }: DescribedGroup, isVerbose: boolean): 
         .join(';')
       return [groupId, memberId, clientHost, clientId, String(count), ...epochs, places]
     })
-  const epoch = isVerbose ? ['MEMBER-EPOCH'] : []
-  const head = ['GROUP', 'CONSUMER-ID', 'HOST', 'CLIENT-ID', '#PARTITIONS', ...epoch, 'ASSIGNMENT']
-  return tableText([head, ...rows], isVerbose ? [15, 15, 15, 15, 12, 13] : [15, 15, 15, 15, 12], 4)
-}
-
-/**
- * Formats a table with a line break before each row. The first `growing` columns widen to fit their
- * longest cell, and the last column is not padded.
- */
-function tableText(
-  rows: readonly (readonly string[])[],
-  minWidths: readonly number[],
-  growing: number,
-): string {
-  const widths = minWidths.map((width, i) =>
-    i < growing
-      ? maxOf(
-          rows.slice(1).map((row) => row[i]!.length),
-          width,
-        )
-      : width,
-  )
-  const lines = rows.map(
-    (row) => `\n${row.map((cell, i) => cell.padEnd(widths[i] ?? 0)).join(' ')}`,
-  )
-  return `${lines.join('')}\n`
+  const columns = [
+    growing('GROUP'),
+    growing('CONSUMER-ID'),
+    growing('HOST'),
+    growing('CLIENT-ID'),
+    column('#PARTITIONS', 12),
+    ...(isVerbose ? [column('MEMBER-EPOCH', 13)] : []),
+    column('ASSIGNMENT'),
+  ]
+  return `\n${tableText(columns, rows)}`
 }

@@ -1,6 +1,5 @@
 // Implements kafka-streams-groups --describe. It prints the lag, the members and their tasks, or
 // the group state, in the same tables as Apache Kafka's tool.
-import { maxOf } from '../../../base/arrays.ts'
 import { inHashMapOrder, partitionHash } from '../../../base/java-map.ts'
 import { StreamsGroupDescribe } from '../../../protocol/api/89-streams-group-describe.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -14,6 +13,7 @@ import {
   LATEST,
   topicOffsets,
 } from '../../client/index.ts'
+import { column, growing, tableText, widest } from './columns.ts'
 import { BrokerError } from './java-error.ts'
 
 export type DescribedStreams = ResponseOf<typeof StreamsGroupDescribe>['groups'][number]
@@ -49,29 +49,6 @@ export async function describeStreamsText(
   return what === 'members' ? membersText(group, isVerbose) : offsetsText(client, group, isVerbose)
 }
 
-/** Formats a table. Each column has a minimum width, and a width of 0 leaves it unpadded. */
-function tableText(
-  columns: readonly (readonly [name: string, width: number])[],
-  rows: readonly (readonly (string | number)[])[],
-): string {
-  const lines = [columns.map(([name]) => name), ...rows]
-  return lines
-    .map((cells) => {
-      const filled = cells.map((cell, at) => String(cell).padEnd(columns[at]![1]))
-      return `${filled.join(' ')}\n`
-    })
-    .join('')
-}
-
-const MIN_WIDTH = 15
-
-function widest(texts: Iterable<string>): number {
-  return maxOf(
-    Array.from(texts, (text) => text.length),
-    MIN_WIDTH,
-  )
-}
-
 async function stateText(
   client: Client,
   group: DescribedStreams,
@@ -82,33 +59,25 @@ async function stateText(
   const { brokers } = await client.metadata([])
   const { host, port } = brokers.find(({ nodeId }) => nodeId === id)!
   const coordinator = `${host}:${port} (${id})`
-  const cells: (readonly [name: string, width: number, cell: string | number])[] = [
-    ['GROUP', widest([groupId]), groupId],
-    ['COORDINATOR (ID)', Math.max(25, coordinator.length), coordinator],
-    ['STATE', 25, groupState],
+  const columns = [
+    growing('GROUP'),
+    growing('COORDINATOR (ID)', 25),
+    column('STATE', 25),
+    ...(isVerbose ? [column('GROUP-EPOCH', 15), column('TARGET-ASSIGNMENT-EPOCH', 25)] : []),
+    column('#MEMBERS'),
   ]
-  if (isVerbose) {
-    cells.push(['GROUP-EPOCH', 15, groupEpoch], ['TARGET-ASSIGNMENT-EPOCH', 25, assignmentEpoch])
-  }
-  cells.push(['#MEMBERS', 0, members.length])
-  return tableText(
-    cells.map(([name, width]) => [name, width]),
-    [cells.map(([, , cell]) => cell)],
-  )
+  const epochs = isVerbose ? [groupEpoch, assignmentEpoch] : []
+  return tableText(columns, [[groupId, coordinator, groupState, ...epochs, members.length]])
 }
 
 type Member = DescribedStreams['members'][number]
 
 function membersText(group: DescribedStreams, isVerbose: boolean): string {
   const { groupId, members, assignmentEpoch, topology } = group
-  const who = widest(members.map(({ memberId }) => memberId))
-  const process = ['PROCESS', widest(members.map(({ processId }) => processId))] as const
-  const client = ['CLIENT-ID', widest(members.map(({ clientId }) => clientId))] as const
-  const tasks = ['ASSIGNMENTS', 0] as const
-  const first = ['GROUP', widest([groupId])] as const
+  const lastColumns = [growing('PROCESS'), growing('CLIENT-ID'), column('ASSIGNMENTS')]
   if (!isVerbose) {
     return tableText(
-      [first, ['MEMBER', who], process, client, tasks],
+      [growing('GROUP'), growing('MEMBER'), ...lastColumns],
       members.map((member) => [
         groupId,
         member.memberId,
@@ -118,20 +87,19 @@ function membersText(group: DescribedStreams, isVerbose: boolean): string {
       ]),
     )
   }
+  const memberWidth = widest(members.map(({ memberId }) => memberId))
   // Apache Kafka's tool prints no separator between the topology epoch column and the member
   // column.
   const epochAndMember = (epoch: string, member: string): string =>
-    epoch.padEnd(MIN_WIDTH) + member.padEnd(who)
+    epoch.padEnd(15) + member.padEnd(memberWidth)
   return tableText(
     [
-      first,
-      ['TARGET-ASSIGNMENT-EPOCH', 25],
-      [epochAndMember('TOPOLOGY-EPOCH', 'MEMBER'), 0],
-      ['MEMBER-PROTOCOL', MIN_WIDTH],
-      ['MEMBER-EPOCH', MIN_WIDTH],
-      process,
-      client,
-      tasks,
+      growing('GROUP'),
+      column('TARGET-ASSIGNMENT-EPOCH', 25),
+      column(epochAndMember('TOPOLOGY-EPOCH', 'MEMBER')),
+      column('MEMBER-PROTOCOL', 15),
+      column('MEMBER-EPOCH', 15),
+      ...lastColumns,
     ],
     members.map((member) => [
       groupId,
@@ -183,20 +151,16 @@ async function offsetsText(
     }),
   )
   const sorted = inHashMapOrder(rows, ({ topic, partition }) => partitionHash(topic, partition))
-  const columns = [
-    ['GROUP', widest([groupId])],
-    ['TOPIC', widest(rows.map(({ topic }) => topic))],
-    ['PARTITION', 10],
-  ] as const
+  const columns = [column('GROUP', widest([groupId])), growing('TOPIC'), column('PARTITION', 10)]
   if (!isVerbose) {
     return tableText(
-      [...columns, ['OFFSET-LAG', 0]],
+      [...columns, column('OFFSET-LAG')],
       sorted.map(({ topic, partition, lag }) => [groupId, topic, partition, lag]),
     )
   }
   const verbose = ['CURRENT-OFFSET', 'LEADER-EPOCH', 'LOG-END-OFFSET', 'OFFSET-LAG'] as const
   return tableText(
-    [...columns, ...verbose.map((name) => [name, MIN_WIDTH] as const)],
+    [...columns, ...verbose.map((name) => column(name, 15))],
     sorted.map(({ topic, partition, place, end, lag }) => {
       const epoch = place === undefined || place.leaderEpoch < 0 ? '-' : place.leaderEpoch
       return [groupId, topic, partition, place?.offset ?? '-', epoch, end, lag]

@@ -1,8 +1,8 @@
 // Lists groups in the same order as Apache Kafka's tools, optionally filtered by type and state.
-import { maxOf } from '../../../base/arrays.ts'
 import { inHashMapOrder, stringHash } from '../../../base/java-map.ts'
 import { type ListedGroup, listGroups } from '../../client/admin.ts'
 import type { Client } from '../../client/index.ts'
+import { column, tableText, widest } from './columns.ts'
 import { ToolFailure, type ToolOptions } from './options.ts'
 
 /**
@@ -74,21 +74,15 @@ export async function listedText(
   const groups = (await listedGroups(client, types)).filter(({ groupState }) => {
     return states === undefined || states.includes(groupState)
   })
-  const width =
-    maxOf(
-      groups.map(({ groupId }) => groupId.length),
-      15,
-    ) + 10
-  const row = (id: string, type: string, state: string): string => {
-    const cells = [id.padEnd(width)]
-    if (withType) cells.push(type.padEnd(20))
-    if (withState) cells.push(state.padEnd(20))
-    return `${cells.join(' ')}\n`
-  }
-  return [
-    row('GROUP', 'TYPE', 'STATE'),
-    ...groups.map((each) => {
-      return row(each.groupId, typeOf(each.groupType), each.groupState || 'Unknown')
-    }),
-  ].join('')
+  const columns = [
+    column('GROUP', widest(groups.map(({ groupId }) => groupId)) + 10),
+    ...(withType ? [column('TYPE', 20)] : []),
+    ...(withState ? [column('STATE', 20)] : []),
+  ]
+  const rows = groups.map(({ groupId, groupType, groupState }) => [
+    groupId,
+    ...(withType ? [typeOf(groupType)] : []),
+    ...(withState ? [groupState || 'Unknown'] : []),
+  ])
+  return tableText(columns, rows)
 }

@@ -1,6 +1,6 @@
 // Implements kafka-consumer-groups --reset-offsets, which sets the offsets from which an empty
 // group resumes.
-import { maxOf, pushAll } from '../../../base/arrays.ts'
+import { pushAll } from '../../../base/arrays.ts'
 import { inHashMapOrder, partitionHash, stringHash } from '../../../base/java-map.ts'
 import { errors } from '../../../protocol/errors.ts'
 import {
@@ -12,6 +12,7 @@ import {
   DescribeGroupError,
 } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
+import { column, growing, tableText, widest } from './columns.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions } from './options.ts'
 import { planText, readPlan, type ResetRow } from './reset-plan.ts'
 import { newOffsets, partitionsOf, type Scope, targetIn, type TargetName } from './reset-targets.ts'
@@ -130,21 +131,14 @@ export function partitionsIn(offsets: GroupOffsets): Map<string, number[]> {
 
 export function tableOf(ids: readonly string[], rows: readonly ResetRow[]): string {
   if (ids.length === 0) return '\n'
-  const group = maxOf(
-    ids.map((id) => id.length),
-    15,
-  )
-  const topic = maxOf(
-    rows.map((row) => row.topic.length),
-    15,
-  )
-  const lines = [
-    ['GROUP', 'TOPIC', 'PARTITION', 'NEW-OFFSET'],
-    ...rows.map((row) => [row.group, row.topic, String(row.partition), String(row.offset)]),
-  ].map(([id, name, partition, offset]) => {
-    return `\n${id!.padEnd(group)} ${name!.padEnd(topic)} ${partition!.padEnd(10)} ${offset}`
-  })
-  return `${lines.join('')}\n`
+  const columns = [
+    column('GROUP', widest(ids)),
+    growing('TOPIC'),
+    column('PARTITION', 10),
+    column('NEW-OFFSET'),
+  ]
+  const cells = rows.map(({ group, topic, partition, offset }) => [group, topic, partition, offset])
+  return `\n${tableText(columns, cells)}`
 }
 
 /**

@@ -3,6 +3,7 @@
 import { errors } from '../../../protocol/errors.ts'
 import { type Client, committedOffsets, type GroupOffsets } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
+import { column, tableText } from './columns.ts'
 import { failuresToDelete, internalTopicsOf } from './delete-streams-groups.ts'
 import { describeStreams } from './describe-streams-groups.ts'
 import { BrokerError } from './java-error.ts'
@@ -78,10 +79,12 @@ async function deleteInternalTopics(
 
 function tableOf(ids: readonly string[], rows: readonly ResetRow[]): string {
   if (ids.length === 0) return '\n'
-  const lines = rows.map(({ group, topic, partition, offset }) => [group, topic, partition, offset])
-  return `${[['GROUP', 'TOPIC', 'PARTITION', 'NEW-OFFSET'], ...lines]
-    .map((cells) => {
-      return `\n${cells.map((cell, at) => String(cell).padEnd([30, 30, 10, 15][at]!)).join(' ')}`
-    })
-    .join('')}\n`
+  const columns = [
+    column('GROUP', 30),
+    column('TOPIC', 30),
+    column('PARTITION', 10),
+    column('NEW-OFFSET', 15),
+  ]
+  const cells = rows.map(({ group, topic, partition, offset }) => [group, topic, partition, offset])
+  return `\n${tableText(columns, cells)}`
 }

@@ -1,9 +1,9 @@
 // Implements kafka-share-groups, which lists, describes, resets and deletes share groups. Its
 // options and output match Apache Kafka's tool.
-import { maxOf } from '../../../base/arrays.ts'
 import type { ListedGroup } from '../../client/admin.ts'
 import type { CommandContext } from '../context.ts'
 import { deleteShareGroups, deleteShareOffsets, resetShareOffsets } from './change-share-groups.ts'
+import { column, growing, tableText } from './columns.ts'
 import { describeShareGroupsText } from './describe-share-groups.ts'
 import { failureOf } from './group-failure.ts'
 import { listedGroups, filterValuesOf } from './list-groups.ts'
@@ -140,10 +140,6 @@ function listText(
 ): string {
   if (!withState) return groups.map(({ groupId }) => `${groupId}\n`).join('')
   const shown = groups.filter(({ groupState }) => states?.includes(groupState) ?? true)
-  const width = maxOf(
-    shown.map(({ groupId }) => groupId.length),
-    15,
-  )
-  const rows = [['GROUP', 'STATE'], ...shown.map((one) => [one.groupId, one.groupState])]
-  return rows.map(([id, state]) => `${id!.padEnd(width)} ${state}\n`).join('')
+  const rows = shown.map(({ groupId, groupState }) => [groupId, groupState])
+  return tableText([growing('GROUP'), column('STATE')], rows)
 }

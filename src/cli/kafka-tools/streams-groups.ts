@@ -1,9 +1,9 @@
 // Implements kafka-streams-groups, which lists, describes, resets and deletes streams groups. Its
 // options and output match Apache Kafka's tool.
-import { maxOf } from '../../../base/arrays.ts'
 import type { Client } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
 import { checkStreamsOptions, checkDependentOptions } from './check-streams-options.ts'
+import { column, growing, tableText } from './columns.ts'
 import { deleteOffsets } from './delete-consumer-groups.ts'
 import { deleteStreamsGroups } from './delete-streams-groups.ts'
 import { describeStreamsText } from './describe-streams-groups.ts'
@@ -97,13 +97,8 @@ async function listText(client: Client, options: ToolOptions): Promise<string> {
   const states = filterValuesOf(options, 'state', STATES)
   const groups = (await listedGroups(client, TYPES))
     .filter(({ groupState }) => states?.includes(groupState) ?? true)
-    .map(({ groupId, groupState }) => [groupId, groupState] as const)
-  const width = maxOf(
-    groups.map(([groupId]) => groupId.length),
-    15,
-  )
-  const rows = [['GROUP', 'STATE'] as const, ...groups]
-  return rows.map(([groupId, state]) => `${groupId.padEnd(width)} ${state}\n`).join('')
+    .map(({ groupId, groupState }) => [groupId, groupState])
+  return tableText([growing('GROUP'), column('STATE')], groups)
 }
 
 async function describe(
