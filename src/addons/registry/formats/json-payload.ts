@@ -1,5 +1,6 @@
 // Converts between an application's values and JSON text. JSON.parse and JSON.stringify are used
 // when they give the same result as the lossless parser and serializer.
+import { isTooDeep } from '../../../../base/json-nesting.ts'
 import { jsonOf } from './datum.ts'
 import { InvalidRecord, MAX_NESTING } from './errors.ts'
 import { type Json, jsonText, parseJson } from './json.ts'
@@ -33,17 +34,7 @@ export function readPlainJson(text: string): unknown {
 }
 
 function canBeTooDeep(text: string): boolean {
-  if (text.length <= 2 * MAX_NESTING) return false
-  let depth = 0
-  for (let at = 0; at < text.length; at++) {
-    const char = text[at]
-    if (char === '"') {
-      for (at++; at < text.length && text[at] !== '"'; at++) if (text[at] === '\\') at++
-    } else if (char === '{' || char === '[') {
-      if (++depth > MAX_NESTING) return true
-    } else if (char === '}' || char === ']') depth--
-  }
-  return false
+  return text.length > 2 * MAX_NESTING && isTooDeep(text, MAX_NESTING)
 }
 
 /** Serializes any value that `datumOf` accepts, after `validate` has accepted it. */
