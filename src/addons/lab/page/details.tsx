@@ -2,6 +2,7 @@
 import { useEffect, useState } from 'preact/hooks'
 import { t, translated } from '../language.ts'
 import type { RecordRow } from '../tables.ts'
+import { CloseButton } from './close-button.tsx'
 import type { Player } from './player.ts'
 import type { Content, Run } from './run.ts'
 
@@ -24,15 +25,7 @@ export function MessageView({ player }: { readonly player: Player }) {
     <section class="details" aria-label={t`Message`}>
       <h2>
         {isRequest ? t`${api} request` : t`${api} response`}
-        <button
-          type="button"
-          class="button icon plain"
-          data-act="close"
-          aria-label={t`Close`}
-          onClick={close}
-        >
-          ×
-        </button>
+        <CloseButton close={close} />
       </h2>
       <p>
         {t`From ${nameOf(from, run)} to ${nameOf(to, run)}: ${translated(text)}`}
@@ -80,15 +73,7 @@ export function RecordView({ place, record, close }: RecordProps) {
     <section class="details" aria-label={t`Record`}>
       <h2>
         {t`Record at offset ${offset} of ${partition}`}
-        <button
-          type="button"
-          class="button icon plain"
-          data-act="close"
-          aria-label={t`Close`}
-          onClick={close}
-        >
-          ×
-        </button>
+        <CloseButton close={close} />
       </h2>
       {record === undefined ? (
         <p>{t`Node ${node} does not have this record at this moment.`}</p>

@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks'
 import { aliasesOf, HEADINGS, TERMS } from '../../ui/terms.ts'
 import { t, translated } from '../language.ts'
 import { whereShown } from '../lesson.ts'
+import { CloseButton } from './close-button.tsx'
 import type { Course } from './course.ts'
 import { inLanguage } from './page-language.ts'
 
@@ -25,15 +26,7 @@ export function Glossary({ course, close }: GlossaryProps) {
     <section class="details glossary" aria-label={t`Glossary`}>
       <h2>
         {t`Glossary`}
-        <button
-          type="button"
-          class="button icon plain"
-          data-act="close"
-          aria-label={t`Close`}
-          onClick={close}
-        >
-          ×
-        </button>
+        <CloseButton close={close} />
       </h2>
       <input
         class="field"
