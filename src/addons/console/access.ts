@@ -6,28 +6,24 @@ import { DeleteAcls } from '../../../protocol/api/31-delete-acls.ts'
 import { DescribeUserScramCredentials } from '../../../protocol/api/50-describe-user-scram-credentials.ts'
 import { AlterUserScramCredentials } from '../../../protocol/api/51-alter-user-scram-credentials.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES } from '../../../protocol/acls.ts'
+import {
+  ANY_ACL_FILTER,
+  OPERATIONS,
+  PATTERN_TYPES,
+  PERMISSIONS,
+  RESOURCE_TYPES,
+} from '../../../protocol/acls.ts'
 import { MIN_ITERATIONS, saltedPassword, SCRAM_TYPES } from '../../security/scram.ts'
 import type { ClusterSession } from './cluster-session.ts'
 import type { Acl, AclsInfo, Mechanism, NewPassword, UserInfo } from './contract.ts'
 import { ConsoleError, kafkaFailure } from './errors.ts'
 
-/** The code that matches everything in an ACL filter. It is the same for all filter fields. */
-const ANY = 1
 const SALT_BYTES = 32
 const MECHANISMS = Object.keys(SCRAM_TYPES) as readonly Mechanism[]
 
 export async function listAcls(session: ClusterSession): Promise<AclsInfo> {
   const client = await session.client()
-  const { errorCode, errorMessage, resources } = await client.send(DescribeAcls, {
-    resourceTypeFilter: ANY,
-    resourceNameFilter: null,
-    patternTypeFilter: ANY,
-    principalFilter: null,
-    hostFilter: null,
-    operation: ANY,
-    permissionType: ANY,
-  })
+  const { errorCode, errorMessage, resources } = await client.send(DescribeAcls, ANY_ACL_FILTER)
   if (errorCode === errors.SECURITY_DISABLED) return { acls: null }
   if (errorCode !== errors.NONE)
     throw kafkaFailure('Could not list the ACLs', errorCode, errorMessage)

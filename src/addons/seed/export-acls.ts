@@ -1,5 +1,6 @@
 // Exports the ACLs that apply to the exported topics and groups.
 import {
+  ANY_ACL_FILTER,
   OPERATIONS,
   OPERATIONS_ON,
   PATTERN_TYPES,
@@ -13,7 +14,6 @@ import { KafkaError } from '../../client/errors.ts'
 import { RESOURCE_FIELDS } from './access-fields.ts'
 import { lacksAuthorizer } from './broker-config.ts'
 
-const ANY = 1
 /**
  * The errors which mean that the cluster has no authorizer, or that this client may not see its
  * ACLs.
@@ -27,15 +27,7 @@ export async function exportAcls(
 ): Promise<object[]> {
   if ((await client.link()).version(DescribeAcls) === undefined) return []
   if (await lacksAuthorizer(client)) return []
-  const { errorCode, resources } = await client.send(DescribeAcls, {
-    resourceTypeFilter: ANY,
-    resourceNameFilter: null,
-    patternTypeFilter: ANY,
-    principalFilter: null,
-    hostFilter: null,
-    operation: ANY,
-    permissionType: ANY,
-  })
+  const { errorCode, resources } = await client.send(DescribeAcls, ANY_ACL_FILTER)
   if (NO_ACLS.includes(errorCode)) return []
   if (errorCode !== errors.NONE) throw new KafkaError(errorCode, 'describe ACLs')
   const entries = new Map<string, { operations: string[] }>()
