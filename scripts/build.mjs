@@ -1,12 +1,13 @@
 // Builds dist/: the CLI as one file, the library entries as ES modules and as CommonJS (which Jest
 // and older projects need), the type declarations, the web pages, and the native module if there is
-// a C compiler. `npm ci` and `npm run build` run this script.
+// a C compiler. `npm run build` runs this script. `npm ci`, `npm install` and `npm pack` run it with
+// --if-changed. Progress goes to standard error, because `npm pack --json` shares standard output.
 import { cpSync, existsSync, readFileSync, rmSync } from 'node:fs'
-import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import path from 'node:path'
+import { isUpToDate, startRecord } from './build-record.mjs'
 import { writeCommonJs } from './common-js.mjs'
-import { finishDeclarations } from './declarations.mjs'
+import { writeDeclarations } from './declarations.mjs'
 import { buildNative } from './native.mjs'
 import { writeNotices } from './notices.mjs'
 import { buildPages } from './pages.mjs'
@@ -17,6 +18,16 @@ process.chdir(root)
 
 // A packed tarball carries dist/ but neither sources nor development dependencies.
 if (!existsSync('src')) process.exit(0)
+
+if (process.argv.includes('--if-changed') && isUpToDate(root)) {
+  console.error('samsa: dist/ is up to date')
+  // The record does not cover the C compiler, which may have been installed since.
+  buildNative()
+  process.exit(0)
+}
+
+// esbuild and tsc are Go programs. Collecting garbage less often saves much of their CPU time.
+process.env.GOGC ??= '400'
 
 let esbuild
 try {
@@ -32,6 +43,7 @@ if (process.argv.includes('--pages')) {
   await buildPages(esbuild)
   process.exit(0)
 }
+const finishRecord = startRecord(root)
 rmSync('dist', { recursive: true, force: true })
 
 const manifest = JSON.parse(readFileSync('package.json', 'utf8'))
@@ -112,6 +124,7 @@ const separateBundles = {
     })
   },
 }
+console.error('samsa: [1/5] building the library')
 const { metafile } = await esbuild.build({
   ...common,
   plugins: [separateBundles, versionOnly],
@@ -121,6 +134,15 @@ const { metafile } = await esbuild.build({
   splitting: true,
   outdir: 'dist',
 })
+const { platform, target } = common
+await writeCommonJs(esbuild, Object.keys(metafile.outputs), 'dist/cjs', {
+  ...asCommonJs,
+  platform,
+  target,
+  banner: BANNER,
+})
+
+console.error('samsa: [2/5] building the command line and the add-ons')
 // The CLI is one file, because resolving and linking thirty chunks adds 20 ms to the startup. It is
 // CommonJS, because only then can its compiled code be cached (docs/decisions/0006).
 const { metafile: ofCli } = await esbuild.build({
@@ -133,7 +155,7 @@ const { metafile: ofCli } = await esbuild.build({
 })
 // A single non-ASCII character makes V8 store the whole source with two bytes per character, which
 // costs 8 MB. esbuild escapes such characters everywhere except in regular expressions.
-const nonAscii = /.*[^\0-\x7f].*/.exec(readFileSync('dist/cli.cjs', 'latin1'))
+const nonAscii = /^.*[^\0-\x7f].*/m.exec(readFileSync('dist/cli.cjs', 'latin1'))
 if (nonAscii !== null)
   throw new Error(
     `Replace the non-ASCII characters in this line with \\u escapes: ${nonAscii[0].trim()}`,
@@ -149,24 +171,21 @@ const { metafile: ofBundles } = await esbuild.build({
   entryPoints: SEPARATE_BUNDLES,
   outdir: 'dist',
 })
-const { platform, target } = common
-await writeCommonJs(esbuild, Object.keys(metafile.outputs), 'dist/cjs', {
-  ...asCommonJs,
-  platform,
-  target,
-  banner: BANNER,
-})
-
 cpSync('exercises', 'dist/exercises', { recursive: true })
-writeNotices([metafile, ofCli, ofBundles, ...(await buildPages(esbuild))], 'dist')
 
-const tsc = spawnSync(
-  process.execPath,
-  ['node_modules/typescript/bin/tsc', '-p', 'tsconfig.build.json'],
-  {
-    stdio: 'inherit',
-  },
-)
-if (tsc.status !== 0) process.exit(tsc.status ?? 1)
-finishDeclarations('dist/types', entryPoints)
+console.error('samsa: [3/5] building the web pages')
+const metafiles = [metafile, ofCli, ofBundles, ...(await buildPages(esbuild))]
+writeNotices(metafiles, 'dist')
+// Frees esbuild's memory before tsc starts.
+await esbuild.stop()
+
+console.error('samsa: [4/5] writing the type declarations')
+writeDeclarations('dist/types', entryPoints)
+
+console.error('samsa: [5/5] compiling the optional native module')
 buildNative()
+
+// esbuild's virtual modules, whose names contain a colon, have no file.
+const inputs = metafiles.flatMap((one) => Object.keys(one.inputs))
+finishRecord(inputs.filter((input) => !input.includes(':')))
+console.error(`samsa: built dist/ in ${Math.round(process.uptime())} s`)

@@ -1,16 +1,28 @@
-// Adapts the type declarations to CommonJS and to TypeScript 5.0 and later. tsc writes them for ES
-// modules and the newest TypeScript. This script marks them as CommonJS, and adds an ES module
-// declaration for each entry that re-exports the same names.
+// Writes the type declarations, and adapts them to CommonJS and to TypeScript 5.0 and later. tsc
+// writes them for ES modules and the newest TypeScript. This script marks them as CommonJS, and adds
+// an ES module declaration for each entry that re-exports the same names.
+import { spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 
 const SPECIFIER = /(\bfrom |\bimport\()(['"])(\.{1,2}\/[^'"]*)\.ts\2/g
 
 /**
- * Adapts the declarations that tsc wrote to `directory`, and deletes those that no entry imports.
- * `entries` maps entry names to source files.
+ * Writes the declarations to `directory`, and exits if tsc fails. `entries` maps entry names to
+ * source files, which tsconfig.build.json must include.
  */
-export function finishDeclarations(directory, entries) {
+export function writeDeclarations(directory, entries) {
+  // With several threads, each one infers the types of the shared modules again.
+  const words = ['-p', 'tsconfig.build.json', '--outDir', directory, '--singleThreaded']
+  const { status } = spawnSync(process.execPath, ['node_modules/typescript/bin/tsc', ...words], {
+    stdio: 'inherit',
+  })
+  if (status !== 0) process.exit(status ?? 1)
+  finishDeclarations(directory, entries)
+}
+
+/** Adapts the declarations that tsc wrote, and deletes those that no entry imports. */
+function finishDeclarations(directory, entries) {
   const kept = new Set()
   const queue = Object.values(entries).map((source) =>
     path.join(directory, source.replace(/\.ts$/, '.d.ts')),

@@ -33,14 +33,14 @@ const ANY_LIBC = ['-nostdlib', '-fno-stack-protector', '-U_FORTIFY_SOURCE']
  */
 export function buildNative() {
   if (process.platform !== 'linux') {
-    console.log('samsa: skipped the optional native module, which supports only Linux')
+    console.error('samsa: skipped the optional native module, which supports only Linux')
     return
   }
   for (const [arch, { flag, cross }] of Object.entries(MACHINES)) {
     const isOwn = arch === process.arch
     const failure = compile(isOwn ? process.env.CC || 'cc' : cross, arch, flag)
     if (failure === undefined || !isOwn) continue
-    console.log(`samsa: skipped the optional native module, which reduces CPU use: ${failure}`)
+    console.error(`samsa: skipped the optional native module, which reduces CPU use: ${failure}`)
   }
 }
 

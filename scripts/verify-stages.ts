@@ -143,6 +143,7 @@ export const STAGES: readonly Stage[] = [
       'protocol/index.ts',
       'storage/index.ts',
       'scripts/declarations.mjs',
+      'tsconfig.build.json',
     ],
   },
   {
@@ -186,6 +187,7 @@ export const STAGES: readonly Stage[] = [
       'base/clock.ts',
       'bin/',
       'scripts/build.mjs',
+      'scripts/build-record.mjs',
       'scripts/common-js.mjs',
       'scripts/native.mjs',
       'scripts/version.mjs',

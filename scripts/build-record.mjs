@@ -1,0 +1,73 @@
+// Records the files that a build read and wrote, so that `prepare` can skip a build that would
+// produce the same dist/. npm runs `prepare` twice when it installs from Git: after it has installed
+// the clone's dependencies, and again before it packs the clone. Files are compared by content.
+import { createHash } from 'node:crypto'
+import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+
+/** `npm ci` deletes node_modules, so it always builds. */
+const RECORD = 'node_modules/.cache/samsa-build.json'
+const SOURCES = [
+  'base',
+  'exercises',
+  'native',
+  'protocol',
+  'scripts',
+  'src',
+  'storage',
+  'package.json',
+  'package-lock.json',
+  'tsconfig.json',
+  'tsconfig.build.json',
+  'node_modules/@types/node/package.json',
+  'node_modules/esbuild/package.json',
+  'node_modules/typescript/package.json',
+]
+
+/** Returns whether the last build in `root` finished, and none of its files has changed since. */
+export function isUpToDate(root) {
+  let record
+  try {
+    record = JSON.parse(readFileSync(path.join(root, RECORD), 'utf8'))
+  } catch {
+    return false
+  }
+  return (
+    record.sources === digestOf(root, SOURCES) && record.results === digestOf(root, record.paths)
+  )
+}
+
+/**
+ * Deletes the record of the last build, and returns a function to call when the new build has
+ * succeeded. That function takes the files that esbuild read. The sources are hashed now, so that
+ * an edit during the build counts as a change.
+ * @param {string} root
+ * @returns {(inputs: readonly string[]) => void}
+ */
+export function startRecord(root) {
+  const file = path.join(root, RECORD)
+  rmSync(file, { force: true })
+  const sources = digestOf(root, SOURCES)
+  return (inputs) => {
+    const others = inputs.filter((input) => !SOURCES.includes(input.split('/')[0]))
+    const paths = ['dist', ...new Set(others)]
+    mkdirSync(path.dirname(file), { recursive: true })
+    writeFileSync(file, JSON.stringify({ sources, paths, results: digestOf(root, paths) }))
+  }
+}
+
+/** Hashes the names and contents of files and folders. A missing path adds nothing. */
+function digestOf(root, paths) {
+  const hash = createHash('sha256').update(`${process.version}\0`)
+  const add = (name) => {
+    const file = path.join(root, name)
+    const stats = statSync(file, { throwIfNoEntry: false })
+    if (stats?.isDirectory()) {
+      for (const child of readdirSync(file).toSorted()) add(`${name}/${child}`)
+    } else if (stats?.isFile()) {
+      hash.update(`${name}\0${stats.size}\0`).update(readFileSync(file))
+    }
+  }
+  for (const name of paths) add(name)
+  return hash.digest('hex')
+}
