@@ -1,11 +1,18 @@
 // Holds one partition's records from a Fetch response, like CompletedFetch in the Java client.
 // Batches are decoded lazily, so that a poll decodes little more than it returns.
-import type { RecordsPart } from '../../protocol/records/decode-parts.ts'
-import type { Codecs } from '../../protocol/records/index.ts'
+import {
+  type DecodedPart,
+  decodePart,
+  readParts,
+  type RecordsPart,
+} from '../../protocol/records/decode-parts.ts'
+import { BatchView, type Codecs, nextBatch } from '../../protocol/records/index.ts'
 import { type AbortedTransaction, createAbortedFilter } from './aborted.ts'
-import { type ConsumedRecord, recordsParts } from './consume.ts'
+import { ClientError } from './errors.ts'
 import type { OffsetAndMetadata } from './group-offsets.ts'
-import { headerOf, RecordView } from './record-view.ts'
+import { type ConsumedRecord, headerOf, RecordView } from './record-view.ts'
+
+const MAX_DECOMPRESSED_BYTES = 256 * 1024 * 1024
 
 /** The number of records and bytes that a poll may still return. */
 export interface PollBudget {
@@ -16,6 +23,11 @@ export interface PollBudget {
   isEmpty: boolean
   /** If true, the records are returned as RecordView objects. */
   readonly asViews?: boolean
+  /**
+   * If true, the budget is used up after each part of a large compressed batch, even if that part
+   * was skipped. The caller can then let other work run before it continues.
+   */
+  readonly isStepwise?: boolean
 }
 
 export interface FetchedPartition {
@@ -23,6 +35,8 @@ export interface FetchedPartition {
   readonly bytes: Uint8Array
   readonly aborted: readonly AbortedTransaction[]
   readonly highWatermark: number
+  /** Records from this offset on are skipped. Default: no limit. */
+  readonly end?: number
 }
 
 export class CompletedFetch {
@@ -32,7 +46,11 @@ export class CompletedFetch {
    * records and gaps from compaction are skipped.
    */
   position: OffsetAndMetadata
+  /** The position after the last complete batch, where the next Fetch starts. */
+  readonly next: OffsetAndMetadata
+  readonly sizeInBytes: number
   isDrained = false
+  readonly #end: number
   readonly #partition: number
   readonly #parts: Generator<RecordsPart, void>
   readonly #isAborted: (offset: number) => boolean
@@ -43,6 +61,9 @@ export class CompletedFetch {
   constructor(answer: FetchedPartition, from: OffsetAndMetadata, codecs: Codecs) {
     this.highWatermark = answer.highWatermark
     this.position = from
+    this.next = positionAfter(answer.bytes, from)
+    this.sizeInBytes = answer.bytes.length
+    this.#end = answer.end ?? Infinity
     this.#partition = answer.partition
     this.#parts = recordsParts(answer.bytes, codecs)
     this.#isAborted = createAbortedFilter(answer.bytes, answer.aborted)
@@ -65,6 +86,11 @@ export class CompletedFetch {
       if (!this.#isAborted(batch.baseOffset) && !this.#takeOf(this.#part, budget, taken)) return
       if (!hasMore) this.#moveTo(batch.nextOffset, batch.partitionLeaderEpoch)
       this.#part = undefined
+      if (hasMore && budget.isStepwise === true) {
+        budget.isEmpty = false
+        budget.records = 0
+        return
+      }
     }
   }
 
@@ -79,7 +105,7 @@ export class CompletedFetch {
     while (held !== undefined || records.next()) {
       const view = held ?? new RecordView(header, records)
       held = undefined
-      if (view.offset < next) continue
+      if (view.offset < next || view.offset >= this.#end) continue
       // The minimum is 1, so that a byte limit also limits the number of empty records.
       const size = Math.max(1, view.size)
       if (!budget.isEmpty && (budget.records <= 0 || size > budget.bytes)) {
@@ -100,4 +126,26 @@ export class CompletedFetch {
   #moveTo(offset: number, leaderEpoch: number): void {
     if (offset > this.position.offset) this.position = { offset, leaderEpoch }
   }
+}
+
+function positionAfter(bytes: Uint8Array, from: OffsetAndMetadata): OffsetAndMetadata {
+  let last = -1
+  for (let at = 0, size; (size = nextBatch(bytes, at, bytes.length)) > 0; at += size) last = at
+  if (last < 0) return from
+  const { nextOffset: offset, partitionLeaderEpoch: leaderEpoch } = new BatchView(bytes, last)
+  return offset > from.offset ? { offset, leaderEpoch } : from
+}
+
+/**
+ * Decodes the complete batches in `bytes`, ignoring a truncated last batch. Throws ClientError if a
+ * batch is invalid.
+ */
+export function* decodedParts(bytes: Uint8Array, codecs: Codecs): Generator<DecodedPart, void> {
+  for (const part of recordsParts(bytes, codecs)) yield decodePart(part)
+}
+
+/** Like `decodedParts`, but leaves it to the caller to read the records from a cursor. */
+function* recordsParts(bytes: Uint8Array, codecs: Codecs): Generator<RecordsPart, void> {
+  const fault = yield* readParts(bytes, codecs, MAX_DECOMPRESSED_BYTES)
+  if (fault !== undefined) throw new ClientError('BAD_BATCH', fault.reason)
 }

@@ -8,7 +8,6 @@ import type { Assignment } from './assignor.ts'
 import { Notifier } from './notifier.ts'
 import type { Client } from './client.ts'
 import type { PollBudget } from './completed-fetch.ts'
-import type { StartingPoint } from './consume.ts'
 import { asError, ClientError, hasCode, KafkaError } from './errors.ts'
 import { Fetcher, type FetcherOptions, type Polled, type Position } from './fetcher.ts'
 import {
@@ -20,13 +19,15 @@ import {
 } from './group-offsets.ts'
 import {
   type MembershipEvent,
+  METADATA_MAX_AGE_MS,
   Membership,
   type MembershipOptions,
   type Topics,
 } from './membership.ts'
+import type { StartingPoint } from './topic-offsets.ts'
 import { byTopic, nameOf, numbersByTopic, type TopicPartition } from './topic-partition.ts'
 
-export interface ConsumerOptions extends FetcherOptions, MembershipOptions {
+export interface ConsumerOptions extends Omit<FetcherOptions, 'trouble'>, MembershipOptions {
   /**
    * The client to use. It can be shared, and it stays open when the consumer is closed. The
    * consumer opens its own connections for long-running requests.
@@ -101,6 +102,8 @@ export class Consumer {
   readonly #client: Client
   readonly #options: ConsumerOptions
   readonly #group: GroupWithCoordinator | undefined
+  /** The fetcher's own connections, because a Fetch that waits blocks the requests after it. */
+  readonly #fetching: Client
   readonly #fetcher: Fetcher
   readonly #notifier: Notifier
   #membership: Membership | undefined
@@ -130,14 +133,18 @@ export class Consumer {
     }
     this.#notifier = new Notifier(client.clock)
     this.#commitAt = client.clock.monotonic() + (options.autoCommitIntervalMs ?? Infinity)
+    this.#fetching = client.fork()
     const owner = {
+      client,
+      fetching: this.#fetching,
+      notifier: this.#notifier,
       committed: async (partitions: readonly TopicPartition[]) =>
         this.#group
           ? fetchStableOffsets(client, this.#group, numbersByTopic(partitions))
           : new Map(),
-      changed: () => this.#notifier.notify(),
     }
-    this.#fetcher = new Fetcher(client, owner, options)
+    const { metadataMaxAgeMs = METADATA_MAX_AGE_MS } = options
+    this.#fetcher = new Fetcher(owner, { ...options, metadataMaxAgeMs })
   }
 
   /** Replaces the subscription. The consumer joins its group with the next poll. */
@@ -400,7 +407,7 @@ export class Consumer {
     if (this.#state === 'closed') return
     this.#state = 'closed'
     this.#notifier.notify()
-    await Promise.all([this.unsubscribe(), this.#fetcher.close()])
+    await Promise.all([this.unsubscribe(), this.#fetching.close()])
   }
 
   #positions(): TopicPartitionOffset[] {

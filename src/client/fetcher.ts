@@ -1,26 +1,23 @@
-// Fetches records for a consumer, like Fetcher and SubscriptionState in the Java client. It tracks
-// each assigned partition's leader, position and buffered records. It keeps at most one Fetch in
-// flight per leader, and sends requests only when the consumer calls it. Group membership is
-// handled elsewhere.
+// The fetch loop below Consumer, `consume` and TopicFollower, like Fetcher and SubscriptionState in
+// the Java client. It tracks each partition's leader, position and buffered records, and handles
+// retries, offset resets, log truncation and recreated topics. It keeps at most one Fetch in flight
+// per leader. While a leader has a backlog, the next Fetch is sent as soon as a response arrives,
+// so that the broker works while the owner processes records. Any other request is sent only when
+// the owner calls the fetcher.
+import type { Backoff } from '../../base/retry.ts'
 import { Fetch } from '../../protocol/api/01-fetch.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { Codecs } from '../../protocol/records/index.ts'
 import type { ResponseOf } from '../../protocol/schema/message.ts'
-import { Backoff } from './backoff.ts'
 import type { Client, TopicMetadata } from './client.ts'
-import {
-  type ConsumedRecord,
-  EARLIEST,
-  LAST_STABLE,
-  LATEST,
-  type StartingPoint,
-} from './consume.ts'
-import { asError, isRetriableError, KafkaError, NoOffset, readError } from './errors.ts'
 import { CompletedFetch, type PollBudget } from './completed-fetch.ts'
+import { asError, isRetriableError, KafkaError, NoOffset, readError } from './errors.ts'
 import { type OffsetAndMetadata, NO_EPOCH } from './group-offsets.ts'
-import { METADATA_MAX_AGE_MS } from './membership.ts'
+import { KnownTopics } from './known-topics.ts'
+import type { Notifier } from './notifier.ts'
+import type { ConsumedRecord } from './record-view.ts'
+import { EARLIEST, LAST_STABLE, LATEST, type StartingPoint, topicOffsets } from './topic-offsets.ts'
 import { byTopic, nameOf, runsByTopic, type TopicPartition } from './topic-partition.ts'
-import { topicOffsets } from './topic-offsets.ts'
 
 export interface FetcherOptions {
   readonly codecs: Codecs
@@ -30,18 +27,22 @@ export interface FetcherOptions {
    */
   readonly reset?: (partition: TopicPartition) => StartingPoint | undefined
   /** Read only committed records (isolation.level=read_committed). Default: false. */
-  readonly onlyCommitted?: boolean
+  readonly onlyCommitted?: boolean | undefined
   /** How long the broker may wait for records (fetch.max.wait.ms). Default: 500. */
-  readonly fetchMaxWaitMs?: number
+  readonly fetchMaxWaitMs?: number | undefined
   /** How many bytes the broker waits for before it responds (fetch.min.bytes). Default: 1. */
   readonly fetchMinBytes?: number
   /**
-   * The maximum size of a Fetch response (fetch.max.bytes), which also limits the data buffered per
-   * leader. Default: 50 MiB.
+   * The maximum size of a Fetch response (fetch.max.bytes). No further Fetch is sent to a leader
+   * while this much of its data is buffered. Default: 50 MiB.
    */
-  readonly fetchMaxBytes?: number
+  readonly fetchMaxBytes?: number | undefined
+  /** The same limit for each partition (max.partition.fetch.bytes). Default: 1 MiB. */
+  readonly partitionMaxBytes?: number
+  /** How often metadata is refreshed even though nothing fails (metadata.max.age.ms). */
   readonly metadataMaxAgeMs?: number
-  readonly trouble?: (error: Error) => void
+  /** Called once for each outage that lasts about a second or longer. */
+  readonly trouble?: ((error: Error) => void) | undefined
 }
 
 /** The result of a poll for one partition. */
@@ -62,14 +63,29 @@ export interface Polled extends TopicPartition {
 }
 
 export interface FetcherOwner {
+  /** The client for leader and offset lookups. */
+  readonly client: Client
+  /**
+   * The client for Fetch requests: `client`, or a client that shares its metadata. A Fetch that
+   * waits for records blocks the requests after it.
+   */
+  readonly fetching: Client
+  /** Notified when records, positions or an error have arrived, or when a retry is due. */
+  readonly notifier: Notifier
   /** Returns the group's committed offsets by topic and partition. */
-  committed(
+  committed?(
     partitions: readonly TopicPartition[],
   ): Promise<Map<string, Map<number, OffsetAndMetadata>>>
   /**
-   * Called when records, positions or an error have arrived, or when a request can be sent again.
+   * Returns true if `check` should throw the error, and false if the fetcher should retry. By
+   * default, an error is fatal if it is not retriable.
    */
-  changed(): void
+  isFatal?(error: Error, failingMs: number): boolean
+  /**
+   * Called with a topic's newest metadata or its error code, before the fetcher applies it. The
+   * owner may add and remove partitions.
+   */
+  described?(topic: TopicMetadata, isRecreated: boolean): void
 }
 
 /** An offset, and the id of the topic that it belongs to if that is known. */
@@ -89,7 +105,12 @@ interface Leader {
  * requests are recognized as stale.
  */
 interface PartitionState extends TopicPartition {
+  /** The position of the next record that `take` returns. */
   place: OffsetAndMetadata | undefined
+  /** The position after the buffered records, where the next Fetch starts. */
+  next: OffsetAndMetadata | undefined
+  /** The offset at which reading stops, or Infinity. */
+  readonly end: number
   /** How to look up the position while it is unknown. */
   start: StartingPoint | 'committed'
   /**
@@ -103,9 +124,14 @@ interface PartitionState extends TopicPartition {
   isPaused: boolean
   /** Whether the position was reset or moved back and no poll has reported that yet. */
   hasJumped: boolean
-  fetched: CompletedFetch | undefined
+  /** The fetched records, oldest first. */
+  buffered: CompletedFetch[]
   /** The offset up to which the leader could return records at the time of the last Fetch. */
   readableEnd: number
+  /** Set from a failure until a Fetch succeeds. Partitions that fail together share it. */
+  backoff: Backoff | undefined
+  /** True during the delay before a retry. */
+  isWaiting: boolean
 }
 
 type PartitionResponse = ResponseOf<typeof Fetch>['responses'][number]['partitions'][number]
@@ -113,37 +139,38 @@ type PartitionResponse = ResponseOf<typeof Fetch>['responses'][number]['partitio
 const FETCH_WAIT_MS = 500
 const FETCH_BYTES = 50 * 1024 * 1024
 const PARTITION_BYTES = 1024 * 1024
+/**
+ * Backpressure: no Fetch is sent to a leader while this many bytes from it are buffered, or while
+ * one of its partitions has MAX_BUFFERED_RESPONSES. Paused partitions do not count. The buffer can
+ * exceed the limit by one response.
+ */
+const MAX_BUFFERED_BYTES = 16 * 1024 * 1024
+const MAX_BUFFERED_RESPONSES = 2
+/** The maximum size of the keys, values and headers that one `step` returns. */
+const STEP_BYTES = 8 * 1024 * 1024
 /** The first Fetch version with `lastFetchedEpoch` (Apache Kafka 2.7). */
 const LAST_FETCHED_EPOCH_VERSION = 12
 
 export class Fetcher {
   readonly #client: Client
-  /**
-   * A client with separate connections, because a Fetch that waits for records blocks the requests
-   * after it.
-   */
-  readonly #own: Client
   readonly #options: FetcherOptions
   readonly #owner: FetcherOwner
   /**
-   * The assigned partitions, keyed by name. A partition moves to the end after it returns records,
-   * so that no partition starves.
+   * The partitions, keyed by name. A partition moves to the end after it receives or returns
+   * records, so that no partition starves.
    */
   readonly #states = new Map<string, PartitionState>()
-  /**
-   * Background jobs. The keys are 'leaders', 'committed', 'starts' and, for fetches, the leader's
-   * node id.
-   */
-  readonly #jobs = new Map<string | number, { isBusy: boolean; readonly backoff: Backoff }>()
+  readonly #topics = new KnownTopics()
+  /** The running jobs: 'leaders', 'committed', 'starts' and, for a Fetch, the leader's node id. */
+  readonly #jobs = new Set<string | number>()
   #failure: Error | undefined
   #leadersAt: number
 
-  constructor(client: Client, owner: FetcherOwner, options: FetcherOptions) {
-    this.#client = client
-    this.#own = client.fork()
+  constructor(owner: FetcherOwner, options: FetcherOptions) {
+    this.#client = owner.client
     this.#owner = owner
     this.#options = options
-    this.#leadersAt = client.clock.monotonic()
+    this.#leadersAt = owner.client.clock.monotonic()
   }
 
   partitions(): TopicPartition[] {
@@ -158,15 +185,41 @@ export class Fetcher {
    * Adds a partition. Reading starts at the group's committed offset, or at `earlier` if that is
    * further ahead.
    */
-  add({ topic, partition }: TopicPartition, earlier?: Position): void {
-    const flags = { hasLeader: false, isPaused: false, hasJumped: false }
-    const unknown = { place: undefined, leader: undefined, fetched: undefined, readableEnd: 0 }
-    const state = { topic, partition, start: 'committed', earlier, ...flags, ...unknown } as const
-    this.#states.set(nameOf(state), state)
+  add({ topic, partition }: TopicPartition, earlier?: Position, end = Infinity): void {
+    this.#states.set(nameOf({ topic, partition }), {
+      topic,
+      partition,
+      place: undefined,
+      next: undefined,
+      end,
+      start: 'committed',
+      earlier,
+      leader: undefined,
+      hasLeader: false,
+      isPaused: false,
+      hasJumped: false,
+      buffered: [],
+      readableEnd: 0,
+      backoff: undefined,
+      isWaiting: false,
+    })
+  }
+
+  /** Adds or replaces a partition that is read from `offset` up to, but not including, `end`. */
+  addAt(partition: TopicPartition, offset: number, end = Infinity): void {
+    this.add(partition, undefined, end)
+    moveTo(this.#stateOf(partition), { offset, leaderEpoch: NO_EPOCH })
   }
 
   remove(partition: TopicPartition): void {
     this.#states.delete(nameOf(partition))
+    if (!this.#some(({ topic }) => topic === partition.topic)) this.#topics.delete(partition.topic)
+  }
+
+  /** Removes all partitions, and ignores responses in flight. `check` then throws any `failure`. */
+  clear(failure?: Error): void {
+    this.#failure ??= failure
+    this.#states.clear()
   }
 
   /** Returns the partition's position, or undefined while it is being looked up. */
@@ -187,11 +240,10 @@ export class Fetcher {
   seek(partition: TopicPartition, to: number | StartingPoint): void {
     const state = this.#stateOf(partition)
     if (to === state.place?.offset) return
-    const where =
-      typeof to === 'number'
-        ? { place: { offset: to, leaderEpoch: NO_EPOCH } }
-        : { place: undefined, start: to }
-    this.#states.set(nameOf(partition), { ...state, ...where, fetched: undefined })
+    const fresh = { ...state, isWaiting: false }
+    if (typeof to !== 'number') fresh.start = to
+    moveTo(fresh, typeof to === 'number' ? { offset: to, leaderEpoch: NO_EPOCH } : undefined)
+    this.#states.set(nameOf(partition), fresh)
   }
 
   pause(partition: TopicPartition, isPaused: boolean): void {
@@ -208,7 +260,18 @@ export class Fetcher {
     return this.#states.get(nameOf(state)) === state
   }
 
-  /** Throws the pending non-retriable error, if there is one, and clears it. */
+  #some(matches: (state: PartitionState) => boolean): boolean {
+    for (const state of this.#states.values()) if (matches(state)) return true
+    return false
+  }
+
+  #moveToBack(state: PartitionState): void {
+    const name = nameOf(state)
+    this.#states.delete(name)
+    this.#states.set(name, state)
+  }
+
+  /** Throws the pending fatal error, if there is one, and clears it. */
   check(): void {
     const failure = this.#failure
     this.#failure = undefined
@@ -221,55 +284,85 @@ export class Fetcher {
    */
   hasBacklog(): boolean {
     if (this.#failure !== undefined) return false
-    for (const { isPaused, hasLeader, place, fetched, readableEnd } of this.#states.values()) {
-      if (isPaused || place === undefined) continue
-      if (fetched !== undefined || (hasLeader && place.offset < readableEnd)) return true
-    }
-    return false
+    return this.#some((one) => !one.isPaused && (hasBuffered(one) || hasUnfetched(one)))
   }
 
-  /** Returns buffered records and advances the positions. */
-  take(room: PollBudget): Polled[] {
+  /** Returns true if a partition has failed since its last successful Fetch. */
+  isFailing(): boolean {
+    return this.#some((one) => one.backoff !== undefined && !isAtEnd(one))
+  }
+
+  /** Returns true if the position of every partition has reached its `end`. */
+  isAtEnd(): boolean {
+    return !this.#some((one) => !isAtEnd(one))
+  }
+
+  /**
+   * Returns the buffered records of one leader, for a loop that alternates `step` and `ready`. A
+   * large compressed batch takes several steps.
+   */
+  step(): Polled[] {
+    const first = [...this.#states.values()].find(hasBuffered)
+    const budget = { records: Infinity, bytes: STEP_BYTES, isEmpty: true, isStepwise: true }
+    const polled = first === undefined ? [] : this.take(budget, first.leader!.nodeId)
+    // A Fetch that waits for records would block the owner's own requests on a shared client.
+    this.#fetch('backlog')
+    return polled
+  }
+
+  /** Sends the requests that are due, and resolves when the next `step` may make progress. */
+  ready(signal?: AbortSignal): Promise<void> {
+    const isOver = this.#failure !== undefined || (this.#states.size > 0 && this.isAtEnd())
+    if (!isOver && signal?.aborted !== true) {
+      this.locate()
+      this.fetch()
+    }
+    if (this.#some(hasBuffered)) return this.#client.pause()
+    return isOver ? Promise.resolve() : this.#owner.notifier.wait(Infinity, signal)
+  }
+
+  /** Returns buffered records, of all leaders by default, and advances the positions. */
+  take(room: PollBudget, leaderId?: number): Polled[] {
     const polled: Polled[] = []
-    const waiting = [...this.#states].filter(([, one]) => one.fetched && !one.isPaused)
-    for (const [name, state] of waiting) {
+    for (const state of [...this.#states.values()].filter(hasBuffered)) {
       if (!room.isEmpty && (room.records <= 0 || room.bytes <= 0)) break
-      const { topic, partition, hasJumped } = state
-      const fetched = state.fetched!
-      const fromOffset = fetched.position.offset
+      const { topic, partition, leader, hasJumped, readableEnd } = state
+      if (state.isPaused || (leaderId !== undefined && leaderId !== leader!.nodeId)) continue
+      const fromOffset = state.place!.offset
       const records: ConsumedRecord[] = []
-      try {
-        fetched.take(room, records)
-        if (fetched.isDrained) state.fetched = undefined
-      } catch (error) {
-        this.#failure ??= asError(error)
-        state.fetched = undefined
-      }
-      const { position: place, highWatermark } = fetched
-      if (place.offset === fromOffset && !hasJumped) continue
-      state.place = place
+      const { highWatermark } = state.buffered.at(-1)!
+      this.#takeOf(state, room, records)
+      const nextOffset = state.place!.offset
+      if (nextOffset === fromOffset && !hasJumped) continue
       state.hasJumped = false
-      polled.push({
-        topic,
-        topicId: state.leader!.topicId,
-        partition,
-        records,
-        fromOffset,
-        nextOffset: place.offset,
-        highWatermark,
-        readableEnd: state.readableEnd,
-      })
-      this.#states.delete(name)
-      this.#states.set(name, state)
+      const offsets = { fromOffset, nextOffset, highWatermark, readableEnd }
+      polled.push({ topic, topicId: leader!.topicId, partition, records, ...offsets })
+      this.#moveToBack(state)
     }
     return polled
   }
 
+  #takeOf(state: PartitionState, room: PollBudget, records: ConsumedRecord[]): void {
+    for (let fetched = state.buffered[0]; fetched !== undefined; fetched = state.buffered[0]) {
+      try {
+        fetched.take(room, records)
+      } catch (error) {
+        moveTo(state, fetched.position)
+        return this.#fail([state], error)
+      }
+      state.place = fetched.position
+      if (!fetched.isDrained) return
+      state.buffered.shift()
+      // Records that can be fetched but never decoded remain a failure, so only now is it over.
+      state.backoff = undefined
+    }
+  }
+
   /** Starts looking up any leaders and positions that are unknown. */
   locate(): void {
-    const all = [...this.#states.values()]
+    const all = [...this.#states.values()].filter((one) => !one.isWaiting && !isAtEnd(one))
     const now = this.#client.clock.monotonic()
-    const isOld = now - this.#leadersAt > (this.#options.metadataMaxAgeMs ?? METADATA_MAX_AGE_MS)
+    const isOld = now - this.#leadersAt > (this.#options.metadataMaxAgeMs ?? Infinity)
     const leaderless = isOld ? all : all.filter(({ hasLeader }) => !hasLeader)
     this.#run('leaders', leaderless, () => {
       if (isOld) this.#leadersAt = now
@@ -287,97 +380,154 @@ export class Fetcher {
     this.#run('starts', others, () => this.#findStarts(others))
   }
 
-  /**
-   * Sends a Fetch to each leader that has no buffered records left. A Fetch sent sooner would cover
-   * only the idle partitions and wait for them while the busy partitions run out of records.
-   */
+  /** Sends a Fetch to each leader whose buffer is empty, or has room for a known backlog. */
   fetch(): void {
+    this.#fetch('all')
+  }
+
+  /**
+   * A Fetch always covers all of a leader's partitions. If it covered only the idle ones, it would
+   * wait for them while the busy partitions run out of records.
+   */
+  #fetch(scope: 'all' | 'backlog'): void {
     const byLeader = new Map<number, PartitionState[]>()
     for (const state of this.#states.values()) {
-      if (!state.hasLeader || state.isPaused || state.place === undefined) continue
+      if (!state.hasLeader || state.isPaused || state.isWaiting) continue
       const { nodeId } = state.leader!
+      if (this.#jobs.has(nodeId) || state.next === undefined || state.next.offset >= state.end)
+        continue
       const others = byLeader.get(nodeId)
       if (others === undefined) byLeader.set(nodeId, [state])
       else others.push(state)
     }
     for (const [nodeId, states] of byLeader) {
-      if (states.some(({ fetched }) => fetched !== undefined)) continue
-      this.#run(nodeId, states, () => this.#fetchFrom(nodeId, states))
+      const isDue = (scope === 'all' && !states.some(hasBuffered)) || this.#mayPrefetch(states)
+      if (isDue) this.#run(nodeId, states, () => this.#fetchFrom(nodeId, states))
     }
   }
 
-  close(): Promise<void> {
-    this.#states.clear()
-    return this.#own.close()
+  #mayPrefetch(states: readonly PartitionState[]): boolean {
+    let room = Math.min(this.#options.fetchMaxBytes ?? FETCH_BYTES, MAX_BUFFERED_BYTES)
+    for (const { buffered } of states) {
+      if (buffered.length >= MAX_BUFFERED_RESPONSES) return false
+      for (const { sizeInBytes } of buffered) room -= sizeInBytes
+    }
+    return room > 0 && this.#failure === undefined && states.some(hasUnfetched)
   }
 
-  /**
-   * Starts the job unless it has no partitions, is already running or is backing off after a
-   * failure.
-   */
+  /** Starts the job unless it has no partitions or is already running. */
   #run(name: string | number, states: readonly PartitionState[], work: () => Promise<void>): void {
-    if (states.length === 0) return
-    const job = this.#jobs.get(name) ?? { isBusy: false, backoff: this.#backoff() }
-    this.#jobs.set(name, job)
-    if (job.isBusy) return
-    job.isBusy = true
+    if (states.length === 0 || this.#jobs.has(name)) return
+    this.#jobs.add(name)
     const end = (): void => {
-      job.isBusy = false
-      this.#owner.changed()
+      const { notifier } = this.#owner
+      this.#jobs.delete(name)
+      if (typeof name === 'number' && states.some(hasBuffered)) this.#fetch('backlog')
+      // Requests are written at the end of the tick. If the owner woke up before that, it would
+      // process the records before the next Fetch is sent.
+      if (this.#jobs.has(name)) this.#client.clock.endOfTurn(() => notifier.notify())
+      else notifier.notify()
     }
-    const failed = (error: unknown): void => {
-      if (!states.some((state) => this.#isCurrent(state))) return end()
-      if (!isRetriableError(error)) {
-        this.#failure ??= asError(error)
-        return end()
-      }
-      const { clock } = this.#client
-      clock.at(clock.monotonic() + job.backoff.failed(error), end)
-      this.#owner.changed()
-    }
-    work().then(() => {
-      job.backoff.succeeded()
-      end()
-    }, failed)
+    void work()
+      .catch((error: unknown) => this.#fail(states, error))
+      .then(end)
   }
 
-  #backoff(): Backoff {
-    return new Backoff(this.#client, this.#options.trouble)
+  /** Keeps a fatal error for `check`, or else delays the next attempt for these partitions. */
+  #fail(failed: readonly PartitionState[], cause: unknown): void {
+    const states = failed.filter((one) => this.#isCurrent(one))
+    if (states.length === 0) return
+    const error = asError(cause)
+    const backoff =
+      states.find((one) => one.backoff)?.backoff ?? this.#client.backoff(this.#options.trouble)
+    if (this.#owner.isFatal?.(error, backoff.failingMs) ?? !isRetriableError(error)) {
+      this.#failure ??= error
+      return
+    }
+    if (states.every(({ isWaiting }) => isWaiting)) return
+    for (const state of states) {
+      state.backoff = backoff
+      state.isWaiting = true
+    }
+    const { clock } = this.#client
+    clock.at(clock.monotonic() + backoff.failed(error), () => {
+      for (const state of states) state.isWaiting = false
+      this.#owner.notifier.notify()
+    })
   }
 
   async #findLeaders(states: readonly PartitionState[]): Promise<void> {
-    const { topics } = await this.#client.metadata([...byTopic(states).keys()])
-    const byName = new Map(topics.map((topic) => [topic.name, topic]))
-    const partitionErrors = new PartitionErrors()
-    for (const state of states) {
-      const leader = leaderOf(state, byName.get(state.topic))
-      state.hasLeader = typeof leader !== 'number'
-      if (typeof leader !== 'number') this.#follow(state, leader)
-      else partitionErrors.add(leader, `Failed to find the leader of ${nameOf(state)}`)
+    let topics: readonly TopicMetadata[]
+    try {
+      topics = (await this.#client.metadata([...byTopic(states).keys()])).topics
+    } catch (error) {
+      // A partition that has a leader continues. Its next Fetch detects any outage.
+      return this.#fail(
+        states.filter(({ hasLeader }) => !hasLeader),
+        error,
+      )
     }
-    partitionErrors.check()
+    const codes = new Map(topics.map(({ name, errorCode }) => [name, errorCode]))
+    this.setMetadata(topics)
+    const failures = new PartitionErrors()
+    for (const state of states.filter((one) => !one.hasLeader && this.#isCurrent(one))) {
+      const isListed = this.#topics
+        .get(state.topic)
+        ?.partitions.some((one) => one.partitionIndex === state.partition)
+      const missing = isListed ? errors.LEADER_NOT_AVAILABLE : errors.UNKNOWN_TOPIC_OR_PARTITION
+      const what = `Failed to find the leader of ${nameOf(state)}`
+      failures.add(state, codes.get(state.topic) || missing, what)
+    }
+    this.#fail(failures.states, failures.worst)
   }
 
-  #follow(state: PartitionState, leader: Leader): void {
+  /** Updates the leaders of all partitions of these topics. Stale metadata is ignored. */
+  setMetadata(topics: readonly TopicMetadata[]): void {
+    const names = new Set(Array.from(this.#states.values(), ({ topic }) => topic))
+    const leaders = new Map<string, Map<number, Leader>>()
+    for (const found of topics.filter(({ name }) => names.has(name!))) {
+      const name = found.name!
+      const knownId = this.#topics.get(name)?.topicId
+      const isFound = found.errorCode === errors.NONE
+      const topic = isFound ? this.#topics.update(found) : found
+      const { topicId, partitions } = topic
+      const led = isFound ? partitions.filter(({ leaderId }) => leaderId >= 0) : []
+      // Other users of the client expect a cached topic to be current and to have all its leaders.
+      if (topic !== found || led.length < partitions.length) this.#client.forget(name)
+      const entries = led.map(({ partitionIndex, leaderId: nodeId, leaderEpoch: epoch }) => {
+        return [partitionIndex, { nodeId, epoch, topicId }] as const
+      })
+      leaders.set(name, new Map(entries))
+      this.#owner.described?.(topic, isFound && topicId !== (knownId ?? topicId))
+    }
+    for (const state of this.#states.values()) {
+      const ofTopic = leaders.get(state.topic)
+      if (ofTopic !== undefined) this.#follow(state, ofTopic.get(state.partition))
+    }
+  }
+
+  #follow(state: PartitionState, leader: Leader | undefined): void {
+    state.hasLeader = leader !== undefined
+    if (leader === undefined) return
     const { place, leader: known = leader } = state
     state.leader = leader
     if (known.topicId === leader.topicId || place === undefined) return
     // The topic was recreated, so the old offsets and leader epochs do not apply to its log.
-    state.fetched = undefined
+    state.readableEnd = 0
     if (this.#reset(state)) state.hasJumped = true
-    else state.place = { offset: place.offset, leaderEpoch: NO_EPOCH }
+    else moveTo(state, { offset: place.offset, leaderEpoch: NO_EPOCH })
   }
 
   async #findCommitted(states: readonly PartitionState[]): Promise<void> {
-    const committed = await this.#owner.committed(states)
+    const committed = await this.#owner.committed?.(states)
     const withoutOffset: string[] = []
     for (const state of states.filter((one) => this.#isCurrent(one))) {
       const { earlier, leader } = state
       const isSameTopic = earlier?.topicId === undefined || earlier.topicId === leader?.topicId
       const offset = earlier !== undefined && isSameTopic ? earlier.offset : -1
-      const place = committed.get(state.topic)?.get(state.partition)
-      if (offset > (place?.offset ?? -1)) state.place = { offset, leaderEpoch: NO_EPOCH }
-      else if (place !== undefined) state.place = place
+      const place = committed?.get(state.topic)?.get(state.partition)
+      if (offset > (place?.offset ?? -1)) moveTo(state, { offset, leaderEpoch: NO_EPOCH })
+      else if (place !== undefined) moveTo(state, place)
       else if (!this.#reset(state)) withoutOffset.push(nameOf(state))
     }
     if (withoutOffset.length > 0) throw new NoOffset(withoutOffset)
@@ -388,7 +538,7 @@ export class Fetcher {
     const start = this.#resetOf(state)
     if (start === undefined) return false
     state.start = start
-    state.place = undefined
+    moveTo(state, undefined)
     return true
   }
 
@@ -424,91 +574,123 @@ export class Fetcher {
       for (const state of states) {
         const found = byTime.get(state.topic)?.get(state.partition)
         const offset = found === -1 ? edges.get(state.topic)?.get(state.partition) : found
-        if (offset !== undefined) state.place = { offset, leaderEpoch: NO_EPOCH }
+        if (offset !== undefined) moveTo(state, { offset, leaderEpoch: NO_EPOCH })
       }
     } finally {
       for (const state of states) if (state.place === undefined) state.hasLeader = false
     }
-    const missed = states.find(({ place }) => place === undefined)
-    if (missed === undefined) return
-    throw new KafkaError(errors.OFFSET_NOT_AVAILABLE, `Failed to list offsets of ${nameOf(missed)}`)
+    const failures = new PartitionErrors()
+    for (const state of states.filter(({ place }) => place === undefined)) {
+      failures.add(state, errors.OFFSET_NOT_AVAILABLE, `Failed to list offsets of ${nameOf(state)}`)
+    }
+    this.#fail(failures.states, failures.worst)
   }
 
   async #fetchFrom(to: number, states: readonly PartitionState[]): Promise<void> {
+    const asked = new Map(states.map((one) => [nameOf(one), { state: one, from: one.next }]))
+    const names = new Map(states.map(({ topic, leader }) => [leader!.topicId, topic]))
+    // While the Fetch is in flight, a partition may move to another leader or position.
+    const isUnchanged = (state: PartitionState): boolean =>
+      this.#isCurrent(state) &&
+      state.leader!.nodeId === to &&
+      state.next === asked.get(nameOf(state))!.from
+    const reply = await this.#send(to, states).catch((error: unknown) => {
+      const failed = states.filter(isUnchanged)
+      for (const state of failed) state.hasLeader = false
+      this.#fail(failed, error)
+    })
+    const failures = new PartitionErrors()
+    for (const { topic: named, topicId, partitions } of reply?.responses ?? []) {
+      // The response identifies topics by name up to version 12, and by id from version 13.
+      const topic = named || (names.get(topicId) ?? '')
+      for (const answer of partitions) {
+        const state = asked.get(nameOf({ topic, partition: answer.partitionIndex }))?.state
+        if (state !== undefined && isUnchanged(state)) this.#handle(state, answer, failures)
+      }
+    }
+    this.#fail(failures.states, failures.worst)
+  }
+
+  async #send(to: number, states: readonly PartitionState[]): Promise<ResponseOf<typeof Fetch>> {
     const { fetchMaxWaitMs: maxWaitMs = FETCH_WAIT_MS, onlyCommitted = false } = this.#options
     const { fetchMinBytes: minBytes = 1, fetchMaxBytes: maxBytes = FETCH_BYTES } = this.#options
-    const asked = new Map(states.map((one) => [nameOf(one), { state: one, from: one.place }]))
+    const { partitionMaxBytes = PARTITION_BYTES } = this.#options
     // The broker fills its response in the order of the request, so the order must be kept.
     const topics = runsByTopic(states).map(([topic, group]) => ({
       topic,
       topicId: group[0]!.leader!.topicId,
-      partitions: group.map(({ partition, place, leader }) => ({
+      partitions: group.map(({ partition, next, leader }) => ({
         partition,
         // Sending the epoch prevents a former leader from reporting the offset as out of range.
         currentLeaderEpoch: leader!.epoch,
-        fetchOffset: place!.offset,
+        fetchOffset: next!.offset,
         // The leader uses this epoch to detect log truncation (KIP-320). An epoch newer than the
         // leader's is omitted, because the leader would report the position as out of range.
-        lastFetchedEpoch: place!.leaderEpoch <= leader!.epoch ? place!.leaderEpoch : NO_EPOCH,
-        partitionMaxBytes: PARTITION_BYTES,
+        lastFetchedEpoch: next!.leaderEpoch <= leader!.epoch ? next!.leaderEpoch : NO_EPOCH,
+        partitionMaxBytes,
       })),
     }))
     const limits = { maxWaitMs, minBytes, maxBytes, isolationLevel: onlyCommitted ? 1 : 0 }
     const timeoutMs = this.#client.requestTimeoutMs + maxWaitMs
-    const reply = await this.#own
-      .link(to)
-      .then((link) => {
-        if ((link.version(Fetch) ?? 0) < LAST_FETCHED_EPOCH_VERSION) {
-          for (const one of topics.flatMap((each) => each.partitions))
-            one.lastFetchedEpoch = NO_EPOCH
-        }
-        const draft = { ...limits, topics, forgottenTopicsData: [] }
-        return link.call({ api: Fetch, draft, timeoutMs })
-      })
-      .catch((error: unknown) => {
-        for (const state of states) state.hasLeader = false
-        throw error
-      })
-    if (reply.errorCode !== errors.NONE) throw new KafkaError(reply.errorCode, 'Failed to fetch')
-    const partitionErrors = new PartitionErrors()
-    for (const { topic: named, topicId, partitions } of reply.responses) {
-      // The response identifies topics by name up to version 12, and by id from version 13.
-      const topic = named || (topics.find((each) => each.topicId === topicId)?.topic ?? '')
-      for (const answer of partitions) {
-        const { state, from } = asked.get(nameOf({ topic, partition: answer.partitionIndex })) ?? {}
-        // The partition may have moved to a new leader that responded first.
-        if (state === undefined || state.place !== from || state.fetched) continue
-        if (this.#isCurrent(state)) this.#handlePartitionResponse(state, answer, partitionErrors)
-      }
+    const link = await this.#owner.fetching.link(to)
+    if ((link.version(Fetch) ?? 0) < LAST_FETCHED_EPOCH_VERSION) {
+      for (const one of topics.flatMap((each) => each.partitions)) one.lastFetchedEpoch = NO_EPOCH
     }
-    partitionErrors.check()
+    const draft = { ...limits, topics, forgottenTopicsData: [] }
+    const reply = await link.call({ api: Fetch, draft, timeoutMs })
+    if (reply.errorCode !== errors.NONE) throw new KafkaError(reply.errorCode, 'Failed to fetch')
+    return reply
   }
 
-  #handlePartitionResponse(
-    state: PartitionState,
-    answer: PartitionResponse,
-    partitionErrors: PartitionErrors,
-  ): void {
-    const { errorCode, records, highWatermark, divergingEpoch } = answer
-    if (errorCode === errors.NONE && divergingEpoch.endOffset >= 0) {
-      this.#handleTruncation(state, divergingEpoch, partitionErrors)
+  #handle(state: PartitionState, answer: PartitionResponse, failures: PartitionErrors): void {
+    const { errorCode } = answer
+    const what = `Failed to fetch ${nameOf(state)}`
+    if (errorCode === errors.NONE && answer.divergingEpoch.endOffset < 0) {
+      if (this.#buffer(state, answer)) return
+      // A new leader is still catching up, or the log was truncated and may never reach the offset
+      // at which reading should stop.
+      const why = `${what}, which ends at offset ${answer.highWatermark} instead of ${state.end}`
+      if (!hasBuffered(state)) failures.add(state, errors.OFFSET_NOT_AVAILABLE, why)
+    } else if (hasBuffered(state)) {
+      // The buffered records come first. The Fetch that follows them gets this response again.
+      state.readableEnd = Math.min(state.readableEnd, state.next!.offset)
     } else if (errorCode === errors.NONE) {
-      state.readableEnd = this.#options.onlyCommitted ? answer.lastStableOffset : highWatermark
-      const bytes = records ?? new Uint8Array(0)
-      if (bytes.length === 0 && !state.hasJumped) return
-      const aborted = answer.abortedTransactions ?? []
-      const found = { partition: state.partition, bytes, aborted, highWatermark }
-      state.fetched = new CompletedFetch(found, state.place!, this.#options.codecs)
+      this.#handleTruncation(state, answer.divergingEpoch, failures)
     } else if (errorCode === errors.OFFSET_OUT_OF_RANGE && this.#reset(state)) {
       state.hasJumped = true
     } else {
       state.hasLeader = false
-      const what = `Failed to fetch ${nameOf(state)}`
       // Java's consumer also retries after UNKNOWN_SERVER_ERROR, although it is not marked as
       // retriable.
-      if (errorCode !== errors.UNKNOWN_SERVER_ERROR) partitionErrors.add(errorCode, what)
-      else partitionErrors.add(errors.LEADER_NOT_AVAILABLE, `${what} (UNKNOWN_SERVER_ERROR)`)
+      if (errorCode !== errors.UNKNOWN_SERVER_ERROR) failures.add(state, errorCode, what)
+      else failures.add(state, errors.LEADER_NOT_AVAILABLE, `${what} (UNKNOWN_SERVER_ERROR)`)
     }
+  }
+
+  /** Buffers the fetched records. Returns false if the log ends before the partition's `end`. */
+  #buffer(state: PartitionState, answer: PartitionResponse): boolean {
+    const { partition, end } = state
+    const { highWatermark } = answer
+    const bytes = answer.records ?? new Uint8Array(0)
+    state.readableEnd = this.#options.onlyCommitted ? answer.lastStableOffset : highWatermark
+    if (bytes.length === 0) {
+      if (highWatermark < end && end < Infinity) return false
+      state.backoff = undefined
+      if (!state.hasJumped || hasBuffered(state)) return true
+    }
+    const found = {
+      partition,
+      bytes,
+      aborted: answer.abortedTransactions ?? [],
+      highWatermark,
+      end,
+    }
+    const fetched = new CompletedFetch(found, state.next!, this.#options.codecs)
+    state.buffered.push(fetched)
+    // A partition that got only a part of its next batch keeps its place in the next Fetch.
+    if (fetched.next !== state.next) this.#moveToBack(state)
+    state.next = fetched.next
+    return true
   }
 
   /**
@@ -518,7 +700,7 @@ export class Fetcher {
   #handleTruncation(
     state: PartitionState,
     end: PartitionResponse['divergingEpoch'],
-    partitionErrors: PartitionErrors,
+    failures: PartitionErrors,
   ): void {
     const offset = Math.min(end.endOffset, state.place!.offset)
     if (offset < state.place!.offset) {
@@ -526,11 +708,11 @@ export class Fetcher {
         const what =
           `Failed to fetch ${nameOf(state)}: its log was truncated to offset ${offset}, which ` +
           "is before the consumer's position"
-        return partitionErrors.add(errors.OFFSET_OUT_OF_RANGE, what)
+        return failures.add(state, errors.OFFSET_OUT_OF_RANGE, what)
       }
       state.hasJumped = true
     }
-    state.place = { offset, leaderEpoch: end.epoch }
+    moveTo(state, { offset, leaderEpoch: end.epoch })
   }
 }
 
@@ -539,29 +721,32 @@ export class Fetcher {
  * the last error.
  */
 class PartitionErrors {
-  #worst: KafkaError | undefined
+  readonly states: PartitionState[] = []
+  worst: KafkaError | undefined
 
-  add(errorCode: number, what: string): void {
-    if (this.#worst?.isRetriable !== false) this.#worst = readError(errorCode, what)
-  }
-
-  check(): void {
-    if (this.#worst !== undefined) throw this.#worst
+  add(state: PartitionState, errorCode: number, what: string): void {
+    this.states.push(state)
+    if (this.worst?.isRetriable !== false) this.worst = readError(errorCode, what)
   }
 }
 
-/** Returns the partition's leader, or an error code if no usable leader is known. */
-function leaderOf(state: PartitionState, topic: TopicMetadata | undefined): Leader | number {
-  if (topic !== undefined && topic.errorCode !== errors.NONE) return topic.errorCode
-  const found = topic?.partitions.find((each) => each.partitionIndex === state.partition)
-  if (topic === undefined || found === undefined) return errors.UNKNOWN_TOPIC_OR_PARTITION
-  const { leaderId: nodeId, leaderEpoch: epoch } = found
-  const known = state.leader
-  // A lower epoch means that this broker's metadata is older than what the consumer has already
-  // seen.
-  const isStale = known?.topicId === topic.topicId && epoch < known.epoch
-  if (nodeId < 0 || isStale) return errors.LEADER_NOT_AVAILABLE
-  return { nodeId, epoch, topicId: topic.topicId }
+/** Sets the position, and discards the records that are buffered or in flight. */
+function moveTo(state: PartitionState, place: OffsetAndMetadata | undefined): void {
+  state.place = state.next = place
+  state.buffered = []
+}
+
+function hasBuffered({ buffered }: PartitionState): boolean {
+  return buffered.length > 0
+}
+
+/** Whether the leader is known to have records after the buffered ones. */
+function hasUnfetched({ hasLeader, next, readableEnd }: PartitionState): boolean {
+  return hasLeader && next !== undefined && next.offset < readableEnd
+}
+
+function isAtEnd({ place, end }: PartitionState): boolean {
+  return place !== undefined && place.offset >= end
 }
 
 function timeOf(start: PartitionState['start']): string | number {

@@ -5,12 +5,21 @@ import type { RecordsPart } from '../../protocol/records/decode-parts.ts'
 import {
   addSequence,
   addTimestamp,
+  type DecodedRecord,
   decodeHeaders,
   NO_SEQUENCE,
   type RecordCursor,
   type RecordHeader,
 } from '../../protocol/records/index.ts'
-import type { ConsumedRecord } from './consume.ts'
+
+export interface ConsumedRecord extends DecodedRecord {
+  readonly partition: number
+  /** The producer id, or -1 if the producer is not idempotent. */
+  readonly producerId: number
+  readonly isTransactional: boolean
+  /** Set if the broker assigned the timestamp (LogAppendTime). */
+  readonly isLogAppendTime?: true
+}
 
 /** The fields that the records of a batch share. */
 export interface BatchHeader {

@@ -2,8 +2,21 @@
 import { ListOffsets } from '../../protocol/api/02-list-offsets.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { Client } from './client.ts'
-import { LAST_STABLE, LATEST } from './consume.ts'
 import type { GroupOffsets } from './group-offsets.ts'
+
+export const LATEST = -1
+export const EARLIEST = -2
+/**
+ * Selects the last stable offset, which is where the log ends for read_committed consumers: the
+ * start of the earliest open transaction.
+ */
+export const LAST_STABLE = 'last stable'
+
+/**
+ * Where to start reading: at the oldest record, at the end of the log, or at the first record at or
+ * after a timestamp.
+ */
+export type StartingPoint = 'earliest' | 'latest' | { readonly timestamp: number }
 
 /** The part of a topic's metadata that identifies its partition leaders. */
 interface LedTopic {

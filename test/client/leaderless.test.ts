@@ -52,7 +52,6 @@ test('Follower reads the other partitions, and resumes this one when its leader 
   const taken = []
   const follower = new TopicFollower({
     client: client.fork(),
-    asking: client,
     codecs: new Codecs(),
     take: (_topic, records) => void taken.push(...records.map(({ value }) => String(value))),
     gone: () => undefined,

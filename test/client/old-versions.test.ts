@@ -99,7 +99,7 @@ test('consume rejects when a retriable error outlasts the request timeout', asyn
   await create('t', 1)
   await write('t', 'a')
   const partitions = [{ partitionIndex: 0, errorCode: errors.KAFKA_STORAGE_ERROR }]
-  respond('Fetch', { errorCode: errors.NONE, responses: [{ partitions }] })
+  respond('Fetch', { errorCode: errors.NONE, responses: [{ topic: 't', partitions }] })
   const reader = consume(newClient({ requestTimeoutMs: 1000 }), 't', { codecs })
   await expect(pass(reader.next())).rejects.toMatchObject({ code: 'KAFKA_STORAGE_ERROR' })
 })

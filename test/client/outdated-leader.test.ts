@@ -15,7 +15,7 @@ const READERS = {
     for await (const records of consume(client, 't', options)) take(records)
   },
   async Follower(client: Client, take) {
-    const options = { client, asking: client.fork(), codecs, gone: () => undefined }
+    const options = { client, codecs, gone: () => undefined }
     new TopicFollower({ ...options, take: (_from, records) => take(records) }).add('t', new Map())
   },
 }

@@ -28,7 +28,6 @@ function newFollower(client: Client) {
   const seen = { values: [] as string[], gone: [] as string[], troubles: [] as string[] }
   const follower = new TopicFollower({
     client: client.fork(),
-    asking: client,
     codecs,
     take: (_from, records) => records.forEach(({ value }) => seen.values.push(`${value}`)),
     gone: (topic) => seen.gone.push(topic),
@@ -205,10 +204,7 @@ test('Follower keeps the order when a leader changes while records are being tak
     if (release === undefined) await new Promise<void>((resolve) => (release = resolve))
     for (const { value } of records) values.push(`${value}`)
   }
-  new TopicFollower({ client, asking: admin, codecs, take, gone: () => undefined }).add(
-    't',
-    new Map(),
-  )
+  new TopicFollower({ client, codecs, take, gone: () => undefined }).add('t', new Map())
   await cluster.until(() => release !== undefined)
   await pass(moveLeader(admin, { topic: 't', partition: 0, to: 2 }))
   await write('t', 'b')

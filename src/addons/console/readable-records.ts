@@ -5,7 +5,8 @@ import { errors } from '../../../protocol/errors.ts'
 import { BatchView, type Codecs, nextBatch } from '../../../protocol/records/index.ts'
 import { createAbortedFilter } from '../../client/aborted.ts'
 import type { Client, TopicMetadata } from '../../client/client.ts'
-import { byLeader, decodedParts } from '../../client/consume.ts'
+import { decodedParts } from '../../client/completed-fetch.ts'
+import { byLeader } from '../../client/consume.ts'
 import { type FetchedBatches, fetchBatches } from '../../client/fetch-batches.ts'
 
 export interface UnreadRange {

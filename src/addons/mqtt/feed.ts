@@ -81,11 +81,11 @@ export class Feed {
     this.#backoff = options.asking.backoff(options.trouble)
     this.#follower = new TopicFollower({
       client: options.reading,
-      asking: options.asking,
       codecs: new Codecs(),
       trouble: options.trouble,
       take: (partition, records) => this.#take(partition, records),
       gone: (topic) => {
+        options.asking.forget(topic)
         // The next refresh finds out whether the topic was deleted.
         const reading = this.#topics.get(topic)
         if (reading !== undefined) reading.state = 'waiting'
@@ -242,6 +242,7 @@ export class Feed {
     if (old?.topicId === topicId && (!isFirstRefresh || isWanted())) {
       if (partitions.length !== old.partitionCount) this.#options.reading.forget(topic)
       old.partitionCount = partitions.length
+      this.#follower.grow(topic, partitions.length)
       for (const { partitionIndex: partition } of partitions) this.source({ topic, partition })
       return old
     }
