@@ -15,9 +15,11 @@ const MARKS = /\\udfff\d+:/g
 export function parseExact(text: string): unknown {
   let mark = FIRST_MARK
   let marked = markLongIntegers(text, mark)
-  if (marked === text) return JSON.parse(text) as unknown
+  // Always parse the original, because quoting digits can make invalid JSON valid.
+  const rounded = JSON.parse(text) as unknown
+  if (marked === text) return rounded
   if (/\\udfff|\u{DFFF}/iu.test(text)) {
-    mark = unusedMark(JSON.stringify(JSON.parse(text)))
+    mark = unusedMark(JSON.stringify(rounded))
     marked = markLongIntegers(text, mark)
   }
   return JSON.parse(marked, (_, value: unknown) => {

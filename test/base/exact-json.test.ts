@@ -22,6 +22,8 @@ test('rejects invalid JSON that contains long integers', () => {
   expect(() => parseExact('{"a":1234567890123456789')).toThrow(SyntaxError)
   expect(() => parseExact('1234567890123456789 1234567890123456789')).toThrow(SyntaxError)
   expect(() => parseExact('"1234567890123456789')).toThrow(SyntaxError)
+  expect(() => parseExact('[012345678901234567890]')).toThrow(SyntaxError)
+  expect(() => parseExact('{12345678901234567890:1}')).toThrow(SyntaxError)
 })
 
 test('any JSON round-trips to the same text', () => {
