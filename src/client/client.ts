@@ -351,6 +351,10 @@ export class Client {
     }
   }
 
+  get bootstrapAddresses(): readonly Address[] {
+    return this.#options.bootstrap
+  }
+
   /** Returns the cached metadata of a topic without sending a request. */
   cachedTopic(name: string): TopicMetadata | undefined {
     return this.#cache.topics.get(name)

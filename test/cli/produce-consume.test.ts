@@ -112,9 +112,10 @@ test.each([['--from-beginning'], ['--follow'], []])(
   async (...options) => {
     const { cluster, run } = await start()
     const [code, context] = await run(['consume', 'nothing', ...options])
+    const { host, port } = cluster.address()
     expect([code, context.printed.error]).toEqual([
       1,
-      "Topic nothing does not exist. Run 'samsa topics list' to see all topics, or use --wait to wait for it.\n",
+      `Topic nothing does not exist. Run 'samsa topics list -b ${host}:${port}' to see all topics, or use --wait to wait for it.\n`,
     ])
     expect([...cluster.topics.keys()]).toEqual([])
   },

@@ -42,10 +42,13 @@ export async function createMissingTopics(
     if (count === 0) {
       if (await createTopic(client, topic, deadline, options.log)) created.add(topic.name)
     } else if (count !== topic.partitions) {
+      const advice =
+        topic.folder === undefined
+          ? "To add partitions, run 'samsa topics alter'. To remove some, delete the topic first"
+          : reloadAdvice(topic.folder)
       options.log.warn(
-        `Topic ${topic.name} already exists with a partition count of ${count}, so the seed's ` +
-          `partition count (${topic.partitions}) is ignored` +
-          (topic.folder === undefined ? '' : `. ${reloadAdvice(topic.folder)}`),
+        `Topic ${topic.name} already exists with a partition count of ${count}, so the ` +
+          `requested count (${topic.partitions}) is ignored. ${advice}`,
       )
     }
   }

@@ -211,7 +211,12 @@ async function readTopic(reading: Reading, first: SelectedTopic): Promise<void> 
     try {
       return await printRecords(reading, selected)
     } catch (error) {
-      const failure = unknownTopic(error, first.topic, wait ? '' : ', or use --wait to wait for it')
+      const failure = unknownTopic(
+        client,
+        error,
+        first.topic,
+        wait ? '' : ', or use --wait to wait for it',
+      )
       if (failure === error || !wait || !follow) throw failure
     }
     reading.printer.cancelExplanation()

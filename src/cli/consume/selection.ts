@@ -4,7 +4,7 @@ import { startingOffsets } from '../../client/consume.ts'
 import type { Client } from '../../client/index.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
 import type { CommandContext } from '../context.ts'
-import { unknownPartition, unknownTopic } from '../shared/connection.ts'
+import { listAdvice, unknownPartition, unknownTopic } from '../shared/connection.ts'
 import type { Printer } from './printer.ts'
 import type { Start } from './start.ts'
 
@@ -76,7 +76,7 @@ export async function selectTopics(reading: Reading): Promise<SelectedTopic[]> {
         const partitions = partitionsOf(topic, (await client.topic(topic)).partitions, selection)
         selected.set(topic, { topic, partitions, start: attempt > 0 ? 'earliest' : reading.start })
       } catch (error) {
-        const failure = unknownTopic(error, topic, ', or use --wait to wait for it')
+        const failure = unknownTopic(client, error, topic, ', or use --wait to wait for it')
         if (failure === error || !wait) throw failure
         missing.push(topic)
       }
@@ -106,8 +106,8 @@ async function selectMatching(reading: Reading): Promise<SelectedTopic[]> {
     if (found.length > 0) return found.map((one) => ({ ...one, start }))
     if (!reading.wait && !reading.follow) {
       throw new StartFailure(
-        `No topic matches ${patterns}. The pattern must match the whole name. Run ` +
-          "'samsa topics list' to see all topics.",
+        `No topic matches ${patterns}. The pattern must match the whole name. ` +
+          `${listAdvice(client, 'topics')}.`,
       )
     }
     if (attempt === 0) context.error(`Waiting for a topic that matches ${patterns}\n`)

@@ -11,7 +11,7 @@ import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-fai
 import { type Arguments, type CommandDeclaration, parseArguments } from '../arguments.ts'
 import type { CommandContext } from '../context.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
-import { CONNECTION_OPTIONS, withClient } from '../shared/connection.ts'
+import { CONNECTION_OPTIONS, listAdvice, withClient } from '../shared/connection.ts'
 import { shellWord } from '../shared/hints.ts'
 
 const DEFAULT_MAX_RECORDS = 1000
@@ -136,7 +136,7 @@ async function selectTopics(client: Client, options: Options): Promise<string[]>
   const names = [...selected].filter((name) => kept.has(name))
   if (unmatched === undefined && names.length > 0) return names
   const problem = unmatched === undefined ? 'No topic to export' : `No topic matches '${unmatched}'`
-  throw new StartFailure(`${problem}. Run 'samsa topics list' to see all topics.`)
+  throw new StartFailure(`${problem}. ${listAdvice(client, 'topics')}.`)
 }
 
 async function registryOf(

@@ -139,7 +139,7 @@ async function describe(client: Client, names: readonly string[]): Promise<Group
   const reports: GroupReport[] = []
   for (const name of names) {
     const report = await reportGroup(client, name)
-    if (report === undefined) throw unknownGroup(name)
+    if (report === undefined) throw unknownGroup(client, name)
     reports.push(report)
   }
   return reports
@@ -158,7 +158,7 @@ async function deleteGroups(
     const error = errorCode === errors.NONE ? null : errorName(errorCode)
     if (json) print(context, [JSON.stringify({ group, deleted: error === null, error })])
     else if (error === null) print(context, [`deleted ${group}`])
-    if (errorCode === errors.GROUP_ID_NOT_FOUND) failures.push(unknownGroup(group).message)
+    if (errorCode === errors.GROUP_ID_NOT_FOUND) failures.push(unknownGroup(client, group).message)
     else if (errorCode === errors.NON_EMPTY_GROUP) {
       failures.push(`Cannot delete group ${group} while it has members. ${STOP_CONSUMERS}`)
     } else if (error !== null) failures.push(`Group ${group} was not deleted: ${error}.`)

@@ -17,6 +17,7 @@ import {
 } from '../../client/index.ts'
 import { nameOf } from '../../client/topic-partition.ts'
 import { StartFailure } from '../../config/start-failure.ts'
+import { listAdvice } from '../shared/connection.ts'
 
 export interface GroupReport {
   readonly group: string
@@ -76,10 +77,8 @@ export async function reportGroup(client: Client, group: string): Promise<GroupR
   return listed && reportListed(client, listed)
 }
 
-export function unknownGroup(group: string, more = ''): StartFailure {
-  return new StartFailure(
-    `Group ${group} does not exist. Run 'samsa groups list' to see all groups${more}.`,
-  )
+export function unknownGroup(client: Client, group: string, more = ''): StartFailure {
+  return new StartFailure(`Group ${group} does not exist. ${listAdvice(client, 'groups')}${more}.`)
 }
 
 /** Returns undefined if the group was deleted after it was listed. */

@@ -160,7 +160,7 @@ async function defaultScopes(
   group: string,
   report: GroupReport | undefined,
 ): Promise<TopicScope[]> {
-  if (report === undefined) throw unknownGroup(group, ', or pass --topic to create it')
+  if (report === undefined) throw unknownGroup(client, group, ', or pass --topic to create it')
   // For a streams group, reset only the input topics. Rewinding a repartition topic too would make
   // the application process its records twice.
   const inputs = report.type === 'streams' ? await inputOffsets(client, group) : undefined
@@ -178,7 +178,7 @@ async function partitionsIn(
   const selected = new Map<string, number[]>()
   for (const { topic, partitions } of scopes) {
     const { partitions: all } = await client.topic(topic).catch((error: unknown) => {
-      throw unknownTopic(error, topic)
+      throw unknownTopic(client, error, topic)
     })
     const missing = partitions?.find((partition) => partition >= all.length)
     if (missing !== undefined) throw unknownPartition(topic, missing, all.length)

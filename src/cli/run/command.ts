@@ -264,7 +264,7 @@ function conclude(context: CommandContext, asked: Run, progress: Progress): Endi
   )
   if (progress.tracesText) context.error(progress.tracesText)
   if (interruption !== undefined) return { outcome: 'interrupted', exitCode: interruption }
-  if (isUnused) context.error(testcontainers?.unusedText ?? unusedText(kafkaOptions.port))
+  if (isUnused) context.error(testcontainers?.unusedText ?? unusedText(kafkaOptions))
   if (exitCode !== 0) return { outcome: 'failed', exitCode }
   if (rounds.some(({ outcome }) => outcome === 'failed' || outcome === 'inconclusive')) {
     return { outcome: 'failed', exitCode: EXIT_FAILURE }
@@ -280,15 +280,16 @@ function conclude(context: CommandContext, asked: Run, progress: Progress): Endi
   return { outcome: 'failed', exitCode: EXIT_FAILURE }
 }
 
-function unusedText(port = 0): string {
+function unusedText({ port = 0, tls }: { port?: number | undefined; tls?: unknown }): string {
+  const secure = tls ? ' With --tls, clients must use TLS and trust the CA of this run.' : ''
   const fixed =
     port === 0
       ? 'If your tests use a fixed address, add its port, as in --port 9092.'
       : `Check that your tests connect to localhost:${port}.`
   return notice(
-    `The command did not use Samsa's broker. ${fixed} If they read the address from their own ` +
-      'variable, add --env NAME. If they use Testcontainers, add --testcontainers, and for ' +
-      '@EmbeddedKafka, the dependency samsa-embedded-kafka. Also check that they were not ' +
-      'skipped or cached.',
+    `The command did not use Samsa's broker.${secure} ${fixed} If they read the address from ` +
+      'their own variable, add --env NAME. If they use Testcontainers, add --testcontainers, ' +
+      'and for @EmbeddedKafka, the dependency samsa-embedded-kafka. Also check that they were ' +
+      'not skipped or cached.',
   )
 }

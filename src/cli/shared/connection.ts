@@ -115,7 +115,12 @@ export function toStartFailure(
     )
   }
   if (error instanceof PeerError) {
-    const message = `The connection to the broker failed: ${error.message}.`
+    const advice =
+      error.code === 'CONNECTION_LOST'
+        ? " Check the broker's log. If its listener requires SASL, pass the credentials in " +
+          '--command-config.'
+        : ''
+    const message = `The connection to the broker failed: ${error.message}.${advice}`
     return new StartFailure(message, EXIT_FAILURE, error)
   }
   if (error instanceof ClientError) {
@@ -142,13 +147,19 @@ function portOption([first]: readonly Address[]): string {
  * Converts an unknown-topic error into a StartFailure, and returns other errors unchanged. `more`
  * is appended to the advice.
  */
-export function unknownTopic(error: unknown, topic: string, more = ''): unknown {
+export function unknownTopic(client: Client, error: unknown, topic: string, more = ''): unknown {
   const isUnknown =
     error instanceof KafkaError && error.errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION
   if (!isUnknown) return error
-  return new StartFailure(
-    `Topic ${topic} does not exist. Run 'samsa topics list' to see all topics${more}.`,
-  )
+  return new StartFailure(`Topic ${topic} does not exist. ${listAdvice(client, 'topics')}${more}.`)
+}
+
+/** Returns the advice to list the topics or groups of the cluster that `client` is connected to. */
+export function listAdvice(client: Client, what: 'topics' | 'groups'): string {
+  const { host, port } = client.bootstrapAddresses[0]!
+  const address = host.includes(':') ? `"[${host}]:${port}"` : `${host}:${port}`
+  const option = address === `localhost:${DEFAULT_PORT}` ? '' : ` -b ${address}`
+  return `Run 'samsa ${what} list${option}' to see all ${what}`
 }
 
 export function unknownPartition(topic: string, partition: number, count: number): StartFailure {

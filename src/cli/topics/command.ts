@@ -188,7 +188,7 @@ async function alter(
     try {
       await alterOne(client, name, settings, done)
     } catch (error) {
-      const failure = unknownTopic(error, name)
+      const failure = unknownTopic(client, error, name)
       if (!(failure instanceof StartFailure)) throw failure
       failed.push(failure.message)
     }
@@ -294,7 +294,7 @@ async function describeOne(client: Client, name: string): Promise<string[]> {
   try {
     topic = await client.topic(name)
   } catch (error) {
-    throw unknownTopic(error, name)
+    throw unknownTopic(client, error, name)
   }
   const indexes = topic.partitions
     .map((partition) => partition.partitionIndex)

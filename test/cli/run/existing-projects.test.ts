@@ -98,6 +98,11 @@ test('warns if nothing used the broker, which only --strict turns into a failure
   expect(await samsaRun(['--strict'], () => 7)).toEqual({ exitCode: 7, error })
 })
 
+test('the warning names TLS first if the broker requires it', async () => {
+  expect((await samsaRun(['--tls'])).error).toMatch(/Samsa's broker\. With --tls, clients must/)
+  expect((await samsaRun([])).error).not.toContain('TLS')
+})
+
 test('the warning covers tests that start their own Kafka', async () => {
   expect((await samsaRun([])).error).toMatch(/--testcontainers.*samsa-embedded-kafka/)
 })
