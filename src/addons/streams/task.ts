@@ -239,7 +239,9 @@ export class Task {
   }
 
   #evict(): void {
-    while (this.#cache?.mustEvict === true) this.emitCached()
+    if (this.#cache === null) return
+    while (this.#cache.mustEvict) this.emitCached()
+    this.#cache.endRecord()
   }
 
   /**

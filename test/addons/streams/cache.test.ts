@@ -1,12 +1,14 @@
 // Tests the record cache, in a single task and on a broker.
-import { expect, test, vi } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { systemClock } from '../../../base/clock.ts'
+import { below, seededRandom } from '../../../base/random.ts'
 import {
   KafkaStreams,
   Serdes,
   SessionWindows,
   StreamsBuilder,
 } from '../../../src/addons/streams/index.ts'
+import { RecordCache } from '../../../src/addons/streams/record-cache.ts'
 import { input } from '../../apache/streams/main.ts'
 import { CACHE_SIZES, cachingTask, COMPARABLE, finalResults } from './cached-results.ts'
 import { GUARANTEES, PATIENT, stage, text } from './stage.ts'
@@ -65,6 +67,47 @@ test('evicts the least recently updated row, and returns its memory when the tas
   task.close()
   expect([sent, budget.usedBytes]).toEqual([[], 0])
 })
+
+test('a cache that combines few updates is emptied gradually, bypassed, and later tried again', () => {
+  const { pipe, commit, sent, budget } = cachingTask(counting().build(), 1_000_000)
+  let [keys, longestPause] = [0, 0]
+  do {
+    const before = sent.length
+    pipe('in', `${keys++}`, '')
+    longestPause = Math.max(longestPause, sent.length - before)
+  } while (budget.usedBytes > 0 && keys < 10_000)
+  expect([budget.usedBytes, longestPause]).toEqual([0, 5])
+  expect(pairs(sent)).toEqual(Array.from({ length: keys }, (_, key) => `${key}=1`))
+  for (let i = 0; i < 140_000; i++) pipe('in', '0', '')
+  commit()
+  // The trial had 4,096 updates, and the bypass lasts 32 times as long.
+  expect([sent.length, pairs(sent).at(-1)]).toEqual([32 * 4096 + 1, '0=140001'])
+})
+
+test('a cache that combines most updates stays in use', () => {
+  const { pipe, commit, sent } = cachingTask(counting().build(), Infinity)
+  for (let i = 1; i <= 30_000; i++) {
+    pipe('in', `${i % 5000}`, '')
+    if (i % 15_000 === 0) commit()
+  }
+  expect(sent.length).toBe(2 * 5000)
+})
+
+test.each(['count', 'session', 'sliding', 'count-of-three-tables'])(
+  '%s: the final results are the same if the cache is bypassed midway',
+  (name) => {
+    const random = seededRandom(1)
+    const lines = Array.from({ length: 12_000 }, (_, time) => {
+      const value = ['x', 'y', 'z', '-'][below(random, 4)]
+      return `> ${'ab'[below(random, 2)]}\t${time}\t${below(random, 300)}\t${value}`
+    })
+    const caches = vi.spyOn(RecordCache.prototype, 'forStore')
+    onTestFinished(() => caches.mockRestore())
+    const { results } = finalResults(name, lines, Infinity, 1)
+    expect(caches.mock.results[0]!.value.isActive()).toBe(false)
+    expect(results).toEqual(finalResults(name, lines, 0, 1).results)
+  },
+)
 
 test.each([
   [false, ['0-0=1', '0-0=null', '0-1=null', '0-2=3']],

@@ -59,7 +59,7 @@ export function aggregateStream<K, V, VR>(
       const newValue = fold(key, value, codec.valueOrNull(before) ?? null)
       const timestamp = Math.max(record.timestamp, before?.timestamp ?? 0)
       const after = codec.storedOf(newValue, timestamp)
-      if (cache !== null) return cache.put({ id, before, after, timestamp, headers })
+      if (cache?.isActive() === true) return cache.put({ id, before, after, timestamp, headers })
       kept.write(id, after, timestamp)
       // The old value is deserialized again, because `fold` may have modified its aggregate.
       const oldValue = flags.sendsOldValues ? codec.valueOrNull(before) : null
@@ -87,7 +87,7 @@ export function aggregateWindows<K, V, VR>(
       const timestamp = Math.max(record.timestamp, before?.timestamp ?? 0)
       const after = codec.storedOf(newValue, timestamp)
       kept.write(id, window.start, after, timestamp)
-      if (cache !== null) {
+      if (cache?.isActive() === true) {
         return cache.put({ id: windowedId(id, window), before, after, timestamp, headers })
       }
       const oldValue = flags.sendsOldValues ? codec.valueOrNull(before) : null
@@ -133,9 +133,9 @@ export function aggregateSessions<K, V, VR>(
       if (window.end < time.ms - graceMs - gapMs) return context.drop('late')
       const id = kept.codec.idOf(key)
       const update = (of: Window, after: Stored | null, change: Change<VR>) => {
-        const before = cache === null ? null : kept.read(id, of)
+        const before = cache?.isActive() === true ? kept.read(id, of) : null
         kept.write(id, of, after)
-        if (cache !== null) {
+        if (cache?.isActive() === true) {
           cache.put({ id: windowedId(id, of), before, after, timestamp: of.end, headers })
         } else
           context.forward({ key: { key, window: of }, value: change, timestamp: of.end, headers })
@@ -202,7 +202,7 @@ export function aggregateTable<K, V, VR>(
       }
       const timestamp = Math.max(record.timestamp, before?.timestamp ?? 0)
       const after = codec.storedOf(newValue, timestamp)
-      if (cache !== null) return cache.put({ id, before, after, timestamp, headers })
+      if (cache?.isActive() === true) return cache.put({ id, before, after, timestamp, headers })
       kept.write(id, after, timestamp)
       const oldValue = flags.sendsOldValues ? codec.valueOrNull(before) : null
       context.forward({ key, value: { newValue, oldValue }, timestamp, headers })

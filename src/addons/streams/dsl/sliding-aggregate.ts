@@ -55,7 +55,7 @@ export function aggregateSliding<K, V, VR>(
         const after = codec.storedOf(newValue, timestamp)
         kept.write(id, start, after, timestamp)
         const window = { start, end: start + sizeMs }
-        if (cache !== null) {
+        if (cache?.isActive() === true) {
           const old = before.get(start) ?? null
           return cache.put({ id: windowedId(id, window), before: old, after, timestamp, headers })
         }

@@ -72,7 +72,9 @@ export class KeyValueStore<K, V> implements StateStore, ReadOnlyKeyValueStore<K,
 
   /** The result is valid only until the next update of the row, if that is in the record cache. */
   read(id: string): Stored | null {
-    return this.#cached?.get(id)?.after ?? this.#entries.get(id)
+    // Even an empty Map would compute the hash of the key.
+    const cached = this.#cached?.size === 0 ? null : this.#cached?.get(id)?.after
+    return cached ?? this.#entries.get(id)
   }
 
   /**
