@@ -90,7 +90,8 @@ export const utf8: BinarySerde<string> = {
       if (bits < 0x80) return binaryString(bytes, start, end)
     }
     // The strict decoder is slow, so it runs only if the lenient one may have replaced bytes.
-    const text = asBuffer(bytes).toString('utf8', start, end)
+    // Naming the default encoding would cost a lookup.
+    const text = asBuffer(bytes).toString(undefined, start, end)
     return REPLACEMENT_CHARACTER.test(text) ? strictUtf8.decode(bytes.subarray(start, end)) : text
   },
 }

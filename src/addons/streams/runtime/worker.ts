@@ -28,6 +28,7 @@ import type { Planner } from './planner.ts'
 import type { Prepare } from './preparation.ts'
 import { fetchTopicOffsets, type Replica, type Replicas } from './replicas.ts'
 import type { Standbys } from './standbys.ts'
+import { TimeSlice } from './time-slice.ts'
 import type { TopicWatch } from './topic-watch.ts'
 import { purge } from './topics.ts'
 
@@ -319,11 +320,11 @@ export class Worker {
     const { task } = active
     let end: 'all' | 'large' | 'slow' | null = null
     while (end === null || task.isWaiting()) {
-      const computesUntil = clock.monotonic() + shareMs
+      const slice = new TimeSlice(clock, shareMs)
       while (end === null && !task.isFull()) {
         if (outbox.bytes >= FLUSH_BYTES) end = 'large'
         else if (!active.process()) end = 'all'
-        else if (clock.monotonic() > computesUntil) end = 'slow'
+        else if (slice.isOverAfterStep()) end = 'slow'
       }
       if (!task.isWaiting()) continue
       await task.release()
@@ -384,9 +385,8 @@ export class Worker {
    * processors do not block the heartbeats.
    */
   #emitCached(task: Task): boolean {
-    const { clock } = this.#options
-    const until = clock.monotonic() + BATCH_MS / this.#tasks.size
-    while (task.emitCached()) if (clock.monotonic() > until) return false
+    const slice = new TimeSlice(this.#options.clock, BATCH_MS / this.#tasks.size)
+    while (task.emitCached()) if (slice.isOverAfterStep()) return false
     return true
   }
 
