@@ -7,6 +7,8 @@ export type Binary = Uint8Array | string
 
 /** Up to this length, a loop is faster than a call to Node's native code. */
 const MAX_LOOPED_WRITE = 24
+/** The same limit for copying from an array, whose bytes are faster to read than characters. */
+export const MAX_LOOPED_COPY = 32
 /** The global `Buffer` is a getter, and calling it for each record is measurably slow. */
 const BufferClass = Buffer
 const chars = String.fromCharCode
@@ -71,8 +73,10 @@ export function bytesOf(binary: Binary): Uint8Array {
 /** Writes the bytes and returns the position after them. The caller must check bounds. */
 export function putBinary(to: Buffer, at: number, binary: Binary): number {
   const { length } = binary
-  if (typeof binary !== 'string') to.set(binary, at)
-  else if (length > MAX_LOOPED_WRITE) to.write(binary, at, length, 'latin1')
+  if (typeof binary !== 'string') {
+    if (length > MAX_LOOPED_COPY) to.set(binary, at)
+    else for (let i = 0; i < length; i++) to[at + i] = binary[i]!
+  } else if (length > MAX_LOOPED_WRITE) to.write(binary, at, length, 'latin1')
   else for (let i = 0; i < length; i++) to[at + i] = binary.charCodeAt(i)
   return at + length
 }

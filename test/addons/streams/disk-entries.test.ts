@@ -4,12 +4,18 @@ import assert from 'node:assert'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { below, seededRandom } from '../../../base/random.ts'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
+import { binaryString, bytesOf } from '../../../protocol/records/binary.ts'
 import { DiskEntries } from '../../../src/addons/streams/state/disk/disk-entries.ts'
 import { Page, PageCache } from '../../../src/addons/streams/state/disk/page.ts'
+import { Run } from '../../../src/addons/streams/state/disk/run.ts'
 import { type Entries, MemoryEntries } from '../../../src/addons/streams/state/entries.ts'
+import { keyHash } from '../../../src/addons/streams/state/key-hash.ts'
 import { TimedEntries, type TimedEntry } from '../../../src/addons/streams/state/timed-entries.ts'
+import { Replicas } from '../../../src/addons/streams/runtime/replicas.ts'
 import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
+import { readFile } from '../../../storage/fs/whole-file.ts'
 import { memoryFiles } from '../../support/memory-files.ts'
+import { seedsOf } from '../../support/seeds.ts'
 
 const DIRECTORY = '/state'
 const entry = (number: number, bytes = 8) => ({
@@ -40,12 +46,16 @@ function play(entries: Entries, model: Map<string, number>, random, steps: numbe
     const [key, number] = [anyKey(), below(random, 250)]
     if (below(random, 3) === 0) model.delete(key)
     else model.set(key, number)
-    entries.set(key, model.has(key) ? entry(number, number === 0 ? 100_000 : number) : null)
+    const stored = entry(number, number === 0 ? 100_000 : number)
+    // Short values are normally binary strings, which are stored differently.
+    const value = number % 2 === 1 ? binaryString(stored.value) : stored.value
+    entries.set(key, model.has(key) ? { ...stored, value } : null)
     const other = anyKey()
     assert.equal(entries.get(other)?.timestamp, model.get(other))
   }
   const [from, before] = [anyKey(), below(random, 2) === 0 ? null : anyKey()]
-  assertSame(entries, model, from, before)
+  // A store that is never scanned keeps its saved entries in memory.
+  if (below(random, 3) === 0) assertSame(entries, model, from, before)
 }
 
 function assertSame(
@@ -57,7 +67,7 @@ function assertSame(
   const keys = [...model.keys()].filter((key) => key >= from && (before === null || key < before))
   const found = Array.from(
     entries.range(from, before),
-    ([key, { value, timestamp }]) => `${key} ${value.at(-1)} ${timestamp}`,
+    ([key, { value, timestamp }]) => `${key} ${bytesOf(value).at(-1)} ${timestamp}`,
   )
   assert.deepEqual(
     found,
@@ -72,14 +82,14 @@ test('in-memory entries behave like a sorted map', () => {
   expect(model.size).toBeGreaterThan(300)
 })
 
-test.each([1, 2, 3])(
+test.each(seedsOf(1, 3))(
   'after any crash the entries match the position in their checkpoint (seed %i)',
   (seed) => {
     const { clock, memory, open } = machine()
     const random = seededRandom(seed)
     const saved = [new Map<string, number>()]
     let [sure, mostRuns] = [0, 0]
-    for (let life = 0; life < 25; life++) {
+    for (let life = 0; life < 40; life++) {
       const fs = new FaultyFileSystem(memory)
       const entries = open(fs)
       const offset = entries.place?.offsets[0]![1] ?? 0
@@ -95,6 +105,7 @@ test.each([1, 2, 3])(
           play(entries, model, random, 40)
           entries.save(placeAt(saved.push(new Map(model)) - 1))
           sure = saved.length - 1
+          if (below(random, 2) === 0) entries.release()
           for (let turns = below(random, 3); turns > 0; turns--) clock.runTick()
         }
       }).toThrow(`cannot read or write the state in ${DIRECTORY}`)
@@ -297,7 +308,7 @@ test('windows that expire before a save never reach the disk, and the numbering 
   const timed = entries.timed(10)
   for (let time = 0; time < 5000; time++)
     timed.set({ id: 'a', time, tie: ++timed.lastTie }, entry(1))
-  expect(entries.unsavedBytes).toBeLessThan(3000)
+  expect(entries.bufferedBytes).toBeLessThan(3000)
   entries.save(placeAt(1))
   expect(entries.size).toBe(2 * 11 + 2)
   entries.close()
@@ -314,4 +325,63 @@ test('an iteration over windows ends although each step adds a window', () => {
     timed.set({ id: 'a', time: time + 1000, tie: 0 }, entry(1))
   }
   expect(times).toEqual(Array.from({ length: 500 }, (_, i) => 2 * i))
+})
+
+test('an update of a saved key does not search the runs, and a save writes only the changes', () => {
+  const { memory, open } = machine()
+  const entries = open()
+  const keys = Array.from({ length: 2000 }, (_, i) => `key-${i}`)
+  for (const key of keys) entries.set(key, { value: 'one', timestamp: 1 })
+  entries.save(placeAt(1))
+  const lookups = vi.spyOn(Run.prototype, 'get')
+  onTestFinished(() => lookups.mockRestore())
+  for (const key of keys.slice(0, 10)) entries.set(key, { ...entries.get(key)!, value: 'two' })
+  entries.release()
+  entries.save(placeAt(2))
+  expect(lookups).not.toHaveBeenCalled()
+  expect(memory.stat(`${DIRECTORY}/2.run`)!.size).toBeLessThan(500)
+  entries.release()
+  expect(entries.bufferedBytes).toBeLessThan(1000)
+  const values = keys.map((key) => Buffer.from(entries.get(key)!.value as Uint8Array).toString())
+  expect(values).toEqual(keys.map((_, i) => (i < 10 ? 'two' : 'one')))
+})
+
+test('the Bloom filter of a run has the bits that earlier releases read', () => {
+  const { memory, open } = machine()
+  const entries = open()
+  const keys = Array.from({ length: 100 }, (_, i) => `\xff${i}`)
+  const filter = Buffer.alloc(125)
+  for (const key of keys) {
+    entries.set(key, { value: '', timestamp: 0 })
+    for (let probe = 0; probe < 7; probe++) {
+      const bit = (keyHash(key, 0) + probe * keyHash(key, 1)) % 1000
+      filter[bit >>> 3]! |= 1 << (bit & 7)
+    }
+  }
+  entries.save(placeAt(1))
+  expect(readFile(memory, `${DIRECTORY}/1.run`)!.includes(filter)).toBe(true)
+})
+
+test.each([
+  ['short', 256, 60, 72],
+  ['long', 257, 3, 10],
+])('the write buffers of all stores are limited (%s values)', (_kind, bytes, minMb, maxMb) => {
+  const { clock, memory } = machine()
+  const directory = { fs: memory, pathOf: (name) => `${DIRECTORY}/${name}` }
+  const replicas = new Replicas({ directory: directory as never, clock, warn: expect.unreachable })
+  const extent = { topicId: 't', starts: new Map(), ends: new Map() }
+  const both = [0, 1].map((partition) => replicas.take('store', partition, extent))
+  const stored = { value: 'x'.repeat(bytes), timestamp: 0 }
+  let peak = 0
+  for (let key = 0; key < 2500 * maxMb;) {
+    for (const [partition, replica] of both.entries()) {
+      for (let i = key; i < key + 1000; i++) replica.entries().add(`${i}`, stored)
+      replica.advance(partition, key + 1000)
+    }
+    key += 1000
+    peak = Math.max(peak, (both[0]!.bufferedBytes + both[1]!.bufferedBytes) / 2 ** 20)
+  }
+  replicas.close()
+  expect(peak).toBeGreaterThan(minMb)
+  expect(peak).toBeLessThan(maxMb)
 })

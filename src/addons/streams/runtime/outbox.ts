@@ -5,6 +5,8 @@ import type { Binary } from '../../../../protocol/records/binary.ts'
 import type { RecordBuffer } from '../../../client/index.ts'
 import { invalid, kindOf } from '../arguments.ts'
 import type { Headers } from '../record.ts'
+import { keyScratch, valueScratch } from '../scratch-bytes.ts'
+import { EntryTable, NO_ROW } from '../state/entry-table.ts'
 import type { ChangelogWriter } from '../state/state-store.ts'
 import type { OutgoingRecord } from '../task.ts'
 import type { Names } from './plan.ts'
@@ -24,20 +26,10 @@ interface Target {
   readonly mayCreate: TopicWatch['refuseCreation'] | undefined
 }
 
-interface PendingChange {
-  readonly key: string
-  value: Binary | null
-  timestamp: number
-  /**
-   * The sequence number of the key's latest change, which orders the pending changes of a store.
-   */
-  serial: number
-}
-
 /** The estimated size of a record in a batch, in addition to its key and value. */
 const RECORD_BYTES = 12
-/** The estimated memory overhead of a change that has not been encoded yet. */
-const CHANGE_BYTES = 100
+/** The memory overhead of a change that has not been encoded yet. */
+const CHANGE_BYTES = 40
 /**
  * The producer has to decode the records for a topic whose partitions it does not know yet, which
  * takes much more memory. They count this many times their size, so that they are flushed sooner.
@@ -93,7 +85,11 @@ export class Outbox {
   }
 
   addTo({ buffer, mayCreate }: Target, record: Omit<OutgoingRecord, 'topic'>): void {
-    const { partition, key, value, headers } = record
+    const { partition, headers } = record
+    // The key is read twice, for its partition and for the batch.
+    const key = typeof record.key === 'string' ? keyScratch.of(record.key) : record.key
+    const value =
+      typeof record.value === 'string' ? valueScratch.ifKnown(record.value) : record.value
     const timestamp = checkedTimestamp(buffer.topic, record.timestamp)
     if (headers.length !== 0) checkHeaders(buffer.topic, headers)
     buffer.add({ partition, key, value, timestamp, headers, mayCreate })
@@ -109,8 +105,8 @@ class ChangelogBuffer implements ChangelogWriter {
   readonly #store: string
   /** Null if the store has not changed since the last `take`. */
   #target: Target | null = null
-  readonly #latest = new Map<string, PendingChange>()
-  #serial = 0
+  /** The latest change of each key, in the order of those changes. */
+  readonly #latest = new EntryTable<Binary | null>()
 
   constructor(outbox: Outbox, store: string) {
     this.#outbox = outbox
@@ -123,21 +119,18 @@ class ChangelogBuffer implements ChangelogWriter {
 
   put(key: string, value: Binary | null, given: number): void {
     const timestamp = checkedTimestamp(this.#begin().buffer.topic, given)
-    const serial = this.#serial++
-    const known = this.#latest.get(key)
-    this.#outbox.bytes += value?.length ?? 0
-    if (known === undefined) {
-      this.#latest.set(key, { key, value, timestamp, serial })
-      this.#outbox.bytes += key.length + CHANGE_BYTES
-      return
-    }
-    this.#outbox.bytes -= known.value?.length ?? 0
-    known.value = value
-    known.timestamp = timestamp
-    known.serial = serial
+    const known = this.#latest.find(key)
+    const replaced = known === NO_ROW ? -key.length - CHANGE_BYTES : this.#valueLength(known)
+    this.#outbox.bytes += (value?.length ?? 0) - replaced
+    this.#latest.setLast(key, value, timestamp)
   }
 
-  append(key: string, value: Binary | null, timestamp: number): void {
+  #valueLength(row: number): number {
+    const copied = this.#latest.copiedLength(row)
+    return copied >= 0 ? copied : (this.#latest.value(row)?.length ?? 0)
+  }
+
+  append(key: Binary, value: Binary | null, timestamp: number): void {
     const { partition } = this.#outbox.options
     this.#outbox.addTo(this.#begin(), { partition, key, value, timestamp, headers: NO_HEADERS })
   }
@@ -146,11 +139,19 @@ class ChangelogBuffer implements ChangelogWriter {
    * Returns the buffered changes, ordered by each key's latest change, or null if there are none.
    */
   take(): RecordBuffer | null {
-    const changes = [...this.#latest.values()].sort((one, other) => one.serial - other.serial)
-    for (const { key, value, timestamp } of changes) this.append(key, value, timestamp)
+    const latest = this.#latest
+    for (let row = latest.next(NO_ROW); row !== NO_ROW; row = latest.next(row)) {
+      const start = latest.keyStart(row)
+      const key = keyScratch.range(latest.bytes, start, latest.keyLength(row))
+      const length = latest.copiedLength(row)
+      const value =
+        length < 0
+          ? latest.value(row)
+          : valueScratch.range(latest.bytes, start + key.length, length)
+      this.append(key, value, latest.timestamp(row))
+    }
     const buffer = this.#target?.buffer ?? null
-    this.#latest.clear()
-    this.#serial = 0
+    latest.clear()
     this.#target = null
     return buffer
   }

@@ -21,8 +21,13 @@ export interface TopicOffsets {
   readonly ends: ReadonlyMap<number, number>
 }
 
-/** Unsaved changes are written to disk once they take this much memory. */
-const SAVE_BYTES = 4 * 1024 * 1024
+/** The memory that the write buffers of an instance's on-disk stores share. */
+const SHARED_BUFFER_BYTES = 64 * 1024 * 1024
+/**
+ * A store may always buffer this much, whatever the others use. It is also the limit for buffered
+ * objects, because the garbage collector lets the heap grow to a multiple of their size.
+ */
+const OWN_BUFFER_BYTES = 4 * 1024 * 1024
 /** This limit and SAVE_MS determine how much of the changelog is reread after a crash. */
 const SAVE_RECORDS = 250_000
 const SAVE_MS = 30_000
@@ -61,6 +66,8 @@ export class Replica {
   readonly #disk: DiskEntries | null
   readonly #clock: Clock
   readonly #topicId: string
+  /** Returns the memory that the write buffers of all stores of the instance take. */
+  readonly #allBufferedBytes: () => number
   /**
    * 'ahead' means that there are changes that may be missing from the changelog. 'foreign' means
    * that the store is a custom one, which may keep state outside its entries and is therefore
@@ -73,7 +80,13 @@ export class Replica {
   /** The wall-clock time at which the offsets were last known to be current. */
   #readAt: number
 
-  constructor(disk: DiskEntries | null, topicId: string, clock: Clock) {
+  constructor(
+    disk: DiskEntries | null,
+    topicId: string,
+    clock: Clock,
+    allBufferedBytes: () => number,
+  ) {
+    this.#allBufferedBytes = allBufferedBytes
     this.#entries = disk ?? new MemoryEntries()
     this.offsets = new Map(disk?.place?.offsets)
     this.#disk = disk
@@ -85,6 +98,10 @@ export class Replica {
 
   get isReusable(): boolean {
     return this.#state === 'saved' || this.#state === 'unsaved'
+  }
+
+  get bufferedBytes(): number {
+    return this.#disk?.bufferedBytes ?? 0
   }
 
   /** Builds a store on these entries that is updated only from its changelog. */
@@ -138,9 +155,17 @@ export class Replica {
     this.#unsavedRecords += offset - (this.offsets.get(partition) ?? offset)
     this.offsets.set(partition, offset)
     this.#readAt = this.#clock.now()
-    const isLarge =
-      (this.#disk?.unsavedBytes ?? 0) >= SAVE_BYTES || this.#unsavedRecords >= SAVE_RECORDS
-    if (isLarge || this.#clock.monotonic() - this.#savedAt >= SAVE_MS) this.save()
+    const isFull = this.#isBufferFull()
+    const isOld = this.#clock.monotonic() - this.#savedAt >= SAVE_MS
+    if (isFull || isOld || this.#unsavedRecords >= SAVE_RECORDS) this.save()
+    if (isFull) this.#disk?.release()
+  }
+
+  #isBufferFull(): boolean {
+    if (this.#disk === null || this.bufferedBytes < OWN_BUFFER_BYTES) return false
+    return (
+      this.#disk.heapBytes >= OWN_BUFFER_BYTES || this.#allBufferedBytes() >= SHARED_BUFFER_BYTES
+    )
   }
 
   /** Resolves when the on-disk store can accept more writes. */
@@ -293,9 +318,15 @@ export class Replicas {
   #load(name: string, { topicId }: TopicOffsets): Replica {
     const { directory, clock } = this.#options
     const disk = this.#disk && new DiskEntries(this.#disk, directory!.pathOf(name))
-    const replica = new Replica(disk, topicId, clock)
+    const replica = new Replica(disk, topicId, clock, () => this.#bufferedBytes())
     this.#open.set(name, replica)
     return replica
+  }
+
+  #bufferedBytes(): number {
+    let bytes = 0
+    for (const replica of this.#open.values()) bytes += replica.bufferedBytes
+    return bytes
   }
 
   #close(name: string): void {

@@ -1,7 +1,9 @@
 // Entries is the sorted map from keys to values and timestamps in which all built-in stores keep
 // their state. This file has the interface and its in-memory implementation.
 import { replaceRange } from '../../../../base/arrays.ts'
+import type { Binary } from '../../../../protocol/records/binary.ts'
 import { int32In, int32String } from '../binary-serde.ts'
+import { EntryTable, NO_ROW } from './entry-table.ts'
 import { RecentEntries } from './recent-entries.ts'
 import { detached, lowerBound, type Stored } from './state-store.ts'
 
@@ -27,13 +29,12 @@ export interface Entries {
 }
 
 const CHUNK_KEYS = 128
+/** The estimated memory that a key takes in the sorted keys. */
+const SORTED_KEY_BYTES = 60
 
 export class MemoryEntries implements Entries {
-  /**
-   * Entries are updated in place, and callers get copies. Keeping the object of each update would
-   * make it survive garbage collections, which costs time and memory in a large store.
-   */
-  readonly #map = new Map<string, { value: Stored['value']; timestamp: number }>()
+  /** Other classes may read the table, but only this one adds and deletes keys. */
+  readonly table = new EntryTable<Binary>()
   /**
    * The sorted keys. They are built by the first `range` call, because many stores never need them.
    * A chunk is never empty, and is replaced instead of modified so that an iterator can keep using
@@ -43,30 +44,34 @@ export class MemoryEntries implements Entries {
   #timed: RecentEntries | null = null
 
   get size(): number {
-    return this.#map.size
+    return this.table.size
+  }
+
+  /** The estimated memory of the sorted keys and of the values that are not in the table's rows. */
+  get heapBytes(): number {
+    return this.table.referencedBytes + (this.isSorted ? this.size * SORTED_KEY_BYTES : 0)
+  }
+
+  /** True once `range` has been called, which makes each later insertion and deletion slower. */
+  get isSorted(): boolean {
+    return this.#chunks !== null
   }
 
   get(key: string): Stored | null {
-    const entry = this.#map.get(key)
-    return entry === undefined ? null : { value: entry.value, timestamp: entry.timestamp }
+    const { table } = this
+    const row = table.find(key)
+    return row === NO_ROW ? null : { value: table.value(row), timestamp: table.timestamp(row) }
   }
 
   set(key: string, stored: Stored | null): void {
-    const entry = this.#map.get(key)
-    if (entry === undefined) {
-      if (stored !== null) this.add(detached(key), stored)
-    } else if (stored === null) {
-      this.#map.delete(key)
-      this.#reindex(key, false)
-    } else {
-      entry.value = stored.value
-      entry.timestamp = stored.timestamp
-    }
+    const { size } = this.table
+    if (stored === null) this.table.delete(key)
+    else this.table.set(key, stored.value, stored.timestamp)
+    if (this.table.size !== size) this.#reindex(key, stored !== null)
   }
 
-  add(key: string, { value, timestamp }: Stored): void {
-    this.#map.set(key, { value, timestamp })
-    this.#reindex(key, true)
+  add(key: string, stored: Stored): void {
+    this.set(key, stored)
   }
 
   #reindex(key: string, isAdded: boolean): void {
@@ -74,19 +79,28 @@ export class MemoryEntries implements Entries {
     const at = Math.max(0, Math.min(chunkOf(this.#chunks, key), this.#chunks.length - 1))
     const chunk = this.#chunks[at] ?? []
     const place = lowerBound(chunk, (each) => each < key)
-    const next = isAdded ? chunk.toSpliced(place, 0, key) : chunk.toSpliced(place, 1)
+    const next = isAdded ? chunk.toSpliced(place, 0, detached(key)) : chunk.toSpliced(place, 1)
     if (next.length > 0 && next.length < 2 * CHUNK_KEYS) this.#chunks[at] = next
     else replaceRange(this.#chunks, at, 1, chunksOf(next))
   }
 
   range(from: string, before: string | null): IterableIterator<[string, Stored]> {
-    const chunks = (this.#chunks ??= chunksOf([...this.#map.keys()].sort()))
+    const chunks = (this.#chunks ??= chunksOf(this.#keys().sort()))
     const end = before === null ? chunks.length : chunkOf(chunks, before) + 1
     return this.#entriesOf(chunks.slice(chunkOf(chunks, from), end), from, before)
   }
 
   timed(retentionMs: number): RecentEntries {
     return (this.#timed ??= new RecentEntries(retentionMs, null))
+  }
+
+  #keys(): string[] {
+    const { table } = this
+    const keys: string[] = []
+    for (let row = table.next(NO_ROW); row !== NO_ROW; row = table.next(row)) {
+      keys.push(table.key(row))
+    }
+    return keys
   }
 
   *#entriesOf(

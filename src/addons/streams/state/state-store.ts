@@ -195,7 +195,7 @@ function unreadableEntry(store: string, part: 'key' | 'value', cause: unknown): 
 }
 
 /** Longer values are kept as arrays, whose bytes do not count towards the limit of V8's heap. */
-const MAX_STRING_BYTES = 256
+export const MAX_STRING_BYTES = 256
 /**
  * V8 always copies a substring shorter than this, instead of storing it as a slice that keeps the
  * original string in memory.

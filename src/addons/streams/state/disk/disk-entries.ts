@@ -13,11 +13,13 @@ import { join, nameOf } from '../../../../../storage/fs/path.ts'
 import { readFile, removeFile, replaceFile } from '../../../../../storage/fs/whole-file.ts'
 import { StreamsError } from '../../errors.ts'
 import { type Entries, MemoryEntries } from '../entries.ts'
+import { NO_ROW } from '../entry-table.ts'
 import { RecentEntries } from '../recent-entries.ts'
 import type { Stored } from '../state-store.ts'
 import { TimedEntries } from '../timed-entries.ts'
 import { DELETED, isDeleted, type PageCache } from './page.ts'
 import { hashesOf, merged, Run, type RunMetadata, RunWriter } from './run.ts'
+import { mergeRuns, writeRows } from './write-run.ts'
 
 export interface Disk {
   readonly fs: FileSystem
@@ -48,10 +50,7 @@ export const CHECKPOINT = 'checkpoint'
  */
 const FORMAT = 'samsa-streams-1'
 const OWN_FILE = /^(\d+\.run|checkpoint(\.tmp)?)$/
-/** The estimated memory overhead of an entry, in addition to its key and value. */
-const ENTRY_BYTES = 100
 const MERGED_RUNS = 4
-const STEP_ENTRIES = 64
 /**
  * Smaller runs are treated as having this size, so that they are merged even if their sizes differ.
  */
@@ -66,9 +65,13 @@ const MAX_RUNS = 24
 export class DiskEntries implements Entries {
   readonly #disk: Disk
   readonly #directory: string
+  /**
+   * The changes since the last `save`. It may also hold earlier ones, so that the next update of a
+   * key does not have to search the runs.
+   */
   #changes = new MemoryEntries()
   #timed: RecentEntries | null = null
-  #unsavedBytes = 0
+  #hasUnsavedChanges = false
   #size = 0
   /**
    * All keys below this one are deleted. Without this bound, every iteration over a store that is
@@ -127,9 +130,14 @@ export class DiskEntries implements Entries {
     return this.#saved.place
   }
 
-  /** The estimated memory that the changes since the last `save` take. */
-  get unsavedBytes(): number {
-    return this.#unsavedBytes + (this.#timed?.unsavedBytes ?? 0)
+  /** The estimated memory that `save` and `release` can free. */
+  get bufferedBytes(): number {
+    return this.#changes.table.usedBytes + this.heapBytes
+  }
+
+  /** The part of `bufferedBytes` that consists of objects, such as large values and windows. */
+  get heapBytes(): number {
+    return this.#changes.heapBytes + (this.#timed?.unsavedBytes ?? 0)
   }
 
   get(key: string): Stored | null {
@@ -138,21 +146,22 @@ export class DiskEntries implements Entries {
   }
 
   set(key: string, stored: Stored | null): void {
-    const changed = this.#changes.get(key)
-    const saved = changed === null || stored === null ? this.#findSaved(key) : null
-    const before = changed ?? saved
+    const { table } = this.#changes
+    const row = table.find(key)
+    const isSaved = (row === NO_ROW || stored === null) && exists(this.#findSaved(key))
+    const existed =
+      row === NO_ROW ? isSaved : table.copiedLength(row) >= 0 || table.value(row) !== DELETED.value
     if (stored !== null && key < this.#floor) this.#floor = key
-    this.#size += Number(stored !== null) - Number(exists(before))
-    this.#changes.set(key, stored ?? (exists(saved) ? DELETED : null))
-    this.#unsavedBytes += stored?.value.length ?? 0
-    this.#unsavedBytes += changed === null ? key.length + ENTRY_BYTES : -changed.value.length
+    this.#size += Number(stored !== null) - Number(existed)
+    this.#changes.set(key, stored ?? (isSaved ? DELETED : null))
+    this.#hasUnsavedChanges = true
   }
 
   add(key: string, stored: Stored): void {
     if (key < this.#floor) this.#floor = key
     this.#size++
     this.#changes.set(key, stored)
-    this.#unsavedBytes += key.length + stored.value.length + ENTRY_BYTES
+    this.#hasUnsavedChanges = true
   }
 
   timed(retentionMs: number): RecentEntries {
@@ -187,21 +196,28 @@ export class DiskEntries implements Entries {
   save(place: ChangelogPosition): void {
     this.#guarded(() => {
       this.#timed?.writeBack()
-      if (this.#changes.size > 0) {
+      const rows = this.#changes.table.takeChangedRows()
+      if (rows.length > 0) {
         const file = this.#create()
         const writer = new RunWriter(file)
-        for (const [key, stored] of this.#changes.range('', null)) writer.add(key, stored)
+        writeRows(writer, this.#changes.table, rows)
         const facts = writer.finish()
         file.sync()
         this.#runs = [this.#adopt(file, facts), ...this.#runs]
         this.#lastLookup = null
       }
-      this.#changes = new MemoryEntries()
-      this.#unsavedBytes = 0
+      this.#hasUnsavedChanges = false
+      // A store that is scanned would pay for the saved entries in each scan and insertion.
+      if (this.#changes.isSorted || this.#timed !== null) this.release()
       this.#saved = { place, size: this.#size }
       this.#writeCheckpoint()
     })
     this.#merge()
+  }
+
+  /** Frees the memory of the saved entries. Does nothing while there are unsaved changes. */
+  release(): void {
+    if (!this.#hasUnsavedChanges) this.#changes = new MemoryEntries()
   }
 
   /** Resolves when merging has caught up enough for more writes. */
@@ -219,6 +235,7 @@ export class DiskEntries implements Entries {
     )
     for (const file of [...this.#runs.map((run) => run.file), ...this.#outputs]) closeQuietly(file)
     this.#timed?.close()
+    this.#changes = new MemoryEntries()
     this.#runs = []
     this.#outputs.clear()
     this.#wake()
@@ -240,11 +257,8 @@ export class DiskEntries implements Entries {
     const hidesNothing = inputs.at(-1) === this.#runs.at(-1)
     const isOver = () => this.#end !== null
     function* steps(): Generator<void> {
-      let count = 0
-      for (const [key, stored] of merged(inputs!.map((run) => run.from('')))) {
-        if (!isDeleted(stored) || !hidesNothing) writer.add(key, stored)
-        if (++count % STEP_ENTRIES !== 0) continue
-        yield
+      for (const step of mergeRuns(writer, inputs!, !hidesNothing)) {
+        yield step
         if (isOver()) return
       }
     }

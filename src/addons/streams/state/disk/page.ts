@@ -3,8 +3,9 @@
 //
 //   entry    int32 key length, int32 value length (-1: deleted), float64 timestamp, key, value
 //   end      int32 position of each entry, int32 number of entries, CRC-32C of all before it
-import { putBinary } from '../../../../../protocol/records/binary.ts'
+import { binaryString, MAX_LOOPED_COPY, putBinary } from '../../../../../protocol/records/binary.ts'
 import { crc32c } from '../../../../../protocol/records/crc32c.ts'
+import { int32At, putInt32 } from '../../../../../protocol/records/int.ts'
 import type { Stored } from '../state-store.ts'
 
 export interface PageEntry extends Stored {
@@ -19,6 +20,20 @@ export function isDeleted({ value }: Stored): boolean {
   return value === DELETED.value
 }
 
+/** An entry that is read in place. In `bytes`, its value directly follows its key. */
+export interface RawEntry {
+  bytes: Buffer
+  keyStart: number
+  keyLength: number
+  /** -1 for a tombstone. */
+  valueLength: number
+  timestamp: number
+}
+
+export function emptyRawEntry(): RawEntry {
+  return { bytes: Buffer.alloc(0), keyStart: 0, keyLength: 0, valueLength: -1, timestamp: 0 }
+}
+
 const HEAD_BYTES = 16
 
 export class PageWriter {
@@ -30,15 +45,38 @@ export class PageWriter {
     return this.#length
   }
 
-  add(key: string, stored: Stored): void {
+  /** The buffer with the page so far. `add` and `addRaw` may replace it. */
+  get bytes(): Buffer {
+    return this.#bytes
+  }
+
+  /** Appends an entry, and returns the position of its key. */
+  add(key: string, stored: Stored): number {
     const { value, timestamp } = stored
+    const at = this.#addHead(key.length, isDeleted(stored) ? -1 : value.length, timestamp)
+    putBinary(this.#bytes, putBinary(this.#bytes, at, key), value)
+    return at
+  }
+
+  /** Like `add`, for an entry that is read in place. */
+  addRaw({ bytes, keyStart, keyLength, valueLength, timestamp }: RawEntry): number {
+    const at = this.#addHead(keyLength, valueLength, timestamp)
+    const to = this.#bytes
+    const length = this.#length - at
+    if (length > MAX_LOOPED_COPY) bytes.copy(to, at, keyStart, keyStart + length)
+    else for (let i = 0; i < length; i++) to[at + i] = bytes[keyStart + i]!
+    return at
+  }
+
+  /** Starts an entry, and returns the position of the room for its key and value. */
+  #addHead(keyLength: number, valueLength: number, timestamp: number): number {
     const at = this.#length
-    this.#grow(HEAD_BYTES + key.length + value.length)
+    this.#grow(HEAD_BYTES + keyLength + Math.max(0, valueLength))
     this.#positions.push(at)
-    this.#bytes.writeInt32BE(key.length, at)
-    this.#bytes.writeInt32BE(isDeleted(stored) ? -1 : value.length, at + 4)
+    putInt32(this.#bytes, at, keyLength)
+    putInt32(this.#bytes, at + 4, valueLength)
     this.#bytes.writeDoubleBE(timestamp, at + 8)
-    putBinary(this.#bytes, putBinary(this.#bytes, at + HEAD_BYTES, key), value)
+    return at + HEAD_BYTES
   }
 
   /**
@@ -48,7 +86,10 @@ export class PageWriter {
   take(): Buffer {
     let at = this.#length
     this.#grow(4 * this.#positions.length + 8)
-    for (const position of this.#positions) at = this.#bytes.writeInt32BE(position, at)
+    for (const position of this.#positions) {
+      putInt32(this.#bytes, at, position)
+      at += 4
+    }
     at = this.#bytes.writeInt32BE(this.#positions.length, at)
     at = this.#bytes.writeInt32BE(crc32c(this.#bytes, 0, at) | 0, at)
     this.#length = 0
@@ -68,7 +109,7 @@ export class PageWriter {
 
 export class Page {
   readonly count: number
-  readonly #bytes: Buffer
+  readonly bytes: Buffer
   readonly #positionsAt: number
 
   /** Throws RangeError if the bytes are not a valid page. */
@@ -77,56 +118,80 @@ export class Page {
     if (end < 4 || bytes.readInt32BE(end) !== (crc32c(bytes, 0, end) | 0)) {
       throw new RangeError('a page has the wrong checksum')
     }
-    this.#bytes = bytes
+    this.bytes = bytes
     this.count = bytes.readInt32BE(end - 4)
     this.#positionsAt = end - 4 - 4 * this.count
   }
 
   get length(): number {
-    return this.#bytes.length
+    return this.bytes.length
   }
 
   /**
    * Returns the index of the first entry whose key is at least `key`, or `count` if there is none.
    */
   search(key: string): number {
-    let [low, high] = [0, this.count]
+    let low = 0
+    let high = this.count
     while (low < high) {
       const middle = (low + high) >>> 1
-      if (this.#isBelow(middle, key)) low = middle + 1
+      if (this.compare(middle, key) < 0) low = middle + 1
       else high = middle
     }
     return low
   }
 
+  /** Returns a negative number, 0 or a positive number if an entry is before, at or after `key`. */
+  compare(index: number, key: string): number {
+    const bytes = this.bytes
+    const at = this.#position(index)
+    const length = int32At(bytes, at)
+    for (let i = 0; i < length && i < key.length; i++) {
+      const difference = bytes[at + HEAD_BYTES + i]! - key.charCodeAt(i)
+      if (difference !== 0) return difference
+    }
+    return length - key.length
+  }
+
   key(index: number): string {
     const at = this.#position(index)
     const start = at + HEAD_BYTES
-    return this.#bytes.toString('latin1', start, start + this.#bytes.readInt32BE(at))
+    return binaryString(this.bytes, start, start + int32At(this.bytes, at))
   }
 
   /** Returns the entry at an index. Its value is a view of the page, not a copy. */
   stored(index: number): PageEntry {
-    const at = this.#position(index)
-    const length = this.#bytes.readInt32BE(at + 4)
+    const length = this.valueLength(index)
     if (length < 0) return DELETED
-    const start = at + HEAD_BYTES + this.#bytes.readInt32BE(at)
-    const value = this.#bytes.subarray(start, start + length)
-    return { value, timestamp: this.#bytes.readDoubleBE(at + 8) }
+    const start = this.valueStart(index)
+    return { value: this.bytes.subarray(start, start + length), timestamp: this.timestamp(index) }
+  }
+
+  /** Points `entry` to the entry at an index. */
+  read(index: number, entry: RawEntry): void {
+    const at = this.#position(index)
+    entry.bytes = this.bytes
+    entry.keyStart = at + HEAD_BYTES
+    entry.keyLength = int32At(this.bytes, at)
+    entry.valueLength = int32At(this.bytes, at + 4)
+    entry.timestamp = this.bytes.readDoubleBE(at + 8)
+  }
+
+  timestamp(index: number): number {
+    return this.bytes.readDoubleBE(this.#position(index) + 8)
+  }
+
+  valueStart(index: number): number {
+    const at = this.#position(index)
+    return at + HEAD_BYTES + int32At(this.bytes, at)
+  }
+
+  valueLength(index: number): number {
+    return int32At(this.bytes, this.#position(index) + 4)
   }
 
   #position(index: number): number {
-    return this.#bytes.readInt32BE(this.#positionsAt + 4 * index)
-  }
-
-  #isBelow(index: number, key: string): boolean {
-    const at = this.#position(index)
-    const length = this.#bytes.readInt32BE(at)
-    for (let i = 0; i < length && i < key.length; i++) {
-      const difference = this.#bytes[at + HEAD_BYTES + i]! - key.charCodeAt(i)
-      if (difference !== 0) return difference < 0
-    }
-    return length < key.length
+    return int32At(this.bytes, this.#positionsAt + 4 * index)
   }
 }
 
@@ -151,10 +216,14 @@ export class PageCache {
     return (this.#nextAddress += bytes) - bytes
   }
 
-  get(address: number, read: () => Page): Page {
-    const known = this.#young.get(address)
-    if (known !== undefined) return known
-    const page = this.#old.get(address) ?? read()
+  get(address: number): Page | undefined {
+    const young = this.#young.get(address)
+    if (young !== undefined) return young
+    const old = this.#old.get(address)
+    return old && this.add(address, old)
+  }
+
+  add(address: number, page: Page): Page {
     if ((this.#youngBytes += page.length) > this.#maxBytes / 2) {
       this.#old = this.#young
       this.#young = new Map()

@@ -3,10 +3,12 @@
 // filter of its keys, and each of these is a page. A pointer to a page is an entry with the page's
 // last key, its file position in the timestamp field, and its length as the value. A pointer to a
 // section's index also holds the length of the Bloom filter that follows the index.
+import { binaryString } from '../../../../../protocol/records/binary.ts'
+import { int32At } from '../../../../../protocol/records/int.ts'
 import type { FileHandle } from '../../../../../storage/fs/fs.ts'
-import { keyHash } from '../key-hash.ts'
+import { keyHash, keyHashIn } from '../key-hash.ts'
 import type { Stored } from '../state-store.ts'
-import { Page, type PageCache, type PageEntry, PageWriter } from './page.ts'
+import { Page, type PageCache, PageWriter, type RawEntry } from './page.ts'
 
 export interface RunMetadata {
   readonly bytes: number
@@ -27,8 +29,37 @@ export function hashesOf(key: string): Hashes {
   return [keyHash(key, 0), keyHash(key, 1)]
 }
 
-function bitOf(hashes: Hashes, probe: number, filter: Uint8Array): number {
-  return (hashes[0] + probe * hashes[1]) % (8 * filter.length)
+/**
+ * Returns a Bloom filter for keys with these pairs of hashes. Probe `i` of a key is the bit
+ * `(first + i * second) % bits`, which is computed without a division for each probe.
+ */
+function filterOf(hashes: readonly number[]): Uint8Array {
+  const filter = new Uint8Array(Math.ceil(((hashes.length / 2) * FILTER_BITS_PER_KEY) / 8))
+  const bits = (8 * filter.length) >>> 0
+  for (let i = 0; i < hashes.length; i += 2) {
+    const step = (hashes[i + 1]! >>> 0) % bits
+    let bit = (hashes[i]! >>> 0) % bits
+    for (let probe = 0; probe < FILTER_PROBES; probe++) {
+      filter[bit >>> 3]! |= 1 << (bit & 7)
+      bit += step
+      if (bit >= bits) bit -= bits
+    }
+  }
+  return filter
+}
+
+/** Returns false if a key is certainly not in the Bloom filter that a page holds. */
+function mayContain(filter: Page, hashes: Hashes): boolean {
+  const start = filter.valueStart(0)
+  const bits = (8 * filter.valueLength(0)) >>> 0
+  const step = (hashes[1] >>> 0) % bits
+  let bit = (hashes[0] >>> 0) % bits
+  for (let probe = 0; probe < FILTER_PROBES; probe++) {
+    if ((filter.bytes[start + (bit >>> 3)]! & (1 << (bit & 7))) === 0) return false
+    bit += step
+    if (bit >= bits) bit -= bits
+  }
+  return true
 }
 
 export class RunWriter {
@@ -38,10 +69,15 @@ export class RunWriter {
   readonly #top = new PageWriter()
   /** The pages of the current section. */
   #pages: Buffer[] = []
-  #hashes: Hashes[] = []
+  /** The two hashes of each key in the current section. */
+  #hashes: number[] = []
   #written = 0
   #position = 0
+  /** The last key of the last finished block. */
   #lastKey = ''
+  /** The position of the latest key in the current block. */
+  #keyStart = 0
+  #keyEnd = 0
 
   constructor(file: FileHandle) {
     this.#file = file
@@ -49,9 +85,20 @@ export class RunWriter {
 
   /** Appends an entry. Keys must be added in ascending order. */
   add(key: string, stored: Stored): void {
-    this.#block.add(key, stored)
-    this.#hashes.push(hashesOf(key))
-    this.#lastKey = key
+    this.#added(this.#block.add(key, stored), key.length)
+  }
+
+  /** Like `add`, for an entry that is read in place. */
+  addRaw(entry: RawEntry): void {
+    this.#added(this.#block.addRaw(entry), entry.keyLength)
+  }
+
+  #added(start: number, keyLength: number): void {
+    const { bytes } = this.#block
+    const end = start + keyLength
+    this.#hashes.push(keyHashIn(bytes, start, end, 0) | 0, keyHashIn(bytes, start, end, 1) | 0)
+    this.#keyStart = start
+    this.#keyEnd = end
     if (this.#block.length < BLOCK_BYTES) return
     this.#endBlock()
     if (this.#position - this.#written >= SECTION_BYTES) this.#endSection()
@@ -68,6 +115,7 @@ export class RunWriter {
   }
 
   #endBlock(): void {
+    this.#lastKey = binaryString(this.#block.bytes, this.#keyStart, this.#keyEnd)
     const timestamp = this.#position
     this.#index.add(this.#lastKey, {
       timestamp,
@@ -76,15 +124,8 @@ export class RunWriter {
   }
 
   #endSection(): void {
-    const filter = new Uint8Array(Math.ceil((this.#hashes.length * FILTER_BITS_PER_KEY) / 8))
-    for (const hashes of this.#hashes) {
-      for (let probe = 0; probe < FILTER_PROBES; probe++) {
-        const bit = bitOf(hashes, probe, filter)
-        filter[bit >>> 3]! |= 1 << (bit & 7)
-      }
-    }
+    this.#block.add('', { timestamp: 0, value: filterOf(this.#hashes) })
     this.#hashes = []
-    this.#block.add('', { timestamp: 0, value: filter })
     const timestamp = this.#position
     const value = lengthsOf(this.#append(this.#index.take()), this.#append(this.#block.take()))
     this.#top.add(this.#lastKey, { timestamp, value })
@@ -111,9 +152,9 @@ function lengthsOf(...lengths: readonly number[]): Buffer {
   return bytes
 }
 
-function lengthIn({ value }: PageEntry, index: number): number {
-  const at = 4 * index
-  return (value[at]! << 24) | (value[at + 1]! << 16) | (value[at + 2]! << 8) | value[at + 3]!
+/** Returns the first or the second length of the pointer at an index of a page. */
+function lengthIn(page: Page, index: number, which: 0 | 1 = 0): number {
+  return int32At(page.bytes, page.valueStart(index) + 4 * which)
 }
 
 /** Reads a run. The methods throw file system errors, and RangeError if the file is corrupt. */
@@ -138,44 +179,47 @@ export class Run {
   get(key: string, hashes: Hashes): Stored | null {
     const at = this.#top.search(key)
     if (at === this.#top.count) return null
-    const section = this.#top.stored(at)
-    const indexBytes = lengthIn(section, 0)
-    const filter = this.#cached(section.timestamp + indexBytes, lengthIn(section, 1)).stored(
-      0,
-    ).value
-    for (let probe = 0; probe < FILTER_PROBES; probe++) {
-      const bit = bitOf(hashes, probe, filter)
-      if ((filter[bit >>> 3]! & (1 << (bit & 7))) === 0) return null
-    }
-    const index = this.#cached(section.timestamp, indexBytes)
-    const named = index.stored(index.search(key))
-    const block = this.#cached(named.timestamp, lengthIn(named, 0))
+    const indexAt = this.#top.timestamp(at)
+    const indexBytes = lengthIn(this.#top, at)
+    const filter = this.#cached(indexAt + indexBytes, lengthIn(this.#top, at, 1))
+    if (!mayContain(filter, hashes)) return null
+    const index = this.#cached(indexAt, indexBytes)
+    const named = index.search(key)
+    const block = this.#cached(index.timestamp(named), lengthIn(index, named))
     const found = block.search(key)
-    return block.key(found) === key ? block.stored(found) : null
+    return block.compare(found, key) === 0 ? block.stored(found) : null
+  }
+
+  /** Iterates from `key` to the end. */
+  *from(key: string): IterableIterator<[string, Stored]> {
+    for (const block of this.blocks(key)) {
+      for (let e = block.search(key); e < block.count; e++) yield [block.key(e), block.stored(e)]
+    }
   }
 
   /**
-   * Iterates from `key` to the end. Only the pages that lead to the first entry are cached, so that
-   * a long scan does not evict other pages.
+   * Iterates over the blocks with the entries from `key` on. Only the pages that lead to the first
+   * entry are cached, so that a long scan does not evict other pages.
    */
-  *from(key: string): IterableIterator<[string, Stored]> {
+  *blocks(key: string): IterableIterator<Page> {
     let isFirst = true
-    const pageOf = (named: PageEntry) =>
+    const pageOf = (pointers: Page, index: number) =>
       isFirst
-        ? this.#cached(named.timestamp, lengthIn(named, 0))
-        : this.#read(named.timestamp, lengthIn(named, 0))
+        ? this.#cached(pointers.timestamp(index), lengthIn(pointers, index))
+        : this.#read(pointers.timestamp(index), lengthIn(pointers, index))
     for (let s = this.#top.search(key); s < this.#top.count; s++) {
-      const index = pageOf(this.#top.stored(s))
+      const index = pageOf(this.#top, s)
       for (let b = index.search(key); b < index.count; b++) {
-        const block = pageOf(index.stored(b))
+        const block = pageOf(index, b)
         isFirst = false
-        for (let e = block.search(key); e < block.count; e++) yield [block.key(e), block.stored(e)]
+        yield block
       }
     }
   }
 
   #cached(position: number, length: number): Page {
-    return this.#cache.get(this.#address + position, () => this.#read(position, length))
+    const address = this.#address + position
+    return this.#cache.get(address) ?? this.#cache.add(address, this.#read(position, length))
   }
 
   #read(position: number, length: number): Page {
