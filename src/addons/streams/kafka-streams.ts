@@ -3,6 +3,7 @@
 // passes the records to the worker.
 import { isError } from '../../../base/built-in-types.ts'
 import { type Alarm, type Clock, keepProcessAlive, systemClock } from '../../../base/clock.ts'
+import { sleep } from '../../../base/retry.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import {
@@ -512,12 +513,7 @@ export class KafkaStreams {
    * returns retriable errors.
    */
   #retryDuringStartup<T>(work: () => Promise<T>): Promise<T> {
-    const deadline = this.#clock.monotonic() + START_MS
-    return retryOnRetriableError(work, async (error) => {
-      if (this.#stopped.signal.aborted || this.#clock.monotonic() > deadline) throw error
-      this.#warn('Retrying startup', error)
-      await this.#pause()
-    })
+    return this.#retry('startup', work, START_MS)
   }
 
   #metadataMaxAgeMs(): number {
@@ -525,12 +521,11 @@ export class KafkaStreams {
   }
 
   /** Retries an operation on retriable errors until the application stops. */
-  #retry<T>(what: string, work: () => Promise<T>): Promise<T> {
-    return retryOnRetriableError(work, async (error) => {
-      if (this.#stopped.signal.aborted) throw error
-      this.#warn(`Retrying ${what}`, error)
-      await this.#pause()
-    })
+  #retry<T>(what: string, work: () => Promise<T>, timeoutMs?: number): Promise<T> {
+    const { signal } = this.#stopped
+    const onRetry = (error: Error) => this.#warn(`Retrying ${what}`, error)
+    const options = { initialMs: RETRY_MS, maxMs: RETRY_MS, timeoutMs, signal, onRetry }
+    return retryOnRetriableError(this.#clock, work, options)
   }
 
   #prepare(): Prepare {
@@ -542,7 +537,7 @@ export class KafkaStreams {
   }
 
   #pause(): Promise<void> {
-    return new Promise((resolve) => this.#clock.at(this.#clock.monotonic() + RETRY_MS, resolve))
+    return sleep(this.#clock, RETRY_MS, this.#stopped.signal)
   }
 
   async #followGlobalTables(client: Client, replicas: Replicas): Promise<void> {

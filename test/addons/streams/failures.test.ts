@@ -30,8 +30,7 @@ test('a pending retry keeps a process without connections alive', () => {
       if (++tries < 3) throw new PeerError('gone')
       return tries
     }
-    const again = () => new Promise((resolve) => clock.at(clock.monotonic() + 1, resolve))
-    retryOnRetriableError(work, again).then((all) => console.log('tries', all))
+    retryOnRetriableError(clock, work, { initialMs: 1 }).then((all) => console.log('tries', all))
   `
   const words = ['--import', 'tsx', '--input-type=module', '--eval', program]
   const { stdout, stderr } = spawnSync(process.execPath, words, { encoding: 'utf8' })

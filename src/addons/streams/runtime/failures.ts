@@ -1,5 +1,6 @@
 // Classifies the errors that an application can recover from, and provides the retry loop.
-import { keepProcessAlive } from '../../../../base/clock.ts'
+import { type Clock, keepProcessAlive } from '../../../../base/clock.ts'
+import { type BackoffOptions, retry } from '../../../../base/retry.ts'
 import { errors } from '../../../../protocol/errors.ts'
 import { hasCode, isRetriableError, REBALANCE_ERRORS } from '../../../client/index.ts'
 
@@ -31,22 +32,13 @@ export function needsAssignment(error: unknown): boolean {
 }
 
 /**
- * Retries `work` until it succeeds or fails with a non-retriable error. `again` receives each
- * retriable error and waits before the next attempt. Keeps the process alive, because without a
- * connection nothing else would.
+ * Retries `work` on retriable errors. Keeps the process alive, because without a connection nothing
+ * else would.
  */
 export function retryOnRetriableError<T>(
+  clock: Clock,
   work: () => Promise<T>,
-  again: (error: unknown) => Promise<void>,
+  options: BackoffOptions,
 ): Promise<T> {
-  return keepProcessAlive(async () => {
-    for (;;) {
-      try {
-        return await work()
-      } catch (error) {
-        if (!isRetriableError(error)) throw error
-        await again(error)
-      }
-    }
-  })
+  return keepProcessAlive(() => retry(clock, work, { ...options, isRetriable: isRetriableError }))
 }
