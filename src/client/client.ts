@@ -431,6 +431,8 @@ export class Client {
         link.peer.whenClosed(() => {
           this.#links.delete(key)
           this.#markFailed(key)
+          // With acks=0, a closed connection is the only sign that a leader has moved.
+          if (link.hasSentWithoutAcks && !this.#isClosed) this.#cache.topics.clear()
         })
       },
       () => {

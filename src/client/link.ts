@@ -45,6 +45,7 @@ export class Link {
   #throttledUntil = -Infinity
   /** Set when a request has timed out, which closes the connection. */
   #timeout: PeerError | undefined
+  #hasSentWithoutAcks = false
 
   private constructor(options: LinkOptions) {
     this.#options = options
@@ -80,6 +81,11 @@ export class Link {
 
   isOpen(): boolean {
     return this.peer.state() === 'open'
+  }
+
+  /** Whether `send` was used. The broker rejects such a request by closing the connection. */
+  get hasSentWithoutAcks(): boolean {
+    return this.#hasSentWithoutAcks
   }
 
   /**
@@ -147,6 +153,7 @@ export class Link {
   async send<Q extends Shape, R extends Shape>(api: Api<Q, R>, draft: DraftOf<Q>): Promise<void> {
     const { clock, deadlines, requestTimeoutMs } = this.#options
     const version = this.#versionOrThrow(api)
+    this.#hasSentWithoutAcks = true
     const deadline = deadlines.set(clock.monotonic() + requestTimeoutMs, () =>
       this.#timeOut(`could not send ${api.name} v${version} within ${requestTimeoutMs} ms`),
     )

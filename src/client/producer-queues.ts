@@ -6,6 +6,7 @@ import { maxSizeOf } from '../../protocol/records/builder.ts'
 import { COMPRESSION_TYPES } from '../../protocol/records/index.ts'
 import type { Codecs, CompressionType } from '../../protocol/records/index.ts'
 import type { TopicMetadata } from './client.ts'
+import type { Link } from './link.ts'
 import type { Partitioning } from './partitioner.ts'
 import {
   BATCH_BYTES,
@@ -76,6 +77,8 @@ export interface PartitionQueue {
    */
   most: number
   readonly backoff: Backoff
+  /** With acks=0, the connection that carried the last batch. */
+  link: Link | null
 }
 
 export interface TopicState extends Partitioning {
@@ -100,7 +103,7 @@ export interface TopicState extends Partitioning {
 export function queueOf(topic: TopicState, partition: number, clock: Clock): PartitionQueue {
   let partitionQueue = topic.partitionQueues.get(partition)
   if (partitionQueue === undefined) {
-    const start = { queue: [], batch: null, isSent: false, identity: null }
+    const start = { queue: [], batch: null, isSent: false, identity: null, link: null }
     const backoff = new Backoff(clock, { initialMs: 20 })
     partitionQueue = { topic, partition, ...start, sequence: 0, backoff, most: Infinity }
     topic.partitionQueues.set(partition, partitionQueue)

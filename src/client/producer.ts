@@ -291,6 +291,11 @@ export class Producer {
     }
     const groups = new Map<number, PartitionQueue[]>()
     for (const partitionQueue of this.#ready) {
+      // With acks=0, a closed connection is the only sign that the leader has moved.
+      if (partitionQueue.link?.isOpen() === false) {
+        partitionQueue.link = null
+        this.#topics.forget(partitionQueue.topic)
+      }
       const { found } = partitionQueue.topic
       if (found === null) {
         void this.#topics.lookUp(partitionQueue.topic)
@@ -391,6 +396,7 @@ export class Producer {
     const timeoutMs = this.#client.requestTimeoutMs
     const draft = { transactionalId, acks: this.#acks, timeoutMs, topicData }
     if (this.#acks === 0) {
+      for (const partitionQueue of partitionQueues) partitionQueue.link = link
       await link.send(Produce, draft)
       for (const partitionQueue of partitionQueues)
         this.#handleResponse(partitionQueue, { errorCode: errors.NONE })
