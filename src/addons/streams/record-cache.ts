@@ -3,7 +3,8 @@
 // the stores and processors.
 //
 // Holding an update back costs about as much as forwarding it. If most updates find no earlier one
-// to combine with, the cache therefore empties itself and is bypassed for a while.
+// to combine with, the cache therefore empties itself and is bypassed for a while, but only as
+// long as the task has a backlog.
 import type { Headers } from './record.ts'
 import type { InputRecord } from './record-queue.ts'
 import type { Stored } from './state/state-store.ts'
@@ -127,6 +128,13 @@ export class RecordCache {
       this.#maxRows = Infinity
       this.#updates = this.#hits = 0
     }
+  }
+
+  /** Ends a bypass, and forgets the updates of the current trial. */
+  restartTrial(): void {
+    this.#state = 'active'
+    this.#maxRows = Infinity
+    this.#updates = this.#hits = 0
   }
 
   /** Returns the updates of a store that have not been emitted, by row ID. */

@@ -238,6 +238,14 @@ export class Task {
     return true
   }
 
+  /**
+   * Called between records when no input is waiting. Speed does not matter then, so the record
+   * cache is used even if it combines few updates.
+   */
+  caughtUp(): void {
+    this.#cache?.restartTrial()
+  }
+
   #evict(): void {
     if (this.#cache === null) return
     while (this.#cache.mustEvict) this.emitCached()

@@ -84,6 +84,16 @@ test('a cache that combines few updates is emptied gradually, bypassed, and late
   expect([sent.length, pairs(sent).at(-1)]).toEqual([32 * 4096 + 1, '0=140001'])
 })
 
+test('a bypass ends when the task has caught up with its input', async () => {
+  const { kafka, run, results } = await stage({ in: 1, out: 1 })
+  await kafka.produce('in', ...Array.from({ length: 6000 }, (_, i) => ({ key: `${i}`, value: '' })))
+  await run(counting(), { stateStoreCacheMaxBytes: 100_000 })
+  await kafka.waitForNoLag('app', PATIENT)
+  await kafka.produce('in', ...Array.from('aaa', (key) => ({ key, value: '' })))
+  await kafka.waitForNoLag('app', PATIENT)
+  expect((await results(6001)).slice(6000)).toEqual(['a=3'])
+})
+
 test('a cache that combines most updates stays in use', () => {
   const { pipe, commit, sent } = cachingTask(counting().build(), Infinity)
   for (let i = 1; i <= 30_000; i++) {

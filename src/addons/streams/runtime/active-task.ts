@@ -234,6 +234,11 @@ export class ActiveTask {
     return this.task.process()
   }
 
+  /** Returns true if all input that is known to be on the broker has been processed. */
+  isCaughtUp(): boolean {
+    return this.#inputs.every(({ queue, next, end }) => queue.length === 0 && next >= end)
+  }
+
   waiting(topic: string): number {
     return this.positions.get(topic)!.queue.length
   }

@@ -348,6 +348,7 @@ export class Worker {
     while (!this.#emitCached(active.task)) await this.#options.client.pause()
     // A task that was closed in the meantime has discarded the rest of its cache.
     if (outbox.isClosed) throw new StreamsError('CLOSED', 'the task was closed')
+    if (active.isCaughtUp()) active.task.caughtUp()
     const { results, changes } = outbox.take()
     const buffers = results.concat(changes)
     const metadata = active.observedTimes()
