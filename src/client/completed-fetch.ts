@@ -10,7 +10,7 @@ import { BatchView, type Codecs, nextBatch } from '../../protocol/records/index.
 import { type AbortedTransaction, createAbortedFilter } from './aborted.ts'
 import { ClientError } from './errors.ts'
 import type { OffsetAndMetadata } from './group-offsets.ts'
-import { type ConsumedRecord, headerOf, RecordView } from './record-view.ts'
+import { type ConsumedRecord, headerOf, recordOf, RecordView, sizeOf } from './record-view.ts'
 
 const MAX_DECOMPRESSED_BYTES = 256 * 1024 * 1024
 
@@ -55,8 +55,8 @@ export class CompletedFetch {
   readonly #parts: Generator<RecordsPart, void>
   readonly #isAborted: (offset: number) => boolean
   #part: RecordsPart | undefined
-  /** A record of the current part that did not fit into the previous poll. */
-  #held: RecordView | undefined
+  /** Whether the cursor of the current part is on a record that did not fit into the last poll. */
+  #isHeld = false
 
   constructor(answer: FetchedPartition, from: OffsetAndMetadata, codecs: Codecs) {
     this.highWatermark = answer.highWatermark
@@ -101,26 +101,25 @@ export class CompletedFetch {
     const { records } = part
     const header = headerOf(part, this.#partition)
     let next = this.position.offset
-    let held = this.#held
-    while (held !== undefined || records.next()) {
-      const view = held ?? new RecordView(header, records)
-      held = undefined
-      if (view.offset < next || view.offset >= this.#end) continue
+    let isHeld = this.#isHeld
+    while (isHeld || records.next()) {
+      isHeld = false
+      const offset = header.baseOffset + records.offsetDelta
+      if (offset < next || offset >= this.#end) continue
+      const record = budget.asViews ? new RecordView(header, records) : recordOf(header, records)
       // The minimum is 1, so that a byte limit also limits the number of empty records.
-      const size = Math.max(1, view.size)
-      if (!budget.isEmpty && (budget.records <= 0 || size > budget.bytes)) {
-        held = view
-        break
-      }
+      const size = Math.max(1, sizeOf(records, record.headers))
+      isHeld = !budget.isEmpty && (budget.records <= 0 || size > budget.bytes)
+      if (isHeld) break
       budget.isEmpty = false
       budget.records--
       budget.bytes -= size
-      taken.push(budget.asViews === true ? view : view.toRecord())
-      next = view.offset + 1
+      taken.push(record)
+      next = offset + 1
     }
-    this.#held = held
+    this.#isHeld = isHeld
     this.#moveTo(next, part.batch.partitionLeaderEpoch)
-    return held === undefined
+    return !isHeld
   }
 
   #moveTo(offset: number, leaderEpoch: number): void {

@@ -68,7 +68,7 @@ export interface PollOptions {
   readonly timeoutMs: number
   /**
    * The maximum total size of the returned keys, values and headers. If the first record exceeds
-   * it, that record is returned alone. Default: 8 MiB.
+   * it, that record is returned alone. Default: 256 KiB.
    */
   readonly maxBytes?: number | undefined
   readonly maxRecords?: number | undefined
@@ -90,7 +90,11 @@ export interface TopicPartitionOffset extends TopicPartition {
   readonly topicId?: string | undefined
 }
 
-const POLL_BYTES = 8 * 1024 * 1024
+/**
+ * The records of a small poll are usually garbage before the next young-generation collection, so
+ * the collector does not have to copy them.
+ */
+const POLL_BYTES = 256 * 1024
 /**
  * How many times a commit is attempted while the member waits for its new epoch
  * (STALE_MEMBER_EPOCH).

@@ -31,9 +31,11 @@ export interface BatchHeader {
   readonly logAppendTime: number | null
   readonly producerId: number
   readonly isTransactional: boolean
+  /** Returns a view of the part's bytes, or null if `length` is negative. */
+  readonly slice: (start: number, length: number) => Uint8Array | null
 }
 
-export function headerOf({ batch }: RecordsPart, partition: number): BatchHeader {
+export function headerOf({ batch, records }: RecordsPart, partition: number): BatchHeader {
   const { baseOffset, baseTimestamp, baseSequence, producerId, isTransactional } = batch
   const logAppendTime = batch.isLogAppendTime ? batch.maxTimestamp : null
   return {
@@ -44,10 +46,52 @@ export function headerOf({ batch }: RecordsPart, partition: number): BatchHeader
     logAppendTime,
     producerId,
     isTransactional,
+    slice: slicerOf(records.bytes),
   }
 }
 
-/** Most fields are getters, so spreading a view does not copy them. Use `toRecord` for that. */
+type ViewConstructor = new (buffer: ArrayBufferLike, start: number, length: number) => Uint8Array
+
+/**
+ * Node's `subarray` looks up the underlying memory and validates its arguments in every call. This
+ * looks it up once, and calls the constructor that `subarray` uses. Runtimes that have no such
+ * separate constructor use `subarray`.
+ */
+function slicerOf(bytes: Uint8Array): BatchHeader['slice'] {
+  const { buffer, byteOffset, constructor } = bytes
+  const View = (constructor as { [Symbol.species]?: ViewConstructor | null })[Symbol.species]
+  if (!View || View === constructor) return (start, length) => slice(bytes, start, length)
+  return (start, length) => (length < 0 ? null : new View(buffer, byteOffset + start, length))
+}
+
+/** Returns the current record of the cursor as a plain object. */
+export function recordOf(batch: BatchHeader, cursor: RecordCursor): ConsumedRecord {
+  const { baseSequence, logAppendTime } = batch
+  const record = {
+    partition: batch.partition,
+    offset: batch.baseOffset + cursor.offsetDelta,
+    timestamp: logAppendTime ?? addTimestamp(batch.baseTimestamp, cursor.timestampDelta),
+    sequence: baseSequence < 0 ? NO_SEQUENCE : addSequence(baseSequence, cursor.offsetDelta),
+    key: batch.slice(cursor.keyStart, cursor.keyLength),
+    value: batch.slice(cursor.valueStart, cursor.valueLength),
+    headers: decodeHeaders(cursor),
+    producerId: batch.producerId,
+    isTransactional: batch.isTransactional,
+  }
+  return logAppendTime === null ? record : { ...record, isLogAppendTime: true }
+}
+
+/** Returns the size of a record's key, value and headers. */
+export function sizeOf(
+  { keyLength, valueLength }: Pick<RecordCursor, 'keyLength' | 'valueLength'>,
+  headers: readonly RecordHeader[],
+): number {
+  let size = Math.max(0, keyLength) + Math.max(0, valueLength)
+  for (const header of headers) size += header.key.length + (header.value?.length ?? 0)
+  return size
+}
+
+/** Most fields are getters, so spreading a view does not copy them. */
 export class RecordView implements ConsumedRecord {
   readonly offset: number
   readonly timestamp: number
@@ -74,11 +118,11 @@ export class RecordView implements ConsumedRecord {
   }
 
   get key(): Uint8Array | null {
-    return slice(this.bytes, this.keyStart, this.keyLength)
+    return this.#batch.slice(this.keyStart, this.keyLength)
   }
 
   get value(): Uint8Array | null {
-    return slice(this.bytes, this.valueStart, this.valueLength)
+    return this.#batch.slice(this.valueStart, this.valueLength)
   }
 
   get partition(): number {
@@ -100,26 +144,6 @@ export class RecordView implements ConsumedRecord {
 
   /** The size of the key, the value and the headers. */
   get size(): number {
-    let size = Math.max(0, this.keyLength) + Math.max(0, this.valueLength)
-    for (const header of this.headers) size += header.key.length + (header.value?.length ?? 0)
-    return size
-  }
-
-  /** Returns the record as a plain object. */
-  toRecord(): ConsumedRecord {
-    const { partition, offset, timestamp, sequence, key, value, headers } = this
-    const { producerId, isTransactional, logAppendTime } = this.#batch
-    const record = {
-      partition,
-      offset,
-      timestamp,
-      sequence,
-      key,
-      value,
-      headers,
-      producerId,
-      isTransactional,
-    }
-    return logAppendTime === null ? record : { ...record, isLogAppendTime: true }
+    return sizeOf(this, this.headers)
   }
 }
