@@ -2,6 +2,7 @@
 // direction. Partitions are merged by timestamp (see merge-times.ts) and each stays in offset
 // order, so one start offset per partition identifies a page. Brokers can only read forwards, so
 // reading backwards fetches small windows of offsets.
+import { Backoff } from '../../base/retry.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { Codecs, DecodedRecord } from '../../protocol/records/index.ts'
 import { createAbortedFilter } from './aborted.ts'
@@ -198,8 +199,8 @@ interface Window<Row> {
    * read_uncommitted.
    */
   isUndecided: boolean
-  /** Monotonic time of the first retriable error since the last successful fetch. */
-  failingSince?: number | undefined
+  /** Set from a retriable error until the next successful fetch. */
+  backoff?: Backoff | undefined
 }
 
 async function fill<Row>(
@@ -268,7 +269,7 @@ async function take<Row>(
 ): Promise<void> {
   const { bytes, aborted, highWatermark, lastStableOffset } = answer
   const { cursor, isUndecided } = window
-  window.failingSince = undefined
+  window.backoff = undefined
   const isAborted = createAbortedFilter(bytes, aborted)
   let first: number | undefined
   let isEmpty = true
@@ -345,11 +346,8 @@ async function recover<Row>(
     }
   }
   const error = new KafkaError(errorCode, `Failed to fetch ${topic}-${partition}`)
-  const now = client.clock.monotonic()
-  window.failingSince ??= now
-  if (!error.isRetriable || now - window.failingSince >= client.requestTimeoutMs) throw error
+  if (!error.isRetriable) throw error
   client.forget(topic)
-  await client.sleep(RETRY_MS)
+  window.backoff ??= new Backoff(client.clock, { timeoutMs: client.requestTimeoutMs })
+  if (!(await window.backoff.wait())) throw error
 }
-
-const RETRY_MS = 100
