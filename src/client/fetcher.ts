@@ -126,6 +126,8 @@ interface PartitionState extends TopicPartition {
   hasJumped: boolean
   /** The fetched records, oldest first. */
   buffered: CompletedFetch[]
+  /** Whether the last Fetch returned an error that has to wait for the buffered records. */
+  hasDeferredError: boolean
   /** The offset up to which the leader could return records at the time of the last Fetch. */
   readableEnd: number
   /** Set from a failure until a Fetch succeeds. Partitions that fail together share it. */
@@ -164,6 +166,8 @@ export class Fetcher {
   /** The running jobs: 'leaders', 'committed', 'starts' and, for a Fetch, the leader's node id. */
   readonly #jobs = new Set<string | number>()
   #failure: Error | undefined
+  /** The partitions that caused `#failure`. */
+  #failed: readonly PartitionState[] = []
   #leadersAt: number
 
   constructor(owner: FetcherOwner, options: FetcherOptions) {
@@ -199,6 +203,7 @@ export class Fetcher {
       isPaused: false,
       hasJumped: false,
       buffered: [],
+      hasDeferredError: false,
       readableEnd: 0,
       backoff: undefined,
       isWaiting: false,
@@ -212,6 +217,7 @@ export class Fetcher {
   }
 
   remove(partition: TopicPartition): void {
+    this.#dropFailureOf(this.#states.get(nameOf(partition)))
     this.#states.delete(nameOf(partition))
     if (!this.#some(({ topic }) => topic === partition.topic)) this.#topics.delete(partition.topic)
   }
@@ -240,6 +246,7 @@ export class Fetcher {
   seek(partition: TopicPartition, to: number | StartingPoint): void {
     const state = this.#stateOf(partition)
     if (to === state.place?.offset) return
+    this.#dropFailureOf(state)
     const fresh = { ...state, isWaiting: false }
     if (typeof to !== 'number') fresh.start = to
     moveTo(fresh, typeof to === 'number' ? { offset: to, leaderEpoch: NO_EPOCH } : undefined)
@@ -271,10 +278,16 @@ export class Fetcher {
     this.#states.set(name, state)
   }
 
+  /** Discards the pending error of an abandoned position. Other partitions will fail again. */
+  #dropFailureOf(state: PartitionState | undefined): void {
+    if (state !== undefined && this.#failed.includes(state)) this.#failure = undefined
+  }
+
   /** Throws the pending fatal error, if there is one, and clears it. */
   check(): void {
     const failure = this.#failure
     this.#failure = undefined
+    this.#failed = []
     if (failure !== undefined) throw failure
   }
 
@@ -408,8 +421,8 @@ export class Fetcher {
 
   #mayPrefetch(states: readonly PartitionState[]): boolean {
     let room = Math.min(this.#options.fetchMaxBytes ?? FETCH_BYTES, MAX_BUFFERED_BYTES)
-    for (const { buffered } of states) {
-      if (buffered.length >= MAX_BUFFERED_RESPONSES) return false
+    for (const { buffered, hasDeferredError } of states) {
+      if (buffered.length >= (hasDeferredError ? 1 : MAX_BUFFERED_RESPONSES)) return false
       for (const { sizeInBytes } of buffered) room -= sizeInBytes
     }
     return room > 0 && this.#failure === undefined && states.some(hasUnfetched)
@@ -441,7 +454,7 @@ export class Fetcher {
     const backoff =
       states.find((one) => one.backoff)?.backoff ?? this.#client.backoff(this.#options.trouble)
     if (this.#owner.isFatal?.(error, backoff.failingMs) ?? !isRetriableError(error)) {
-      this.#failure ??= error
+      if (this.#failure === undefined) [this.#failure, this.#failed] = [error, states]
       return
     }
     if (states.every(({ isWaiting }) => isWaiting)) return
@@ -499,6 +512,8 @@ export class Fetcher {
       })
       leaders.set(name, new Map(entries))
       this.#owner.described?.(topic, isFound && topicId !== (knownId ?? topicId))
+      // If the owner removed the topic and added it again, the new partitions need a new lookup.
+      if (isFound && this.#topics.get(name) === undefined) leaders.delete(name)
     }
     for (const state of this.#states.values()) {
       const ofTopic = leaders.get(state.topic)
@@ -645,6 +660,9 @@ export class Fetcher {
   #handle(state: PartitionState, answer: PartitionResponse, failures: PartitionErrors): void {
     const { errorCode } = answer
     const what = `Failed to fetch ${nameOf(state)}`
+    state.hasDeferredError = errorCode !== errors.NONE && hasBuffered(state)
+    // The buffered records come first. The Fetch that follows them gets the error again.
+    if (state.hasDeferredError) return
     if (errorCode === errors.NONE && answer.divergingEpoch.endOffset < 0) {
       if (this.#buffer(state, answer)) return
       // A new leader is still catching up, or the log was truncated and may never reach the offset
@@ -652,8 +670,8 @@ export class Fetcher {
       const why = `${what}, which ends at offset ${answer.highWatermark} instead of ${state.end}`
       if (!hasBuffered(state)) failures.add(state, errors.OFFSET_NOT_AVAILABLE, why)
     } else if (hasBuffered(state)) {
-      // The buffered records come first. The Fetch that follows them gets this response again.
-      state.readableEnd = Math.min(state.readableEnd, state.next!.offset)
+      // The log was truncated, perhaps within the buffered records, so they are fetched again.
+      moveTo(state, state.place)
     } else if (errorCode === errors.NONE) {
       this.#handleTruncation(state, answer.divergingEpoch, failures)
     } else if (errorCode === errors.OFFSET_OUT_OF_RANGE && this.#reset(state)) {

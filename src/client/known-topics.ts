@@ -9,6 +9,12 @@ import type { TopicMetadata } from './client.ts'
  * accepted after this many stale responses in a row.
  */
 const MAX_STALE_RESPONSES = 5
+/**
+ * Topic ids have no order. If a lagging broker has named a deleted topic that the reader never saw,
+ * the current id looks like the former one. It is accepted after this many responses in a row,
+ * which take about half a minute of retries.
+ */
+const MAX_FORMER_ID_RESPONSES = 50
 
 interface KnownTopic {
   readonly metadata: TopicMetadata
@@ -28,8 +34,7 @@ export class KnownTopics {
   update(found: TopicMetadata): TopicMetadata {
     const known = this.#topics.get(found.name!)
     if (known !== undefined && isStale(found, known)) {
-      const isIgnored = found.topicId !== ZERO_UUID || known.staleResponses++ < MAX_STALE_RESPONSES
-      if (isIgnored) return known.metadata
+      if (known.staleResponses++ < maxStaleResponses(found, known)) return known.metadata
     }
     const knownId = known?.metadata.topicId
     const formerId = knownId === found.topicId ? known?.formerId : knownId
@@ -40,6 +45,11 @@ export class KnownTopics {
   delete(name: string): void {
     this.#topics.delete(name)
   }
+}
+
+function maxStaleResponses({ topicId }: TopicMetadata, { formerId }: KnownTopic): number {
+  if (topicId === ZERO_UUID) return MAX_STALE_RESPONSES
+  return topicId === formerId ? MAX_FORMER_ID_RESPONSES : Infinity
 }
 
 function isStale(found: TopicMetadata, { metadata, formerId }: KnownTopic): boolean {
