@@ -6,6 +6,7 @@ import {
   KafkaStreams,
   Serdes,
   SessionWindows,
+  SlidingWindows,
   StreamsBuilder,
 } from '../../../src/addons/streams/index.ts'
 import { RecordCache } from '../../../src/addons/streams/record-cache.ts'
@@ -118,6 +119,35 @@ test.each(['count', 'session', 'sliding', 'count-of-three-tables'])(
     expect(results).toEqual(finalResults(name, lines, 0, 1).results)
   },
 )
+
+test('a session that is updated in place during a bypass replaces its old value', () => {
+  const builder = new StreamsBuilder()
+  const windows = SessionWindows.ofInactivityGapAndGrace(5, 100)
+  const sessions = builder.stream('in', text).groupByKey().windowedBy(windows).count()
+  const sizes = sessions.groupBy((_session, size) => [`${size}`, ''], text).count()
+  sizes.mapValues(String, Serdes.string).toStream().to('out')
+  const { pipe, commit, sent, budget } = cachingTask(builder.build(), 100_000)
+  for (let key = 0; key < 5000; key++) pipe('in', `${key}`, '')
+  expect(budget.usedBytes).toBe(0)
+  pipe('in', '0', '')
+  commit()
+  expect(pairs(sent).slice(-2)).toEqual(['1=4999', '2=1'])
+})
+
+test('a sliding window that one record writes twice during a bypass is counted once', () => {
+  const builder = new StreamsBuilder()
+  const windows = SlidingWindows.ofTimeDifferenceAndGrace(5, 100)
+  const counts = builder.stream('in', text).groupByKey().windowedBy(windows).count()
+  const perKey = counts.groupBy(({ key }) => [key, ''], text).count()
+  perKey.mapValues(String, Serdes.string).toStream().to('out')
+  const { pipe, commit, sent, budget } = cachingTask(builder.build(), 100_000)
+  for (let key = 0; key < 5000; key++) pipe('in', `${key}`, '', 10)
+  expect(budget.usedBytes).toBe(0)
+  // The window from 11 to 16 is the right window of 10 and the left window of 16.
+  for (const time of [5, 10, 16]) pipe('in', 'a', '', time)
+  commit()
+  expect(pairs(sent).at(-1)).toBe('a=4')
+})
 
 test.each([
   [false, ['0-0=1', '0-0=null', '0-1=null', '0-2=3']],

@@ -143,6 +143,7 @@ export function aggregateSessions<K, V, VR>(
       // The user's function and serde run before any session is removed, because they may throw.
       const newValue = fold(key, value, aggregate)
       const stored = kept.codec.storedOf(newValue, window.end)
+      let oldValue: VR | null = null
       // If the session consists only of this timestamp, it is updated in place.
       if (window.start !== timestamp || window.end !== timestamp) {
         // If old values are needed, read the sessions again, because the user's functions may have
@@ -150,8 +151,12 @@ export function aggregateSessions<K, V, VR>(
         for (const [session, sum] of flags.sendsOldValues ? find() : merged) {
           update(session.window, null, { newValue: null, oldValue: sum })
         }
+      } else if (flags.sendsOldValues && cache?.isActive() === false) {
+        // Like Kafka Streams, only a table with a cache sends the old value of such a session. A
+        // bypass must not change that, or a downstream aggregate would count the session twice.
+        oldValue = kept.codec.valueOrNull(kept.read(id, window))
       }
-      update(window, stored, { newValue, oldValue: null })
+      update(window, stored, { newValue, oldValue })
     }
   }
 }

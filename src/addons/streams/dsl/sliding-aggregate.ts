@@ -53,6 +53,11 @@ export function aggregateSliding<K, V, VR>(
       const write = (start: number, sum: ValueAndTimestamp<VR | null>, oldValue: VR | null) => {
         const { value: newValue, timestamp } = sum
         const after = codec.storedOf(newValue, timestamp)
+        // As in Kafka Streams, a record can create the same window twice. The cache combines the
+        // two updates, so during a bypass the second one must replace the first.
+        if (flags.sendsOldValues && cache?.isActive() === false) {
+          oldValue ??= codec.valueOrNull(kept.read(id, start))
+        }
         kept.write(id, start, after, timestamp)
         const window = { start, end: start + sizeMs }
         if (cache?.isActive() === true) {
