@@ -1,6 +1,6 @@
 // Compares the hash table of the stores with a Map, and its sort with that of strings.
 import assert from 'node:assert'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { below, seededRandom } from '../../../base/random.ts'
 import { sortRows } from '../../../src/addons/streams/state/disk/sort-rows.ts'
 import { EntryTable, NO_ROW } from '../../../src/addons/streams/state/entry-table.ts'
@@ -69,6 +69,19 @@ test('takes less than 64 bytes for a count, and frees the memory of deleted and 
   for (const key of keys) table.delete(key)
   for (const round of keys.keys()) table.setLast('key', '12345678', round)
   expect(table.bytes.length + table.usedBytes).toBeLessThan(2000)
+})
+
+test('overwriting a row does not delete from the Map of referenced values', () => {
+  const table = new EntryTable()
+  const [large, larger] = [new Uint8Array(300), new Uint8Array(400)]
+  const deletions = vi.spyOn(Map.prototype, 'delete')
+  const bytes = [large, larger, '', large, null, ''].map((value) => {
+    table.set('key', value, 0)
+    return table.referencedBytes
+  })
+  const count = deletions.mock.calls.length
+  deletions.mockRestore()
+  expect([count, bytes]).toEqual([0, [400, 500, 0, 400, 100, 0]])
 })
 
 test.each(seedsOf(1, 2))('sorts the changed rows like strings (seed %i)', (seed) => {

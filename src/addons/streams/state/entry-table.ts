@@ -45,7 +45,11 @@ export class EntryTable<Value extends Binary | null> {
   #end = NO_ROW + 1
   #removedUnits = 0
   #size = 0
-  #references = new Map<number, Value>()
+  /**
+   * Overwriting a row never deletes its key here. V8 keeps deleted entries in their hash chain
+   * until it rehashes, so deleting and setting one key repeatedly takes quadratic time.
+   */
+  #references = new Map<number, Value | null>()
   #referencedBytes = 0
   /** The latest lookup, because an update reads and then writes its key. */
   #lastKey: string | null = null
@@ -97,7 +101,7 @@ export class EntryTable<Value extends Binary | null> {
 
   value(row: number): Value | string {
     const length = this.copiedLength(row)
-    if (length < 0) return this.#references.get(row)!
+    if (length < 0) return this.#references.get(row) as Value
     const start = this.keyStart(row) + this.keyLength(row)
     return binaryString(this.#bytes, start, start + length)
   }
@@ -218,10 +222,11 @@ export class EntryTable<Value extends Binary | null> {
   }
 
   #write(row: number, value: Value, timestamp: number): void {
-    this.#release(row)
+    const wasReference = this.#release(row)
     const flags = IS_CHANGED | (this.#roomOf(row) << LENGTH_BITS)
     this.#floats[row] = timestamp
     if (isCopied(value)) {
+      if (wasReference) this.#references.set(row, null)
       this.#words[2 * row + 3] = flags | value.length
       putBinary(this.#bytes, this.keyStart(row) + this.keyLength(row), valueScratch.of(value))
     } else {
@@ -232,16 +237,16 @@ export class EntryTable<Value extends Binary | null> {
   }
 
   #remove(row: number): void {
-    this.#release(row)
+    if (this.#release(row)) this.#references.delete(row)
     this.#words[2 * row + 3]! |= IS_REMOVED
     this.#removedUnits += this.#unitsOf(row)
   }
 
-  /** Drops the value of a row if it is kept by reference. */
-  #release(row: number): void {
-    if (this.copiedLength(row) >= 0) return
+  /** Stops counting the value of a row if it is kept by reference, and returns whether it is. */
+  #release(row: number): boolean {
+    if (this.copiedLength(row) >= 0) return false
     this.#referencedBytes -= (this.#references.get(row)?.length ?? 0) + REFERENCE_BYTES
-    this.#references.delete(row)
+    return true
   }
 
   #isRemoved(row: number): boolean {
