@@ -1,6 +1,7 @@
 // KafkaStreams runs a topology against a cluster. Instances with the same application ID form a
 // consumer group and divide the partitions among themselves. A single loop polls the consumer and
 // passes the records to the worker.
+import { setMaxListeners } from 'node:events'
 import { isError } from '../../../base/built-in-types.ts'
 import { type Alarm, type Clock, keepProcessAlive, systemClock } from '../../../base/clock.ts'
 import { sleep } from '../../../base/retry.ts'
@@ -131,6 +132,8 @@ export class KafkaStreams {
 
   constructor(topology: Topology, options: KafkaStreamsOptions) {
     checkOptions(topology, options)
+    // Each task that waits to retry adds a listener, and Node warns about more than ten.
+    setMaxListeners(0, this.#stopped.signal)
     this.#topology = topology
     this.#options = options
     this.#clock = options.clock ?? systemClock()

@@ -1,5 +1,5 @@
 // Errors that a healthy cluster returns for new topics and coordinators are not worth a warning.
-import { expect, test, vi } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { StreamsBuilder } from '../../../src/addons/streams/index.ts'
 import { PATIENT, skippingClock, stage, text } from './stage.ts'
 
@@ -51,4 +51,20 @@ test.each([
   fault.remove()
   await starting
   expect(await results(1)).toEqual(['a=1'])
+})
+
+test('many tasks that retry at the same time cause no process warning', async () => {
+  const { kafka, run, results } = await stage({ in: 12, out: 1 })
+  const records = Array.from({ length: 12 }, (_, partition) => ({ value: '', partition }))
+  await kafka.produce('in', ...records)
+  const emitWarning = vi.spyOn(process, 'emitWarning')
+  onTestFinished(() => emitWarning.mockRestore())
+  const fault = kafka.faults.add({ api: 'Metadata', topic: 'out', then: 'disconnect' })
+  const warn = vi.fn()
+  await run(copying(), { warn })
+  const retries = () => warn.mock.calls.filter(([line]) => line.startsWith('Retrying producing'))
+  await vi.waitFor(() => expect(retries().length).toBeGreaterThanOrEqual(12), 20_000)
+  fault.remove()
+  await results(12)
+  expect(emitWarning.mock.calls).toEqual([])
 })
