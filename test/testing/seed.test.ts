@@ -4,6 +4,7 @@ import path from 'node:path'
 import { Kafka, logLevel } from 'kafkajs'
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
 import { systemClock } from '../../base/clock.ts'
+import { Backoff } from '../../base/retry.ts'
 import { Client, produce } from '../../src/client/index.ts'
 import { tcpNetwork } from '../../src/net/tcp-network.ts'
 import { FixtureSeed } from '../../src/testing/seed.ts'
@@ -95,7 +96,8 @@ test('a client cannot write to or create a seeded topic during a reset', async (
   const client = new Client({ network: tcpNetwork(), clock: systemClock(), bootstrap })
   onTestFinished(() => client.close())
   const writes: Promise<unknown>[] = []
-  const sleep = client.sleep.bind(client)
+  const retries = vi.spyOn(Backoff.prototype, 'failed')
+  onTestFinished(() => retries.mockRestore())
   const spy = vi.spyOn(FixtureSeed.prototype, 'apply')
   onTestFinished(() => spy.mockRestore())
   spy.mockImplementationOnce(async function (this: FixtureSeed, ...rest) {
@@ -104,10 +106,10 @@ test('a client cannot write to or create a seeded topic during a reset', async (
       await new Promise<void>((resolve) => {
         const write = produce(client, topic, [{ key: null, value: Buffer.from('late') }])
         writes.push(write.finally(resolve))
-        client.sleep = (ms) => {
+        retries.mockImplementationOnce(function (this: Backoff, cause) {
           resolve()
-          return sleep(ms)
-        }
+          return this.failed(cause)
+        })
       })
     }
     return this.apply(...rest)
