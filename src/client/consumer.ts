@@ -9,7 +9,8 @@ import { Notifier } from './notifier.ts'
 import type { Client } from './client.ts'
 import type { PollBudget } from './completed-fetch.ts'
 import { asError, ClientError, hasCode, KafkaError } from './errors.ts'
-import { Fetcher, type FetcherOptions, type Polled, type Position } from './fetcher.ts'
+import type { Position } from './fetch-state.ts'
+import { Fetcher, type FetcherOptions, type Polled } from './fetcher.ts'
 import {
   commitOffsetsAndMetadata,
   type ConsumerGroupMetadata,

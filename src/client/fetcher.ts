@@ -4,30 +4,24 @@
 // per leader. While a leader has a backlog, the next Fetch is sent as soon as a response arrives,
 // so that the broker works while the owner processes records. Any other request is sent only when
 // the owner calls the fetcher.
-import type { Backoff } from '../../base/retry.ts'
 import { Fetch } from '../../protocol/api/01-fetch.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { Codecs } from '../../protocol/records/index.ts'
 import type { ResponseOf } from '../../protocol/schema/message.ts'
 import type { Client, TopicMetadata } from './client.ts'
 import { CompletedFetch, type PollBudget } from './completed-fetch.ts'
-import { asError, isRetriableError, KafkaError, NoOffset, readError } from './errors.ts'
+import { asError, isRetriableError, KafkaError } from './errors.ts'
+import { FetchLookups, type LookupOptions, type LookupOwner } from './fetch-lookups.ts'
+import { hasBuffered, hasUnfetched, isAtEnd, moveTo, PartitionErrors } from './fetch-state.ts'
+import type { PartitionState, Position } from './fetch-state.ts'
 import { type OffsetAndMetadata, NO_EPOCH } from './group-offsets.ts'
-import { KnownTopics } from './known-topics.ts'
 import type { Notifier } from './notifier.ts'
 import type { ConsumedRecord } from './record-view.ts'
-import { EARLIEST, LAST_STABLE, LATEST, type StartingPoint, topicOffsets } from './topic-offsets.ts'
-import { byTopic, nameOf, runsByTopic, type TopicPartition } from './topic-partition.ts'
+import type { StartingPoint } from './topic-offsets.ts'
+import { nameOf, runsByTopic, type TopicPartition } from './topic-partition.ts'
 
-export interface FetcherOptions {
+export interface FetcherOptions extends LookupOptions {
   readonly codecs: Codecs
-  /**
-   * Returns the auto.offset.reset policy whenever a partition needs one. Returning undefined means
-   * `none`. Default: 'latest'.
-   */
-  readonly reset?: (partition: TopicPartition) => StartingPoint | undefined
-  /** Read only committed records (isolation.level=read_committed). Default: false. */
-  readonly onlyCommitted?: boolean | undefined
   /** How long the broker may wait for records (fetch.max.wait.ms). Default: 500. */
   readonly fetchMaxWaitMs?: number | undefined
   /** How many bytes the broker waits for before it responds (fetch.min.bytes). Default: 1. */
@@ -62,9 +56,7 @@ export interface Polled extends TopicPartition {
   readonly readableEnd: number
 }
 
-export interface FetcherOwner {
-  /** The client for leader and offset lookups. */
-  readonly client: Client
+export interface FetcherOwner extends LookupOwner {
   /**
    * The client for Fetch requests: `client`, or a client that shares its metadata. A Fetch that
    * waits for records blocks the requests after it.
@@ -72,68 +64,11 @@ export interface FetcherOwner {
   readonly fetching: Client
   /** Notified when records, positions or an error have arrived, or when a retry is due. */
   readonly notifier: Notifier
-  /** Returns the group's committed offsets by topic and partition. */
-  committed?(
-    partitions: readonly TopicPartition[],
-  ): Promise<Map<string, Map<number, OffsetAndMetadata>>>
   /**
    * Returns true if `check` should throw the error, and false if the fetcher should retry. By
    * default, an error is fatal if it is not retriable.
    */
   isFatal?(error: Error, failingMs: number): boolean
-  /**
-   * Called with a topic's newest metadata or its error code, before the fetcher applies it. The
-   * owner may add and remove partitions.
-   */
-  described?(topic: TopicMetadata, isRecreated: boolean): void
-}
-
-/** An offset, and the id of the topic that it belongs to if that is known. */
-export interface Position {
-  readonly offset: number
-  readonly topicId: string | undefined
-}
-
-interface Leader {
-  readonly nodeId: number
-  readonly epoch: number
-  readonly topicId: string
-}
-
-/**
- * The fetch state of one partition. A seek replaces the whole object, so that responses to earlier
- * requests are recognized as stale.
- */
-interface PartitionState extends TopicPartition {
-  /** The position of the next record that `take` returns. */
-  place: OffsetAndMetadata | undefined
-  /** The position after the buffered records, where the next Fetch starts. */
-  next: OffsetAndMetadata | undefined
-  /** The offset at which reading stops, or Infinity. */
-  readonly end: number
-  /** How to look up the position while it is unknown. */
-  start: StartingPoint | 'committed'
-  /**
-   * The position from an earlier assignment. It is used if it is ahead of the committed offset,
-   * unless the topic has been recreated.
-   */
-  readonly earlier: Position | undefined
-  leader: Leader | undefined
-  /** False if the leader needs to be looked up. */
-  hasLeader: boolean
-  isPaused: boolean
-  /** Whether the position was reset or moved back and no poll has reported that yet. */
-  hasJumped: boolean
-  /** The fetched records, oldest first. */
-  buffered: CompletedFetch[]
-  /** Whether the last Fetch returned an error that has to wait for the buffered records. */
-  hasDeferredError: boolean
-  /** The offset up to which the leader could return records at the time of the last Fetch. */
-  readableEnd: number
-  /** Set from a failure until a Fetch succeeds. Partitions that fail together share it. */
-  backoff: Backoff | undefined
-  /** True during the delay before a retry. */
-  isWaiting: boolean
 }
 
 type PartitionResponse = ResponseOf<typeof Fetch>['responses'][number]['partitions'][number]
@@ -162,7 +97,7 @@ export class Fetcher {
    * records, so that no partition starves.
    */
   readonly #states = new Map<string, PartitionState>()
-  readonly #topics = new KnownTopics()
+  readonly #lookups: FetchLookups
   /** The running jobs: 'leaders', 'committed', 'starts' and, for a Fetch, the leader's node id. */
   readonly #jobs = new Set<string | number>()
   #failure: Error | undefined
@@ -174,6 +109,11 @@ export class Fetcher {
     this.#client = owner.client
     this.#owner = owner
     this.#options = options
+    this.#lookups = new FetchLookups(owner, options, {
+      states: this.#states,
+      isCurrent: (state) => this.#isCurrent(state),
+      fail: (states, cause) => this.#fail(states, cause),
+    })
     this.#leadersAt = owner.client.clock.monotonic()
   }
 
@@ -219,7 +159,7 @@ export class Fetcher {
   remove(partition: TopicPartition): void {
     this.#dropFailureOf(this.#states.get(nameOf(partition)))
     this.#states.delete(nameOf(partition))
-    if (!this.#some(({ topic }) => topic === partition.topic)) this.#topics.delete(partition.topic)
+    if (!this.#some(({ topic }) => topic === partition.topic)) this.#lookups.forget(partition.topic)
   }
 
   /** Removes all partitions, and ignores responses in flight. `check` then throws any `failure`. */
@@ -380,7 +320,7 @@ export class Fetcher {
     this.#run('leaders', leaderless, () => {
       if (isOld) this.#leadersAt = now
       if (isOld) this.#client.rotateBroker()
-      return this.#findLeaders(leaderless)
+      return this.#lookups.findLeaders(leaderless)
     })
     const unplaced = all.filter(({ place }) => place === undefined)
     // An earlier position can be validated only after the topic's current id is known.
@@ -388,9 +328,14 @@ export class Fetcher {
       ({ start, earlier, hasLeader }) =>
         start === 'committed' && (hasLeader || earlier === undefined),
     )
-    this.#run('committed', committed, () => this.#findCommitted(committed))
+    this.#run('committed', committed, () => this.#lookups.findCommitted(committed))
     const others = unplaced.filter(({ start, hasLeader }) => start !== 'committed' && hasLeader)
-    this.#run('starts', others, () => this.#findStarts(others))
+    this.#run('starts', others, () => this.#lookups.findStarts(others))
+  }
+
+  /** Applies metadata that the owner has fetched. Stale metadata is ignored. */
+  setMetadata(topics: readonly TopicMetadata[]): void {
+    this.#lookups.setMetadata(topics)
   }
 
   /** Sends a Fetch to each leader whose buffer is empty, or has room for a known backlog. */
@@ -469,138 +414,6 @@ export class Fetcher {
     })
   }
 
-  async #findLeaders(states: readonly PartitionState[]): Promise<void> {
-    let topics: readonly TopicMetadata[]
-    try {
-      topics = (await this.#client.metadata([...byTopic(states).keys()])).topics
-    } catch (error) {
-      // A partition that has a leader continues. Its next Fetch detects any outage.
-      return this.#fail(
-        states.filter(({ hasLeader }) => !hasLeader),
-        error,
-      )
-    }
-    const codes = new Map(topics.map(({ name, errorCode }) => [name, errorCode]))
-    this.setMetadata(topics)
-    const failures = new PartitionErrors()
-    for (const state of states.filter((one) => !one.hasLeader && this.#isCurrent(one))) {
-      const isListed = this.#topics
-        .get(state.topic)
-        ?.partitions.some((one) => one.partitionIndex === state.partition)
-      const missing = isListed ? errors.LEADER_NOT_AVAILABLE : errors.UNKNOWN_TOPIC_OR_PARTITION
-      const what = `Failed to find the leader of ${nameOf(state)}`
-      failures.add(state, codes.get(state.topic) || missing, what)
-    }
-    this.#fail(failures.states, failures.worst)
-  }
-
-  /** Updates the leaders of all partitions of these topics. Stale metadata is ignored. */
-  setMetadata(topics: readonly TopicMetadata[]): void {
-    const names = new Set(Array.from(this.#states.values(), ({ topic }) => topic))
-    const leaders = new Map<string, Map<number, Leader>>()
-    for (const found of topics.filter(({ name }) => names.has(name!))) {
-      const name = found.name!
-      const knownId = this.#topics.get(name)?.topicId
-      const isFound = found.errorCode === errors.NONE
-      const topic = isFound ? this.#topics.update(found) : found
-      const { topicId, partitions } = topic
-      const led = isFound ? partitions.filter(({ leaderId }) => leaderId >= 0) : []
-      // Other users of the client expect a cached topic to be current and to have all its leaders.
-      if (topic !== found || led.length < partitions.length) this.#client.forget(name)
-      const entries = led.map(({ partitionIndex, leaderId: nodeId, leaderEpoch: epoch }) => {
-        return [partitionIndex, { nodeId, epoch, topicId }] as const
-      })
-      leaders.set(name, new Map(entries))
-      this.#owner.described?.(topic, isFound && topicId !== (knownId ?? topicId))
-      // If the owner removed the topic and added it again, the new partitions need a new lookup.
-      if (isFound && this.#topics.get(name) === undefined) leaders.delete(name)
-    }
-    for (const state of this.#states.values()) {
-      const ofTopic = leaders.get(state.topic)
-      if (ofTopic !== undefined) this.#follow(state, ofTopic.get(state.partition))
-    }
-  }
-
-  #follow(state: PartitionState, leader: Leader | undefined): void {
-    state.hasLeader = leader !== undefined
-    if (leader === undefined) return
-    const { place, leader: known = leader } = state
-    state.leader = leader
-    if (known.topicId === leader.topicId || place === undefined) return
-    // The topic was recreated, so the old offsets and leader epochs do not apply to its log.
-    state.readableEnd = 0
-    if (this.#reset(state)) state.hasJumped = true
-    else moveTo(state, { offset: place.offset, leaderEpoch: NO_EPOCH })
-  }
-
-  async #findCommitted(states: readonly PartitionState[]): Promise<void> {
-    const committed = await this.#owner.committed?.(states)
-    const withoutOffset: string[] = []
-    for (const state of states.filter((one) => this.#isCurrent(one))) {
-      const { earlier, leader } = state
-      const isSameTopic = earlier?.topicId === undefined || earlier.topicId === leader?.topicId
-      const offset = earlier !== undefined && isSameTopic ? earlier.offset : -1
-      const place = committed?.get(state.topic)?.get(state.partition)
-      if (offset > (place?.offset ?? -1)) moveTo(state, { offset, leaderEpoch: NO_EPOCH })
-      else if (place !== undefined) moveTo(state, place)
-      else if (!this.#reset(state)) withoutOffset.push(nameOf(state))
-    }
-    if (withoutOffset.length > 0) throw new NoOffset(withoutOffset)
-  }
-
-  /** Applies the auto.offset.reset policy. Returns false if the policy is `none`. */
-  #reset(state: PartitionState): boolean {
-    const start = this.#resetOf(state)
-    if (start === undefined) return false
-    state.start = start
-    moveTo(state, undefined)
-    return true
-  }
-
-  #resetOf({ topic, partition }: TopicPartition): StartingPoint | undefined {
-    const { reset = () => 'latest' } = this.#options
-    return reset({ topic, partition })
-  }
-
-  /**
-   * Looks up the start offsets of the partitions that have the same starting point as the first
-   * one.
-   */
-  async #findStarts(all: readonly PartitionState[]): Promise<void> {
-    const start = all[0]!.start as StartingPoint
-    const states = all.filter((one) => timeOf(one.start) === timeOf(start))
-    const topics = Array.from(byTopic(states), ([name, group]) => {
-      const partitions = group.map((one) => ({
-        partitionIndex: one.partition,
-        leaderId: one.leader!.nodeId,
-      }))
-      return { name, partitions }
-    })
-    // A read_committed consumer must not skip the records of a transaction that is still open.
-    const end = this.#options.onlyCommitted === true ? LAST_STABLE : LATEST
-    try {
-      // Look up the end offset first, so that the timestamp lookup finds any record that arrives in
-      // between.
-      const edges = await topicOffsets(this.#client, topics, start === 'earliest' ? EARLIEST : end)
-      const byTime =
-        typeof start === 'string'
-          ? edges
-          : await topicOffsets(this.#client, topics, start.timestamp)
-      for (const state of states) {
-        const found = byTime.get(state.topic)?.get(state.partition)
-        const offset = found === -1 ? edges.get(state.topic)?.get(state.partition) : found
-        if (offset !== undefined) moveTo(state, { offset, leaderEpoch: NO_EPOCH })
-      }
-    } finally {
-      for (const state of states) if (state.place === undefined) state.hasLeader = false
-    }
-    const failures = new PartitionErrors()
-    for (const state of states.filter(({ place }) => place === undefined)) {
-      failures.add(state, errors.OFFSET_NOT_AVAILABLE, `Failed to list offsets of ${nameOf(state)}`)
-    }
-    this.#fail(failures.states, failures.worst)
-  }
-
   async #fetchFrom(to: number, states: readonly PartitionState[]): Promise<void> {
     const asked = new Map(states.map((one) => [nameOf(one), { state: one, from: one.next }]))
     const names = new Map(states.map(({ topic, leader }) => [leader!.topicId, topic]))
@@ -674,7 +487,7 @@ export class Fetcher {
       moveTo(state, state.place)
     } else if (errorCode === errors.NONE) {
       this.#handleTruncation(state, answer.divergingEpoch, failures)
-    } else if (errorCode === errors.OFFSET_OUT_OF_RANGE && this.#reset(state)) {
+    } else if (errorCode === errors.OFFSET_OUT_OF_RANGE && this.#lookups.reset(state)) {
       state.hasJumped = true
     } else {
       state.hasLeader = false
@@ -722,7 +535,7 @@ export class Fetcher {
   ): void {
     const offset = Math.min(end.endOffset, state.place!.offset)
     if (offset < state.place!.offset) {
-      if (this.#resetOf(state) === undefined) {
+      if (this.#lookups.resetOf(state) === undefined) {
         const what =
           `Failed to fetch ${nameOf(state)}: its log was truncated to offset ${offset}, which ` +
           "is before the consumer's position"
@@ -732,41 +545,4 @@ export class Fetcher {
     }
     moveTo(state, { offset, leaderEpoch: end.epoch })
   }
-}
-
-/**
- * Collects the partition errors of one response, and keeps the first non-retriable error or else
- * the last error.
- */
-class PartitionErrors {
-  readonly states: PartitionState[] = []
-  worst: KafkaError | undefined
-
-  add(state: PartitionState, errorCode: number, what: string): void {
-    this.states.push(state)
-    if (this.worst?.isRetriable !== false) this.worst = readError(errorCode, what)
-  }
-}
-
-/** Sets the position, and discards the records that are buffered or in flight. */
-function moveTo(state: PartitionState, place: OffsetAndMetadata | undefined): void {
-  state.place = state.next = place
-  state.buffered = []
-}
-
-function hasBuffered({ buffered }: PartitionState): boolean {
-  return buffered.length > 0
-}
-
-/** Whether the leader is known to have records after the buffered ones. */
-function hasUnfetched({ hasLeader, next, readableEnd }: PartitionState): boolean {
-  return hasLeader && next !== undefined && next.offset < readableEnd
-}
-
-function isAtEnd({ place, end }: PartitionState): boolean {
-  return place !== undefined && place.offset >= end
-}
-
-function timeOf(start: PartitionState['start']): string | number {
-  return typeof start === 'string' ? start : start.timestamp
 }

@@ -1,0 +1,88 @@
+// The state that the fetcher keeps for each partition, like TopicPartitionState in the Java client.
+import type { Backoff } from '../../base/retry.ts'
+import type { CompletedFetch } from './completed-fetch.ts'
+import { type KafkaError, readError } from './errors.ts'
+import type { OffsetAndMetadata } from './group-offsets.ts'
+import type { StartingPoint } from './topic-offsets.ts'
+import type { TopicPartition } from './topic-partition.ts'
+
+/** An offset, and the id of the topic that it belongs to if that is known. */
+export interface Position {
+  readonly offset: number
+  readonly topicId: string | undefined
+}
+
+export interface Leader {
+  readonly nodeId: number
+  readonly epoch: number
+  readonly topicId: string
+}
+
+/**
+ * The fetch state of one partition. A seek replaces the whole object, so that responses to earlier
+ * requests are recognized as stale.
+ */
+export interface PartitionState extends TopicPartition {
+  /** The position of the next record that `take` returns. */
+  place: OffsetAndMetadata | undefined
+  /** The position after the buffered records, where the next Fetch starts. */
+  next: OffsetAndMetadata | undefined
+  /** The offset at which reading stops, or Infinity. */
+  readonly end: number
+  /** How to look up the position while it is unknown. */
+  start: StartingPoint | 'committed'
+  /**
+   * The position from an earlier assignment. It is used if it is ahead of the committed offset,
+   * unless the topic has been recreated.
+   */
+  readonly earlier: Position | undefined
+  leader: Leader | undefined
+  /** False if the leader needs to be looked up. */
+  hasLeader: boolean
+  isPaused: boolean
+  /** Whether the position was reset or moved back and no poll has reported that yet. */
+  hasJumped: boolean
+  /** The fetched records, oldest first. */
+  buffered: CompletedFetch[]
+  /** Whether the last Fetch returned an error that has to wait for the buffered records. */
+  hasDeferredError: boolean
+  /** The offset up to which the leader could return records at the time of the last Fetch. */
+  readableEnd: number
+  /** Set from a failure until a Fetch succeeds. Partitions that fail together share it. */
+  backoff: Backoff | undefined
+  /** True during the delay before a retry. */
+  isWaiting: boolean
+}
+
+/**
+ * Collects the partition errors of one response, and keeps the first non-retriable error or else
+ * the last error.
+ */
+export class PartitionErrors {
+  readonly states: PartitionState[] = []
+  worst: KafkaError | undefined
+
+  add(state: PartitionState, errorCode: number, what: string): void {
+    this.states.push(state)
+    if (this.worst?.isRetriable !== false) this.worst = readError(errorCode, what)
+  }
+}
+
+/** Sets the position, and discards the records that are buffered or in flight. */
+export function moveTo(state: PartitionState, place: OffsetAndMetadata | undefined): void {
+  state.place = state.next = place
+  state.buffered = []
+}
+
+export function hasBuffered({ buffered }: PartitionState): boolean {
+  return buffered.length > 0
+}
+
+/** Whether the leader is known to have records after the buffered ones. */
+export function hasUnfetched({ hasLeader, next, readableEnd }: PartitionState): boolean {
+  return hasLeader && next !== undefined && next.offset < readableEnd
+}
+
+export function isAtEnd({ place, end }: PartitionState): boolean {
+  return place !== undefined && place.offset >= end
+}
