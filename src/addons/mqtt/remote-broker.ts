@@ -3,6 +3,7 @@
 // Session = 0), so the broker queues messages while the bridge is disconnected.
 import { isError } from '../../../base/built-in-types.ts'
 import type { Alarm, Clock } from '../../../base/clock.ts'
+import { Backoff } from '../../../base/retry.ts'
 import type { Address, Network } from '../../net/network.ts'
 import type { EchoFilter } from './echo-filter.ts'
 import type { Forwarder } from './forwarder.ts'
@@ -54,14 +55,13 @@ export interface RemoteBrokerOptions {
 const MAX_PACKET_BYTES = 256 * 1024 * 1024
 const KEEPALIVE_SECONDS = 30
 const CONNECT_TIMEOUT_MS = 10_000
-const FIRST_RETRY_MS = 100
-const LAST_RETRY_MS = 5000
+const RECONNECT = { initialMs: 100, maxMs: 5000 }
 /**
  * Two clients with the same ID disconnect each other each time they connect. This many short-lived
  * connections in a row are treated as such a conflict.
  */
 const ID_CONFLICT_CONNECTIONS = 5
-const SHORT_CONNECTION_MS = 2 * LAST_RETRY_MS
+const SHORT_CONNECTION_MS = 2 * RECONNECT.maxMs
 const SUBSCRIBE_ID = 1
 /**
  * How many unacknowledged messages the broker may send. Messages that are in flight when a
@@ -94,7 +94,7 @@ export class RemoteBroker {
   #link: PacketLink | null = null
   #intake: Intake | null = null
   #alarm: Alarm | null = null
-  #failures = 0
+  readonly #backoff: Backoff
   /** Monotonic time of the last CONNACK. */
   #acceptedAt = 0
   #shortConnections = 0
@@ -106,6 +106,7 @@ export class RemoteBroker {
 
   constructor(options: RemoteBrokerOptions) {
     this.#options = options
+    this.#backoff = new Backoff(options.clock, RECONNECT)
     this.#old = new OldSubscriptions(options.filters)
     this.#choice = new VersionChoice(options.version)
     this.#connect()
@@ -293,7 +294,7 @@ export class RemoteBroker {
     }
     this.#hasSubscribed = true
     this.#state = 'connected'
-    this.#failures = 0
+    this.#backoff.succeeded()
     changed(null, VERSION_NAMES[link.version])
     this.#keepAlive()
     outbound?.connect(link)
@@ -335,8 +336,7 @@ export class RemoteBroker {
     this.#state = 'waiting'
     const hint = `; another client may also be using the client id ${clientId}`
     this.#options.changed(hasIdConflict ? reason + hint : reason, VERSION_NAMES[link.version])
-    const wanted = hasIdConflict ? Infinity : FIRST_RETRY_MS * 2 ** this.#failures++
-    const delay = Math.min(wanted, LAST_RETRY_MS)
+    const delay = hasIdConflict ? RECONNECT.maxMs : this.#backoff.failed()
     this.#alarm = clock.at(clock.monotonic() + delay, () => this.#connect())
   }
 
