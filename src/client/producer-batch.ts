@@ -42,8 +42,11 @@ interface Run extends Required<Routing> {
 export class ProducerBatch {
   readonly builder: BatchBuilder
   readonly runs: Run[] = []
+  /** The topic's `placement` when the records were queued. */
+  placement: number
 
-  constructor(capacity = INITIAL_BYTES) {
+  constructor(placement: number, capacity = INITIAL_BYTES) {
+    this.placement = placement
     this.builder = new BatchBuilder(capacity)
   }
 
@@ -93,18 +96,22 @@ export class ProducerBatch {
   }
 }
 
-/** Appends a record to the last batch of a queue, or to a new batch if the last one is full. */
+/**
+ * Appends a record to the last batch of a queue, or to a new batch if the last one is full or has
+ * another placement.
+ */
 export function appendTo(
   queue: ProducerBatch[],
   record: BinaryRecord & Routing,
   delivered: Delivered,
+  placement = 0,
 ): void {
   const last = queue.at(-1)
-  if (last !== undefined && last.builder.size + maxSizeOf(record) <= BATCH_BYTES) {
+  if (last?.placement === placement && last.builder.size + maxSizeOf(record) <= BATCH_BYTES) {
     return last.append(record, delivered)
   }
   // A batch that follows a full one is likely to be filled too.
-  const batch = new ProducerBatch(last === undefined ? INITIAL_BYTES : BATCH_BYTES)
+  const batch = new ProducerBatch(placement, last === undefined ? INITIAL_BYTES : BATCH_BYTES)
   batch.append(record, delivered)
   queue.push(batch)
 }

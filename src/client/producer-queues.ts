@@ -87,6 +87,11 @@ export interface TopicState extends Partitioning {
   found: TopicMetadata | null
   /** The topic id and partition count that were used to partition the queued records. */
   placedBy: { readonly topicId: string; readonly count: number } | null
+  /**
+   * Increases whenever the partition count changes. A key may then move to another queue, so only
+   * this number shows which of its records were queued first.
+   */
+  placement: number
   /** The id that the topic had before it was last recreated. */
   formerId: string | null
   /** When the metadata was last fetched, in monotonic time. */
@@ -167,7 +172,7 @@ export function nextBatch(
 function takeFirst({ queue, most }: PartitionQueue): ProducerBatch {
   const first = queue.shift()!
   if (first.count > most) {
-    const [head, rest] = [new ProducerBatch(), new ProducerBatch()]
+    const [head, rest] = [new ProducerBatch(first.placement), new ProducerBatch(first.placement)]
     for (const { record, delivered } of first.records()) {
       const half = head.count < most ? head : rest
       half.append(record, delivered)
@@ -175,7 +180,7 @@ function takeFirst({ queue, most }: PartitionQueue): ProducerBatch {
     queue.unshift(rest)
     return head
   }
-  for (let next = queue[0]; next !== undefined; next = queue[0]) {
+  for (let next = queue[0]; next?.placement === first.placement; next = queue[0]) {
     const size = first.builder.size + next.builder.size + MAX_DELTA_GROWTH * next.count
     if (size > BATCH_BYTES || first.count + next.count > most) break
     first.appendAll(queue.shift()!)
@@ -186,8 +191,9 @@ function takeFirst({ queue, most }: PartitionQueue): ProducerBatch {
 /** Moves the records of a batch that was not appended back to the front of the queue. */
 export function unbatch(partitionQueue: PartitionQueue): void {
   // Copy the records, because a connection may still refer to the bytes of an earlier attempt.
-  const copy = new ProducerBatch()
-  copy.appendAll(partitionQueue.batch!.records)
+  const { records } = partitionQueue.batch!
+  const copy = new ProducerBatch(records.placement)
+  copy.appendAll(records)
   partitionQueue.queue.unshift(copy)
   partitionQueue.batch = null
 }

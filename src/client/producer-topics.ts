@@ -134,6 +134,7 @@ export class ProducerTopics {
       ...unknown,
       partitioner: this.#options.partitioner,
       roundRobin: 0,
+      placement: 0,
       unplaced: [],
       unplacedBytes: 0,
       partitionQueues: new Map(),

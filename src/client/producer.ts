@@ -242,7 +242,7 @@ export class Producer {
       return delivered(new KafkaError(errors.UNKNOWN_TOPIC_OR_PARTITION, what))
     }
     const partitionQueue = queueOf(topic, partitionFor(record, found, topic), this.#client.clock)
-    appendTo(partitionQueue.queue, record, delivered)
+    appendTo(partitionQueue.queue, record, delivered, topic.placement)
     if (partitionQueue.batch === null) this.#wake(partitionQueue)
   }
 
@@ -255,6 +255,7 @@ export class Producer {
     }
     for (const [partition, batches] of buffer.queues) {
       const partitionQueue = queueOf(topic, partition, this.#client.clock)
+      for (const batch of batches) batch.placement = topic.placement
       pushAll(partitionQueue.queue, batches)
       if (partitionQueue.batch === null) this.#wake(partitionQueue)
     }
@@ -545,6 +546,7 @@ export class Producer {
   /** Queues the records that were waiting for the topic's metadata. */
   #place(topic: TopicState, found: TopicMetadata): void {
     const displaced = isRecreated(topic, found) ? this.#takeForRepartitioning(topic, found) : []
+    if (found.partitions.length !== topic.placedBy?.count) topic.placement++
     topic.placedBy = { topicId: found.topicId, count: found.partitions.length }
     for (const item of [...displaced, ...takeUnplaced(topic)]) {
       if ('record' in item) this.#enqueue(topic, found, item.record, item.delivered)
@@ -561,7 +563,7 @@ export class Producer {
   ): QueuedRecord[] {
     const isFormer = topicId === topic.formerId
     if (topic.placedBy!.topicId !== ZERO_UUID) topic.formerId = topic.placedBy!.topicId
-    const records: QueuedRecord[] = []
+    const batches: ProducerBatch[] = []
     for (const partitionQueue of topic.partitionQueues.values()) {
       const { batch } = partitionQueue
       // A batch that may already be in the new topic's log is resent unchanged, so that the broker
@@ -572,13 +574,13 @@ export class Producer {
         if (batch.isInDoubt) this.#resetProducerId(partitionQueue)
         unbatch(partitionQueue)
       }
-      pushAll(records, recordsOf(partitionQueue.queue.splice(0)))
+      pushAll(batches, partitionQueue.queue.splice(0))
       if (isKept) continue
       partitionQueue.backoff.succeeded()
       this.#ready.delete(partitionQueue)
       this.#failing.delete(partitionQueue)
     }
-    return records
+    return recordsOf(batches.sort((a, b) => a.placement - b.placement))
   }
 
   async #initProducerId(): Promise<void> {

@@ -1,5 +1,6 @@
 // Producers against topics that are recreated, and brokers that limit or throttle requests.
 import { expect, test } from 'vitest'
+import { increasePartitions } from '../../src/client/admin.ts'
 import { partitionOfKey, produce, Producer } from '../../src/client/index.ts'
 import { recordsOf } from '../support/broker-client.ts'
 import { type Outcome, send, startHarness } from './cluster-harness.ts'
@@ -28,6 +29,33 @@ test.each([
       `${partition} 2`,
     ])
   }
+})
+
+test('pending records of a key stay in order if the topic grows and is then recreated', async () => {
+  const set = ['min.insync.replicas=2']
+  const { admin, cluster, create, newClient, pass, remove } = await startHarness({ nodes: 3, set })
+  await cluster.createTopic('t', [1, 2], [1, 2])
+  // Without node 2, both partitions reject writes with a retriable error.
+  await cluster.stop(2)
+  const partitionOf = (key: string, count: number) => partitionOfKey(Buffer.from(key), count)
+  const key = Array.from('abcdefghijklmnopqrstuvwxyz').find(
+    (one) => partitionOf(one, 2) === 1 && partitionOf(one, 3) === 0,
+  )!
+  const producer = new Producer({ client: newClient() })
+  const sent = [
+    send(producer, 't', { value: '0', partition: 0 }),
+    send(producer, 't', { key, value: '1' }),
+  ]
+  await pass(admin.sleep(2000))
+  await pass(increasePartitions(admin, ['t'], 3))
+  await pass(admin.sleep(2000))
+  sent.push(send(producer, 't', { key, value: '2' }))
+  await pass(admin.sleep(2000))
+  await remove('t')
+  await create('t', 1)
+  expect((await pass(Promise.all(sent))).map(({ error }) => error)).toEqual([null, null, null])
+  const records = await pass(recordsOf(newClient(), 't'))
+  expect(records.map(({ value }) => `${value}`)).toEqual(['0', '1', '2'])
 })
 
 test('a pending record fails if the recreated topic lacks its explicit partition', async () => {
