@@ -13,8 +13,8 @@ const NO_BYTES = new Uint8Array(0)
 
 export interface RecordsPart {
   /**
-   * A cursor before the first record of the part. The records are valid, and their bytes are not
-   * overwritten later.
+   * A cursor before the first record of the part. The bytes are not overwritten later. The reader
+   * must check `fault` when the cursor ends, because validating first would parse everything twice.
    */
   readonly records: RecordCursor
   /** A reused view, valid only until the generator is resumed. */
@@ -30,7 +30,7 @@ export interface DecodedPart extends Omit<RecordsPart, 'records'> {
   readonly records: readonly DecodedRecord[]
 }
 
-/** Decodes the records of a part to plain objects. */
+/** Decodes the records of a part to plain objects, up to the first invalid one. */
 export function decodePart({ records: cursor, batch, hasMore }: RecordsPart): DecodedPart {
   const records: DecodedRecord[] = []
   while (cursor.next()) records.push(decodeRecord(batch, cursor))
@@ -74,9 +74,6 @@ function* readSmall(
   if (!ArrayBuffer.isView(inner)) return inner
   // Copy decompressed bytes, because the codecs overwrite their buffer.
   const bytes = batch.codec === 0 ? inner : Buffer.from(inner)
-  const check = cursorOver(bytes, batch.recordCount)
-  while (check.next()) continue
-  if (check.fault !== undefined) return { error: 'INVALID_RECORD', reason: check.fault }
   yield { records: cursorOver(bytes, batch.recordCount), batch, hasMore: false }
   return undefined
 }

@@ -119,6 +119,7 @@ export class CompletedFetch {
     }
     this.#isHeld = isHeld
     this.#moveTo(next, part.batch.partitionLeaderEpoch)
+    throwIfInvalid(part)
     return !isHeld
   }
 
@@ -140,7 +141,15 @@ function positionAfter(bytes: Uint8Array, from: OffsetAndMetadata): OffsetAndMet
  * batch is invalid.
  */
 export function* decodedParts(bytes: Uint8Array, codecs: Codecs): Generator<DecodedPart, void> {
-  for (const part of recordsParts(bytes, codecs)) yield decodePart(part)
+  for (const part of recordsParts(bytes, codecs)) {
+    const decoded = decodePart(part)
+    throwIfInvalid(part)
+    yield decoded
+  }
+}
+
+function throwIfInvalid({ records }: RecordsPart): void {
+  if (records.fault !== undefined) throw new ClientError('BAD_BATCH', records.fault)
 }
 
 /** Like `decodedParts`, but leaves it to the caller to read the records from a cursor. */
