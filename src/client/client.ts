@@ -9,7 +9,6 @@ import { Metadata } from '../../protocol/api/03-metadata.ts'
 import { DescribeCluster } from '../../protocol/api/60-describe-cluster.ts'
 import type { DraftOf, Read, Shape } from '../../protocol/schema/field.ts'
 import type { Api, ResponseOf } from '../../protocol/schema/message.ts'
-import { BufferPool } from '../net/buffer-pool.ts'
 import type { Address, Network } from '../net/network.ts'
 import { LoginRefused, LoginUnanswered, TlsFailure } from '../net/session.ts'
 import { type Peer, PeerError } from '../net/peer.ts'
@@ -94,7 +93,6 @@ export class Client {
   readonly requestTimeoutMs: number
   readonly #options: ClientOptions
   readonly #deadlines: Deadlines
-  readonly #pool = new BufferPool(1024 * 1024)
   readonly #links = new Map<string, Promise<Link>>()
   /** All connections that are not closed, including those that are still being established. */
   readonly #peers = new Set<Peer>()
@@ -411,7 +409,7 @@ export class Client {
       network: this.#options.network,
       clock: this.clock,
       deadlines: this.#deadlines,
-      pool: this.#pool,
+      pool: null,
       address,
       clientId: this.#options.clientId ?? 'samsa',
       requestTimeoutMs: this.requestTimeoutMs,

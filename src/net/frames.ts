@@ -26,7 +26,7 @@ export class FrameSplitter {
   end = 0
   /** Longer frames are rejected. */
   maxFrameBytes: number
-  readonly #pool: BufferPool
+  readonly #pool: BufferPool | null
   /** The borrowed chunk, and the position of its first unconsumed byte. */
   #chunk: Buffer = EMPTY
   #chunkFrom = 0
@@ -39,7 +39,11 @@ export class FrameSplitter {
   /** The end position of the frame that next() found, or -1 if there is none. */
   #foundEnd = -1
 
-  constructor(pool: BufferPool, maxFrameBytes: number) {
+  /**
+   * Without a pool, each receive buffer is allocated once at the announced length. That suits a
+   * client, which trusts the broker and keeps the buffer with `giveAway`.
+   */
+  constructor(pool: BufferPool | null, maxFrameBytes: number) {
     this.#pool = pool
     this.maxFrameBytes = maxFrameBytes
   }
@@ -176,9 +180,9 @@ export class FrameSplitter {
   }
 
   /**
-   * Makes room for `count` more bytes. The requested capacity is at most twice the bytes received
-   * so far, or the size of the peer's earlier frames. It never exceeds what the frame needs,
-   * although the pool may round it up.
+   * Makes room for `count` more bytes. The capacity requested from the pool is at most twice the
+   * bytes received so far, or the size of the peer's earlier frames. It never exceeds what the
+   * frame needs, although the pool may round it up.
    */
   #makeRoom(count: number, frameBytes: number): Buffer {
     const held = this.#held
@@ -192,10 +196,12 @@ export class FrameSplitter {
     }
     const likely = Math.max(2 * bytes, this.#trustedBytes)
     const wanted = Math.min(likely, Math.max(frameBytes, bytes + count))
-    const grown = this.#pool.take(Math.max(bytes + count, wanted))
+    const grown =
+      this.#pool?.take(Math.max(bytes + count, wanted)) ??
+      Buffer.allocUnsafeSlow(Math.max(bytes + count, frameBytes))
     if (held !== null) {
       held.copy(grown, 0, this.#heldFrom, this.#heldTo)
-      this.#pool.give(held)
+      this.#pool?.give(held)
     }
     this.#held = grown
     this.#heldFrom = 0
@@ -204,7 +210,7 @@ export class FrameSplitter {
   }
 
   #releaseHeld(): void {
-    if (this.#held !== null) this.#pool.give(this.#held)
+    if (this.#held !== null) this.#pool?.give(this.#held)
     this.#held = null
     this.#heldFrom = 0
     this.#heldTo = 0

@@ -48,7 +48,8 @@ export interface PeerOptions {
   readonly network: Network
   readonly clock: Clock
   readonly deadlines: Deadlines
-  readonly pool: BufferPool
+  /** Null if most responses are kept (see `Call.isKept`), which then need no copy. */
+  readonly pool: BufferPool | null
   readonly address: Address
   readonly clientId: string | null
   /** The timeout for connecting, and the default timeout for requests, in milliseconds. */
@@ -66,10 +67,7 @@ export interface Call<Q extends Shape, R extends Shape> {
   readonly version: number
   readonly draft: DraftOf<Q>
   readonly timeoutMs?: number
-  /**
-   * If true, the response's bytes are copied so that it can be kept. Otherwise they are valid only
-   * during the callback.
-   */
+  /** If true, the response can be kept. Otherwise it is valid only during the callback. */
   readonly isKept?: boolean
   /**
    * Replaces the schema's decoder for the response body. ApiVersions needs it, because it may
@@ -296,7 +294,7 @@ export class Peer implements SocketEvents {
     ...[buffer, start, end]: [buffer: Buffer, start: number, end: number]
   ): Replied<unknown> {
     const source = this.#reader
-    if (pending.isKept) source.reset(Buffer.from(buffer.subarray(start, end)))
+    if (pending.isKept) source.reset(this.#kept(buffer.subarray(start, end)))
     else source.reset(buffer, start, end)
     try {
       const correlationId = readResponseHeader(source, pending.headerVersion)
@@ -313,6 +311,12 @@ export class Peer implements SocketEvents {
     } catch (error) {
       return new PeerError('MALFORMED_REPLY', `${pending.what}: ${String(error)}`, error)
     }
+  }
+
+  /** Returns the bytes of the last frame in memory that will not be reused. */
+  #kept(frame: Buffer): Buffer {
+    const isOwned = this.#options.pool === null && this.#splitter.giveAway(frame) !== undefined
+    return isOwned ? frame : Buffer.from(frame)
   }
 
   #refusal(): PeerError {

@@ -27,12 +27,12 @@ function cutAll(cutter: FrameSplitter, pieces: readonly Buffer[]): string[] {
   return frames
 }
 
-test('splits three frames correctly for any one or two chunk boundaries', () => {
+test.each([true, false])('splits three frames at any chunk boundaries (pool: %s)', (hasPool) => {
   const bytes = Buffer.concat([frame('first'), frame(''), frame('the third one')])
   const expected = ['first', '', 'the third one']
   for (let a = 0; a <= bytes.length; a++) {
     for (let b = a; b <= bytes.length; b++) {
-      const cutter = new FrameSplitter(new BufferPool(), MAX)
+      const cutter = new FrameSplitter(hasPool ? new BufferPool() : null, MAX)
       const pieces = [bytes.subarray(0, a), bytes.subarray(a, b), bytes.subarray(b)]
       expect(cutAll(cutter, pieces)).toEqual(expected)
       expect(cutter.heldBytes()).toBe(0)
@@ -168,4 +168,22 @@ test('gives away a frame buffer only once, and only if it holds nothing else', (
   expect(view.toString()).toBe('x'.repeat(1000))
   cutter.keep()
   expect(cutter.giveAway(receive(large))).toBeUndefined()
+})
+
+test('without a pool, a frame is collected in a buffer of its size that can be kept', () => {
+  const cutter = new FrameSplitter(null, MAX)
+  const bodies = ['a'.repeat(5000), 'b'.repeat(5000)]
+  const bytes = Buffer.concat(bodies.map(frame))
+  const kept: Buffer[] = []
+  for (let at = 0; at < bytes.length; at += 700) {
+    cutter.offer(bytes.subarray(at, at + 700))
+    while (cutter.next() === 'frame') {
+      const view = cutter.buffer.subarray(cutter.start, cutter.end)
+      cutter.consume()
+      expect(cutter.giveAway(view)?.length).toBe(5004)
+      kept.push(view)
+    }
+    cutter.keep()
+  }
+  expect(kept.map(String)).toEqual(bodies)
 })
