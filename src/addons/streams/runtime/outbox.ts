@@ -1,6 +1,7 @@
 // Buffers the output of a task until it is flushed: the records for sink topics, and the latest
 // change of each key in each changelog. Sink records are encoded into the producer's batches
-// immediately, and each key's latest change only at the flush.
+// immediately, and each key's latest change only at the flush. A changelog whose keys rarely repeat
+// between flushes gets every change immediately too.
 import type { Binary } from '../../../../protocol/records/binary.ts'
 import type { RecordBuffer } from '../../../client/index.ts'
 import { invalid, kindOf } from '../arguments.ts'
@@ -100,6 +101,15 @@ export class Outbox {
 
 const NO_HEADERS: Headers = []
 
+/**
+ * Finding a key's earlier change costs about as much as writing it. If a flush had at least
+ * MIN_TRIAL_PUTS changes and more than MAX_WRITTEN_SHARE of their bytes were written anyway, the
+ * next DIRECT_FLUSHES flushes write every change.
+ */
+const MIN_TRIAL_PUTS = 1024
+const MAX_WRITTEN_SHARE = 0.75
+const DIRECT_FLUSHES = 16
+
 class ChangelogBuffer implements ChangelogWriter {
   readonly #outbox: Outbox
   readonly #store: string
@@ -107,6 +117,12 @@ class ChangelogBuffer implements ChangelogWriter {
   #target: Target | null = null
   /** The latest change of each key, in the order of those changes. */
   readonly #latest = new EntryTable<Binary | null>()
+  /** The calls of `put` that have added to `#latest` since the last `take`. */
+  #puts = 0
+  /** The size of the keys and values of those calls. */
+  #putBytes = 0
+  /** For this many more flushes, `put` encodes every change at once. */
+  #directFlushesLeft = 0
 
   constructor(outbox: Outbox, store: string) {
     this.#outbox = outbox
@@ -118,7 +134,10 @@ class ChangelogBuffer implements ChangelogWriter {
   }
 
   put(key: string, value: Binary | null, given: number): void {
+    if (this.#directFlushesLeft > 0) return this.append(key, value, given)
     const timestamp = checkedTimestamp(this.#begin().buffer.topic, given)
+    this.#puts++
+    this.#putBytes += key.length + (value?.length ?? 0)
     const known = this.#latest.find(key)
     const replaced = known === NO_ROW ? -key.length - CHANGE_BYTES : this.#valueLength(known)
     this.#outbox.bytes += (value?.length ?? 0) - replaced
@@ -140,6 +159,7 @@ class ChangelogBuffer implements ChangelogWriter {
    */
   take(): RecordBuffer | null {
     const latest = this.#latest
+    let writtenBytes = 0
     for (let row = latest.next(NO_ROW); row !== NO_ROW; row = latest.next(row)) {
       const start = latest.keyStart(row)
       const key = keyScratch.range(latest.bytes, start, latest.keyLength(row))
@@ -149,8 +169,14 @@ class ChangelogBuffer implements ChangelogWriter {
           ? latest.value(row)
           : valueScratch.range(latest.bytes, start + key.length, length)
       this.append(key, value, latest.timestamp(row))
+      writtenBytes += key.length + (value?.length ?? 0)
     }
     const buffer = this.#target?.buffer ?? null
+    if (this.#directFlushesLeft > 0) this.#directFlushesLeft--
+    else if (this.#puts >= MIN_TRIAL_PUTS && writtenBytes > MAX_WRITTEN_SHARE * this.#putBytes) {
+      this.#directFlushesLeft = DIRECT_FLUSHES
+    }
+    this.#puts = this.#putBytes = 0
     latest.clear()
     this.#target = null
     return buffer

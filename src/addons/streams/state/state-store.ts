@@ -57,8 +57,8 @@ export interface ChangelogWriter {
    */
   readonly isClosed: boolean
   /**
-   * Logs a change. It replaces an earlier change of the key that has not been sent yet. The value
-   * is not copied.
+   * Logs a change. It may replace an earlier change of the key that has not been sent yet. The
+   * value is not copied.
    */
   put(key: string, value: Binary | null, timestamp: number): void
   /** A faster alternative to `put` for a store that never writes the same key twice. */
