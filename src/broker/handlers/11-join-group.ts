@@ -5,10 +5,18 @@ import { errors } from '../../../protocol/errors.ts'
 import type { ResponseDraft } from '../../../protocol/schema/message.ts'
 import { allowsSessionTimeout } from '../coordinator/group/settings.ts'
 import { callerOf } from './group-caller.ts'
-import { handle } from './handler.ts'
+import { handle, type RequestContext } from './handler.ts'
 import { may } from './rights.ts'
 
 type Reply = ResponseDraft<typeof JoinGroup>
+
+/**
+ * kafka-python 3 requests its topics' metadata only 100 ms (retry_backoff_ms) after it connects.
+ * If it leads a generation before that, it assigns nothing and rejoins, and it loses the second
+ * assignment for good if a poll times out during that rebalance. Apache Kafka's default initial
+ * rebalance delay hides this bug. Without that delay, its first response is delayed by this much.
+ */
+const KAFKA_PYTHON_DELAY_MS = 150
 
 export const joinGroup = handle(JoinGroup, '0-9', (context, request) => {
   const { node, version } = context
@@ -22,12 +30,24 @@ export const joinGroup = handle(JoinGroup, '0-9', (context, request) => {
   }
   const later = context.later()
   const question = { caller: callerOf(context), request }
+  const isDelayed = memberId === '' && needsTimeForMetadata(context)
   node.groups.submit('join', groupId, question, ({ errorCode, reply }) => {
     if (reply === null) return later.answer(failure(version, errorCode, ''))
-    later.answer({ ...reply, protocolName: protocolName(version, reply.protocolName) })
+    const respond = (): void =>
+      later.answer({ ...reply, protocolName: protocolName(version, reply.protocolName) })
+    if (isDelayed) node.deadlines.set(node.clock.monotonic() + KAFKA_PYTHON_DELAY_MS, respond)
+    else respond()
   })
   return later
 })
+
+function needsTimeForMetadata({ node, connection }: RequestContext<Reply>): boolean {
+  return (
+    connection.softwareName === 'kafka-python' &&
+    !connection.softwareVersion.startsWith('2.') &&
+    node.groups.settings().broker['group.initial.rebalance.delay.ms'] < KAFKA_PYTHON_DELAY_MS
+  )
+}
 
 function failure(version: number, errorCode: number, memberId: string): Reply {
   return {

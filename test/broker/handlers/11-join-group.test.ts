@@ -74,3 +74,28 @@ test('accepts a member that lists the same protocol twice', () => {
   const reply = bench.now(joinGroup, JoinGroup, 3, twice)
   expect(reply).toMatchObject({ errorCode: errors.NONE, protocolName: 'range' })
 })
+
+test('kafka-python 3 gets time to load its metadata before its first join', () => {
+  const bench = new GroupHarness()
+  bench.software = { softwareName: 'kafka-python', softwareVersion: '3.0.13' }
+  let memberId = ''
+  const question = { version: 7, request: joinBody() }
+  bench.ask(joinGroup, JoinGroup, question, (reply) => (memberId = reply.memberId))
+  bench.clock.advance(140)
+  expect(memberId).toBe('')
+  bench.clock.advance(20)
+  expect(bench.now(joinGroup, JoinGroup, 7, joinBody(memberId)).generationId).toBe(1)
+})
+
+test.each([
+  ['kafka-python', '3.0.13', 3000],
+  ['kafka-python', '2.3.0', 0],
+  ['apache-kafka-java', '3.9.0', 0],
+])(
+  '%s %s gets its member ID at once with an initial delay of %i',
+  (softwareName, softwareVersion, delayMs) => {
+    const bench = new GroupHarness({ 'group.initial.rebalance.delay.ms': delayMs })
+    bench.software = { softwareName, softwareVersion }
+    expect(bench.now(joinGroup, JoinGroup, 7, joinBody()).errorCode).toBe(errors.MEMBER_ID_REQUIRED)
+  },
+)

@@ -20,6 +20,9 @@ const FEATURES = new Map([['group.version', 1]])
 
 export class GroupHarness {
   readonly clock = new ManualClock()
+  /** The client software that the connection has named in ApiVersions. */
+  software = { softwareName: 'unknown', softwareVersion: 'unknown' }
+  readonly #deadlines = new Deadlines(this.clock)
   readonly coordinator: GroupCoordinatorService
   readonly #image: Pick<MetadataImage, 'topicsByName' | 'topicsById'>
 
@@ -28,7 +31,7 @@ export class GroupHarness {
     const settings = settingsWith(changes)
     this.coordinator = new GroupCoordinatorService({
       clock: this.clock,
-      deadlines: new Deadlines(this.clock),
+      deadlines: this.#deadlines,
       random: seededRandom(1),
       codecs: new Codecs(),
       decompressedMaxBytes: 1 << 20,
@@ -72,6 +75,8 @@ export class GroupHarness {
     const later = { answer: finish, skip() {}, close() {}, onAbandoned() {} }
     const context = {
       node: {
+        clock: this.clock,
+        deadlines: this.#deadlines,
         groups: this.coordinator,
         releaseCap: null,
         metadata: { image: () => ({ ...this.#image, features: FEATURES }) },
@@ -79,7 +84,7 @@ export class GroupHarness {
       version,
       clientId,
       rights: null,
-      connection: { id: 1, socket: { remote: { host: '::1', port: 1 } } },
+      connection: { id: 1, ...this.software, socket: { remote: { host: '::1', port: 1 } } },
       later: () => later,
     }
     const body = decode(api.request, version, encode(api.request, version, request as never))
