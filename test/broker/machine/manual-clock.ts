@@ -35,9 +35,10 @@ export class ManualClock implements Clock {
   }
 
   /** Jumps forward as if the machine had slept. Timers that were due in the meantime fire late. */
-  suspend(ms: number): void {
+  suspend(ms: number, beforeTimers?: () => void): void {
     this.#now += ms
     this.#monotonic += ms
+    beforeTimers?.()
     this.advance(0)
   }
 

@@ -23,6 +23,8 @@ export interface ShardState {
     readonly presence: Presence
     /** The monotonic deadlines of the consumer, share and streams member timers, by timer key. */
     readonly deadlines: Map<string, number>
+    /** The keys of the timers that are only running because a suspension extended them. */
+    readonly extendedTimers: Set<string>
     /** The regular expression searches in progress for consumer groups, by group id. */
     readonly patternSearches: Map<string, PatternSearch>
     /** The soft state of streams groups, by group id. */
@@ -86,6 +88,7 @@ export function createShardState(): ShardState {
       groups: new Map(),
       presence: { members: new Map(), byConnection: new Map() },
       deadlines: new Map(),
+      extendedTimers: new Set(),
       patternSearches: new Map(),
       streams: new Map(),
       topics: { image: null, grownAt: -1 },
@@ -173,11 +176,13 @@ export type TimerKind =
 /** Starts or restarts a timer, and returns the monotonic time at which it is due. */
 export function arm(context: GroupContext, key: string, delayMs: number): number {
   const at = context.environment.monotonic + delayMs
+  context.state.soft.extendedTimers.delete(key)
   context.effects.push({ kind: 'timer', key, at })
   return at
 }
 
 export function cancel(context: GroupContext, key: string): void {
+  context.state.soft.extendedTimers.delete(key)
   context.effects.push({ kind: 'cancel', key })
 }
 

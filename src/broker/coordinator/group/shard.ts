@@ -29,6 +29,7 @@ import {
 import { describeConsumerGroups } from './consumer/describe.ts'
 import { isJustDowngraded } from './consumer/downgrade.ts'
 import { consumerHeartbeat } from './consumer/heartbeat.ts'
+import { expireOverdueSessions } from './overdue-sessions.ts'
 import { handleShareRequest } from './share/protocol.ts'
 import type { GroupReply, GroupRequest, Token } from './messages.ts'
 import { modernProtocolOf, modernProtocols, protocolOfRecord } from './protocols.ts'
@@ -109,6 +110,7 @@ type Input<Kind> = Extract<GroupInput, { readonly kind: Kind }>
 function join(context: GroupContext, input: Input<'join'>): void {
   const { caller, request, token } = input
   const { groupId, memberId } = request
+  if (memberId === '') expireOverdueSessions(context, groupId)
   const other = modernProtocolOf(context.state, groupId)
   if (other === undefined) return joinGroup(context, input)
   if (other.isEmpty(context, groupId) && other.type !== 'share') {
@@ -183,6 +185,7 @@ function handleImmediateRequest(context: GroupContext, input: ImmediateRequest):
 }
 
 function timerFired(context: GroupContext, key: string): void {
+  context.state.soft.extendedTimers.delete(key)
   const timer = parseTimerKey(key)
   const { kind, groupId, memberId } = timer
   const other = modernProtocols.find(({ type }) => kind.startsWith(`${type}-`))

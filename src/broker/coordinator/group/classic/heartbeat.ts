@@ -39,6 +39,7 @@ export function sessionTimerFired(
   if (verdict === 'suspended') {
     const key = timerKey('session', group.groupId, memberId)
     session.sessionDeadline = arm(context, key, session.sessionTimeoutMs)
+    context.state.soft.extendedTimers.add(key)
     return
   }
   if (member === undefined) return dropPendingMember(context, group, memberId)

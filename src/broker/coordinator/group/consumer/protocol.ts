@@ -55,6 +55,7 @@ function timerFired(context: GroupContext, timer: TimerName): void {
 }
 
 const SESSIONS: Sessions<ConsumerGroup, ConsumerMember> = {
+  timerKind: 'consumer-session',
   restart(context, groupId, member) {
     renewSession(context, groupId, member)
     watchRevocation(context, groupId, member)

@@ -1,13 +1,15 @@
 // Timeouts for the members of consumer and streams groups. Each member has a session timeout, and
 // also a rebalance timeout while it has partitions or tasks to revoke. A member that misses either
 // one is removed from the group.
-import type { TimerName, GroupContext } from '../shard-state.ts'
+import { type TimerName, type GroupContext, timerKey } from '../shard-state.ts'
 import { classifyMemberTimer } from './member-timers.ts'
 import type { ModernGroup } from './modern-group.ts'
 
 type GroupOf<Member> = ModernGroup & { readonly members: ReadonlyMap<string, Member> }
 
 export interface Sessions<Group, Member> {
+  /** The kind of the session timer. */
+  readonly timerKind: TimerName['kind']
   /**
    * Restarts the session timeout. If the member has something to revoke and does not use the
    * classic protocol, also starts the rebalance timeout.
@@ -44,6 +46,9 @@ export function memberTimerFired<Group extends GroupOf<Member>, Member>(
   const verdict = classifyMemberTimer(context, timer)
   const member = group?.members.get(timer.memberId)
   if (verdict === 'early' || group === undefined || member === undefined) return
-  if (verdict === 'suspended') sessions.restart(context, group.groupId, member)
-  else if (!sessions.isOutdated(timer, member)) sessions.expel(context, group, timer.memberId)
+  if (verdict === 'suspended') {
+    sessions.restart(context, group.groupId, member)
+    const key = timerKey(sessions.timerKind, group.groupId, timer.memberId)
+    context.state.soft.extendedTimers.add(key)
+  } else if (!sessions.isOutdated(timer, member)) sessions.expel(context, group, timer.memberId)
 }

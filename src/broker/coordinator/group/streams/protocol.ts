@@ -56,6 +56,7 @@ function timerFired(context: GroupContext, timer: TimerName): void {
 }
 
 const SESSIONS: Sessions<StreamsGroup, StreamsMember> = {
+  timerKind: 'streams-session',
   restart(context, groupId, member) {
     renewSession(context, groupId, member.memberId)
     watchRevocation(context, groupId, member)
