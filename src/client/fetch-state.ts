@@ -86,3 +86,8 @@ export function hasUnfetched({ hasLeader, next, readableEnd }: PartitionState): 
 export function isAtEnd({ place, end }: PartitionState): boolean {
   return place !== undefined && place.offset >= end
 }
+
+/** Whether the partition has a leader and a position before its `end`, and no retry is pending. */
+export function isFetchable({ hasLeader, isWaiting, next, end }: PartitionState): boolean {
+  return hasLeader && !isWaiting && next !== undefined && next.offset < end
+}

@@ -12,8 +12,8 @@ import type { Client, TopicMetadata } from './client.ts'
 import { CompletedFetch, type PollBudget } from './completed-fetch.ts'
 import { asError, isRetriableError, KafkaError } from './errors.ts'
 import { FetchLookups, type LookupOptions, type LookupOwner } from './fetch-lookups.ts'
-import { hasBuffered, hasUnfetched, isAtEnd, moveTo, PartitionErrors } from './fetch-state.ts'
-import type { PartitionState, Position } from './fetch-state.ts'
+import { hasBuffered, hasUnfetched, isAtEnd, isFetchable, moveTo } from './fetch-state.ts'
+import { PartitionErrors, type PartitionState, type Position } from './fetch-state.ts'
 import { type OffsetAndMetadata, NO_EPOCH } from './group-offsets.ts'
 import type { Notifier } from './notifier.ts'
 import type { ConsumedRecord } from './record-view.ts'
@@ -350,17 +350,19 @@ export class Fetcher {
   #fetch(scope: 'all' | 'backlog'): void {
     const byLeader = new Map<number, PartitionState[]>()
     for (const state of this.#states.values()) {
-      if (!state.hasLeader || state.isPaused || state.isWaiting) continue
-      const { nodeId } = state.leader!
-      if (this.#jobs.has(nodeId) || state.next === undefined || state.next.offset >= state.end)
-        continue
+      if (state.leader === undefined || state.isPaused) continue
+      const { nodeId } = state.leader
+      if (this.#jobs.has(nodeId)) continue
       const others = byLeader.get(nodeId)
       if (others === undefined) byLeader.set(nodeId, [state])
       else others.push(state)
     }
     for (const [nodeId, states] of byLeader) {
       const isDue = (scope === 'all' && !states.some(hasBuffered)) || this.#mayPrefetch(states)
-      if (isDue) this.#run(nodeId, states, () => this.#fetchFrom(nodeId, states))
+      if (!isDue) continue
+      // The other partitions need no Fetch now, but their buffered records count towards the limit.
+      const fetchable = states.filter(isFetchable)
+      this.#run(nodeId, fetchable, () => this.#fetchFrom(nodeId, fetchable))
     }
   }
 
@@ -370,7 +372,8 @@ export class Fetcher {
       if (buffered.length >= (hasDeferredError ? 1 : MAX_BUFFERED_RESPONSES)) return false
       for (const { sizeInBytes } of buffered) room -= sizeInBytes
     }
-    return room > 0 && this.#failure === undefined && states.some(hasUnfetched)
+    if (room <= 0 || this.#failure !== undefined) return false
+    return states.some((one) => isFetchable(one) && hasUnfetched(one))
   }
 
   /** Starts the job unless it has no partitions or is already running. */

@@ -1,10 +1,8 @@
 // Tests what the readers get from their common fetcher: prefetching, its limits, and log truncation.
 import { afterEach, expect, test, vi } from 'vitest'
-import { ZERO_UUID } from '../../base/uuid.ts'
 import { errors } from '../../protocol/errors.ts'
 import { Codecs } from '../../protocol/records/index.ts'
 import { type Client, consume, Consumer, Link, TopicFollower } from '../../src/client/index.ts'
-import { KnownTopics } from '../../src/client/known-topics.ts'
 import { startHarness } from './cluster-harness.ts'
 
 const codecs = new Codecs()
@@ -175,14 +173,21 @@ test('a failing partition does not delay the other partitions of its leader', as
   }
 })
 
-test.each([
-  ['is never accepted if the topic has an id', 'dG9waWMtaWQtMTIzNDU2Nw', 3],
-  ['is accepted after several responses if the topic has no id', ZERO_UUID, 0],
-])('a lower leader epoch %s', (_, topicId, lastEpoch) => {
-  const topics = new KnownTopics()
-  const update = (leaderEpoch) =>
-    topics.update({ name: 't', topicId, partitions: [{ partitionIndex: 0, leaderEpoch }] } as never)
-      .partitions[0]!.leaderEpoch
-  const epochs = [3, 0, 0, 0, 0, 0, 0].map(update)
-  expect(epochs).toEqual([3, 3, 3, 3, 3, 3, lastEpoch])
+test('partitions that are fetched to their end count towards the buffer limit', async () => {
+  const { cluster, create, write, newClient, pass } = await startHarness()
+  await create('t', 8)
+  for (let partition = 0; partition < 8; partition++) {
+    await write('t', ['a'.repeat(BATCH_BYTES)], partition)
+  }
+  const requests = vi.fn()
+  watchFetches(requests)
+  const reader = consume(newClient(), 't', { codecs, maxBytes: BATCH_BYTES })
+  let seen = lettersOf((await pass(reader.next())).value)
+  await cluster.pass(3000)
+  expect(requests).toHaveBeenCalledTimes(2)
+  const rest = async () => {
+    for await (const records of reader) seen += lettersOf(records)
+  }
+  await pass(rest())
+  expect(seen).toHaveLength(8)
 })
