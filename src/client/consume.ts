@@ -239,7 +239,7 @@ class TopicReader {
   }
 
   #report(error: Error | null): void {
-    if (this.#isReported === (error !== null)) return
+    if (this.#isReported === (error !== null) && error?.name !== 'StaleMetadata') return
     this.#isReported = error !== null
     this.#options.trouble?.(error)
   }

@@ -17,6 +17,11 @@ export interface LookupOptions {
   readonly reset?: (partition: TopicPartition) => StartingPoint | undefined
   /** Read only committed records (isolation.level=read_committed). Default: false. */
   readonly onlyCommitted?: boolean | undefined
+  /**
+   * Called once for each outage that lasts about a second or longer, and again if stale metadata
+   * prolongs it.
+   */
+  readonly trouble?: ((error: Error) => void) | undefined
 }
 
 export interface LookupOwner {
@@ -46,13 +51,14 @@ export class FetchLookups {
   readonly #owner: LookupOwner
   readonly #options: LookupOptions
   readonly #fetcher: FetcherAccess
-  readonly #topics = new KnownTopics()
+  readonly #topics: KnownTopics
 
   constructor(owner: LookupOwner, options: LookupOptions, fetcher: FetcherAccess) {
     this.#client = owner.client
     this.#owner = owner
     this.#options = options
     this.#fetcher = fetcher
+    this.#topics = new KnownTopics(owner.client.clock, options.trouble)
   }
 
   /** Discards the metadata of a topic that is no longer read. */
@@ -87,13 +93,16 @@ export class FetchLookups {
 
   /** Updates the leaders of all partitions of these topics. Stale metadata is ignored. */
   setMetadata(topics: readonly TopicMetadata[]): void {
-    const names = new Set(Array.from(this.#fetcher.states.values(), ({ topic }) => topic))
+    const failingMs = new Map<string, number>()
+    for (const { topic, backoff } of this.#fetcher.states.values()) {
+      failingMs.set(topic, Math.max(failingMs.get(topic) ?? 0, backoff?.failingMs ?? 0))
+    }
     const leaders = new Map<string, Map<number, Leader>>()
-    for (const found of topics.filter(({ name }) => names.has(name!))) {
+    for (const found of topics.filter(({ name }) => failingMs.has(name!))) {
       const name = found.name!
       const knownId = this.#topics.get(name)?.topicId
       const isFound = found.errorCode === errors.NONE
-      const topic = isFound ? this.#topics.update(found) : found
+      const topic = isFound ? this.#topics.update(found, failingMs.get(name)!) : found
       const { topicId, partitions } = topic
       const led = isFound ? partitions.filter(({ leaderId }) => leaderId >= 0) : []
       // Other users of the client expect a cached topic to be current and to have all its leaders.

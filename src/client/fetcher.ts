@@ -35,8 +35,6 @@ export interface FetcherOptions extends LookupOptions {
   readonly partitionMaxBytes?: number
   /** How often metadata is refreshed even though nothing fails (metadata.max.age.ms). */
   readonly metadataMaxAgeMs?: number
-  /** Called once for each outage that lasts about a second or longer. */
-  readonly trouble?: ((error: Error) => void) | undefined
 }
 
 /** The result of a poll for one partition. */

@@ -1,55 +1,61 @@
 // Keeps the newest metadata that a fetcher has seen for each topic. A broker that lags behind the
 // controller can name a former leader or a deleted topic. A reader must ignore that, because a
 // Fetch there would report its offset as out of range and cause a reset.
-import { ZERO_UUID } from '../../base/uuid.ts'
+import type { Clock } from '../../base/clock.ts'
 import type { TopicMetadata } from './client.ts'
+import { MAX_STALE_METADATA_MS, StaleMetadata, Staleness } from './stale-metadata.ts'
 
-/**
- * Without topic ids (before Apache Kafka 2.8), a recreated topic looks like stale metadata. It is
- * accepted after this many stale responses in a row.
- */
-const MAX_STALE_RESPONSES = 5
-/**
- * Topic ids have no order. If a lagging broker has named a deleted topic that the reader never saw,
- * the current id looks like the former one. It is accepted after this many responses in a row,
- * which take about half a minute of retries.
- */
-const MAX_FORMER_ID_RESPONSES = 50
+/** Stale metadata is routine during a leader change, so it is reported only after this long. */
+const REPORT_AFTER_MS = 2000
 
 interface KnownTopic {
   readonly metadata: TopicMetadata
   /** The id that the topic had before it was last recreated. */
   readonly formerId: string | undefined
-  staleResponses: number
+  readonly staleness: Staleness
+  isReported: boolean
 }
 
 export class KnownTopics {
   readonly #topics = new Map<string, KnownTopic>()
+  readonly #clock: Clock
+  readonly #trouble: ((error: Error) => void) | undefined
+
+  constructor(clock: Clock, trouble?: (error: Error) => void) {
+    this.#clock = clock
+    this.#trouble = trouble
+  }
 
   get(name: string): TopicMetadata | undefined {
     return this.#topics.get(name)?.metadata
   }
 
-  /** Stores `found` unless it is stale, and returns the topic's newest metadata. */
-  update(found: TopicMetadata): TopicMetadata {
-    const known = this.#topics.get(found.name!)
+  /**
+   * Stores `found` unless it is stale, and returns the metadata to use. `failingMs` is for how long
+   * a partition of the topic has been unreadable. Only that time counts towards the limit for stale
+   * metadata, because the known metadata is right as long as it works.
+   */
+  update(found: TopicMetadata, failingMs: number): TopicMetadata {
+    const name = found.name!
+    const known = this.#topics.get(name)
     if (known !== undefined && isStale(found, known)) {
-      if (known.staleResponses++ < maxStaleResponses(found, known)) return known.metadata
+      const stalledMs = Math.min(known.staleness.observe(true), failingMs)
+      if (stalledMs >= REPORT_AFTER_MS && !known.isReported) {
+        known.isReported = true
+        this.#trouble?.(new StaleMetadata(name))
+      }
+      if (stalledMs < MAX_STALE_METADATA_MS) return known.metadata
     }
     const knownId = known?.metadata.topicId
     const formerId = knownId === found.topicId ? known?.formerId : knownId
-    this.#topics.set(found.name!, { metadata: found, formerId, staleResponses: 0 })
+    const staleness = new Staleness(this.#clock)
+    this.#topics.set(name, { metadata: found, formerId, staleness, isReported: false })
     return found
   }
 
   delete(name: string): void {
     this.#topics.delete(name)
   }
-}
-
-function maxStaleResponses({ topicId }: TopicMetadata, { formerId }: KnownTopic): number {
-  if (topicId === ZERO_UUID) return MAX_STALE_RESPONSES
-  return topicId === formerId ? MAX_FORMER_ID_RESPONSES : Infinity
 }
 
 function isStale(found: TopicMetadata, { metadata, formerId }: KnownTopic): boolean {

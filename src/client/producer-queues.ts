@@ -15,6 +15,7 @@ import {
   type QueuedRecord,
 } from './producer-batch.ts'
 import type { RecordBuffer } from './record-buffer.ts'
+import type { Staleness } from './stale-metadata.ts'
 
 /**
  * The maximum number of bytes by which a record grows when it moves to another batch, where its
@@ -94,6 +95,10 @@ export interface TopicState extends Partitioning {
   placement: number
   /** The id that the topic had before it was last recreated. */
   formerId: string | null
+  /** For how long the metadata has lacked a partition that has pending records. */
+  readonly missingPartitions: Staleness
+  /** Whether that has lasted so long that those records must move to other partitions. */
+  hasLostPartitions: boolean
   /** When the metadata was last fetched, in monotonic time. */
   foundAt: number
   isAsked: boolean

@@ -7,6 +7,7 @@ import type { Client, TopicMetadata } from './client.ts'
 import { asError, hasCode, isClientUnusable, KafkaError } from './errors.ts'
 import type { Partitioner } from './partitioner.ts'
 import { creatorsOf, mayBeCreated, type TopicState } from './producer-queues.ts'
+import { MAX_STALE_METADATA_MS, Staleness } from './stale-metadata.ts'
 
 export interface TopicLookupOptions {
   readonly client: Client
@@ -80,27 +81,24 @@ export class ProducerTopics {
     // A broker that keeps returning the same failing leader may be cut off from the controller.
     if ([...topic.partitionQueues.values()].some(({ backoff }) => backoff.failures > 1))
       this.#client.rotateBroker()
-    const { clock, requestTimeoutMs } = this.#client
+    const { clock } = this.#client
     const backoff = new Backoff(clock)
-    let outdatedSince: number | undefined
+    const staleness = new Staleness(clock)
     // Nothing may be awaited between setting `topic.found` and the `found` event, or new records
     // would overtake those that are waiting.
     while (topic.found === null && !this.#isClosed) {
       try {
         const found = await this.#findOrCreate(topic)
-        // The metadata has the id of the deleted topic, which usually means that this broker is
-        // lagging. If that lasts for the whole request timeout, assume that the cluster was
-        // restored to its earlier data, and accept the id.
-        if (found.topicId === topic.formerId) {
-          outdatedSince ??= clock.monotonic()
-          if (clock.monotonic() - outdatedSince < requestTimeoutMs) {
-            this.forget(topic)
-            throw outdatedIdError(topic.name)
-          }
+        const isFormer = found.topicId === topic.formerId
+        if (staleness.observe(isFormer) < MAX_STALE_METADATA_MS && isFormer) {
+          this.forget(topic)
+          throw outdatedIdError(topic.name)
         }
+        topic.hasLostPartitions =
+          topic.missingPartitions.observe(lacksUsedPartition(topic, found)) >= MAX_STALE_METADATA_MS
         // Records are repartitioned only when none is in flight, which preserves the order for each
         // key.
-        if (isRecreated(topic, found) && isInFlight(topic)) await backoff.wait()
+        if (needsRepartitioning(topic, found) && isInFlight(topic)) await backoff.wait()
         else topic.found = found
       } catch (error) {
         if (isFinal(error)) {
@@ -133,6 +131,8 @@ export class ProducerTopics {
       name,
       ...unknown,
       partitioner: this.#options.partitioner,
+      missingPartitions: new Staleness(this.#client.clock),
+      hasLostPartitions: false,
       roundRobin: 0,
       placement: 0,
       unplaced: [],
@@ -163,14 +163,26 @@ export class ProducerTopics {
   }
 }
 
-/** Returns whether the queued records were partitioned for an earlier topic of the same name. */
-export function isRecreated({ placedBy }: TopicState, found: TopicMetadata): boolean {
+/**
+ * Returns whether the queued records were partitioned for an earlier topic of the same name, or for
+ * partitions that the topic has lost.
+ */
+export function needsRepartitioning(
+  { placedBy, hasLostPartitions }: TopicState,
+  found: TopicMetadata,
+): boolean {
   if (placedBy === null) return false
   // Before Apache Kafka 2.8 topics have no ids, so a recreated topic is detected by a lower
-  // partition count. If the id is unchanged, a lower count only means that this broker's metadata
-  // is stale.
+  // partition count. If the id is unchanged, a lower count usually means that this broker's
+  // metadata is stale.
   if (found.topicId === ZERO_UUID) return found.partitions.length < placedBy.count
-  return found.topicId !== placedBy.topicId
+  return found.topicId !== placedBy.topicId || hasLostPartitions
+}
+
+function lacksUsedPartition({ partitionQueues }: TopicState, found: TopicMetadata): boolean {
+  return [...partitionQueues.values()].some(
+    ({ partition, batch }) => batch !== null && partition >= found.partitions.length,
+  )
 }
 
 function isInFlight({ partitionQueues }: TopicState): boolean {

@@ -20,7 +20,7 @@ import type { Delivered, ProducerBatch, ProducerRecord, QueuedRecord } from './p
 import { memoryOf, NO_PRODUCER_ID, pendingBytesOf, takeUnplaced } from './producer-queues.ts'
 import { nextBatch, queueOf, recordsOf, unbatch } from './producer-queues.ts'
 import type { ProducerIdAndEpoch, PartitionQueue, TopicState } from './producer-queues.ts'
-import { isRecreated, ProducerTopics, type TopicLookupOptions } from './producer-topics.ts'
+import { needsRepartitioning, ProducerTopics, type TopicLookupOptions } from './producer-topics.ts'
 import { RecordBuffer } from './record-buffer.ts'
 import { splitIntoRequests } from './request-size.ts'
 import type { TopicPartition } from './topic-partition.ts'
@@ -545,7 +545,9 @@ export class Producer {
 
   /** Queues the records that were waiting for the topic's metadata. */
   #place(topic: TopicState, found: TopicMetadata): void {
-    const displaced = isRecreated(topic, found) ? this.#takeForRepartitioning(topic, found) : []
+    const displaced = needsRepartitioning(topic, found)
+      ? this.#takeForRepartitioning(topic, found)
+      : []
     if (found.partitions.length !== topic.placedBy?.count) topic.placement++
     topic.placedBy = { topicId: found.topicId, count: found.partitions.length }
     for (const item of [...displaced, ...takeUnplaced(topic)]) {
@@ -556,19 +558,20 @@ export class Producer {
     this.#flushLater()
   }
 
-  /** Removes and returns the records that have to be partitioned again for a recreated topic. */
+  /** Removes and returns the records that have to be partitioned again. */
   #takeForRepartitioning(
     topic: TopicState,
     { topicId, partitions }: TopicMetadata,
   ): QueuedRecord[] {
-    const isFormer = topicId === topic.formerId
-    if (topic.placedBy!.topicId !== ZERO_UUID) topic.formerId = topic.placedBy!.topicId
+    const placedId = topic.placedBy!.topicId
+    const wasUsed = topicId === topic.formerId || topicId === placedId
+    if (placedId !== ZERO_UUID && placedId !== topicId) topic.formerId = placedId
     const batches: ProducerBatch[] = []
     for (const partitionQueue of topic.partitionQueues.values()) {
       const { batch } = partitionQueue
       // A batch that may already be in the new topic's log is resent unchanged, so that the broker
       // can deduplicate it.
-      const mayBeThere = batch !== null && batch.isInDoubt && (batch.wasSentByName || isFormer)
+      const mayBeThere = batch !== null && batch.isInDoubt && (batch.wasSentByName || wasUsed)
       const isKept = mayBeThere && partitionQueue.partition < partitions.length
       if (batch !== null && !isKept) {
         if (batch.isInDoubt) this.#resetProducerId(partitionQueue)
