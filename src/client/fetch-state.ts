@@ -1,8 +1,10 @@
 // The state that the fetcher keeps for each partition, like TopicPartitionState in the Java client.
+import { assert } from '../../base/assert.ts'
 import type { Backoff } from '../../base/retry.ts'
-import type { CompletedFetch } from './completed-fetch.ts'
+import type { CompletedFetch, PollBudget } from './completed-fetch.ts'
 import { type KafkaError, readError } from './errors.ts'
 import type { OffsetAndMetadata } from './group-offsets.ts'
+import type { ConsumedRecord } from './record-view.ts'
 import type { StartingPoint } from './topic-offsets.ts'
 import type { TopicPartition } from './topic-partition.ts'
 
@@ -72,6 +74,35 @@ export class PartitionErrors {
 export function moveTo(state: PartitionState, place: OffsetAndMetadata | undefined): void {
   state.place = state.next = place
   state.buffered = []
+}
+
+/**
+ * Appends records of the oldest buffered response to `records`, and advances the position past them
+ * even if a later record cannot be decoded. Throws ClientError.
+ */
+export function takeFrom(
+  state: PartitionState,
+  fetched: CompletedFetch,
+  room: PollBudget,
+  records: ConsumedRecord[],
+): void {
+  const [from, count] = [fetched.position.offset, records.length]
+  assert(from <= state.place!.offset, 'Fetched records must not start after the position')
+  try {
+    fetched.take(room, records)
+  } finally {
+    state.place = fetched.position
+  }
+  const to = state.place.offset
+  assert(to >= from, 'A poll must not move the position back')
+  assert(
+    records.length === count || (records[count]!.offset >= from && records.at(-1)!.offset < to),
+    'Polled records must lie between the old and the new position',
+  )
+  assert(
+    !fetched.isDrained || to >= fetched.next.offset,
+    'The position must reach the end of a drained response',
+  )
 }
 
 export function hasBuffered({ buffered }: PartitionState): boolean {

@@ -4,6 +4,7 @@
 // per leader. While a leader has a backlog, the next Fetch is sent as soon as a response arrives,
 // so that the broker works while the owner processes records. Any other request is sent only when
 // the owner calls the fetcher.
+import { assert } from '../../base/assert.ts'
 import { Fetch } from '../../protocol/api/01-fetch.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { Codecs } from '../../protocol/records/index.ts'
@@ -13,7 +14,7 @@ import { CompletedFetch, type PollBudget } from './completed-fetch.ts'
 import { asError, isRetriableError, KafkaError } from './errors.ts'
 import { FetchLookups, type LookupOptions, type LookupOwner } from './fetch-lookups.ts'
 import { hasBuffered, hasUnfetched, isAtEnd, isFetchable, moveTo } from './fetch-state.ts'
-import { PartitionErrors, type PartitionState, type Position } from './fetch-state.ts'
+import { PartitionErrors, type PartitionState, type Position, takeFrom } from './fetch-state.ts'
 import { type OffsetAndMetadata, NO_EPOCH } from './group-offsets.ts'
 import type { Notifier } from './notifier.ts'
 import type { ConsumedRecord } from './record-view.ts'
@@ -296,12 +297,11 @@ export class Fetcher {
   #takeOf(state: PartitionState, room: PollBudget, records: ConsumedRecord[]): void {
     for (let fetched = state.buffered[0]; fetched !== undefined; fetched = state.buffered[0]) {
       try {
-        fetched.take(room, records)
+        takeFrom(state, fetched, room, records)
       } catch (error) {
-        moveTo(state, fetched.position)
+        moveTo(state, state.place)
         return this.#fail([state], error)
       }
-      state.place = fetched.position
       if (!fetched.isDrained) return
       state.buffered.shift()
       // Records that can be fetched but never decoded remain a failure, so only now is it over.
@@ -518,6 +518,8 @@ export class Fetcher {
       end,
     }
     const fetched = new CompletedFetch(found, state.next!, this.#options.codecs)
+    const last = state.buffered.at(-1)
+    assert(last === undefined || last.next === state.next, 'A Fetch must continue the buffered one')
     state.buffered.push(fetched)
     // A partition that got only a part of its next batch keeps its place in the next Fetch.
     if (fetched.next !== state.next) this.#moveToBack(state)

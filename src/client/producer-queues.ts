@@ -1,9 +1,10 @@
 // The producer's record queues for each topic and partition, and the code that builds batches from
 // them. The counterpart in the Java client is RecordAccumulator.
+import { assert } from '../../base/assert.ts'
 import type { Clock } from '../../base/clock.ts'
 import { Backoff } from '../../base/retry.ts'
 import { maxSizeOf } from '../../protocol/records/builder.ts'
-import { COMPRESSION_TYPES } from '../../protocol/records/index.ts'
+import { BatchView, COMPRESSION_TYPES } from '../../protocol/records/index.ts'
 import type { Codecs, CompressionType } from '../../protocol/records/index.ts'
 import type { TopicMetadata } from './client.ts'
 import type { Link } from './link.ts'
@@ -168,6 +169,26 @@ export function nextBatch(
     wasSentByName: false,
     drops: 0,
   }
+}
+
+/**
+ * Asserts that the encoded batch continues the partition's sequence. The broker would acknowledge a
+ * batch with used sequence numbers without appending it.
+ */
+export function assertInSequence({ batch, identity, sequence }: PartitionQueue): void {
+  const header = new BatchView(batch!.bytes)
+  assert(
+    header.producerId === identity?.producerId && header.producerEpoch === identity.producerEpoch,
+    'A batch must have the producer id and epoch of its sequence',
+  )
+  assert(
+    header.baseSequence === (identity === NO_PRODUCER_ID ? -1 : sequence),
+    'A batch must start at the sequence number after the last acknowledged record',
+  )
+  assert(
+    header.lastOffsetDelta + 1 === batch!.records.count,
+    'A batch must use one sequence number for each record',
+  )
 }
 
 /**

@@ -18,7 +18,7 @@ import { partitionFor } from './partitioner.ts'
 import { appendTo, BATCH_BYTES } from './producer-batch.ts'
 import type { Delivered, ProducerBatch, ProducerRecord, QueuedRecord } from './producer-batch.ts'
 import { memoryOf, NO_PRODUCER_ID, pendingBytesOf, takeUnplaced } from './producer-queues.ts'
-import { nextBatch, queueOf, recordsOf, unbatch } from './producer-queues.ts'
+import { assertInSequence, nextBatch, queueOf, recordsOf, unbatch } from './producer-queues.ts'
 import type { ProducerIdAndEpoch, PartitionQueue, TopicState } from './producer-queues.ts'
 import { needsRepartitioning, ProducerTopics, type TopicLookupOptions } from './producer-topics.ts'
 import { RecordBuffer } from './record-buffer.ts'
@@ -142,6 +142,8 @@ export class Producer {
   #isIdentityAsked = false
   #isScheduled = false
   #isClosed = false
+  /** The failed assertion that closed the producer. */
+  #brokenBy: Error | undefined
   #isTroubled = false
 
   constructor(options: ProducerOptions, transactions?: Transactions) {
@@ -163,7 +165,7 @@ export class Producer {
    * long as the partition count does not change. Fails with BUFFER_FULL at `maxPendingBytes`.
    */
   send(topic: string, record: ProducerRecord, delivered: Delivered): void {
-    if (this.#isClosed) return delivered(new ClientError('CLOSED', 'The producer is closed'))
+    if (this.#isClosed) return delivered(this.#closedError())
     if (this.#isFull()) return delivered(this.#fullError(topic))
     const bytes = memoryOf(record)
     this.#pendingBytes += bytes
@@ -188,7 +190,7 @@ export class Producer {
    * wait for `delivered` before it fills more buffers.
    */
   sendAll(buffer: RecordBuffer, delivered: Delivered): void {
-    if (this.#isClosed) return delivered(new ClientError('CLOSED', 'The producer is closed'))
+    if (this.#isClosed) return delivered(this.#closedError())
     buffer.whenDelivered(delivered)
     const known = this.#topics.get(buffer.topic)
     const found = this.#topics.current(known, buffer.highestPartition)
@@ -204,12 +206,13 @@ export class Producer {
   close(): void {
     this.#isClosed = true
     this.#topics.close()
-    const error = new ClientError(
-      'CLOSED',
-      'The producer was closed before the record was acknowledged',
-    )
+    const error = this.#closedError('The producer was closed before the record was acknowledged')
     for (const topic of this.#topics.all()) this.#failTopic(topic, error)
     this.#ready.clear()
+  }
+
+  #closedError(message = 'The producer is closed'): Error {
+    return this.#brokenBy ?? new ClientError('CLOSED', message)
   }
 
   #isFull(): boolean {
@@ -236,7 +239,7 @@ export class Producer {
     delivered: Delivered,
   ): void {
     // The callback of a preceding record may have closed the producer.
-    if (this.#isClosed) return delivered(new ClientError('CLOSED', 'The producer is closed'))
+    if (this.#isClosed) return delivered(this.#closedError())
     if ((record.partition ?? 0) >= found.partitions.length) {
       const what = `Topic ${topic.name} has no partition ${record.partition}`
       return delivered(new KafkaError(errors.UNKNOWN_TOPIC_OR_PARTITION, what))
@@ -351,6 +354,10 @@ export class Producer {
         if (partitionQueue.batch === null) this.#release(partitionQueue)
       if (partitionQueues.length > 0) await this.#request(link, partitionQueues)
     } catch (error) {
+      if (asError(error).name === 'BrokenInvariant') {
+        this.#brokenBy = asError(error)
+        this.close()
+      }
       for (const partitionQueue of partitionQueues)
         this.#handleNoResponse(partitionQueue, asError(error), link !== undefined)
     } finally {
@@ -381,6 +388,7 @@ export class Producer {
   async #request(link: Link, partitionQueues: readonly PartitionQueue[]): Promise<void> {
     const asked = new Map<TopicState, PartitionQueue[]>()
     for (const partitionQueue of partitionQueues) {
+      assertInSequence(partitionQueue)
       const group = asked.get(partitionQueue.topic)
       if (group === undefined) asked.set(partitionQueue.topic, [partitionQueue])
       else group.push(partitionQueue)
@@ -482,6 +490,7 @@ export class Producer {
     // DUPLICATE_SEQUENCE_NUMBER means that an earlier attempt was appended but its response was
     // lost.
     if (errorCode === errors.NONE || errorCode === errors.DUPLICATE_SEQUENCE_NUMBER) {
+      assertInSequence(partitionQueue)
       partitionQueue.sequence = addSequence(partitionQueue.sequence, records.count)
       partitionQueue.backoff.succeeded()
       partitionQueue.most = Infinity
