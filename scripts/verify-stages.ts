@@ -257,7 +257,9 @@ export const STAGES: readonly Stage[] = [
     name: 'exercises',
     covers: 'checks that samsa exercise check fails wrong programs and passes right ones',
     command: tsx('test/exercises/main.ts --repeat 5'),
-    short: tsx('test/exercises/main.ts javascript,python right,starter,no-await,auto-commit'),
+    short: tsx(
+      'test/exercises/main.ts javascript,python right,starter,no-await,auto-commit,leaves-batch',
+    ),
     sources: ['src/cli/exercise/', 'exercises/', 'src/testing/interceptor.ts'],
     needs: ['python3'],
     fullNeeds: JAVA,

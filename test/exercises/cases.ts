@@ -2,7 +2,7 @@
 // writes, and the other variants are in programs/.
 import type { Reason } from '../../src/cli/exercise/failure.ts'
 
-/** `passed`, or the reason and a part of the message. */
+/** `passed`, or the reason and a part of the message or hint. */
 export type Verdict = 'passed' | `${Reason}: ${string}`
 export type Language = 'javascript' | 'python' | 'java'
 
@@ -15,7 +15,8 @@ export const CASES: Record<string, Record<Language, Record<string, Verdict>>> = 
       starter: 'wrong-partition: has no key',
       'event-key': 'wrong-partition: of the same customer',
       concurrent: 'reordered: event-17 (anna paid)',
-      'no-acks': 'lost: event-17',
+      'no-acks':
+        'lost: event-17 (anna paid) was lost. The broker rejected it once, and with acks=0',
     },
     python: {
       right: 'passed',
@@ -29,6 +30,8 @@ export const CASES: Record<string, Record<Language, Record<string, Verdict>>> = 
     javascript: {
       right: 'passed',
       starter: `lost: ${EARLY} invoice`,
+      'sends-again': 'passed',
+      'ignores-errors': 'lost: The broker rejected',
       'commit-first': `lost: ${EARLY} invoice`,
       latest: 'lost: No instance ever fetched it',
     },
@@ -40,6 +43,13 @@ export const CASES: Record<string, Record<Language, Record<string, Verdict>>> = 
       starter: `lost: ${EARLY} invoice`,
       'auto-commit': `lost: ${EARLY} invoice`,
       'no-flush': `lost: ${EARLY} invoice`,
+      'first-only': `lost: ${EARLY} invoice`,
+      'commit-batch-end': `lost: ${EARLY} invoice`,
+      batches: 'passed',
+      'ignores-errors': 'lost: The broker rejected',
+      'skips-failed': 'lost: The broker rejected',
+      'no-acks': 'lost: acks=0',
+      'no-group': 'not-committed: group.id',
       'no-commit': 'not-committed: has no offset',
       latest: 'lost: No instance ever fetched it',
     },
@@ -49,18 +59,22 @@ export const CASES: Record<string, Record<Language, Record<string, Verdict>>> = 
     javascript: {
       right: 'passed',
       'retry-topic': 'passed',
-      starter: 'crashed: order-9',
+      starter: 'crashed: order-11',
       swallow: `lost: ${EARLY} dead letter`,
       'no-await': `lost: ${EARLY} dead letter`,
-      'as-text': 'wrong-output: Expected exactly the bytes of order-11',
+      'any-number': 'wrong-output: has a price with a fraction',
+      'skips-tombstones': `lost: ${EARLY} dead letter`,
+      'as-text': 'wrong-output: Expected exactly the bytes of order-17',
     },
     python: {
       right: 'passed',
-      starter: 'crashed: order-9',
+      starter: 'crashed: order-11',
       swallow: `lost: ${EARLY} dead letter`,
-      retry: 'stuck: order-9',
+      'objects-only': 'crashed: is the JSON value null',
+      batches: 'passed',
+      retry: 'stuck: order-11',
     },
-    java: { starter: 'crashed: order-9' },
+    java: { starter: 'crashed: order-11' },
   },
   'two-instances': {
     javascript: {
@@ -77,6 +91,10 @@ export const CASES: Record<string, Record<Language, Record<string, Verdict>>> = 
       cooperative: 'passed',
       starter: 'not-in-group: in the group invoicing-',
       manual: 'not-in-group: without joining a group',
+      'first-only': `lost: ${EARLY} invoice`,
+      'commit-batch-end': `lost: ${EARLY} invoice`,
+      batches: 'passed',
+      'leaves-batch': `lost: ${EARLY} invoice`,
       'no-commit': 'duplicated: did not commit the order',
       'auto-commit': `lost: ${EARLY} invoice`,
     },
@@ -91,6 +109,10 @@ export const CASES: Record<string, Record<Language, Record<string, Verdict>>> = 
     python: {
       right: 'passed',
       starter: 'duplicated: twice',
+      'first-only': `lost: ${EARLY} balance`,
+      'commit-batch-end': `lost: ${EARLY} balance`,
+      batches: 'passed',
+      'by-amount': 'lost: same account and amount',
       'forgets-ids': 'duplicated: twice',
       'auto-commit': `lost: ${EARLY} balance`,
     },
@@ -101,17 +123,18 @@ export const CASES: Record<string, Record<Language, Record<string, Verdict>>> = 
       right: 'passed',
       starter: 'duplicated: was invoiced twice',
       'commit-after': 'duplicated: was invoiced twice',
-      uncommitted: 'aborted-input: order-5',
+      uncommitted: 'aborted-input: order-7',
     },
     python: {
       right: 'passed',
       'new-id': 'passed',
       'consumer-protocol': 'passed',
       starter: 'duplicated: was invoiced twice',
+      'commit-batch-end': `lost: ${EARLY} invoice`,
       'commit-inside': `lost: ${EARLY} invoice`,
-      uncommitted: 'aborted-input: order-5',
+      uncommitted: 'aborted-input: order-7',
     },
-    java: { right: 'passed', starter: 'aborted-input: order-5' },
+    java: { right: 'passed', starter: 'aborted-input: order-7' },
   },
 }
 

@@ -94,7 +94,8 @@ async function check(one: Case, folder: string): Promise<CheckReport> {
   assert.ok(stdout.startsWith('{'), stderr)
   const report = JSON.parse(stdout) as CheckReport
   const [reason, text = ''] = verdict.split(': ')
-  const isRight = (report.reason ?? 'passed') === reason && (report.message ?? '').includes(text)
+  const explanation = `${report.message} ${report.hint}`
+  const isRight = (report.reason ?? 'passed') === reason && explanation.includes(text)
   assert.ok(isRight, `Expected ${verdict}, got ${stdout}`)
   if (!report.passed) assert.ok(existsSync(report.timeline ?? ''), `No timeline: ${stderr}`)
   assert.equal(exitCode, report.passed ? 0 : 1)

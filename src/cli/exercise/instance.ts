@@ -29,6 +29,7 @@ export class Instance {
   state: 'running' | 'stopping' | 'cut' = 'running'
   /** The exit code or the name of the signal. Undefined while the process is running. */
   exit: number | string | undefined
+  requestCount = 0
   #child: ChildProcess | undefined
   #exited: Promise<unknown> = Promise.resolve()
 

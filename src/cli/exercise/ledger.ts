@@ -21,6 +21,7 @@ export interface SentRecord {
   readonly value: Buffer | null
   readonly headers: ReadonlyMap<string, string>
   readonly instance: Instance
+  readonly acks: number
 }
 
 /** A record that consumers can read. */
@@ -96,7 +97,7 @@ export class Ledger {
     const sent = topicData.flatMap((topic) =>
       topic.partitionData.flatMap(({ index: partition, records }) => {
         const decoded = records && decodeRecords(records, this.#codecs, MAX_DECOMPRESSED_BYTES)
-        const target = { topic: nameOf(arrived, topic), partition, instance }
+        const target = { topic: nameOf(arrived, topic), partition, instance, acks }
         return Array.isArray(decoded) ? decoded.map((one) => ({ ...target, ...copied(one) })) : []
       }),
     )

@@ -1,10 +1,13 @@
 // The steps that all scenarios share in which the program consumes one topic and writes results:
 // feeding input, tracking what became of each record, and killing an instance at a chosen moment.
+import { errors } from '../../../protocol/errors.ts'
 import { produceAborted } from './check-broker.ts'
-import { type Failure, partitionName, placeName, type RecordPlace } from './failure.ts'
+import { type Failure, partitionName, type RecordPlace } from './failure.ts'
+import { aboutInput, described, type Input, type NewInput } from './input.ts'
 import type { Instance } from './instance.ts'
-import type { Output } from './ledger.ts'
-import type { Trial } from './trial.ts'
+import type { Output, SentRecord } from './ledger.ts'
+import { lossOf } from './loss.ts'
+import type { Treatment, Trial } from './trial.ts'
 
 /** How long a result is held back: longer than the 5 seconds of auto.commit.interval.ms. */
 const HOLD_MS = 6500
@@ -15,23 +18,16 @@ const MAX_DELIVERIES = 25
 /** Only the first instances are killed for an early commit, since a program may recover anyway. */
 const GUARDED_INSTANCES = 3
 
-export interface NewInput {
-  readonly id: string
-  readonly partition: number
-  readonly key: string
-  readonly value: Buffer | null
-}
-
-export interface Input extends NewInput, RecordPlace {
-  /** The outputs that account for this record. */
-  readonly results: Output[]
-  /** How often each instance has fetched the record. */
-  readonly deliveries: Map<Instance, number>
-  /** The instance that committed the record's offset before it had a result. */
-  committedEarlyBy?: Instance
-  /** Another topic to which the program has passed the record on, such as a retry topic. */
-  forwardedTo?: string
-}
+const DISTURBANCES = {
+  held: {
+    treatment: 'hold',
+    text: (write) => `Samsa is holding back ${write}, as a slow broker would`,
+  },
+  rejected: {
+    treatment: { rejectAfterMs: 0, errorCode: errors.UNKNOWN_SERVER_ERROR },
+    text: (write) => `Samsa rejected ${write} with UNKNOWN_SERVER_ERROR`,
+  },
+} satisfies Record<string, { treatment: Treatment; text: (write: string) => string }>
 
 export interface PipelineRules {
   readonly topic: string
@@ -43,6 +39,8 @@ export interface PipelineRules {
   resultName(input: Input): string
   /** Returns the inputs that an output accounts for, or the failure that it shows. */
   judge(output: Output, inputs: readonly Input[]): readonly Input[] | Failure
+  /** Whether a record carries the result of the newest input (default: its key or value does). */
+  finishesAll?(record: SentRecord): boolean
   /** A hint for a record that a program cannot get past. */
   stuckHint?(input: Input): string | undefined
 }
@@ -59,6 +57,8 @@ export class Pipeline {
   /** Another group that has committed offsets for the input. */
   #otherGroup: string | undefined
   #isGuarding = false
+  /** Whether the program has written to one of the task's topics with acks=0. */
+  #hasNoAcks = false
 
   constructor(trial: Trial, rules: PipelineRules) {
     this.#trial = trial
@@ -71,11 +71,13 @@ export class Pipeline {
     trial.explainExit = () => this.#explainPending()
   }
 
+  /** Writes the records of each partition as one batch, which a fetch never splits. */
   async feed(records: readonly NewInput[]): Promise<readonly Input[]> {
     const { topic } = this.#rules
-    const fed = records.map((record): Input => {
+    const fed = records.map((record, i): Input => {
       const offset = this.#takeOffsets(record.partition, 1)
-      return { ...record, topic, offset, results: [], deliveries: new Map() }
+      const isLaterInBatch = records.findIndex((one) => one.partition === record.partition) < i
+      return { ...record, topic, offset, isLaterInBatch, results: [], deliveries: new Map() }
     })
     for (const input of fed) this.inputs.push(input)
     await this.#produce(records)
@@ -143,34 +145,24 @@ export class Pipeline {
   }
 
   /**
-   * Feeds one record, and holds back the request that would publish its result. Kills the instance
-   * as soon as it commits that record, or else after any automatic commit would have come.
+   * Feeds a batch, and holds back the request that would publish the result of its last record.
+   * Kills the instance as soon as it commits an unfinished record, or else after any automatic
+   * commit would have come.
    */
-  async killWhileWriting(instance: Instance, record: NewInput): Promise<void> {
-    const trial = this.#trial
-    let heldCount = 0
-    let requestCount = 0
-    trial.treat = ({ publishes }, sender) => {
-      if (sender !== instance) return undefined
-      requestCount++
-      if (publishes.length === 0) return undefined
-      const what = `the next write of instance ${instance.number}, as a slow broker would`
-      if (heldCount++ === 0) trial.announce(`Samsa is holding back ${what}`)
-      return 'hold'
-    }
-    this.#isGuarding = true
-    const [input] = await this.feed([record])
-    const isCut = (): boolean => instance.state === 'cut'
-    await this.untilProcessed(() => isCut() || heldCount > 0)
-    // A program may give up on the write and exit, as long as it has not committed the record.
-    const isOver = (): boolean => isCut() || instance.exit !== undefined
-    await trial.within(HOLD_MS, isOver)
-    const earlierCount = requestCount
-    await trial.within(SILENCE_MS, () => isOver() || requestCount > earlierCount + 1)
-    this.#isGuarding = false
-    const moment = `before the ${this.#rules.resultName(input!)} for ${record.id} was written`
-    await trial.kill(instance, isCut() ? this.#afterEarlyCommit(instance) : moment)
-    trial.treat = undefined
+  async killWhileWriting(instance: Instance, batch: readonly NewInput[]): Promise<void> {
+    const input = await this.#disturbWrite(instance, batch, 'held')
+    const moment = `before the ${this.#rules.resultName(input)} for ${input.id} was written`
+    await this.#killAfterCommits(instance, moment, () => false)
+  }
+
+  /**
+   * Like `killWhileWriting`, but rejects the write once, with an error that clients do not retry.
+   * `later` follows in the same partition, because its commit would also skip the failed record.
+   */
+  async killAfterFailedWrite(instance: Instance, record: NewInput, later: NewInput): Promise<void> {
+    const input = await this.#disturbWrite(instance, [record], 'rejected')
+    await this.feed([later])
+    await this.#killAfterCommits(instance, 'after the failed write', () => input.results.length > 0)
   }
 
   /** Resolves when the group has committed every input. */
@@ -199,42 +191,71 @@ export class Pipeline {
 
   /** Explains why a record has no result. */
   loss(input: Input): Failure {
-    const result = this.#rules.resultName(input)
-    const lost = { ...aboutInput(input), reason: 'lost' } as const
-    const start = `${described(input)} was lost: it has no ${result}.`
-    if (input.deliveries.size === 0) {
-      return {
-        ...lost,
-        message: `${start} No instance ever fetched it, because reading began at a later offset.`,
-        hint: 'Where does a consumer start in a partition for which its group has no offset?',
-      }
+    return lossOf(input, this.#rules.resultName(input), this.#hasNoAcks)
+  }
+
+  /** Returns a hint if the program has neither joined the task's group nor committed in it. */
+  groupHint(): string | undefined {
+    const { instances, sessions } = this.#trial
+    const { group } = this.#rules
+    if (this.#committed.size > 0) return undefined
+    if (this.#otherGroup !== undefined) {
+      return `The program commits in the group ${this.#otherGroup}. The task names another group.`
     }
-    if (input.forwardedTo !== undefined) {
-      return {
-        ...lost,
-        message: `${start} The program wrote it to ${input.forwardedTo}, and nothing came of that.`,
-        hint: 'Check the names of the topics, and that something finishes the records in this one.',
-      }
-    }
-    const culprit = input.committedEarlyBy
-    const cause =
-      culprit === undefined
-        ? 'The program fetched it and moved on.'
-        : `${culprit.name} committed its offset before the ${result} was written, so the next ` +
-          'instance started after it.'
-    return {
-      ...lost,
-      message: `${start} ${cause}`,
-      hint:
-        `A commit says "this record is finished". When do you know that the ${result} is in ` +
-        'Kafka, and can anything commit before then, such as your client in the background?',
-    }
+    const joined = instances.flatMap((instance) => sessions.groupsOf(instance))
+    if (joined.includes(group)) return undefined
+    return (
+      `The program never joined the group ${group}, and committed nothing. Offsets belong to a ` +
+      'group, so check that the consumer has this group.id, and that it commits.'
+    )
   }
 
   #commitHint(isOneShort: boolean): string {
     if (isOneShort) return 'Is a committed offset that of the last record, or of the next one?'
-    if (this.#otherGroup === undefined) return 'Commit finished work even if no more records come.'
-    return `The program commits in the group ${this.#otherGroup}. The task names another group.`
+    return this.groupHint() ?? 'Commit finished work even if no more records come.'
+  }
+
+  /** Feeds a batch. Resolves with its last record when the instance writes that record's result. */
+  async #disturbWrite(
+    instance: Instance,
+    batch: readonly NewInput[],
+    fate: keyof typeof DISTURBANCES,
+  ): Promise<Input> {
+    const feeding = this.feed(batch)
+    const last = this.inputs.at(-1)!
+    const { treatment, text } = DISTURBANCES[fate]
+    const isResult = (record: SentRecord): boolean =>
+      this.#rules.finishesAll?.(record) ?? stemsFrom(record, last)
+    this.#isGuarding = true
+    this.#trial.treat = ({ publishes }, sender) => {
+      if (sender !== instance || publishes.length === 0) return undefined
+      if (last.write === 'held') return 'hold'
+      if (last.write === 'rejected' || !publishes.some(isResult)) return undefined
+      last.write = fate
+      this.#trial.announce(text(`the write of instance ${instance.number} for ${last.id}`))
+      return treatment
+    }
+    await feeding
+    await this.untilProcessed(() => instance.state === 'cut' || last.write !== undefined)
+    return last
+  }
+
+  /** Gives the instance time to commit an unfinished record, and kills it. */
+  async #killAfterCommits(
+    instance: Instance,
+    moment: string,
+    isSafe: () => boolean,
+  ): Promise<void> {
+    const trial = this.#trial
+    const isCut = (): boolean => instance.state === 'cut'
+    // A program may give up on the write and exit, as long as it has not committed the record.
+    const isOver = (): boolean => isCut() || instance.exit !== undefined || isSafe()
+    await trial.within(HOLD_MS, isOver)
+    const earlierCount = instance.requestCount
+    await trial.within(SILENCE_MS, () => isOver() || instance.requestCount > earlierCount + 1)
+    this.#isGuarding = false
+    await trial.kill(instance, isCut() ? this.#afterEarlyCommit(instance) : moment)
+    trial.treat = undefined
   }
 
   #produce(records: readonly NewInput[]): Promise<void> {
@@ -302,6 +323,7 @@ export class Pipeline {
   }
 
   #published(output: Output): void {
+    this.#hasNoAcks ||= output.acks === 0 && this.#trial.broker.topics.includes(output.topic)
     const judged = this.#rules.judge(output, this.inputs)
     if ('reason' in judged) return this.#trial.fail(judged)
     if (judged.length === 0) this.#noteForwarding(output)
@@ -311,10 +333,10 @@ export class Pipeline {
     }
   }
 
-  #noteForwarding({ topic, key, value }: Output): void {
-    const isCopy = (input: Input): boolean =>
-      key === input.id || (value !== null && input.value?.equals(value) === true)
-    for (const input of this.#pending().filter(isCopy)) input.forwardedTo = topic
+  #noteForwarding(output: Output): void {
+    for (const input of this.#pending()) {
+      if (stemsFrom(output, input)) input.forwardedTo = output.topic
+    }
   }
 
   #noteCommit(instance: Instance, group: string, place: RecordPlace): void {
@@ -322,9 +344,22 @@ export class Pipeline {
     if (group !== this.#rules.group) this.#otherGroup = group
     else if (this.#committed.get(place.partition) === place.offset) return
     else this.#committed.set(place.partition, place.offset)
-    this.#trial.note(`${instance.name} committed offset ${place.offset} of ${partitionName(place)}`)
-    for (const input of this.#pending()) {
-      if (input.partition !== place.partition || input.offset >= place.offset) continue
+    const own = this.inputs.filter(({ partition }) => partition === place.partition)
+    const skipped = own.filter(
+      ({ offset, results }) => offset < place.offset && results.length === 0,
+    )
+    const repeated = own.find(
+      ({ offset, results }) => offset === place.offset && results.length > 0,
+    )
+    // The report keeps the earlier events that name the failure's record.
+    this.#trial.note(
+      `${instance.name} committed offset ${place.offset} of ${partitionName(place)}` +
+        (skipped.length > 0
+          ? `, with no result for ${skipped.map(({ id }) => id).join(', ')}`
+          : '') +
+        (repeated === undefined ? '' : `, so a restart would repeat ${repeated.id}`),
+    )
+    for (const input of skipped) {
       input.committedEarlyBy ??= instance
       if (this.#isGuarding && input.deliveries.has(instance)) instance.state = 'cut'
     }
@@ -368,19 +403,6 @@ export class Pipeline {
   }
 }
 
-export function described(input: Input): string {
-  return `${input.id} (${placeName(input)})`
-}
-
-export function aboutInput({
-  id,
-  topic,
-  partition,
-  offset,
-}: Input): Pick<Failure, 'id' | 'record'> {
-  return { id, record: { topic, partition, offset } }
-}
-
-export function aboutOutput({ topic, partition, offset }: Output): Pick<Failure, 'record'> {
-  return { record: { topic, partition, offset } }
+function stemsFrom({ key, value }: SentRecord, input: Input): boolean {
+  return key === input.id || (value !== null && input.value?.equals(value) === true)
 }

@@ -2,7 +2,6 @@
 // to intervene in their requests, and to wait for events. Verdicts follow from events alone, and
 // time limits only report a hang.
 import { printable } from '../../../base/printable.ts'
-import { errors } from '../../../protocol/errors.ts'
 import type { ArrivedRequest, Intervention } from '../../broker/handlers/interceptor.ts'
 import type { Connection } from '../../net/connection.ts'
 import { rejectPartitions } from '../../testing/topic-fields.ts'
@@ -38,7 +37,7 @@ export interface TrialOptions {
 /** What happens to a request in place of its normal handling. */
 export type Treatment =
   | 'hold'
-  | { readonly rejectAfterMs: number }
+  | { readonly rejectAfterMs: number; readonly errorCode: number }
   | { readonly acknowledgeAfterMs: number }
 
 export interface Wait {
@@ -147,7 +146,11 @@ export class Trial {
   /** Kills an instance, and lets its session and its open transaction expire. */
   async kill(instance: Instance, moment: string): Promise<void> {
     instance.state = 'cut'
-    this.announce(`Samsa killed instance ${instance.number} ${moment}`)
+    const end =
+      instance.exit === undefined
+        ? `Samsa killed instance ${instance.number}`
+        : `${instance.name} exited`
+    this.announce(`${end} ${moment}`)
     await instance.kill()
     const { clock } = this.broker.started.instruments
     // Transactions expire by the wall clock, which advances without affecting sessions.
@@ -240,6 +243,7 @@ export class Trial {
     )
     if (instance === undefined) return null
     if (instance.state === 'cut' || this.#failure !== undefined) return { refuse: 'hang' }
+    instance.requestCount++
     const known = [...(this.#connections.get(instance) ?? [])].filter((one) => one.isServing())
     this.#connections.set(instance, new Set([...known, connection]))
     const membership = this.sessions.observe(arrived, instance)
@@ -250,7 +254,7 @@ export class Trial {
     const treatment = this.treat?.(step, instance)
     if (treatment === 'hold') return { refuse: 'hang' }
     if (treatment !== undefined && 'rejectAfterMs' in treatment) {
-      return rejection(arrived, treatment.rejectAfterMs)
+      return rejection(arrived, treatment.errorCode, treatment.rejectAfterMs)
     }
     step.accept?.()
     const reply = (given: unknown): unknown => {
@@ -272,11 +276,11 @@ export class Trial {
   }
 }
 
-/** Fails a Produce request with a retriable error, without writing its records. */
-function rejection(arrived: ArrivedRequest, delayMs: number): Intervention {
+/** Fails a Produce request without writing its records. */
+function rejection(arrived: ArrivedRequest, errorCode: number, delayMs: number): Intervention {
   // With acks=0 the records just vanish. Closing the connection, as Kafka does, would leave it to
   // chance which later records are lost too.
-  return { reply: rejectPartitions(arrived, {}, errors.NOT_ENOUGH_REPLICAS)!, delayMs }
+  return { reply: rejectPartitions(arrived, {}, errorCode)!, delayMs }
 }
 
 function connectHint(input: readonly string[]): string {

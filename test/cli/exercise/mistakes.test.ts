@@ -91,3 +91,17 @@ test('fails a program that invoices an order whose quantity is not a number', as
     message: expect.stringContaining('not an integer, but it got an invoice'),
   })
 })
+
+test('fails a program that handles only the first record of a batch, and shows its commit', async () => {
+  const script = `
+    await producer.connect()
+    await consumer.subscribe({ topic: 'orders', fromBeginning: true })
+    await consumer.run({ eachBatch: async ({ batch: { messages: [{ key, value }] } }) => {
+      const { id, quantity, price } = JSON.parse(value)
+      await send('invoices', { key, value: JSON.stringify({ order: id, total: quantity * price }) })
+    } })`
+  const { reason, id, hint, events } = await reportOf('at-least-once', script)
+  expect(reason).toBe('lost')
+  expect(hint).toContain('several records')
+  expect(events).toContainEqual(expect.stringMatching(`committed offset .*no result for ${id}`))
+})

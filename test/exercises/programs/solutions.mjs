@@ -23,7 +23,8 @@ const send = (topic, message, sender = producer) => sender.send({ topic, message
 
 function invoiceOf({ value }) {
   const { id, quantity, price } = JSON.parse(value.toString())
-  if (!Number.isInteger(quantity) || !Number.isInteger(price)) throw new Error('Not an order')
+  const isValid = variant === 'any-number' ? Number.isFinite : Number.isInteger
+  if (typeof id !== 'string' || !isValid(quantity) || !isValid(price)) throw new Error('No order')
   return { key: id, value: JSON.stringify({ order: id, total: quantity * price }) }
 }
 
@@ -57,7 +58,11 @@ async function orderedEvents() {
 function atLeastOnce() {
   return consume('orders', async (payload, consumer) => {
     if (variant === 'commit-first') await commit(consumer, payload)
-    await send('invoices', invoiceOf(payload.message))
+    const invoice = () => send('invoices', invoiceOf(payload.message))
+    await invoice().catch(async (error) => {
+      if (variant === 'sends-again') await invoice()
+      else if (variant !== 'ignores-errors') throw error
+    })
   })
 }
 
@@ -75,6 +80,7 @@ async function retryTopic() {
 async function deadLetters() {
   if (variant === 'retry-topic') await retryTopic()
   return consume('orders', async ({ message }) => {
+    if (variant === 'skips-tombstones' && message.value === null) return
     let invoice
     try {
       invoice = invoiceOf(message)

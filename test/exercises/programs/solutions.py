@@ -13,6 +13,10 @@ from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, Producer, To
 exercise, variant = sys.argv[1:]
 common = {"bootstrap.servers": os.environ["KAFKA_BOOTSTRAP_SERVERS"]}
 stopping = threading.Event()
+send_errors = []
+
+# These variants poll several records at a time.
+BATCH_VARIANTS = ("batches", "first-only", "commit-batch-end", "leaves-batch")
 
 CONSUMER_VARIANTS = {
     "auto-commit": {"enable.auto.commit": True},
@@ -27,33 +31,60 @@ CONSUMER_VARIANTS = {
 def new_consumer(topic, group="invoicing"):
     config = {"group.id": group, "auto.offset.reset": "earliest", "enable.auto.commit": False}
     consumer = Consumer({**common, **config, **CONSUMER_VARIANTS.get(variant, {})})
-    if variant == "manual":
+    if variant in ("manual", "no-group"):
         consumer.assign([TopicPartition(topic, partition) for partition in range(4)])
     else:
         consumer.subscribe([topic])
     return consumer
 
 
+def new_producer():
+    def delivered(error, _):
+        if error:
+            send_errors.append(error)
+
+    return Producer({**common, "acks": 0 if variant == "no-acks" else -1, "on_delivery": delivered})
+
+
 def messages(consumer):
     while not stopping.is_set():
-        message = consumer.poll(0.2)
-        if message is not None and not message.error():
-            yield message
+        polled = consumer.consume(100 if variant in BATCH_VARIANTS else 1, 0.2)
+        batch = [message for message in polled if not message.error()]
+        partitions = set()
+        for message in batch:
+            if variant == "leaves-batch" and stopping.is_set():
+                break
+            if variant != "first-only" or message.partition() not in partitions:
+                yield message
+            partitions.add(message.partition())
+        if batch and variant in BATCH_VARIANTS and variant != "commit-batch-end":
+            consumer.commit(asynchronous=False)
+
+
+def batch_end(consumer, message):
+    return consumer.position([TopicPartition(message.topic(), message.partition())])
 
 
 def finish(producer, consumer, message):
     if variant != "no-flush":
         producer.flush()
+    if send_errors and variant == "skips-failed":
+        send_errors.clear()
+        return
+    if send_errors and variant != "ignores-errors":
+        sys.exit(str(send_errors[0]))
     if variant == "stored-offsets":
         consumer.store_offsets(message)
-    elif variant not in ("auto-commit", "no-commit"):
+    elif variant == "commit-batch-end":
+        consumer.commit(offsets=batch_end(consumer, message), asynchronous=False)
+    elif variant not in ("auto-commit", "no-commit", "no-group", *BATCH_VARIANTS):
         consumer.commit(message, asynchronous=False)
 
 
 def invoice(producer, message):
     order = json.loads(message.value())
-    if not isinstance(order["quantity"], int) or not isinstance(order["price"], int):
-        raise TypeError("Not an order")
+    if [type(order[name]) for name in ("id", "quantity", "price")] != [str, int, int]:
+        raise ValueError("Not an order")
     value = {"order": order["id"], "total": order["quantity"] * order["price"]}
     producer.produce("invoices", key=order["id"], value=json.dumps(value))
 
@@ -67,7 +98,7 @@ def ordered_events():
 
 
 def at_least_once():
-    producer, consumer = Producer(common), new_consumer("orders")
+    producer, consumer = new_producer(), new_consumer("orders")
     for message in messages(consumer):
         invoice(producer, message)
         finish(producer, consumer, message)
@@ -75,11 +106,13 @@ def at_least_once():
 
 
 def dead_letters():
-    producer, consumer = Producer(common), new_consumer("orders")
+    producer, consumer = new_producer(), new_consumer("orders")
     for message in messages(consumer):
         try:
             invoice(producer, message)
         except (ValueError, KeyError, TypeError) as error:
+            if variant == "objects-only" and isinstance(error, TypeError):
+                raise
             if variant == "retry":
                 consumer.seek(TopicPartition("orders", message.partition(), message.offset()))
                 continue
@@ -114,13 +147,14 @@ def balances():
     states = last_balances()
     if variant == "forgets-ids":
         states = {account: {**state, "seen": []} for account, state in states.items()}
-    producer, consumer = Producer(common), new_consumer("payments", "accounting")
+    producer, consumer = new_producer(), new_consumer("payments", "accounting")
     for message in messages(consumer):
         payment = json.loads(message.value())
         account = payment["account"]
         state = states.setdefault(account, {"account": account, "balance": 0, "seen": []})
-        if payment["id"] not in state["seen"]:
-            state["seen"].append(payment["id"])
+        identity = payment["amount" if variant == "by-amount" else "id"]
+        if identity not in state["seen"]:
+            state["seen"].append(identity)
             state["balance"] += payment["amount"]
             producer.produce("balances", key=account, value=json.dumps(state))
         finish(producer, consumer, message)
@@ -138,7 +172,8 @@ def exactly_once():
             consumer.commit(message, asynchronous=False)
         else:
             offset = TopicPartition("orders", message.partition(), message.offset() + 1)
-            producer.send_offsets_to_transaction([offset], consumer.consumer_group_metadata())
+            offsets = batch_end(consumer, message) if variant == "commit-batch-end" else [offset]
+            producer.send_offsets_to_transaction(offsets, consumer.consumer_group_metadata())
         producer.commit_transaction()
 
 

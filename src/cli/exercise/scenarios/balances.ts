@@ -2,8 +2,8 @@
 // quickly that a wrong balance shows which payment was counted twice or left out.
 import { type Failure, placeName } from '../failure.ts'
 import { contentOf, fieldsOf, type Output } from '../ledger.ts'
-import { aboutInput, aboutOutput, described, type Input } from '../pipeline.ts'
-import { type NewInput, Pipeline } from '../pipeline.ts'
+import { aboutInput, aboutOutput, described, type Input, type NewInput } from '../input.ts'
+import { Pipeline } from '../pipeline.ts'
 import type { Trial } from '../trial.ts'
 
 /** The account at each index has the partition with that number to itself. */
@@ -11,17 +11,30 @@ const ACCOUNTS = ['anna', 'ben']
 
 export const PAYMENT_TOPICS = { payments: ACCOUNTS.length, balances: ACCOUNTS.length } as const
 
+const LOOKALIKE_HINT =
+  'An earlier payment had the same account and amount, but this is no copy of it. What ' +
+  'identifies a payment?'
+
 export async function balances(trial: Trial): Promise<void> {
   const latest = new Map<string, unknown>()
+  const lookalikes = new Set<string>()
+  const total = (account: string): number => sum(pipeline.inputs.filter((it) => it.key === account))
   const pipeline: Pipeline = new Pipeline(trial, {
     topic: 'payments',
     partitions: ACCOUNTS.length,
     group: 'accounting',
     resultName: () => 'balance',
+    finishesAll: (record) =>
+      record.topic === 'balances' &&
+      record.key === pipeline.inputs.at(-1)!.key &&
+      fieldsOf(record)['balance'] === total(record.key),
     judge: (output, inputs) => {
       if (output.topic !== 'balances') return []
       latest.set(output.key ?? '', fieldsOf(output)['balance'])
-      return judgeBalance(output, inputs, (input) => pipeline.loss(input))
+      return judgeBalance(output, inputs, (input) => ({
+        ...pipeline.loss(input),
+        ...(lookalikes.has(input.id) && { hint: LOOKALIKE_HINT }),
+      }))
     },
   })
   const payments = new Payments()
@@ -36,11 +49,15 @@ export async function balances(trial: Trial): Promise<void> {
   let instance = await pipeline.settle(await pipeline.startReading(), payments.wave)
   await resend([first[0]!, second[1]!])
   instance = await pipeline.settle(instance, payments.wave)
-  await pipeline.killWhileWriting(instance, payments.next(0))
+  await pipeline.killWhileWriting(instance, [payments.next(0), payments.next(0), payments.next(0)])
   instance = await pipeline.settle(await trial.start(), payments.wave)
   await resend([second[0]!, first[1]!])
+  instance = await pipeline.settle(instance, payments.wave)
+  // This comes last, because two equal amounts would make the other mistakes ambiguous.
+  const lookalike = payments.lookalike(1)
+  lookalikes.add(lookalike.id)
+  await pipeline.feed([lookalike])
   await pipeline.settle(instance, payments.wave)
-  const total = (account: string): number => sum(pipeline.inputs.filter((it) => it.key === account))
   const stale = (): string | undefined => ACCOUNTS.find((one) => latest.get(one) !== total(one))
   await trial.until(() => stale() === undefined, {
     what: 'the last balance of each account to include all of its payments',
@@ -62,6 +79,12 @@ class Payments {
     const amount = (10 + 15 * partition) * 3 ** this.#counts[partition]!++
     const value = Buffer.from(JSON.stringify({ id, account, amount }))
     return { id, partition, key: account, value }
+  }
+
+  /** Returns a new payment with the same amount as the previous one of its account. */
+  lookalike(partition: number): NewInput {
+    this.#counts[partition]!--
+    return this.next(partition)
   }
 
   /** Returns one payment for each account. */
@@ -124,6 +147,8 @@ function explain(
     }
   }
   const earlier = payments.slice(0, -1)
+  const skipped = earlier.filter(({ results }) => results.length === 0)
+  if (skipped.length > 0 && sum(skipped) === -excess) return loss(skipped[0]!)
   const forgotten = earlier.findIndex((_, i) => sum(earlier.slice(0, i + 1)) === -excess)
   const missing = forgotten < 0 ? earlier.find((one) => amountOf(one) === -excess) : earlier[0]
   if (missing === undefined) return undefined

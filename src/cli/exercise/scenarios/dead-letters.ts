@@ -1,21 +1,34 @@
 // Exercise 3. Some orders are invalid, and the program is killed while a dead letter is on its way.
 import { type Failure, placeName } from '../failure.ts'
-import { contentOf, type Output } from '../ledger.ts'
-import {
-  aboutInput,
-  aboutOutput,
-  described,
-  type Input,
-  type NewInput,
-  Pipeline,
-} from '../pipeline.ts'
+import { contentOf, fieldsOf, type Output } from '../ledger.ts'
+import { aboutInput, aboutOutput, described, type Input, type NewInput } from '../input.ts'
+import { Pipeline } from '../pipeline.ts'
 import type { Trial } from '../trial.ts'
-import { INVOICING, judgeInvoice, Orders } from './orders.ts'
+import { INVOICING, judgeInvoice, ORDER_PARTITIONS, Orders } from './orders.ts'
 
 export const DEAD_LETTER_TOPIC = 'orders-dlt'
 
 /** Says what is wrong with each invalid order, by its ID. */
 type Defects = ReadonlyMap<string, string>
+
+type InvalidValue = readonly [defect: string, create: (id: string) => Buffer | null]
+
+const NUMERIC_ID = 7
+const TRUNCATED: InvalidValue = ['is not valid JSON', (id) => Buffer.from(`{"id":"${id}","quanti`)]
+
+const INVALID_VALUES: readonly InvalidValue[] = [
+  TRUNCATED,
+  ['has no price', (id) => json({ id, quantity: 2 })],
+  ['is not UTF-8 text', () => Buffer.from([0, 0xff, 0xfe, 0x80, 0x2a])],
+  // Python and JavaScript multiply the next three without an exception.
+  ['has a quantity that is not an integer', (id) => json({ id, quantity: 'two', price: 3 })],
+  ['has a price that is a string', (id) => json({ id, quantity: 2, price: '3' })],
+  ['has a price with a fraction', (id) => json({ id, quantity: 2, price: 3.5 })],
+  ['has an id that is not a string', () => json({ id: NUMERIC_ID, quantity: 2, price: 3 })],
+  ['is the JSON value null', () => json(null)],
+  ['is a JSON array', () => json([])],
+  ['is null (a tombstone)', () => null],
+]
 
 export async function deadLetters(trial: Trial): Promise<void> {
   const defects = new Map<string, string>()
@@ -30,31 +43,28 @@ export async function deadLetters(trial: Trial): Promise<void> {
         : undefined,
   })
   const orders = new Orders()
-  const invalid = (partition: number, defect: string, value: (id: string) => Buffer): NewInput => {
+  const invalid = (partition: number, [defect, value]: InvalidValue): NewInput => {
     const order = orders.next(partition)
     defects.set(order.id, defect)
     return { ...order, value: value(order.id) }
   }
-  const truncated = (id: string): Buffer => Buffer.from(`{"id":"${id}","quanti`)
-  await pipeline.feed(orders.wave())
+  await pipeline.feed(orders.backlog())
   let instance = await pipeline.settle(await pipeline.startReading(), orders.wave)
   // One at a time, so that a failure names the record that caused it.
-  for (const record of [
-    invalid(0, 'is not valid JSON', truncated),
-    invalid(1, 'has no price', (id) => Buffer.from(JSON.stringify({ id, quantity: 2 }))),
-    invalid(2, 'is not UTF-8 text', () => Buffer.from([0, 0xff, 0xfe, 0x80, 0x2a])),
-    // Python and JavaScript multiply this quantity without an exception.
-    invalid(3, 'has a quantity that is not an integer', (id) =>
-      Buffer.from(JSON.stringify({ id, quantity: 'two', price: 3 })),
-    ),
-  ]) {
+  for (const [i, value] of INVALID_VALUES.entries()) {
+    const record = invalid(i % ORDER_PARTITIONS, value)
     trial.announce(`Samsa sent ${record.id}, whose value ${defects.get(record.id)}`)
-    await pipeline.feed([record])
+    // An error must not make the program drop the rest of its batch.
+    await pipeline.feed([record, orders.next(record.partition)])
     instance = await pipeline.settle(instance, () => [orders.next(record.partition)])
   }
-  await pipeline.killWhileWriting(instance, invalid(3, 'is not valid JSON', truncated))
+  await pipeline.killWhileWriting(instance, [...orders.batch(3), invalid(3, TRUNCATED)])
   await pipeline.settle(await trial.start(), orders.wave)
   await pipeline.untilCommitted()
+}
+
+function json(value: unknown): Buffer {
+  return Buffer.from(JSON.stringify(value))
 }
 
 function judge(
@@ -78,7 +88,16 @@ function judge(
     }
   }
   if (output.topic !== 'invoices') return []
+  if (input === undefined && String(fieldsOf(output)['order']) === String(NUMERIC_ID)) {
+    // The program has taken the invoice's key from the invalid id.
+    const source = inputs.find(({ value }) => value?.includes(`"id":${NUMERIC_ID},`))
+    if (source !== undefined) return invoicedAnyway(source, defects.get(source.id)!, output)
+  }
   if (input === undefined || defect === undefined) return judgeInvoice(output, inputs)
+  return invoicedAnyway(input, defect, output)
+}
+
+function invoicedAnyway(input: Input, defect: string, output: Output): Failure {
   return {
     ...aboutInput(input),
     reason: 'wrong-output',
@@ -90,7 +109,9 @@ function judge(
 function problemOf(output: Output, input?: Input, defect?: string): string | undefined {
   if (input === undefined) return 'Expected the key of the invalid record.'
   if (defect === undefined) return `${input.id} is a valid order, so it needs an invoice instead.`
-  if (output.value?.equals(input.value!) !== true) {
+  if (input.value === null) {
+    if (output.value !== null) return `Expected a null value, as in ${described(input)}.`
+  } else if (output.value?.equals(input.value) !== true) {
     return `Expected exactly the bytes of ${described(input)}, whose value ${defect}.`
   }
   return output.headers.get('error') ? undefined : 'Expected a header named error with some text.'

@@ -11,7 +11,7 @@ const ATOMIC_HINT =
 
 export async function exactlyOnce(trial: Trial): Promise<void> {
   const orders = new Orders()
-  const early = orders.wave()
+  const early = orders.backlog()
   const aborted = orders.next(0)
   const pipeline = new Pipeline(trial, {
     ...INVOICING,
@@ -31,24 +31,26 @@ export async function exactlyOnce(trial: Trial): Promise<void> {
     },
   })
   const failIfRepeated: Pipeline['onResult'] = (input) => {
-    if (input.results.length > 1) trial.fail(duplicate(input, '', ATOMIC_HINT))
+    if (input.results.length > 1)
+      trial.fail(duplicate(input, '', pipeline.groupHint() ?? ATOMIC_HINT))
   }
   pipeline.onResult = failIfRepeated
   await pipeline.feed(early)
   const abortedAt = await pipeline.feedAborted(aborted)
   let instance = await pipeline.settle(await pipeline.startReading(), orders.wave)
-  await pipeline.killWhileWriting(instance, orders.next(1))
+  await pipeline.killWhileWriting(instance, orders.batch(1))
   instance = await pipeline.settle(await trial.start(), orders.wave)
 
-  const last = orders.next(2)
+  let invoiced: string | undefined
   pipeline.onResult = (input, output) => {
     failIfRepeated(input, output)
-    if (input.id === last.id) output.instance.state = 'cut'
+    invoiced ??= input.id
+    output.instance.state = 'cut'
   }
-  await pipeline.feed([last])
-  await pipeline.untilProcessed()
+  await pipeline.feed(orders.batch(2))
+  await pipeline.untilProcessed(() => invoiced !== undefined)
   pipeline.onResult = failIfRepeated
-  await trial.kill(instance, `right after the invoice for ${last.id} became visible`)
+  await trial.kill(instance, `right after the invoice for ${invoiced} became visible`)
   await pipeline.settle(await trial.start(), orders.wave)
   await pipeline.untilCommitted()
 }

@@ -1,8 +1,10 @@
 // Exercise 1. The broker rejects one event while the customer's next events arrive, and rejects the
 // last event when the input has ended. Both errors are retriable, and each happens once.
+import { errors } from '../../../../protocol/errors.ts'
 import { CheckFailure, type Failure, partitionName, placeName } from '../failure.ts'
 import { contentOf, fieldsOf, type Output, type SentRecord } from '../ledger.ts'
-import { aboutOutput } from '../pipeline.ts'
+import { aboutOutput } from '../input.ts'
+import { NO_ACKS_HINT } from '../loss.ts'
 import type { Trial } from '../trial.ts'
 
 export const EVENT_TOPICS = { events: 4 } as const
@@ -20,7 +22,7 @@ interface Event {
 export async function orderedEvents(trial: Trial): Promise<void> {
   const events: Event[] = []
   const published = new Map<string, Output>()
-  const rejected = new Set<string>()
+  const rejected = new Map<string, SentRecord>()
   const create = (customer: string, type: string): Event => {
     events.push({ id: `event-${events.length + 1}`, customer, type })
     return events.at(-1)!
@@ -33,10 +35,11 @@ export async function orderedEvents(trial: Trial): Promise<void> {
     })
   const rejectOnce = ({ id }: Event): void => {
     trial.treat = ({ sent }) => {
-      if (rejected.has(id) || !sent.some((record) => fieldsOf(record)['id'] === id)) return
-      rejected.add(id)
+      const record = sent.find((one) => fieldsOf(one)['id'] === id)
+      if (rejected.has(id) || record === undefined) return
+      rejected.set(id, record)
       trial.announce(`Samsa rejected ${id} with the retriable error NOT_ENOUGH_REPLICAS`)
-      return { rejectAfterMs: REJECT_AFTER_MS }
+      return { rejectAfterMs: REJECT_AFTER_MS, errorCode: errors.NOT_ENOUGH_REPLICAS }
     }
   }
   trial.listener.published = (output) => {
@@ -68,7 +71,7 @@ export async function orderedEvents(trial: Trial): Promise<void> {
   trial.announce(`Samsa closed the input of instance 1 after ${last.id}`)
   await trial.exitOf(instance, 'When the input ends, close the producer so that the process exits.')
   const lost = events.find(({ id }) => !published.has(id))
-  if (lost !== undefined) throw new CheckFailure(loss(lost, lost === last, rejected.has(lost.id)))
+  if (lost !== undefined) throw new CheckFailure(loss(lost, lost === last, rejected.get(lost.id)))
 }
 
 const HANG_HINT =
@@ -133,14 +136,19 @@ function isEvent(record: SentRecord, event: Event): boolean {
   return id === event.id && customer === event.customer && type === event.type
 }
 
-function loss({ id, customer, type }: Event, isLast: boolean, wasRejected: boolean): Failure {
-  const cause = wasRejected
+function loss({ id, customer, type }: Event, isLast: boolean, rejected?: SentRecord): Failure {
+  const start = `${id} (${customer} ${type}) was lost.`
+  if (rejected?.acks === 0) {
+    const message = `${start} The broker rejected it once, and with acks=0 the producer got no error.`
+    return { reason: 'lost', id, message, hint: NO_ACKS_HINT }
+  }
+  const cause = rejected
     ? 'The broker rejected it once, and the program exited without sending it again.'
     : 'The program exited without sending it.'
   return {
     reason: 'lost',
     id,
-    message: `${id} (${customer} ${type}) was lost. ${cause}`,
+    message: `${start} ${cause}`,
     hint: isLast
       ? 'Sending only puts a record into a queue. How do you know that the broker has written it?'
       : 'Does your producer hear of errors (acks), and does it retry after them?',

@@ -1,8 +1,8 @@
 // The orders and invoices that four of the exercises share.
 import { type Failure, placeName } from '../failure.ts'
 import { contentOf, fieldsOf, type Output } from '../ledger.ts'
-import { aboutInput, aboutOutput, described, type Input } from '../pipeline.ts'
-import type { NewInput, PipelineRules } from '../pipeline.ts'
+import { aboutInput, aboutOutput, described, type Input, type NewInput } from '../input.ts'
+import type { PipelineRules } from '../pipeline.ts'
 
 export const ORDER_PARTITIONS = 4
 export const ORDER_TOPICS = { orders: ORDER_PARTITIONS, invoices: 1 } as const
@@ -24,6 +24,16 @@ export class Orders {
     const id = `order-${number}`
     const order = { id, quantity: 2 + (number % 4), price: 150 + 35 * number }
     return { id, partition, key: id, value: Buffer.from(JSON.stringify(order)) }
+  }
+
+  /** Returns several orders for one partition, which one poll can return together. */
+  batch(partition: number): NewInput[] {
+    return [this.next(partition), this.next(partition), this.next(partition)]
+  }
+
+  /** Returns the orders that precede the first start: some in each partition, several in one. */
+  backlog(): NewInput[] {
+    return [...this.wave(), this.next(0), this.next(0)]
   }
 
   /** Returns one order for each partition. */

@@ -1,4 +1,4 @@
-// Exercise 4. One instance joins, one stops cleanly in the middle of an order, and one is killed.
+// Exercise 4. One instance joins, one stops cleanly in the middle of a batch, and one is killed.
 // Rebalances begin only while no order is in flight, because even a correct program may otherwise
 // have a commit rejected and repeat an order.
 import { listenerOf } from '../check-broker.ts'
@@ -15,7 +15,7 @@ const LAST_WRITE_MS = 1000
 export async function twoInstances(trial: Trial): Promise<void> {
   const pipeline = new Pipeline(trial, { ...INVOICING, needsMembership: true })
   const orders = new Orders()
-  await pipeline.feed(orders.wave())
+  await pipeline.feed(orders.backlog())
   const first = await pipeline.startReading()
   await pipeline.feed(orders.wave())
   await pipeline.untilProcessed()
@@ -23,12 +23,15 @@ export async function twoInstances(trial: Trial): Promise<void> {
   await untilShared(trial, first, second)
 
   await stopDuringOrder(trial, pipeline, first, orders)
+  // The second instance finishes what the first has left of its batch.
+  await pipeline.feed(orders.wave())
+  await pipeline.untilProcessed()
   const third = await trial.start()
   await untilShared(trial, second, third)
   await pipeline.feed(orders.wave())
   await pipeline.untilProcessed()
 
-  await pipeline.killWhileWriting(second, orders.next(partitionsOf(trial, second)[0]!))
+  await pipeline.killWhileWriting(second, orders.batch(partitionsOf(trial, second)[0]!))
   await pipeline.feed(orders.wave())
   await pipeline.untilProcessed()
   await pipeline.untilCommitted()
@@ -40,15 +43,16 @@ async function stopDuringOrder(
   instance: Instance,
   orders: Orders,
 ): Promise<void> {
-  const order = orders.next(partitionsOf(trial, instance)[0]!)
+  const batch = orders.batch(partitionsOf(trial, instance)[0]!)
   const isStopping = (): boolean => instance.state === 'stopping'
   trial.treat = ({ sent }, sender) => {
-    if (sender !== instance || isStopping() || !sent.some(({ key }) => key === order.key)) return
+    const order = batch.find(({ key }) => sent.some((record) => record.key === key))
+    if (sender !== instance || isStopping() || order === undefined) return
     trial.announce(`Samsa closed the input of instance 1 while it was invoicing ${order.id}`)
     instance.closeInput()
     return { acknowledgeAfterMs: LAST_WRITE_MS }
   }
-  const [input] = await pipeline.feed([order])
+  const inputs = await pipeline.feed(batch)
   await pipeline.untilProcessed(isStopping)
   trial.treat = undefined
   // Another instance has invoiced the order if the group has rebalanced once more.
@@ -70,7 +74,8 @@ async function stopDuringOrder(
   const cause = `${instance.name} stopped cleanly, but did not commit the order.`
   const hint = 'The next owner of a partition starts at its committed offset. What is it at exit?'
   pipeline.onResult = (one) => {
-    if (one !== input || one.results.length < 2 || one.results[0]!.instance !== instance) return
+    if (!inputs.includes(one) || one.results.length < 2 || one.results[0]!.instance !== instance)
+      return
     if (one.results[1]!.instance !== instance) trial.fail(duplicate(one, cause, hint))
   }
 }
