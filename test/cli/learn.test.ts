@@ -126,3 +126,10 @@ test.for([
   await expect(learn(context, ['--site', '/site', file])).rejects.toThrow(why)
   expect(context.fs.stat('/site')).toBeUndefined()
 })
+
+test('--lesson prints a link to that lesson on the port in use', async () => {
+  const context = withBuiltLab({ stopSignal: async () => 'SIGINT' })
+  await learn(context, ['--lesson', '1', '--port', '0'])
+  expect(context.printed.out).toMatch(/localhost:\d+\/\?lesson=1\n/)
+  await expect(learn(context, ['--lesson', '2'])).rejects.toThrow(/'2' for --lesson.*01-log/)
+})

@@ -64,7 +64,8 @@ export function writeStarter(
     context.program,
   )
   const rules = read('rules.md').replace('COMMANDS', () => commands)
-  const files = new Map([['TASK.md', `${read(exercise.name, 'TASK.md')}\n${rules}`]])
+  const task = withProgramName(read(exercise.name, 'TASK.md'), context.program)
+  const files = new Map([['TASK.md', `${task}\n${rules}`]])
   if (language !== undefined) {
     files.set(language.program, read(exercise.name, language.program))
     files.set(language.manifest, read('manifests', language.manifest))

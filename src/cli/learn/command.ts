@@ -8,7 +8,7 @@ import { makeDirectory } from '../../../storage/fs/durable-directory.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { readFile, writeFile } from '../../../storage/fs/whole-file.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
-import { type LibraryFile, readLibrary } from '../../addons/lab/library.ts'
+import { indexOfLesson, type LibraryFile, readLibrary } from '../../addons/lab/library.ts'
 import { httpServer } from '../../net/http-server.ts'
 import { type CommandDeclaration, parseArguments } from '../arguments.ts'
 import { builtFiles } from '../shared/built-files.ts'
@@ -33,6 +33,7 @@ export const learnDeclaration = {
       value: 'N',
       doc: 'Serve the lab on port N (default: 8092, or the next free port)',
     },
+    lesson: { type: 'string', value: 'N', doc: 'Open the lesson with this number or name' },
     'no-open': { type: 'boolean', doc: 'Print the URL without opening a browser' },
     site: {
       type: 'string',
@@ -57,6 +58,7 @@ export async function learn(context: CommandContext, words: readonly string[]): 
   const port = options.port === undefined ? undefined : portNumber('--port', options.port)
   const built = JSON.parse(readText(context, builtFile('lessons.json'))) as LibraryFile
   const library = withOwnFiles(context, built, operands)
+  const query = options.lesson === undefined ? '' : lessonQuery(library, options.lesson)
   if (options.site !== undefined) return writeSite(context, options.site, library)
   const bookmarks = bookmarksFile(context)
   // Rewrite the commands in the lessons to match how this program was invoked.
@@ -74,13 +76,23 @@ export async function learn(context: CommandContext, words: readonly string[]): 
     if (type === undefined || content === undefined) response.writeHead(404).end()
     else response.writeHead(200, { 'content-type': type, 'cache-control': 'no-cache' }).end(content)
   })
-  const address = `http://localhost:${await listenOnFreePort(server, '127.0.0.1', port)}`
+  const address = `http://localhost:${await listenOnFreePort(server, '127.0.0.1', port)}${query}`
   context.out(`lab  ${address}\n`)
   if (!options['no-open'] && context.isInteractive === true) openBrowser(address)
   await context.stopSignal()
   server.close()
   server.closeAllConnections()
   return 0
+}
+
+/** Returns the end of a lesson's URL. Throws StartFailure if there is no such lesson. */
+function lessonQuery(file: LibraryFile, lesson: string): string {
+  const library = readLibrary(file)
+  if (indexOfLesson(library, lesson) >= 0) return `/?lesson=${encodeURIComponent(lesson)}`
+  const names = library.lessons.map(({ name }) => name).join(', ')
+  throw usageFailure(
+    `Invalid value '${lesson}' for --lesson: expected the number or name of one of ${names}.`,
+  )
 }
 
 function writeSite(context: CommandContext, folder: string, library: LibraryFile): number {

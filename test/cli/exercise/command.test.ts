@@ -49,7 +49,11 @@ describe('samsa exercise start', () => {
         const folder = path.join(root, name, language)
         expect((await samsa(['start', name, '-l', language, '--dir', folder])).exitCode).toBe(0)
         const task = readFileSync(path.join(folder, 'TASK.md'), 'utf8')
-        const parts = [title, `?lesson=${lesson})`, `bin/samsa exercise check ${name} -- `]
+        const parts = [
+          title,
+          `bin/samsa learn --lesson ${lesson}`,
+          `bin/samsa exercise check ${name} -- `,
+        ]
         for (const part of [...parts, ...Object.keys(topics)]) expect(task).toContain(part)
         expect(readFileSync(path.join(folder, program), 'utf8')).toContain('BOOTSTRAP_SERVERS')
       }
