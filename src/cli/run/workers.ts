@@ -17,8 +17,11 @@ const WORKERS: readonly RegExp[] = [
   /^(?:.*\/)?[^/]+\.test -test\./,
   // Maven's Surefire and Failsafe.
   /\/surefirebooter[^/]*\.jar /,
-  /\/jest-worker\/build\/workers\/processChild\.js$/,
-  /\/vitest\/dist\/workers\/forks\.js$/,
+  // Jest has the folder workers/ up to version 29.
+  /\/jest-worker\/build\/(?:workers\/)?processChild\.js$/,
+  /\/vitest\/dist\/workers\/(?:forks|vmForks)\.js$/,
+  // Up to version 3, Vitest's workers replace their command line with this title.
+  /^node \(vitest \d+\)/,
 ]
 
 /** Matches Django's test command with several processes, but not a shell that runs it. */

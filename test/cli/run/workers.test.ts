@@ -171,6 +171,10 @@ test('recognizes workers by their command lines', () => {
   expect(isWorker(java)).toBe(true)
   expect(isWorker(`${node}/jest-worker/build/workers/processChild.js`)).toBe(true)
   expect(isWorker(`${node}/vitest/dist/workers/forks.js`)).toBe(true)
+  expect(isWorker(`${node}/jest-worker/build/processChild.js`)).toBe(true)
+  expect(isWorker(`${node}/vitest/dist/workers/vmForks.js`)).toBe(true)
+  expect(isWorker('node (vitest 2)')).toBe(true)
+  expect(isWorker('node (vitest)')).toBe(false)
   for (const other of ['go test ./...', 'mvn test', 'pytest -n 2', 'node server.js', 'npx jest']) {
     expect(isWorker(other)).toBe(false)
   }
