@@ -23,6 +23,7 @@ import { RUN_COMMAND_CONFIG, RUN_SERVERS } from './enclosing-run.ts'
 import { frameworkVariables } from './framework-variables.ts'
 import { loginVariables } from './login-variables.ts'
 import { type ProjectVariable, projectVariables } from './project-variables.ts'
+import { proxyVariables } from './proxy-variables.ts'
 import { mergeObservations, RoundFolder } from './round-folder.ts'
 
 /** The parts of `samsa run` that are the same in every round. */
@@ -87,6 +88,7 @@ export async function runAttempt(
       const project = projectVariables(settings.variables, target.clusters.first)
       const environment = {
         ...context.environment,
+        ...proxyVariables(context.environment),
         ...variables,
         ...locks,
         ...project,

@@ -150,3 +150,19 @@ test('exports the variables that Spring Boot and Quarkus read', async () => {
   }
   expect(environmentEntries(own)).toEqual([])
 })
+
+const PROXY = 'http://proxy.invalid:3128'
+const LOOPBACK = 'localhost,127.0.0.1'
+
+test.each([
+  [{}, undefined, undefined],
+  [{ http_proxy: PROXY }, LOOPBACK, LOOPBACK],
+  [{ HTTPS_PROXY: PROXY, NO_PROXY: '.corp' }, `.corp,${LOOPBACK}`, `.corp,${LOOPBACK}`],
+  [{ All_Proxy: PROXY, NO_PROXY: 'a', no_proxy: 'localhost' }, `a,${LOOPBACK}`, LOOPBACK],
+  [{ http_proxy: PROXY, no_proxy: '*' }, '*', '*'],
+])('exempts loopback from the proxy in %j', async (environment, upper, lower) => {
+  let seen
+  const run = async (_, given) => ((seen = given), 0)
+  await runCommand(fakeContext({ environment, run }), ['run', '--', 'pytest'])
+  expect([seen.NO_PROXY, seen.no_proxy]).toEqual([upper, lower])
+})
