@@ -7,8 +7,9 @@ import tty from 'node:tty'
 import { isError } from '../../../base/built-in-types.ts'
 import type { Environment } from '../../config/environment.ts'
 import { StartFailure } from '../../config/start-failure.ts'
-import { forwardSignals, signalChild } from '../platform/signals.ts'
+import { forwardSignals } from '../platform/signals.ts'
 import { commandSpawner } from '../platform/spawn.ts'
+import { endProcessTree, interruptProcessTree, signalProcessTree } from './process-tree.ts'
 
 /** The exit codes that shells use. */
 const EXIT_NOT_FOUND = 127
@@ -37,13 +38,22 @@ export async function runProgram(
   } catch (error) {
     throw isError(error) ? failure(error) : error
   }
+  const reportWait = (): void => {
+    process.stderr.write(
+      `samsa: Waiting for ${words[0]} to exit. Repeat the signal to send it to all of its processes.\n`,
+    )
+  }
+  let interrupting: Promise<void> | undefined
   const stopForwarding = forwardSignals(platform, process, {
     isOnTerminal: tty.isatty(0),
-    signal: (name) => signalChild(child, name),
+    signal: (name) => {
+      if (interrupting === undefined) interrupting = interruptProcessTree(child, name, reportWait)
+      else void signalProcessTree(child, name)
+    },
   })
   let ending: Promise<void> | undefined
   const end = (): void => {
-    ending = import('./process-tree.ts').then(({ endProcessTree }) => endProcessTree(child))
+    ending = endProcessTree(child)
   }
   stop?.addEventListener('abort', end)
   try {
@@ -56,6 +66,7 @@ export async function runProgram(
   } finally {
     stop?.removeEventListener('abort', end)
     await ending
+    await interrupting
     stopForwarding()
   }
 }

@@ -20,24 +20,72 @@ export async function endProcessTree(
   firstSignal: NodeJS.Signals = 'SIGTERM',
 ): Promise<void> {
   const { pid } = child
-  if (pid === undefined || child.exitCode !== null || child.signalCode !== null) return
-  if (hasSignals(process.platform)) await signalTree(child, pid, firstSignal)
+  if (pid === undefined || !isRunning(child)) return
+  if (hasSignals(process.platform)) await endWithSignals(child, firstSignal)
   else await new Promise((done) => execFile('taskkill', ['/T', '/F', '/PID', String(pid)], done))
   signalChild(child, 'SIGKILL')
 }
 
-async function signalTree(child: ChildProcess, pid: number, first: NodeJS.Signals): Promise<void> {
-  let left = treeOf(await allPrograms(), (program) => program.pid === pid)
-  if (left.length === 0) signalChild(child, first)
+/**
+ * Signals only the child, which may pass the signal on or clean up in its own order. When it has
+ * exited, ends the descendants that it has left behind. Calls `onSlow` once if it keeps running.
+ */
+export async function interruptProcessTree(
+  child: ChildProcess,
+  signal: NodeJS.Signals,
+  onSlow: () => void,
+): Promise<void> {
+  // List the descendants first, because nothing links them to the child after its exit.
+  let tree = await treeOfChild(child)
+  signalChild(child, signal)
+  for (let waitedMs = 0; isRunning(child); waitedMs += POLL_MS) {
+    if (waitedMs === GRACE_MS) onSlow()
+    await pause(POLL_MS)
+    tree = await survivorsOf(tree)
+  }
+  await endPrograms(tree, 'SIGTERM')
+}
+
+/** Signals the child and all of its descendants, and does not wait for them. */
+export async function signalProcessTree(
+  child: ChildProcess,
+  signal: NodeJS.Signals,
+): Promise<void> {
+  const tree = await treeOfChild(child)
+  signalChild(child, signal)
+  for (const { pid } of tree) if (pid !== child.pid) signalTo(pid, signal)
+}
+
+function isRunning({ exitCode, signalCode }: ChildProcess): boolean {
+  return exitCode === null && signalCode === null
+}
+
+async function treeOfChild(child: ChildProcess): Promise<Program[]> {
+  return treeOf(await allPrograms(), ({ pid }) => pid === child.pid && isRunning(child))
+}
+
+async function endWithSignals(child: ChildProcess, first: NodeJS.Signals): Promise<void> {
+  const tree = await treeOfChild(child)
+  if (tree.length === 0) signalChild(child, first)
+  await endPrograms(tree, first)
+}
+
+async function endPrograms(programs: readonly Program[], first: NodeJS.Signals): Promise<void> {
+  let left = programs
   for (const program of left) signalTo(program.pid, first)
   if (first === 'SIGKILL') return
   for (let waitedMs = 0; left.length > 0 && waitedMs < GRACE_MS; waitedMs += POLL_MS) {
     await pause(POLL_MS)
-    // Compare start times, because another process may have reused a pid.
-    const known = new Map(left.map((program) => [program.pid, program.begun]))
-    left = treeOf(await allPrograms(), (program) => known.get(program.pid) === program.begun)
+    left = await survivorsOf(left)
   }
   for (const program of left) signalTo(program.pid, 'SIGKILL')
+}
+
+/** Returns the processes that are still running, and their descendants. */
+async function survivorsOf(programs: readonly Program[]): Promise<Program[]> {
+  // Compare start times, because another process may have reused a pid.
+  const known = new Map(programs.map((program) => [program.pid, program.begun]))
+  return treeOf(await allPrograms(), (program) => known.get(program.pid) === program.begun)
 }
 
 /** Returns the processes that `isRoot` selects, and their descendants. */

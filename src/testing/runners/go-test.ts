@@ -66,12 +66,16 @@ if (isProbed) {
   words = words.slice(0, end).concat(added, words.slice(end))
   hideFromChildren()
 }
+// A terminal signals the binary too, as does samsa run. A second signal would abort its cleanup.
+// Only the wrapper gets the SIGQUIT of go test, or a script's SIGTERM for the child of go run.
+const forwarded = isProbed ? ['SIGQUIT'] : ['SIGQUIT', 'SIGTERM']
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT']) {
+  process.on(signal, () => forwarded.includes(signal) && child.kill(signal))
+}
 const child = require('node:child_process').spawn(binary, words, {
   stdio: isProbed ? ['inherit', 'pipe', 'pipe'] : 'inherit',
   env: { ...process.env, GOFLAGS: isProbed ? GOFLAGS : process.env.GOFLAGS },
 })
-const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT']
-for (const signal of SIGNALS) process.on(signal, () => child.kill(signal))
 child.on('error', (error) => {
   console.error(error.message)
   process.exit(1)

@@ -3,21 +3,47 @@ import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import { expect, test } from 'vitest'
 import { runProgram } from '../../../src/cli/process/child.ts'
+import { skipWithout } from '../../support/platform.ts'
 
-test("stopping a command ends its child, which would keep the command's output open", async () => {
+/** Starts a launcher that runs `prelude`, and resolves when its child is running. */
+async function startLauncher(prelude = '') {
   const server = createServer().listen(0, '127.0.0.1')
   await once(server, 'listening')
   const { port } = server.address() as AddressInfo
   // The inner process runs for as long as its connection is open.
   const inner = `require('node:net').connect(${port}, '127.0.0.1')`
-  const outer = `require('node:child_process').spawn(process.execPath, ['-e', process.argv[1]])`
+  const outer = `${prelude};require('node:child_process').spawn(process.execPath, ['-e', process.argv[1]])`
   const stopper = new AbortController()
   const words = [process.execPath, '-e', outer, inner]
+  const others = process.listeners('SIGTERM')
   const exited = runProgram(words, process.env, stopper.signal)
   const [socket] = await once(server, 'connection')
   const closed = new Promise((resolve) => socket.on('error', resolve).on('close', resolve).resume())
+  server.close()
+  // A real signal would also reach the test runner's handlers.
+  const handler = process.listeners('SIGTERM').find((one) => !others.includes(one))
+  return { stopper, exited, closed, terminate: () => handler!('SIGTERM') }
+}
+
+test("stopping a command ends its child, which would keep the command's output open", async () => {
+  const { stopper, exited, closed } = await startLauncher()
   stopper.abort()
   expect(await exited).not.toBe(0)
   await closed
-  server.close()
+})
+
+test('SIGTERM also ends a child that the command leaves behind', async (context) => {
+  skipWithout(context, 'signals')
+  const { terminate, exited, closed } = await startLauncher()
+  terminate()
+  expect(await exited).toBe(143)
+  await closed
+})
+
+test('a second SIGTERM reaches the child of a command that keeps waiting', async (context) => {
+  skipWithout(context, 'signals')
+  const { terminate, exited, closed } = await startLauncher("process.on('SIGTERM', () => {})")
+  terminate()
+  terminate()
+  await Promise.all([exited, closed])
 })
