@@ -14,8 +14,7 @@ const INIT_SCRIPT = `allprojects {
 `
 const OTHER_RUNNER = /(^|[\\/])(mvn[wd]?|pytest|go|jest|vitest|mocha)(\.(exe|cmd|bat))?$/i
 
-export function disableGradleCaches(launch: Launch, builds: JvmBuilds): void {
-  const { fs } = launch.site
+export function disableGradleCaches(launch: Launch, builds: JvmBuilds, mayDelete: boolean): void {
   if (isGradle(launch)) {
     const script = launch.write('rerun-tests.gradle', INIT_SCRIPT)
     launch.command = launch.command.toSpliced(1, 0, '--init-script', script)
@@ -23,11 +22,18 @@ export function disableGradleCaches(launch: Launch, builds: JvmBuilds): void {
     // No variable adds an init script, and the user's Gradle home is not ours to change. A task
     // also runs again if an output is missing, so remove Gradle's own copy of the last results.
     launch.append('GRADLE_OPTS', '-Dorg.gradle.caching=false')
-    for (const folder of gradleReportFolders(fs, builds)) {
-      for (const file of pathsIn(fs, path.join(folder, 'binary'))) {
-        unlessFileError(() => fs.unlink(file))
-      }
-    }
+    if (mayDelete) deleteResults(launch, builds)
+  }
+}
+
+function deleteResults({ site: { fs, root } }: Launch, builds: JvmBuilds): void {
+  const real = (name: string): string => fs.realPath?.(name) ?? name
+  for (const reports of gradleReportFolders(fs, builds)) {
+    const folder = path.join(reports, 'binary')
+    // A link anywhere below the root could lead to another project.
+    const resolved = unlessFileError(() => path.relative(real(root), real(folder)))
+    if (resolved !== path.relative(root, folder)) continue
+    for (const file of pathsIn(fs, folder)) unlessFileError(() => fs.unlink(file))
   }
 }
 

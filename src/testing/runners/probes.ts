@@ -21,6 +21,8 @@ import { NO_TESTS, type TestRun } from './test-run.ts'
 export interface ProbeOptions {
   /** If false, no probe is loaded. The runners' result caches are disabled in either case. */
   readonly isEnabled: boolean
+  /** Whether Gradle's last results may be deleted, so that its tests run again (default: no). */
+  readonly mayDeleteResults?: boolean
   /** The names of the tests to run (default: all). A runner may run some others too. */
   readonly only?: readonly string[]
 }
@@ -33,12 +35,13 @@ export interface ProbedCommand {
 }
 
 /** Prepares one execution of a command. Throws if the temporary folder cannot be written. */
-export function probeCommand(site: LaunchSite, { isEnabled, only }: ProbeOptions): ProbedCommand {
+export function probeCommand(site: LaunchSite, options: ProbeOptions): ProbedCommand {
+  const { isEnabled, only, mayDeleteResults = false } = options
   const { fs } = site
   const launch = new Launch(site)
   const builds = findJvmBuilds(fs, site.root)
   disableGoCache(launch)
-  disableGradleCaches(launch, builds)
+  disableGradleCaches(launch, builds, mayDeleteResults)
   const { command, environment } = launch
   if (!isEnabled) return { command, environment, read: () => NO_TESTS }
 

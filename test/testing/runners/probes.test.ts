@@ -14,7 +14,7 @@ function project(files: Record<string, string> = {}) {
   for (const [name, text] of Object.entries(files)) context.addFile(name, text)
   const site = { fs: context.fs, root: '/shop', folder: '/tmp/p', node: '/bin/node' }
   const probe = (command: string[], environment = {}, isEnabled = true) =>
-    probeCommand({ ...site, command, environment }, { isEnabled })
+    probeCommand({ ...site, command, environment }, { isEnabled, mayDeleteResults: true })
   return { ...context, probe }
 }
 

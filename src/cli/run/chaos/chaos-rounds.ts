@@ -266,7 +266,7 @@ export class ChaosRounds {
       { ...setup, output: plan.output },
       // A signal may arrive while the brokers start.
       async (start) => this.#interruption ?? supervise(start),
-      { isEnabled: plan.usesProbes, ...(only && { only }) },
+      { isEnabled: plan.usesProbes, mayDeleteResults: true, ...(only && { only }) },
     )
     if (result.exitCode === EXIT_INTERRUPTED || result.exitCode === EXIT_WINDOWS_INTERRUPTED) {
       this.#interruption ??= EXIT_INTERRUPTED
