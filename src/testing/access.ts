@@ -77,6 +77,10 @@ export class Access {
     return new Access(users, await certificates)
   }
 
+  get users(): Users {
+    return this.#users
+  }
+
   get protocol(): 'SASL_SSL' | 'SASL_PLAINTEXT' | 'SSL' {
     if (Object.keys(this.#users).length === 0) return 'SSL'
     return this.#tls === undefined ? 'SASL_PLAINTEXT' : 'SASL_SSL'

@@ -73,13 +73,13 @@ ${builtFile(fs, 'THIRD-PARTY-NOTICES.txt').replaceAll('--', '==')}
 
 /**
  * Returns a file name that is valid on every system. Its hash tells titles apart that differ only
- * in case or punctuation, or after the part that fits.
+ * in case or punctuation, or after the part that fits, or in a masked password of `original`.
  */
-export function traceFileName(title: string): string {
+export function traceFileName(title: string, original = title): string {
   const words = title.normalize('NFC').replaceAll(/[^\p{L}\p{N}_]+/gu, '-')
   // The end of a test's name says more than its folder.
   const name = Array.from(words).slice(-MAX_NAME_LENGTH).join('').replaceAll(/^-|-$/g, '')
-  const hash = createHash('sha256').update(title).digest('hex').slice(0, 6)
+  const hash = createHash('sha256').update(original).digest('hex').slice(0, 6)
   return `${name || 'trace'}-${hash}.html`
 }
 

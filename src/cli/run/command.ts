@@ -3,6 +3,7 @@
 import process from 'node:process'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
 import type { RoundSetup } from '../../testing/enclosing-round.ts'
+import { PasswordMask } from '../../testing/password-mask.ts'
 import type { ProbeOptions } from '../../testing/runners/probes.ts'
 import { NO_TESTS } from '../../testing/runners/test-run.ts'
 import { type CommandDeclaration, parseArguments } from '../arguments.ts'
@@ -111,6 +112,7 @@ export const runDeclaration = {
 
 interface Run extends RunSettings {
   readonly given: RunArguments
+  readonly mask: PasswordMask
   readonly plan: ChaosPlan | undefined
   readonly failsOnFindings: boolean
   readonly isStrict: boolean
@@ -137,7 +139,7 @@ export async function run(context: CommandContext, words: readonly string[]): Pr
   const progress: Progress = { rounds: [] }
   const report = (ending?: Ending): void => {
     if (asked.reportFile === undefined) return
-    writeReport(context, asked.reportFile, {
+    const whole: RunReport = {
       version: version(),
       command: withoutPasswords(asked.given).command,
       ...(ending ?? { outcome: 'running', exitCode: null }),
@@ -145,14 +147,15 @@ export async function run(context: CommandContext, words: readonly string[]): Pr
       findings: progress.calm?.findings ?? [],
       warnings: progress.calm?.warnings ?? [],
       ...progress.chaos,
-    })
+    }
+    writeReport(context, asked.reportFile, asked.mask.data(whole))
   }
   // Write the report now, to reject a bad path early and to replace the report of an earlier run.
   report()
   try {
     if (asked.traceFolder !== undefined) {
       const { TraceFiles } = await import('./trace-files.ts')
-      progress.traces = new TraceFiles(context, asked.traceFolder)
+      progress.traces = new TraceFiles(context, asked.traceFolder, asked.mask)
     }
     await runRounds(context, asked, progress, report)
     progress.tracesText = progress.traces?.write(progress.rounds) ?? ''
@@ -200,6 +203,10 @@ async function parseRun(context: CommandContext, words: readonly string[]): Prom
     isShared: options.shared,
     variables,
     given: { program: context.program, flags, command, platform: process.platform },
+    mask: new PasswordMask(kafkaOptions.users, {
+      ...kafkaOptions.config,
+      ...Object.fromEntries(variables.map(({ name, template }) => [name, template])),
+    }),
     plan: chaosPlan(options),
     failsOnFindings: options['fail-on-findings'],
     isStrict: options.strict,
@@ -255,11 +262,12 @@ function conclude(context: CommandContext, asked: Run, progress: Progress): Endi
   context.error(
     chaos === undefined
       ? findingsText(findings) + warningsText(warnings)
-      : resultsText(rounds, {
+      : resultsText(asked.mask.data(rounds), {
           ...chaos,
           warnings,
           program: context.program,
-          inPowerShell: (hazard) => powerShellCommand(given, hazard),
+          inPowerShell: (hazard) =>
+            powerShellCommand({ ...given, command: asked.mask.data(given.command) }, hazard),
         }),
   )
   if (progress.tracesText) context.error(progress.tracesText)

@@ -8,6 +8,7 @@ import { writeFile } from '../../../storage/fs/whole-file.ts'
 import { traceDocument, traceFileName, traceHtml } from '../../addons/trace/html.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import type { RoundSetup } from '../../testing/enclosing-round.ts'
+import type { PasswordMask } from '../../testing/password-mask.ts'
 import { unlessFileError } from '../../testing/runners/launch.ts'
 import { withoutDiagnostics } from '../../testing/timeout-report.ts'
 import type { CommandContext } from '../context.ts'
@@ -37,14 +38,16 @@ interface Page {
 export class TraceFiles {
   readonly #context: CommandContext
   readonly #folder: string
+  readonly #mask: PasswordMask
   readonly #spools: { readonly path: string; remove(): void }
   readonly #attempts: TracedAttempt[] = []
 
   /** Creates the folder. Throws StartFailure if that fails. Call `close` afterwards. */
-  constructor(context: CommandContext, folder: string) {
+  constructor(context: CommandContext, folder: string, mask: PasswordMask) {
     const { fs, machine } = context
     if (folder === '') throw usageFailure("Invalid value '' for --trace: expected a folder.")
     this.#context = context
+    this.#mask = mask
     this.#folder = machine?.absolute(folder) ?? folder
     try {
       fs.mkdir(this.#folder)
@@ -85,6 +88,8 @@ export class TraceFiles {
       return traces.get(attempt)!
     }
     try {
+      // A command such as `mvn clean test` may have removed the folder.
+      this.#context.fs.mkdir(this.#folder)
       const lines = pages.map((page) => this.#writePage(page, traceOf))
       const unlisted = pages.length - MAX_FILES_LISTED
       if (unlisted > 0) lines[MAX_FILES_LISTED] = `  ${unlisted} more in ${this.#folder}\n`
@@ -127,7 +132,8 @@ export class TraceFiles {
   }
 
   #writePage(page: Page, traceOf: (attempt: TracedAttempt) => AttemptTrace): string {
-    const { attempt, test, failure } = page
+    const { attempt, test } = page
+    const failure = page.failure && this.#mask.text(page.failure)
     const timelines =
       attempt.hazards === ''
         ? [traceOf(attempt).timelineOf(test)]
@@ -135,11 +141,13 @@ export class TraceFiles {
             traceOf(this.#attempts[0]!).timelineOf(test, 'Calm round'),
             traceOf(attempt).timelineOf(test, `Hazard round: ${attempt.hazards}`),
           ]
-    const title = titleOf(page)
+    const title = this.#mask.text(titleOf(page))
     const notices = [...new Set(timelines.flatMap((one) => one.notices))]
     const hasPassed = failure === undefined
-    const document = traceDocument({ title, failure, hasPassed, timelines, notices })
-    const file = path.join(this.#folder, traceFileName(title))
+    const document = this.#mask.data(
+      traceDocument({ title, failure, hasPassed, timelines, notices }),
+    )
+    const file = path.join(this.#folder, traceFileName(title, titleOf(page)))
     writeFile(this.#context.fs, file, Buffer.from(traceHtml(nodeFileSystem(), document)))
     return `  ${printable(title)}\n    ${file}\n`
   }

@@ -8,6 +8,7 @@ import { clipped, durationText, type EventFields } from '../../addons/trace/even
 import type { TraceEvent } from '../../addons/trace/events.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import { checkFields, checkText, rejectValue } from '../arguments.ts'
+import { PasswordMask } from '../password-mask.ts'
 import type { Started } from '../started.ts'
 import { withoutDiagnostics } from '../timeout-report.ts'
 import { WaitTimeout } from '../waits.ts'
@@ -142,7 +143,8 @@ export class FixtureTrace implements Trace {
     for (const [name, text] of Object.entries({ title, summary, failure })) {
       if (text !== undefined && typeof text !== 'string') rejectValue(name, text, 'a string')
     }
-    const { registry, instruments } = this.#running()
+    const { registry, instruments, access } = this.#running()
+    const mask = new PasswordMask(access?.users)
     const recorder = this.#recorder()
     if (recorder === undefined) {
       throw usageFailure('Tracing is off. Start the fixture with the trace option.')
@@ -155,11 +157,14 @@ export class FixtureTrace implements Trace {
       const document = traceDocument({
         title,
         summary,
-        failure: failure && withoutDiagnostics(failure),
+        failure: failure && mask.text(withoutDiagnostics(failure)),
         record,
         timelines,
       })
-      return { html: traceHtml(nodeFileSystem(), document), fileName: traceFileName(title) }
+      return {
+        html: traceHtml(nodeFileSystem(), mask.data(document)),
+        fileName: traceFileName(mask.text(title), title),
+      }
     })
   }
 

@@ -1,5 +1,5 @@
 // Tests `samsa run --trace`: the files that it writes, and how it splits a trace by test.
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
@@ -7,6 +7,7 @@ import { buildTimeline } from '../../../src/addons/trace/timeline.ts'
 import { runCommand } from '../../../src/cli/commands.ts'
 import { AttemptTrace } from '../../../src/cli/run/trace-split.ts'
 import { remoteKafka } from '../../../src/testing/remote.ts'
+import { LOG_VARIABLE } from '../../../src/testing/runners/probe-log.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import { documentOf, linesOf } from '../../testing/trace/saved.ts'
 import { fakeContext } from '../fake-context.ts'
@@ -15,20 +16,25 @@ let home: string
 beforeEach(() => void (home = mkdtempSync(path.join(tmpdir(), 'samsa-run-trace-'))))
 afterEach(() => rmSync(home, { recursive: true }))
 
-function contextOf(exitCode: number) {
+function contextOf(exitCode: number, during = (_environment): void => undefined) {
   const temporary = () => {
     const folder = mkdtempSync(path.join(home, 'tmp-'))
     return { path: folder, remove: () => rmSync(folder, { recursive: true }) }
   }
   return fakeContext({
     fs: nodeFileSystem(),
-    machine: { absolute: (name) => path.resolve(home, name), temporary } as never,
+    machine: {
+      absolute: (name) => path.resolve(home, name),
+      temporary,
+      writePrivateFile: writeFileSync,
+    } as never,
     async run(_, environment) {
       const controlUrl = environment['SAMSA_CONTROL_URL']
       const kafka = remoteKafka({ controlUrl, bootstrapServers: 'unused' })
       await kafka.produce('orders', { key: 'before', value: 'a' })
       await kafka.reset()
       await kafka.produce('orders', { key: 'after', value: 'b' })
+      during(environment)
       return exitCode
     },
   })
@@ -57,6 +63,31 @@ test('rejects a folder that cannot be created before it runs the command', async
   const context = contextOf(0)
   expect(await runCommand(context, ['run', '--trace', 'file/out', '--', 'script'])).toBe(2)
   expect(context.printed.error).toContain('Cannot create the folder file/out for --trace')
+})
+
+test('creates the folder again if the command has removed it', async () => {
+  const context = contextOf(0, () => rmSync(path.join(home, 'target'), { recursive: true }))
+  await runCommand(context, ['run', '--trace', 'target/traces', '--', 'mvn', 'clean', 'test'])
+  expect(readdirSync(path.join(home, 'target/traces'))).toHaveLength(1)
+})
+
+test("masks the run's passwords in traces, their names and the report", async () => {
+  const context = contextOf(1, (environment) => {
+    const lines = [
+      { event: 'begin', runner: 'pytest' },
+      { event: 'start', id: 1, name: 'login[MadeUp42]' },
+      { event: 'end', id: 1, status: 'failed', kind: 'exception', message: 'kcat MadeUp42' },
+      { event: 'done' },
+    ].map((line) => `${JSON.stringify({ time: 1, ...line })}\n`)
+    writeFileSync(path.join(environment[LOG_VARIABLE], '1.jsonl'), lines.join(''))
+  })
+  const [out, report] = [path.join(home, 'out'), path.join(home, 'report.json')]
+  const flags = ['--user', 'alice:MadeUp42', '--trace', out, '--report', report]
+  await runCommand(context, ['run', ...flags, '--', 'sh', '-c', 'login MadeUp42 && pytest'])
+  const file = path.join(out, readdirSync(out)[0]!)
+  expect(documentOf(file).failure).toBe('kcat PASSWORD')
+  const written = [file, report].map((one) => readFileSync(one, 'utf8'))
+  expect([...written, context.printed.error].join('')).not.toContain('MadeUp42')
 })
 
 function split(tests: object[], ...clusters: object[][]) {

@@ -86,3 +86,17 @@ test.concurrent('names an aborted transaction', async () => {
   ])
   expect(steps.filter((step) => step.includes(' delivery '))).toEqual([])
 })
+
+test("masks the passwords of the fixture's users", async ({ onTestFinished }) => {
+  const kafka = await startKafka({ users: { alice: 'MadeUp42' }, trace: true })
+  const folder = mkdtempSync(path.join(tmpdir(), 'samsa-trace-'))
+  onTestFinished(() => kafka.stop().finally(() => rmSync(folder, { recursive: true })))
+  kafka.trace.note('Trying MadeUp42')
+  await kafka.produce('logins', 'MadeUp42')
+  const file = await kafka.trace.save({
+    failure: 'Got MadeUp42',
+    file: path.join(folder, 'a.html'),
+  })
+  expect(documentOf(file).failure).toBe('Got PASSWORD')
+  expect(JSON.stringify(documentOf(file))).not.toContain('MadeUp42')
+})

@@ -1,6 +1,7 @@
 // Builds the command line that repeats one hazard of `samsa run --chaos`. It ends up in CI logs and
 // reports, so passwords are replaced.
 import { isSecret } from '../../../config/describe.ts'
+import { PASSWORD_PLACEHOLDER as PLACEHOLDER } from '../../../testing/password-mask.ts'
 import { quoted } from '../../platform/shell.ts'
 
 /** The arguments of `samsa run`, split at `--`. */
@@ -12,7 +13,6 @@ export interface RunArguments {
   readonly platform: NodeJS.Platform
 }
 
-const PLACEHOLDER = 'PASSWORD'
 /** Matches the end of the name of an option or variable whose value is probably a secret. */
 const SECRET_NAME = String.raw`(?:password|passwd|secret|token|api[-_.]?key|jaas\.config|user[._]info)`
 const SECRET_OPTION = new RegExp(String.raw`^-[\w.-]*${SECRET_NAME}$`, 'i')
