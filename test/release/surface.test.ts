@@ -31,6 +31,7 @@ test('every release has a list of its public names', () => {
       'e3fb0cb1',
       'a6a0a412',
       '6f18e020',
+      'aa8a4389',
     ]),
   )
 })

@@ -1,4 +1,5 @@
-// Writes a data directory with the changelogs of a streams application, using a released version:
+// Writes a data directory with the changelogs of a streams application, and the application's state
+// directory, using a released version:
 //
 //   npx tsx test/release/write-streams.ts CHECKOUT test/release/COMMIT PORT
 //
@@ -43,6 +44,7 @@ for (const [topic, key, value, ms] of [
 const application = new streams.KafkaStreams(topologyOf(streams), {
   applicationId: 'shop',
   bootstrapServers,
+  stateDir: path.join(target, 'state'),
 })
 await application.start()
 // One foreign-key result, two counts, and three changes of a session.

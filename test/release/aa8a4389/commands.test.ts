@@ -1,0 +1,62 @@
+// Commands as a CI job written against aa8a4389 uses them. That release wrote the accepted file in
+// `suite`. Do not change this file: the options, exit codes and report fields must keep working.
+import { readFileSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+import { startKafka } from 'samsa/testing'
+import { expect, test } from 'vitest'
+import { samsaProcess, scratchDirectory } from '../../support/samsa-process.ts'
+
+const suite = path.join(import.meta.dirname, 'suite')
+const name = 'offsets.mjs > the first order has offset 0'
+
+async function runSuite(...flags: string[]) {
+  const file = path.join(scratchDirectory(), 'report.json')
+  const options = ['--topic', 'orders', '--env', 'SHOP_KAFKA', '--report', file, ...flags]
+  const command = [process.execPath, '--test', 'offsets.mjs']
+  const { exitCode } = await samsaProcess(['run', ...options, '--', ...command], { cwd: suite })
+  const report = JSON.parse(readFileSync(file, 'utf8'))
+  return { exitCode, report, round: report.rounds.find((one) => one.name === 'lost-ack') }
+}
+
+test('a test in samsa-accepted.json does not fail a quick chaos run', async () => {
+  expect(await runSuite('--chaos-quick')).toMatchObject({
+    exitCode: 0,
+    report: {
+      outcome: 'passed',
+      warnings: [],
+      outputWarnings: [],
+      accepted: { file: 'samsa-accepted.json', added: [], stale: [] },
+    },
+    round: {
+      outcome: 'accepted',
+      attempts: [{ exitCode: 1, tests: { runners: ['node:test'], ran: 1, failed: 1 } }],
+      failedTests: [{ name, verdict: 'changed', kind: 'assertion', accepted: true, eventCount: 1 }],
+    },
+  })
+})
+
+test('the same test fails the run if it is not accepted', async () => {
+  const file = path.join(scratchDirectory(), 'accepted.json')
+  writeFileSync(file, '{ "accepted": [] }')
+  expect(await runSuite('--chaos-only', 'lost-ack', '--accept-file', file)).toMatchObject({
+    exitCode: 1,
+    round: { outcome: 'failed', failedTests: [{ name, accepted: false }] },
+  })
+})
+
+test('produce reads CSV, and consume prints a template', async () => {
+  await using kafka = await startKafka({ topics: { orders: 1 } })
+  const target = ['orders', '-b', kafka.bootstrapServers]
+  const csv = ['--format', 'table', '--key-field', 'id', '--numbers', 'cups']
+  await samsaProcess(['produce', ...target, ...csv], { input: 'id,cups\ntea,3\n' })
+  const template = ['--from-beginning', '--format', '%o %k %s\\n']
+  expect(await samsaProcess(['consume', ...target, ...template])).toMatchObject({
+    exitCode: 0,
+    out: '0 tea {"id":"tea","cups":3}\n',
+  })
+})
+
+test('the exercises are listed as JSON', async () => {
+  const { out } = await samsaProcess(['exercise', 'list', '--json'])
+  expect(JSON.parse(out)[1]).toMatchObject({ number: 2, name: 'at-least-once', lesson: 4 })
+})
