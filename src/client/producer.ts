@@ -177,6 +177,11 @@ export class Producer {
     void this.#topics.lookUp(known)
   }
 
+  /** Returns false if `send` would fail with BUFFER_FULL until earlier records are delivered. */
+  hasRoom(): boolean {
+    return !this.#isFull()
+  }
+
   /** Returns an empty buffer for `sendAll`. */
   createBuffer(topic: string): RecordBuffer {
     const known = this.#topics.get(topic)

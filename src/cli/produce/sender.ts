@@ -27,6 +27,8 @@ export interface InputRecord {
  * delivery.timeout.ms.
  */
 const DELIVERY_TIMEOUT_MS = 120_000
+/** Further lines wait while this much is pending. This is the default of Kafka's buffer.memory. */
+const MAX_PENDING_BYTES = 32 * 1024 * 1024
 const MAX_REPORTED_LINES = 10
 const PROGRESS_INTERVAL_MS = 5000
 
@@ -69,27 +71,35 @@ export class Sender {
     this.#progressAt = context.clock.monotonic() + PROGRESS_INTERVAL_MS
     this.#hasOwnPartitions = hasOwnPartitions
     const trouble = (error: Error | null): void => this.#onRetriableError(error)
-    this.#producer = new Producer({ client, ...sending, trouble })
+    this.#producer = new Producer({
+      client,
+      maxPendingBytes: MAX_PENDING_BYTES,
+      ...sending,
+      trouble,
+    })
   }
 
   /** Resolves when every record has been acknowledged or rejected. Rejects on a fatal error. */
   async send(records: readonly InputRecord[]): Promise<void> {
-    if (records.length === 0) return
-    await new Promise<void>((resolve) => {
-      let left = records.length
-      for (const { line, record } of records) {
-        if (isError(record)) this.#refuse(line, record)
-        if (record === undefined || isError(record)) {
-          if (--left === 0) resolve()
-          continue
-        }
-        this.#warnOfTimestamp(line, record)
-        this.#producer.send(this.#topic, record, (error) => {
-          this.#onResult(line, record, error)
-          if (--left === 0) resolve()
-        })
+    let pending = 0
+    let wake: (() => void) | undefined
+    const settled = (): Promise<void> | undefined =>
+      pending === 0 ? undefined : new Promise((resolve) => (wake = resolve))
+    for (const { line, record } of records) {
+      if (isError(record)) this.#refuse(line, record)
+      if (record === undefined || isError(record)) continue
+      if (!this.#producer.hasRoom()) {
+        await settled()
+        if (this.#failure !== undefined) break
       }
-    })
+      this.#warnOfTimestamp(line, record)
+      pending++
+      this.#producer.send(this.#topic, record, (error) => {
+        this.#onResult(line, record, error)
+        if (--pending === 0) wake?.()
+      })
+    }
+    await settled()
     if (this.#failure !== undefined) throw this.#failure
   }
 
