@@ -7,8 +7,8 @@ import { ClientError, KafkaError, type Producer, type ProducerRecord } from '../
 import type { TopicPartition } from '../../client/index.ts'
 import { type Destination, Destinations, NO_ROUTE, readPayload } from './destinations.ts'
 import { headerText, PUBLISHER_HEADER, RETAINED, TOPIC_HEADER } from './headers.ts'
-import { weightOf, withQos } from './headers.ts'
-import { MAX_WAITING_BYTES } from './limits.ts'
+import { HEADER_WEIGHT, weightOf, withQos } from './headers.ts'
+import { MAX_FORWARDED_BYTES, MAX_WAITING_BYTES } from './limits.ts'
 import type { FinishRetain, RecordPosition, RetainedMessage } from './retained.ts'
 import type { Route } from './routes.ts'
 
@@ -125,6 +125,11 @@ export class Forwarder {
     return this.#waitingBytes < MAX_WAITING_BYTES
   }
 
+  /** Returns true if the caller must also hold back the messages that it has already read. */
+  isOverfull(): boolean {
+    return this.#waitingBytes >= MAX_FORWARDED_BYTES
+  }
+
   whenRoom(run: () => void): void {
     this.#whenRoom.push(run)
   }
@@ -135,9 +140,11 @@ export class Forwarder {
    */
   forward(message: MqttMessage, done: (isDeadLetter: boolean) => void): void {
     const payload = Buffer.from(message.payload)
-    const bytes = payload.length + weightOf(message.headers)
-    this.#waitingBytes += bytes
     const destinations = this.#destinations.of(message.topic)
+    // Each record has the MQTT topic in a header, and by default also as its key.
+    const topicBytes = HEADER_WEIGHT + 2 * Buffer.byteLength(message.topic)
+    const bytes = destinations.length * (payload.length + weightOf(message.headers) + topicBytes)
+    this.#waitingBytes += bytes
     const finishRetain = message.retain ? this.#options.retain?.(message.topic) : undefined
     let left = destinations.length
     let isDeadLetter = false

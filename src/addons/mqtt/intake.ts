@@ -32,6 +32,8 @@ export class Intake {
   #isPaused = false
   /** True while a quota is exceeded. */
   #isThrottled = false
+  /** True while packets are held back because the forwarder was overfull. */
+  #isHolding = false
   /** True while a `whenRoom` callback is registered with the forwarder. */
   #waitsForRoom = false
   #whenEmpty: (() => void) | null = null
@@ -66,7 +68,7 @@ export class Intake {
       return
     }
     // Processing the held packets may exceed the quota again, so do it before reading resumes.
-    this.#link.release()
+    if (!this.#isHolding) this.#link.release()
     this.#resume()
   }
 
@@ -87,6 +89,9 @@ export class Intake {
     })
     const mayRead = this.#count() < MAX_WAITING_MESSAGES && this.#forwarder.hasRoom()
     if (!mayRead) this.#pause()
+    if (!this.#forwarder.isOverfull()) return
+    this.#isHolding = true
+    this.#link.hold()
   }
 
   /** Acknowledges a message, in order, without writing it to Kafka. */
@@ -143,6 +148,11 @@ export class Intake {
       return
     }
     this.#isPaused = false
-    this.#link.resume()
+    if (this.#isHolding) {
+      this.#isHolding = false
+      this.#link.release()
+    }
+    // The released packets may have paused the connection again.
+    if (!this.isPaused()) this.#link.resume()
   }
 }

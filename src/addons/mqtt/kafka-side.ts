@@ -57,6 +57,8 @@ export class KafkaSide {
     this.client = new Client({ network, clock, bootstrap, prefersBootstrap, clientId })
     this.producer = new Producer({
       client: this.client,
+      // The forwarder applies backpressure. A rejected message would become a dead letter.
+      maxPendingBytes: Infinity,
       trouble: (error) => this.#troubled(error),
     })
     const letters = new PeerLog(clock, (_level, line) => say('warn', line))

@@ -14,6 +14,11 @@ export const MAX_HANDSHAKE_BYTES = 16 * 1024
  */
 export const MAX_WAITING_BYTES = 32 * 1024 * 1024
 /**
+ * Above this size, even the packets that were already read have to wait. With topic aliases or
+ * several routes, one read can hold thousands of times its size in records.
+ */
+export const MAX_FORWARDED_BYTES = 2 * MAX_WAITING_BYTES
+/**
  * The maximum number of messages from one connection that are not yet written to Kafka. At this
  * limit, the connection stops being read.
  */

@@ -228,3 +228,18 @@ test('an invalid payload format indicator closes the connection', async () => {
   one.link.sendBytes(Buffer.of(0x30, 7, 0, 1, 0x61, 2, 1, 2, 0x78))
   expect(await one.packet('disconnect')).toMatchObject({ reasonCode: 0x82 })
 })
+
+test('small packets that become large records wait for room', async () => {
+  const { bench, port, device, pass } = await start(['d/+ => answers'])
+  const a = await device().connectFive('a')
+  await bench.stop()
+  const ids = numbers(700).map((i) =>
+    a.publish(i === 0 ? `d/${'x'.repeat(60_000)}` : '', 'v', 1, false, { topicAlias: 1 }),
+  )
+  await pass(1000)
+  // Each record has the MQTT topic as its key and in a header.
+  expect((port.traffic().waiting - 1) * 120_000).toBeLessThan(64 * 1024 * 1024)
+  await bench.start()
+  await until(bench, () => a.acknowledged().length === ids.length)
+  expect([a.acknowledged(), port.traffic().refused]).toEqual([ids, 0])
+})
