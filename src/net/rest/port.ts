@@ -60,7 +60,10 @@ export interface RestPortOptions<User = RestUser> {
 const MAX_HELD_BYTES = 64 * 1024 * 1024
 /** The maximum number of requests in progress, including those whose connection has closed. */
 const MAX_PENDING = 4096
-/** The maximum number of pipelined requests that are waiting for earlier responses. */
+/**
+ * The maximum number of pipelined requests that are waiting for earlier responses. At this limit,
+ * the connection with the most waiting requests is closed.
+ */
 const MAX_QUEUED = 4096
 /**
  * How long an authentication result is cached per connection, because verifying a SCRAM password
@@ -87,6 +90,7 @@ export class RestPort<User = RestUser> {
   #heldBytes = 0
   #unanswered = 0
   #queued = 0
+  readonly #queuedBySocket = new Map<IncomingMessage['socket'], number>()
 
   private constructor(options: RestPortOptions<User>) {
     this.#options = options
@@ -180,15 +184,29 @@ export class RestPort<User = RestUser> {
     request: IncomingMessage,
     response: ServerResponse,
   ): Promise<boolean> {
-    if (this.#queued >= MAX_QUEUED) request.socket.destroy()
-    if (request.socket.destroyed) return false
-    this.#queued++
+    const { socket } = request
+    if (this.#queued >= MAX_QUEUED && !socket.destroyed) this.#closeLongestQueue()
+    if (socket.destroyed) return false
+    this.#countQueued(socket, 1)
     await new Promise((resolve) => {
       response.once('socket', resolve)
       request.once('close', resolve)
     })
-    this.#queued--
-    return !request.socket.destroyed
+    if (this.#queuedBySocket.has(socket)) this.#countQueued(socket, -1)
+    return !socket.destroyed
+  }
+
+  #closeLongestQueue(): void {
+    const [socket, count] = [...this.#queuedBySocket].reduce((a, b) => (b[1] > a[1] ? b : a))
+    this.#countQueued(socket, -count)
+    socket.destroy()
+  }
+
+  #countQueued(socket: IncomingMessage['socket'], change: number): void {
+    this.#queued += change
+    const count = (this.#queuedBySocket.get(socket) ?? 0) + change
+    if (count > 0) this.#queuedBySocket.set(socket, count)
+    else this.#queuedBySocket.delete(socket)
   }
 
   #asRestError(error: unknown): RestError {

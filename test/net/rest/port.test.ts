@@ -101,6 +101,11 @@ describe('a REST port', () => {
     ;(await flood(5, (chunk) => void (text += chunk.toString()))).resume()
     await passed(clock, 100)
     expect(text.match(/200 OK/g)).toHaveLength(25)
+    // If another client needs the full queue, the client that fills it is disconnected.
+    await flood(4097)
+    ;(await flood(5, (chunk) => void (text += chunk.toString()))).resume()
+    await passed(clock, 100)
+    expect(text.match(/200 OK/g)).toHaveLength(30)
   })
 
   test('responds with its own media type unless only JSON is accepted', async () => {
