@@ -179,9 +179,25 @@ async function securityOf(
   image: () => MetadataImage | undefined,
 ): Promise<Security> {
   if (!needsSecurity(env.config)) {
+    // A secure listener may be added later, when it is too late to create the users.
+    const security = env.config.get('samsa.scram.users') ? await loadSecurity(env) : undefined
+    const users = security?.initialScramUsers(env, inspection) ?? []
     const networks = { toControllers: env.network, toBrokers: env.network }
-    return { securityByListener: new Map(), certificates: undefined, ...networks, users: [] }
+    return { securityByListener: new Map(), certificates: undefined, ...networks, users }
   }
+  const security = await loadSecurity(env)
+  const certificates = new security.NodeCertificates(env, storedLayers(env.config, inspection))
+  const securityByListener = security.createListenerSecurity(env, certificates, image)
+  const networks = security.createOutgoingNetworks({ ...env, isSoleVoter }, certificates)
+  return {
+    securityByListener,
+    certificates,
+    ...networks,
+    users: security.initialScramUsers(env, inspection),
+  }
+}
+
+async function loadSecurity(env: BrokerEnvironment) {
   const security = await env.security?.()
   if (security === undefined) {
     throw usageFailure(
@@ -189,10 +205,7 @@ async function securityOf(
         'plaintext listeners.',
     )
   }
-  const certificates = new security.NodeCertificates(env, storedLayers(env.config, inspection))
-  const securityByListener = security.createListenerSecurity(env, certificates, image)
-  const networks = security.createOutgoingNetworks({ ...env, isSoleVoter }, certificates)
-  return { securityByListener, certificates, ...networks, users: security.initialScramUsers(env) }
+  return security
 }
 
 /**

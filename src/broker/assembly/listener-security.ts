@@ -32,6 +32,7 @@ import { securedNetwork } from '../../security/secured-network.ts'
 import { type ScramUser, scramUsers } from '../../security/scram-user.ts'
 import { StoreError } from '../../security/stores.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
+import type { Inspection } from './inspect-directory.ts'
 import { isBroker } from './cluster.ts'
 import type { NodeCertificates } from './node-certificates.ts'
 import type { BrokerEnvironment } from './environment.ts'
@@ -297,10 +298,28 @@ function createOutgoingNetwork(
 }
 
 /**
- * Parses samsa.scram.users, the users to create when the directory is formatted. Throws
- * StartFailure.
+ * Parses samsa.scram.users, the users to create when the directory is formatted. Warns of entries
+ * that come too late for that. Throws StartFailure.
  */
-export function initialScramUsers({ config, random }: BrokerEnvironment): ScramUser[] {
+export function initialScramUsers(env: BrokerEnvironment, inspection: Inspection): ScramUser[] {
+  const users = parseScramUsers(env)
+  const records = users.length === 0 ? [] : inspection.records()
+  if (records.length === 0) return users
+  const stored = records.flatMap(({ record }) =>
+    record.name === 'UserScramCredentialRecord' ? [record.value] : [],
+  )
+  for (const [i, { name, mechanism }] of users.entries()) {
+    if (stored.some((one) => one.name === name && one.mechanism === mechanism)) continue
+    // The name is not logged, because after a mistyped separator it may include the password.
+    env.log.warn(
+      `Ignoring entry ${i + 1} of samsa.scram.users, because the data directory is already ` +
+        'formatted. Create the user with kafka-configs.sh',
+    )
+  }
+  return users
+}
+
+function parseScramUsers({ config, random }: BrokerEnvironment): ScramUser[] {
   const text = config.get('samsa.scram.users')
   if (text === null || text.trim() === '') return []
   try {

@@ -51,3 +51,15 @@ function appendMetadata(value: Buffer): void {
   file.write(batch, 0, batch.length, file.size())
   file.close()
 }
+
+test('samsa.scram.users needs no secure listener, and a later addition is reported', async () => {
+  const ann = 'samsa.scram.users=SCRAM-SHA-256=[name=ann,password=secret]'
+  const harness = await BrokerHarness.start({ set: [ann] })
+  const { results } = harness.link().ask(DescribeUserScramCredentials, 0, { users: null })
+  expect(results).toMatchObject([{ user: 'ann' }])
+  await harness.stop()
+  await harness.start([`${ann} SCRAM-SHA-256=[name=bob,password=secret]`])
+  expect(harness.lines.filter((line) => line.includes('samsa.scram.users'))).toEqual([
+    expect.stringMatching(/WARN.* entry 2 of/),
+  ])
+})
