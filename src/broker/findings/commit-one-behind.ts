@@ -6,12 +6,14 @@
 // - The member committed only the first record that it received, and then a later offset.
 // - The member's latest commit is the partition's last record. This counts once for all partitions.
 //
-// One commit of the end of a partition disproves it for the whole group and topic.
+// One commit of the end of a partition disproves it for the whole group and topic. So does a
+// consumer that adds 1 when it resumes, because it would skip a record if it followed the advice.
+import type { Connection } from '../../net/connection.ts'
 import type { Warning } from '../../telemetry/finding.ts'
 import type { Evidence } from './evidence.ts'
 import { fixFor } from './fixes.ts'
 import type { MemberCommit } from './member-commit.ts'
-import type { TrackedPartition } from './partitions.ts'
+import type { Reader, TrackedPartition } from './partitions.ts'
 import type { Peer } from './peer.ts'
 
 const MIN_SIGNS = 2
@@ -21,6 +23,17 @@ const SETTLED_MS = 1000
 const MAX_SUBSCRIPTIONS = 1000
 /** The maximum number of members to track for each pair. The oldest is dropped. */
 const MAX_MEMBERS = 16
+/** The maximum number of client IDs whose library is remembered. The oldest is dropped. */
+const MAX_CLIENTS = 1000
+
+export type Software = Pick<Connection, 'softwareName' | 'softwareVersion'>
+
+/** A committed offset that a client has looked up, but has not started to fetch from. */
+interface Resumption {
+  readonly clientId: string
+  readonly group: string
+  readonly offset: number
+}
 
 interface LatestCommit {
   readonly offset: number
@@ -43,12 +56,39 @@ export class CommitOneBehind {
   readonly #evidence: Evidence
   /** The members by group and topic, then by member ID. Null if the group commits correctly. */
   readonly #subscriptions = new Map<string, Map<string, Committer> | null>()
+  /** The clients whose library adds 1. It names itself only on its bootstrap connection. */
+  readonly #addingClients = new Set<string>()
+  #resumptions = new WeakMap<TrackedPartition, Resumption>()
 
   constructor(evidence: Evidence) {
     this.#evidence = evidence
   }
 
+  connected({ clientId }: Peer, software: Software): void {
+    if (!addsOneOnResume(software)) return
+    const clients = this.#addingClients.add(clientId)
+    if (clients.size > MAX_CLIENTS) clients.delete(clients.values().next().value!)
+  }
+
+  /** Called when a client has looked up a committed offset, which is -1 if there is none. */
+  resumes({ clientId }: Peer, group: string, partition: TrackedPartition, offset: number): void {
+    this.#resumptions.set(partition, { clientId, group, offset })
+  }
+
+  /** Called for a connection's first Fetch from a partition. */
+  startsAt({ peer, partition }: Reader, fetchOffset: number): void {
+    const resumption = this.#resumptions.get(partition)
+    if (resumption?.clientId !== peer.clientId) return
+    this.#resumptions.delete(partition)
+    if (resumption.offset < 0 || fetchOffset !== resumption.offset + 1) return
+    const key = `${partition.topic}:${resumption.group}`
+    if (this.#subscriptions.has(key) || this.#subscriptions.size < MAX_SUBSCRIPTIONS) {
+      this.#subscriptions.set(key, null)
+    }
+  }
+
   committed(commit: MemberCommit): void {
+    if (this.#addingClients.has(commit.peer.clientId)) return
     const { group, partition, offset, isAlone, readers } = commit
     const key = `${partition.topic}:${group}`
     const known = this.#subscriptions.get(key)
@@ -92,6 +132,7 @@ export class CommitOneBehind {
 
   clear(): void {
     this.#subscriptions.clear()
+    this.#resumptions = new WeakMap()
   }
 
   #warningFor({ peer, group, latest, signs }: Committer): Warning | undefined {
@@ -126,6 +167,13 @@ export class CommitOneBehind {
   #hasSettled({ isLastRecord, at }: LatestCommit, until: number): boolean {
     return isLastRecord && until - at >= SETTLED_MS && !this.#evidence.isDisturbedSince(at)
   }
+}
+
+/** Version 1.22 of @platformatic/kafka adds 1, and version 1.27 commits the next offset instead. */
+function addsOneOnResume({ softwareName, softwareVersion }: Software): boolean {
+  if (softwareName !== 'platformatic-kafka') return false
+  const [major, minor = 0] = softwareVersion.split('.').map(Number)
+  return major === 0 || (major === 1 && minor < 27)
 }
 
 function committerOf(

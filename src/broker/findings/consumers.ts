@@ -13,7 +13,7 @@ import type { MetadataImage, TopicImage } from '../controller/image.ts'
 import { BeganAtEnd } from './began-at-end.ts'
 import { type Commit, CommitBeyondFetched } from './commit-beyond-fetched.ts'
 import { CommitMovedBack } from './commit-moved-back.ts'
-import { CommitOneBehind } from './commit-one-behind.ts'
+import { CommitOneBehind, type Software } from './commit-one-behind.ts'
 import type { Evidence } from './evidence.ts'
 import type { Members } from './members.ts'
 import type { MistypedTopic } from './mistyped-topic.ts'
@@ -63,6 +63,10 @@ export class Consumers {
     return [...this.#shared.evidence.warned(), ...this.#oneBehind.warnings()]
   }
 
+  connected(peer: Peer, software: Software): void {
+    this.#oneBehind.connected(peer, software)
+  }
+
   fetches(peer: Peer, image: MetadataImage, request: RequestOf<typeof Fetch>): void {
     const now = this.#shared.evidence.clock.monotonic()
     for (const asked of request.topics) {
@@ -75,6 +79,7 @@ export class Consumers {
         if (reader === undefined) continue
         if (reader.servedFrom >= 0 && fetchOffset < reader.fetchOffset) reader.hasRewound = true
         if (fetchOffset < reader.servedUpTo) reader.fetchedBehindAt = now
+        if (reader.fetchOffset < 0) this.#oneBehind.startsAt(reader, fetchOffset)
         reader.fetchOffset = fetchOffset
         reader.activeAt = now
         this.#stuck.fetches(reader, now)
@@ -168,6 +173,7 @@ export class Consumers {
         // Pass -1, so that the committed offset does not raise `maxPosition`. That would hide a
         // commit that was too high.
         this.#lookedUp(peer, partition, -1)
+        this.#oneBehind.resumes(peer, groupId, partition, committedOffset)
         this.#movedBack.resumes(groupId, partition)
         this.#beganAtEnd.committedOffsetFound(peer, groupId, partition, committedOffset)
       })

@@ -183,6 +183,7 @@ export class FindingDetectors implements RequestObserver {
   }
 
   #watch(connection: Connection, peer: Peer): void {
+    this.#consumers.connected(peer, connection)
     connection.whenClosed(() => {
       peer.closedAt = this.#evidence.clock.monotonic()
       this.#members.closed(peer)

@@ -51,7 +51,7 @@ export class MistypedTopic {
    * Called when a client subscribes to the topic, fetches from it or otherwise tries to read it.
    */
   read(peer: Peer, topic: string, hasRecords: boolean): void {
-    if (peer.isBystander) return
+    if (peer.isViewer) return
     const use = this.#useOf(topic)
     if (use === undefined) return
     if (use.reader === undefined || use.reader.isTool) use.reader = peer

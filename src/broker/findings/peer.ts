@@ -31,6 +31,8 @@ const LIBRARIES: readonly (readonly [Library, RegExp])[] = [
  * library reports the same one.
  */
 const TOOLS = /^samsa(-|$)/
+/** The default client IDs of the commands with which users look at a topic. */
+const VIEWERS = /^(samsa-cli|console-consumer|perf-consumer-client)$/
 const BYSTANDERS = /^samsa-(console|mirror|seed)$/
 
 /** Longer client IDs, group IDs and topic names are not tracked. */
@@ -48,6 +50,8 @@ export class Peer {
    * as the activity of an application.
    */
   readonly isBystander: boolean
+  /** Whether this is a bystander or one of Samsa's commands, whose reads change no finding. */
+  readonly isViewer: boolean
   /** The monotonic time at which the connection closed. */
   closedAt = Infinity
   hasReceivedRecords = false
@@ -58,8 +62,10 @@ export class Peer {
     this.nodeId = node.id
     const name = softwareName === 'unknown' ? this.clientId : softwareName
     this.library = LIBRARIES.find(([, pattern]) => pattern.test(name))?.[0] ?? 'unknown'
-    this.isTool = this.library === 'samsa' && TOOLS.test(this.clientId)
+    this.isTool =
+      this.library === 'samsa' && (TOOLS.test(this.clientId) || VIEWERS.test(this.clientId))
     this.isBystander = this.isTool && BYSTANDERS.test(this.clientId)
+    this.isViewer = this.isBystander || (this.isTool && VIEWERS.test(this.clientId))
   }
 
   get isOpen(): boolean {

@@ -142,6 +142,19 @@ describe('mistyped-topic', () => {
     expect(wire.detectors.findings()).toMatchObject([{ kind: 'mistyped-topic', clientId, topic }])
   })
 
+  test.each(['samsa-cli', 'console-consumer', 'perf-consumer-client'])(
+    'is neither caused nor removed by the reads of %s',
+    (clientId) => {
+      const command = wire.connect(clientId, 'samsa')
+      wire.connect('shop').produce('ordres')
+      command.fetch(0, { end: 0 })
+      expect(wire.kinds()).toEqual([])
+      wire.connect('billing').join('orders')
+      command.join('ordres').fetch(0, { topic: 'ordres', end: 1 })
+      expect(wire.kinds()).toEqual(['mistyped-topic'])
+    },
+  )
+
   test.each<[string, (client: ScriptedClient) => unknown]>([
     ['both topics were created explicitly', (client) => client.createTopics('orders', 'ordres')],
     ['the written topic is read', (client) => client.join('ordres')],

@@ -40,6 +40,26 @@ describe('commit-one-behind', () => {
     expect(wire.kinds()).toEqual([])
   })
 
+  test.each([
+    ['1.22.0', []],
+    ['1.27.0', ['commit-one-behind']],
+    ['2.2.3', ['commit-one-behind']],
+  ])('knows whether @platformatic/kafka %s adds 1 when it resumes', (version, expected) => {
+    // Only the bootstrap connection names the software.
+    wire.connect('app', `platformatic-kafka ${version}`).send('Metadata', {})
+    receive(0, 2, 0, wire.connect('app', 'unknown')).commit(0).commit(1)
+    expect(kinds()).toEqual(expected)
+  })
+
+  test.each([
+    [1, ['commit-one-behind']],
+    [2, []],
+  ])('checks whether a consumer that resumes at %i repeats record 1', (offset, expected) => {
+    receive(0, 2).commit(0).commit(1).close()
+    wire.connect().findCommitted(1).fetch(offset, { end: 2 }).fetch(2, { end: 2 })
+    expect(kinds()).toEqual(expected)
+  })
+
   test('stays after the consumer has stopped and the broker was reset', () => {
     receive(0, 2).commit(0).commit(1).close()
     wire.detectors.keepFindings()

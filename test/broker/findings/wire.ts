@@ -56,14 +56,19 @@ export class ScriptedClient {
   readonly #exchange
   readonly #whenClosed = []
 
-  constructor(wire: Wire, clientId: string, softwareName: string, id: number) {
+  constructor(wire: Wire, clientId: string, software: string, id: number) {
+    const [softwareName, softwareVersion = 'unknown'] = software.split(' ')
     this.#wire = wire
     const unexpected = (error: unknown) => {
       throw error
     }
     this.#exchange = {
       clientId,
-      connection: { softwareName, whenClosed: (run) => this.#whenClosed.push(run) },
+      connection: {
+        softwareName,
+        softwareVersion,
+        whenClosed: (run) => this.#whenClosed.push(run),
+      },
       node: {
         id,
         config: { get: () => wire.ignore },
