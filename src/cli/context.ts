@@ -39,6 +39,8 @@ export interface CommandContext {
   readonly log: (text: string) => void
   /** Resolves when all earlier text has been written to standard output. */
   readonly flushed: () => Promise<void>
+  /** Resolves when standard output has lost its reader, if the system can tell without a write. */
+  readonly outputClosed?: () => Promise<void>
   readonly error: (text: string) => void
   /** Whether standard input and standard output are both terminals. */
   readonly isInteractive?: boolean

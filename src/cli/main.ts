@@ -48,6 +48,7 @@ function contextOfProcess(): CommandContext {
     },
     log: logLine,
     flushed: () => flushed(process.stdout),
+    outputClosed: async () => (await import('./process/closed-output.ts')).outputClosed(),
     error: (text) => {
       process.stderr.write(text)
     },

@@ -119,3 +119,21 @@ test('waits out a throttle of several minutes without writing a line twice', asy
   expect(code).toBe(0)
   expect(await linesOf(bench, 't')).toHaveLength(2)
 })
+
+test.each([[[]], [['--group', 'g']]])(
+  'consume --follow %j ends when its output is closed',
+  async (more) => {
+    const bench = await BrokerHarness.start()
+    await run(bench, produce, ['t'], async function* () {
+      yield 'a\n'
+    })
+    let close: () => void
+    const context = fakeContext({
+      network: async () => bench.network,
+      clock: bench.clock,
+      outputClosed: () => new Promise((resolve) => (close = resolve)),
+      out: () => close?.(),
+    })
+    expect(await passing(bench, consume(context, ['t', '-f', '--from-beginning', ...more]))).toBe(0)
+  },
+)

@@ -129,6 +129,7 @@ export async function consume(context: CommandContext, words: readonly string[])
   void context.stopSignal().then(() => stopping.abort())
   const { signal } = stopping
   const follow = options.follow || start === 'latest'
+  if (follow) void context.outputClosed?.().then(() => stopping.abort())
   const connected = withCommandConfig(context, options['command-config'])
   return withClient(connected, options['bootstrap-server'], async (client) => {
     const reading = { context, client, printer, selection, start, follow, wait, committed, signal }

@@ -129,3 +129,22 @@ test.each([
   expect(isWaitingShell(['sh', '-c', text, ''], script)).toBe(waits)
   expect(isWaitingShell(['sh', './start.sh', ''], script)).toBe(false)
 })
+
+test.for(['pipe', 'socket'])(
+  'an idle command notices that its output %s is closed',
+  async (kind, context) => {
+    skipWithout(context, 'container tools')
+    const file = path.join(home, 'idle.cjs')
+    const idle = `import { outputClosed } from './src/cli/process/closed-output.ts'
+    const alive = setInterval(() => undefined, 1000)
+    outputClosed().then(() => clearInterval(alive))
+    console.log('record')`
+    writeFileSync(file, await sourceProgram(idle))
+    const script = `"$0" "$1" ${kind === 'pipe' ? '| head -n 1' : ''}`
+    const child = spawn('sh', ['-c', script, process.execPath, file])
+    const exit = ended(child)
+    await once(child.stdout, 'data')
+    child.stdout.destroy()
+    expect(await exit).toBe(0)
+  },
+)
