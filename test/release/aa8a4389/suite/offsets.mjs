@@ -5,7 +5,7 @@ import kafkajs from 'kafkajs'
 
 const { Kafka, logLevel, Partitioners } = kafkajs
 
-test('the first order has offset 0', async () => {
+void test('the first order has offset 0', async () => {
   const brokers = [process.env.SHOP_KAFKA]
   const kafka = new Kafka({ brokers, retry: { initialRetryTime: 1 }, logLevel: logLevel.NOTHING })
   const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner })
