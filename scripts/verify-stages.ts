@@ -294,7 +294,14 @@ export const STAGES: readonly Stage[] = [
     covers: 'runs the randomized tests of npm test with eight fresh seeds each',
     command: String.raw`SEEDS=$SEED-$((SEED + 7)) npx vitest run --testNamePattern 'seed \d'`,
     short: String.raw`SEEDS=$SEED-$SEED npx vitest run --testNamePattern 'seed \d' model random`,
-    sources: [...LOGS, 'native/', 'base/', 'src/client/', 'src/testing/hazards/'],
+    sources: [
+      ...LOGS,
+      'native/',
+      'base/',
+      'src/client/',
+      'src/testing/hazards/',
+      'src/addons/streams/',
+    ],
     skipsBuild: true,
   },
   {

@@ -236,6 +236,11 @@ export class Consumer {
     return this.#fetcher.hasBacklog()
   }
 
+  /** Returns the offset up to which a partition is known to have records, even before a poll. */
+  readableEnd(partition: TopicPartition): number {
+    return this.#fetcher.readableEnd(partition)
+  }
+
   /**
    * Like `poll`, but waits only for records that are already known to exist. It does not take part
    * in a rebalance, so the caller may call it with uncommitted work. Resolves with an empty array

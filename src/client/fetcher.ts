@@ -239,6 +239,11 @@ export class Fetcher {
     return this.#some((one) => !one.isPaused && (hasBuffered(one) || hasUnfetched(one)))
   }
 
+  /** Returns the `readableEnd` of the partition's latest Fetch response, or 0 if there is none. */
+  readableEnd(partition: TopicPartition): number {
+    return this.#states.get(nameOf(partition))?.readableEnd ?? 0
+  }
+
   /** Returns true if a partition has failed since its last successful Fetch. */
   isFailing(): boolean {
     return this.#some((one) => one.backoff !== undefined && !isAtEnd(one))

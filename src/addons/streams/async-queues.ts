@@ -39,8 +39,9 @@ export class AsyncQueues<RecordContext> {
     return this.#closed.signal
   }
 
-  isWaiting(): boolean {
-    return this.#queues.some(({ waiting }) => waiting.length > 0)
+  /** Returns true if records are waiting, by default at any depth. */
+  isWaiting(beforeDepth = Infinity): boolean {
+    return this.#queues.some(({ waiting }, depth) => depth < beforeDepth && waiting.length > 0)
   }
 
   /** Returns true if the task should not take another record now. */

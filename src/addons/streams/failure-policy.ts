@@ -1,4 +1,5 @@
 // Implements the `unreadableRecords` and `failedRecords` error policies, and builds dead letters.
+import { BrokenInvariant } from '../../../base/assert.ts'
 import { isError } from '../../../base/built-in-types.ts'
 import { messageOf, StreamsError, type StreamsErrorCode } from './errors.ts'
 import type { HeldResult } from './processor.ts'
@@ -31,6 +32,7 @@ export interface DeadLetter extends Pick<RawRecord, 'key' | 'value' | 'timestamp
 const FATAL: readonly StreamsErrorCode[] = ['INVALID_TOPOLOGY', 'BUFFER_FULL', 'STATE', 'CLOSED']
 
 export function isFatal(error: unknown): boolean {
+  if (error instanceof BrokenInvariant) return true
   return error instanceof StreamsError && FATAL.includes(error.code)
 }
 

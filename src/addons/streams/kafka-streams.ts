@@ -18,6 +18,7 @@ import {
 } from '../../client/index.ts'
 import { tcpNetwork } from '../../net/tcp-network.ts'
 import { invalid, kindOf } from './arguments.ts'
+import { CacheBudget } from './cache-budget.ts'
 import { StreamsError } from './errors.ts'
 import { addressOf, checkOptions, type KafkaStreamsOptions, optionWarnings } from './options.ts'
 import type { DropReason } from './processor.ts'
@@ -442,7 +443,7 @@ export class KafkaStreams {
       globalStores: this.#globalStores,
       unreadable: this.#options.unreadableRecords ?? 'fail',
       failed: this.#options.failedRecords ?? 'fail',
-      cache: maxBytes === 0 ? undefined : { maxBytes, usedBytes: 0 },
+      cache: maxBytes === 0 ? undefined : new CacheBudget(maxBytes, (text) => warn(text, null)),
       isExactlyOnce,
       openWriter: isExactlyOnce
         ? exactlyOnce(producing, consumer, applicationId)

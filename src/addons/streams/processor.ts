@@ -2,6 +2,7 @@
 // in stores and schedule punctuators. Processors are synchronous: use mapValuesAsync or
 // foreachAsync for requests and other asynchronous work.
 import type { RecordMetadata, StreamRecord } from './record.ts'
+import type { DeferredRow } from './deferred-joins.ts'
 import type { RowUpdate, TableCache } from './record-cache.ts'
 import type { StateStore, StoreBuilder } from './state/state-store.ts'
 
@@ -120,6 +121,11 @@ export interface OperatorContext<KOut = unknown, VOut = unknown> extends Process
    * forwarded at once. The task calls `emit` when an update leaves the cache.
    */
   cacheFor(store: string, emit: (update: RowUpdate) => void): TableCache | null
+  /** Collects a change of a row of a deferred join. The task emits the row that `update` returns. */
+  defer<Row extends DeferredRow>(
+    row: { readonly join: string; readonly id: string },
+    update: (earlier: Row | undefined) => Row,
+  ): void
   /** True if the task's results, changelogs and offsets are committed atomically. */
   readonly isExactlyOnce: boolean
   /** Returns the updates of a store that are in the record cache, or null if the cache is off. */

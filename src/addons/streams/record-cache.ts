@@ -1,19 +1,11 @@
 // The record cache of a task, like ThreadCache in Kafka Streams. It holds back table updates, so
 // that several updates of a row are forwarded as a single update. dsl/table-cache.ts connects it to
 // the stores and processors.
-//
-// Holding an update back costs about as much as forwarding it. If most updates find no earlier one
-// to combine with, the cache therefore empties itself and is bypassed for a while, but only as
-// long as the task has a backlog.
+import { assert } from '../../../base/assert.ts'
+import type { CacheBudget } from './cache-budget.ts'
 import type { Headers } from './record.ts'
 import type { InputRecord } from './record-queue.ts'
 import type { Stored } from './state/state-store.ts'
-
-/** The memory that the caches of all tasks of an instance share. */
-export interface CacheBudget {
-  readonly maxBytes: number
-  usedBytes: number
-}
 
 /** An update of a table's row, in serialized form. Null means that the row is absent. */
 export interface RowUpdate {
@@ -35,11 +27,6 @@ export interface UpdateSource {
 
 /** The interface through which a table's processor writes to the cache. */
 export interface TableCache {
-  /**
-   * Returns false while the cache is bypassed. It is then empty, and the processor must behave as
-   * if it had no cache. The result changes only between two input records.
-   */
-  isActive(): boolean
   /**
    * Holds an update back. If the row has an update in the cache, the two are combined: the result
    * has the `before` of the earlier one, and the other fields of this one.
@@ -78,13 +65,6 @@ const ENTRY_BYTES = 300
 /** Stands in for the empty headers of each update, for the same reason as the copy of `after`. */
 const NO_HEADERS: Headers = []
 
-/** The cache is judged only after this many updates. */
-const MIN_TRIAL_UPDATES = 4096
-/** A bypass lasts this many records for each update of the trial, so that trials cost little. */
-const BYPASS_FACTOR = 32
-/** Before a bypass, the cache shrinks by this many rows per record, to avoid one long pause. */
-const DRAINED_ROWS_PER_RECORD = 4
-
 export class RecordCache {
   readonly #budget: CacheBudget
   readonly #source: () => UpdateSource
@@ -92,14 +72,8 @@ export class RecordCache {
   readonly #tables = new Map<string, Map<string, CacheEntry>>()
   #oldest: CacheEntry | null = null
   #newest: CacheEntry | null = null
-  #state: 'active' | 'draining' | 'bypassed' = 'active'
-  #rowCount = 0
-  /** Finite while the cache is draining. */
-  #maxRows = Infinity
-  /** The updates of the current trial, and how many of them were combined with an earlier one. */
-  #updates = 0
-  #hits = 0
-  #bypassedRecordsLeft = 0
+  /** This cache's part of the budget's `usedBytes`. */
+  #bytes = 0
 
   /**
    * `keepsInputs` is needed only for dead letters. It is costly, because an input record keeps its
@@ -111,30 +85,13 @@ export class RecordCache {
     this.#keepsInputs = keepsInputs
   }
 
-  /** True if this cache has entries to evict, because it is draining or the budget is exceeded. */
+  get isEmpty(): boolean {
+    return this.#oldest === null
+  }
+
+  /** True if the budget is exceeded and this cache has entries to evict. */
   get mustEvict(): boolean {
-    if (this.#oldest === null) return false
-    return this.#budget.usedBytes > this.#budget.maxBytes || this.#rowCount > this.#maxRows
-  }
-
-  /** Called after each input record or punctuation, once `mustEvict` is false. */
-  endRecord(): void {
-    if (this.#state === 'bypassed') {
-      if (--this.#bypassedRecordsLeft <= 0) this.#state = 'active'
-    } else if (this.#state === 'draining' && this.#rowCount > 0) {
-      this.#maxRows = Math.max(0, this.#rowCount - DRAINED_ROWS_PER_RECORD)
-    } else if (this.#state === 'draining') {
-      this.#state = 'bypassed'
-      this.#maxRows = Infinity
-      this.#updates = this.#hits = 0
-    }
-  }
-
-  /** Ends a bypass, and forgets the updates of the current trial. */
-  restartTrial(): void {
-    this.#state = 'active'
-    this.#maxRows = Infinity
-    this.#updates = this.#hits = 0
+    return !this.isEmpty && this.#budget.usedBytes > this.#budget.maxBytes
   }
 
   /** Returns the updates of a store that have not been emitted, by row ID. */
@@ -149,10 +106,7 @@ export class RecordCache {
    */
   forStore(store: string, emit: (update: RowUpdate) => void): TableCache {
     const rows = this.rowsOf(store)
-    return {
-      isActive: () => this.#state !== 'bypassed',
-      put: (update) => this.#put(rows, update, emit),
-    }
+    return { put: (update) => this.#put(rows, update, emit) }
   }
 
   /** Removes and returns the least recently updated entry, or null if there is none. */
@@ -160,10 +114,10 @@ export class RecordCache {
     const entry = this.#oldest
     if (entry === null) return null
     this.#unlink(entry)
-    entry.rows.delete(entry.id)
-    this.#rowCount--
-    if (this.#state === 'active' && this.#updates >= MIN_TRIAL_UPDATES) this.#judge()
-    this.#budget.usedBytes -= fixedBytesOf(entry) + entry.updateBytes
+    const wasListed = entry.rows.delete(entry.id)
+    assert(wasListed, 'a cached update is among the rows of its store')
+    this.#account(-fixedBytesOf(entry) - entry.updateBytes)
+    assert(this.isEmpty === (this.#bytes === 0), 'only an empty record cache uses no memory')
     // The user's code may modify the headers.
     if (entry.headers === NO_HEADERS) entry.headers = []
     return entry
@@ -174,15 +128,13 @@ export class RecordCache {
     while (this.take() !== null) continue
   }
 
-  /**
-   * Starts draining if fewer than half of the updates were combined. This waits until rows leave
-   * the cache, because a cache that is still filling has few hits even if it is large enough.
-   */
-  #judge(): void {
-    if (2 * this.#hits < this.#updates) {
-      this.#state = 'draining'
-      this.#bypassedRecordsLeft = BYPASS_FACTOR * this.#updates
-    } else if (this.#rowCount === 0) this.#updates = this.#hits = 0
+  #account(bytes: number): void {
+    this.#bytes += bytes
+    this.#budget.usedBytes += bytes
+    assert(
+      this.#bytes >= 0 && this.#bytes <= this.#budget.usedBytes,
+      'the memory of a record cache is a part of the used budget',
+    )
   }
 
   #put(rows: Map<string, CacheEntry>, update: RowUpdate, emit: CacheEntry['emit']): void {
@@ -190,13 +142,11 @@ export class RecordCache {
     let entry = rows.get(id)
     if (entry === undefined) {
       rows.set(id, (entry = newEntry(rows, update, emit)))
-      this.#budget.usedBytes += fixedBytesOf(entry)
-      this.#rowCount++
+      this.#account(fixedBytesOf(entry))
     } else {
       this.#unlink(entry)
-      this.#hits++
+      this.#budget.countCombined()
     }
-    this.#updates++
     if (after === null) entry.after = null
     else if (entry.after === null) entry.after = { value: after.value, timestamp: after.timestamp }
     else {
@@ -212,7 +162,7 @@ export class RecordCache {
     entry.sourceTimestamp = sourceTimestamp
     if (this.#keepsInputs) entry.input = input
     const updateBytes = sizeOf(after, headers)
-    this.#budget.usedBytes += updateBytes - entry.updateBytes
+    this.#account(updateBytes - entry.updateBytes)
     entry.updateBytes = updateBytes
     entry.older = this.#newest
     if (this.#newest === null) this.#oldest = entry

@@ -1,7 +1,7 @@
 // Converts binary strings to bytes without allocating. Reading a character of a string takes
 // several times as long as reading a byte, and an update of a store needs its key and value for
 // the store, the changelog and the result. The latest conversion is therefore remembered.
-import { bytesOf, MAX_LOOPED_COPY, putBinary } from '../../../protocol/records/binary.ts'
+import { bytesOf, putBinary } from '../../../protocol/records/binary.ts'
 
 const SCRATCH_BYTES = 256
 
@@ -25,15 +25,6 @@ export class ScratchBytes {
   /** Returns the bytes of a binary string if it was converted last, and otherwise the string. */
   ifKnown(text: string): Uint8Array | string {
     return text === this.#text ? this.#bytes : text
-  }
-
-  /** Returns `length` bytes from `start` on. This is faster than `subarray` for short ranges. */
-  range(from: Uint8Array, start: number, length: number): Uint8Array {
-    if (length > MAX_LOOPED_COPY) return from.subarray(start, start + length)
-    this.#text = null
-    const to = this.#buffer
-    for (let i = 0; i < length; i++) to[i] = from[start + i]!
-    return this.#view(length)
   }
 
   #view(length: number): Buffer {

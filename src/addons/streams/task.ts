@@ -2,6 +2,7 @@
 // timestamp order, runs the processors and owns the stores. It knows nothing about brokers or
 // groups, and emits records through a callback. Only `release` is asynchronous, because it waits
 // for the user's asynchronous functions.
+import { assert } from '../../../base/assert.ts'
 import type { Binary } from '../../../protocol/records/binary.ts'
 import { Punctuation } from './punctuation.ts'
 import { invalid } from './arguments.ts'
@@ -24,7 +25,9 @@ import type {
 } from './processor.ts'
 import type { AnyRecord, Headers, Receive } from './record.ts'
 import { binarySerdeOf } from './binary-serde.ts'
-import { type CacheBudget, RecordCache, type UpdateSource } from './record-cache.ts'
+import type { CacheBudget } from './cache-budget.ts'
+import { DeferredJoins } from './deferred-joins.ts'
+import { RecordCache, type UpdateSource } from './record-cache.ts'
 import { type QueuedRecord, rawOf, type RawRecord, RecordQueue } from './record-queue.ts'
 import {
   isResumable,
@@ -111,6 +114,7 @@ export class Task {
   readonly #wallPunctuation = new Punctuation()
   readonly #depths: ReadonlyMap<string, number>
   readonly #asyncQueues = new AsyncQueues<RecordContext>()
+  readonly #joins: DeferredJoins<RecordContext>
   #recordContext: RecordContext | null = null
   #streamTime = -1
 
@@ -119,6 +123,11 @@ export class Task {
     this.id = `${part.id}_${partition}`
     this.#options = options
     this.#depths = depthsOf(options.topology, part)
+    this.#joins = new DeferredJoins(options.topology, part, {
+      depths: this.#depths,
+      isWaitingBefore: (depth) => this.#asyncQueues.isWaiting(depth),
+      run: (recordContext, work) => this.#runNested(recordContext, work),
+    })
     const hasDeadLetters = typeof options.failed === 'object'
     this.#cache =
       cache === undefined
@@ -238,18 +247,17 @@ export class Task {
     return true
   }
 
-  /**
-   * Called between records when no input is waiting. Speed does not matter then, so the record
-   * cache is used even if it combines few updates.
-   */
-  caughtUp(): void {
-    this.#cache?.restartTrial()
+  #evict(): void {
+    while (this.#cache?.mustEvict === true) {
+      this.emitCached()
+      this.#options.cache!.countEvicted()
+    }
   }
 
-  #evict(): void {
-    if (this.#cache === null) return
-    while (this.#cache.mustEvict) this.emitCached()
-    this.#cache.endRecord()
+  /** Asserts that all results of the processed records are out, as a commit requires. */
+  assertDrained(): void {
+    assert(this.#cache?.isEmpty ?? true, 'the record cache is empty at a commit')
+    assert(!this.isWaiting() && this.#joins.isEmpty, 'no result is pending at a commit')
   }
 
   /**
@@ -275,6 +283,7 @@ export class Task {
   release(): Promise<void> {
     return this.#asyncQueues.release((recordContext, go) => {
       this.#run(recordContext, go)
+      this.#run(recordContext, () => this.#joins.resume())
       this.#evict()
     })
   }
@@ -368,7 +377,7 @@ export class Task {
   }
 
   #processor(node: ProcessorNode): Receive {
-    const { now, after } = this.#options
+    const { now, after, topology } = this.#options
     const depth = this.#depths.get(node.name)!
     const forward = this.#forwarder(node.name, node.waits === true ? depth + 1 : depth)
     const context: OperatorContext = {
@@ -389,7 +398,10 @@ export class Task {
         if (!this.observedTimes.has(name)) this.observedTimes.set(name, { ms: 0 })
         return this.observedTimes.get(name)!
       },
-      forward,
+      forward: this.#joins.isSharedTable(node.name)
+        ? (record, childName) => this.#joins.during(() => forward(record, childName))
+        : forward,
+      defer: (row, update) => this.#joins.add(row, this.#recordContext!, update),
       getStateStore: (store) => this.#storeFor(node.name, store),
       schedule: (intervalMs, type, punctuate) => this.#schedule(depth, intervalMs, type, punctuate),
       currentStreamTimeMs: () => this.#currentStreamTime(),
@@ -400,41 +412,26 @@ export class Task {
       },
       reportFailure: (error) => this.#reportFailure(error),
       ignoreFailure: (error) => this.#throwUnlessTolerated(error),
-      emitHeldResult: (held, emit) => this.#emitHeldResult(held, emit),
+      emitHeldResult: (held, emit) => this.#runNested({ ...this.#recordContext!, held }, emit),
       cacheFor: (store, emit) =>
-        this.#leadsToAsyncCalls(node.name) ? null : (this.#cache?.forStore(store, emit) ?? null),
+        topology.uncached.has(node.name) ? null : (this.#cache?.forStore(store, emit) ?? null),
       isExactlyOnce: this.#options.isExactlyOnce === true,
       cachedUpdates: (store) => this.#cache?.rowsOf(store) ?? null,
     }
     return node.supplier(context)
   }
 
-  /**
-   * Returns true if an asynchronous operator is downstream of a node. Such a node does not use the
-   * cache, because a commit would have to wait for one call per cached row, which could outlast a
-   * rebalance.
-   */
-  #leadsToAsyncCalls(from: string): boolean {
-    const { topology } = this.#options
-    const reached = new Set([from])
-    for (const name of reached) {
-      const node = topology.node(name)
-      if (node?.kind === 'processor' && node.waits === true) return true
-      for (const child of topology.childrenOf(name)) reached.add(child)
-    }
-    return false
-  }
-
-  #emitHeldResult(held: HeldResult, emit: () => void): void {
-    const recordContext = this.#recordContext!
-    this.#recordContext = { ...recordContext, held }
+  /** Runs work in another context, in the middle of processing a record. */
+  #runNested(recordContext: RecordContext, work: () => void): void {
+    const outer = this.#recordContext
+    this.#recordContext = recordContext
     try {
-      emit()
+      work()
     } catch (error) {
       this.#reportFailure(error)
-    } finally {
-      this.#recordContext = recordContext
     }
+    // After an error that stops the application, the context stays for the error message.
+    this.#recordContext = outer
   }
 
   #schedule(

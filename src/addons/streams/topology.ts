@@ -74,6 +74,7 @@ export interface Copartition {
 export class Topology {
   readonly #nodes = new Map<string, TopologyNode>()
   readonly #children = new Map<string, string[]>()
+  readonly #parents = new Map<string, readonly string[]>()
   readonly #stores = new Map<string, StoreBuilder>()
   /** The names of the nodes that are connected to each store. */
   readonly #users = new Map<string, Set<string>>()
@@ -81,6 +82,10 @@ export class Topology {
   readonly copartitions: Copartition[] = []
   /** The repartition topics, each with the partition count that the user specified, or null. */
   readonly repartitionTopics = new Map<string, number | null>()
+  /** The table joins that deferred-joins.ts delays, each with the nodes of its shared tables. */
+  readonly deferredJoins = new Map<string, readonly string[]>()
+  /** Nodes that must not use the record cache. */
+  readonly uncached = new Set<string>()
 
   add(node: TopologyNode, parents: readonly string[] = []): void {
     if (this.#nodes.has(node.name)) {
@@ -89,7 +94,12 @@ export class Topology {
     if (node.kind === 'source') this.#checkTopics(node)
     this.#nodes.set(node.name, node)
     this.#children.set(node.name, [])
+    this.#parents.set(node.name, parents)
     for (const parent of parents) this.#children.get(parent)!.push(node.name)
+    // A commit would have to wait for one call per cached row, which could outlast a rebalance.
+    if (node.kind === 'processor' && node.waits === true) {
+      for (const name of this.upstreamOf(node.name)) this.uncached.add(name)
+    }
   }
 
   addStore(store: StoreBuilder, users: readonly string[]): void {
@@ -105,6 +115,13 @@ export class Topology {
 
   childrenOf(name: string): readonly string[] {
     return this.#children.get(name) ?? []
+  }
+
+  /** Returns a node and all nodes whose records reach it without passing through a topic. */
+  upstreamOf(name: string): ReadonlySet<string> {
+    const reached = new Set([name])
+    for (const node of reached) for (const parent of this.#parents.get(node)!) reached.add(parent)
+    return reached
   }
 
   mayUse(node: string, store: string): boolean {
@@ -131,6 +148,13 @@ export class Topology {
 
   stores(): readonly StoreBuilder[] {
     return [...this.#stores.values()]
+  }
+
+  /** Returns the names of a sub-topology's stores, each before the stores upstream of it. */
+  storesDownstreamFirst({ nodes, stores }: SubTopology): string[] {
+    // Nodes are added after their parents, and the first node that uses a store writes to it.
+    const rank = (store: string) => nodes.findIndex(({ name }) => this.mayUse(name, store))
+    return stores.map(({ name }) => name).sort((one, other) => rank(other) - rank(one))
   }
 
   /** Returns the sub-topologies with their nodes, topics and stores as text, in the format of Kafka

@@ -1,7 +1,6 @@
 // Tests the record cache, in a single task and on a broker.
-import { expect, onTestFinished, test, vi } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { systemClock } from '../../../base/clock.ts'
-import { below, seededRandom } from '../../../base/random.ts'
 import {
   KafkaStreams,
   Serdes,
@@ -9,7 +8,6 @@ import {
   SlidingWindows,
   StreamsBuilder,
 } from '../../../src/addons/streams/index.ts'
-import { RecordCache } from '../../../src/addons/streams/record-cache.ts'
 import { input } from '../../apache/streams/main.ts'
 import { CACHE_SIZES, cachingTask, COMPARABLE, finalResults } from './cached-results.ts'
 import { GUARANTEES, PATIENT, stage, text } from './stage.ts'
@@ -69,85 +67,76 @@ test('evicts the least recently updated row, and returns its memory when the tas
   expect([sent, budget.usedBytes]).toEqual([[], 0])
 })
 
-test('a cache that combines few updates is emptied gradually, bypassed, and later tried again', () => {
-  const { pipe, commit, sent, budget } = cachingTask(counting().build(), 1_000_000)
-  let [keys, longestPause] = [0, 0]
-  do {
-    const before = sent.length
-    pipe('in', `${keys++}`, '')
-    longestPause = Math.max(longestPause, sent.length - before)
-  } while (budget.usedBytes > 0 && keys < 10_000)
-  expect([budget.usedBytes, longestPause]).toEqual([0, 5])
-  expect(pairs(sent)).toEqual(Array.from({ length: keys }, (_, key) => `${key}=1`))
-  for (let i = 0; i < 140_000; i++) pipe('in', '0', '')
+test('a cache that is too small warns once, and stays in use', () => {
+  const { pipe, commit, sent, warnings } = cachingTask(counting().build(), 10_000)
+  for (let key = 0; key < 25_000; key++) pipe('in', `${key}`, '')
+  for (const key of 'aaa') pipe('in', key, '')
   commit()
-  // The trial had 4,096 updates, and the bypass lasts 32 times as long.
-  expect([sent.length, pairs(sent).at(-1)]).toEqual([32 * 4096 + 1, '0=140001'])
+  expect(pairs(sent).slice(25_000)).toEqual(['a=3'])
+  expect(warnings).toEqual([expect.stringContaining('cache of 10000 bytes is too small')])
 })
 
-test('a bypass ends when the task has caught up with its input', async () => {
-  const { kafka, run, results } = await stage({ in: 1, out: 1 })
-  await kafka.produce('in', ...Array.from({ length: 6000 }, (_, i) => ({ key: `${i}`, value: '' })))
-  await run(counting(), { stateStoreCacheMaxBytes: 100_000 })
-  await kafka.waitForNoLag('app', PATIENT)
-  await kafka.produce('in', ...Array.from('aaa', (key) => ({ key, value: '' })))
-  await kafka.waitForNoLag('app', PATIENT)
-  expect((await results(6001)).slice(6000)).toEqual(['a=3'])
+test.each([
+  ['is full but combines half of the updates', 10_000, (i) => i >> 1],
+  ['is emptied only by commits', Infinity, (i) => i],
+])('a cache that %s does not warn', (_, maxBytes, keyOf) => {
+  const { pipe, commit, warnings } = cachingTask(counting().build(), maxBytes)
+  for (let i = 0; i < 25_000; i++) pipe('in', `${keyOf(i)}`, '')
+  commit()
+  expect(warnings).toEqual([])
 })
 
-test('a cache that combines most updates stays in use', () => {
-  const { pipe, commit, sent } = cachingTask(counting().build(), Infinity)
-  for (let i = 1; i <= 30_000; i++) {
-    pipe('in', `${i % 5000}`, '')
-    if (i % 15_000 === 0) commit()
-  }
-  expect(sent.length).toBe(2 * 5000)
+test('every update that leaves the cache has passed through the serde', () => {
+  const [builder, types] = [new StreamsBuilder(), new Set()]
+  const dated = () => ({ at: new Date(0) })
+  const rows = builder
+    .stream('in', text)
+    .groupByKey()
+    .aggregate(dated, dated, { value: Serdes.json() })
+  rows.toStream().foreach((_key, { at }) => types.add(typeof at))
+  const { pipe } = cachingTask(builder.build(), 10_000)
+  for (let key = 0; key < 6000; key++) pipe('in', `${key}`, '')
+  expect([...types]).toEqual(['string'])
 })
 
-test.each(['count', 'session', 'sliding', 'count-of-three-tables'])(
-  '%s: the final results are the same if the cache is bypassed midway',
-  (name) => {
-    const random = seededRandom(1)
-    const lines = Array.from({ length: 12_000 }, (_, time) => {
-      const value = ['x', 'y', 'z', '-'][below(random, 4)]
-      return `> ${'ab'[below(random, 2)]}\t${time}\t${below(random, 300)}\t${value}`
-    })
-    const caches = vi.spyOn(RecordCache.prototype, 'forStore')
-    onTestFinished(() => caches.mockRestore())
-    const { results } = finalResults(name, lines, Infinity, 1)
-    expect(caches.mock.results[0]!.value.isActive()).toBe(false)
-    expect(results).toEqual(finalResults(name, lines, 0, 1).results)
+test('a broken invariant stops the task, even if failed records are skipped', () => {
+  const { pipe, task, budget } = cachingTask(counting().build(), Infinity, { failed: 'skip' })
+  pipe('in', 'a', '')
+  expect(() => task.assertDrained()).toThrow('the record cache is empty at a commit')
+  budget.usedBytes = 0
+  expect(() => pipe('in', 'b', '')).toThrow('a part of the used budget')
+})
+
+test.each([0, 1, Infinity])(
+  'a session that is updated in place is counted once (cache size %s)',
+  (maxBytes) => {
+    const builder = new StreamsBuilder()
+    const windows = SessionWindows.ofInactivityGapAndGrace(5, 100)
+    const sessions = builder.stream('in', text).groupByKey().windowedBy(windows).count()
+    const perKey = sessions.groupBy(({ key }) => [key, ''], text).count()
+    perKey.mapValues(String, Serdes.string).toStream().to('out')
+    const { pipe, commit, sent } = cachingTask(builder.build(), maxBytes)
+    for (const time of [100, 100]) pipe('in', 'a', '', time)
+    commit()
+    expect(pairs(sent).at(-1)).toBe('a=1')
   },
 )
 
-test('a session that is updated in place during a bypass replaces its old value', () => {
-  const builder = new StreamsBuilder()
-  const windows = SessionWindows.ofInactivityGapAndGrace(5, 100)
-  const sessions = builder.stream('in', text).groupByKey().windowedBy(windows).count()
-  const sizes = sessions.groupBy((_session, size) => [`${size}`, ''], text).count()
-  sizes.mapValues(String, Serdes.string).toStream().to('out')
-  const { pipe, commit, sent, budget } = cachingTask(builder.build(), 100_000)
-  for (let key = 0; key < 5000; key++) pipe('in', `${key}`, '')
-  expect(budget.usedBytes).toBe(0)
-  pipe('in', '0', '')
-  commit()
-  expect(pairs(sent).slice(-2)).toEqual(['1=4999', '2=1'])
-})
-
-test('a sliding window that one record writes twice during a bypass is counted once', () => {
-  const builder = new StreamsBuilder()
-  const windows = SlidingWindows.ofTimeDifferenceAndGrace(5, 100)
-  const counts = builder.stream('in', text).groupByKey().windowedBy(windows).count()
-  const perKey = counts.groupBy(({ key }) => [key, ''], text).count()
-  perKey.mapValues(String, Serdes.string).toStream().to('out')
-  const { pipe, commit, sent, budget } = cachingTask(builder.build(), 100_000)
-  for (let key = 0; key < 5000; key++) pipe('in', `${key}`, '', 10)
-  expect(budget.usedBytes).toBe(0)
-  // The window from 11 to 16 is the right window of 10 and the left window of 16.
-  for (const time of [5, 10, 16]) pipe('in', 'a', '', time)
-  commit()
-  expect(pairs(sent).at(-1)).toBe('a=4')
-})
+test.each([0, 1, Infinity])(
+  'a sliding window that one record writes twice is counted once (cache size %s)',
+  (maxBytes) => {
+    const builder = new StreamsBuilder()
+    const windows = SlidingWindows.ofTimeDifferenceAndGrace(5, 100)
+    const counts = builder.stream('in', text).groupByKey().windowedBy(windows).count()
+    const perKey = counts.groupBy(({ key }) => [key, ''], text).count()
+    perKey.mapValues(String, Serdes.string).toStream().to('out')
+    const { pipe, commit, sent } = cachingTask(builder.build(), maxBytes)
+    // The window from 11 to 16 is the right window of 10 and the left window of 16.
+    for (const time of [5, 10, 16]) pipe('in', 'a', '', time)
+    commit()
+    expect(pairs(sent).at(-1)).toBe('a=4')
+  },
+)
 
 test.each([
   [false, ['0-0=1', '0-0=null', '0-1=null', '0-2=3']],

@@ -9,6 +9,7 @@ import {
   TimeWindows,
   type Topology,
 } from '../../../src/addons/streams/index.ts'
+import { CacheBudget } from '../../../src/addons/streams/cache-budget.ts'
 import type { RawRecord } from '../../../src/addons/streams/record-queue.ts'
 import { Task, type TaskOptions } from '../../../src/addons/streams/task.ts'
 import { topologies } from './topologies.ts'
@@ -67,7 +68,8 @@ export const COMPARABLE = Object.keys(ALL).filter((name) => !NOT_COMPARABLE.incl
 /** Runs a whole topology in one task. Records for its own input topics are fed back. */
 export function cachingTask(topology: Topology, maxBytes: number, more: Partial<TaskOptions> = {}) {
   const sent: RawRecord[] = []
-  const budget = { maxBytes, usedBytes: 0 }
+  const warnings: string[] = []
+  const budget = new CacheBudget(maxBytes, (message) => warnings.push(message))
   const wall = { ms: 0 }
   const context = { log: () => undefined, timestamp: () => 0 }
   const globals = new Map(
@@ -104,6 +106,7 @@ export function cachingTask(topology: Topology, maxBytes: number, more: Partial<
     task,
     sent,
     budget,
+    warnings,
     pipe(
       topic: string,
       key: string | null,

@@ -29,36 +29,30 @@ function anyValue(random) {
 
 test.each(seedsOf(1, 2))('behaves like a Map while it grows and shrinks (seed %i)', (seed) => {
   const random = seededRandom(seed)
-  for (const method of ['set', 'setLast'] as const) {
-    const [table, model] = [new EntryTable(), new Map()]
-    for (let round = 0; round < 6; round++) {
-      for (let step = 0; step < 2000; step++) {
-        const [key, value] = [anyKey(random), anyValue(random)]
-        const row = table.find(key)
-        assert.deepEqual(row === NO_ROW ? undefined : table.value(row), model.get(key)?.[0])
-        model.delete(key)
-        if (below(random, 4) === 0) table.delete(key)
-        else {
-          table[method](key, value, step + 0.5)
-          model.set(key, [value, step + 0.5])
-        }
+  const [table, model] = [new EntryTable(), new Map()]
+  for (let round = 0; round < 6; round++) {
+    for (let step = 0; step < 2000; step++) {
+      const [key, value] = [anyKey(random), anyValue(random)]
+      const row = table.find(key)
+      assert.deepEqual(row === NO_ROW ? undefined : table.value(row), model.get(key)?.[0])
+      model.delete(key)
+      if (below(random, 4) === 0) table.delete(key)
+      else {
+        table.set(key, value, step + 0.5)
+        model.set(key, [value, step + 0.5])
       }
-      if (round % 2 === 1) {
-        for (const key of [...model.keys()].slice(20)) {
-          table.delete(key)
-          model.delete(key)
-        }
-      }
-      assert.equal(table.size, model.size)
-      if (method === 'setLast') assert.deepEqual(contents(table), [...model])
-      else assert.deepEqual(new Map(contents(table) as never), model)
-      if (round !== 2) continue
-      table.clear()
-      model.clear()
     }
-    for (const key of model.keys()) table.delete(key)
-    expect([table.size, table.referencedBytes]).toEqual([0, 0])
+    if (round % 2 === 1) {
+      for (const key of [...model.keys()].slice(20)) {
+        table.delete(key)
+        model.delete(key)
+      }
+    }
+    assert.equal(table.size, model.size)
+    assert.deepEqual(new Map(contents(table) as never), model)
   }
+  for (const key of model.keys()) table.delete(key)
+  expect([table.size, table.referencedBytes]).toEqual([0, 0])
 })
 
 test('takes less than 64 bytes for a count, and frees the memory of deleted and moved rows', () => {
@@ -67,7 +61,10 @@ test('takes less than 64 bytes for a count, and frees the memory of deleted and 
   for (const round of [1, 2]) for (const key of keys) table.set(key, '12345678', round)
   expect(table.usedBytes / keys.length).toBeLessThan(64)
   for (const key of keys) table.delete(key)
-  for (const round of keys.keys()) table.setLast('key', '12345678', round)
+  for (const round of keys.keys()) {
+    for (const value of ['', '1234567890']) table.set('key', value, round)
+    table.delete('key')
+  }
   expect(table.bytes.length + table.usedBytes).toBeLessThan(2000)
 })
 

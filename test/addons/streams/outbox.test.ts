@@ -9,6 +9,7 @@ function start() {
     names: { changelog: (store) => store } as never,
     watch: { has: () => false } as never,
     partition: 0,
+    stores: ['s'],
     createBuffer: (topic) => new RecordBuffer(topic, null, { roundRobin: 0 }),
     changing: () => undefined,
   })
@@ -21,27 +22,9 @@ function start() {
   }
 }
 
-const REPEATED = ['a=1', 'b=1', 'a=2', 'c=1', 'b=null']
-const COMBINED = ['a=2', 'c=1', 'b=null']
-const changesOf = (count: number, keys: number) =>
-  Array.from({ length: count }, (_, i) => `k${i % keys}=${i}`)
-
-test.each([
-  ['few changes', changesOf(1000, 1000)],
-  ['keys that repeat', changesOf(4000, 2000)],
-  [
-    'a large value that repeats',
-    [...changesOf(2000, 2000), ...Array(20).fill(`large=${'x'.repeat(10_000)}`)],
-  ],
-])('a flush writes the latest change of each key after %s', (_, earlier) => {
+test('a flush writes every change in order, whatever the earlier flushes held', () => {
   const flush = start()
-  flush(earlier)
-  expect(flush(REPEATED)).toEqual(COMBINED)
-})
-
-test('after many distinct keys, 16 flushes write every change in order', () => {
-  const flush = start()
-  expect(flush(changesOf(2000, 2000))).toEqual(changesOf(2000, 2000))
-  for (let i = 0; i < 16; i++) expect(flush(REPEATED)).toEqual(REPEATED)
-  expect(flush(REPEATED)).toEqual(COMBINED)
+  const repeated = ['a=1', 'b=1', 'a=2', 'c=1', 'b=null']
+  const distinct = Array.from({ length: 2000 }, (_, i) => `k${i}=${i}`)
+  for (const changes of [repeated, distinct, repeated]) expect(flush(changes)).toEqual(changes)
 })

@@ -71,7 +71,7 @@ test.each(GUARANTEES)(
     const fetches = watchFetches(kafka, (await client.topic(CHANGELOG)).topicId)
     const second = await run(counting(), { stateDir, processingGuarantee, warn })
     expect(countsOf(second)).toEqual({ a: 3, b: 1 })
-    expect(fetches()).toEqual([processingGuarantee === 'at_least_once' ? 1 : 2])
+    expect(fetches()).toEqual([processingGuarantee === 'at_least_once' ? 2 : 3])
     expect(warn).not.toHaveBeenCalled()
   },
 )

@@ -42,6 +42,18 @@ export function windowUpdater(context: OperatorContext): (update: () => void) =>
   }
 }
 
+/**
+ * Returns the time before which windows had expired from a store when it was restored. With
+ * at-least-once processing, the changelog can be ahead of the committed offsets. A repeated record
+ * must not start such a window again, because the result would replace the complete one.
+ */
+export function expiredAtRestore(
+  context: OperatorContext,
+  store: { readonly expiredBefore: number },
+): number {
+  return context.isExactlyOnce ? -Infinity : store.expiredBefore
+}
+
 export function aggregateStream<K, V, VR>(
   store: StoreBuilder<KeyValueStore<K, VR>>,
   fold: Fold<K, V, VR>,
@@ -59,7 +71,7 @@ export function aggregateStream<K, V, VR>(
       const newValue = fold(key, value, codec.valueOrNull(before) ?? null)
       const timestamp = Math.max(record.timestamp, before?.timestamp ?? 0)
       const after = codec.storedOf(newValue, timestamp)
-      if (cache?.isActive() === true) return cache.put({ id, before, after, timestamp, headers })
+      if (cache !== null) return cache.put({ id, before, after, timestamp, headers })
       kept.write(id, after, timestamp)
       // The old value is deserialized again, because `fold` may have modified its aggregate.
       const oldValue = flags.sendsOldValues ? codec.valueOrNull(before) : null
@@ -77,6 +89,7 @@ export function aggregateWindows<K, V, VR>(
   return (context) => {
     const kept = context.getStateStore(store)
     const time = context.observedTime(name)
+    const expired = expiredAtRestore(context, kept)
     const { codec } = kept
     const cache = windowedCache(context, codec, flags)
     const update = (record: StreamRecord<K, V>, window: Window) => {
@@ -87,7 +100,7 @@ export function aggregateWindows<K, V, VR>(
       const timestamp = Math.max(record.timestamp, before?.timestamp ?? 0)
       const after = codec.storedOf(newValue, timestamp)
       kept.write(id, window.start, after, timestamp)
-      if (cache?.isActive() === true) {
+      if (cache !== null) {
         return cache.put({ id: windowedId(id, window), before, after, timestamp, headers })
       }
       const oldValue = flags.sendsOldValues ? codec.valueOrNull(before) : null
@@ -100,7 +113,7 @@ export function aggregateWindows<K, V, VR>(
       time.ms = Math.max(time.ms, record.timestamp)
       const attempt = windowUpdater(context)
       for (const window of containing) {
-        if (window.end <= time.ms - windows.graceMs) context.drop('late')
+        if (window.end <= time.ms - windows.graceMs || window.start < expired) context.drop('late')
         else attempt(() => update(record, window))
       }
     }
@@ -117,46 +130,46 @@ export function aggregateSessions<K, V, VR>(
   return (context) => {
     const kept = context.getStateStore(store)
     const time = context.observedTime(name)
-    const cache = windowedCache(context, kept.codec, flags)
+    const expired = expiredAtRestore(context, kept)
+    const { codec } = kept
+    const cache = windowedCache(context, codec, flags)
     return (record) => {
       const { key, value, timestamp, headers } = record
       if (key === null) return context.drop('null-key-or-value')
       time.ms = Math.max(time.ms, timestamp)
       let window: Window = { start: timestamp, end: timestamp }
       let aggregate: VR | null = null
-      const find = () => [...kept.findSessions(key, timestamp - gapMs, timestamp + gapMs)]
-      const merged = find()
+      const merged = [...kept.findSessions(key, timestamp - gapMs, timestamp + gapMs)]
       for (const [session, sum] of merged) {
         aggregate = merge(key, aggregate, sum)
         window = spanning(window, session.window)
       }
-      if (window.end < time.ms - graceMs - gapMs) return context.drop('late')
-      const id = kept.codec.idOf(key)
+      if (window.end < Math.max(expired, time.ms - graceMs - gapMs)) return context.drop('late')
+      const id = codec.idOf(key)
       const update = (of: Window, after: Stored | null, change: Change<VR>) => {
-        const before = cache?.isActive() === true ? kept.read(id, of) : null
-        kept.write(id, of, after)
-        if (cache?.isActive() === true) {
-          cache.put({ id: windowedId(id, of), before, after, timestamp: of.end, headers })
-        } else
-          context.forward({ key: { key, window: of }, value: change, timestamp: of.end, headers })
+        const before = cache !== null || flags.sendsOldValues ? kept.read(id, of) : null
+        kept.apply(id, of, after)
+        if (cache !== null) {
+          return cache.put({ id: windowedId(id, of), before, after, timestamp: of.end, headers })
+        }
+        // The old value is deserialized again, because the user's functions may have modified it.
+        if (flags.sendsOldValues) change = { ...change, oldValue: codec.valueOrNull(before) }
+        context.forward({ key: { key, window: of }, value: change, timestamp: of.end, headers })
       }
       // The user's function and serde run before any session is removed, because they may throw.
       const newValue = fold(key, value, aggregate)
-      const stored = kept.codec.storedOf(newValue, window.end)
-      let oldValue: VR | null = null
+      const stored = codec.storedOf(newValue, window.end)
+      // The changelog gets the new session first, so that a crash in between loses no events.
+      kept.log(id, window, stored)
+      for (const [{ window: old }] of merged) {
+        if (old.start !== window.start || old.end !== window.end) kept.log(id, old, null)
+      }
       // If the session consists only of this timestamp, it is updated in place.
       if (window.start !== timestamp || window.end !== timestamp) {
-        // If old values are needed, read the sessions again, because the user's functions may have
-        // modified the aggregates that they were given.
-        for (const [session, sum] of flags.sendsOldValues ? find() : merged) {
-          update(session.window, null, { newValue: null, oldValue: sum })
-        }
-      } else if (flags.sendsOldValues && cache?.isActive() === false) {
-        // Like Kafka Streams, only a table with a cache sends the old value of such a session. A
-        // bypass must not change that, or a downstream aggregate would count the session twice.
-        oldValue = kept.codec.valueOrNull(kept.read(id, window))
+        for (const [session, oldValue] of merged)
+          update(session.window, null, { newValue: null, oldValue })
       }
-      update(window, stored, { newValue, oldValue })
+      update(window, stored, { newValue, oldValue: null })
     }
   }
 }
@@ -207,7 +220,7 @@ export function aggregateTable<K, V, VR>(
       }
       const timestamp = Math.max(record.timestamp, before?.timestamp ?? 0)
       const after = codec.storedOf(newValue, timestamp)
-      if (cache?.isActive() === true) return cache.put({ id, before, after, timestamp, headers })
+      if (cache !== null) return cache.put({ id, before, after, timestamp, headers })
       kept.write(id, after, timestamp)
       const oldValue = flags.sendsOldValues ? codec.valueOrNull(before) : null
       context.forward({ key, value: { newValue, oldValue }, timestamp, headers })

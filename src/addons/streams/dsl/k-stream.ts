@@ -23,7 +23,7 @@ import {
   valueSerde,
 } from './stage.ts'
 import { joinStreams, type StreamJoined } from './stream-join.ts'
-import type { JoinKind } from './table-operators.ts'
+import type { JoinKind } from './table-join.ts'
 import { TableSource } from './table-source.ts'
 import type { ValueGetter } from './table-view.ts'
 
@@ -251,7 +251,8 @@ export class KStream<K, V> {
     const isNamed = materialized.as !== undefined
     const table = new TableSource(graph.topology, name, () => store, isNamed)
     graph.process(name, table.supplier, [from.name], isNamed ? [store] : [])
-    return graph.factories.table({ ...from, name }, table)
+    const key = from.key ?? keySerde(from, materialized.key)
+    return graph.factories.table({ ...from, name, key }, table)
   }
 
   /** Groups the records by their key, for an aggregation. */

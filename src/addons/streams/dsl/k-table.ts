@@ -5,10 +5,11 @@ import { type Change, withValue } from '../record.ts'
 import { joinByForeignKey, type TableJoined } from './foreign-key-join.ts'
 import { KGroupedTable } from './k-grouped-table.ts'
 import type { KStream } from './k-stream.ts'
-import { copartition, forwardAll, type SerdeOptions, type Stage } from './stage.ts'
+import { copartition, type SerdeOptions, type Stage } from './stage.ts'
 import { suppress, type Suppressed } from './suppress.ts'
 import { mapChange } from './table-changes.ts'
-import { type JoinKind, JoinedTable, MappedTable } from './table-operators.ts'
+import { type JoinKind, joinTables } from './table-join.ts'
+import { MappedTable } from './table-operators.ts'
 import type { TableParts, TableView } from './table-view.ts'
 
 /**
@@ -213,12 +214,7 @@ export class KTable<K, V> {
     const name = graph.newName('KTABLE-MERGE-')
     const sources = copartition(`the ${kind} join ${name}`, this.#stage, right.stage)
     const join = synchronous(operator, joiner)
-    const table = new JoinedTable(this.#view, right.view, join, kind)
-    const fromLeft = graph.newName('KTABLE-JOINTHIS-')
-    const fromRight = graph.newName('KTABLE-JOINOTHER-')
-    graph.process(fromLeft, table.fromLeft, [this.#stage.name], right.view.stores())
-    graph.process(fromRight, table.fromRight, [right.stage.name], this.#view.stores())
-    graph.process(name, forwardAll, [fromLeft, fromRight])
+    const table = joinTables(this.source, right, { name, kind, joiner: join })
     const graces = [this.#stage, right.stage].flatMap(({ closesAfterMs }) => closesAfterMs ?? [])
     const closesAfterMs = graces.length === 0 ? undefined : Math.max(...graces)
     return new KTable({ ...this.#stage, name, value: value ?? null, sources, closesAfterMs }, table)

@@ -5,10 +5,10 @@
 // as in Kafka Streams.
 import type { OperatorSupplier } from '../processor.ts'
 import type { Change, StreamRecord, Windowed } from '../record.ts'
-import type { StoreBuilder, ValueAndTimestamp } from '../state/state-store.ts'
+import type { StoreBuilder, Stored, ValueAndTimestamp } from '../state/state-store.ts'
 import type { WindowStore } from '../state/window-store.ts'
 import type { SlidingWindows } from '../windows.ts'
-import { type Input, windowUpdater } from './aggregate-processors.ts'
+import { expiredAtRestore, type Input, windowUpdater } from './aggregate-processors.ts'
 import { type TableFlags, windowedCache, windowedId } from './table-cache.ts'
 
 /** The updates that one record can apply to the windows of its key. */
@@ -30,6 +30,15 @@ interface WindowUpdates {
    * without this record.
    */
   copy(start: number, base: number): void
+  /** Writes the changes to the changelog. */
+  log(): void
+}
+
+interface WrittenWindow {
+  readonly start: number
+  readonly after: Stored | null
+  readonly timestamp: number
+  readonly isNew: boolean
 }
 
 export function aggregateSliding<K, V, VR>(
@@ -41,29 +50,28 @@ export function aggregateSliding<K, V, VR>(
   return (context) => {
     const kept = context.getStateStore(store)
     const time = context.observedTime(name)
+    const expired = expiredAtRestore(context, kept)
     const { codec } = kept
     const cache = windowedCache(context, codec, flags)
     const movesOf = (record: StreamRecord<K, V>): WindowUpdates => {
       const { key, value, timestamp, headers } = record
       const id = codec.idOf(key)
-      // Aggregates stay serialized so that each use gets its own copy, which the user's function
-      // may modify.
+      // Aggregates stay serialized, because the user's function may modify its copy.
       const nearby = kept.readRange(id, timestamp - 2 * sizeMs, timestamp + 1)
       const before = new Map(nearby.map(({ time, stored }) => [time, stored]))
-      const write = (start: number, sum: ValueAndTimestamp<VR | null>, oldValue: VR | null) => {
+      const written: WrittenWindow[] = []
+      const write = (start: number, sum: ValueAndTimestamp<VR | null>) => {
         const { value: newValue, timestamp } = sum
         const after = codec.storedOf(newValue, timestamp)
-        // As in Kafka Streams, a record can create the same window twice. The cache combines the
-        // two updates, so during a bypass the second one must replace the first.
-        if (flags.sendsOldValues && cache?.isActive() === false) {
-          oldValue ??= codec.valueOrNull(kept.read(id, start))
-        }
-        kept.write(id, start, after, timestamp)
+        // As in Kafka Streams, a record can create the same window twice, so `before` may be stale.
+        const old = cache !== null || flags.sendsOldValues ? kept.read(id, start) : null
+        kept.apply(id, start, after)
+        written.push({ start, after, timestamp, isNew: !before.has(start) })
         const window = { start, end: start + sizeMs }
-        if (cache?.isActive() === true) {
-          const old = before.get(start) ?? null
+        if (cache !== null) {
           return cache.put({ id: windowedId(id, window), before: old, after, timestamp, headers })
         }
+        const oldValue = codec.valueOrNull(old)
         context.forward({ key: { key, window }, value: { newValue, oldValue }, timestamp, headers })
       }
       const read = (start: number) => codec.value(before.get(start)!.value)
@@ -74,13 +82,11 @@ export function aggregateSliding<K, V, VR>(
         sizeMs,
         latest: new Map(Array.from(before, ([start, stored]) => [start, stored.timestamp])),
         add(start, base) {
-          if (start + sizeMs < time.ms - graceMs) return context.drop('late')
+          if (start + sizeMs < time.ms - graceMs || start < expired) return context.drop('late')
           const isAdded = attempt(() => {
             const sum = fold(key, value, base === null ? null : read(base))
-            const isUpdate = base === start
-            const latest = Math.max(timestamp, isUpdate ? before.get(start)!.timestamp : 0)
-            const oldValue = isUpdate && flags.sendsOldValues ? read(start) : null
-            write(start, { value: sum, timestamp: latest }, oldValue)
+            const latest = Math.max(timestamp, base === start ? before.get(start)!.timestamp : 0)
+            write(start, { value: sum, timestamp: latest })
           })
           hasAdded ||= isAdded
           hasFailed ||= !isAdded
@@ -89,18 +95,31 @@ export function aggregateSliding<K, V, VR>(
           // A record that failed in every window does not create a right window.
           if (hasFailed && !hasAdded) return
           const latest = before.get(base)!.timestamp
-          attempt(() => write(start, { value: read(base), timestamp: latest }, null))
+          attempt(() => write(start, { value: read(base), timestamp: latest }))
         },
+        log: () => logWindows(kept, id, written),
       }
     }
     return (record) => {
       if (record.key === null || record.value === null) return context.drop('null-key-or-value')
       time.ms = Math.max(time.ms, record.timestamp)
       if (record.timestamp + sizeMs < time.ms - graceMs) return context.drop('late')
-      if (record.timestamp < sizeMs) slideFromZero(movesOf(record))
-      else slide(movesOf(record))
+      const moves = movesOf(record)
+      if (record.timestamp < sizeMs) slideFromZero(moves)
+      else slide(moves)
+      moves.log()
     }
   }
+}
+
+/**
+ * Logs the windows of one record, in an order in which a crash between any two is harmless. New
+ * windows come first, because the repeated record would otherwise copy them from windows that
+ * already contain it. Among them, the left window is last, because it marks the others as created.
+ */
+function logWindows<K, V>(store: WindowStore<K, V>, id: string, windows: WrittenWindow[]): void {
+  windows.sort((one, other) => Number(other.isNew) - Number(one.isNew) || other.start - one.start)
+  for (const { start, after, timestamp } of windows) store.log(id, start, after, timestamp)
 }
 
 function slide(moves: WindowUpdates): void {

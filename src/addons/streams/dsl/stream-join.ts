@@ -18,7 +18,7 @@ import {
   type Stage,
   valueSerde,
 } from './stage.ts'
-import type { JoinKind } from './table-operators.ts'
+import type { JoinKind } from './table-join.ts'
 
 /** Options of a stream-stream join. */
 export interface StreamJoined<K, V, VO> {

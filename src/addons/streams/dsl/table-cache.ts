@@ -37,7 +37,6 @@ export function tableCache<K, V>(
   if (cache === null) return null
   store.readThrough(context.cachedUpdates(name)!)
   return {
-    isActive: () => cache.isActive(),
     put(update) {
       const { id, before, after, timestamp } = update
       if (before === null || after === null) store.write(id, after, timestamp)

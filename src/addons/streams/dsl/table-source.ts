@@ -57,7 +57,7 @@ export class TableSource<K, V> implements TableView<K, V> {
     return (record) => {
       const { key, value, timestamp, headers } = record
       if (key === null) return context.drop('null-key-or-value')
-      if (cache?.isActive() === true) {
+      if (cache !== null) {
         const id = store!.codec.idOf(key)
         const [before, after] = [store!.read(id), store!.codec.storedOf(value, timestamp)]
         return cache.put({ id, before, after, timestamp, headers })

@@ -1,6 +1,7 @@
 // An active task on a cluster. It restores its stores from their changelogs and tracks its position
 // in each input topic. To process records in timestamp order, it waits while an input partition has
 // no queued records but is known to have more on the broker.
+import { assert } from '../../../../base/assert.ts'
 import { errors } from '../../../../protocol/errors.ts'
 import type { Codecs } from '../../../../protocol/records/index.ts'
 import {
@@ -34,6 +35,8 @@ interface InputPosition {
   committed: number
   /** The last known last stable offset of the partition. */
   end: number
+  /** The same according to the consumer, which may have records that it has not returned yet. */
+  fetchedEnd: number
 }
 
 export interface ActiveTaskOptions {
@@ -99,7 +102,7 @@ export class ActiveTask {
       // With reset 'latest', commit the start offset immediately. Otherwise a restarted task would
       // start at a later end offset.
       const known = edge === EARLIEST || committed.has(topic) ? start : -1
-      const offsets = { next: start, committed: known, end }
+      const offsets = { next: start, committed: known, end, fetchedEnd: 0 }
       const position = { queue, topicId: ids.get(topic)!, ...offsets }
       this.positions.set(topic, position)
       this.#inputs.push(position)
@@ -118,7 +121,7 @@ export class ActiveTask {
       const position = this.positions.get(topic)!
       if (topicId === position.topicId) continue
       if (position.queue.length > 0) return false
-      Object.assign(position, { topicId, next: 0, committed: 0, end: 0 })
+      Object.assign(position, { topicId, next: 0, committed: 0, end: 0, fetchedEnd: 0 })
     }
     try {
       for (const [topic, { offset }] of await this.#committedOffsets()) {
@@ -216,6 +219,11 @@ export class ActiveTask {
   /** Queues the next polled records of a topic. */
   add({ topic, topicId, records, fromOffset, nextOffset, readableEnd }: Polled): void {
     const position = this.positions.get(topic)!
+    assert(
+      records.length === 0 ||
+        (records[0]!.offset >= fromOffset && records.at(-1)!.offset < nextOffset),
+      'polled records lie between the positions before and after the poll',
+    )
     if (fromOffset < position.next) {
       // The partition was truncated or recreated, so lower offsets now count as progress.
       position.committed = -1
@@ -226,17 +234,22 @@ export class ActiveTask {
     position.end = Math.max(readableEnd, nextOffset)
   }
 
-  /** Processes one record. Returns false if no record can be processed now. */
-  process(): boolean {
-    for (const { queue, next, end } of this.#inputs) {
-      if (queue.length === 0 && next < end) return false
+  /** Called after each poll, because a poll may return the records of only some inputs. */
+  updateEnds(): void {
+    if (this.#inputs.length === 1) return
+    const { partition } = this
+    for (const [topic, position] of this.positions) {
+      position.fetchedEnd = this.#options.consumer.readableEnd({ topic, partition })
     }
-    return this.task.process()
   }
 
-  /** Returns true if all input that is known to be on the broker has been processed. */
-  isCaughtUp(): boolean {
-    return this.#inputs.every(({ queue, next, end }) => queue.length === 0 && next >= end)
+  /** Processes one record. Returns false if no record can be processed now. */
+  process(): boolean {
+    for (const { queue, next, end, fetchedEnd } of this.#inputs) {
+      // A queue that holds only unreadable records counts as empty.
+      if ((next < end || next < fetchedEnd) && queue.peek() === null) return false
+    }
+    return this.task.process()
   }
 
   waiting(topic: string): number {

@@ -1,13 +1,11 @@
-// Buffers the output of a task until it is flushed: the records for sink topics, and the latest
-// change of each key in each changelog. Sink records are encoded into the producer's batches
-// immediately, and each key's latest change only at the flush. A changelog whose keys rarely repeat
-// between flushes gets every change immediately too.
+// Buffers the output of a task until it is flushed: the records for sink topics, and every change
+// of each store, both encoded into the producer's batches. The changes of a key are not combined,
+// because a crash can cut a flush short, and the written part must be a consistent state.
 import type { Binary } from '../../../../protocol/records/binary.ts'
 import type { RecordBuffer } from '../../../client/index.ts'
 import { invalid, kindOf } from '../arguments.ts'
 import type { Headers } from '../record.ts'
 import { keyScratch, valueScratch } from '../scratch-bytes.ts'
-import { EntryTable, NO_ROW } from '../state/entry-table.ts'
 import type { ChangelogWriter } from '../state/state-store.ts'
 import type { OutgoingRecord } from '../task.ts'
 import type { Names } from './plan.ts'
@@ -17,6 +15,8 @@ export interface OutboxOptions {
   readonly names: Names
   readonly watch: TopicWatch
   readonly partition: number
+  /** The task's stores, in the order in which `take` returns their changes. */
+  readonly stores: readonly string[]
   readonly createBuffer: (topic: string) => RecordBuffer
   /** Called before a store is changed for the first time since the last `take`. */
   readonly changing: (store: string) => void
@@ -29,8 +29,6 @@ interface Target {
 
 /** The estimated size of a record in a batch, in addition to its key and value. */
 const RECORD_BYTES = 12
-/** The memory overhead of a change that has not been encoded yet. */
-const CHANGE_BYTES = 40
 /**
  * The producer has to decode the records for a topic whose partitions it does not know yet, which
  * takes much more memory. They count this many times their size, so that they are flushed sooner.
@@ -48,6 +46,7 @@ export class Outbox {
 
   constructor(options: OutboxOptions) {
     this.options = options
+    for (const store of options.stores) this.changelog(store)
   }
 
   /** Buffers an output record. Throws StreamsError. */
@@ -101,28 +100,11 @@ export class Outbox {
 
 const NO_HEADERS: Headers = []
 
-/**
- * Finding a key's earlier change costs about as much as writing it. If a flush had at least
- * MIN_TRIAL_PUTS changes and more than MAX_WRITTEN_SHARE of their bytes were written anyway, the
- * next DIRECT_FLUSHES flushes write every change.
- */
-const MIN_TRIAL_PUTS = 1024
-const MAX_WRITTEN_SHARE = 0.75
-const DIRECT_FLUSHES = 16
-
 class ChangelogBuffer implements ChangelogWriter {
   readonly #outbox: Outbox
   readonly #store: string
   /** Null if the store has not changed since the last `take`. */
   #target: Target | null = null
-  /** The latest change of each key, in the order of those changes. */
-  readonly #latest = new EntryTable<Binary | null>()
-  /** The calls of `put` that have added to `#latest` since the last `take`. */
-  #puts = 0
-  /** The size of the keys and values of those calls. */
-  #putBytes = 0
-  /** For this many more flushes, `put` encodes every change at once. */
-  #directFlushesLeft = 0
 
   constructor(outbox: Outbox, store: string) {
     this.#outbox = outbox
@@ -133,51 +115,14 @@ class ChangelogBuffer implements ChangelogWriter {
     return this.#outbox.isClosed
   }
 
-  put(key: string, value: Binary | null, given: number): void {
-    if (this.#directFlushesLeft > 0) return this.append(key, value, given)
-    const timestamp = checkedTimestamp(this.#begin().buffer.topic, given)
-    this.#puts++
-    this.#putBytes += key.length + (value?.length ?? 0)
-    const known = this.#latest.find(key)
-    const replaced = known === NO_ROW ? -key.length - CHANGE_BYTES : this.#valueLength(known)
-    this.#outbox.bytes += (value?.length ?? 0) - replaced
-    this.#latest.setLast(key, value, timestamp)
-  }
-
-  #valueLength(row: number): number {
-    const copied = this.#latest.copiedLength(row)
-    return copied >= 0 ? copied : (this.#latest.value(row)?.length ?? 0)
-  }
-
-  append(key: Binary, value: Binary | null, timestamp: number): void {
+  put(key: string, value: Binary | null, timestamp: number): void {
     const { partition } = this.#outbox.options
     this.#outbox.addTo(this.#begin(), { partition, key, value, timestamp, headers: NO_HEADERS })
   }
 
-  /**
-   * Returns the buffered changes, ordered by each key's latest change, or null if there are none.
-   */
+  /** Returns the buffered changes, or null if there are none. */
   take(): RecordBuffer | null {
-    const latest = this.#latest
-    let writtenBytes = 0
-    for (let row = latest.next(NO_ROW); row !== NO_ROW; row = latest.next(row)) {
-      const start = latest.keyStart(row)
-      const key = keyScratch.range(latest.bytes, start, latest.keyLength(row))
-      const length = latest.copiedLength(row)
-      const value =
-        length < 0
-          ? latest.value(row)
-          : valueScratch.range(latest.bytes, start + key.length, length)
-      this.append(key, value, latest.timestamp(row))
-      writtenBytes += key.length + (value?.length ?? 0)
-    }
     const buffer = this.#target?.buffer ?? null
-    if (this.#directFlushesLeft > 0) this.#directFlushesLeft--
-    else if (this.#puts >= MIN_TRIAL_PUTS && writtenBytes > MAX_WRITTEN_SHARE * this.#putBytes) {
-      this.#directFlushesLeft = DIRECT_FLUSHES
-    }
-    this.#puts = this.#putBytes = 0
-    latest.clear()
     this.#target = null
     return buffer
   }

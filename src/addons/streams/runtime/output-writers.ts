@@ -14,7 +14,7 @@ import {
 
 interface Delivery {
   readonly results: readonly RecordBuffer[]
-  /** The changelog records. */
+  /** The changelog records, with each store before the stores that are upstream of it. */
   readonly changes: readonly RecordBuffer[]
   readonly offsets: readonly TopicPartitionOffset[]
   /**
@@ -40,10 +40,14 @@ export function atLeastOnce(producer: Producer, consumer: Consumer): OpenOutputW
   const writer: OutputWriter = {
     createBuffer: (topic) => producer.createBuffer(topic),
     async deliver({ results, changes, offsets, wrote }) {
-      // Write the results before the changelogs, so that a store does not forget a buffered record
-      // before its result is written.
+      // Write from downstream to upstream, so that a store does not forget a buffered record or an
+      // expired window before everything that was derived from it is written.
       await sendAll(producer, results)
-      wrote(await sendAll(producer, changes))
+      const ends = new Map<string, number>()
+      for (const buffer of changes) {
+        for (const [topic, end] of await sendAll(producer, [buffer])) ends.set(topic, end)
+      }
+      wrote(ends)
       await consumer.commit(offsets)
     },
     close: () => Promise.resolve(),

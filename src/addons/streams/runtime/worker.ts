@@ -14,7 +14,7 @@ import {
 } from '../../../client/index.ts'
 import { StreamsError } from '../errors.ts'
 import type { ErrorPolicy } from '../failure-policy.ts'
-import type { CacheBudget } from '../record-cache.ts'
+import type { CacheBudget } from '../cache-budget.ts'
 import { MemoryEntries } from '../state/entries.ts'
 import type { StateStore } from '../state/state-store.ts'
 import { Task } from '../task.ts'
@@ -251,6 +251,7 @@ export class Worker {
       await task?.active.prepare(one)
       if (task?.isVerified === true) this.#receive(task.active, one)
     }
+    for (const { active } of this.#tasks.values()) active.updateEnds()
   }
 
   #receive(task: ActiveTask, polled: Polled): void {
@@ -348,7 +349,7 @@ export class Worker {
     while (!this.#emitCached(active.task)) await this.#options.client.pause()
     // A task that was closed in the meantime has discarded the rest of its cache.
     if (outbox.isClosed) throw new StreamsError('CLOSED', 'the task was closed')
-    if (active.isCaughtUp()) active.task.caughtUp()
+    active.task.assertDrained()
     const { results, changes } = outbox.take()
     const buffers = results.concat(changes)
     const metadata = active.observedTimes()
@@ -413,6 +414,7 @@ export class Worker {
       names,
       watch: this.#options.watch,
       partition: planned.partition,
+      stores: this.#options.topology.storesDownstreamFirst(planned.part),
       createBuffer: (topic) => writer.createBuffer(topic),
       changing: (store) => replicas.get(store)?.change(),
     })

@@ -119,11 +119,6 @@ export class EntryTable<Value extends Binary | null> {
     else this.#append(slot, key, value, timestamp)
   }
 
-  /** Like `set`, but also moves the key to the end of the order that `next` follows. */
-  setLast(key: string, value: Value, timestamp: number): void {
-    this.#append(this.#slotOf(key), key, value, timestamp)
-  }
-
   delete(key: string): void {
     const slots = this.#slots
     const mask = slots.length - 2
@@ -144,18 +139,6 @@ export class EntryTable<Value extends Binary | null> {
       this.#resizeSlots(slots.length / 2)
       this.#resizeRows(0)
     }
-  }
-
-  /** Removes all entries. Keeps the memory only if the entries were using much of it. */
-  clear(): void {
-    const isSparse = this.#size * 32 < this.#slots.length && this.#slots.length > 2 * MIN_SLOTS
-    if (isSparse) this.#slots = new Int32Array(this.#slots.length / 2)
-    else this.#slots.fill(0)
-    this.#references.clear()
-    this.#end = NO_ROW + 1
-    this.#size = this.#removedUnits = this.#referencedBytes = 0
-    this.#lastKey = null
-    if (isSparse) this.#resizeRows(0)
   }
 
   /** Returns the row after `row`, or the first one for NO_ROW. Returns NO_ROW at the end. */
@@ -281,7 +264,7 @@ export class EntryTable<Value extends Binary | null> {
       const what = 'a partition of an in-memory store has outgrown its limit of 3.6 GB'
       throw new StreamsError('STATE', `${what}; set stateDir to keep the stores on disk`)
     }
-    // A small table gets more room, so that `setLast` does not have to compact it as often.
+    // A small table gets more room, so that it is not compacted as often while its rows grow.
     const wantedBytes = Math.max(2 * neededBytes, Math.min(8 * neededBytes, SMALL_ROW_BYTES))
     const buffer = new ArrayBuffer(Math.min(MAX_ROW_BYTES, Math.max(MIN_ROW_BYTES, wantedBytes)))
     const words = new Int32Array(buffer)

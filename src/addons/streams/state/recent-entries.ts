@@ -62,14 +62,19 @@ export class RecentEntries {
     return this.#unsavedBytes
   }
 
+  /** Entries before this time have expired. */
+  get expiredBefore(): number {
+    return this.#newest - this.#retentionMs
+  }
+
   get(key: TimedKey): Stored | null {
-    if (key.time < this.#oldest()) return null
+    if (key.time < this.expiredBefore) return null
     return key.time < this.#since ? this.#older!.get(key) : (this.#find(key)?.stored ?? null)
   }
 
   /** Sets an entry, or deletes it if `stored` is null. Times and tie-breakers are integers. */
   set(key: TimedKey, stored: Stored | null): void {
-    if (key.time < this.#oldest()) return
+    if (key.time < this.expiredBefore) return
     if (stored !== null && key.time > this.#newest) this.#newest = key.time
     if (key.time < this.#since) return this.#older!.set(key, stored)
     const siblings = this.#byId.get(key.id)
@@ -85,12 +90,12 @@ export class RecentEntries {
       if (known.state === 'saved') known.state = 'changed'
       this.#count(known, 1)
     }
-    this.#removeBefore(this.#oldest(), SWEEP_ENTRIES)
+    this.#removeBefore(this.expiredBefore, SWEEP_ENTRIES)
   }
 
   /** Returns the entries of a key between two times, both inclusive, earliest first. */
   listOfKey(id: string, from: number, to: number): TimedEntry[] {
-    const time = Math.max(from, this.#oldest())
+    const time = Math.max(from, this.expiredBefore)
     const found =
       time < this.#since ? [...this.#older!.ofKey(id, time, Math.min(to, this.#since - 1))] : []
     const low = { id, time, tie: -Infinity }
@@ -123,7 +128,9 @@ export class RecentEntries {
     this.writeBack()
     for (const entry of this.#older.byKey()) {
       const stored =
-        entry.time < this.#since && entry.time >= this.#oldest() ? entry.stored : this.get(entry)
+        entry.time < this.#since && entry.time >= this.expiredBefore
+          ? entry.stored
+          : this.get(entry)
       if (stored !== null) yield { ...entry, stored }
     }
   }
@@ -134,7 +141,7 @@ export class RecentEntries {
    */
   writeBack(): void {
     const older = this.#older!
-    this.#removeBefore(this.#oldest(), Infinity)
+    this.#removeBefore(this.expiredBefore, Infinity)
     older.advanceTo(this.#newest)
     if (older.lastTie !== this.lastTie) older.lastTie = this.lastTie
     const all: RecentEntry[] = []
@@ -166,7 +173,7 @@ export class RecentEntries {
    */
   *#iterate(start: TimedKey, to: number, from: Sources): IterableIterator<TimedEntry> {
     const serial = this.#serial
-    let next = { ...start, time: Math.max(start.time, this.#oldest()) }
+    let next = { ...start, time: Math.max(start.time, this.expiredBefore) }
     while (next.time <= to) {
       const since = this.#since
       if (next.time < since) {
@@ -182,10 +189,6 @@ export class RecentEntries {
       next = { id: entry.id, time: entry.time, tie: entry.tie + 1 }
       if (entry.serial < serial) yield entry
     }
-  }
-
-  #oldest(): number {
-    return this.#newest - this.#retentionMs
   }
 
   #find(key: TimedKey): RecentEntry | undefined {

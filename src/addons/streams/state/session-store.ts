@@ -54,6 +54,11 @@ export class SessionStore<K, V> implements StateStore, ReadOnlySessionStore<K, V
     this.#sessions = (context.entries?.(name) ?? new MemoryEntries()).timed(retentionMs)
   }
 
+  /** Internal: sessions that end before this time have expired. */
+  get expiredBefore(): number {
+    return this.#sessions.expiredBefore
+  }
+
   reader<KR, VR>(serdes: StoreSerdes<KR, VR>): ReadOnlySessionStore<KR, VR> {
     const reader = new SessionStore(this.name, serdes, this.#retentionMs, this.#context)
     reader.#sessions = this.#sessions
@@ -97,11 +102,21 @@ export class SessionStore<K, V> implements StateStore, ReadOnlySessionStore<K, V
     return this.#sessions.get({ id, time: end, tie: start })
   }
 
-  write(id: string, { start, end }: Window, stored: Stored | null): void {
+  write(id: string, window: Window, stored: Stored | null): void {
+    this.log(id, window, stored)
+    this.apply(id, window, stored)
+  }
+
+  /** Writes a change only to the changelog. */
+  log(id: string, { start, end }: Window, stored: Stored | null): void {
     if (this.#changelog.isClosed) return
     const logged = id + int64String(end) + int64String(start)
     this.#changelog.put(logged, stored?.value ?? null, this.#context.timestamp())
-    this.#sessions.set({ id, time: end, tie: start }, stored)
+  }
+
+  /** Writes a change only to the entries. */
+  apply(id: string, { start, end }: Window, stored: Stored | null): void {
+    if (!this.#changelog.isClosed) this.#sessions.set({ id, time: end, tie: start }, stored)
   }
 
   restore(key: Uint8Array, value: Uint8Array | null): void {

@@ -56,19 +56,14 @@ export interface ChangelogWriter {
    * user's code can outlive the task, and by then the entries may belong to its successor.
    */
   readonly isClosed: boolean
-  /**
-   * Logs a change. It may replace an earlier change of the key that has not been sent yet. The
-   * value is not copied.
-   */
+  /** Logs a change. The changelog gets all changes, in this order. */
   put(key: string, value: Binary | null, timestamp: number): void
-  /** A faster alternative to `put` for a store that never writes the same key twice. */
-  append(key: string, value: Binary | null, timestamp: number): void
 }
 
 export function changelogOf(context: StoreContext, store: string): ChangelogWriter {
   const put: ChangelogWriter['put'] = (key, value, timestamp) =>
     context.log(store, bytesOf(key), value === null ? null : bytesOf(value), timestamp)
-  return context.changelog?.(store) ?? { isClosed: false, put, append: put }
+  return context.changelog?.(store) ?? { isClosed: false, put }
 }
 
 /** Declares a store. Each task builds its own instance from the declaration. */

@@ -79,6 +79,11 @@ export class WindowStore<K, V> implements StateStore, ReadOnlyWindowStore<K, V> 
     this.#windows = entries.timed(options.retentionMs)
   }
 
+  /** Internal: windows that start before this time have expired. */
+  get expiredBefore(): number {
+    return this.#windows.expiredBefore
+  }
+
   reader<KR, VR>(serdes: StoreSerdes<KR, VR>): ReadOnlyWindowStore<KR, VR> {
     const reader = new WindowStore(this.name, serdes, this.#options, this.#context)
     reader.#windows = this.#windows
@@ -145,12 +150,20 @@ export class WindowStore<K, V> implements StateStore, ReadOnlyWindowStore<K, V> 
     const { retainDuplicates = false } = this.#options
     if (this.#changelog.isClosed || (retainDuplicates && stored === null)) return
     const tie = retainDuplicates ? (this.#windows.lastTie + 1) >>> 0 : 0
-    const logged = id + int64String(start) + int32String(tie)
-    if (retainDuplicates) {
-      this.#changelog.append(logged, stored!.value, timestamp)
-      this.#windows.lastTie = tie
-    } else this.#changelog.put(logged, stored?.value ?? null, timestamp)
+    this.#changelog.put(changelogKey(id, start, tie), stored?.value ?? null, timestamp)
+    if (retainDuplicates) this.#windows.lastTie = tie
     this.#windows.set({ id, time: start, tie }, stored)
+  }
+
+  /** Writes a change only to the changelog, in a store without duplicates. */
+  log(id: string, start: number, stored: Stored | null, timestamp: number): void {
+    if (this.#changelog.isClosed) return
+    this.#changelog.put(changelogKey(id, start, 0), stored?.value ?? null, timestamp)
+  }
+
+  /** Writes a change only to the entries, in a store without duplicates. */
+  apply(id: string, start: number, stored: Stored | null): void {
+    if (!this.#changelog.isClosed) this.#windows.set({ id, time: start, tie: 0 }, stored)
   }
 
   restore(key: Uint8Array, value: Uint8Array | null, timestamp: number): void {
@@ -168,6 +181,10 @@ export class WindowStore<K, V> implements StateStore, ReadOnlyWindowStore<K, V> 
       yield { key: bytesOf(id), value: bytesOf(stored.value) }
     }
   }
+}
+
+function changelogKey(id: string, start: number, sequence: number): string {
+  return id + int64String(start) + int32String(sequence)
 }
 
 /** Declares a window store for your own processors. */

@@ -1,0 +1,204 @@
+// Joins two tables by their primary key. The result has no store, so a lookup computes the value
+// from both tables.
+import { binaryString } from '../../../../protocol/records/binary.ts'
+import type { DeferredRow } from '../deferred-joins.ts'
+import type { OperatorContext, OperatorSupplier } from '../processor.ts'
+import type { Change, StreamRecord } from '../record.ts'
+import type { Serde } from '../serdes.ts'
+import type { StoreBuilder, ValueAndTimestamp } from '../state/state-store.ts'
+import { forwardAll, keySerde } from './stage.ts'
+import { type ChangeNeeds, computeRow, mapChange, tolerantGetter } from './table-changes.ts'
+import type { RowVersion, TableParts, TableView, ValueGetter } from './table-view.ts'
+
+export type JoinKind = 'inner' | 'left' | 'outer'
+
+type Side<K, V, VR> = OperatorSupplier<K, Change<V>, K, Change<VR>>
+
+/** The combined changes of each side of one row. */
+interface JoinedRow<K, V, VO> extends DeferredRow {
+  readonly left?: StreamRecord<K, Change<V>> | undefined
+  readonly right?: StreamRecord<K, Change<VO>> | undefined
+}
+
+/** Adds a processor for each side, and the processor `name` that merges their output. */
+export function joinTables<K, V, VO, VR>(
+  left: TableParts<K, V>,
+  right: TableParts<K, VO>,
+  how: { name: string; kind: JoinKind; joiner: (left: V | null, right: VO | null) => VR },
+): TableView<K, VR> {
+  const { graph } = left.stage
+  const { topology } = graph
+  const table = new JoinedTable(left.view, right.view, how.joiner, how.kind)
+  const [rightStores, leftStores] = [right.view.stores(), left.view.stores()]
+  const shared = sharedTables(left, right)
+  if (shared.length > 0) topology.deferredJoins.set(how.name, shared)
+  const sides =
+    shared.length === 0
+      ? table
+      : table.deferredSides(how.name, keySerde(left.stage, right.stage.key ?? undefined))
+  const fromLeft = graph.newName('KTABLE-JOINTHIS-')
+  const fromRight = graph.newName('KTABLE-JOINOTHER-')
+  graph.process(fromLeft, sides.fromLeft, [left.stage.name], rightStores)
+  graph.process(fromRight, sides.fromRight, [right.stage.name], leftStores)
+  graph.process(how.name, forwardAll, [fromLeft, fromRight])
+  // A window could expire from one table while the update that joins with it is still in a cache.
+  if (table.stores().some(({ retentionMs }) => retentionMs !== null)) {
+    for (const node of topology.upstreamOf(how.name)) topology.uncached.add(node)
+  }
+  return table
+}
+
+/**
+ * Returns the nodes that write a store that the join reads, and whose updates reach both sides. A
+ * lookup in a deferred join is also ahead of its changes, so the joins after it inherit its nodes.
+ */
+function sharedTables<K, V, VO>(left: TableParts<K, V>, right: TableParts<K, VO>): string[] {
+  const { topology } = left.stage.graph
+  const [one, other] = [topology.upstreamOf(left.stage.name), topology.upstreamOf(right.stage.name)]
+  const stores = [...left.view.stores(), ...right.view.stores()]
+  const own = [...one].filter(
+    (node) => other.has(node) && stores.some(({ name }) => topology.mayUse(node, name)),
+  )
+  const inherited = [...one, ...other].flatMap((node) => topology.deferredJoins.get(node) ?? [])
+  return [...new Set([...own, ...inherited])]
+}
+
+class JoinedTable<K, V, VO, VR> implements TableView<K, VR> {
+  readonly #left: TableView<K, V>
+  readonly #right: TableView<K, VO>
+  readonly #join: (left: V | null, right: VO | null) => VR | null
+  readonly #needs: ChangeNeeds = { sendsOldValues: false, retractsFailedRows: false }
+
+  constructor(
+    left: TableView<K, V>,
+    right: TableView<K, VO>,
+    joiner: (left: V | null, right: VO | null) => VR,
+    kind: JoinKind,
+  ) {
+    this.#left = left
+    this.#right = right
+    const needsLeft = kind !== 'outer'
+    const needsRight = kind === 'inner'
+    this.#join = (one, other) => {
+      const isMissing = one === null && other === null
+      if (isMissing || (needsLeft && one === null) || (needsRight && other === null)) return null
+      return joiner(one, other)
+    }
+    // Without the old value, a side cannot distinguish a deletion from a row that never existed.
+    if (kind !== 'inner') left.sendOldValues(true)
+    if (kind === 'outer') right.sendOldValues(true)
+    left.retractFailedRows?.()
+    right.retractFailedRows?.()
+    this.fromLeft = this.#side(right, this.#join, kind === 'inner')
+    this.fromRight = this.#side(left, (other, one) => this.#join(one, other), kind !== 'outer')
+  }
+
+  readonly fromLeft: Side<K, V, VR>
+  readonly fromRight: Side<K, VO, VR>
+
+  stores(): readonly StoreBuilder[] {
+    return [...this.#left.stores(), ...this.#right.stores()]
+  }
+
+  sendOldValues(): boolean {
+    this.#left.sendOldValues(true)
+    this.#right.sendOldValues(true)
+    this.#needs.sendsOldValues = true
+    return true
+  }
+
+  retractFailedRows(): void {
+    this.#needs.retractsFailedRows = true
+  }
+
+  disableCache(): void {
+    this.#left.disableCache()
+    this.#right.disableCache()
+  }
+
+  getter(context: OperatorContext, version: RowVersion): ValueGetter<K, VR> {
+    const left = tolerantGetter(context, this.#left, version)
+    const right = tolerantGetter(context, this.#right, version)
+    return (key) => {
+      const one = left(key)
+      const other = right(key)
+      const value = computeRow(context, () => this.#join(one?.value ?? null, other?.value ?? null))
+      return value === null ? null : { value, timestamp: latest(one, other) }
+    }
+  }
+
+  /** Returns processors that replace `fromLeft` and `fromRight`. See deferred-joins.ts. */
+  deferredSides(
+    join: string,
+    keys: Serde<K>,
+  ): { fromLeft: Side<K, V, VR>; fromRight: Side<K, VO, VR> } {
+    type Row = JoinedRow<K, V, VO>
+    const deferred =
+      <A>(side: 'left' | 'right', immediate: Side<K, A, VR>): Side<K, A, VR> =>
+      (context) => {
+        const emitOneSide = immediate(context)
+        return (record) => {
+          const id = binaryString(keys.serialize(record.key))
+          context.defer<Row>({ join, id }, (earlier) => {
+            const { oldValue } = (earlier?.[side] ?? record).value as Change<A>
+            const combined = { ...record, value: { newValue: record.value.newValue, oldValue } }
+            const { left, right } = { ...earlier, [side]: combined } as Row
+            const emit = () =>
+              left && right ? this.#emitBothSides(context, left, right) : emitOneSide(combined)
+            return { left, right, emit }
+          })
+        }
+      }
+    return {
+      fromLeft: deferred('left', this.fromLeft),
+      fromRight: deferred('right', this.fromRight),
+    }
+  }
+
+  #emitBothSides(
+    context: OperatorContext<K, Change<VR>>,
+    left: StreamRecord<K, Change<V>>,
+    right: StreamRecord<K, Change<VO>>,
+  ): void {
+    const pairs = {
+      newValue: [left.value.newValue, right.value.newValue] as const,
+      oldValue: [left.value.oldValue, right.value.oldValue] as const,
+    }
+    const value = mapChange(context, pairs, (pair) => this.#join(pair![0], pair![1]), this.#needs)
+    if (value === null) return
+    context.forward({ ...left, value, timestamp: Math.max(left.timestamp, right.timestamp) })
+  }
+
+  /**
+   * Builds the processor for one side. If `needsOther` is true, an update is not forwarded when the
+   * other table has no row for the key.
+   */
+  #side<A, B>(
+    other: TableView<K, B>,
+    join: (mine: A | null, theirs: B | null) => VR | null,
+    needsOther: boolean,
+  ): Side<K, A, VR> {
+    return (context) => {
+      const get = tolerantGetter(context, other)
+      return (record) => {
+        const { key, value: change } = record
+        if (key === null) return context.drop('null-key-or-value')
+        const found = get(key)
+        const isNothing = change.newValue === null && change.oldValue === null
+        if (found === null && (needsOther || isNothing)) return
+        const theirs = found?.value ?? null
+        const joined = mapChange(context, change, (mine) => join(mine, theirs), this.#needs)
+        if (joined === null) return
+        const timestamp = Math.max(record.timestamp, found?.timestamp ?? 0)
+        context.forward({ ...record, value: joined, timestamp })
+      }
+    }
+  }
+}
+
+function latest(
+  one: ValueAndTimestamp<unknown> | null,
+  other: ValueAndTimestamp<unknown> | null,
+): number {
+  return Math.max(one?.timestamp ?? 0, other?.timestamp ?? 0)
+}
