@@ -1,6 +1,7 @@
 // Users, roles and API keys. Kafka stores only the hash of each key, so reading the topic does not reveal any key.
 //   users.js NAME ROLE    Create a user without the gateway, such as the first admin, and print the API key
 import { createHash, randomBytes, timingSafeEqual } from 'node:crypto'
+import { isMain } from '../lib/is-main.js'
 import { connectProducer } from '../lib/kafka.js'
 import { BANK, isName, TOPICS } from './market.js'
 
@@ -20,7 +21,7 @@ export function newUser({ name, role, perMinute = 60 }) {
   return { key, user: { name, role, perMinute, keyHash: hashOf(key).toString('hex') } }
 }
 
-if (import.meta.filename === process.argv[1]) {
+if (isMain(import.meta)) {
   const { key, user } = newUser({ name: process.argv[2], role: process.argv[3] })
   const producer = await connectProducer()
   await producer.send({ topic: TOPICS.users, messages: [{ key: user.name, value: JSON.stringify(user) }] })

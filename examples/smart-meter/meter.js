@@ -2,6 +2,7 @@
 //   meter.js             One meter, starting at 06:00, with one simulated minute per second
 //   meter.js DAY PART    Three meters for the first (0) or second (1) half of a day, without delays and with faults
 import { setTimeout as sleep } from 'node:timers/promises'
+import { isMain } from '../lib/is-main.js'
 import { seeded } from '../lib/seeded.js'
 
 export const METERS = ['90296857', '90296858', '90311200']
@@ -84,7 +85,7 @@ function* until(end, readings) {
   }
 }
 
-if (import.meta.filename === process.argv[1]) {
+if (isMain(import.meta)) {
   const [midnight, part] = process.argv.slice(2).map(Number)
   if (part !== undefined) console.log(messages(midnight, part).lines.join('\n'))
   else {

@@ -3,6 +3,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { isMain } from '../../lib/is-main.js'
 import { encodeReading } from '../shared/obd.js'
 import { CARS, drive } from './driving.js'
 import { past } from './wear.js'
@@ -34,7 +35,7 @@ export const sendPast = (end) =>
     ),
   )
 
-if (import.meta.filename === process.argv[1]) {
+if (isMain(import.meta)) {
   await sendPast(Math.floor(Date.now() / 1000))
   const now = Math.floor(Date.now() / 1000)
   const cars = CARS.map((car) => ({ client: connect(car, 'obd'), driving: drive(car, now) }))

@@ -2,6 +2,7 @@
 // the cars, using the same API requests as the web page.
 import { createHash, randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { isMain } from '../../lib/is-main.js'
 import { CARS } from './driving.js'
 
 const { LOGIN_URL, PAGE_URL, PASSWORD } = process.env
@@ -69,7 +70,7 @@ export async function logIn(name) {
   return (await redeem(login)).access_token
 }
 
-if (import.meta.filename === process.argv[1]) {
+if (isMain(import.meta)) {
   const add = (token, path, body) =>
     retry(
       () => call(token, `POST ${path}`, body),
