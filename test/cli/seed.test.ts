@@ -79,10 +79,11 @@ test('replaces records and settings only with --reload, after validation and con
 test('warns if retention would delete old records at once', async () => {
   const records = 'records: [{key: k, value: 1, timestamp: 2020-01-01}, {key: k, value: 2}]'
   const { run } = await start({
-    'seed.yaml': `topics:\n  a: {config: {retention.ms: 86400000}, ${records}}\n  b: {config: {retention.ms: -1}, ${records}}`,
+    'seed.yaml': `topics:\n  a: {config: {retention.ms: 86400000}, ${records}}\n  b: {config: {retention.ms: -1}, ${records}}\n  c: {${records}}`,
   })
   const { error } = await run('seed /s')
   expect(error).toMatch(/^samsa: Retention may delete 1 of the records of a at once.*\n$/)
+  expect((await run('topics describe c')).out).toMatch(/retention\.ms\W+-1/)
 })
 
 const TWO_TOPICS = 'topics: {t: {records: [{value: old}]}, u: {records: [{value: old}]}}'
@@ -155,4 +156,13 @@ test('explains what to pass instead of a file, and how to replace records', asyn
   expect((await run('seed /s/data')).error).toContain('topics:\n      orders:\n        records:')
   await run('seed /s')
   expect((await run('seed /s')).out).toMatch(/earlier records\nTo replace them, pass --reload/)
+})
+
+test('writes the records with a warning if it may not change the retention', async () => {
+  const acls = onlyAllowed('read, write, describe_configs')
+  const { run, values, addFile } = await start({ 'seed.yaml': `topics: {u: 1}\n${acls}` })
+  await run('seed /s')
+  addFile('/s/seed.yaml', TWO_TOPICS)
+  expect((await run('seed /s')).error).toMatch(/retention.ms=-1 for topic u .*AUTHORIZATION/)
+  expect(await values('u')).toEqual(['old'])
 })

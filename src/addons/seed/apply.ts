@@ -24,6 +24,11 @@ export interface ApplyOptions extends CreateOptions {
   readonly registry?: RestHandler | undefined
   /** Whether the data outlives this process, so that interrupted seeding has to be resumed. */
   readonly isDurable: boolean
+  /**
+   * Whether the topics that get records are exempt from the broker's default retention time. Test
+   * brokers leave this off, because a test may advance the clock to expire records.
+   */
+  readonly keepsRecords?: boolean
   /** Called after the schemas have been registered, and before any topic is changed. */
   readonly beforeTopics?: () => Promise<void>
   /** Resolves when all brokers know the topics that were just created. */
@@ -45,7 +50,7 @@ export async function applySeed(
   seed: Seed,
   options: ApplyOptions,
 ): Promise<SeedResult> {
-  const { log, nowMs } = options
+  const { log, nowMs, keepsRecords = false } = options
   // Schemas come first, because the registry may reject one that has changed.
   if (seed.schemas.length > 0) setSchemaIds(seed, await registerSchemas(options.registry!, seed))
   await options.beforeTopics?.()
@@ -59,13 +64,13 @@ export async function applySeed(
     writtenRecords += count
     if (client.clock.monotonic() < reportAt) return
     reportAt = client.clock.monotonic() + PROGRESS_INTERVAL_MS
-    log.info(`Wrote ${writtenRecords} seed records`)
+    log.info(`Wrote ${writtenRecords} seed ${writtenRecords === 1 ? 'record' : 'records'}`)
   }
   for (const topic of seed.topics) {
     const { name, data } = topic
     const isKept =
       data !== undefined &&
-      !(await writeTopic(client, topic, data, { log, nowMs, markers, written }))
+      !(await writeTopic(client, topic, data, { log, nowMs, keepsRecords, markers, written }))
     if (isKept) keptTopics.push(name)
     if (!created.has(name)) await warnOfDifferences(client, topic, { isKept, log })
   }

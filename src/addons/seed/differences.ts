@@ -2,6 +2,7 @@
 import type { Logger } from '../../../base/logger.ts'
 import type { Client } from '../../client/client.ts'
 import { describeTopicConfigs } from '../../client/topic-configs.ts'
+import { hasLostRecords } from './retention.ts'
 import { reloadAdvice, type SeedTopic } from './seed.ts'
 import { hasOtherSeedRecords } from './topic-writer.ts'
 
@@ -22,6 +23,9 @@ export async function warnOfDifferences(
     .map(([key, value]) => `${key} is ${actual.get(key)} instead of ${value}`)
   if (isKept && (await hasOtherSeedRecords(client, topic, Number(actual.get(SIZE_KEY))))) {
     differences.push('its record files or their options have changed')
+  }
+  if (isKept && (await hasLostRecords(client, topic))) {
+    differences.push('retention or a client has deleted its oldest records')
   }
   if (differences.length === 0) return
   log.warn(

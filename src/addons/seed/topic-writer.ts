@@ -17,6 +17,7 @@ import { hasCode } from '../../client/errors.ts'
 import { produceBatches } from '../../client/produce.ts'
 import type { Markers } from './markers.ts'
 import { batchBoundaries, fitsPartitions, splitByPartition } from './partitioning.ts'
+import { disableDefaultRetention } from './retention.ts'
 import { withRetries } from './retry.ts'
 import type { SeedRecord, SeedTopic, TopicData } from './seed.ts'
 import { applyDeferredConfig } from './topics.ts'
@@ -24,6 +25,7 @@ import { applyDeferredConfig } from './topics.ts'
 export interface WriteOptions {
   readonly log: Logger
   readonly nowMs: number
+  readonly keepsRecords: boolean
   /**
    * Undefined if the broker's data is not durable, because an interrupted seeding is then never
    * resumed.
@@ -69,6 +71,7 @@ export async function writeTopic(
   }
   const fingerprint = fingerprintOf(topic, parts, data.maxBatchBytes)
   const isResumed = found?.fingerprint === fingerprint
+  if (isEmpty && options.keepsRecords) await disableDefaultRetention(client, topic, log)
   if (isEmpty || isResumed) {
     const startMs = isEmpty ? options.nowMs : found!.startMs
     await markers?.set(name, { fingerprint, startMs })

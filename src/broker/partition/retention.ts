@@ -34,8 +34,11 @@ interface Round {
   segments: number
   bytes: number
   heldByFuture: string[]
-  readonly done: (round: RetentionRound) => void
+  readonly done: RoundCallback
 }
+
+/** `moved` has the partitions that lost segments. */
+type RoundCallback = (round: RetentionRound, moved: ReadonlySet<Partition>) => void
 
 /**
  * A slice ends at the time limit or the work limit, whichever comes first. Checking a log is one
@@ -45,6 +48,7 @@ const SLICE_MS = 4
 const WORK_PER_SLICE = 100
 const WORK_PER_SEGMENT = 5
 const SEGMENTS_PER_STEP = 20
+const MAX_LOGGED_TOPICS = 10
 
 export class Retention {
   readonly #options: RetentionOptions
@@ -73,7 +77,7 @@ export class Retention {
   }
 
   /** Runs one round on these partitions now. Calls `done` once, when the segments are deleted. */
-  run(partitions: Iterable<Partition>, done: (round: RetentionRound) => void): void {
+  run(partitions: Iterable<Partition>, done: RoundCallback): void {
     const left = [...partitions].reverse()
     this.#expireSome({ left, moved: new Set(), segments: 0, bytes: 0, heldByFuture: [], done })
   }
@@ -82,9 +86,9 @@ export class Retention {
   runInBackground(kind: 'all' | 'compacted', partitions: Iterable<Partition>): void {
     if (this.#running.has(kind)) return
     this.#running.add(kind)
-    this.run(partitions, (round) => {
+    this.run(partitions, (round, moved) => {
       this.#running.delete(kind)
-      this.#logRound(round)
+      this.#logRound(round, moved)
     })
   }
 
@@ -181,15 +185,19 @@ export class Retention {
       const why = 'retention.ms cannot expire records whose timestamps are in the future'
       this.#options.note('warn', `${which}: ${why}`)
     }
-    const done = (): void => round.done({ segments, bytes, partitions: moved.size })
+    const done = (): void => round.done({ segments, bytes, partitions: moved.size }, moved)
     if (moved.size === 0 || this.#state === 'stopped') return done()
     this.startsMoved(moved, () => this.#whenDropped.push(done))
   }
 
-  #logRound({ segments, bytes, partitions }: RetentionRound): void {
+  #logRound({ segments, bytes }: RetentionRound, moved: ReadonlySet<Partition>): void {
     if (segments === 0) return
-    const what = `${segments} segments (${bytes} bytes) from ${partitions} partitions`
-    this.#options.note('info', `retention deleted ${what}`)
+    const topics = [...new Set(Array.from(moved, ({ topic }) => topic))]
+    const more = topics.length - MAX_LOGGED_TOPICS
+    const names =
+      topics.slice(0, MAX_LOGGED_TOPICS).join(', ') + (more > 0 ? ` and ${more} more` : '')
+    const what = `${segments} ${segments === 1 ? 'segment' : 'segments'} (${bytes} bytes)`
+    this.#options.note('info', `retention deleted ${what} from ${names}`)
   }
 
   #scheduleDrops(): void {

@@ -31,7 +31,11 @@ export async function withSeed(
       const bootstrap = nodeIds(plan).map((id) => clientAddress(plan, id))
       const cluster = { network: await context.network(), bootstrap }
       const target = { cluster, log, stopped, registry, isDurable: true, expectsBrokers: true }
-      const summary = await seedCluster(context, seed, { ...target, nowMs: clock.now() })
+      const summary = await seedCluster(context, seed, {
+        ...target,
+        keepsRecords: true,
+        nowMs: clock.now(),
+      })
       if (summary !== undefined) log.info(summary)
       return summary !== undefined
     },

@@ -90,6 +90,7 @@ async function seedWith(
     nowMs: clock.now(),
     registry,
     isDurable: true,
+    keepsRecords: true,
     beforeTopics: async () => {
       await recreateTopics(
         client,

@@ -1,8 +1,8 @@
 // Works out what `samsa seed` would delete, and which of the seed's records would not stay.
 import { ZERO_UUID } from '../../../base/uuid.ts'
+import { currentRetention, declaredRetention } from '../../addons/seed/retention.ts'
 import type { Seed, SeedTopic } from '../../addons/seed/seed.ts'
 import { type Client, EARLIEST, LATEST, listOffsets } from '../../client/index.ts'
-import { describeTopicConfigs } from '../../client/topic-configs.ts'
 
 type BrokerConfig = ReadonlyMap<string, string | null>
 
@@ -51,7 +51,10 @@ export async function retentionWarnings(
   for (const topic of seed.topics) {
     const existing = kept.find((each) => each.topic === topic)
     if (topic.data === undefined || existing?.isUnused === false) continue
-    const config = existing === undefined ? topic.config : await configOf(client, topic.name)
+    const { config, isChosen } =
+      existing === undefined ? declaredRetention(topic) : await currentRetention(client, topic)
+    // Seeding turns off a retention time that is only the broker's default.
+    if (!isChosen) continue
     const policy = config.get('cleanup.policy') ?? broker.get('log.cleanup.policy') ?? 'delete'
     const retentionMs = Number(config.get('retention.ms') ?? defaultRetentionMs(broker))
     if (!policy.includes('delete') || retentionMs < 0) continue
@@ -66,11 +69,6 @@ export async function retentionWarnings(
     )
   }
   return warnings
-}
-
-async function configOf(client: Client, topic: string): Promise<BrokerConfig> {
-  const [found] = await describeTopicConfigs(client, [topic], ['cleanup.policy', 'retention.ms'])
-  return new Map(found!.configs.map(({ name, value }) => [name, value]))
 }
 
 /** Kafka's default is seven days. */

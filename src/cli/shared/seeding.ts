@@ -14,6 +14,7 @@ export interface SeedTarget {
   /** Without a registry, a temporary one writes the seed's schemas to the `_schemas` topic. */
   readonly registry?: RestHandler | undefined
   readonly isDurable: boolean
+  readonly keepsRecords: boolean
   readonly expectsBrokers: boolean
   readonly nowMs: number
   /** Seeding ends early when this promise resolves. The next start resumes it. */

@@ -38,14 +38,16 @@ export class Seeding {
   readonly seed: Seed
   readonly #environment: SeedingEnvironment
   readonly #isDurable: boolean
+  readonly #isForTests: boolean
   /** Lets each held connection proceed. Undefined once clients are no longer held back. */
   #waiting: Map<Socket, () => void> | undefined = new Map()
   #own: OwnBroker | undefined
 
-  private constructor(environment: SeedingEnvironment, seed: Seed, isDurable: boolean) {
+  private constructor(environment: SeedingEnvironment, seed: Seed, flags: SeedFlags) {
     this.#environment = environment
     this.seed = seed
-    this.#isDurable = isDurable
+    this.#isDurable = !flags.memory
+    this.#isForTests = flags['control-port'] !== undefined
   }
 
   /** Resolves with undefined on a controller, which has no topics. Rejects with StartFailure. */
@@ -85,7 +87,7 @@ export class Seeding {
       )
     }
     const byName = new Map([...declared, ...seed.topics].map((topic) => [topic.name, topic]))
-    return new Seeding(environment, { ...seed, topics: [...byName.values()] }, !flags.memory)
+    return new Seeding(environment, { ...seed, topics: [...byName.values()] }, flags)
   }
 
   /** The broker settings that the seed needs and the user has not chosen. */
@@ -154,6 +156,7 @@ export class Seeding {
       log,
       registry,
       isDurable: this.#isDurable,
+      keepsRecords: !this.#isForTests,
       expectsBrokers:
         config.get('process.roles')?.includes('controller') === false ||
         voters.some((list) => list.length > 1),

@@ -48,7 +48,7 @@ describe('the retention check', () => {
     bench.advance(200)
     expect(offsetAt(link, 'short', -2).offset).toBe(1)
     expect(bench.lines.filter((line) => line.includes('retention'))).toEqual([
-      expect.stringMatching(/^INFO +retention deleted 1 segments \(\d+ bytes\) from 1 partitions$/),
+      expect.stringMatching(/^INFO +retention deleted 1 segment \(\d+ bytes\) from short$/),
     ])
     append(link, 'short', ['b'])
     bench.advance(5 * MINUTE - 1000)

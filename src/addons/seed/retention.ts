@@ -1,0 +1,77 @@
+// Keeps the broker's default retention from deleting a seed's records, and notices if they are gone.
+import type { Logger } from '../../../base/logger.ts'
+import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
+import { errorName, errors } from '../../../protocol/errors.ts'
+import type { Client } from '../../client/client.ts'
+import { EARLIEST, listOffsets } from '../../client/consume.ts'
+import { alterTopicConfigs, describeTopicConfigs } from '../../client/topic-configs.ts'
+import { fitsPartitions, splitByPartition } from './partitioning.ts'
+import { withRetries } from './retry.ts'
+import type { SeedTopic } from './seed.ts'
+
+const LIMIT_KEYS = ['retention.ms', 'retention.bytes']
+const TOPIC_SOURCE = 1
+
+export interface TopicRetention {
+  /** The known values of cleanup.policy, retention.ms and retention.bytes. */
+  readonly config: ReadonlyMap<string, string | null>
+  /** Whether the seed or the topic itself sets a limit, as opposed to inheriting the broker's. */
+  readonly isChosen: boolean
+}
+
+export function declaredRetention({ config }: SeedTopic): TopicRetention {
+  return { config, isChosen: LIMIT_KEYS.some((key) => config.has(key)) }
+}
+
+/** Describes a topic that exists. */
+export async function currentRetention(client: Client, topic: SeedTopic): Promise<TopicRetention> {
+  const [found] = await describeTopicConfigs(
+    client,
+    [topic.name],
+    ['cleanup.policy', ...LIMIT_KEYS],
+  )
+  const own = found!.configs.filter(({ configSource }) => configSource === TOPIC_SOURCE)
+  return {
+    config: new Map(found!.configs.map(({ name, value }) => [name, value])),
+    isChosen:
+      declaredRetention(topic).isChosen || own.some(({ name }) => LIMIT_KEYS.includes(name)),
+  }
+}
+
+/**
+ * Sets retention.ms=-1 unless a retention was chosen. The seed does not ask for this setting, so a
+ * cluster that rejects it causes only a warning.
+ */
+export async function disableDefaultRetention(
+  client: Client,
+  topic: SeedTopic,
+  log: Logger,
+): Promise<void> {
+  const { config, isChosen } = await currentRetention(client, topic)
+  if (isChosen || config.get('cleanup.policy')?.includes('delete') === false) return
+  const { errorCode } =
+    (await client.link()).version(IncrementalAlterConfigs) === undefined
+      ? { errorCode: errors.UNSUPPORTED_VERSION }
+      : await alterTopicConfigs(client, topic.name, [{ name: 'retention.ms', value: '-1' }])
+  if (errorCode === errors.NONE) return
+  log.warn(
+    `Cannot set retention.ms=-1 for topic ${topic.name} (${errorName(errorCode)}), so retention ` +
+      "may delete the seed's records, and those with old timestamps at once. Set retention.ms " +
+      "in the topic's config in seed.yaml",
+  )
+}
+
+/** Whether a partition for which the seed has records no longer starts at offset 0. */
+export function hasLostRecords(
+  client: Client,
+  { name, data, partitioner }: SeedTopic,
+): Promise<boolean> {
+  return withRetries(client, name, async () => {
+    const indexes = (await client.topic(name)).partitions.map((_, partition) => partition)
+    const starts = await listOffsets(client, name, indexes, EARLIEST)
+    const truncated = indexes.filter((partition) => starts.get(partition)! > 0)
+    if (truncated.length === 0 || !fitsPartitions(data!.records, indexes.length)) return false
+    const parts = splitByPartition(data!.records, indexes.length, partitioner)
+    return truncated.some((partition) => parts[partition]!.length > 0)
+  })
+}
