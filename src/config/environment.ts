@@ -146,3 +146,14 @@ export function isForJava(variable: string): boolean {
 export function variableOf(key: string): string {
   return `KAFKA_${key.replaceAll('_', '__').replaceAll('-', '___').replaceAll('.', '_').toUpperCase()}`
 }
+
+/** Matches the broker keys that producers or consumers also have, often with other values. */
+const SHARED_WITH_CLIENTS = [
+  /^KAFKA_(COMPRESSION|METRICS|SASL_LOGIN|SOCKET_CONNECTION)_/,
+  /^KAFKA_(REQUEST_TIMEOUT_MS|CONNECTIONS_MAX_IDLE_MS|(FETCH|MESSAGE)_MAX_BYTES)$/,
+]
+
+/** Whether an application may have set the variable for its own Kafka client. */
+export function mayBeForClient(variable: string): boolean {
+  return SHARED_WITH_CLIENTS.some((pattern) => pattern.test(variable))
+}

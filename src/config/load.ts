@@ -4,7 +4,14 @@
 // environment.
 import { assert } from '../../base/assert.ts'
 import { isSamePath } from '../../storage/fs/path.ts'
-import { environmentEntries, type Environment, isForJava, variableOf } from './environment.ts'
+import {
+  environmentEntries,
+  type Environment,
+  type EnvironmentEntry,
+  isForJava,
+  mayBeForClient,
+  variableOf,
+} from './environment.ts'
 import {
   type BrokerKeyName,
   type BrokerValue,
@@ -30,7 +37,7 @@ import { nearest } from './nearest.ts'
 import { CONTAINER_VALUES, DEVELOPMENT_VALUES } from './profile.ts'
 import { parseProperties } from './properties.ts'
 import { validateBrokerRules } from './rules.ts'
-import { type StartFailure, usageFailure } from './start-failure.ts'
+import { usageFailure } from './start-failure.ts'
 import { initialValue, parseLenient } from './value.ts'
 
 /** The source of a value, in increasing precedence. */
@@ -53,6 +60,8 @@ export interface ConfigInput {
   readonly defaultListeners?: string | undefined
   /** Makes an unknown key in the file or in `overrides` an error instead of a warning. */
   readonly strict?: boolean
+  /** Ignores an invalid variable that may be a client's. For commands that start no broker. */
+  readonly skipsClientVariables?: boolean | undefined
 }
 
 export interface BrokerConfig {
@@ -100,7 +109,7 @@ interface LoadState {
 export function loadConfig(input: ConfigInput = {}): BrokerConfig {
   const state: LoadState = { settings: new Map(), warnings: [], debugMessages: [] }
   if (input.file) gatherFile(state, input.file, input.strict ?? false)
-  gatherEnvironment(state, input.environment ?? {})
+  gatherEnvironment(state, input)
   for (const text of input.overrides ?? []) {
     const entry = { ...splitAssignment(text, '--override'), origin: '--override' }
     gatherProperty(state, entry, 'command line', input.strict ?? false)
@@ -121,6 +130,24 @@ export function loadConfig(input: ConfigInput = {}): BrokerConfig {
   const error = validateBrokerRules(config, (name) => config.get(name))
   if (error !== undefined) throw usageFailure(error)
   return config
+}
+
+/**
+ * Returns the first log directory of a broker that is configured only by `environment`. Invalid
+ * variables are ignored, so that they cannot keep a command from finding a running broker.
+ */
+export function logDirectoryIn(environment: Environment): string {
+  const state: LoadState = { settings: new Map(), warnings: [], debugMessages: [] }
+  for (const { name, value } of environmentEntries(environment)) {
+    if (valueProblem(name, value, 'the environment') !== undefined) continue
+    state.settings.set(name, { text: value, source: 'environment' })
+  }
+  applyContainer(state)
+  applyProfile(state)
+  const set = ['samsa.profile', 'log.dir', 'log.dirs']
+    .filter((name) => state.settings.has(name))
+    .map((name) => `${name}=${state.settings.get(name)!.text}`)
+  return loadConfig({ set }).logDirectories[0]!
 }
 
 function gatherFile(
@@ -163,12 +190,12 @@ function namesZooKeeper(name: string, value: string): boolean {
   return name === 'zookeeper.connect' && value.trim() !== ''
 }
 
-function gatherEnvironment(state: LoadState, environment: Environment): void {
+function gatherEnvironment(state: LoadState, input: ConfigInput): void {
   const ignored: string[] = []
-  for (const { variable, name, value, strict } of environmentEntries(environment)) {
+  for (const entry of environmentEntries(input.environment ?? {})) {
+    const { variable, name, value, strict } = entry
     if (isKnown(name) && (!strict || name.startsWith('samsa.'))) {
-      checkValue(name, value, `environment variable ${variable}`)
-      state.settings.set(name, { text: value, source: 'environment' })
+      gatherVariable(state, entry, input)
     } else if (strict) {
       throw usageFailure(unknownKeyMessage(name, `environment variable ${variable}`))
     } else if (isForJava(variable)) {
@@ -184,6 +211,23 @@ function gatherEnvironment(state: LoadState, environment: Environment): void {
   state.warnings.push(
     'Ignoring environment variables that match no supported configuration key: ' +
       `${ignored.join(', ')}.`,
+  )
+}
+
+function gatherVariable(
+  { settings }: LoadState,
+  { variable, name, value }: EnvironmentEntry,
+  { set = [], overrides = [], skipsClientVariables }: ConfigInput,
+): void {
+  const problem = valueProblem(name, value, `environment variable ${variable}`)
+  if (problem === undefined) return void settings.set(name, { text: value, source: 'environment' })
+  if ([...set, ...overrides].some((text) => text.split('=', 1)[0]!.trim() === name)) return
+  if (!mayBeForClient(variable)) throw usageFailure(problem)
+  if (skipsClientVariables) return
+  throw usageFailure(
+    `${problem} This looks like a setting for a Kafka client, but Samsa reads KAFKA_ variables ` +
+      'as broker configuration. To ignore it, unset it for this command, or pass ' +
+      `--set ${name}=${brokerKey(name)?.defaultValue ?? 'VALUE'}.`,
   )
 }
 
@@ -239,18 +283,20 @@ function unknownKeyMessage(name: string, origin: string): string {
 }
 
 function checkValue(name: string, text: string, origin: string): void {
+  const problem = valueProblem(name, text, origin)
+  if (problem !== undefined) throw usageFailure(problem)
+}
+
+function valueProblem(name: string, text: string, origin: string): string | undefined {
   const key = brokerKey(withoutListenerPrefix(name))
-  if (key === undefined) return
+  if (key === undefined) return undefined
   const parsed = parseLenient(key, text)
-  if (typeof parsed === 'string') throw invalidValue(name, shown(key, text), parsed, origin)
+  if (typeof parsed !== 'string') return undefined
+  return `Invalid value ${shown(key, text)} for ${name} (from ${origin}): expected ${parsed}.`
 }
 
 function shown(key: Key, text: string): string {
   return key.kind === 'password' ? '(hidden)' : `'${text.trim()}'`
-}
-
-function invalidValue(name: string, value: string, allowed: string, origin: string): StartFailure {
-  return usageFailure(`Invalid value ${value} for ${name} (from ${origin}): expected ${allowed}.`)
 }
 
 function applyContainer(state: LoadState): void {

@@ -88,7 +88,7 @@ test.each([
   ],
   [
     { environment: { KAFKA_COMPRESSION_TYPE: 'rar' } },
-    "Invalid value 'rar' for compression.type (from environment variable KAFKA_COMPRESSION_TYPE): expected uncompressed, zstd, lz4, snappy, gzip or producer.",
+    "Invalid value 'rar' for compression.type (from environment variable KAFKA_COMPRESSION_TYPE): expected uncompressed, zstd, lz4, snappy, gzip or producer. This looks like a setting for a Kafka client, but Samsa reads KAFKA_ variables as broker configuration. To ignore it, unset it for this command, or pass --set compression.type=producer.",
   ],
   [
     { set: ['num.partition=3'] },
@@ -179,4 +179,15 @@ test('warns about and ignores a custom Java replica selector', () => {
     'Ignoring replica.selector.class (com.example.Nearest): Samsa supports only ' +
       'org.apache.kafka.common.replica.RackAwareReplicaSelector.',
   ])
+})
+
+test("says how to ignore a client's variable, and that advice works", () => {
+  const environment = { KAFKA_COMPRESSION_TYPE: 'none' }
+  expect(() => loadConfig({ environment })).toThrow(/Kafka client.*--set compression.type=producer/)
+  for (const more of [{ set: ['compression.type=producer'] }, { skipsClientVariables: true }]) {
+    expect(loadConfig({ environment, ...more }).get('compression.type')).toBe('producer')
+  }
+  for (const variable of ['KAFKA_NUM_PARTITIONS', 'KAFKA_CFG_COMPRESSION_TYPE']) {
+    expect(() => loadConfig({ environment: { [variable]: 'none' } })).toThrow(/expected [^.]*\.$/)
+  }
 })

@@ -1,9 +1,9 @@
 // A background broker is identified by its data directory, which holds its control socket and its
 // log. With --memory, no topics or metadata are stored there.
 import { isSamePath, join } from '../../../storage/fs/path.ts'
-import { StartFailure } from '../../config/start-failure.ts'
+import { logDirectoryIn } from '../../config/load.ts'
+import { StartFailure, usageFailure } from '../../config/start-failure.ts'
 import type { CommandContext } from '../context.ts'
-import { loadConfiguration } from '../shared/configuration.ts'
 import { shellWord } from '../shared/hints.ts'
 
 export const DIRECTORY_OPTION = {
@@ -20,7 +20,8 @@ export const DIRECTORY_OPTION = {
  * StartFailure if it holds a cluster.
  */
 export function selectedDirectory(context: CommandContext, option: string | undefined): string {
-  const directory = option || configuredDirectory(context, option)
+  if (option === '') throw usageFailure("Invalid value '' for --data-dir: expected a directory.")
+  const directory = option ?? logDirectoryIn(context.environment)
   if (context.fs.stat(directory)?.kind === 'file') {
     throw new StartFailure(`${directory} is a file. Pass a data directory with --data-dir.`)
   }
@@ -42,18 +43,6 @@ export function commandFor(context: CommandContext, name: string, directory: str
   return `samsa ${name}${option}`
 }
 
-function isDefault(context: CommandContext, directory: string): boolean {
-  try {
-    return isSamePath(directory, configuredDirectory(context, undefined))
-  } catch (error) {
-    // The configuration in the environment variables may be invalid without the properties file
-    // that the broker was started with.
-    if (error instanceof StartFailure) return false
-    throw error
-  }
-}
-
-function configuredDirectory(context: CommandContext, option: string | undefined): string {
-  const options = { 'data-dir': option, port: undefined, set: [], 'strict-config': false }
-  return loadConfiguration(context, undefined, options).logDirectories[0]!
+function isDefault({ environment }: CommandContext, directory: string): boolean {
+  return isSamePath(directory, logDirectoryIn(environment))
 }

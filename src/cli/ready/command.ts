@@ -116,6 +116,7 @@ async function configured(
     set,
     override,
     'strict-config': false,
+    skipsClientVariables: true,
   })
   const servers = localAddress(config, config.listeners)
   const port = Number(servers.slice(servers.lastIndexOf(':') + 1))

@@ -52,6 +52,7 @@ export interface ConfigurationOptions {
   readonly set: readonly string[]
   readonly override?: readonly string[]
   readonly 'strict-config': boolean
+  readonly skipsClientVariables?: boolean
   readonly defaultListeners?: string | undefined
 }
 
@@ -77,6 +78,7 @@ export function loadConfiguration(
     overrides: options.override ?? [],
     set,
     defaultListeners: options.defaultListeners,
+    skipsClientVariables: options.skipsClientVariables,
     strict: options['strict-config'],
     ...(file === undefined ? {} : { file: { name: file, text: readText(context, file) } }),
     ...(options.port === undefined ? {} : { port: portNumber('--port', options.port) }),

@@ -186,3 +186,16 @@ test('does not append the log of a concurrent start to its own error', async () 
   expect(await startDetached(loser, context)).toBe(1)
   expect(context.printed).toEqual({ out: '', error: 'samsa: Cannot listen.\n' })
 })
+
+test.each([
+  { KAFKA_COMPRESSION_TYPE: 'none' },
+  { KAFKA_LISTENERS: 'orders,billing' },
+  { SAMSA_UNKNOWN: '1' },
+])('status, logs and stop find their directory despite %j', async (variables) => {
+  writeFileSync(path.join(directory, 'samsa.log'), `a line about ${directory}\n`)
+  for (const command of ['status', 'logs', 'stop']) {
+    const context = contextOnDisk({ environment: { ...variables, KAFKA_LOG_DIRS: directory } })
+    await runCommand(context, [command])
+    expect(context.printed).toMatchObject({ out: expect.stringContaining(directory), error: '' })
+  }
+})
