@@ -13,6 +13,8 @@ export interface Program {
   readonly parent: number
   /** The command line, joined with spaces. */
   readonly command: string
+  /** The separate words of the command line. Only Linux reports them. */
+  readonly words?: readonly string[]
 }
 
 export interface Connection {
@@ -134,9 +136,9 @@ function holds(pid: number, socket: string): boolean {
 
 function linuxProgram(pid: number): Program | undefined {
   const stat = statOf(pid)
-  const words = textOf(`/proc/${pid}/cmdline`)
+  const words = textOf(`/proc/${pid}/cmdline`)?.replace(/\0+$/, '').split('\0')
   if (stat === undefined || words === undefined) return undefined
-  return { pid, ...stat, command: words.replaceAll('\0', ' ').trim() }
+  return { pid, ...stat, words, command: words.join(' ').trim() }
 }
 
 function statOf(pid: number): { readonly parent: number; readonly begun: string } | undefined {
@@ -149,7 +151,7 @@ function statOf(pid: number): { readonly parent: number; readonly begun: string 
 
 function textOf(file: string): string | undefined {
   try {
-    return readFileSync(file, 'latin1')
+    return readFileSync(file, 'utf8')
   } catch {
     return undefined
   }

@@ -2,6 +2,8 @@ import { spawn } from 'node:child_process'
 import { expect, onTestFinished, test } from 'vitest'
 import { runCommand } from '../../../src/cli/commands.ts'
 import { programsHere } from '../../../src/cli/run/programs.ts'
+import { portHolderLine } from '../../../src/cli/shared/port-holder.ts'
+import { StartFailure } from '../../../src/config/start-failure.ts'
 import { skipWithout } from '../../support/platform.ts'
 import { firstOutput } from '../../support/source-process.ts'
 import { fakeContext } from '../fake-context.ts'
@@ -24,3 +26,18 @@ test.for([[['--no-console', '--port']], [['--no-console', '--port', '0', '--cont
     ])
   },
 )
+
+test.each([
+  [{ command: '/my tools/node /my old app/a.js secret' }, '/my tools/node /my old app/a.js'],
+  [{ command: '/my tools/node --password secret' }, '/my tools/node'],
+  [{ command: 'node b c.js secret', words: ['node', 'b c.js', 'secret'] }, 'node b c.js'],
+  [{ command: 'npm start secret', words: ['npm start secret'] }, 'npm start'],
+])('shows whole paths, and nothing after the script: %j', async (holder, shown) => {
+  const listeningOn = async () => ({ pid: 7, parent: 1, begun: '', ...holder })
+  const context = fakeContext({
+    programs: async () => Object.assign(programsHere(), { listeningOn }),
+  })
+  for (const file of ['/my tools/node', '/my old app/a.js']) context.addFile(file, '')
+  const failure = new StartFailure('', 1, { code: 'EADDRINUSE', port: 9 })
+  expect(await portHolderLine(context, failure)).toBe(`Port 9 is held by process 7 (${shown}).\n`)
+})
