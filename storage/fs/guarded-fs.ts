@@ -17,7 +17,7 @@ export class DirectoryLostError extends Error {
   readonly code = 'ESTALE'
 
   constructor(directory: string) {
-    super(`the directory ${directory} was removed, emptied or replaced while it was in use`)
+    super(`the directory ${directory} was removed, moved, emptied or replaced while it was in use`)
   }
 }
 

@@ -53,7 +53,7 @@ export async function serveInBackground(
   // port, with no way to stop it.
   let nextCheck: Alarm | undefined
   const checkSocket = (): void => {
-    if (!server.isReachable()) return requestStop('control socket removed')
+    if (!server.isReachable()) return requestStop('control socket removed or moved')
     nextCheck = context.clock.at(context.clock.monotonic() + SOCKET_CHECK_MS, checkSocket)
   }
   if (inMemory) checkSocket()

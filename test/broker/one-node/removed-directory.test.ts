@@ -63,7 +63,9 @@ describe.each(Object.entries(LOSSES))('a data directory that is %s', (_, lose) =
     expect(write(harness, partition)).toBe('KAFKA_STORAGE_ERROR')
     harness.advance(70_000)
     await harness.stop()
-    expect(harness.failures.map(String)).toEqual([expect.stringContaining('/data was removed')])
+    expect(harness.failures.map(String)).toEqual([
+      expect.stringContaining('/data was removed, moved'),
+    ])
     expect(snapshot(harness.memory, '/data')).toEqual(left)
     await harness.start()
   })
