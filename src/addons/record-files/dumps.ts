@@ -114,12 +114,12 @@ export function rpkEntry(text: string, line: number): Entry | ImportFormatError 
   })
 }
 
-function parseDumped(text: string): unknown {
+export function parseDumped(text: string): unknown {
   if (isTooDeep(text)) throw new ImportFormatError(TOO_DEEP)
   return parseItem(text)
 }
 
-function timestampOf(value: unknown): string | undefined {
+export function timestampOf(value: unknown): string | undefined {
   if (value === undefined || value === null) return undefined
   return typeof value === 'string' ? value : JSON.stringify(value)
 }

@@ -119,7 +119,7 @@ export function contentIn(value: unknown, written?: () => string): Content {
   return { text: written?.() ?? textOfExact(value)! }
 }
 
-export function bytesIn(base64: string): Content {
+export function bytesIn(base64: string): { readonly base64: string } {
   if (/[^\w\s+/=-]/.test(base64))
     throw new ImportFormatError('a field that is marked as base64 is not valid base64')
   return { base64 }

@@ -1,7 +1,17 @@
 // The options that declare how a record file is read. seed.yaml has them as fields, and
 // `samsa produce` as command-line options.
 
-export const FORMATS = ['records', 'values', 'table', 'lines', 'kcat', 'rpk', 'avro'] as const
+export const EXPORT_FORMATS = ['kaf', 'kafka-ui', 'redpanda-console'] as const
+export const FORMATS = [
+  'records',
+  'values',
+  'table',
+  'lines',
+  'kcat',
+  'rpk',
+  'avro',
+  ...EXPORT_FORMATS,
+] as const
 export type Format = (typeof FORMATS)[number]
 
 export const TIMESTAMP_UNITS = ['s', 'ms', 'us', 'ns'] as const

@@ -5,23 +5,29 @@ import { dumpToolOf, rpkEntry } from '../record-files/dumps.ts'
 import { isTotalLabel, type Parser, type Warn } from '../record-files/entry.ts'
 import { FIELDS, ImportFormatError } from '../record-files/fields.ts'
 import type { RecordForm } from '../record-files/form.ts'
+import { exportFormatOf, exportReader } from '../record-files/tool-exports.ts'
 import { suggestion } from './field.ts'
 import { type FileRecord, recordOfEntry, recordOfJson } from './file-record.ts'
 import { relativeMsIn, utcDateIn } from './record-time.ts'
 
 /** Spreadsheets store a date as days since 1900, which would be read as a time in 1970. */
 const SPREADSHEET_DAYS = /^[2-6]\d{4}$/
+const REDPANDA_CONSOLE_COLUMNS = 'timestamp,partitionID,offset,key,value,'
 const HEADER_ROW = /^[a-z_]\w*(?:[,;][a-z_][\w ]*)+$/i
 
-/** Returns a function that reads one JSON record. It also accepts the records that rpk prints. */
-export function ownJsonReader(): (text: string, line: number) => FileRecord | ImportFormatError {
+/** Returns a function that reads one JSON record. It also accepts the records of other tools. */
+export function ownJsonReader(
+  warn: Warn,
+): (text: string, line: number) => FileRecord | ImportFormatError {
+  const readExport = exportReader(warn)
   let isFirst = true
   return (text, line) => {
     const [record, wasFirst] = [recordOfJson(text, line), isFirst]
     isFirst = false
     if (!(record instanceof ImportFormatError)) return record
-    if (dumpToolOf(text) === 'rpk') {
-      const entry = rpkEntry(text, line)
+    const format = exportFormatOf(text) ?? dumpToolOf(text)
+    if (format !== undefined && format !== 'kcat') {
+      const entry = format === 'rpk' ? rpkEntry(text, line) : readExport(format, text, line)
       return entry instanceof ImportFormatError ? entry : recordOfEntry(entry, {})
     }
     const fix = wasFirst ? likelyForm(text, record.message) : undefined
@@ -37,7 +43,7 @@ export function likelyForm(text: string, message: string): RecordForm | undefine
     const keySeparator = /^[^\s|:,;]+(\|\|?|::?(?!\/\/)|\t)/.exec(text)?.[1]
     return { format: 'lines', ...(keySeparator !== undefined && { keySeparator }) }
   }
-  const tool = dumpToolOf(text)
+  const tool = dumpToolOf(text) ?? exportFormatOf(text)
   if (tool !== undefined) return { format: tool }
   const isOtherData = /^(The record has no "value"|Unknown field|Expected an object)/.test(message)
   return isOtherData ? { format: 'values' } : undefined
@@ -45,6 +51,13 @@ export function likelyForm(text: string, message: string): RecordForm | undefine
 
 /** Creates a parser for the whole text, whose first chunk must contain the header row. */
 export function ownCsvParser(head: CsvHead, warn: Warn): Parser<FileRecord> {
+  if (head.titles.join().startsWith(REDPANDA_CONSOLE_COLUMNS)) {
+    throw new ImportFormatError(
+      'This is a CSV export of Redpanda Console, which has replaced each comma in the records ' +
+        'with a semicolon. Save the messages as JSON.',
+      head.line,
+    )
+  }
   // The parser is lazy, so this is always the timestamp of the row that it yields next.
   let relativeMs: number | undefined
   const parseDate = (date: string): number => {

@@ -4,11 +4,12 @@ import { dumpToolOf, kcatEntry, rpkEntry } from '../record-files/dumps.ts'
 import type { Entry, Parser, Warn } from '../record-files/entry.ts'
 import { ImportFormatError } from '../record-files/fields.ts'
 import { BEGINNING_BYTES, checkIsText, layoutOf } from '../record-files/file-format.ts'
-import type { RecordForm } from '../record-files/form.ts'
+import { EXPORT_FORMATS, type RecordForm } from '../record-files/form.ts'
 import { JsonValues } from '../record-files/json.ts'
 import { tableHeadIn } from '../record-files/table-head.ts'
 import { type TableOptions, tableRows } from '../record-files/table.ts'
 import { textLines } from '../record-files/text-lines.ts'
+import { exportReader } from '../record-files/tool-exports.ts'
 import { jsonItems, type JsonLayout, startsAsOneArray, valueEntry } from '../record-files/values.ts'
 import { AvroBlocks, isAvroFile } from './avro-file.ts'
 import type { Formats } from './compatibility.ts'
@@ -107,7 +108,7 @@ function parserOf(start: Start, options: ReadOptions): Parser<FileRecord> {
   if (form.format === 'records') {
     const { head, mayBeArray: isArray } = layoutOf(name, beginning)
     if (head !== undefined) return ownCsvParser(head, warn)
-    return jsonItems({ isArray, maxCharacters }, warningOfLoss(ownJsonReader(), warn))
+    return jsonItems({ isArray, maxCharacters }, warningOfLoss(ownJsonReader(warn), warn))
   }
   const parse = entryParser(start, options)
   return function* (piece, isLast) {
@@ -130,6 +131,11 @@ function entryParser(start: Start, options: ReadOptions): Parser {
   const layout = { isArray: !isLineArray && startsAsOneArray(beginning), maxCharacters }
   if (form.format === 'rpk') return jsonItems(layout, warningOfLoss(rpkEntry, warn))
   if (form.format === 'kcat') return kcatParser(layout, start.isBinary, warn)
+  const exported = EXPORT_FORMATS.find((format) => format === form.format)
+  if (exported !== undefined) {
+    const read = exportReader(warn)
+    return jsonItems(layout, (text, line) => read(exported, text, line))
+  }
   let isFirst = true
   return jsonItems(layout, (text, line) => {
     const [entry, wasFirst] = [valueEntry(text, line, form), isFirst]
