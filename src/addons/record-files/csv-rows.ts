@@ -10,6 +10,8 @@ export interface Row {
   readonly cells: readonly Cell[]
   /** The line on which the row starts. */
   readonly line: number
+  /** Whether a cell starts with quotes that were read as part of its text. */
+  readonly hasLiteralQuotes: boolean
 }
 
 /**
@@ -40,6 +42,10 @@ export class CsvRows {
   readonly #maxCharacters: number
   #cells: Cell[] = []
   #text = ''
+  /** The spaces before and after the quotes of the current cell. */
+  #before = ''
+  #after = ''
+  #hasLiteralQuotes = false
   /**
    * The parser state. 'blank' is a cell that has only spaces so far. 'quote' follows a quote that
    * either closes the cell or is the first half of an escaped quote.
@@ -73,7 +79,8 @@ export class CsvRows {
         at++
       } else at = this.#readUnquoted(piece, at)
     }
-    const isTooLong = this.#characters + this.#text.length > this.#maxCharacters
+    const isTooLong =
+      this.#characters + this.#text.length + this.#after.length > this.#maxCharacters
     if (this.#state === 'quoted' && (isLast || isTooLong)) {
       throw formatErrorAt(this.#firstLine, 'a quoted cell has no closing quote')
     }
@@ -110,17 +117,40 @@ export class CsvRows {
     const state = this.#state
     if (code === this.#separator) this.#endCell()
     else if (code === QUOTE && (state === 'blank' || state === 'quote')) {
+      if (state === 'blank') this.#before = this.#text
       this.#text = state === 'blank' ? '' : `${this.#text}"`
       this.#state = 'quoted'
     } else if (state === 'blank' || state === 'plain') return this.#readPlain(piece, from)
-    else if (code === SPACE || code === TAB) this.#state = 'closed'
-    else {
+    else if (code === SPACE || code === TAB) {
+      this.#after += piece[from]!
+      this.#state = 'closed'
+    } else {
+      this.#restoreQuotes()
+      return this.#readPlain(piece, from)
+    }
+    return from + 1
+  }
+
+  /**
+   * Handles text after a closing quote. Many programs write tabs or pipes without any quoting, so
+   * there the quotes are part of the text, unless they enclose the end of a cell.
+   */
+  #restoreQuotes(): void {
+    const separator = String.fromCharCode(this.#separator)
+    if (
+      !/[\t|]/.test(separator) ||
+      this.#text.includes(separator) ||
+      this.#line > this.#firstLine
+    ) {
       throw formatErrorAt(
         this.#firstLine,
         'a cell that contains quotes must be enclosed in quotes, with each inner quote doubled',
       )
     }
-    return from + 1
+    this.#text = `${this.#before}"${this.#text.replaceAll('"', '""')}"${this.#after}`
+    this.#after = ''
+    this.#state = 'plain'
+    this.#hasLiteralQuotes = true
   }
 
   #readPlain(piece: string, from: number): number {
@@ -143,13 +173,18 @@ export class CsvRows {
       throw formatErrorAt(this.#firstLine, `the row has more than ${MAX_CELLS} cells`)
     }
     this.#characters += this.#text.length
-    this.#text = ''
+    this.#text = this.#after = ''
     this.#state = 'blank'
   }
 
   #endRow(): Row {
     this.#endCell()
-    const row = { cells: this.#cells, line: this.#firstLine }
+    const row = {
+      cells: this.#cells,
+      line: this.#firstLine,
+      hasLiteralQuotes: this.#hasLiteralQuotes,
+    }
+    this.#hasLiteralQuotes = false
     this.#cells = []
     this.#characters = 0
     this.#firstLine = ++this.#line

@@ -51,3 +51,10 @@ export function excerpt(text: string): string {
 export function listOfNames(names: readonly string[]): string {
   return names.slice(0, 20).map(excerpt).join(', ') + (names.length > 20 ? ', ...' : '')
 }
+
+/** Returns `wanted` if it is one of the names, or else the only name that differs just in case. */
+export function nameLike(wanted: string, names: readonly string[]): string | undefined {
+  if (names.includes(wanted)) return wanted
+  const similar = names.filter((name) => name.toLowerCase() === wanted.toLowerCase())
+  return similar.length === 1 ? similar[0] : undefined
+}

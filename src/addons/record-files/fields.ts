@@ -158,13 +158,19 @@ export function timeIn(value: unknown, parseDate: DateParser): number | null {
   const text = textIn(value)
   // Kafka uses -1 for no timestamp.
   if (text === '' || text === '-1') return null
+  if (/^-\d+([.,]\d+)?$/.test(text)) throw new ImportFormatError(before1970(text))
   const time = wholeNumberIn(text) ?? parseDate(text)
   if (time >= 0) return time
+  if (time < 0) throw new ImportFormatError(before1970(text))
   const hint = /^[\d.,]+E\+?\d+$/i.test(text)
     ? 'A spreadsheet seems to have rounded the number. Export the file again with all digits ' +
       'in that column'
     : 'Use epoch milliseconds, or a date that starts with the year, such as 2026-12-24 18:00'
   throw new ImportFormatError(`${text} is not a valid timestamp. ${hint}`)
+}
+
+export function before1970(time: string): string {
+  return `${time} is before 1970, and a record's timestamp cannot be negative`
 }
 
 /**

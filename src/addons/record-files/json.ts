@@ -18,6 +18,7 @@ import {
   timeIn,
   formatErrorAt,
 } from './fields.ts'
+import { innerArrayAdvice } from './inner-array.ts'
 
 /** `isArray` means that the file is one array, whose elements are the records. */
 export function jsonRecords(isArray: boolean, options: ParserOptions): RecordParser {
@@ -54,6 +55,8 @@ interface JsonText {
   readonly text: string
   /** The line on which the value starts. */
   readonly line: number
+  /** The number of commas outside strings. */
+  readonly commas: number
 }
 
 /**
@@ -69,6 +72,7 @@ export class JsonValues {
    */
   #state: 'start' | 'between' | 'word' | 'brackets' | 'string' | 'escape' | 'end' | 'more'
   #depth = 0
+  #commas = 0
   /** The part of the current value that was in earlier chunks. */
   #text = ''
   #line = 1
@@ -113,7 +117,8 @@ export class JsonValues {
     if (this.#text.length > this.#maxCharacters)
       throw formatErrorAt(
         this.#firstLine,
-        'the JSON value is too long, or a quote or bracket is not closed',
+        `the JSON value is longer than the limit of ${this.#maxCharacters} characters, or a ` +
+          `quote or bracket is not closed${innerArrayAdvice(this.#text)}`,
       )
   }
 
@@ -125,6 +130,7 @@ export class JsonValues {
     else if (this.#state === 'end') this.#state = 'more'
     else if (char === ']' && this.#isArray) this.#state = 'end'
     else {
+      this.#commas = 0
       this.#depth = char === '{' || char === '[' ? 1 : 0
       this.#state = this.#depth > 0 ? 'brackets' : char === '"' ? 'string' : 'word'
     }
@@ -145,6 +151,7 @@ export class JsonValues {
       return char === '\n' || char === '\r' || (this.#state === 'brackets' && this.#depth === 0)
     } else if (this.#state === 'brackets') {
       if (char === '"') this.#state = 'string'
+      else if (char === ',') this.#commas++
       else if (char === '{' || char === '[') {
         if (++this.#depth > MAX_STORED_NESTING) {
           throw formatErrorAt(this.#firstLine, TOO_DEEP_TO_STORE)
@@ -158,6 +165,6 @@ export class JsonValues {
     const text = this.#text + rest
     this.#text = ''
     this.#state = 'between'
-    return { text, line: this.#firstLine }
+    return { text, line: this.#firstLine, commas: this.#commas }
   }
 }

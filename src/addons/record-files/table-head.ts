@@ -56,9 +56,12 @@ export function tableHeadIn(
   }
   const isPlaced = form.headerLine !== undefined || form.columns !== undefined
   const read = (separator: string) => readingOf(separator, sample(separator), isPlaced)
+  const readStrictly = (separator: string) =>
+    readingOf(separator, wellQuoted(sample(separator)), isPlaced)
+  const detect = () =>
+    bestOf(SEPARATORS.map(readStrictly), form) ?? bestOf(SEPARATORS.map(read), form) ?? read('')
   const declared = form.separator ?? named ?? (form.columns?.length === 1 ? '' : undefined)
-  const reading =
-    declared === undefined ? (bestOf(SEPARATORS.map(read), form) ?? read('')) : read(declared)
+  const reading = declared === undefined ? detect() : read(declared)
   if (reading === undefined) {
     throw new ImportFormatError(
       'Cannot find the first row of the table. Check that its quotes are closed, and that it is ' +
@@ -102,6 +105,12 @@ function rowsOf(text: string, isWhole: boolean, parser: CsvRows): Row[] {
     if (!(error instanceof ImportFormatError)) throw error
   }
   return rows
+}
+
+/** Returns the rows before the first with misplaced quotes, which suggest a wrong separator. */
+function wellQuoted(rows: readonly Row[]): readonly Row[] {
+  const end = rows.findIndex((row) => row.hasLiteralQuotes)
+  return end === -1 ? rows : rows.slice(0, end)
 }
 
 function readingOf(

@@ -5,6 +5,7 @@ import {
   excerpt,
   isTotalLabel,
   listOfNames,
+  nameLike,
   orError,
   type Parser,
   type Warn,
@@ -99,7 +100,8 @@ function indexesOf(
   form: RecordForm,
 ): number[] {
   return [form[option] ?? []].flat().map((name) => {
-    if (names.includes(name)) return names.indexOf(name)
+    const found = nameLike(name, names)
+    if (found !== undefined) return names.indexOf(found)
     const known = listOfNames(names)
     throw new ImportFormatError(`The table has no column ${excerpt(name)}. It has ${known}.`, line)
   })

@@ -1,24 +1,50 @@
 // Reads JSON in which each item is the value of a record.
 import { compactJson, memberText } from '../../../base/exact-json.ts'
-import { type Entry, excerpt, listOfNames, orError, type Parser, type Part } from './entry.ts'
+import {
+  type Entry,
+  excerpt,
+  listOfNames,
+  nameLike,
+  orError,
+  type Parser,
+  type Part,
+} from './entry.ts'
 import { formatErrorAt, ImportFormatError, isObject } from './fields.ts'
 import { UNCLOSED_ARRAY } from './file-format.ts'
 import type { RecordForm } from './form.ts'
+import { innerArrayAdvice } from './inner-array.ts'
 import { JsonValues } from './json.ts'
 
 export interface JsonLayout {
   readonly isArray: boolean
   readonly maxCharacters: number
+  /** Returns the topic's max.message.bytes, or Infinity if it is unknown. */
+  readonly maxRecordBytes?: (() => number) | undefined
 }
+
+/**
+ * Parsing takes hundreds of bytes of heap for each value in an item, and a record needs at least
+ * one byte for it. An item with more values than this is parsed only if it may fit a record.
+ */
+export const MAX_UNCHECKED_VALUES = 1_000_000
 
 /** Returns a parser that calls `read` with the text of each value or array element. */
 export function jsonItems<Item>(
-  { isArray, maxCharacters }: JsonLayout,
+  { isArray, maxCharacters, maxRecordBytes = () => Infinity }: JsonLayout,
   read: (text: string, line: number) => Item | ImportFormatError,
 ): Parser<Item> {
   const values = new JsonValues(isArray, maxCharacters)
   return function* (piece, isLast) {
-    for (const { text, line } of values.push(piece, isLast)) yield read(text, line)
+    for (const { text, line, commas } of values.push(piece, isLast)) {
+      if (commas <= MAX_UNCHECKED_VALUES || commas <= maxRecordBytes()) yield read(text, line)
+      else {
+        yield formatErrorAt(
+          line,
+          `the JSON item has over ${commas} values, which is too large for the topic's ` +
+            `max.message.bytes of ${maxRecordBytes()} bytes${innerArrayAdvice(text)}`,
+        )
+      }
+    }
     if (values.state === 'more') {
       throw formatErrorAt(values.line, 'text follows the JSON array, which must be the whole file')
     }
@@ -75,10 +101,14 @@ export function fieldOf(text: string, parsed: unknown, name: string): FieldPart 
     return typeof value === 'string' ? { text: value } : { json: memberText(text, name) }
   }
   const [, first = '', rest] = /^([^.]+)\.(.+)$/s.exec(name) ?? []
-  if (rest !== undefined && Object.hasOwn(parsed, first)) {
-    return fieldOf(memberText(text, first), parsed[first], rest)
+  const names = Object.keys(parsed)
+  const outer = nameLike(first, names)
+  if (rest !== undefined && outer !== undefined) {
+    return fieldOf(memberText(text, outer), parsed[outer], rest)
   }
-  const known = listOfNames(Object.keys(parsed))
+  const similar = nameLike(name, names)
+  if (similar !== undefined) return fieldOf(text, parsed, similar)
+  const known = listOfNames(names)
   throw new ImportFormatError(
     `the field ${excerpt(name)} is missing. The item has ${known || 'no fields'}`,
   )

@@ -5,6 +5,7 @@ import { isInside, join } from '../../../storage/fs/path.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import { textOf } from '../../config/file-text.ts'
 import { usageFailure } from '../../config/start-failure.ts'
+import { nameLike } from '../record-files/entry.ts'
 import type { Field } from './field.ts'
 import { MANIFEST, MAX_FILE_BYTES, MAX_SEED_BYTES } from './seed.ts'
 
@@ -36,14 +37,15 @@ export class SeedFolder {
   }
 
   manifest(): SeedFile {
-    const [usual, short] = [join(this.#directory, MANIFEST), join(this.#directory, 'seed.yml')]
     if (this.#kindOf(this.#directory) === 'file') {
-      const advice = /seed\.ya?ml$/.test(this.#directory) ? 'Pass its folder.' : DEFINITION
+      const advice = /seed\.ya?ml$/i.test(this.#directory) ? 'Pass its folder.' : DEFINITION
       throw usageFailure(`${this.#directory} is a file. ${advice}`)
     }
-    const hasShort = this.#kindOf(short) !== undefined
-    const path = hasShort && this.#kindOf(usual) === undefined ? short : usual
-    if (hasShort && path === usual) this.#warn?.(`Ignoring ${short}, because ${usual} also exists.`)
+    const names = [MANIFEST, 'seed.yml']
+    const exact = names.map((name) => join(this.#directory, name))
+    const paths = new Set([...exact, ...names.map((name) => this.#child(this.#directory, name))])
+    const [path = exact[0]!, other] = [...paths].filter((each) => this.#kindOf(each) !== undefined)
+    if (other !== undefined) this.#warn?.(`Ignoring ${other}, because ${path} also exists.`)
     return this.#read(path, (message) => {
       throw usageFailure(`${message} ${DEFINITION}`)
     })
@@ -61,8 +63,20 @@ export class SeedFolder {
     if (parts.includes('..')) {
       field.fail(`Invalid path '${name}': expected a path inside the seed folder, without '..'.`)
     }
-    const path = parts.reduce((parent, part) => join(parent, part), this.#directory)
+    const path = parts.reduce((parent, part) => this.#child(parent, part), this.#directory)
     return this.#read(path, (message) => field.fail(message + advice))
+  }
+
+  /** Ignores case as Windows and macOS do, so that a seed from there also loads in a container. */
+  #child(parent: string, name: string): string {
+    const exact = join(parent, name)
+    if (this.#kindOf(exact) !== undefined) return exact
+    try {
+      return join(parent, nameLike(name, this.#fs.readdir(parent || '.')) ?? name)
+    } catch (error) {
+      if (codeOf(error) === '') throw error
+      return exact
+    }
   }
 
   /** Reading the file reports any error. */

@@ -17,7 +17,7 @@ import { type FileRecord, recordOfEntry } from './file-record.ts'
 import { likelyForm, ownCsvParser, ownJsonReader } from './own-format.ts'
 import { chunkDecoder, fileEncoding, hasUtf8Mark } from './text-decoding.ts'
 
-export interface ReadOptions extends TableOptions {
+export interface ReadOptions extends TableOptions, Pick<JsonLayout, 'maxRecordBytes'> {
   /** The file's name, or an empty string for standard input. */
   readonly name: string
   /** Required for the format avro. */
@@ -103,12 +103,15 @@ interface Start {
 }
 
 function parserOf(start: Start, options: ReadOptions): Parser<FileRecord> {
-  const { name, form, maxCharacters, warn } = options
+  const { name, form, maxCharacters, maxRecordBytes, warn } = options
   const { beginning } = start
   if (form.format === 'records') {
     const { head, mayBeArray: isArray } = layoutOf(name, beginning)
     if (head !== undefined) return ownCsvParser(head, warn)
-    return jsonItems({ isArray, maxCharacters }, warningOfLoss(ownJsonReader(warn), warn))
+    return jsonItems(
+      { isArray, maxCharacters, maxRecordBytes },
+      warningOfLoss(ownJsonReader(warn), warn),
+    )
   }
   const parse = entryParser(start, options)
   return function* (piece, isLast) {
@@ -117,7 +120,7 @@ function parserOf(start: Start, options: ReadOptions): Parser<FileRecord> {
 }
 
 function entryParser(start: Start, options: ReadOptions): Parser {
-  const { name, form, maxCharacters, warn } = options
+  const { name, form, maxCharacters, maxRecordBytes, warn } = options
   const { beginning } = start
   if (form.format === 'lines') return textLines(form.keySeparator, maxCharacters)
   if (form.format === 'table') {
@@ -128,7 +131,11 @@ function entryParser(start: Start, options: ReadOptions): Parser {
     return head === undefined ? () => [] : tableRows(head, options)
   }
   const isLineArray = /\.(jsonl|ndjson)$/i.test(name) && !layoutOf(name, beginning).mayBeArray
-  const layout = { isArray: !isLineArray && startsAsOneArray(beginning), maxCharacters }
+  const layout = {
+    isArray: !isLineArray && startsAsOneArray(beginning),
+    maxCharacters,
+    maxRecordBytes,
+  }
   if (form.format === 'rpk') return jsonItems(layout, warningOfLoss(rpkEntry, warn))
   if (form.format === 'kcat') return kcatParser(layout, start.isBinary, warn)
   const exported = EXPORT_FORMATS.find((format) => format === form.format)

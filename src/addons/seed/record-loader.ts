@@ -8,6 +8,7 @@ import {
   MAX_RECORD_CHARACTERS,
   timestampWarning,
 } from '../record-files/fields.ts'
+import { innerArrayAdvice } from '../record-files/inner-array.ts'
 import { idPrefix } from '../registry/serde/wire.ts'
 import { type Field, suggestion } from './field.ts'
 import type { Formats } from './compatibility.ts'
@@ -115,8 +116,11 @@ export class RecordLoader {
     const { file, form, item, formats, ignoresPartitions } = source
     const warn: Warn = (message, line) => this.#options.warn?.(`${file.path}:${line}: ${message}`)
     const schemaTypes = form.format === 'table' ? rules.valueSchema?.columnTypes() : undefined
-    const maxCharacters = MAX_RECORD_CHARACTERS
-    const read = fileReader({ name: file.path, form, formats, schemaTypes, maxCharacters, warn })
+    const limits = {
+      maxCharacters: MAX_RECORD_CHARACTERS,
+      maxRecordBytes: () => rules.maxBatchBytes,
+    }
+    const read = fileReader({ name: file.path, form, formats, schemaTypes, ...limits, warn })
     let warning: string | undefined
     for (const entry of read(file.bytes, true)) {
       if (entry instanceof ImportFormatError) throw entry
@@ -262,6 +266,6 @@ function check(entry: FileRecord, record: SeedRecord, rules: TopicRules, nowMs: 
     entry,
     'value',
     `The record is ${size} bytes, which exceeds the limit of ${maxBatchBytes} bytes. Raise ` +
-      "max.message.bytes in the topic's config.",
+      `max.message.bytes in the topic's config${innerArrayAdvice(entry.value.bytes)}.`,
   )
 }

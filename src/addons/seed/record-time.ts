@@ -71,7 +71,7 @@ export function relativeMsIn(text: string): number | undefined {
 /** A date without a time zone is in UTC, so that a seed is the same on every machine. */
 export function utcDateIn(text: string): number {
   const ms = parseInstant(isoDateIn(text)?.replace(/(\.\d{3})\d+/, '$1') ?? '', 3)
-  if (ms !== undefined && ms >= 0) return Number(ms)
+  if (ms !== undefined) return Number(ms)
   // A spreadsheet has rounded this number. NaN makes `timeIn` throw an error that says so.
   if (/^[\d.,]+E\+?\d+$/i.test(text)) return NaN
   throw new ImportFormatError(

@@ -1,7 +1,7 @@
 // `samsa produce --format` reads standard input with the parsers of seed folders.
 import { isError } from '../../../base/built-in-types.ts'
 import { printableLines } from '../../../base/printable.ts'
-import { ImportFormatError } from '../../addons/record-files/fields.ts'
+import { before1970, ImportFormatError } from '../../addons/record-files/fields.ts'
 import type { RecordForm } from '../../addons/record-files/form.ts'
 import type { FileRecord } from '../../addons/seed/file-record.ts'
 import { fileReader } from '../../addons/seed/record-file.ts'
@@ -38,7 +38,8 @@ export async function* fileRecords(
     nowMs: number,
   ): ProducerRecord | Error => {
     if (isError(entry)) return new Error(explained(entry))
-    const timestamp = Math.max(0, entry.timestamp + (entry.isRelative ? nowMs : 0))
+    const timestamp = entry.timestamp + (entry.isRelative ? nowMs : 0)
+    if (timestamp < 0) return new Error(`${before1970('The relative time')}.`)
     return encodedRecord(entry, { timestamp, writers, isText: entry.isText })
   }
   function* batches(chunk: Uint8Array, isLast: boolean): Generator<InputRecord[]> {

@@ -2,12 +2,13 @@
 import { isUtf8 } from 'node:buffer'
 import { isError } from '../../../base/built-in-types.ts'
 import type { Clock } from '../../../base/clock.ts'
+import { before1970 } from '../../addons/record-files/fields.ts'
 import { SCHEMA_HEADERS } from '../../addons/registry/serde/wire.ts'
 import { encodeJson, type FileRecord } from '../../addons/seed/file-record.ts'
 import { likelyForm } from '../../addons/seed/own-format.ts'
 import type { ProducerRecord } from '../../client/index.ts'
 import { isRecordJsonError, type ParsedField, parseRecordJson } from '../../client/record-json.ts'
-import { parseTime, TIME_FORMS } from '../shared/option-values.ts'
+import { parseSignedTime, TIME_FORMS } from '../shared/option-values.ts'
 import { isSchemaError, type SchemaWriters } from '../shared/record-schemas.ts'
 import { optionsAdvice } from './form-options.ts'
 
@@ -39,12 +40,13 @@ export function jsonRecord(
     return new Error(`${error.message}${optionsAdvice(fix)} (without --json)`)
   }
   const { timestamp: given = clock.now() } = record
-  const timestamp = typeof given === 'string' ? parseTime(given, clock.now()) : given
+  const timestamp = typeof given === 'string' ? parseSignedTime(given, clock.now()) : given
   if (timestamp === undefined) {
     return new Error(
       `Invalid value ${JSON.stringify(given)} in "timestamp": expected ${TIME_FORMS}.`,
     )
   }
+  if (typeof given === 'string' && timestamp < 0) return new Error(`${before1970(given)}.`)
   return encodedRecord(record, { timestamp, writers, isText: false })
 }
 

@@ -195,7 +195,7 @@ test.each<[string, string | Buffer, string]>([
   ['format: lines', Buffer.from('a\né', 'latin1'), 'data:2: The text is not valid UTF-8'],
   ['format: lines, encoding: latin1', 'é', 'declared as windows-1252, but is UTF-8'],
   ['format: lines, keySeparator: ":"', 'a:b\nc', 'data:2: Invalid record: the line has no key'],
-  ['format: values, keyField: id', '{"ID":1}', 'the field "id" is missing. The item has "ID"'],
+  ['format: values, keyField: id', '{"no":1}', 'the field "id" is missing. The item has "no"'],
   ['format: values', '[\n1\n]\n2', 'data:4: Invalid record: text follows the JSON array'],
   ['format: values', '[\n1,', 'no closing bracket'],
   ['format: csv', '', 'expected table, which reads CSV'],
@@ -325,4 +325,81 @@ test('suggests JSON if the registry would reject the schema of an Avro file', as
   )
   await expect(seedOf('', file)).rejects.toThrow('set valueSchema: null for the topic')
   expect(await pairsOf('', file, { 'seed.yaml': '    valueSchema: null' })).toHaveLength(2)
+})
+
+test.each(['"Heroes" live', ' "a ""b"""  c "d"', '""a""'])(
+  'keeps the quotes of the TSV cell %s',
+  async (cell) => {
+    expect(await pairsOf('format: table', `id\ttitle\n1\t${cell}\n2\t"x\ty" \n`)).toEqual([
+      [null, JSON.stringify({ id: '1', title: cell })],
+      [null, '{"id":"2","title":"x\\ty"}'],
+    ])
+    expect(await pairsOf('', `key|value\n${cell}|v\n`)).toEqual([[cell, 'v']])
+  },
+)
+
+test('does not join TSV rows at an unclosed quote', async () => {
+  const content = 'id\ttitle\n1\t"Heroes\n2\t"Low" live\n'
+  await expect(seedOf('format: table', content)).rejects.toThrow(/data:2: .*quotes/)
+})
+
+test.each([
+  ['table, numbers: n', 'ID,N\na,1', '{"ID":"a","N":1}'],
+  ['table', 'ID,id\nb,a', '{"ID":"b","id":"a"}'],
+  ['values', '{"ID":"a"}', '{"ID":"a"}'],
+])(
+  'finds a field in another case, unless one matches exactly (%#)',
+  async (format, content, value) => {
+    expect(await pairsOf(`keyField: id, format: ${format}`, content)).toEqual([['a', value]])
+  },
+)
+
+test('does not choose between columns that differ only in case', async () => {
+  await expect(seedOf('format: table, keyField: id', 'ID,Id\na,b')).rejects.toThrow('no column')
+})
+
+test.each(['seed.YAML', 'Seed.yml'])('finds %s and its files as Windows would', async (name) => {
+  const files = { [name]: 'topics: {t: {records: data/a.csv}}', 'Data/a.CSV': 'value\nx' }
+  expect((await load(files)).topics[0].data.records).toHaveLength(1)
+})
+
+test.each([
+  ['format: table, timestampField: t', 'id,t\na,1969-12-31T10:00:00Z'],
+  ['format: values, timestampField: t, timestampUnit: s', '{"t": -86400.5}'],
+  ['', 'value,timestamp\na,24.12.1950'],
+])('says that a time before 1970 cannot be stored (%#)', async (options, content) => {
+  await expect(seedOf(options, content)).rejects.toThrow('is before 1970')
+})
+
+test.each([
+  ['format: values', 600_000, 'The record is \\d+ bytes'],
+  ['format: values', 1_100_000, 'over 1100000 values'],
+  ['', 1_100_000, 'over 1100000 values'],
+])('names the inner array of an item that is too large (%#)', async (options, count, reason) => {
+  const content = `{"tags":["["],"result":{"data":[${'1,'.repeat(count - 1)}1]}}`
+  await expect(seedOf(options, content)).rejects.toThrow(
+    new RegExp(`${reason}.*1048588 bytes.*inner array "result.data"`),
+  )
+})
+
+test('names the limit on the length of a JSON value', () => {
+  const form = { format: 'values' } as const
+  const read = fileReader({
+    name: '',
+    form,
+    maxCharacters: 9,
+    formats: undefined,
+    schemaTypes: undefined,
+    warn() {},
+  })
+  expect(() => [...read(Buffer.from('{"a": "0123456789'), false)]).toThrow('limit of 9 characters')
+})
+
+test.each([
+  ['"1","x|y"\n"2","y|z"', { a: '1', b: 'x|y' }],
+  ['"1" x\ty', { a: '"1" x', b: 'y' }],
+])('prefers the separator with which the quotes of %j are in place', async (content, first) => {
+  expect((await pairsOf('format: table, columns: [a, b]', content))[0][1]).toBe(
+    JSON.stringify(first),
+  )
 })
