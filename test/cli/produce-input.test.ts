@@ -1,4 +1,5 @@
 // Tests what `samsa produce` and `samsa consume` do with hostile, huge or misdeclared text.
+import { gzipSync } from 'node:zlib'
 import { beforeEach, expect, test } from 'vitest'
 import { consoleConsumer, consoleConsumerTool } from '../../src/cli/kafka-tools/console-consumer.ts'
 import { parseToolOptions } from '../../src/cli/kafka-tools/options.ts'
@@ -78,8 +79,8 @@ test('produce rejects deep nesting and sends the other lines', async () => {
 })
 
 test('produce warns if no line contains the key separator', async () => {
-  const { error } = await run(harness, 'produce t -k \\t', 'a\tb\n')
-  expect(error).toMatch(/No line contains the key separator.*-k \$'\\t'/s)
+  const { error } = await run(harness, 'produce t -k t', 'a\tb\n')
+  expect(error).toMatch(/No line contains the key separator.*-k tab/s)
   expect((await run(harness, 'produce t -k :', 'a\nb:c\n')).error).toBe('2 records sent to t\n')
   expect((await run(harness, 'produce t -k :', '')).error).toBe('0 records sent to t\n')
 })
@@ -140,4 +141,55 @@ test('produce --partitioner selects the hash', async () => {
   await run(harness, 'produce p -k : --partitioner crc32', '123456789:x')
   // The standard check value of CRC-32.
   expect((await run(harness, 'consume p --offset 0 --format %p')).out).toBe(`${0xcbf43926 % 7}`)
+})
+
+test.each(['tab', '\\t'])('-k %s means a tab in produce and consume', async (name) => {
+  await run(harness, `produce t -k ${name}`, 'k1\tstable\n')
+  expect((await run(harness, 'consume t --from-beginning -k =')).out).toBe('k1=stable\n')
+  expect((await run(harness, `consume t --from-beginning -k ${name}`)).out).toBe('k1\tstable\n')
+})
+
+test.each([
+  ['gzip', gzipSync('a\n')],
+  ['zstd', Buffer.from('28b52ffd0458', 'hex')],
+  ['ZIP', Buffer.from('PK\x03\x04')],
+  ['Parquet', Buffer.from('PAR1\x15\x04')],
+])('produce recognizes %s input', async (name, bytes) => {
+  const error = expect.stringContaining(name)
+  expect(await run(harness, 'produce t', bytes)).toMatchObject({ code: 0, error })
+  expect(await run(harness, 'produce t --format lines', bytes)).toMatchObject({ code: 1, error })
+})
+
+test.each([
+  ['--json', '1969-12-31T10:00:00Z'],
+  ['--format records', '-9000w'],
+])('produce %s does not move the time %s to 1970', async (option, timestamp) => {
+  const { error } = await run(
+    harness,
+    `produce t ${option}`,
+    JSON.stringify({ value: 1, timestamp }),
+  )
+  expect(error).toMatch(/before 1970.*\n0 records sent/)
+})
+
+test.each([
+  ['t', 600_000, 'exceeds'],
+  ['t', 1_100_000, 'over 1100000 values'],
+  ['missing', 1_100_000, 'over 1100000 values'],
+])(
+  'produce names the inner array of a large item, and continues (%#)',
+  async (topic, count, reason) => {
+    const input = `{"data":[${'1,'.repeat(count)}1]}\n{}`
+    const { error } = await run(harness, `produce ${topic} --format values`, input)
+    expect(error).toMatch(new RegExp(`${reason}.*inner array "data".*\n1 record sent`))
+  },
+)
+
+test('produce counts one record and one line in the singular', async () => {
+  const input = async function* () {
+    harness.clock.advance(5000)
+    yield Buffer.from(`{}\n${'{x}\n'.repeat(11)}`)
+  }
+  const { error } = await launch(harness, 'produce t --format values', { input }).finished()
+  expect(error).toContain('1 record sent so far\n1 more line was rejected')
 })

@@ -7,6 +7,19 @@ export const BEGINNING_BYTES = 64 * 1024
 
 export const UNCLOSED_ARRAY = 'The JSON array has no closing bracket. The file may be truncated.'
 
+const SAVE_AS_CSV = 'Save the table as "CSV UTF-8" and import that file.'
+/** The first bytes of each format, in hexadecimal. */
+const BINARY_FORMATS: readonly (readonly [magic: RegExp, description: string])[] = [
+  [/^504b03/, `a spreadsheet workbook or a ZIP archive. ${SAVE_AS_CSV}`],
+  [/^d0cf11e0/, `a Microsoft Office document. ${SAVE_AS_CSV}`],
+  [/^5041523115/, 'a Parquet table. Convert it to CSV or JSON first.'],
+  [/^1f8b/, 'compressed with gzip. Decompress it first.'],
+  [/^28b52ffd/, 'compressed with zstd. Decompress it first.'],
+  [/^425a683.314159265359/, 'compressed with bzip2. Decompress it first.'],
+  [/^fd377a585a00/, 'compressed with xz. Decompress it first.'],
+  [/^04224d18/, 'compressed with lz4. Decompress it first.'],
+]
+
 export interface FileFormat {
   readonly encoding: string
   /** The header row, or undefined for JSON. */
@@ -28,15 +41,14 @@ export function formatOf(name: string, bytes: Uint8Array): FileFormat {
 
 /** Throws ImportFormatError if the file starts like a common binary format. */
 export function checkIsText(bytes: Uint8Array): void {
-  if (bytes[0] === 0x50 && bytes[1] === 0x4b && bytes[2] === 3) {
-    throw new ImportFormatError(
-      'The file is a spreadsheet workbook or a ZIP archive. Save the table as "CSV UTF-8" and ' +
-        'import that file.',
-    )
-  }
-  if (bytes[0] === 0x1f && bytes[1] === 0x8b) {
-    throw new ImportFormatError('The file is compressed with gzip. Decompress it first.')
-  }
+  const binary = describeBinary(bytes)
+  if (binary !== undefined) throw new ImportFormatError(`The file is ${binary}`)
+}
+
+/** Names the binary format with which the bytes start, and says what to do with it. */
+export function describeBinary(bytes: Uint8Array): string | undefined {
+  const hex = Array.from(bytes.subarray(0, 10), (byte) => byte.toString(16).padStart(2, '0'))
+  return BINARY_FORMATS.find(([magic]) => magic.test(hex.join('')))?.[1]
 }
 
 /** Detects the layout from the file's name and the start of its text. Throws ImportFormatError. */

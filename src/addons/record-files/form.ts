@@ -108,14 +108,19 @@ function parseOption(option: FormOption, text: string, fail: (expected: string) 
     case 'headerLine':
       return /^[1-9]\d{0,2}$/.test(text) ? Number(text) : fail('a line number from 1 to 999')
     case 'separator':
-      if (text === 'tab' || text === '\\t') return '\t'
+      if (separatorIn(text) === '\t') return '\t'
       return /^[^"\r\n]$/.test(text) ? text : fail('one character, or tab')
     case 'encoding':
       return encodingNamed(text) ?? fail('an encoding such as utf-8, windows-1252 or shift_jis')
     default:
       if (text === '') fail('at least one character')
-      return option === 'keySeparator' && (text === 'tab' || text === '\\t') ? '\t' : text
+      return option === 'keySeparator' ? separatorIn(text) : text
   }
+}
+
+/** A tab is hard to type in a shell, so it can be written as `tab` or `\t`. */
+export function separatorIn(text: string): string {
+  return text === 'tab' || text === '\\t' ? '\t' : text
 }
 
 function encodingNamed(label: string): string | undefined {

@@ -75,7 +75,7 @@ export const consumeDeclaration = {
       type: 'string',
       short: 'k',
       value: 'TEXT',
-      doc: 'Print the key, followed by TEXT, before each value',
+      doc: 'Print the key, followed by TEXT, before each value. Write a tab as tab',
     },
     committed: {
       type: 'boolean',

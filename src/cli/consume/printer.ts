@@ -1,4 +1,5 @@
 // Prints the records of `samsa consume` as text or JSON, and counts them for --max.
+import { separatorIn } from '../../addons/record-files/form.ts'
 import type { ConsumedRecord } from '../../client/index.ts'
 import { formatRecordJson } from '../../client/record-json.ts'
 import type { CommandContext } from '../context.ts'
@@ -31,7 +32,8 @@ export class Printer {
     this.#context = context
     this.#options = options
     const { keySeparator } = options
-    this.#separator = keySeparator === undefined ? undefined : Buffer.from(keySeparator)
+    this.#separator =
+      keySeparator === undefined ? undefined : Buffer.from(separatorIn(keySeparator))
   }
 
   /** Decodes and prints the records, up to --max. If it rejects, none of them has been printed. */

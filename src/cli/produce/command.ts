@@ -4,6 +4,8 @@
 import { isError } from '../../../base/built-in-types.ts'
 import type { Clock } from '../../../base/clock.ts'
 import { printableLines } from '../../../base/printable.ts'
+import { describeBinary } from '../../addons/record-files/file-format.ts'
+import { separatorIn } from '../../addons/record-files/form.ts'
 import { isAvroFile } from '../../addons/seed/avro-file.ts'
 import { type Partitioner, PARTITIONERS } from '../../client/partitioner.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
@@ -27,6 +29,7 @@ import { fileRecords } from './file-input.ts'
 import { FORMAT_OPTIONS, formOf } from './form-options.ts'
 import { jsonRecord } from './json-input.ts'
 import { type InputRecord, Sender } from './sender.ts'
+import { sizeLimitOf } from './size-limit.ts'
 
 export const produceDeclaration = {
   name: 'produce',
@@ -40,7 +43,7 @@ export const produceDeclaration = {
       value: 'TEXT',
       doc:
         'Split each line into key and value at the first occurrence of TEXT. A line without ' +
-        'TEXT has no key',
+        'TEXT has no key. Write a tab as tab',
     },
     header: {
       type: 'string',
@@ -123,10 +126,13 @@ export async function produce(context: CommandContext, words: readonly string[])
     options['bootstrap-server'],
     async (client: Client) => {
       const writers = await schemaWriters(context, options, topic)
+      // The limit applies after compression.
+      const sizeLimit = async () =>
+        sending.compression === 'none' ? sizeLimitOf(client, topic) : Infinity
       const batches =
         form === undefined
           ? lineRecords(context, options, writers)
-          : fileRecords(context, form, writers)
+          : fileRecords(context, form, writers, sizeLimit)
       const sender = new Sender(context, client, topic, sending)
       if (context.isInteractive && form === undefined) {
         context.error(`Each line that you type is sent to ${topic}. Press Ctrl-D to finish.\n`)
@@ -151,9 +157,10 @@ export async function produce(context: CommandContext, words: readonly string[])
 /** Yields the records of each chunk of input, for input with one record per line. */
 async function* lineRecords(
   context: CommandContext,
-  { json, 'key-separator': separator }: Options,
+  { json, 'key-separator': written }: Options,
   writers: SchemaWriters | undefined,
 ): AsyncGenerator<InputRecord[]> {
+  const separator = written && separatorIn(written)
   const textRecord = textRecordParser(separator, context.clock)
   let line = 0
   let hasKey = false
@@ -167,14 +174,22 @@ async function* lineRecords(
   const lines = new Lines()
   let isFirst = true
   for await (const chunk of utf8Input(context.input())) {
-    if (isFirst && isAvroFile(chunk)) {
-      throw usageFailure('The input is an Avro container file, not lines. Pass --format avro.')
-    }
+    if (isFirst) checkIsLines(context, chunk)
     isFirst = false
     yield lines.take(chunk).map(numbered)
   }
   yield lines.end().map(numbered)
-  if (separator && line > 0 && !hasKey) context.error(missingSeparatorWarning(separator))
+  if (separator && line > 0 && !hasKey) context.error(missingSeparatorWarning(written))
+}
+
+function checkIsLines(context: CommandContext, start: Uint8Array): void {
+  if (isAvroFile(start)) {
+    throw usageFailure('The input is an Avro container file, not lines. Pass --format avro.')
+  }
+  // This is only a warning, because a record's value can be any bytes.
+  const binary = describeBinary(start)
+  if (binary === undefined) return
+  context.error(`samsa: The input is being split into lines, but it seems to be ${binary}\n`)
 }
 
 function textRecordParser(
@@ -220,11 +235,10 @@ function partitionerOf(text = 'murmur2'): Partitioner {
   )
 }
 
-/** A shell passes '\t' as a backslash and a letter. */
+/** A shell turns an unquoted \t into t. */
 function missingSeparatorWarning(separator: string): string {
-  const advice = /^[\\`^]?t$|^tab$/i.test(separator)
-    ? ` For a tab, write -k $'\\t' in bash or zsh, or -k "\`t" in PowerShell.`
-    : ''
+  const isLikeTab = /^[\\`^]?t$|^tab$/i.test(separatorIn(separator))
+  const advice = isLikeTab ? ' For a tab, write -k tab.' : ''
   return (
     `samsa: No line contains the key separator '${printableLines(separator)}', so the records ` +
     `have no keys.${advice}\n`

@@ -3,6 +3,7 @@ import { isError } from '../../../base/built-in-types.ts'
 import { printableLines } from '../../../base/printable.ts'
 import { before1970, ImportFormatError } from '../../addons/record-files/fields.ts'
 import type { RecordForm } from '../../addons/record-files/form.ts'
+import { MAX_UNCHECKED_VALUES } from '../../addons/record-files/values.ts'
 import type { FileRecord } from '../../addons/seed/file-record.ts'
 import { fileReader } from '../../addons/seed/record-file.ts'
 import { withoutLine } from '../../addons/seed/record-source.ts'
@@ -23,7 +24,10 @@ export async function* fileRecords(
   context: CommandContext,
   form: RecordForm,
   writers: SchemaWriters | undefined,
+  lookUpSizeLimit: () => Promise<number>,
 ): AsyncGenerator<InputRecord[]> {
+  let sizeLimit: number | undefined
+  let bytesSinceRecord = 0
   const read = fileReader({
     name: '',
     form,
@@ -31,6 +35,7 @@ export async function* fileRecords(
       form.format === 'avro' ? await import('../../addons/registry/bundled-formats.ts') : undefined,
     schemaTypes: form.format === 'table' ? writers?.value?.columnTypes?.() : undefined,
     maxCharacters: MAX_LINE_BYTES,
+    maxRecordBytes: () => sizeLimit ?? Infinity,
     warn: (message, line) => context.error(`samsa: line ${line}: ${printableLines(message)}\n`),
   })
   const convert = (
@@ -47,6 +52,7 @@ export async function* fileRecords(
     let batch: InputRecord[] = []
     try {
       for (const entry of read(Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length), isLast)) {
+        bytesSinceRecord = chunk.length
         if (batch.push({ line: entry.line!, record: convert(entry, nowMs) }) < MAX_BATCH_RECORDS)
           continue
         yield batch
@@ -60,7 +66,12 @@ export async function* fileRecords(
     }
     yield batch
   }
-  for await (const chunk of context.input()) yield* batches(chunk, false)
+  for await (const chunk of context.input()) {
+    bytesSinceRecord += chunk.length
+    // Only a large item is worth the requests.
+    if (bytesSinceRecord > MAX_UNCHECKED_VALUES) sizeLimit ??= await lookUpSizeLimit()
+    yield* batches(chunk, false)
+  }
   yield* batches(new Uint8Array(), true)
 }
 

@@ -5,6 +5,7 @@ import type { Alarm } from '../../../base/clock.ts'
 import { printableLines } from '../../../base/printable.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { timestampWarning } from '../../addons/record-files/fields.ts'
+import { innerArrayAdvice } from '../../addons/record-files/inner-array.ts'
 import {
   type Client,
   ClientError,
@@ -108,20 +109,21 @@ export class Sender {
     const nowMs = this.#context.clock.monotonic()
     if (nowMs < this.#progressAt) return
     this.#progressAt = nowMs + PROGRESS_INTERVAL_MS
-    this.#context.error(`${this.#sent} records sent so far\n`)
+    this.#context.error(`${this.#sentText()} so far\n`)
   }
 
   finish(): void {
     this.#deliveryTimer?.cancel()
     this.#producer.close()
-    const { refused } = this
-    const more =
-      refused > MAX_REPORTED_LINES
-        ? `${refused - MAX_REPORTED_LINES} more lines were rejected; `
-        : ''
-    const records = this.#sent === 1 ? 'record' : 'records'
+    const unreported = this.refused - MAX_REPORTED_LINES
+    const lines = unreported === 1 ? 'line was' : 'lines were'
+    const more = unreported > 0 ? `${unreported} more ${lines} rejected; ` : ''
     const lost = this.#failure && `; line ${this.#lostFrom} is the first that was not sent`
-    this.#context.error(`${more}${this.#sent} ${records} sent to ${this.#topic}${lost ?? ''}\n`)
+    this.#context.error(`${more}${this.#sentText()} to ${this.#topic}${lost ?? ''}\n`)
+  }
+
+  #sentText(): string {
+    return `${this.#sent} ${this.#sent === 1 ? 'record' : 'records'} sent`
   }
 
   #warnOfTimestamp(line: number, { timestamp }: ProducerRecord): void {
@@ -143,9 +145,9 @@ export class Sender {
   }
 
   /** Returns the text to append to the error, or undefined if the error affects all lines. */
-  #adviceFor({ partition }: ProducerRecord, error: Error): string | undefined {
+  #adviceFor({ partition, value }: ProducerRecord, error: Error): string | undefined {
     if (hasCode(error, errors.MESSAGE_TOO_LARGE)) {
-      return ". The record exceeds the topic's max.message.bytes."
+      return `. The record exceeds the topic's max.message.bytes${innerArrayAdvice(value)}.`
     }
     if (hasCode(error, errors.INVALID_TIMESTAMP)) {
       return (
