@@ -4,14 +4,15 @@ import { isUtf8 } from 'node:buffer'
 import { PARTITIONERS } from '../client/partitioner.ts'
 import { usageFailure } from '../config/start-failure.ts'
 import { FINDING_KINDS } from '../telemetry/finding.ts'
-import { isPairList, rejectName } from './arguments.ts'
+import { isPairList, rejectName, rejectValue } from './arguments.ts'
 import type { Clusters } from './clusters.ts'
 import type { TopicDeclarations } from './declared-topics.ts'
 import type { Duration } from './duration.ts'
 import { EMBEDDED_FIELDS, splitEmbeddedFields } from './embedded-layout.ts'
 import type { FaultRule } from './faults.ts'
 import { hazardRoutes } from './hazards/hazard-routes.ts'
-import type { TestKafka } from './kafka.ts'
+import { TestKafka } from './kafka.ts'
+import { type Phase, PHASES } from './kept-records.ts'
 import {
   type Content,
   type HeaderPair,
@@ -374,7 +375,14 @@ export const routes: readonly Route[] = [
     summary:
       'Reset the broker: empty the declared topics (see POST /declared-topics), and delete ' +
       'all other topics, committed offsets, empty groups, fault rules and hazards',
-    run: (kafka) => kafka.reset(),
+    body: object({
+      after: {
+        type: 'string',
+        enum: PHASES,
+        description: 'What ran before. A timeout mentions only deleted records of the startup',
+      },
+    }),
+    run: (kafka, { body }) => TestKafka.resetAfter(kafka, phaseIn(body)),
   },
   {
     method: 'POST',
@@ -615,6 +623,13 @@ function fields(body: unknown, names?: readonly string[]): Readonly<Record<strin
   const wrong = Object.keys(body).find((name) => names?.includes(name) === false)
   if (wrong !== undefined) rejectName(`Unknown field ${wrong} in the request body`, wrong, names!)
   return body as Readonly<Record<string, unknown>>
+}
+
+/** A reset accepts any body, and ignores everything but this field. */
+function phaseIn(body: unknown): Phase | undefined {
+  if (typeof body !== 'object' || body === null || !('after' in body)) return undefined
+  const phase = PHASES.find((each) => each === body.after)
+  return phase ?? rejectValue('after', body.after, `one of ${PHASES.join(', ')}`)
 }
 
 function textIn(value: unknown, name: string): string {

@@ -27,7 +27,7 @@ import type { Faults } from './faults.ts'
 import { nextRecord, progressOf } from './group-lag.ts'
 import { type AwaitedGroup, lagOf, untilReading, untilUpToDate } from './group-waits.ts'
 import type { Hazards } from './hazards/hazard.ts'
-import { KeptRecords } from './kept-records.ts'
+import { KeptRecords, type Phase } from './kept-records.ts'
 import { moveLeader } from './move-leader.ts'
 import type { Nodes } from './nodes.ts'
 import {
@@ -450,12 +450,17 @@ export class TestKafka {
    * IDs stay valid.
    */
   async reset(): Promise<void> {
-    const { hazards } = this.#running().instruments.traffic
-    const reset = (): Promise<void> => this.#trace.duringReset(() => this.#reset())
-    await this.#call('reset()', () => reset().finally(() => hazards.restart()))
+    await TestKafka.resetAfter(this, undefined)
   }
 
-  async #reset(): Promise<void> {
+  /** For internal use. Like `reset()`, for a caller that knows what ran before it. */
+  static async resetAfter(kafka: TestKafka, after: Phase | undefined): Promise<void> {
+    const { hazards } = kafka.#running().instruments.traffic
+    const reset = (): Promise<void> => kafka.#trace.duringReset(() => kafka.#reset(after))
+    await kafka.#call('reset()', () => reset().finally(() => hazards.restart()))
+  }
+
+  async #reset(after: Phase | undefined): Promise<void> {
     const { instruments } = this.#running()
     const { traffic } = instruments
     instruments.detectors.keepFindings()
@@ -468,7 +473,7 @@ export class TestKafka {
       this.#topics,
       this.#kept,
     )
-    this.#kept.noteReset(traffic.requests)
+    this.#kept.noteReset(traffic.requests, after)
     traffic.requests.clear()
     instruments.lines.clear()
     instruments.detectors.clear()

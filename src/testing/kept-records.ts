@@ -1,5 +1,6 @@
 // The records that an application sent before a reset. A reset writes them again if the test has
-// asked to keep them. Otherwise a wait that times out says that a reset deleted them.
+// asked to keep them. Otherwise a wait that times out says that a reset deleted them, if they were
+// sent before the first test.
 import { Codecs } from '../../protocol/records/index.ts'
 import type { Client } from '../client/client.ts'
 import { consume, type ConsumedRecord } from '../client/consume.ts'
@@ -10,18 +11,24 @@ import type { RequestLog } from './request-log.ts'
 const DELETED =
   'A reset deleted earlier records of this topic. To keep the records that the application sends ' +
   'while it starts, use declareCurrentTopics({ keepRecords: true }).'
-/** Limits memory use if every test has its own topic. The first topics matter most. */
 const MAX_EMPTIED_TOPICS = 1000
+
+/**
+ * What can precede a reset: the application's startup, a test, or an unrelated test suite that has
+ * used the same broker.
+ */
+export const PHASES = ['startup', 'test', 'suite'] as const
+export type Phase = (typeof PHASES)[number]
 
 export class KeptRecords {
   readonly #codecs = new Codecs()
   #kept = new Map<string, readonly ConsumedRecord[]>()
   /** The topics to which the fixture has produced since the last reset. */
   readonly #produced = new Set<string>()
-  /** The topics whose records a reset has deleted. */
+  /** The topics whose startup records a reset has deleted. */
   readonly #emptied = new Set<string>()
-  /** The number of resets that have deleted records. */
-  #deletions = 0
+  /** The phase that the last reset has ended. */
+  #ended: Phase = 'suite'
 
   get isEmpty(): boolean {
     return this.#kept.size === 0
@@ -61,23 +68,28 @@ export class KeptRecords {
     this.#produced.add(topic)
   }
 
-  /** Notes the topics that a reset empties. Call it before the request log is cleared. */
-  noteReset(requests: RequestLog): void {
-    const emptied = [...this.#written(requests)].filter((topic) => !this.#kept.has(topic))
+  /**
+   * Notes the topics that a reset empties. Call it before the request log is cleared. By default,
+   * the first reset of a suite ends the startup, and each later one ends a test.
+   */
+  noteReset(requests: RequestLog, after: Phase | undefined): void {
+    this.#ended = after ?? (this.#ended === 'suite' ? 'startup' : 'test')
+    if (this.#ended === 'suite') this.#emptied.clear()
+    const written = this.#ended === 'startup' ? [...this.#written(requests)] : []
+    const emptied = written.filter((topic) => !this.#kept.has(topic))
     this.#produced.clear()
-    if (emptied.length > 0) this.#deletions++
     for (const topic of emptied) {
       if (this.#emptied.size < MAX_EMPTIED_TOPICS) this.#emptied.add(topic)
     }
   }
 
   /**
-   * Returns a line for a wait that has timed out, or ''. Most resets delete the records of the
-   * previous test, so after the first one the line appears only for a topic without new records.
+   * Returns a line for a wait that has timed out, or ''. After the first test, the line appears
+   * only for a topic without new records.
    */
   hint(topic: string, requests: RequestLog): string {
     if (!this.#emptied.has(topic) || this.#kept.has(topic)) return ''
-    return this.#deletions === 1 || !this.#written(requests).has(topic) ? `\n${DELETED}` : ''
+    return this.#ended === 'startup' || !this.#written(requests).has(topic) ? `\n${DELETED}` : ''
   }
 
   #written(requests: RequestLog): ReadonlySet<string> {

@@ -82,3 +82,12 @@ test('concurrent declarations of the same topic both succeed', async () => {
   await Promise.all([kafka.declareTopics({ pages: 1 }), kafka.declareTopics({ pages: 1 })])
   expect(await kafka.records('pages')).toEqual([])
 })
+
+test('a timeout does not mention the records of an earlier test', async () => {
+  const kafka = await started({ topics: { status: 1 } })
+  await kafka.reset()
+  await kafka.produce('status', 'from the first test')
+  await kafka.reset()
+  expect(await timeoutOf(kafka, 'status')).not.toMatch(HINT)
+  expect(await kafka.diagnostics('status')).not.toMatch(HINT)
+})

@@ -227,13 +227,33 @@ def test_kept_records_last_as_long_as_their_fixture(project: Project) -> None:
         import pytest
         from samsa_kafka import WaitTimeout
 
-        @pytest.mark.samsa(topics=["status"])
-        def test_deleted(kafka):
-            assert kafka.records("status") == []
-            kafka.produce("status", "up")
-            kafka.reset()
+        pytestmark = pytest.mark.samsa(topics=["status"])
+
+        @pytest.fixture(scope="module")
+        def application(kafka_module):
+            assert kafka_module.records("status") == []
+            kafka_module.produce("status", "up")
+
+        def test_deleted(application, kafka):
             with pytest.raises(WaitTimeout, match=r"declare_current_topics\\(keep_records=True"):
                 kafka.wait_for("status", timeout=0)
         """,
     )
-    assert "2 passed" in project.run(*PYTEST)
+    project.write(
+        "test_c.py",
+        """
+        import pytest
+        from samsa_kafka import WaitTimeout
+
+        def test_writes(kafka_module):
+            kafka_module.produce("status", "from a test")
+
+        @pytest.mark.parametrize("attempt", [1, 2])
+        def test_no_hint(kafka, attempt):
+            with pytest.raises(WaitTimeout) as timeout:
+                kafka.wait_for("status", timeout=0)
+            kafka.produce("status", "from a test")
+            assert "A reset deleted" not in str(timeout.value)
+        """,
+    )
+    assert "5 passed" in project.run(*PYTEST)

@@ -12,7 +12,7 @@ import sys
 import threading
 from collections.abc import Mapping
 from pathlib import Path
-from typing import Any
+from typing import Any, Literal
 
 from . import _worker_lock
 from ._control import ControlPort, Fields, PendingResponse
@@ -39,6 +39,8 @@ class Cluster:
         self.path = path
         self.options = options
         self.leases: list[Lease] = []
+        # What the next reset ends. Only the records of a startup are worth a hint if they are lost.
+        self.phase: Literal["startup", "test", "suite"] = "suite"
         self._declared: Fields = {}
         self._keeps_records = False
         self._is_tracing = False
@@ -129,7 +131,8 @@ class Lease:
         cluster = self._open_cluster()
         cluster.declare()
         cluster.update_tracing()
-        cluster.call("POST", "/reset")
+        cluster.call("POST", "/reset", {"after": cluster.phase})
+        cluster.phase = "test"
 
     def save_trace(self, title: str, failure: str | None = None) -> Path:
         if not self.trace_folder:
@@ -198,6 +201,8 @@ class Pool:
         wanted = {} if self._url and _is_served_by_run(options.cluster) else options.cluster
         cluster = self._find(wanted, is_shared) or self._start(options.cluster)
         lease = Lease(self, cluster, options, is_shared)
+        if not cluster.leases:
+            cluster.phase = "suite"
         cluster.leases.append(lease)
         if cluster is self._first and self._url and not self._is_first_in_use():
             os.environ[FIRST_IN_USE] = self._url
@@ -207,6 +212,7 @@ class Pool:
         except BaseException:
             self.release(lease)
             raise
+        cluster.phase = "startup"
         return lease
 
     def release(self, lease: Lease) -> None:

@@ -54,12 +54,18 @@ class Fixtures:
             yield Kafka(lease)
         finally:
             del self._open[name]
+            lease.cluster.phase = "test"
             release_lease(lease)
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtest_setup(self, item: pytest.Item) -> None:
         names = getattr(item, "fixturenames", ())
         self._used = {name: lease for name, lease in self._open.items() if name in names}
+
+    @pytest.hookimpl(tryfirst=True)
+    def pytest_runtest_call(self) -> None:
+        for lease in self._used.values():
+            lease.cluster.phase = "test"
 
     @pytest.hookimpl(hookwrapper=True)
     def pytest_runtest_makereport(

@@ -42,7 +42,7 @@ final class FixtureSource {
     ControlPort control = host.control();
     try {
       control.post("/declared-topics", Map.of("topics", topics));
-      control.post("/reset", null);
+      control.post("/reset", Map.of("after", "suite"));
       return new TestKafka(control.below(""), () -> host.isFirstTaken().set(false));
     } catch (RuntimeException error) {
       host.isFirstTaken().set(false);
