@@ -257,3 +257,19 @@ def test_kept_records_last_as_long_as_their_fixture(project: Project) -> None:
         """,
     )
     assert "5 passed" in project.run(*PYTEST)
+
+
+def test_declare_topics_can_keep_the_saved_records(kafka: Kafka) -> None:
+    kafka.produce("invoices", "kept")
+    kafka.declare_current_topics(keep_records=True)
+    for keep_records, values in ((True, ["kept"]), (False, [])):
+        kafka.declare_topics({"invoices": 1}, keep_records=keep_records)
+        kafka.reset()
+        assert [record.value for record in kafka.records("invoices")] == values
+
+
+def test_a_predicate_can_take_the_records_so_far(kafka: Kafka) -> None:
+    kafka.produce_many("orders", ["a", "b", "c"])
+    assert kafka.wait_for("orders", lambda _, so_far: len(so_far) == 2).value == "b"
+    assert kafka.wait_for("orders", lambda record, wanted="c": record.value == wanted).value == "c"
+    assert kafka.wait_for("orders", bool).value == "a"

@@ -113,10 +113,10 @@ class Lease:
     ) -> Any:
         return self.send(method, path, body, query=query, wait_ms=wait_ms).read()
 
-    def declare(self, topics: Fields) -> None:
+    def declare(self, topics: Fields, keep_records: bool) -> None:
         cluster = self._open_cluster()
         before = self.topics, self.keeps_records
-        self.topics, self.keeps_records = {**self._option_topics, **topics}, False
+        self.topics, self.keeps_records = {**self._option_topics, **topics}, keep_records
         try:
             cluster.declare(is_forced=True)
         except SamsaError:

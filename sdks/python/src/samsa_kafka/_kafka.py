@@ -109,12 +109,13 @@ class Kafka:
         body = {"name": name, "partitions": partitions, "config": config_to_json(config or {})}
         self._lease.call("POST", "/topics", body)
 
-    def declare_topics(self, topics: Topics) -> None:
+    def declare_topics(self, topics: Topics, *, keep_records: bool = False) -> None:
         """Creates topics that a reset empties instead of deleting, like the `topics` option.
 
-        The call replaces the earlier declarations by this object's methods.
+        The call replaces the earlier declarations by this object's methods. With `keep_records`,
+        these topics keep the records that `declare_current_topics` has saved.
         """
-        self._lease.declare(topics_to_json(topics))
+        self._lease.declare(topics_to_json(topics), keep_records)
 
     def declare_current_topics(self, *, keep_records: bool = False) -> None:
         """Declares all topics that exist now, such as those that the application has created.
@@ -188,6 +189,7 @@ class Kafka:
         equal, and the record must contain the given `json` fields and `headers`. With `count`, the
         call waits for that many matching records and returns the last of them.
 
+        If `matches` requires a second argument, it gets the records so far, including this one.
         `value=None` selects a tombstone, and `key=None` a record without a key.
         """
         path, timeout_ms = _topic_path(topic), timeout_to_ms(timeout)

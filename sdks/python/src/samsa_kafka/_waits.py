@@ -15,7 +15,7 @@ from ._records import Record, header_pairs, record_from_json
 
 __tracebackhide__ = True
 
-Predicate = Callable[[Record], object]
+Predicate = Callable[[Record], object] | Callable[[Record, list[Record]], object]
 
 # A record count that no topic reaches.
 _NEVER = 2**31
@@ -121,10 +121,26 @@ def _is_first_to_respond(deadline: PendingResponse, other: PendingResponse) -> b
     return deadline in ready or not ready
 
 
-def _find(records: list[Record], matches: Predicate, count: int) -> Record | None:
+def _find(records: list[Record], matches: Callable[..., object], count: int) -> Record | None:
+    so_far: list[Record] = []
+    more = [so_far] if _requires_second_argument(matches) else []
     for record in records:
-        if matches(record):
+        so_far.append(record)
+        if matches(record, *more):
             count -= 1
             if count <= 0:
                 return record
     return None
+
+
+def _requires_second_argument(function: Callable[..., object]) -> bool:
+    """An optional parameter does not count, because `lambda record, key=key:` binds a variable."""
+    try:
+        # A decorator may supply some arguments of the function that it wraps.
+        inspect.signature(function, follow_wrapped=False).bind(None)
+    except TypeError:
+        return True
+    except ValueError:
+        # Some built-in functions have no signature.
+        return False
+    return False
