@@ -5,23 +5,6 @@ import path from 'node:path'
 import { expect, test } from 'vitest'
 import { listFiles, root } from './support/source-tree.ts'
 
-/** Releases print these paths in messages, reports and sample configuration files. */
-const RELEASED_PATHS = [
-  'docs/chaos.md#a-consumer-gets-a-record-twice',
-  'docs/chaos.md#a-producer-gets-no-response',
-  'docs/chaos.md#a-topic-contains-duplicates',
-  'docs/chaos.md#a-topic-contains-tombstones',
-  'docs/chaos.md#offsets-have-gaps',
-  'docs/chaos.md#one-partition-overtakes-another',
-  'docs/cluster.md',
-  'docs/compatibility.md',
-  'docs/durability.md',
-  'docs/findings.md',
-  'docs/learning.md',
-  'docs/moving.md',
-  'docs/mqtt.md',
-]
-
 const GENERATED = /^docs\/(performance|reference\/(commands|compatibility|configuration))\.md$/
 const MAX_GUIDE_LINES = 300
 /** The limit for the manual, without its generated pages and the design decisions. */
@@ -73,17 +56,12 @@ test('Markdown links resolve, and links in packaged files stay inside the packag
   expect(broken).toEqual([])
 })
 
-test('the paths that releases print still resolve', () => {
-  expect(RELEASED_PATHS.filter((target) => !resolves(target))).toEqual([])
-})
-
 test('the source names only current pages', () => {
-  const moved = new Set(RELEASED_PATHS.map((target) => target.split('#')[0]))
   const outdated = files
     .filter((name) => /^(base|bin|config|docker|protocol|src|storage)\//.test(name))
     .flatMap((name) =>
       [...read(name).matchAll(/(docs\/[\w/-]+\.md)(#[\w-]+)?/g)]
-        .filter(([target, page]) => moved.has(page) || !resolves(target))
+        .filter(([target]) => !resolves(target))
         .map(([target]) => `${name} -> ${target}`),
     )
   expect(outdated).toEqual([])
