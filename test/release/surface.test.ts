@@ -1,7 +1,5 @@
 // Tests that every public name of a released version still exists and is still accepted. surface.ts
-// generates the lists, which are stored next to each release's data directories.
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import path from 'node:path'
+// adds a release's names to surface.txt.
 import { describe, expect, test } from 'vitest'
 import { CreateTopics } from '../../protocol/api/19-create-topics.ts'
 import { IncrementalAlterConfigs } from '../../protocol/api/44-incremental-alter-configs.ts'
@@ -9,92 +7,36 @@ import { loadConfig } from '../../src/config/load.ts'
 import { RESOURCE_GROUP } from '../../src/broker/controller/image.ts'
 import { BrokerHarness } from '../support/broker-harness.ts'
 import { newTopic } from '../support/requests.ts'
-import { surface, type Surface } from './surface.ts'
+import { releasedSurface, surface } from './surface.ts'
 
 const SET = 0
 
-const here = import.meta.dirname
-const releases = readdirSync(here).filter((name) =>
-  existsSync(path.join(here, name, 'surface.json')),
-)
+const [released, current] = [releasedSurface(), await surface()]
 
-test('every release has a list of its public names', () => {
-  expect(releases).toEqual(
-    expect.arrayContaining([
-      '5f1cce0',
-      '9b417b4',
-      'cef1a64',
-      '5858dbb',
-      'dd37133',
-      '9f0bcf9e',
-      '67f899a0',
-      'e3fb0cb1',
-      'a6a0a412',
-      '6f18e020',
-      'aa8a4389',
-    ]),
-  )
-})
-
-describe.each(releases)('the public interface of release %s', (release) => {
-  const text = readFileSync(path.join(here, release, 'surface.json'), 'utf8')
-  const then = JSON.parse(text) as Surface
-
-  test('keeps its exports', async () => {
-    expect((await surface()).exports).toMatchObject(then.exports)
-  })
-
-  test('keeps its messages, with the same fields and at least the same versions', async () => {
-    const { messages } = await surface()
-    const missing = Object.entries(then.messages).flatMap(([name, { versions, fields }]) => {
-      const now = messages[name]
-      if (now === undefined) return [name]
-      const [[least, most], [min, max]] = [range(versions), range(now.versions)]
-      const lost = min! > least! || max! < most! ? [`${name} ${versions}`] : []
-      const there = new Set(now.fields)
-      return [...lost, ...fields.filter((field) => !there.has(field)).map((f) => `${name}.${f}`)]
-    })
-    expect(missing).toEqual([])
-  })
-
-  test('keeps its commands and their flags', async () => {
-    const now = (await surface()).commands
-    for (const [command, flags] of Object.entries(then.commands)) {
-      expect((now[command] ?? []).map(withoutLabel)).toEqual(
-        expect.arrayContaining(flags.map(withoutLabel)),
-      )
-    }
-  })
-
-  test.skipIf(then.tools === undefined)('keeps its Kafka tools and their options', async () => {
-    const { tools, scripts } = await surface()
-    for (const [tool, options] of Object.entries(then.tools)) {
-      expect([tool, tools[tool]]).toEqual([tool, expect.arrayContaining(options)])
-    }
-    expect(scripts).toEqual(expect.arrayContaining(then.scripts))
-  })
-
-  test.skipIf(then.routes === undefined)(
-    'keeps its routes with their request and response fields',
-    async () => {
-      const { routes } = await surface()
-      for (const [route, { query, body, answer }] of Object.entries(then.routes)) {
-        const all = { query, body, answer }
-        const held = Object.entries(all).map(([part, names]) => [
-          part,
-          expect.arrayContaining(names),
-        ])
-        expect([route, routes[route]]).toEqual([
-          route,
-          expect.objectContaining(Object.fromEntries(held)),
-        ])
-      }
+describe('the public interface of the releases', () => {
+  test.each(['export', 'field', 'command', 'tool', 'script', 'route', 'key'])(
+    'keeps every %s',
+    (kind) => {
+      const [then, now] = [linesOf(released, kind), new Set(linesOf(current, kind))]
+      expect(then).not.toEqual([])
+      expect(then.filter((line) => !now.has(line))).toEqual([])
     },
   )
 
+  test('keeps its messages, with at least the same versions', () => {
+    const now = linesOf(current, 'message').map(messageOf)
+    const lost = linesOf(released, 'message')
+      .map(messageOf)
+      .filter(
+        ({ name, min, max }) =>
+          !now.some((one) => one.name === name && !(one.min > min || one.max < max)),
+      )
+    expect(lost).toEqual([])
+  })
+
   test('keeps its broker configs, which still accept their old defaults', () => {
     // The default of broker.id, -1, means that node.id applies, and cannot be set explicitly.
-    const keys = set(then.keys.broker).filter(([key]) => key !== 'broker.id')
+    const keys = defaultsOf('broker').filter(([key]) => key !== 'broker.id')
     const refused = keys.filter(([key, value]) => {
       const { warnings } = loadConfig({ set: [`${key}=${value}`], strict: true })
       return warnings.some((warning) => !/deprecated/.test(warning))
@@ -104,12 +46,12 @@ describe.each(releases)('the public interface of release %s', (release) => {
 
   test('keeps its topic and group configs, which still accept their old defaults', async () => {
     const link = (await BrokerHarness.start()).link()
-    const topics = set(then.keys.topic).map(([key, value], i) =>
+    const topics = defaultsOf('topic').map(([key, value], i) =>
       newTopic(`t${i}`, 1, { [key]: value }),
     )
     const made = link.ask(CreateTopics, 7, { topics, timeoutMs: 1000 })
     expect(made.topics.filter(({ errorCode }) => errorCode !== 0)).toEqual([])
-    const resources = set(then.keys.group).map(([name, value], i) => ({
+    const resources = defaultsOf('group').map(([name, value], i) => ({
       resourceType: RESOURCE_GROUP,
       resourceName: `g${i}`,
       configs: [{ name, configOperation: SET, value }],
@@ -119,20 +61,20 @@ describe.each(releases)('the public interface of release %s', (release) => {
   })
 })
 
-/** Parses a version range such as '3-13' or '1'. */
-function range(versions: string): number[] {
+/** Returns the lines that start with these words, without them. */
+function linesOf(lines: string[], words: string): string[] {
+  return lines
+    .filter((line) => line.startsWith(`${words} `))
+    .map((line) => line.slice(words.length + 1))
+}
+
+/** Parses a name and a version range, such as '3-13' or '1'. */
+function messageOf(line: string) {
+  const [name, versions] = line.split(' ')
   const [min, max = min] = versions.split('-').map(Number)
-  return [min!, max!]
+  return { name, min, max }
 }
 
-/**
- * Removes the placeholder name from a flag. Only whether the flag takes a value matters for
- * compatibility.
- */
-function withoutLabel(flag: string): string {
-  return flag.replace(/(--\S+) \S+$/, '$1 VALUE')
-}
-
-function set(keys: Record<string, string | null>): [string, string][] {
-  return Object.entries(keys).filter((entry): entry is [string, string] => entry[1] !== null)
+function defaultsOf(scope: string): string[][] {
+  return linesOf(released, `default ${scope}`).map((line) => line.split(/=(.*)/, 2))
 }

@@ -1,9 +1,9 @@
-// What a release promises to programs, as data: exports, messages, commands and tools with their
-// options, routes of the control port, configuration keys. Types are in a program beside the list:
-// the compiler knows them. Run at the commit of a release it prints the list to keep:
+// Lists the public names of this checkout: exports, messages, commands and tools with their options,
+// routes of the control port, and configuration keys. Types are covered by each release's types.ts.
+// At the commit of a release, add its names to surface.txt, from which no line is ever removed:
 //
-//   npx tsx test/release/surface.ts > test/release/COMMIT/surface.json
-import { readdirSync } from 'node:fs'
+//   npx tsx test/release/surface.ts
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import * as samsa from '../../src/index.ts'
 import * as protocol from '../../protocol/index.ts'
@@ -17,56 +17,66 @@ import { runCommand } from '../../src/cli/commands.ts'
 import { brokerKeys, groupKeys, topicKeys } from '../../src/config/keys/index.ts'
 import { fakeContext } from '../cli/fake-context.ts'
 
-export interface Surface {
-  /** By entry of package.json: names and what `typeof` says. */
-  readonly exports: Record<string, Record<string, string>>
-  /** By name: versions, and the paths of all fields. */
-  readonly messages: Record<string, { versions: string; fields: string[] }>
-  /** Flags and actions as --help prints them, without their explanation. */
-  readonly commands: Record<string, string[]>
-  /** The same of `samsa kafka TOOL`. */
-  readonly tools: Record<string, string[]>
-  /** Files in bin/ that people call. */
-  readonly scripts: string[]
-  /** Of the control port, by method and path: what can be asked, and what is answered. */
-  readonly routes: Record<string, { query: string[]; body: string[]; answer: string[] }>
-  /** Names and defaults. */
-  readonly keys: Record<'broker' | 'topic' | 'group', Record<string, string | null>>
+const LIST = path.join(import.meta.dirname, 'surface.txt')
+const ENTRIES = {
+  samsa,
+  'samsa/protocol': protocol,
+  'samsa/storage': storage,
+  'samsa/streams': streams,
+  'samsa/testing': testing,
+  'samsa/testing/jest': jest,
+  'samsa/testing/node': node,
 }
 
-export async function surface(): Promise<Surface> {
-  return {
-    exports: {
-      samsa: kinds(samsa),
-      'samsa/protocol': kinds(protocol),
-      'samsa/storage': kinds(storage),
-      'samsa/streams': kinds(streams),
-      'samsa/testing': kinds(testing),
-      'samsa/testing/jest': kinds(jest),
-      'samsa/testing/node': kinds(node),
-    },
-    messages: Object.fromEntries(
-      protocol.protocolTables().map(({ name, validVersions, fields }) => {
-        return [name, { versions: validVersions, fields: paths(fields) }]
-      }),
-    ),
-    commands: await commands(),
-    tools: await tools(),
-    scripts: readdirSync(path.resolve(import.meta.dirname, '../../bin')).filter((name) =>
-      /^samsa$|\.sh$/.test(name),
-    ),
-    routes: Object.fromEntries(
-      routes.map(({ method, path, query, body, answer }) => [
-        `${method} ${path}`,
-        { query: Object.keys(query ?? {}), body: fieldsOf(body), answer: fieldsOf(answer) },
-      ]),
-    ),
-    keys: { broker: defaults(brokerKeys), topic: defaults(topicKeys), group: defaults(groupKeys) },
+/** Returns the lines of all releases. */
+export function releasedSurface(): string[] {
+  return readFileSync(LIST, 'utf8').trimEnd().split('\n')
+}
+
+/** Returns one line for each name. Its first word is the kind of name. */
+export async function surface(): Promise<string[]> {
+  const lines: string[] = []
+  const add = (prefix: string, names: readonly string[]): void => {
+    for (const name of names) lines.push(`${prefix} ${name}`.trimEnd())
   }
+  for (const [entry, exported] of Object.entries(ENTRIES)) {
+    for (const [name, value] of Object.entries(exported))
+      add(`export ${entry} ${name}`, [typeof value])
+  }
+  for (const { name, validVersions, fields } of protocol.protocolTables()) {
+    add(`message ${name}`, [validVersions])
+    add(`field ${name}`, paths(fields))
+  }
+  for (const [name, flags] of Object.entries(await commands()))
+    add(`command ${name}`, ['', ...flags.map(withoutLabel)])
+  for (const [name, options] of Object.entries(await tools())) add(`tool ${name}`, ['', ...options])
+  const scripts = readdirSync(path.resolve(import.meta.dirname, '../../bin'))
+  add(
+    'script',
+    scripts.filter((name) => /^samsa$|\.sh$/.test(name)),
+  )
+  for (const { method, path, query, body, answer } of routes) {
+    add(`route ${method}`, [path])
+    add(`route ${method} ${path} query`, Object.keys(query ?? {}))
+    add(`route ${method} ${path} body`, fieldsOf(body))
+    add(`route ${method} ${path} answer`, fieldsOf(answer))
+  }
+  for (const [scope, keys] of Object.entries({
+    broker: brokerKeys,
+    topic: topicKeys,
+    group: groupKeys,
+  })) {
+    add(`key ${scope}`, Object.keys(keys))
+    for (const [name, { defaultValue }] of Object.entries(keys)) {
+      if (defaultValue !== null) add(`default ${scope}`, [`${name}=${defaultValue}`])
+    }
+  }
+  return lines
 }
 
-function kinds(entry: object): Record<string, string> {
-  return Object.fromEntries(Object.entries(entry).map(([name, value]) => [name, typeof value]))
+/** Replaces a flag's placeholder. Only whether the flag takes a value matters for compatibility. */
+function withoutLabel(flag: string): string {
+  return flag.replace(/(--\S+) \S+$/, '$1 VALUE')
 }
 
 function paths(fields: readonly protocol.FieldTable[], before = ''): string[] {
@@ -74,12 +84,6 @@ function paths(fields: readonly protocol.FieldTable[], before = ''): string[] {
     before + name,
     ...paths(inner ?? [], `${before + name}.`),
   ])
-}
-
-function defaults(
-  keys: Record<string, { readonly defaultValue: string | null }>,
-): Record<string, string | null> {
-  return Object.fromEntries(Object.entries(keys).map(([name, key]) => [name, key.defaultValue]))
 }
 
 /** Paths of all properties of a JSON schema. */
@@ -126,5 +130,6 @@ async function printed(words: readonly string[]): Promise<string> {
 }
 
 if (process.argv[1] === import.meta.filename) {
-  process.stdout.write(`${JSON.stringify(await surface(), null, 1)}\n`)
+  const lines = new Set([...releasedSurface(), ...(await surface())])
+  writeFileSync(LIST, `${[...lines].sort().join('\n')}\n`)
 }
