@@ -10,6 +10,8 @@ const SURROGATE = '\u{DFFF}'
 const FIRST_MARK = `${SURROGATE}0:`
 /** Matches a mark in the output of JSON.stringify, which escapes lone surrogates. */
 const MARKS = /\\udfff\d+:/g
+/** A short string takes many times its length in memory until it is joined with others. */
+const MAX_UNJOINED_PARTS = 10_000
 
 /** Like JSON.parse, but returns unsafe integers as bigint. Throws SyntaxError. */
 export function parseExact(text: string): unknown {
@@ -57,13 +59,15 @@ function unusedMark(json: string): string {
 /** Removes the whitespace between JSON tokens. Numbers are not reformatted, so 1.10 stays 1.10. */
 export function compactJson(text: string): string {
   const parts: string[] = []
+  let joined = ''
   let at = 0
   for (let quote = text.indexOf('"'); quote !== -1; quote = text.indexOf('"', at)) {
     const end = endOfString(text, quote)
     parts.push(text.slice(at, quote).replaceAll(/\s+/g, ''), text.slice(quote, end))
     at = end
+    if (parts.length >= MAX_UNJOINED_PARTS) joined += parts.splice(0).join('')
   }
-  return parts.join('') + text.slice(at).replaceAll(/\s+/g, '')
+  return joined + parts.join('') + text.slice(at).replaceAll(/\s+/g, '')
 }
 
 /** Indents valid JSON by two spaces per level. Numbers are not reformatted. */

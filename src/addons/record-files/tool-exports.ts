@@ -46,6 +46,8 @@ const EXACT_COPY = "Use 'samsa export' for an exact copy."
 
 /** Returns the format whose records have exactly such fields. */
 export function exportFormatOf(text: string): ExportFormat | undefined {
+  // Every export has offsets. This check saves parsing other large items again.
+  if (!/"[oO]ffset"/.test(text)) return undefined
   const item = orError(0, () => parseDumped(text))
   return EXPORT_FORMATS.find((format) => isRecordOf(TOOLS[format], item))
 }
