@@ -4,7 +4,7 @@ import { type ChildProcess, execFile } from 'node:child_process'
 import process from 'node:process'
 import { pause } from '../../../base/clock.ts'
 import { hasSignals, signalChild, signalTo } from '../platform/signals.ts'
-import { allPrograms, type Program } from '../run/programs.ts'
+import { allPrograms, isSessionLeader, type Program } from '../run/programs.ts'
 
 /** The time that processes get between SIGTERM and SIGKILL. */
 const GRACE_MS = 5000
@@ -28,7 +28,8 @@ export async function endProcessTree(
 
 /**
  * Signals only the child, which may pass the signal on or clean up in its own order. When it has
- * exited, ends the descendants that it has left behind. Calls `onSlow` once if it keeps running.
+ * exited, ends the descendants that it has left behind, except daemons. Calls `onSlow` once if it
+ * keeps running.
  */
 export async function interruptProcessTree(
   child: ChildProcess,
@@ -43,7 +44,15 @@ export async function interruptProcessTree(
     await pause(POLL_MS)
     tree = await survivorsOf(tree)
   }
-  await endPrograms(tree, 'SIGTERM')
+  await endPrograms(await withoutDaemons(tree), 'SIGTERM', withoutDaemons)
+}
+
+/** Leaves out daemons and their descendants. Other builds may share a daemon. */
+async function withoutDaemons(programs: readonly Program[]): Promise<readonly Program[]> {
+  const daemons = new Set<Program>()
+  for (const program of programs) if (await isSessionLeader(program)) daemons.add(program)
+  const spared = new Set(treeOf(programs, (program) => daemons.has(program)))
+  return programs.filter((program) => !spared.has(program))
 }
 
 /** Signals the child and all of its descendants, and does not wait for them. */
@@ -70,13 +79,17 @@ async function endWithSignals(child: ChildProcess, first: NodeJS.Signals): Promi
   await endPrograms(tree, first)
 }
 
-async function endPrograms(programs: readonly Program[], first: NodeJS.Signals): Promise<void> {
+async function endPrograms(
+  programs: readonly Program[],
+  first: NodeJS.Signals,
+  select = (all: readonly Program[]) => Promise.resolve(all),
+): Promise<void> {
   let left = programs
   for (const program of left) signalTo(program.pid, first)
   if (first === 'SIGKILL') return
   for (let waitedMs = 0; left.length > 0 && waitedMs < GRACE_MS; waitedMs += POLL_MS) {
     await pause(POLL_MS)
-    left = await survivorsOf(left)
+    left = await select(await survivorsOf(left))
   }
   for (const program of left) signalTo(program.pid, 'SIGKILL')
 }

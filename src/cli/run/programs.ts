@@ -48,6 +48,12 @@ export async function allPrograms(): Promise<readonly Program[]> {
   return pids.flatMap((pid) => linuxProgram(Number(pid)) ?? [])
 }
 
+/** Whether the process leads its own session, as a daemon does to outlive its terminal. */
+export async function isSessionLeader({ pid }: Program): Promise<boolean> {
+  if (process.platform === 'linux') return Number(statFields(pid)?.[3]) === pid
+  return (await output('ps', ['-o', 'stat=', '-p', String(pid)])).includes('s')
+}
+
 class LinuxPrograms implements Programs {
   /**
    * Processes that have held a connection before. They are checked first, because most clients open
@@ -142,11 +148,15 @@ function linuxProgram(pid: number): Program | undefined {
 }
 
 function statOf(pid: number): { readonly parent: number; readonly begun: string } | undefined {
+  const fields = statFields(pid)
+  return fields && { parent: Number(fields[1]), begun: fields[19]! }
+}
+
+function statFields(pid: number): string[] | undefined {
   const text = textOf(`/proc/${pid}/stat`)
   if (text === undefined) return undefined
   // Skip the process name, which may itself contain spaces and parentheses.
-  const fields = text.slice(text.lastIndexOf(')') + 2).split(' ')
-  return { parent: Number(fields[1]), begun: fields[19]! }
+  return text.slice(text.lastIndexOf(')') + 2).split(' ')
 }
 
 function textOf(file: string): string | undefined {

@@ -6,13 +6,13 @@ import { runProgram } from '../../../src/cli/process/child.ts'
 import { skipWithout } from '../../support/platform.ts'
 
 /** Starts a launcher that runs `prelude`, and resolves when its child is running. */
-async function startLauncher(prelude = '') {
+async function startLauncher(prelude = '', options = {}) {
   const server = createServer().listen(0, '127.0.0.1')
   await once(server, 'listening')
   const { port } = server.address() as AddressInfo
   // The inner process runs for as long as its connection is open.
-  const inner = `require('node:net').connect(${port}, '127.0.0.1')`
-  const outer = `${prelude};require('node:child_process').spawn(process.execPath, ['-e', process.argv[1]])`
+  const inner = `require('node:net').connect(${port}, '127.0.0.1').on('data', function () { this.end('alive') })`
+  const outer = `${prelude};require('node:child_process').spawn(process.execPath, ['-e', process.argv[1]], ${JSON.stringify(options)})`
   const stopper = new AbortController()
   const words = [process.execPath, '-e', outer, inner]
   const others = process.listeners('SIGTERM')
@@ -22,7 +22,7 @@ async function startLauncher(prelude = '') {
   server.close()
   // A real signal would also reach the test runner's handlers.
   const handler = process.listeners('SIGTERM').find((one) => !others.includes(one))
-  return { stopper, exited, closed, terminate: () => handler!('SIGTERM') }
+  return { socket, stopper, exited, closed, terminate: () => handler!('SIGTERM') }
 }
 
 test("stopping a command ends its child, which would keep the command's output open", async () => {
@@ -46,4 +46,13 @@ test('a second SIGTERM reaches the child of a command that keeps waiting', async
   terminate()
   terminate()
   await Promise.all([exited, closed])
+})
+
+test('SIGTERM spares a daemon that the command has started', async (context) => {
+  skipWithout(context, 'signals')
+  const { socket, terminate, exited, closed } = await startLauncher('', { detached: true })
+  terminate()
+  expect(await exited).toBe(143)
+  socket.write('?')
+  expect(String(await Promise.race([closed, once(socket, 'data')]))).toBe('alive')
 })
