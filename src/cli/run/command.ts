@@ -168,7 +168,9 @@ export async function run(context: CommandContext, words: readonly string[]): Pr
     progress.traces?.close()
   }
   const ending = conclude(context, asked, progress)
-  report(ending)
+  // Without --chaos, the exit code is kept, because a signal is the normal way to stop a server.
+  const isInterrupted = progress.rounds[0]?.outcome === 'interrupted'
+  report(isInterrupted ? { ...ending, outcome: 'interrupted' } : ending)
   return ending.exitCode
 }
 
@@ -229,12 +231,16 @@ async function runRounds(
     return traces?.record(setup, probed) ?? probed(setup)
   }
   if (asked.plan === undefined) {
-    const supervise: Supervisor = (start) => start().exited
+    let isInterrupted = false
+    const supervise: Supervisor = (start) => {
+      void context.stopSignal().then(() => (isInterrupted = true))
+      return start().exited
+    }
     progress.calm =
       traces === undefined
         ? { ...(await runAttempt(context, asked, { rules: [] }, supervise)), tests: NO_TESTS }
         : await attempt({ rules: [] }, supervise, { isEnabled: true })
-    progress.rounds = [calmResult(attemptOf(progress.calm), false)]
+    progress.rounds = [calmResult(attemptOf(progress.calm), isInterrupted)]
     return
   }
   const rounds = new ChaosRounds(context, {

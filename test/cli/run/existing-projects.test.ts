@@ -1,6 +1,6 @@
 // Tests the parts of `samsa run` for tests that were not written for Samsa: --port, --env, and the
 // warning that nothing used the broker.
-import { existsSync, mkdtempSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { Kafka, logLevel } from 'kafkajs'
@@ -10,10 +10,11 @@ import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import { freePorts, occupy } from '../../testing/free-ports.ts'
+import { temporaryFolder } from '../exercise/temporary-folder.ts'
 import { fakeContext } from '../fake-context.ts'
 
 /** Runs `command` in place of a process. Its result is the exit code, by default 0. */
-async function samsaRun(flags, command: (environment) => unknown = () => 0) {
+async function samsaRun(flags, command: (environment, context) => unknown = () => 0) {
   const context = fakeContext({
     fs: nodeFileSystem(),
     network: async () => tcpNetwork(),
@@ -27,7 +28,7 @@ async function samsaRun(flags, command: (environment) => unknown = () => 0) {
         return { path: folder, remove: () => rmSync(folder, { recursive: true }) }
       },
     },
-    run: async (_, environment) => Number((await command(environment)) ?? 0),
+    run: async (_, environment) => Number((await command(environment, context)) ?? 0),
   })
   const exitCode = await runCommand(context, ['run', ...flags.map(String), '--', 'tests'])
   return { exitCode, error: context.printed.error.replaceAll(/\s+/g, ' ') }
@@ -96,6 +97,20 @@ test('warns if nothing used the broker, which only --strict turns into a failure
   expect(await samsaRun(['--topic', 'orders', '--user', 'a:b'])).toEqual({ exitCode: 0, error })
   expect(await samsaRun(['--brokers', 2, '--strict'])).toEqual({ exitCode: 1, error })
   expect(await samsaRun(['--strict'], () => 7)).toEqual({ exitCode: 7, error })
+})
+
+test.each([0, 2, 143])('reports an interruption, and keeps the exit code %i', async (exitCode) => {
+  const file = path.join(temporaryFolder(), 'report.json')
+  const ended = await samsaRun(['--report', file], (_, context) => {
+    context.signal('SIGTERM')
+    return exitCode
+  })
+  expect(ended.exitCode).toBe(exitCode)
+  expect(JSON.parse(readFileSync(file, 'utf8'))).toMatchObject({
+    outcome: 'interrupted',
+    exitCode,
+    rounds: [{ outcome: 'interrupted' }],
+  })
 })
 
 test('the warning names TLS first if the broker requires it', async () => {
