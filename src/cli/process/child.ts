@@ -9,6 +9,7 @@ import type { Environment } from '../../config/environment.ts'
 import { StartFailure } from '../../config/start-failure.ts'
 import { forwardSignals } from '../platform/signals.ts'
 import { commandSpawner } from '../platform/spawn.ts'
+import { whenNpmExits } from './process-life.ts'
 import { endProcessTree, interruptProcessTree, signalProcessTree } from './process-tree.ts'
 
 /** The exit codes that shells use. */
@@ -33,9 +34,15 @@ export async function runProgram(
     return new StartFailure(`Cannot run ${words[0]}: ${why}`, EXIT_NOT_FOUND)
   }
   let child: ChildProcess
+  let interrupting: Promise<void> | undefined
+  // SIGTERM for `npx samsa run` may reach only npm and its shell.
+  const stopWatchingNpm = whenNpmExits(() => {
+    interrupting ??= interruptProcessTree(child, 'SIGTERM', reportWait)
+  })
   try {
     child = spawn(words, { stdio: 'inherit', env: environment })
   } catch (error) {
+    stopWatchingNpm()
     throw isError(error) ? failure(error) : error
   }
   const reportWait = (): void => {
@@ -43,7 +50,8 @@ export async function runProgram(
       `samsa: Waiting for ${words[0]} to exit. Repeat the signal to send it to all of its processes.\n`,
     )
   }
-  let interrupting: Promise<void> | undefined
+  // After Ctrl-C, the command is already cleaning up, and SIGTERM would abort that.
+  process.once('SIGINT', stopWatchingNpm)
   const stopForwarding = forwardSignals(platform, process, {
     isOnTerminal: tty.isatty(0),
     signal: (name) => {
@@ -65,6 +73,8 @@ export async function runProgram(
     })
   } finally {
     stop?.removeEventListener('abort', end)
+    stopWatchingNpm()
+    process.off('SIGINT', stopWatchingNpm)
     await ending
     await interrupting
     stopForwarding()

@@ -87,7 +87,7 @@ export function stopSignal(): Promise<string> {
   return new Promise((resolve) => {
     for (const signal of ['SIGTERM', 'SIGINT']) process.once(signal, () => resolve(signal))
     if (isOfTerminal()) process.on('SIGHUP', () => resolve('SIGHUP'))
-    if (isChildOfNpm()) whenParentIsGone(() => resolve('npm exited'))
+    whenNpmExits(() => resolve('npm exited'))
     if (process.env[CLUSTER_NODE_VARIABLE] !== undefined) {
       process.once('disconnect', () => resolve(CLUSTER_SHUTDOWN))
       // The IPC channel must not keep the process alive after a failed start.
@@ -123,17 +123,27 @@ export function isWaitingShell([, flag, text = '']: readonly string[], script: s
 
 const PARENT_CHECK_MS = 250
 
-function whenParentIsGone(tell: () => void): void {
+/** Calls `tell` once if npm has started this process and exits. Returns a function that cancels this. */
+export function whenNpmExits(tell: () => void): () => void {
+  if (!isChildOfNpm()) return () => undefined
   const parent = process.ppid
   let wasGone = false
   const checks = setInterval(() => {
     // Act only on the second check. A closing terminal signals the shell and this process at the
     // same time, and the SIGHUP must be handled first.
-    if (wasGone) tell()
+    if (wasGone) {
+      cancel()
+      tell()
+    }
     wasGone = process.ppid !== parent
   }, PARENT_CHECK_MS).unref()
+  const cancel = (): void => clearInterval(checks)
   // Under `nohup npm start`, the shell exits with its terminal but the broker must keep running.
-  process.once('SIGHUP', () => clearInterval(checks))
+  process.once('SIGHUP', cancel)
+  return () => {
+    cancel()
+    process.off('SIGHUP', cancel)
+  }
 }
 
 function isOfTerminal(): boolean {

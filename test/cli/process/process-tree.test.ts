@@ -1,6 +1,8 @@
 // Tests that stopping a command also ends the processes that it has started.
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
+import { text } from 'node:stream/consumers'
 import { expect, test } from 'vitest'
 import { runProgram } from '../../../src/cli/process/child.ts'
 import { skipWithout } from '../../support/platform.ts'
@@ -55,4 +57,19 @@ test('SIGTERM spares a daemon that the command has started', async (context) => 
   expect(await exited).toBe(143)
   socket.write('?')
   expect(String(await Promise.race([closed, once(socket, 'data')]))).toBe('alive')
+})
+
+test("the command gets SIGTERM when npm's shell exits without passing it on", async (context) => {
+  skipWithout(context, '/proc')
+  const source = new URL('../../../src/cli/process/child.ts', import.meta.url)
+  const CODE = `import(${JSON.stringify(source)})
+    .then(({ runProgram }) => runProgram(['sh', '-c', 'echo >&2; exec sleep 15'], process.env))
+    .then((exitCode) => process.stdout.write(String(exitCode)))`
+  const script = '"$NODE" --no-warnings --import tsx -e "$CODE"; true'
+  const env = { ...process.env, NODE: process.execPath, CODE, npm_lifecycle_script: script }
+  const shell = spawn('sh', ['-c', script], { env })
+  const printed = text(shell.stdout)
+  await once(shell.stderr, 'data')
+  shell.kill('SIGTERM')
+  expect(await printed).toBe('143')
 })
