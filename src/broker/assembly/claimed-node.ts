@@ -1,7 +1,7 @@
 // Acquires the resources that a node needs before its components are created: its directories, its
 // ports and its identity. A new node may have to ask other nodes for the cluster ID.
 import { inspectDirectory, type Inspection } from './inspect-directory.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { StartFailure, usageFailure } from '../../config/start-failure.ts'
 import { claimDataDirectory } from '../../config/data-directory.ts'
 import { type ConfigLayers, staticLayers } from '../../config/layers.ts'
 import { needsSecurity } from '../../config/inter-broker.ts'
@@ -179,9 +179,7 @@ async function securityOf(
   image: () => MetadataImage | undefined,
 ): Promise<Security> {
   if (!needsSecurity(env.config)) {
-    // A secure listener may be added later, when it is too late to create the users.
-    const security = env.config.get('samsa.scram.users') ? await loadSecurity(env) : undefined
-    const users = security?.initialScramUsers(env, inspection) ?? []
+    const users = await optionalScramUsers(env, inspection)
     const networks = { toControllers: env.network, toBrokers: env.network }
     return { securityByListener: new Map(), certificates: undefined, ...networks, users }
   }
@@ -194,6 +192,27 @@ async function securityOf(
     certificates,
     ...networks,
     users: security.initialScramUsers(env, inspection),
+  }
+}
+
+/**
+ * Returns the users for a node without a secure listener, because one may be added when it is too
+ * late to create them. The node does not need them yet, so an unusable value is only a warning.
+ */
+async function optionalScramUsers(
+  env: BrokerEnvironment,
+  inspection: Inspection,
+): Promise<ScramUser[]> {
+  if (!env.config.get('samsa.scram.users')) return []
+  try {
+    const users = (await loadSecurity(env)).initialScramUsers(env, inspection)
+    // Throws if samsa.release.version is too old for SCRAM users.
+    configuredFeatures(env.config, users.length > 0)
+    return users
+  } catch (error) {
+    if (!(error instanceof StartFailure)) throw error
+    env.log.warn(`No SCRAM users are created. ${error.message}`)
+    return []
   }
 }
 

@@ -63,3 +63,15 @@ test('samsa.scram.users needs no secure listener, and a later addition is report
     expect.stringMatching(/WARN.* entry 2 of/),
   ])
 })
+
+test.each([
+  ['is invalid', ['samsa.scram.users=ann:secret']],
+  [
+    'needs a later release',
+    ['samsa.scram.users=SCRAM-SHA-256=[name=ann,password=secret]', 'samsa.release.version=3.4'],
+  ],
+])('without a secure listener, a start only warns if samsa.scram.users %s', async (_, set) => {
+  const { lines } = await BrokerHarness.start({ set })
+  expect(lines).toContainEqual(expect.stringMatching(/WARN.*samsa.scram.users/))
+  expect(lines.join()).not.toContain('secret')
+})
