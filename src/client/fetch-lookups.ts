@@ -126,6 +126,11 @@ export class FetchLookups {
     if (leader === undefined) return
     const { place, leader: known = leader } = state
     state.leader = leader
+    if (leader.epoch !== known.epoch) {
+      const isRestored = leader.epoch >= 0 && leader.epoch < known.epoch
+      if (isRestored) moveTo(state, place)
+      state.nextAtRestore = isRestored ? place : undefined
+    }
     if (known.topicId === leader.topicId || place === undefined) return
     // The topic was recreated, so the old offsets and leader epochs do not apply to its log.
     state.readableEnd = 0

@@ -3,7 +3,7 @@ import { assert } from '../../base/assert.ts'
 import type { Backoff } from '../../base/retry.ts'
 import type { CompletedFetch, PollBudget } from './completed-fetch.ts'
 import { type KafkaError, readError } from './errors.ts'
-import type { OffsetAndMetadata } from './group-offsets.ts'
+import { NO_EPOCH, type OffsetAndMetadata } from './group-offsets.ts'
 import type { ConsumedRecord } from './record-view.ts'
 import type { StartingPoint } from './topic-offsets.ts'
 import type { TopicPartition } from './topic-partition.ts'
@@ -39,6 +39,8 @@ export interface PartitionState extends TopicPartition {
    */
   readonly earlier: Position | undefined
   leader: Leader | undefined
+  /** The value of `next` when the leader epoch went back, as it does if the data is restored. */
+  nextAtRestore: OffsetAndMetadata | undefined
   /** False if the leader needs to be looked up. */
   hasLeader: boolean
   isPaused: boolean
@@ -103,6 +105,15 @@ export function takeFrom(
     !fetched.isDrained || to >= fetched.next.offset,
     'The position must reach the end of a drained response',
   )
+}
+
+/** Returns the epoch with which the leader detects log truncation (KIP-320). */
+export function lastFetchedEpochOf({ next, nextAtRestore, leader }: PartitionState): number {
+  const [{ leaderEpoch }, { epoch }] = [next!, leader!]
+  // A restored log reuses offsets and epochs, so all records of its current epoch may be unread.
+  if (next === nextAtRestore && (leaderEpoch === NO_EPOCH || leaderEpoch >= epoch)) return epoch - 1
+  // An epoch newer than the leader's would make it report the position as out of range.
+  return leaderEpoch <= epoch ? leaderEpoch : NO_EPOCH
 }
 
 export function hasBuffered({ buffered }: PartitionState): boolean {

@@ -14,7 +14,8 @@ import { CompletedFetch, type PollBudget } from './completed-fetch.ts'
 import { asError, isRetriableError, KafkaError } from './errors.ts'
 import { FetchLookups, type LookupOptions, type LookupOwner } from './fetch-lookups.ts'
 import { hasBuffered, hasUnfetched, isAtEnd, isFetchable, moveTo } from './fetch-state.ts'
-import { PartitionErrors, type PartitionState, type Position, takeFrom } from './fetch-state.ts'
+import { lastFetchedEpochOf, PartitionErrors, takeFrom } from './fetch-state.ts'
+import type { PartitionState, Position } from './fetch-state.ts'
 import { type OffsetAndMetadata, NO_EPOCH } from './group-offsets.ts'
 import type { Notifier } from './notifier.ts'
 import type { ConsumedRecord } from './record-view.ts'
@@ -138,6 +139,7 @@ export class Fetcher {
       start: 'committed',
       earlier,
       leader: undefined,
+      nextAtRestore: undefined,
       hasLeader: false,
       isPaused: false,
       hasJumped: false,
@@ -453,14 +455,12 @@ export class Fetcher {
     const topics = runsByTopic(states).map(([topic, group]) => ({
       topic,
       topicId: group[0]!.leader!.topicId,
-      partitions: group.map(({ partition, next, leader }) => ({
-        partition,
+      partitions: group.map((state) => ({
+        partition: state.partition,
         // Sending the epoch prevents a former leader from reporting the offset as out of range.
-        currentLeaderEpoch: leader!.epoch,
-        fetchOffset: next!.offset,
-        // The leader uses this epoch to detect log truncation (KIP-320). An epoch newer than the
-        // leader's is omitted, because the leader would report the position as out of range.
-        lastFetchedEpoch: next!.leaderEpoch <= leader!.epoch ? next!.leaderEpoch : NO_EPOCH,
+        currentLeaderEpoch: state.leader!.epoch,
+        fetchOffset: state.next!.offset,
+        lastFetchedEpoch: lastFetchedEpochOf(state),
         partitionMaxBytes,
       })),
     }))

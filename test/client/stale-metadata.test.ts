@@ -28,6 +28,24 @@ test('a reader explains a lower leader epoch, and then resumes', async () => {
   expect(reports.slice(1)).toEqual([expect.stringMatching(/older .* 30 s/), undefined])
 })
 
+test.each([
+  [1, 'bxyz'],
+  [4, 'xyz'],
+  [9, 'xyz'],
+])('a reader at offset %i gets all records written since the restore', async (offset, expected) => {
+  const harness = await startRestored((one) => [{ ...one, leaderEpoch: 50 }])
+  const { client, cluster, write, pass } = harness
+  await write('t', 'ab')
+  await cluster.kill(1)
+  cluster.boot(1)
+  await cluster.running(1)
+  await write('t', 'xyz')
+  const start = { from: new Map([[0, offset]]), reset: () => 'latest' as const }
+  const reader = consume(client, 't', { codecs: new Codecs(), follow: true, ...start })
+  const records = (await pass(reader.next(), 35_000)).value ?? []
+  expect(Buffer.concat(records.map(({ value }) => value!)).toString()).toBe(expected)
+})
+
 test('a producer moves its records from a partition that stays missing', async () => {
   const { client, pass } = await startRestored((one) => [one, { ...one, partitionIndex: 1 }])
   const producer = new Producer({ client })
