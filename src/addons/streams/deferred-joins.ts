@@ -1,12 +1,14 @@
 // Delays the table joins that one update reaches on both sides, as when a table is joined with a
 // table that is derived from it. Each side of the join would find the other side's new row before
 // it has seen that change. The old results would then be wrong, and a deletion would be lost. These
-// joins therefore collect the changes of both sides, and emit one result when the update of the
-// shared table has been forwarded everywhere.
+// joins therefore collect the changes of both sides, and emit one result when both have arrived, or
+// else when the update of the shared table has been forwarded everywhere.
 import type { SubTopology, Topology } from './topology.ts'
 
 /** The changes of one row that a join has collected. */
 export interface DeferredRow {
+  /** True if both sides have changed, so that the result needs no lookup. */
+  readonly isComplete: boolean
   emit(): void
 }
 
@@ -64,9 +66,15 @@ export class DeferredJoins<RecordContext> {
     recordContext: RecordContext,
     update: (earlier: Row | undefined) => Row,
   ): void {
-    const { rows } = this.#joins.get(join)!
+    const { rows, awaitsCalls } = this.#joins.get(join)!
     this.during(() => {
-      rows.set(id, { row: update(rows.get(id)?.row as Row | undefined), recordContext })
+      const row = update(rows.get(id)?.row as Row | undefined)
+      // Operators that were added after the join expect it to have run. After asynchronous calls,
+      // however, the two sides may be from different updates.
+      if (row.isComplete && !awaitsCalls) {
+        rows.delete(id)
+        row.emit()
+      } else rows.set(id, { row, recordContext })
     })
   }
 

@@ -34,6 +34,25 @@ test('a failure of such a join is reported once, for its input record', () => {
   expect(() => resultsOf(failing, ['x', 'y'])).toThrow('the record at offset 1 of in-0')
 })
 
+test('such a join updates its result before later operators of the table run', () => {
+  const lookUp = (stream) => {
+    const table = stream.toTable()
+    const joined = table.join(table, slash).toStream().toTable(text)
+    return table.toStream().leftJoin(joined, slash).toTable(text)
+  }
+  expect(resultsOf(lookUp, ['x', 'y'])).toEqual(['x/x/x', 'y/y/y'])
+})
+
+test('such a join does not see how a later operator modifies the value', () => {
+  const modifying = (stream) => {
+    const table = stream.mapValues((value) => [value], Serdes.json()).toTable()
+    const joined = table.join(table, slash)
+    table.toStream().mapValues((list) => list.pop())
+    return joined
+  }
+  expect(resultsOf(modifying, ['x'])).toEqual(['x/x'])
+})
+
 test('a join of two aggregates of one stream emits a result for each side, as in Kafka Streams', () => {
   const both = (stream) => stream.groupByKey().count().join(stream.toTable(), slash)
   expect(resultsOf(both, ['x', 'y'])).toEqual(['1/x', '2/x', '2/y'])

@@ -145,7 +145,7 @@ class JoinedTable<K, V, VO, VR> implements TableView<K, VR> {
             const { left, right } = { ...earlier, [side]: combined } as Row
             const emit = () =>
               left && right ? this.#emitBothSides(context, left, right) : emitOneSide(combined)
-            return { left, right, emit }
+            return { left, right, isComplete: left !== undefined && right !== undefined, emit }
           })
         }
       }
