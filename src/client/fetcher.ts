@@ -434,6 +434,7 @@ export class Fetcher {
       const failed = states.filter(isUnchanged)
       for (const state of failed) state.hasLeader = false
       this.#fail(failed, error)
+      return undefined
     })
     const failures = new PartitionErrors()
     for (const { topic: named, topicId, partitions } of reply?.responses ?? []) {

@@ -20,6 +20,7 @@ function sendMany(producer: Producer, topic: string, count: number) {
 function stallable(inner) {
   let queued: (() => void)[] | undefined
   const network = {
+    ...inner,
     connect: (address, events, done) =>
       inner.connect(address, events, (socket) => {
         const write = socket.send.bind(socket)

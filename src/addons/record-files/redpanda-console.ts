@@ -39,7 +39,8 @@ function headerOf(text: string, warn: WarnOnce): RecordDraft['headers'][number] 
   const inner =
     typeof payload === 'string' && payload[0] === '"' && orError(0, () => parseItem(payload))
   const part = typeof inner === 'string' ? { text: inner } : partOf(memberText(text, 'value'), warn)
-  return [header['key'], part !== null && 'json' in part ? { text: part.json } : part]
+  if (part === null) return [header['key'], null]
+  return [header['key'], 'json' in part ? { text: part.json } : part]
 }
 
 /** `text` is empty if the field is missing. */

@@ -15,7 +15,7 @@ const CACHE_SIZES = [0, 1000, 10_000_000]
 const RARE_SEEDS = [209, 257, 284]
 
 describe.each([...seedsOf(1, 60), ...RARE_SEEDS])('seed %i', (seed) => {
-  test.each([
+  test.each<[string, object]>([
     ['the tables equal the model', {}],
     ['exactly-once gives the same tables after crashes', { crashes: 3, isExactlyOnce: true }],
     ['at-least-once loses no event in crashes', { crashes: 3, mayRepeat: true }],
