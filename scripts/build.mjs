@@ -171,6 +171,7 @@ const { metafile: ofBundles } = await esbuild.build({
   entryPoints: SEPARATE_BUNDLES,
   outdir: 'dist',
 })
+cpSync('src/testing/runners/probes', 'dist/probes', { recursive: true })
 cpSync('exercises', 'dist/exercises', { recursive: true })
 
 console.error('samsa: [3/5] building the web pages')

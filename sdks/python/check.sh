@@ -12,5 +12,9 @@ if ! cmp -s <(cat requirements-dev.txt pyproject.toml; pwd) .venv/installed; the
 fi
 .venv/bin/ruff format --check .
 .venv/bin/ruff check .
+# The probe also runs on Python versions that the package does not support, so it has fewer rules.
+probes=(--isolated --no-cache --line-length 100 --target-version py37 ../../src/testing/runners/probes)
+.venv/bin/ruff format --check "${probes[@]}"
+.venv/bin/ruff check --select B,E,F,I,W "${probes[@]}"
 .venv/bin/mypy
 .venv/bin/pytest -q "$@"

@@ -4,7 +4,6 @@
 import path from 'node:path'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import { type Launch, unlessFileError } from './launch.ts'
-import { scriptPrelude } from './script-prelude.ts'
 
 /** Without this, a package whose files have not changed reports `(cached)` and does not run. */
 export function disableGoCache(launch: Launch): void {
@@ -12,14 +11,14 @@ export function disableGoCache(launch: Launch): void {
   if (!hasFlag(launch, 'count')) launch.append('GOFLAGS', '-count=1')
 }
 
-export function installGoProbe(launch: Launch): void {
-  const { node, root, folder, markExecutable } = launch.site
+export function installGoProbe(launch: Launch, scripts: string): void {
+  const { node, folder, markExecutable } = launch.site
   // GOFLAGS has quotes but no escapes.
   if (hasFlag(launch, 'exec') || /['"]/.test(node + folder)) return
-  const { GOFLAGS, GOTMPDIR, NODE_OPTIONS = '' } = launch.environment
+  const { GOTMPDIR, NODE_OPTIONS = '' } = launch.environment
   // The wrapper starts in each package's directory, where Node.js would not find a relative path.
   if (/[\s="]\.\.?[\\/]/.test(NODE_OPTIONS)) return
-  const source = `${scriptPrelude(root)}const GOFLAGS = ${JSON.stringify(GOFLAGS)}\n${WRAPPER}`
+  const source = `require(${JSON.stringify(path.join(scripts, 'go-test.cjs'))})\n`
   const wrapper = launch.write('go-exec.cjs', `#!${node}\n${source}`)
   // Old versions of Go reject the quotes, so avoid them if the wrapper can be executed. GOTMPDIR
   // suggests that the temporary folder does not allow that.
@@ -46,188 +45,3 @@ function storedFlags({ site: { fs, environment } }: Launch): string | undefined 
   const text = files.map((file) => unlessFileError(() => readFile(fs, file)) ?? '').join('\n')
   return /^GOFLAGS=(.*)$/m.exec(text)?.[1]
 }
-
-const WRAPPER = String.raw`
-let [binary, ...words] = process.argv.slice(2)
-const has = (pattern) => words.some((word) => pattern.test(word))
-// go run uses the wrapper too.
-const isProbed = LOG_FOLDER && /\.test(\.exe)?$/.test(binary) && !has(/^-test\.(bench|fuzz|list)=/)
-const isQuiet = !has(/^-test\.v(=true|=test2json)?$/)
-const folder = relative(process.cwd())
-const prefix = folder === '' ? '' : folder + ' > '
-
-if (isProbed) {
-  const added = isQuiet ? ['-test.v=true'] : []
-  const only = selectedNames()?.filter((name) => name.startsWith(prefix))
-  const tops = only?.map((name) => escapeRegExp(name.slice(prefix.length).split('/')[0]))
-  if (tops) added.push('-test.run=^(' + tops.join('|') + ')$')
-  // The last value of a flag counts, and the first word that is not a flag ends the flags.
-  const end = words.findLastIndex((word) => word.startsWith('-test.')) + 1
-  words = words.slice(0, end).concat(added, words.slice(end))
-  hideFromChildren()
-}
-// A terminal signals the binary too, as does samsa run. A second signal would abort its cleanup.
-// Only the wrapper gets the SIGQUIT of go test, or a script's SIGTERM for the child of go run.
-const forwarded = isProbed ? ['SIGQUIT'] : ['SIGQUIT', 'SIGTERM']
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT']) {
-  process.on(signal, () => forwarded.includes(signal) && child.kill(signal))
-}
-const child = require('node:child_process').spawn(binary, words, {
-  stdio: isProbed ? ['inherit', 'pipe', 'pipe'] : 'inherit',
-  env: { ...process.env, GOFLAGS: isProbed ? GOFLAGS : process.env.GOFLAGS },
-})
-child.on('error', (error) => {
-  console.error(error.message)
-  process.exit(1)
-})
-
-const MAX_LOG_LENGTH = 1 << 24
-const tests = new Map()
-let current
-let isInLog = false
-let count = 0
-let panic
-let lastFailed
-let hasSummary = false
-
-function print(text) {
-  process.stdout.write(text, 'latin1')
-}
-
-function utf8(text) {
-  return Buffer.from(text, 'latin1').toString()
-}
-
-function logStart(test) {
-  test.time = now()
-  const { id, name, parent } = test
-  log('start', { id, name: prefix + utf8(name), parent: parent?.id, time: test.time })
-}
-
-function onMarker(marker, name) {
-  if (marker === 'RUN') {
-    let parent
-    for (let end = name.length; !parent && (end = name.lastIndexOf('/', end - 1)) > 0; ) {
-      parent = tests.get(name.slice(0, end))
-    }
-    // A subtest's result is printed when its top-level test ends, which a crash can prevent.
-    const previous = parent?.child
-    if (previous && !previous.isParallel) endSilently(previous)
-    tests.set(name, { id: ++count, name, parent, log: '' })
-    if (parent) parent.child = tests.get(name)
-  }
-  current = tests.get(name)
-  if (current === undefined) return
-  if (marker === 'RUN' || (marker === 'CONT' && current.isPaused)) {
-    current.isPaused = false
-    logStart(current)
-  } else if (marker === 'PAUSE') {
-    current.isPaused = current.isParallel = true
-    log('end', { id: current.id, status: 'skipped' })
-  }
-}
-
-function endSilently(test) {
-  if (test.isEnded) return
-  test.isEnded = true
-  test.endedBy = now()
-  log('end', { id: test.id, status: 'skipped' })
-  if (test.child && !test.child.isParallel) endSilently(test.child)
-}
-
-function onResult(test, result, seconds) {
-  test.isEnded = true
-  // The printed duration is rounded to 10 ms.
-  const latest = test.parent ? test.time + seconds * 1000 + 10 : Infinity
-  const time = test.endedBy ?? Math.min(now(), latest)
-  const status = { PASS: 'passed', FAIL: 'failed', SKIP: 'skipped' }[result]
-  log('end', { id: test.id, time, status, ...(result === 'FAIL' && failureIn(utf8(test.log))) })
-  if (result === 'FAIL' && !lastFailed?.name.startsWith(test.name + '/')) lastFailed = test
-}
-
-/** Picks the entry that most likely failed the test, because t.Log and t.Error look alike. */
-function failureIn(text) {
-  const entries = text.split(/^ {4}(?=\S)/m).filter(Boolean)
-  const entry =
-    entries.find((one) => one.includes('Error Trace:')) ??
-    entries.findLast((one) => /want|expect|got|fail|error|timed? ?out/i.test(one)) ??
-    entries.at(-1) ??
-    'The test failed without a message.'
-  const message = entry.replace(/\s*Error Trace:[^]*?\sError:\s*/, ' ').replace(/^\s*Test:.*$/m, '')
-  const isError = /Received unexpected error|race detected during/.test(message)
-  const lines = message.replace(/(unexpected error:)\s+/, '$1 ').replace(/^[ \t]+/gm, '')
-  const isOwn = entry.includes('Error Trace:')
-  return { kind: isError ? 'exception' : 'assertion', message: lines.slice(0, 2000), isOwn }
-}
-
-/** Handles a line of standard output, and returns its quiet form. */
-function onLine(raw) {
-  const line = raw.replace(/[\x0e\x0f\x16]/g, '')
-  const wasInLog = isInLog
-  isInLog = false
-  const marker = /=== (RUN|PAUSE|CONT|NAME|ATTR|ARTIFACTS) +(\S*).*\r?\n$/.exec(line)
-  if (marker) {
-    onMarker(marker[1], marker[2])
-    return line.slice(0, marker.index)
-  }
-  const result = /( *)--- (PASS|FAIL|SKIP): (\S+) \(([\d.]+)s\)\r?\n$/.exec(line)
-  const test = result && tests.get(result[3])
-  if (test) {
-    onResult(test, result[2], Number(result[4]))
-    const text = test.log.replace(/^(?=.)/gm, result[1])
-    test.log = ''
-    return result[2] === 'FAIL' ? line + text : line.slice(0, result.index)
-  }
-  if (current && (/^ {4}\S+\.go:\d+: /.test(line) || (wasInLog && /^ {8}/.test(line)))) {
-    isInLog = true
-    if (current.log.length < MAX_LOG_LENGTH) current.log += line
-    return ''
-  }
-  if (/^(PASS|FAIL)\r?\n$/.test(line)) hasSummary = true
-  return line
-}
-
-function finish(code) {
-  if (code === 0 || hasSummary) {
-    // TestMain can fail after the tests, for example in a check for leaked goroutines.
-    const message = panic ?? 'The test binary exited with code ' + code + '.'
-    // Failed tests explain only the exit code 1.
-    if (code !== 0 && (code !== 1 || !lastFailed)) log('error', { name: folder, message })
-    return log('done')
-  }
-  // A panic in a test reports the test as failed first. A panic in another goroutine does not.
-  const running = [...tests.values()].filter((test) => !test.isEnded && !test.isPaused)
-  const crashed = lastFailed && /\[recovered/.test(panic) ? [lastFailed] : running
-  const message = panic ?? 'The test binary exited with code ' + code + ' during this test.'
-  for (const { id } of crashed) log('end', { id, status: 'failed', kind: 'crash', message })
-  if (crashed.length === 0) log('error', { name: folder, kind: 'crash', message })
-  log('done')
-}
-
-let rest = ''
-if (isProbed) {
-  log('begin', { runner: 'go test' })
-  const notePanic = (text) => (panic ??= /^(panic|fatal error): .*/m.exec(utf8(text))?.[0])
-  child.stdout.setEncoding('latin1').on('data', (text) => {
-    const lines = (rest + text).split(/(?<=\n)/)
-    rest = lines.at(-1).endsWith('\n') ? '' : lines.pop()
-    const quiet = lines.map(onLine).join('')
-    print(isQuiet ? quiet : text)
-    // With -json, the binary writes everything to standard output.
-    if (!isQuiet) notePanic(text)
-  })
-  child.stderr.setEncoding('latin1').on('data', (text) => {
-    notePanic(text)
-    process.stderr.write(text, 'latin1')
-  })
-  // A process that a test has left running may hold the pipes open.
-  child.on('exit', () => {
-    setTimeout(() => [child.stdout, child.stderr].forEach((pipe) => pipe.destroy()), 2000).unref()
-  })
-}
-child.on('close', (code, signal) => {
-  if (isProbed && isQuiet) print(rest)
-  if (isProbed) finish(code ?? signal)
-  process.exitCode = code ?? 128 + require('node:os').constants.signals[signal]
-})
-`

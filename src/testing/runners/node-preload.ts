@@ -1,68 +1,10 @@
 // Loads the probes for the JavaScript runners through NODE_OPTIONS. The script runs in every
 // Node.js process of the command, so each probe does nothing until it recognizes its runner. If a
 // runner's internals have changed, its probe logs nothing, and the runner counts as unknown.
-import { JEST_PROBE } from './jest.ts'
+import path from 'node:path'
 import type { Launch } from './launch.ts'
-import { MOCHA_PROBE } from './mocha.ts'
-import { NODE_TEST_PROBE } from './node-test.ts'
-import { scriptPrelude } from './script-prelude.ts'
-import { VITEST_PROBE } from './vitest.ts'
 
-export function installNodeProbes(launch: Launch): void {
-  const probes = [NODE_TEST_PROBE, JEST_PROBE, VITEST_PROBE, MOCHA_PROBE]
-  const calls = probes.map((probe) => `install(() => {${probe}})\n`)
-  // Coverage reports and stack traces leave out the files in node_modules.
-  const file = launch.write(
-    'node_modules/samsa-probe.cjs',
-    scriptPrelude(launch.site.root) + SHARED + calls.join(''),
-  )
+export function installNodeProbes(launch: Launch, scripts: string): void {
+  const file = path.join(scripts, 'preload.cjs')
   launch.append('NODE_OPTIONS', `--require "${file.replaceAll(/["\\]/g, String.raw`\$&`)}"`)
 }
-
-const SHARED = String.raw`
-const Module = require('node:module')
-
-function install(probe) {
-  try {
-    if (LOG_FOLDER && require('node:worker_threads').isMainThread) probe()
-  } catch {
-    // The tests still run, and Samsa judges the command as a whole.
-  }
-}
-
-/** Lets adapt(exports, parentFile) replace the result of require(request). */
-const adapters = new Map()
-function onRequire(request, adapt) {
-  if (adapters.size === 0) {
-    const load = Module._load
-    Module._load = function (name, parent) {
-      const loaded = load.apply(this, arguments)
-      return adapters.get(name)?.(loaded, parent?.filename ?? '') ?? loaded
-    }
-  }
-  adapters.set(request, adapt)
-}
-
-function nameOf(file, titles) {
-  return (file ? [relative(file), ...titles] : titles).join(' > ')
-}
-
-/** Returns a pattern for the selected tests' titles, which runners join with spaces. */
-function selectedTitles() {
-  const titles = selectedNames()?.map((name) => name.split(' > ').slice(1).map(escapeRegExp))
-  return titles && '(?:^| )(?:' + titles.map((parts) => parts.join('(?: > | )')).join('|') + ')$'
-}
-
-/** A failed assertion must not hide an exception in a hook that runs after it. */
-function worstOf(failures) {
-  return failures.find(({ kind }) => kind === 'exception') ?? failures[0]
-}
-
-function failureOf(error) {
-  const name = String(error?.name ?? 'Error')
-  const text = String(error?.message ?? error)
-  const isAssertion = /Assertion/.test(name) || error?.matcherResult !== undefined
-  const message = (isAssertion ? text : name + ': ' + text).slice(0, 2000)
-  return { status: 'failed', kind: isAssertion ? 'assertion' : 'exception', message }
-}
-`

@@ -1,9 +1,6 @@
 // Finds out which tests a command runs, without a change to the user's project. A probe is a small
 // program that a test runner loads because of an environment variable, and that logs the start and
 // end of each test. All probes are installed, because the runner may be behind `make` or `npm test`.
-//
-// The probes are strings that are written to a temporary folder. They therefore need no build step,
-// and are part of every bundle of Samsa.
 import path from 'node:path'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import type { Environment } from '../../config/environment.ts'
@@ -14,6 +11,7 @@ import { findJvmBuilds } from './jvm-builds.ts'
 import { Launch, type LaunchSite, unlessFileError } from './launch.ts'
 import { installMavenProbe } from './maven.ts'
 import { installNodeProbes } from './node-preload.ts'
+import { copyScripts } from './probe-files.ts'
 import { LOG_VARIABLE, ONLY_VARIABLE, parseProbeLog } from './probe-log.ts'
 import { installPytestProbe } from './pytest.ts'
 import { NO_TESTS, type TestRun } from './test-run.ts'
@@ -50,8 +48,9 @@ export function probeCommand(site: LaunchSite, options: ProbeOptions): ProbedCom
   environment[LOG_VARIABLE] = logs
   environment[ONLY_VARIABLE] = only && launch.write('only.txt', `${only.join('\n')}\n`)
   installPytestProbe(launch)
-  installGoProbe(launch)
-  installNodeProbes(launch)
+  const scripts = copyScripts(launch)
+  installGoProbe(launch, scripts)
+  installNodeProbes(launch, scripts)
   installMavenProbe(launch)
   installGradleProbe(launch, builds)
   const reports = new JunitReports(fs, builds)

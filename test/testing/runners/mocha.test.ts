@@ -2,22 +2,22 @@
 import { EventEmitter } from 'node:events'
 import { runInNewContext } from 'node:vm'
 import { expect, test } from 'vitest'
-import { MOCHA_PROBE } from '../../../src/testing/runners/mocha.ts'
+import { probeSource } from '../../../src/testing/runners/probe-files.ts'
 
 /** Emits one event each millisecond, and returns the times at which the tests start. */
 function startTimes(events: string[]) {
   const starts = []
   const runner = new EventEmitter()
   let time = 0
-  runInNewContext(`${MOCHA_PROBE}\nwatch(runner)`, {
-    runner,
+  const shared = {
     now: () => time,
     log: (event, fields) => event === 'start' && starts.push(fields.time ?? time),
     nameOf: () => 'a',
     onRequire: () => undefined,
     selectedTitles: () => undefined,
     hideFromChildren: () => undefined,
-  })
+  }
+  runInNewContext(`${probeSource('mocha.cjs')}\nwatch(runner)`, { runner, require: () => shared })
   for (const event of events) {
     runner.emit(event, { titlePath: () => [] })
     time++

@@ -36,7 +36,7 @@ describe('installation', () => {
   test('writes scripts that parse', () => {
     const { fs, probe } = project()
     probe(['make'])
-    for (const name of ['go-exec.cjs', 'node_modules/samsa-probe.cjs']) {
+    for (const name of ['go-exec.cjs', 'node_modules/samsa-probe/preload.cjs']) {
       const source = readFile(fs, path.join('/tmp/p', name)).toString()
       expect(() => new Script(source)).not.toThrow()
     }

@@ -1,8 +1,9 @@
 // The probe for Jest: a reporter that is added to the resolved configuration. On the command line,
 // it would replace the reporters in the user's configuration file.
+'use strict'
+const { hideFromChildren, log, now, relative } = require('./log.cjs')
+const { failureOf, nameOf, onRequire, selectedTitles, worstOf } = require('./runner-hooks.cjs')
 
-/** The body of a function in the script of node-preload.ts. */
-export const JEST_PROBE = String.raw`
 onRequire('jest-config', (original, parent) => {
   if (!/@jest[\\/]core[\\/]/.test(parent)) return undefined
   const readConfigs = async (...given) => {
@@ -52,7 +53,10 @@ module.exports = class {
   }
 
   describe(text, details) {
-    const message = text.split(/\n\s+at /)[0].replace(/^Error: /, '').slice(0, 2000)
+    const message = text
+      .split(/\n\s+at /)[0]
+      .replace(/^Error: /, '')
+      .slice(0, 2000)
     const isAssertion =
       details?.matcherResult !== undefined ||
       details?.code === 'ERR_ASSERTION' ||
@@ -68,4 +72,3 @@ module.exports = class {
     log('done')
   }
 }
-`

@@ -1,26 +1,36 @@
 // The probe for Vitest. A reporter on the command line would replace those in the user's
 // configuration, so the probe wraps the method through which Vitest calls all reporters.
+'use strict'
+const { readdirSync, realpathSync } = require('node:fs')
+const path = require('node:path')
+const { hideFromChildren, log, relative } = require('./log.cjs')
+const { failureOf, install, nameOf, selectedTitles, worstOf } = require('./runner-hooks.cjs')
 
-/** The body of a function in the script of node-preload.ts. */
-export const VITEST_PROBE = String.raw`
-if (!/vitest/.test(process.argv[1] ?? '')) return
-const main = realpathSync(process.argv[1])
+const main = /vitest/.test(process.argv[1] ?? '') ? realpathSync(process.argv[1]) : ''
 const home = /^(.*[\\/]vitest)[\\/](vitest\.mjs|dist[\\/]cli\.js)$/.exec(main)
-if (home === null) return
-
-const pattern = selectedTitles()
-const hasPattern = process.argv.some((word) => /^(-t|--test-?name-?pattern)\b/i.test(word))
-if (pattern && !hasPattern) {
-  const end = process.argv.indexOf('--')
-  process.argv.splice(end === -1 ? process.argv.length : end, 0, '--testNamePattern=' + pattern)
+if (home !== null) {
+  selectTests()
+  findVitest(path.join(home[1], 'dist'))
 }
 
-const dist = path.join(home[1], 'dist')
-const chunks = path.join(dist, readdirSync(dist).includes('chunks') ? 'chunks' : 'vendor')
-for (const chunk of readdirSync(chunks).filter((name) => /^cli-api\..*js$/.test(name))) {
-  import(require('node:url').pathToFileURL(path.join(chunks, chunk)).href)
-    .then((exported) => watch(Object.values(exported).find((one) => one?.name === 'Vitest').prototype))
-    .catch(() => {})
+function selectTests() {
+  const pattern = selectedTitles()
+  const hasPattern = process.argv.some((word) => /^(-t|--test-?name-?pattern)\b/i.test(word))
+  if (pattern && !hasPattern) {
+    const end = process.argv.indexOf('--')
+    process.argv.splice(end === -1 ? process.argv.length : end, 0, '--testNamePattern=' + pattern)
+  }
+}
+
+function findVitest(dist) {
+  const chunks = path.join(dist, readdirSync(dist).includes('chunks') ? 'chunks' : 'vendor')
+  for (const chunk of readdirSync(chunks).filter((name) => /^cli-api\..*js$/.test(name))) {
+    import(require('node:url').pathToFileURL(path.join(chunks, chunk)).href)
+      .then((exported) =>
+        watch(Object.values(exported).find((one) => one?.name === 'Vitest').prototype),
+      )
+      .catch(() => {})
+  }
 }
 
 function watch(prototype) {
@@ -46,7 +56,8 @@ function watch(prototype) {
   }
   const finish = (task) => {
     if (task.tasks === undefined) return update(task)
-    for (const error of task.result?.errors ?? []) log('error', { name: fullName(task), ...failureOf(error) })
+    for (const error of task.result?.errors ?? [])
+      log('error', { name: fullName(task), ...failureOf(error) })
     task.tasks.forEach(finish)
   }
   const observe = ({ state }, event, packs) => {
@@ -70,4 +81,3 @@ function watch(prototype) {
     return report.apply(this, arguments)
   }
 }
-`

@@ -1,18 +1,13 @@
-// The code that all probes in JavaScript start with.
-import { LOG_VARIABLE, ONLY_VARIABLE } from './probe-log.ts'
-
-/** Returns CommonJS source. The probes name files relative to `root`. */
-export function scriptPrelude(root: string): string {
-  return `'use strict'\nconst ROOT = ${JSON.stringify(root)}\n${PRELUDE}`
-}
-
-const PRELUDE = String.raw`
+// Writes the events that ../probe-log.ts reads. All probes in JavaScript use this module.
+'use strict'
 const path = require('node:path')
 // Bound now, because tests may mock the file system and the clock.
-const { appendFileSync, readFileSync, readdirSync, realpathSync } = require('node:fs')
+const { appendFileSync, readFileSync } = require('node:fs')
 const { now } = Date
-const { ${LOG_VARIABLE}: LOG_FOLDER, ${ONLY_VARIABLE}: ONLY_FILE } = process.env
+const { SAMSA_TEST_LOG: LOG_FOLDER, SAMSA_TEST_ONLY: ONLY_FILE } = process.env
 const LOG_NAME = 'node-' + process.pid + '-' + process.hrtime.bigint() + '.jsonl'
+/** See ProbeSettings in ../probe-files.ts. */
+const settings = JSON.parse(readFileSync(path.join(__dirname, 'settings.json'), 'utf8'))
 
 function log(event, fields) {
   try {
@@ -29,7 +24,7 @@ function selectedNames() {
 }
 
 function relative(file) {
-  return path.relative(ROOT, file).split(path.sep).join('/')
+  return path.relative(settings.root, file).split(path.sep).join('/')
 }
 
 function escapeRegExp(text) {
@@ -38,7 +33,17 @@ function escapeRegExp(text) {
 
 /** Keeps the runners that a test starts from being taken for a part of the suite. */
 function hideFromChildren() {
-  delete process.env.${LOG_VARIABLE}
-  delete process.env.${ONLY_VARIABLE}
+  delete process.env.SAMSA_TEST_LOG
+  delete process.env.SAMSA_TEST_ONLY
 }
-`
+
+module.exports = {
+  escapeRegExp,
+  hideFromChildren,
+  log,
+  LOG_FOLDER,
+  now,
+  relative,
+  selectedNames,
+  settings,
+}

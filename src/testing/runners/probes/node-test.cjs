@@ -1,15 +1,16 @@
 // The probe for node:test. A reporter in NODE_OPTIONS conflicts with the user's reporters, and root
 // hooks would make any child process print test results. The probe therefore waits for the first
 // test object, which is an async resource, and wraps the methods that start and finish a test.
+'use strict'
+const { readFileSync } = require('node:fs')
+const { hideFromChildren, log, relative, selectedNames } = require('./log.cjs')
+const { failureOf, install, nameOf } = require('./runner-hooks.cjs')
 
-/** The body of a function in the script of node-preload.ts. */
-export const NODE_TEST_PROBE = String.raw`
 const main = process.argv[1] ?? ''
 const mayRunTests =
   process.env.NODE_TEST_CONTEXT !== undefined ||
   process.execArgv.includes('--test') ||
   (!main.includes('node_modules') && /['"]node:test['"]/.test(readFileSync(main, 'latin1')))
-if (!mayRunTests) return
 
 const hook = require('node:async_hooks').createHook({
   init(_id, type, _trigger, resource) {
@@ -18,7 +19,7 @@ const hook = require('node:async_hooks').createHook({
     install(() => watch(Object.getPrototypeOf(resource)))
   },
 })
-hook.enable()
+if (mayRunTests) hook.enable()
 
 function watch(prototype) {
   const { run, postRun } = prototype
@@ -71,4 +72,3 @@ function watch(prototype) {
     return postRun.apply(this, arguments)
   }
 }
-`

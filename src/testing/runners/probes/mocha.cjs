@@ -1,8 +1,9 @@
 // The probe for Mocha. It listens to the events of Mocha's Runner, which leaves the user's reporter
 // in place. With --parallel, each worker has a Runner of its own.
+'use strict'
+const { hideFromChildren, log, now } = require('./log.cjs')
+const { failureOf, install, nameOf, onRequire, selectedTitles } = require('./runner-hooks.cjs')
 
-/** The body of a function in the script of node-preload.ts. */
-export const MOCHA_PROBE = String.raw`
 let isWatching = false
 for (const request of ['./runner', './runner.js', './runner.cjs']) {
   onRequire(request, (exported, parent) => {
@@ -55,4 +56,3 @@ function watch(runner) {
   })
   runner.on('end', () => log('done'))
 }
-`

@@ -1,0 +1,107 @@
+"""The probe for pytest. ../pytest.ts installs it, and ../probe-log.ts reads its events."""
+
+import json
+import os
+import queue
+import time
+
+import pytest
+
+# Tests may patch the time module. freezegun also replaces module attributes, hence the list.
+CLOCK = [time.time]
+
+
+def pytest_configure(config):
+    folder = os.environ.get("SAMSA_TEST_LOG")
+    # A pytest that a test starts is not part of the suite.
+    if folder and os.path.isdir(folder) and "PYTEST_CURRENT_TEST" not in os.environ:
+        config.pluginmanager.register(Probe(folder))
+
+
+def describe(error):
+    name = type(error).__name__
+    text = str(error)
+    if isinstance(error, pytest.fail.Exception):
+        return ("timeout" if text.startswith("Timeout") else "assertion"), text
+    if isinstance(error, AssertionError):
+        return "assertion", text or name
+    return ("timeout" if isinstance(error, queue.Empty) else "exception"), name + ": " + text
+
+
+class Probe:
+    def __init__(self, folder):
+        name = "pytest-%d-%s.jsonl" % (os.getpid(), os.urandom(4).hex())
+        self.file = open(os.path.join(folder, name), "ab", buffering=0)
+        self.count = 0
+        self.result = {}
+        self.thread_error = None
+
+    def log(self, event, **fields):
+        fields.update(event=event, time=int(CLOCK[0]() * 1000))
+        self.file.write(json.dumps(fields).encode() + b"\n")
+
+    def pytest_sessionstart(self):
+        self.log("begin", runner="pytest")
+
+    def pytest_unconfigure(self):
+        self.log("done")
+        self.file.close()
+
+    def pytest_collectreport(self, report):
+        if report.failed:
+            self.log("error", name=report.nodeid, message=report.longreprtext[-2000:])
+
+    @pytest.hookimpl(trylast=True)
+    def pytest_collection_modifyitems(self, config, items):
+        if not os.environ.get("SAMSA_TEST_ONLY"):
+            return
+        with open(os.environ["SAMSA_TEST_ONLY"], encoding="utf-8") as file:
+            only = set(file.read().split("\n"))
+        # An empty selection would exit with 5, and end a script that runs pytest several times.
+        if not any(item.nodeid in only for item in items):
+            for item in items:
+                item.add_marker(pytest.mark.skip(reason="not repeated by samsa run"))
+            return
+        config.hook.pytest_deselected(items=[item for item in items if item.nodeid not in only])
+        items[:] = [item for item in items if item.nodeid in only]
+
+    @pytest.hookimpl(hookwrapper=True, tryfirst=True)
+    def pytest_runtest_protocol(self, item):
+        self.count += 1
+        self.result, self.thread_error = None, None
+        self.log("start", id=self.count, name=item.nodeid)
+        outcome = yield
+        if outcome.excinfo is not None:
+            return
+        result = self.result or {"status": "skipped"}
+        # An exception in a thread does not fail a test, but explains why an assertion did.
+        if result["status"] == "failed" and self.thread_error:
+            result.update(kind="exception", message=self.thread_error)
+        self.log("end", id=self.count, **result)
+
+    @pytest.hookimpl(hookwrapper=True, tryfirst=True)
+    def pytest_runtest_makereport(self, call):
+        outcome = yield
+        if outcome.excinfo is not None:
+            return
+        report = outcome.get_result()
+        # A plugin that reruns a failed test starts again with the setup.
+        if report.when == "setup" or self.result is None:
+            self.result = {"status": "passed"}
+        if report.failed:
+            kind, message = "assertion", report.longreprtext
+            if call.excinfo is not None:
+                kind, message = describe(call.excinfo.value)
+            # A failed assertion must not hide an exception in a later subtest or in the teardown.
+            earlier = self.result.get("kind")
+            if earlier is None or (kind == "exception" and earlier != kind):
+                self.result = {"status": "failed", "kind": kind, "message": message[:2000]}
+        elif report.skipped and self.result["status"] == "passed":
+            self.result = {"status": "skipped"}
+
+    def pytest_warning_recorded(self, warning_message):
+        if warning_message.category.__name__ == "PytestUnhandledThreadExceptionWarning":
+            lines = str(warning_message.message).strip().split("\n")
+            errors = [line for line in lines[1:] if line[:1].strip() and "Traceback" not in line]
+            if errors and not errors[0].startswith("AssertionError"):
+                self.thread_error = errors[0] + " (in a thread)"
