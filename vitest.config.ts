@@ -5,7 +5,7 @@ import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
-import { brokenRule } from './test/broken-rules/plugin.ts'
+import { brokenRule } from './test/e2e/safety-rules/plugin.ts'
 
 /** These files mock modules or inspect the process's open handles, so each needs its own worker. */
 const ISOLATED = [
@@ -61,7 +61,7 @@ const SLOW_FILES = [
 ]
 /** `npm run test:quick` skips code built on the broker, whole nodes, and randomized tests. */
 const SKIPPED_WHEN_QUICK = [
-  'test/{addons,bench,bin,cli,container,release,simulation,testing}/**',
+  'test/{addons,bench,bin,cli,docker,docker-api,grader,platform,release,scripts,simulation,testing}/**',
   'test/broker/{cluster,one-node}/**',
   'test/**/*{conformance,crash,model,random}*.test.ts',
   ...SLOW_FILES,
@@ -69,7 +69,6 @@ const SKIPPED_WHEN_QUICK = [
 // Vitest silently ignores a listed file that does not exist, so check the lists here.
 for (const file of [...ISOLATED, ...ACCELERATED, ...ON_WINDOWS_FILES, ...SLOW_FILES])
   accessSync(file)
-const SLOW_HARNESSES = ['test/apache/**', 'test/oracle/**', 'test/interop/**', 'node_modules/**']
 /** These files take ten seconds or more. They start first, so that no core is idle at the end. */
 const LONG = /test\/(simulation|addons\/streams)\/|log-crash/
 
@@ -152,7 +151,7 @@ export default defineConfig({
         test: {
           name: 'together',
           include: ['test/**/*.test.ts'],
-          exclude: [...SLOW_HARNESSES, ...ISOLATED, ...(isQuick ? SKIPPED_WHEN_QUICK : [])],
+          exclude: ['**/node_modules/**', ...ISOLATED, ...(isQuick ? SKIPPED_WHEN_QUICK : [])],
           ...shared,
         },
       },

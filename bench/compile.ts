@@ -4,8 +4,8 @@
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import path from 'node:path'
-import { cacheDir } from '../test/apache/libs.ts'
-import { runProgram } from '../test/kit/program.ts'
+import { cacheDir } from '../test/e2e/apache-kafka/libs.ts'
+import { runProgram } from '../test/support/program.ts'
 
 interface Recipe {
   readonly compiler: 'gcc' | 'go'

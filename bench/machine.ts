@@ -1,7 +1,7 @@
 // Describes the machine and the software versions, which are stored with every set of results.
 import { readFileSync } from 'node:fs'
 import { cpus, release, totalmem } from 'node:os'
-import { runProgram } from '../test/kit/program.ts'
+import { runProgram } from '../test/support/program.ts'
 import { APACHE_VERSION } from './servers/apache.ts'
 
 export interface Machine {

@@ -3,8 +3,8 @@
 // generate the load. The broker's CPU time comes from /proc and is more stable than wall-clock
 // time. `--help` lists the options.
 import { existsSync } from 'node:fs'
-import { apacheLibs } from '../test/apache/libs.ts'
-import { newestNode, requirePython } from '../test/interop/prepare.ts'
+import { apacheLibs } from '../test/e2e/apache-kafka/libs.ts'
+import { newestNode, requirePython } from '../test/e2e/real-clients/prepare.ts'
 import { compiled } from './compile.ts'
 import { breachesOf } from './bounds.ts'
 import { currentCommit, describeMachine } from './machine.ts'

@@ -1,6 +1,6 @@
 // The types that describe a workload: its question, its peers, its metrics and their goals. Other
 // modules run workloads and print the results.
-import type { Cluster } from '../test/apache/cluster.ts'
+import type { Cluster } from '../test/e2e/apache-kafka/cluster.ts'
 import type { TlsListener } from './servers/settings.ts'
 
 /**

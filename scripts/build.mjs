@@ -89,7 +89,7 @@ const entryPoints = {
  */
 const SEPARATE_BUNDLES = {
   console: 'src/addons/console/index.ts',
-  'cross-spawn': 'src/cli/platform/bundled-cross-spawn.ts',
+  'cross-spawn': 'src/platform/bundled-cross-spawn.ts',
   formats: 'src/addons/registry/bundled-formats.ts',
   jose: 'src/security/bundled-jose.ts',
   'mqtt-packet': 'src/addons/mqtt/bundled-mqtt-packet.ts',

@@ -15,7 +15,7 @@ const FOLLOWED = /^(test|bench|src\/addons|src\/simulation)\/.*\.(tsx?|[cm]?js)$
 const REFERABLE = /^(test|bench|src\/addons|src\/simulation|docs)\/|^README\.md$/
 const QUOTED_PATH = /['"`]([\w./-]+\.\w+)['"`]/g
 /** This file imports every interoperability check, but a stage depends only on those it names. */
-const INTEROP_MAIN = 'test/interop/main.ts'
+const INTEROP_MAIN = 'test/e2e/real-clients/main.ts'
 const CHECK_NAME = /: Check = \{\s+name: '([\w-]+)'/g
 
 export function git(words: readonly string[], input = ''): string {
@@ -41,7 +41,7 @@ export class Inputs {
   constructor(stages: readonly Stage[]) {
     const manifest = this.#blobs.has('package.json') ? readFileSync('package.json', 'utf8') : '{}'
     this.#npmScripts = (JSON.parse(manifest) as { scripts?: Record<string, string> }).scripts ?? {}
-    for (const file of this.files.filter((one) => /^test\/interop\/.*\.ts$/.test(one))) {
+    for (const file of this.files.filter((one) => /^test\/e2e\/real-clients\/.*\.ts$/.test(one))) {
       const text = readFileSync(file, 'utf8')
       for (const [, name] of text.matchAll(CHECK_NAME)) this.#checks.set(name!, file)
     }
@@ -117,8 +117,8 @@ export class Inputs {
   #assignUnnamed(): void {
     const reached = new Set([...this.#reached.values()].flatMap(modulesOf))
     const used = new Set(Array.from(reached, (file) => posix.dirname(file)))
-    // A new folder directly in test/ is a new harness, and needs a stage of its own.
-    used.delete('test')
+    // A new folder directly in test/ or test/e2e/ is a new harness, and needs a stage of its own.
+    for (const folder of ['test', 'test/e2e']) used.delete(folder)
     for (const file of this.files) {
       if (!HARNESS.test(file) || reached.has(file) || isNpmTestOnly(file)) continue
       let folder = posix.dirname(file)

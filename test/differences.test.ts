@@ -2,7 +2,7 @@
 // docs/reference/differences.md.
 import { expect, test } from 'vitest'
 import { handlers } from '../src/broker/handlers/index.ts'
-import { differencesIn, readDifferences } from './oracle/differences.ts'
+import { differencesIn, readDifferences } from './e2e/kafka-responses/differences.ts'
 
 const HEAD = '| API | Versions | Scenario | Path | Kind | Reason |\n|---|---|---|---|---|---|\n'
 const ROW = '| `Fetch` | `4+` | `*` | `sessionId` | id | drawn by chance |\n'

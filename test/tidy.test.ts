@@ -10,11 +10,12 @@ import { BOUNDED_SPREADS, countSpreadCalls } from './support/spreads.ts'
 const ORDER = [
   /^(base|protocol|storage)\//,
   /^src\/(config|net|security|telemetry)\//,
-  /^src\/client\//,
+  /^src\/(client|platform)\//,
   /^src\/(broker\/|index\.ts$)/,
   /^src\/simulation\//,
   /^src\/addons\//,
   /^src\/testing\//,
+  /^src\/(docker-api|grader)\//,
   /^src\/cli\//,
 ]
 
@@ -143,8 +144,8 @@ const LAYERS: Record<string, readonly string[]> = {
     'src/addons/registry',
   ],
   'src/addons/ui': [],
-  'src/addons/trace': ['storage', 'src/config/nearest.ts'],
-  'src/addons/trace/page': ['src/addons/ui', 'src/addons/trace'],
+  'src/addons/trace': ['base/number-text.ts', 'storage', 'src/config/nearest.ts'],
+  'src/addons/trace/page': ['base/number-text.ts', 'src/addons/ui', 'src/addons/trace'],
   'src/addons/console/page': [
     'base/exact-json.ts',
     'protocol/acls.ts',
@@ -172,6 +173,9 @@ const LAYERS: Record<string, readonly string[]> = {
   ],
   'src/addons/lab/page': ['src/simulation', 'src/addons/ui', 'src/addons/lab'],
   'src/testing': ['base', 'protocol', 'storage', 'src'],
+  'src/platform': ['base', 'storage', 'src/config'],
+  'src/docker-api': ['LOW', 'src/platform', 'src/broker', 'src/addons', 'src/testing'],
+  'src/grader': ['LOW', 'src/platform', 'src/client', 'src/broker', 'src/testing'],
   'src/cli': ['base', 'protocol', 'storage', 'src'],
   'src/index.ts': ['base', 'protocol', 'storage', 'src'],
 }
@@ -228,6 +232,15 @@ const BROKER_ENTRY_POINTS = [
   'share/start-offset.ts',
 ]
 
+/** The commands that build on another command. All others use only `process/` and `shared/`. */
+const COMMAND_IMPORTS = [
+  'completion -> kafka-tools',
+  'groups -> kafka-tools',
+  'mirror -> start',
+  'run -> kafka-tools',
+  'start -> background',
+]
+
 /** Matches files that run in a browser, where the injected interfaces do not exist. */
 const BROWSER_FILE = /(^|\/)(page|worker)\//
 
@@ -278,14 +291,26 @@ describe('layers', () => {
     expect(findCycles(new Map(sources.map((file) => [file.path, importsOf(file)])))).toEqual([])
   })
 
-  test('there are no import cycles between the folders of storage/, including type imports', () => {
-    const folders = new Map<string, string[]>()
-    for (const file of sources.filter(({ path: name }) => name.startsWith('storage/'))) {
-      const folder = path.dirname(file.path)
-      const others = file.imports.map((name) => path.dirname(name)).filter((to) => to !== folder)
-      folders.set(folder, [...(folders.get(folder) ?? []), ...others])
-    }
-    expect(findCycles(folders)).toEqual([])
+  test.each(['storage/', 'src/cli/'])(
+    'the folders of %s have no import cycles, even of types',
+    (top) => {
+      expect(findCycles(folderImports(top))).toEqual([])
+    },
+  )
+
+  test('the command line has its shared code below the commands', () => {
+    const upward = [...folderImports('src/cli/')].flatMap(([from, targets]) =>
+      targets
+        .filter((to) => from !== '.' && !/^(process|shared)$/.test(to))
+        .map((to) => `${from} -> ${to}`),
+    )
+    expect(upward.toSorted()).toEqual(COMMAND_IMPORTS)
+  })
+
+  test('only the entry points and kafka.ts are at the top of src/testing', () => {
+    const top = files.filter((name) => path.posix.dirname(name) === 'src/testing')
+    const names = top.map((name) => path.basename(name, '.ts')).toSorted()
+    expect(names).toEqual(['index', 'jest', 'kafka', 'node', 'remote', 'vitest'])
   })
 
   test('every source file is reachable from an entry point or a test', () => {
@@ -465,6 +490,22 @@ function mayImport(from: string, to: string): boolean {
 function prefixOf(name: string): string | undefined {
   const prefixes = Object.keys(LAYERS).filter((p) => name === p || name.startsWith(`${p}/`))
   return prefixes.toSorted((a, b) => b.length - a.length)[0]
+}
+
+/** Returns the imports between the folders directly in `top`, whose own files count as '.'. */
+function folderImports(top: string): Map<string, string[]> {
+  const folderOf = (name: string) => path.posix.dirname(name.slice(top.length)).split('/')[0]!
+  const folders = new Map<string, string[]>()
+  for (const file of sources.filter(({ path: name }) => name.startsWith(top))) {
+    const folder = folderOf(file.path)
+    const targets = file.imports.filter((name) => name.startsWith(top)).map(folderOf)
+    const all = new Set([...(folders.get(folder) ?? []), ...targets])
+    folders.set(
+      folder,
+      [...all].filter((to) => to !== folder),
+    )
+  }
+  return folders
 }
 
 /** Returns the cycles in an import graph, each formatted as `a -> b -> a`. */

@@ -50,4 +50,4 @@ jobs:
         timeout-minutes: 25
       - name: Smoke test
         if: ${{ !cancelled() && steps.build.outcome == 'success' }}
-        run: npx tsx test/platforms/main.ts node
+        run: npx tsx test/e2e/platforms/main.ts node

@@ -1,9 +1,9 @@
 // Builds the worker programs and returns the commands that start them.
 import path from 'node:path'
 import { build } from 'esbuild'
-import { fetched } from '../../test/interop/fetched.ts'
-import { mavenLibs } from '../../test/interop/maven.ts'
-import { runProgram } from '../../test/kit/program.ts'
+import { fetched } from '../../test/e2e/real-clients/fetched.ts'
+import { mavenLibs } from '../../test/e2e/real-clients/maven.ts'
+import { runProgram } from '../../test/support/program.ts'
 
 export type Program =
   | 'samsa-streams'

@@ -2,7 +2,7 @@
 import { Codecs } from '../../protocol/records/index.ts'
 import { consume, LAST_STABLE, LATEST, listOffsets, Producer } from '../../src/client/index.ts'
 import type { ConsumedRecord, ProducerRecord } from '../../src/client/index.ts'
-import { until } from '../../test/kit/until.ts'
+import { until } from '../../test/support/until.ts'
 import { type Environment, PARTITIONS } from './environment.ts'
 import { sendRecords } from './workers/send-records.ts'
 

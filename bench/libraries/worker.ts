@@ -1,7 +1,7 @@
 // Controls a worker: a long-lived process that runs one library's jobs, so that its JIT compiler
 // stays warm. The worker is suspended between jobs. All measurements are taken from outside, in the
 // same way for every library. workers/serve.ts describes the messages.
-import { Subprocess } from '../../test/kit/subprocess.ts'
+import { Subprocess } from '../../test/support/subprocess.ts'
 import { cpuReading, cpuSeconds, peakMegabytes, resetPeakMemory } from '../method/usage.ts'
 import type { CpuReading } from '../method/usage.ts'
 import type { WorkerMessage } from './workers/serve.ts'

@@ -1,10 +1,10 @@
 // A group member that uses the consumer protocol and fetches no records. Like real clients, it
 // sends heartbeats at the interval that the broker requests, and immediately after its assignment
 // changes.
-import type { Endpoint } from '../../test/apache/cluster.ts'
-import { answer } from '../../test/interop/ask.ts'
-import type { Message } from '../../test/oracle/codec.ts'
-import { RawClient } from '../../test/oracle/raw-client.ts'
+import type { Endpoint } from '../../test/e2e/apache-kafka/cluster.ts'
+import { answer } from '../../test/e2e/real-clients/ask.ts'
+import type { Message } from '../../test/e2e/kafka-responses/codec.ts'
+import { RawClient } from '../../test/e2e/kafka-responses/raw-client.ts'
 
 /** Error codes that mean that the coordinator of a new group is not ready yet. */
 const NOT_YET: ReadonlySet<number> = new Set([14, 15, 16])

@@ -2,7 +2,7 @@
 // Any error fails the run, so that it never produces a result.
 import { spawn } from 'node:child_process'
 import { constants, setPriority } from 'node:os'
-import type { Cluster } from '../../test/apache/cluster.ts'
+import type { Cluster } from '../../test/e2e/apache-kafka/cluster.ts'
 import { compiled } from '../compile.ts'
 import { recyclePages } from './pages.ts'
 import { cpuReading, cpuSeconds, stealReading, stealShare } from './usage.ts'

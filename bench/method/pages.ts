@@ -4,7 +4,7 @@
 import { closeSync, openSync, readdirSync, unlinkSync, writeSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { programOutput, runProgram } from '../../test/kit/program.ts'
+import { programOutput, runProgram } from '../../test/support/program.ts'
 
 const chunk = Buffer.alloc(1 << 20, 'page')
 

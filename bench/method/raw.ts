@@ -1,11 +1,11 @@
 // Sends individual requests from this process, for setup and cleanup and for the few workloads that
 // time a single request. Compiled programs generate the actual load.
 import { readdirSync } from 'node:fs'
-import type { Cluster, Endpoint } from '../../test/apache/cluster.ts'
-import { answer, ask, list } from '../../test/interop/ask.ts'
-import { batch } from '../../test/oracle/batch.ts'
-import { RawClient } from '../../test/oracle/raw-client.ts'
-import { sleep, until } from '../../test/kit/until.ts'
+import type { Cluster, Endpoint } from '../../test/e2e/apache-kafka/cluster.ts'
+import { answer, ask, list } from '../../test/e2e/real-clients/ask.ts'
+import { batch } from '../../test/e2e/kafka-responses/batch.ts'
+import { RawClient } from '../../test/e2e/kafka-responses/raw-client.ts'
+import { sleep, until } from '../../test/support/until.ts'
 
 export async function isAnswering(endpoint: Endpoint, timeoutMs: number): Promise<boolean> {
   const client = await RawClient.open(endpoint).catch(() => undefined)

@@ -1,7 +1,7 @@
 // Runs one workload. Every peer is prepared and warmed up, and then the peers take turns in an
 // order that changes each round. The full benchmark repeats a run, a limited number of times, if
 // the hypervisor stole too much CPU time. A failed run ends the workload.
-import type { Cluster } from '../../test/apache/cluster.ts'
+import type { Cluster } from '../../test/e2e/apache-kafka/cluster.ts'
 import type { Fleet } from '../servers/fleet.ts'
 import { placeOf } from '../servers/fleet.ts'
 import type { Form, Measurement, PeerName, Place, Target, Workload } from '../workload.ts'

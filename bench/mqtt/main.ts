@@ -9,8 +9,8 @@ import { parseArgs } from 'node:util'
 import { systemClock } from '../../base/clock.ts'
 import { connectClient, LATEST, listOffsets } from '../../src/client/index.ts'
 import { tcpNetwork } from '../../src/net/tcp-network.ts'
-import { stablePort } from '../../test/apache/port.ts'
-import { type Program, startProgram } from '../../test/kit/program.ts'
+import { stablePort } from '../../test/support/port.ts'
+import { type Program, startProgram } from '../../test/support/program.ts'
 import { type CpuReading, cpuReading, cpuSeconds, residentMegabytes } from '../method/usage.ts'
 
 const { values: options } = parseArgs({ options: { quick: { type: 'boolean' } } })

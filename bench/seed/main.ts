@@ -17,7 +17,7 @@ import {
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { parseArgs } from 'node:util'
-import { stablePort } from '../../test/apache/port.ts'
+import { stablePort } from '../../test/support/port.ts'
 
 const { values: options } = parseArgs({ options: { cpu: { type: 'boolean' } } })
 const [SMALL, LARGE] = [100_000, 1_000_000]

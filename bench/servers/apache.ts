@@ -3,10 +3,14 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { classPath, requireTool } from '../../test/apache/libs.ts'
-import { formatStorage, loggingOptions, serverProperties } from '../../test/apache/node.ts'
-import { startProgram } from '../../test/kit/program.ts'
-import { stablePort } from '../../test/apache/port.ts'
+import { classPath, requireTool } from '../../test/e2e/apache-kafka/libs.ts'
+import {
+  formatStorage,
+  loggingOptions,
+  serverProperties,
+} from '../../test/e2e/apache-kafka/node.ts'
+import { startProgram } from '../../test/support/program.ts'
+import { stablePort } from '../../test/support/port.ts'
 import type { Place } from '../workload.ts'
 import { SETTINGS, START_MS, STOP_MS, type TlsListener, withTls } from './settings.ts'
 

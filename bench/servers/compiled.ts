@@ -4,7 +4,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { startProgram } from '../../test/kit/program.ts'
+import { startProgram } from '../../test/support/program.ts'
 import { compiled } from '../compile.ts'
 import type { Place } from '../workload.ts'
 

@@ -1,10 +1,10 @@
 // Manages the servers that stay up across all workloads. Only one runs at a time. The others are
 // suspended with SIGSTOP, so that their background work does not affect the measurement.
-import type { Cluster } from '../../test/apache/cluster.ts'
-import { stablePort } from '../../test/apache/port.ts'
+import type { Cluster } from '../../test/e2e/apache-kafka/cluster.ts'
+import { stablePort } from '../../test/support/port.ts'
 import { isAnswering } from '../method/raw.ts'
 import type { PeerName, Place } from '../workload.ts'
-import { until } from '../../test/kit/until.ts'
+import { until } from '../../test/support/until.ts'
 import { apachePlace } from './apache.ts'
 import { compiledPlace } from './compiled.ts'
 import { samsaPlace } from './samsa.ts'

@@ -1,7 +1,7 @@
 // Three combined nodes of one kind as one cluster: every topic has three replicas, two of which a write
 // with acks=all needs. Apache Kafka runs with the options of its own start script.
-import type { Cluster, Endpoint } from '../../test/apache/cluster.ts'
-import { ThreeNodes } from '../../test/kit/three-nodes.ts'
+import type { Cluster, Endpoint } from '../../test/e2e/apache-kafka/cluster.ts'
+import { ThreeNodes } from '../../test/support/three-nodes.ts'
 import type { PeerName, Place } from '../workload.ts'
 import { apachePlace } from './apache.ts'
 import { samsaPlace } from './samsa.ts'

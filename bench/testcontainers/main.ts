@@ -4,8 +4,8 @@
 // Usage: npx tsx bench/testcontainers/main.ts [--runs N] [--baseline DIR] [--json]
 import path from 'node:path'
 import { parseArgs } from 'node:util'
-import { runProgram } from '../../test/kit/program.ts'
-import { nodeSuite, requireIsolation, runIsolated } from '../../test/testcontainers/suites.ts'
+import { runProgram } from '../../test/support/program.ts'
+import { nodeSuite, requireIsolation, runIsolated } from '../../test/e2e/testcontainers/suites.ts'
 import { median, summary } from '../method/statistics.ts'
 
 const here = import.meta.dirname

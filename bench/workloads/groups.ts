@@ -1,12 +1,12 @@
 // Measures groups that use the consumer protocol: the rebalance time after a member leaves, and the
 // CPU cost of idle members' heartbeats. Members fetch no records, so that only the coordinator is
 // measured.
-import { ask, list } from '../../test/interop/ask.ts'
+import { ask, list } from '../../test/e2e/real-clients/ask.ts'
 import { BenchMember } from '../load/group-member.ts'
 import { createTopics, removeTopics } from '../method/raw.ts'
 import { cpuReading, cpuSeconds } from '../method/usage.ts'
 import type { Measurement, Size, Target, Workload } from '../workload.ts'
-import { sleep, until } from '../../test/kit/until.ts'
+import { sleep, until } from '../../test/support/until.ts'
 import { unknownSteal } from './shapes.ts'
 
 const PARTITIONS = 100

@@ -6,7 +6,7 @@ import { sample } from '../method/sampler.ts'
 import { residentMegabytes } from '../method/usage.ts'
 import { TOPIC_SETTINGS } from '../servers/settings.ts'
 import type { Measurement, Row, Size, Target, Workload } from '../workload.ts'
-import { sleep } from '../../test/kit/until.ts'
+import { sleep } from '../../test/support/until.ts'
 import { keepsTopics, unknownSteal } from './shapes.ts'
 
 function resident(figure: string, what: string, ratioAtMost?: number): Row {

@@ -2,7 +2,7 @@
 // own topic from the beginning. The producer sends at a fixed rate without waiting for responses,
 // so that a broker pause counts for every request that it delays.
 import path from 'node:path'
-import { runProgram } from '../../test/kit/program.ts'
+import { runProgram } from '../../test/support/program.ts'
 import { runLoad } from '../method/load.ts'
 import { evictPages, recyclePages } from '../method/pages.ts'
 import { createTopics, removeTopics } from '../method/raw.ts'

@@ -1,9 +1,9 @@
 // Kills the broker with SIGKILL and restarts it on the same directory. Measures the time until
 // every partition has a leader and accepts a record. Both brokers use their default session
 // timeouts here.
-import type { Cluster } from '../../test/apache/cluster.ts'
-import { answer, list } from '../../test/interop/ask.ts'
-import { RawClient } from '../../test/oracle/raw-client.ts'
+import type { Cluster } from '../../test/e2e/apache-kafka/cluster.ts'
+import { answer, list } from '../../test/e2e/real-clients/ask.ts'
+import { RawClient } from '../../test/e2e/kafka-responses/raw-client.ts'
 import { runLoad } from '../method/load.ts'
 import { recyclePages } from '../method/pages.ts'
 import { allPartitions, createTopics, produceInto, untilDone } from '../method/raw.ts'

@@ -4,10 +4,10 @@
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { Kafka, logLevel, type KafkaConfig } from 'kafkajs'
-import { programOutput } from '../../test/kit/program.ts'
+import { programOutput } from '../../test/support/program.ts'
 import { untilProduced } from '../method/raw.ts'
 import type { Measurement, Target, Workload } from '../workload.ts'
-import { localEnvironment } from '../../test/kit/subprocess.ts'
+import { localEnvironment } from '../../test/support/subprocess.ts'
 import { unknownSteal } from './shapes.ts'
 
 const RECORDS = 10

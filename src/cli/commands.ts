@@ -2,13 +2,13 @@
 // `start` does not pay for loading the others.
 import { printableLines } from '../../base/printable.ts'
 import { codeOf } from '../../storage/fs/fs-error.ts'
-import { columns, type CommandDeclaration, helpOf } from './arguments.ts'
-import type { CommandContext } from './context.ts'
+import { columns, type CommandDeclaration, helpOf } from './shared/arguments.ts'
+import type { CommandContext } from './shared/context.ts'
 import { withProgramName } from './shared/hints.ts'
 import { nearest } from '../config/nearest.ts'
 import { StartFailure, usageFailure } from '../config/start-failure.ts'
-import { RUN_SERVERS, withRunDefaults } from './run/enclosing-run.ts'
-import { nameAndVersion } from './version.ts'
+import { RUN_SERVERS, withRunDefaults } from './shared/enclosing-run.ts'
+import { nameAndVersion } from './shared/version.ts'
 
 /** The headings under which `samsa --help` lists the commands, in this order. */
 const GROUPS = {

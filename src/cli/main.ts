@@ -5,10 +5,10 @@ import { pause, systemClock } from '../../base/clock.ts'
 import { systemRandom } from '../../base/random.ts'
 import { nodeFileSystem } from '../../storage/fs/node-fs.ts'
 import { runCommand } from './commands.ts'
-import type { CommandContext } from './context.ts'
+import type { CommandContext } from './shared/context.ts'
 import { thisMachine } from './process/machine.ts'
-import { programName } from './platform/shell.ts'
-import { launcherSignal } from './platform/signals.ts'
+import { programName } from '../platform/shell.ts'
+import { launcherSignal } from '../platform/signals.ts'
 import {
   flushed,
   ignoreInterrupts,
@@ -63,11 +63,11 @@ function contextOfProcess(): CommandContext {
     }),
     machine: thisMachine(),
     openConsole: async (options) => {
-      return (await import('./console/door.ts')).openConsolePort(options)
+      return (await import('./process/console-port.ts')).openConsolePort(options)
     },
     run: async (words, environment, stop) =>
       (await import('./process/child.ts')).runProgram(words, environment, stop),
-    programs: async () => (await import('./run/programs.ts')).programsHere(),
+    programs: async () => (await import('../platform/programs.ts')).programsHere(),
     stopSignal: process.env[CLUSTER_NODE_VARIABLE] === undefined ? stopSignal : stopSignalOfNode,
     ignoreInterrupts,
     pid: process.pid,

@@ -2,7 +2,10 @@
 // not configuration keys: key stores and password files in a secrets directory, and lists of users.
 // This file translates them to the variables of the equivalent keys and generates Bitnami's client
 // properties files. It reads files through a function that the caller passes in.
+import type { FileSystem } from '../../storage/fs/fs.ts'
+import { readFile } from '../../storage/fs/whole-file.ts'
 import { type Environment, variableOf } from './environment.ts'
+import { textOf } from './file-text.ts'
 import { usageFailure } from './start-failure.ts'
 
 /**
@@ -10,6 +13,13 @@ import { usageFailure } from './start-failure.ts'
  * exist.
  */
 export type ReadText = (path: string) => string | undefined
+
+export function imageFiles(fs: FileSystem): ReadText {
+  return (path) => {
+    const bytes = readFile(fs, path)
+    return bytes && (textOf(bytes) ?? '')
+  }
+}
 
 type Variables = Record<string, string | undefined>
 

@@ -1,7 +1,7 @@
 // Public entry of samsa/testing: a Kafka broker for every test.
-export type { ClientSettings, LoginChoice } from './access.ts'
-export type { Duration } from './duration.ts'
-export type { Fault, FaultEffect, FaultRule, Faults } from './faults.ts'
+export type { ClientSettings, LoginChoice } from './brokers/access.ts'
+export type { Duration } from './waits/duration.ts'
+export type { Fault, FaultEffect, FaultRule, Faults } from './faults/faults.ts'
 export type { Finding, FindingKind } from '../telemetry/finding.ts'
 export type {
   Hazard,
@@ -12,17 +12,17 @@ export type {
   Hazards,
   HazardSkip,
 } from './hazards/hazard.ts'
-export { type Hooks, kafkaInHooks, type UseKafkaOptions } from './hooks.ts'
+export { type Hooks, kafkaInHooks, type UseKafkaOptions } from './setup/hooks.ts'
 export type { DeclareOptions, TestKafka, TopicDeclaration } from './kafka.ts'
-export type { Content, KafkaRecord, RecordToSend, RecordWithHeaderList } from './record.ts'
-export type { ApiName, SeenRequest, SeenRequestOf, SentBatch } from './request-log.ts'
+export type { Content, KafkaRecord, RecordToSend, RecordWithHeaderList } from './records/record.ts'
+export type { ApiName, SeenRequest, SeenRequestOf, SentBatch } from './requests/request-log.ts'
 export {
   createKafka,
   type SeededKafkaOptions,
   startKafka,
   type StartKafkaOptions,
-} from './start-kafka.ts'
-export type { AdvanceOptions, TestClock } from './test-clock.ts'
+} from './setup/start-kafka.ts'
+export type { AdvanceOptions, TestClock } from './brokers/test-clock.ts'
 export type { SaveTraceOptions, Trace } from './trace/trace.ts'
-export { type WaitOptions, WaitTimeout } from './waits.ts'
+export { type WaitOptions, WaitTimeout } from './waits/waits.ts'
 export { StartFailure } from '../config/start-failure.ts'

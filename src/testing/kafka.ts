@@ -9,7 +9,7 @@ import { produce } from '../client/produce.ts'
 import { usageFailure } from '../config/start-failure.ts'
 import type { Finding } from '../telemetry/finding.ts'
 import { FIXTURE_CLIENT_ID } from '../telemetry/own-clients.ts'
-import { type ClientSettings, type LoginChoice, settingsOf } from './access.ts'
+import { type ClientSettings, type LoginChoice, settingsOf } from './brokers/access.ts'
 import {
   checkApi,
   checkDeclaration,
@@ -21,34 +21,34 @@ import {
   checkWait,
   checkInteger,
   rejectValue,
-} from './arguments.ts'
-import { DeclaredTopics } from './declared-topics.ts'
-import type { Faults } from './faults.ts'
-import { nextRecord, progressOf } from './group-lag.ts'
-import { type AwaitedGroup, lagOf, untilReading, untilUpToDate } from './group-waits.ts'
+} from './setup/arguments.ts'
+import { DeclaredTopics } from './reset/declared-topics.ts'
+import type { Faults } from './faults/faults.ts'
+import { nextRecord, progressOf } from './groups/group-lag.ts'
+import { type AwaitedGroup, lagOf, untilReading, untilUpToDate } from './groups/group-waits.ts'
 import type { Hazards } from './hazards/hazard.ts'
-import { KeptRecords, type Phase } from './kept-records.ts'
-import { moveLeader } from './move-leader.ts'
-import type { Nodes } from './nodes.ts'
+import { KeptRecords, type Phase } from './reset/kept-records.ts'
+import { moveLeader } from './brokers/move-leader.ts'
+import type { Nodes } from './brokers/nodes.ts'
 import {
   type KafkaRecord,
   outgoing,
   type RecordToSend,
   type RecordWithHeaderList,
-} from './record.ts'
-import type { ApiName, SeenRequest, SeenRequestOf } from './request-log.ts'
-import { createTopics, restoreCluster, unseededTopics } from './restore-cluster.ts'
-import type { SingleBroker } from './single-broker.ts'
-import { runningBrokers, type Started, stopBrokers } from './started.ts'
-import { TestClock } from './test-clock.ts'
-import { activityReport, findingsReport, recordsReport } from './timeout-report.ts'
-import { isDisconnect, type Matches, TopicReader } from './topic-reader.ts'
-import { partitionCountToProduce } from './topic-to-produce.ts'
-import { topicsOf } from './topics-of.ts'
+} from './records/record.ts'
+import type { ApiName, SeenRequest, SeenRequestOf } from './requests/request-log.ts'
+import { createTopics, restoreCluster, unseededTopics } from './reset/restore-cluster.ts'
+import type { SingleBroker } from './brokers/single-broker.ts'
+import { runningBrokers, type Started, stopBrokers } from './brokers/started.ts'
+import { TestClock } from './brokers/test-clock.ts'
+import { activityReport, findingsReport, recordsReport } from './waits/timeout-report.ts'
+import { isDisconnect, type Matches, TopicReader } from './records/topic-reader.ts'
+import { partitionCountToProduce } from './records/topic-to-produce.ts'
+import { topicsOf } from './reset/topics-of.ts'
 import { FixtureTrace } from './trace/fixture-trace.ts'
 import { recentRecords } from './trace/recent-records.ts'
 import type { Trace } from './trace/trace.ts'
-import { type WaitLimits, type WaitOptions, WaitTimeout } from './waits.ts'
+import { type WaitLimits, type WaitOptions, WaitTimeout } from './waits/waits.ts'
 
 /** A topic's partition count, or an object with its partition count and Kafka configuration. */
 export type TopicDeclaration =

@@ -4,9 +4,9 @@ import { StringDecoder } from 'node:string_decoder'
 import type { ConsumedRecord } from '../client/consume.ts'
 import { DirectHttpClient } from '../net/direct-http.ts'
 import type { Finding } from '../telemetry/finding.ts'
-import type { ClientSettings, LoginChoice } from './access.ts'
-import type { Duration } from './duration.ts'
-import type { FaultRule } from './faults.ts'
+import type { ClientSettings, LoginChoice } from './brokers/access.ts'
+import type { Duration } from './waits/duration.ts'
+import type { FaultRule } from './faults/faults.ts'
 import type { HazardKind, HazardOptions, HazardReport } from './hazards/hazard.ts'
 import type { DeclareOptions, TopicDeclaration } from './kafka.ts'
 import {
@@ -15,15 +15,15 @@ import {
   KafkaRecord,
   type RecordToSend,
   type RecordWithHeaderList,
-} from './record.ts'
-import type { ApiName, SeenRequestOf } from './request-log.ts'
-import { type WaitOptions, WaitTimeout } from './waits.ts'
+} from './records/record.ts'
+import type { ApiName, SeenRequestOf } from './requests/request-log.ts'
+import { type WaitOptions, WaitTimeout } from './waits/waits.ts'
 
-export type { ClientSettings, LoginChoice } from './access.ts'
+export type { ClientSettings, LoginChoice } from './brokers/access.ts'
 export type { Finding, FindingKind } from '../telemetry/finding.ts'
 export type { HazardEvent, HazardKind, HazardOptions } from './hazards/hazard.ts'
-export type { KafkaRecord, RecordToSend } from './record.ts'
-export { type WaitOptions, WaitTimeout } from './waits.ts'
+export type { KafkaRecord, RecordToSend } from './records/record.ts'
+export { type WaitOptions, WaitTimeout } from './waits/waits.ts'
 
 /** Options of remoteKafka. */
 export interface RemoteKafkaOptions {

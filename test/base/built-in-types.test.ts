@@ -1,5 +1,5 @@
 // Values from another realm stand in for what Node hands to code that runs in Jest's sandbox.
-// test/fixture/jest-sandbox.test.cjs runs under Jest itself.
+// test/e2e/installed-fixture/jest-sandbox.test.cjs runs under Jest itself.
 import { runInNewContext } from 'node:vm'
 import { expect, test } from 'vitest'
 import { isBytes, isError, isMap, isPromise, isRegExp } from '../../base/built-in-types.ts'

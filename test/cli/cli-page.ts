@@ -1,6 +1,6 @@
 // Generates docs/reference/commands.md from the command declarations. cli-page.test.ts compares the
 // file with this output, and `npx vitest run test/cli/cli-page.test.ts -u` rewrites it.
-import { type CommandDeclaration, optionRows, usageOf } from '../../src/cli/arguments.ts'
+import { type CommandDeclaration, optionRows, usageOf } from '../../src/cli/shared/arguments.ts'
 import { COMMANDS } from '../../src/cli/commands.ts'
 import { table } from '../config/configuration-page.ts'
 

@@ -2,7 +2,7 @@
 // input and signals.
 import { seededRandom } from '../../base/random.ts'
 import { VirtualClock } from '../../base/virtual-clock.ts'
-import type { CommandContext } from '../../src/cli/context.ts'
+import type { CommandContext } from '../../src/cli/shared/context.ts'
 import { memoryNetwork } from '../../src/net/memory-network.ts'
 import { MemoryFileSystem } from '../../storage/fs/memory-fs.ts'
 import { parentOf } from '../../storage/fs/path.ts'

@@ -1,6 +1,6 @@
 // Runs the client commands against an in-memory broker.
 import { consume } from '../../src/cli/consume/command.ts'
-import type { CommandContext } from '../../src/cli/context.ts'
+import type { CommandContext } from '../../src/cli/shared/context.ts'
 import { groups } from '../../src/cli/groups/command.ts'
 import { produce } from '../../src/cli/produce/command.ts'
 import { topics } from '../../src/cli/topics/command.ts'

@@ -5,7 +5,7 @@ import { errors } from '../../protocol/errors.ts'
 import { Codecs } from '../../protocol/records/index.ts'
 import { type Client, consume, TopicFollower, Link } from '../../src/client/index.ts'
 import { clientPort } from '../../src/simulation/cluster.ts'
-import { moveLeader } from '../../src/testing/move-leader.ts'
+import { moveLeader } from '../../src/testing/brokers/move-leader.ts'
 import { startHarness } from './cluster-harness.ts'
 
 const codecs = new Codecs()

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { produce, Producer } from '../../src/client/index.ts'
 import { recordsOf } from '../support/broker-client.ts'
-import { moveLeader } from '../../src/testing/move-leader.ts'
+import { moveLeader } from '../../src/testing/brokers/move-leader.ts'
 import { send, startHarness } from './cluster-harness.ts'
 
 const WRITERS = ['Producer', 'produce']

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { below, randomOf } from '../../base/random.ts'
 import { Codecs } from '../../protocol/records/index.ts'
 import { consume, Consumer, TransactionalProducer } from '../../src/client/index.ts'
-import { moveLeader } from '../../src/testing/move-leader.ts'
+import { moveLeader } from '../../src/testing/brokers/move-leader.ts'
 import { seedsOf } from '../support/seeds.ts'
 import { startHarness } from './cluster-harness.ts'
 

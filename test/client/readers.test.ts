@@ -4,7 +4,7 @@ import { Codecs } from '../../protocol/records/index.ts'
 import { increasePartitions } from '../../src/client/admin.ts'
 import { Client, consume, Consumer, TopicFollower, produce } from '../../src/client/index.ts'
 import type { ConsumedRecord, ConsumeOptions } from '../../src/client/index.ts'
-import { moveLeader } from '../../src/testing/move-leader.ts'
+import { moveLeader } from '../../src/testing/brokers/move-leader.ts'
 import { startHarness } from './cluster-harness.ts'
 import { FakeCluster } from './fake-cluster.ts'
 

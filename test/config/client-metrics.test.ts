@@ -1,4 +1,4 @@
-// test/oracle/scenarios/32-configs.ts compares these rules with Apache Kafka's responses.
+// test/e2e/kafka-responses/scenarios/32-configs.ts compares these rules with Apache Kafka's responses.
 import { expect, test } from 'vitest'
 import { validateClientMetricsConfigs, matchesClient } from '../../src/config/client-metrics.ts'
 

@@ -8,8 +8,8 @@ import type { ConsoleOptions } from '../../src/addons/console/cluster-session.ts
 import { ConsoleServer } from '../../src/addons/console/server.ts'
 import { httpServer } from '../../src/net/http-server.ts'
 import { tcpNetwork } from '../../src/net/tcp-network.ts'
-import { Clusters } from '../../src/testing/clusters.ts'
-import { openControlPort } from '../../src/testing/control-port.ts'
+import { Clusters } from '../../src/testing/control-port/clusters.ts'
+import { openControlPort } from '../../src/testing/control-port/control-port.ts'
 import { startKafka } from '../../src/testing/index.ts'
 import { peerAt } from './real-peers.ts'
 

@@ -7,7 +7,7 @@ import { rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { Kafka, logLevel, Partitioners } from 'kafkajs'
-import { programOutput } from '../kit/program.ts'
+import { programOutput } from '../support/program.ts'
 
 const [checkout, target, port] = process.argv.slice(2) as [string, string, string]
 const { startBroker } = await import(pathToFileURL(path.resolve(checkout, 'dist', 'index.js')).href)

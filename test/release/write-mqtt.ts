@@ -7,7 +7,7 @@ import { writeFileSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { programOutput, startProgram } from '../kit/program.ts'
+import { programOutput, startProgram } from '../support/program.ts'
 
 const [checkout, target, port] = process.argv.slice(2) as [string, string, string]
 const mqttPort = String(Number(port) + 1)

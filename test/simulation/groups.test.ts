@@ -1,5 +1,5 @@
 // Runs the short group simulations with fixed seeds. `npm run sim -- --groups --seed N` shows one
-// run, and test/broken-rules runs this file with more seeds.
+// run, and test/e2e/safety-rules runs this file with more seeds.
 import { expect, test } from 'vitest'
 import { scenes } from '../../src/simulation/scenes/scenes.ts'
 import { playShortRun } from '../../src/simulation/short-run.ts'

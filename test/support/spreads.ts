@@ -8,7 +8,7 @@ export const BOUNDED_SPREADS: Readonly<Record<string, number>> = {
   'src/broker/partition/periodic-log-tasks.ts': 1,
   'src/broker/quotas/connection-quotas.ts': 1,
   'src/cli/kafka-tools/metadata-quorum.ts': 1,
-  'src/cli/arguments.ts': 1,
+  'src/cli/shared/arguments.ts': 1,
   'src/cli/cluster/command.ts': 1,
   'src/cli/cluster/hand-over/apache-settings.ts': 1,
   'src/cli/cluster/hand-over/command.ts': 3,
@@ -28,9 +28,9 @@ export const BOUNDED_SPREADS: Readonly<Record<string, number>> = {
   'src/addons/mqtt/properties.ts': 1,
   'src/addons/registry/serde/registry-client.ts': 1,
   'src/addons/streams/dsl/k-table.ts': 1,
-  'src/testing/control-routes.ts': 1,
+  'src/testing/control-port/control-routes.ts': 1,
   'src/testing/kafka.ts': 2,
-  'src/testing/nodes.ts': 1,
+  'src/testing/brokers/nodes.ts': 1,
   'storage/log/segment-recovery.ts': 1,
 }
 

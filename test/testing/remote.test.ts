@@ -1,8 +1,8 @@
 // Tests that samsa/testing/remote behaves over the control port as samsa/testing does in-process.
 import http from 'node:http'
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
-import { Clusters } from '../../src/testing/clusters.ts'
-import { openControlPort } from '../../src/testing/control-port.ts'
+import { Clusters } from '../../src/testing/control-port/clusters.ts'
+import { openControlPort } from '../../src/testing/control-port/control-port.ts'
 import { startKafka } from '../../src/testing/index.ts'
 import { remoteKafka } from '../../src/testing/remote.ts'
 

@@ -1,8 +1,9 @@
 // Names the most likely cause of a failed test in one sentence. The rules are ordered by the
 // strength of their evidence, and each sentence states only what the timeline shows.
+import { plural } from '../../../base/number-text.ts'
 import { nearest } from '../../config/nearest.ts'
 import { type Diagnosis, type ShownEvent, textOf, type Timeline } from './document.ts'
-import { clipped, counted, positionText } from './events.ts'
+import { clipped, positionText } from './events.ts'
 import { covers, hasTakenEffect } from './record-path.ts'
 
 type Rule = (timeline: Timeline, wait: ShownEvent | undefined) => Diagnosis | undefined
@@ -223,7 +224,7 @@ function silence({ events, records, lanes }: Timeline, wait?: ShownEvent): Diagn
   const others =
     topics.length === 0
       ? ''
-      : ` (clients wrote ${counted(written.length, 'record')} to ${clipped(topics.join(', '), 100)})`
+      : ` (clients wrote ${plural(written.length, 'record')} to ${clipped(topics.join(', '), 100)})`
   return {
     sentence: `The test waited for ${wait.topic}, but no client wrote to it${others}.`,
     event,

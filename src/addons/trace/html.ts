@@ -2,13 +2,13 @@
 import { createHash } from 'node:crypto'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { plural } from '../../../base/number-text.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import { diagnose } from './diagnosis.ts'
 import type { Diagnosis, ShownPayload, Timeline, TraceDocument } from './document.ts'
 import {
   clipped,
-  counted,
   MAX_EVENTS,
   MAX_HEADERS,
   MAX_PAYLOAD_BYTES,
@@ -105,10 +105,10 @@ function limitNotices(omitted: number, timelines: readonly Timeline[]): string[]
     )
   return [
     omitted > 0 &&
-      `Left out: ${counted(omitted, 'earlier event')}. A trace keeps the last ` +
-        `${counted(MAX_EVENTS, 'event')}, with at most ${MAX_TRACE_BYTES / 2 ** 20} MiB of data.`,
+      `Left out: ${plural(omitted, 'earlier event')}. A trace keeps the last ` +
+        `${plural(MAX_EVENTS, 'event')}, with at most ${MAX_TRACE_BYTES / 2 ** 20} MiB of data.`,
     cut.length > 0 &&
-      `Truncated: ${counted(cut.length, 'record')}. A trace shows ${MAX_PAYLOAD_BYTES / 1024} KiB ` +
+      `Truncated: ${plural(cut.length, 'record')}. A trace shows ${MAX_PAYLOAD_BYTES / 1024} KiB ` +
         `of each key, value and header (1 KiB if it is binary), and ${MAX_HEADERS} headers.`,
   ].filter((notice) => typeof notice === 'string')
 }

@@ -1,8 +1,9 @@
 // Converts the recorded bytes of a key, value or header to the text that users see.
 import { isUtf8 } from 'node:buffer'
 import { StringDecoder } from 'node:string_decoder'
+import { plural } from '../../../base/number-text.ts'
 import type { ShownPayload } from './document.ts'
-import { clipped, counted, MAX_PAYLOAD_BYTES, type Payload } from './events.ts'
+import { clipped, MAX_PAYLOAD_BYTES, type Payload } from './events.ts'
 
 // oxlint-disable-next-line no-control-regex
 const CONTROL_CHARACTER = /[\u0000-\u0008\u000E-\u001F]/
@@ -23,7 +24,7 @@ export function shownPayload(payload: Payload | null): ShownPayload | null {
   const text = new StringDecoder().write(buffer)
   const complete = isWhole ? buffer : buffer.subarray(0, Buffer.byteLength(text))
   const part = (shown: number): string =>
-    `${shown < size ? `first ${shown.toLocaleString('en-US')} of ` : ''}${counted(size, 'byte')}`
+    `${shown < size ? `first ${shown.toLocaleString('en-US')} of ` : ''}${plural(size, 'byte')}`
   if (isUtf8(complete) && !CONTROL_CHARACTER.test(text)) {
     return isWhole ? text : { text, note: `Text, ${part(bytes.length)}` }
   }

@@ -3,7 +3,7 @@
 import { isSamePath, join } from '../../../storage/fs/path.ts'
 import { logDirectoryIn } from '../../config/load.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 import { shellWord } from '../shared/hints.ts'
 
 export const DIRECTORY_OPTION = {

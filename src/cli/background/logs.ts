@@ -1,11 +1,11 @@
 // `samsa logs` prints the log messages of a background broker, also after it has stopped.
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
-import { type CommandDeclaration, parseArguments } from '../arguments.ts'
-import type { CommandContext } from '../context.ts'
+import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
+import type { CommandContext } from '../shared/context.ts'
 import { DIRECTORY_OPTION, selectedDirectory } from './directory.ts'
-import { logPath, LogReader } from './log-file.ts'
-import { warnOfOtherDirectory } from './nearby.ts'
+import { logPath, LogReader } from '../shared/background-log.ts'
+import { warnOfOtherDirectory } from '../shared/background-nearby.ts'
 
 export const logsDeclaration = {
   name: 'logs',

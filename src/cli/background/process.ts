@@ -2,8 +2,8 @@
 import { spawn } from 'node:child_process'
 import { closeSync, openSync } from 'node:fs'
 import type { Environment } from '../../config/environment.ts'
-import { signalChild } from '../platform/signals.ts'
-import { IN_BACKGROUND } from '../platform/spawn.ts'
+import { signalChild } from '../../platform/signals.ts'
+import { IN_BACKGROUND } from '../../platform/spawn.ts'
 
 export interface BrokerProcess {
   /** Undefined if the process could not be created. */

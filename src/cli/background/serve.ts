@@ -2,12 +2,17 @@
 // adds the control socket and the size limit of the log.
 import type { Alarm } from '../../../base/clock.ts'
 import { EXIT_FAILURE, usageFailure } from '../../config/start-failure.ts'
-import { withPrivateFiles } from '../cluster/private-files.ts'
-import type { BrokerDetails, CommandContext } from '../context.ts'
+import { withPrivateFiles } from '../shared/private-files.ts'
+import type { BrokerDetails, CommandContext } from '../shared/context.ts'
 import { serveRequests } from '../process/control-channel.ts'
-import { version } from '../version.ts'
-import { brokerChannel, type BrokerRequest, type BrokerStatus, type StopResult } from './control.ts'
-import { withSizeLimit } from './log-file.ts'
+import { version } from '../shared/version.ts'
+import {
+  brokerChannel,
+  type BrokerRequest,
+  type BrokerStatus,
+  type StopResult,
+} from '../shared/background-control.ts'
+import { withSizeLimit } from '../shared/background-log.ts'
 
 const SOCKET_CHECK_MS = 1000
 

@@ -1,13 +1,17 @@
 // `samsa status` reports whether a broker is running in a data directory, and where it listens.
 import { EXIT_FAILURE } from '../../config/start-failure.ts'
-import { type CommandDeclaration, parseArguments, wrapped } from '../arguments.ts'
-import type { CommandContext } from '../context.ts'
+import { type CommandDeclaration, parseArguments, wrapped } from '../shared/arguments.ts'
+import type { CommandContext } from '../shared/context.ts'
 import { ControlTimeout } from '../process/control-channel.ts'
 import { withProgramName } from '../shared/hints.ts'
-import { type BrokerStatus, requestStatus, STATUS_TIMEOUT_MS } from './control.ts'
+import {
+  type BrokerStatus,
+  requestStatus,
+  STATUS_TIMEOUT_MS,
+} from '../shared/background-control.ts'
 import { commandFor, DIRECTORY_OPTION, isInUse, selectedDirectory } from './directory.ts'
-import { logPath } from './log-file.ts'
-import { warnOfOtherDirectory } from './nearby.ts'
+import { logPath } from '../shared/background-log.ts'
+import { warnOfOtherDirectory } from '../shared/background-nearby.ts'
 
 export const statusDeclaration = {
   name: 'status',

@@ -1,12 +1,12 @@
 // `samsa stop` asks a background broker to shut down, and waits until it has.
 import { StartFailure } from '../../config/start-failure.ts'
-import { type CommandDeclaration, parseArguments } from '../arguments.ts'
-import type { CommandContext } from '../context.ts'
-import { hasSignals, isAlive } from '../platform/signals.ts'
+import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
+import type { CommandContext } from '../shared/context.ts'
+import { hasSignals, isAlive } from '../../platform/signals.ts'
 import { ControlTimeout } from '../process/control-channel.ts'
-import { requestStop, STOP_TIMEOUT_MS, type StopResult } from './control.ts'
+import { requestStop, STOP_TIMEOUT_MS, type StopResult } from '../shared/background-control.ts'
 import { commandFor, DIRECTORY_OPTION, isInUse, selectedDirectory } from './directory.ts'
-import { warnOfOtherDirectory } from './nearby.ts'
+import { warnOfOtherDirectory } from '../shared/background-nearby.ts'
 
 export const stopDeclaration = {
   name: 'stop',

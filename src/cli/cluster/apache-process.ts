@@ -4,8 +4,8 @@
 import { spawn } from 'node:child_process'
 import { closeSync, existsSync, fstatSync, openSync, realpathSync, statSync } from 'node:fs'
 import path from 'node:path'
-import { signalChild, signalTo } from '../platform/signals.ts'
-import { IN_BACKGROUND } from '../platform/spawn.ts'
+import { signalChild, signalTo } from '../../platform/signals.ts'
+import { IN_BACKGROUND } from '../../platform/spawn.ts'
 import type { ApacheProcess, NodeProcess, ProcessEvents } from './nodes.ts'
 import { apacheScript, apacheSettingsFile, logFile, settingsFile } from './plan.ts'
 import {
@@ -14,7 +14,7 @@ import {
   processOf,
   settingsArgument,
   workingDirectoryOf,
-} from './process-table.ts'
+} from '../../platform/process-table.ts'
 import { textFrom } from './process.ts'
 
 const POLL_INTERVAL_MS = 100

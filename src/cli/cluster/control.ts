@@ -1,6 +1,6 @@
 // The commands, such as `samsa cluster kill 2`, that reach the launcher in another terminal through
 // a control socket in the cluster's directory.
-import { type LocalSocket, localSocket } from '../platform/local-socket.ts'
+import { type LocalSocket, localSocket } from '../../platform/local-socket.ts'
 import {
   type ControlChannel,
   type ControlServer,

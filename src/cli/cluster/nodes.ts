@@ -3,7 +3,7 @@
 import type { Alarm, Clock } from '../../../base/clock.ts'
 import type { Question } from '../../telemetry/report.ts'
 import type { Report } from '../process/asking.ts'
-import type { NodeSignal } from '../platform/signals.ts'
+import type { NodeSignal } from '../../platform/signals.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
 
 type NodeState = 'starting' | 'running' | 'paused' | 'stopping' | 'killed' | 'ended'

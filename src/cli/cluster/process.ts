@@ -6,14 +6,14 @@ import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
 import path from 'node:path'
 import { readFile, removeFile, writeFile } from '../../../storage/fs/whole-file.ts'
 import { shortageOf } from '../../../storage/fs/shortage.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 import { CLUSTER_NODE_VARIABLE, READY } from '../process/process-life.ts'
 import { IpcClient } from '../process/asking.ts'
-import { hasSignals, isAlive, nodeInput, nodeSignaller, signalTo } from '../platform/signals.ts'
-import { IN_BACKGROUND } from '../platform/spawn.ts'
+import { hasSignals, isAlive, nodeInput, nodeSignaller, signalTo } from '../../platform/signals.ts'
+import { IN_BACKGROUND } from '../../platform/spawn.ts'
 import type { NodeProcess, ProcessEvents } from './nodes.ts'
 import { logFile, pidFile, settingsFile } from './plan.ts'
-import { isApacheKafka, processOf } from './process-table.ts'
+import { isApacheKafka, processOf } from '../../platform/process-table.ts'
 
 export function startProcess(
   context: CommandContext,

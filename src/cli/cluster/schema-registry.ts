@@ -4,9 +4,9 @@ import { keepProcessAlive } from '../../../base/clock.ts'
 import { createLogger } from '../../../base/logger.ts'
 import { StartFailure } from '../../config/start-failure.ts'
 import type { RestHandler } from '../../net/rest/exchange.ts'
-import type { CommandContext } from '../context.ts'
-import { REGISTRY_DEFAULTS, startRegistry, takePort } from '../schema-registry/parts.ts'
-import { localUrl } from '../servers/rest-ports.ts'
+import type { CommandContext } from '../shared/context.ts'
+import { REGISTRY_DEFAULTS, startRegistry, takePort } from '../shared/servers/registry-parts.ts'
+import { localUrl } from '../shared/servers/rest-ports.ts'
 import { clientAddress, type ClusterPlan, nodeIds } from './plan.ts'
 
 export interface ClusterRegistry {

@@ -1,8 +1,8 @@
 // Implements `samsa cluster start --seed`.
 import { createLogger } from '../../../base/logger.ts'
 import { loadSeed } from '../../addons/seed/load.ts'
-import type { CommandContext } from '../context.ts'
-import { retentionSettings, seedCluster } from '../shared/seeding.ts'
+import type { CommandContext } from '../shared/context.ts'
+import { retentionSettings, seedCluster } from '../shared/servers/seeding.ts'
 import type { LaunchOptions } from './launcher.ts'
 import { clientAddress, nodeIds, readPlan } from './plan.ts'
 

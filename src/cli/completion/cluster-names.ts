@@ -2,8 +2,8 @@
 // timeout results in an empty list instead of an error.
 import { listGroups } from '../../client/admin.ts'
 import type { Client } from '../../client/index.ts'
-import type { CommandContext } from '../context.ts'
-import { RUN_COMMAND_CONFIG, RUN_SERVERS } from '../run/enclosing-run.ts'
+import type { CommandContext } from '../shared/context.ts'
+import { RUN_COMMAND_CONFIG, RUN_SERVERS } from '../shared/enclosing-run.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
 import { withClient } from '../shared/connection.ts'
 

@@ -1,6 +1,6 @@
 // Works out from the command declarations what may be typed next on a command line.
 import { ownValue } from '../../../base/own-value.ts'
-import type { CommandDeclaration, OptionDeclaration } from '../arguments.ts'
+import type { CommandDeclaration, OptionDeclaration } from '../shared/arguments.ts'
 
 export interface DeclaredCommand {
   readonly name: string

@@ -7,7 +7,7 @@
 // The first line of the output is `files` or `directories`, which the shell completes itself, or
 // `words` or `names`, followed by one candidate per line. For zsh and fish, a word may be followed
 // by a tab and its description. For bash, the candidates are filtered and quoted.
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 import { bashReplacements, splitBashLine } from './bash-line.ts'
 import {
   type Choice,

@@ -3,9 +3,9 @@
 import { accelerator } from '../../../base/accelerator.ts'
 import { brokerKey, brokerKeyNames } from '../../config/keys/index.ts'
 import type { BrokerConfig } from '../../config/load.ts'
-import { type CommandDeclaration, parseArguments } from '../arguments.ts'
+import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import { CONFIGURATION_OPTIONS, loadConfiguration } from '../shared/configuration.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 import { withProgramName } from '../shared/hints.ts'
 
 export const configDeclaration = {

@@ -4,7 +4,7 @@
 import { parseProperties } from '../../config/properties.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import type { RegistryOptions } from '../../addons/registry/serde/index.ts'
-import { type CommandContext, readText } from '../context.ts'
+import { type CommandContext, readText } from '../shared/context.ts'
 
 export interface ClusterOptions {
   readonly 'bootstrap-server': string | undefined

@@ -16,7 +16,7 @@ import {
   searchHere,
   searchInThread,
 } from '../../addons/console/index.ts'
-import { type CommandDeclaration, parseArguments } from '../arguments.ts'
+import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import { IpcClient, type AskNodes } from '../process/asking.ts'
 import { builtFiles } from '../shared/built-files.ts'
 import { portNumber } from '../shared/configuration.ts'
@@ -27,13 +27,13 @@ import {
   type HandedSocket,
   type IdleConsole,
   PAGE_TOKEN,
-} from './process.ts'
+} from '../process/console-process.ts'
 import { clustersOf, type NamedCluster, registryOf } from './clusters.ts'
-import { listenOnFreePort } from './port.ts'
-import type { CommandContext } from '../context.ts'
+import { listenOnFreePort } from '../process/free-port.ts'
+import type { CommandContext } from '../shared/context.ts'
 import { bracketed, DEFAULT_ADDRESS, produceHello, shellWord } from '../shared/hints.ts'
 import type { Address } from '../../net/network.ts'
-import { version } from '../version.ts'
+import { version } from '../shared/version.ts'
 
 export const consoleDeclaration = {
   name: 'console',

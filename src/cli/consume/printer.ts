@@ -2,7 +2,7 @@
 import { separatorIn } from '../../addons/record-files/form.ts'
 import type { ConsumedRecord } from '../../client/index.ts'
 import { formatRecordJson } from '../../client/record-json.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 import type { RecordReader, ShownRecord } from '../shared/record-schemas.ts'
 import { printUntrusted } from '../shared/untrusted-output.ts'
 import type { Template } from './template.ts'

@@ -1,13 +1,13 @@
 // `samsa embed` runs an in-memory broker as the child process of a test in any language. The parent
 // holds the child's standard input, which the operating system closes even if the parent is killed.
-import { Clusters } from '../../testing/clusters.ts'
-import { openControlPort } from '../../testing/control-port.ts'
-import { startOnGivenPort } from '../../testing/start-brokers.ts'
-import { createKafkaOn } from '../../testing/start-kafka.ts'
-import { type CommandDeclaration, parseArguments } from '../arguments.ts'
-import type { CommandContext } from '../context.ts'
+import { Clusters } from '../../testing/control-port/clusters.ts'
+import { openControlPort } from '../../testing/control-port/control-port.ts'
+import { startOnGivenPort } from '../../testing/brokers/start-brokers.ts'
+import { createKafkaOn } from '../../testing/setup/start-kafka.ts'
+import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
+import type { CommandContext } from '../shared/context.ts'
 import { TEST_BROKER_OPTIONS, testBrokerOptions } from '../shared/test-broker-options.ts'
-import { version } from '../version.ts'
+import { version } from '../shared/version.ts'
 
 export const embedDeclaration = {
   name: 'embed',

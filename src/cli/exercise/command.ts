@@ -1,12 +1,12 @@
 // `samsa exercise` lists the exercises, writes their starter projects and checks solutions.
 import { EXIT_FAILURE, usageFailure } from '../../config/start-failure.ts'
-import { type Arguments, type CommandDeclaration, parseArguments } from '../arguments.ts'
-import type { CommandContext } from '../context.ts'
+import { type Arguments, type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
+import type { CommandContext } from '../shared/context.ts'
 import { withProgramName } from '../shared/hints.ts'
 import { table } from '../shared/table.ts'
-import { type Exercise, exerciseNamed, EXERCISES } from './catalog.ts'
-import { checkExercise } from './check.ts'
-import { indented, reportText } from './report.ts'
+import { type Exercise, exerciseNamed, EXERCISES } from '../../grader/catalog.ts'
+import { checkExercise } from '../../grader/check.ts'
+import { indented, reportText } from '../../grader/report.ts'
 import { writeStarter } from './starter.ts'
 
 const DEFAULT_TIMEOUT_SECONDS = 30

@@ -4,10 +4,10 @@ import { makeDirectory } from '../../../storage/fs/durable-directory.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { writeFile } from '../../../storage/fs/whole-file.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
-import { type CommandContext, readText } from '../context.ts'
+import { type CommandContext, readText } from '../shared/context.ts'
 import { builtFiles } from '../shared/built-files.ts'
 import { withProgramName } from '../shared/hints.ts'
-import type { Exercise } from './catalog.ts'
+import type { Exercise } from '../../grader/catalog.ts'
 
 interface Language {
   readonly program: string

@@ -10,7 +10,7 @@ import {
 } from '../../client/index.ts'
 import { byTopic } from '../../client/topic-partition.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 import { inputOffsets } from '../kafka-tools/reset-streams-groups.ts'
 import { unknownPartition, unknownTopic } from '../shared/connection.ts'
 import { integerOption, timeOption } from '../shared/option-values.ts'

@@ -2,7 +2,7 @@
 // is often used as a health check.
 import { apis } from '../../../protocol/api/index.ts'
 import type { Link } from '../../client/index.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 import type { ToolDeclaration, ToolOptions } from './options.ts'
 import { serversOf, withToolClient } from './tool-client.ts'
 

@@ -9,7 +9,7 @@ import {
   KafkaError,
   alterShareGroupOffsets,
 } from '../../client/index.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 import { column, growing, tableText } from './columns.ts'
 import { describeShareGroup, shareOffsets } from './describe-share-groups.ts'
 import { defaultMessage, javaError } from './java-error.ts'

@@ -6,7 +6,7 @@ import { DescribeUserScramCredentials } from '../../../protocol/api/50-describe-
 import { AlterUserScramCredentials } from '../../../protocol/api/51-alter-user-scram-credentials.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/index.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 import { MIN_ITERATIONS, saltedPassword, type ScramMechanism } from '../../security/scram.ts'
 import type { Changes, Entity, EntityType } from './config-entities.ts'
 import { BrokerError, javaDouble } from './java-error.ts'

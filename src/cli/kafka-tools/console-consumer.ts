@@ -2,7 +2,7 @@
 // joins a consumer group, and generates a group id if none is given. With --partition it reads
 // without a group.
 import type { ConsumedRecord } from '../../client/index.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 import { printUntrusted } from '../shared/untrusted-output.ts'
 import { formatterOf } from './formatters.ts'
 import {

@@ -2,7 +2,7 @@
 // options match Apache Kafka's tool.
 import { Codecs, COMPRESSION_TYPES, type CompressionType } from '../../../protocol/records/index.ts'
 import { type OutgoingRecord, produce } from '../../client/index.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 import { Lines } from '../shared/lines.ts'
 import { type LineReader, lineReader, splitAtReturns } from './line-reader.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions } from './options.ts'

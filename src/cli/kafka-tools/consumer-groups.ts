@@ -2,7 +2,7 @@
 // options and output match Apache Kafka's tool.
 import { createRequire } from 'node:module'
 import type { Client } from '../../client/index.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 import { type Described, describeGroupsText } from './describe-consumer-groups.ts'
 import { deleteGroups, deleteOffsets } from './delete-consumer-groups.ts'
 import { failureOf } from './group-failure.ts'

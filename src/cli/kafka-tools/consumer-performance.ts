@@ -3,7 +3,7 @@
 import { isoTime } from '../../../base/clock.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
 import { consume, type ConsumedRecord } from '../../client/index.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 import { consumerSettings, readInGroup } from './group-reading.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions } from './options.ts'
 import { clientProperties, serversOf, withToolClient } from './tool-client.ts'

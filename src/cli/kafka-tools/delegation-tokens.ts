@@ -6,7 +6,7 @@ import { ExpireDelegationToken } from '../../../protocol/api/40-expire-delegatio
 import { DescribeDelegationToken } from '../../../protocol/api/41-describe-delegation-token.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/index.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 import { column, tableLines } from './columns.ts'
 import { javaError } from './java-error.ts'
 import { type ToolDeclaration, type ToolOptions, ToolError } from './options.ts'

@@ -10,7 +10,7 @@ import {
   topicOffsets,
   type TopicPartitions,
 } from '../../client/index.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 import { column, growing, tableText } from './columns.ts'
 
 export type Described = 'offsets' | 'members' | 'state'

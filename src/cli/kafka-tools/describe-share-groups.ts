@@ -10,7 +10,7 @@ import {
   describeGroups,
   DescribeGroupError,
 } from '../../client/index.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 import { column, growing, tableText } from './columns.ts'
 import type { ToolOptions } from './options.ts'
 

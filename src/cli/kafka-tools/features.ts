@@ -14,13 +14,13 @@ import {
   NEWEST_RELEASED_LEVEL,
 } from '../../broker/controller/releases.ts'
 import type { Client } from '../../client/index.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 import {
   featureDependencies,
   levelOf,
   unknownRelease,
   versionMapping,
-} from '../storage/feature-levels.ts'
+} from '../shared/feature-levels.ts'
 import {
   actionOf,
   commandLineError,

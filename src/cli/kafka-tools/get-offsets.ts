@@ -2,7 +2,7 @@
 // offset at a given time.
 import { ownValue } from '../../../base/own-value.ts'
 import { listOffsets, type TopicMetadata } from '../../client/index.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolError } from './options.ts'
 import { serversOf, withToolClient } from './tool-client.ts'
 import { includeList } from './topics.ts'

@@ -17,7 +17,7 @@ import {
   type Topics,
 } from '../../client/index.ts'
 import { durationMs } from '../../config/duration.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 import { ToolFailure, ToolError } from './options.ts'
 
 const AUTO_COMMIT_INTERVAL_MS = 3000

@@ -2,7 +2,7 @@
 // Kafka's tool.
 import { maxOf } from '../../../base/arrays.ts'
 import type { ListedGroup } from '../../client/admin.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 import { listedGroups, typeOf } from './list-groups.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions } from './options.ts'
 import { onlyAction, rejectCombination, serversOf, withToolClient } from './tool-client.ts'

@@ -1,7 +1,7 @@
 // Implements kafka-leader-election, which triggers a preferred or unclean leader election.
 import { ElectLeaders } from '../../../protocol/api/43-elect-leaders.ts'
 import { errors } from '../../../protocol/errors.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 import { javaError } from './java-error.ts'
 import { byTopic, type NamedPartition, partitionsOf } from './json-file.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolError } from './options.ts'

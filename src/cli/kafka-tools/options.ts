@@ -3,7 +3,7 @@
 // accepted too. Arguments that belong to no option are collected as operands, which most tools
 // ignore.
 import { ownValue } from '../../../base/own-value.ts'
-import { columns, wrapped } from '../arguments.ts'
+import { columns, wrapped } from '../shared/arguments.ts'
 
 /** An `optional` option can be given with or without a value. */
 type OptionKind = 'flag' | 'value' | 'optional'

@@ -3,7 +3,7 @@
 import { ownValue } from '../../../base/own-value.ts'
 import { Codecs, COMPRESSION_TYPES, type CompressionType } from '../../../protocol/records/index.ts'
 import { type Client, Producer } from '../../client/index.ts'
-import { type CommandContext, readText } from '../context.ts'
+import { type CommandContext, readText } from '../shared/context.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolError } from './options.ts'
 import { maxBlockMs, propertiesIn, withToolClient } from './tool-client.ts'
 

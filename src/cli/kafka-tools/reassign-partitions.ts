@@ -6,7 +6,7 @@ import { ListPartitionReassignments } from '../../../protocol/api/46-list-partit
 import { errors } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/index.ts'
 import { placeReplicas } from '../../broker/controller/placement.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 import { javaError } from './java-error.ts'
 import { byTopic, entriesOf, type NamedPartition, partitionsOf } from './json-file.ts'
 import { beginMoves, type DirectoryMove, describeReplicaDirs, statesOf } from './log-dir-moves.ts'

@@ -11,7 +11,7 @@ import {
   type GroupOffsets,
   DescribeGroupError,
 } from '../../client/index.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 import { column, growing, tableText, widest } from './columns.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions } from './options.ts'
 import { planText, readPlan, type ResetRow } from './reset-plan.ts'

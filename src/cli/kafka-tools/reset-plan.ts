@@ -2,7 +2,7 @@
 // line has a topic, a partition and an offset, preceded by the group id if there are several
 // groups.
 import type { GroupOffsets } from '../../client/index.ts'
-import { type CommandContext, readText } from '../context.ts'
+import { type CommandContext, readText } from '../shared/context.ts'
 import { ToolFailure } from './options.ts'
 
 export interface ResetRow {

@@ -2,7 +2,7 @@
 // Streams application resumes, and can delete internal topics so that they are recreated.
 import { errors } from '../../../protocol/errors.ts'
 import { type Client, committedOffsets, type GroupOffsets } from '../../client/index.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 import { column, tableText } from './columns.ts'
 import { failuresToDelete, internalTopicsOf } from './delete-streams-groups.ts'
 import { describeStreams } from './describe-streams-groups.ts'

@@ -11,7 +11,7 @@ import {
   targetOffsets,
 } from '../../client/index.ts'
 import { durationMs } from '../../config/duration.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 import { defaultMessage, JavaFailure } from './java-error.ts'
 import { ToolFailure, type ToolOptions } from './options.ts'
 import { rejectCombination } from './tool-client.ts'

@@ -1,7 +1,7 @@
 // Implements kafka-streams-groups, which lists, describes, resets and deletes streams groups. Its
 // options and output match Apache Kafka's tool.
 import type { Client } from '../../client/index.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 import { checkStreamsOptions, checkDependentOptions } from './check-streams-options.ts'
 import { column, growing, tableText } from './columns.ts'
 import { deleteOffsets } from './delete-consumer-groups.ts'

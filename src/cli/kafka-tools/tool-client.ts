@@ -3,7 +3,7 @@
 import type { Client } from '../../client/index.ts'
 import { parseProperties } from '../../config/properties.ts'
 import { withClient } from '../shared/connection.ts'
-import { type CommandContext, readText } from '../context.ts'
+import { type CommandContext, readText } from '../shared/context.ts'
 import { ToolFailure, type ToolOptions } from './options.ts'
 
 /**

@@ -1,9 +1,9 @@
 // Implements `samsa kafka TOOL`, which bin/kafka-topics.sh and the other scripts call. It lets
 // scripts and health checks written for Apache Kafka work with Samsa.
 import { ownValue } from '../../../base/own-value.ts'
-import { nameAndVersion } from '../version.ts'
+import { nameAndVersion } from '../shared/version.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 import { withProgramName, replicationFactorHint } from '../shared/hints.ts'
 import {
   parseToolOptions,

@@ -6,7 +6,7 @@ import { DescribeTopicPartitions } from '../../../protocol/api/75-describe-topic
 import { errorName, errors } from '../../../protocol/errors.ts'
 import { createTopics, deleteTopics, increasePartitions } from '../../client/admin.ts'
 import { type Client, ClientError, type TopicMetadata } from '../../client/index.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 import { inHashMapOrder, stringHash } from '../../../base/java-map.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions } from './options.ts'
 import { onlyAction, serversOf, withToolClient } from './tool-client.ts'

@@ -7,7 +7,7 @@ import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { exchangeFile, readFile } from '../../../storage/fs/whole-file.ts'
 import { NO_BOOKMARKS, readBookmarks } from '../../addons/lab/bookmarks.ts'
 import { endResponse, readBody } from '../../net/http-messages.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 
 const MAX_BOOKMARK_BYTES = 64 * 1024
 /**

@@ -9,7 +9,7 @@ import {
   readLibrary,
 } from '../../addons/lab/library.ts'
 import { translate } from '../../addons/lab/translation.ts'
-import { type CommandContext, readText } from '../context.ts'
+import { type CommandContext, readText } from '../shared/context.ts'
 
 interface OwnFile extends NamedText {
   readonly path: string

@@ -2,8 +2,8 @@
 // a data directory. Only `repair --cut` writes, so the other actions also work while a broker is
 // running. In that case a notice is printed, because the newest files are still being written.
 import { ownValue } from '../../../base/own-value.ts'
-import { type Arguments, type CommandDeclaration, parseArguments } from '../arguments.ts'
-import type { CommandContext } from '../context.ts'
+import { type Arguments, type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
+import type { CommandContext } from '../shared/context.ts'
 import { dump } from './dump.ts'
 import { printIndex } from './indexes.ts'
 import { type LogPath, resolveLogPath } from './place.ts'

@@ -1,5 +1,6 @@
 // `samsa log dump` prints the batches and records of a log, or the content of another file in a log
 // directory. For a data directory without --topic or --partition, it lists the partitions.
+import { size } from '../../../base/number-text.ts'
 import { COMPRESSION_TYPES, type BatchView } from '../../../protocol/records/batch.ts'
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import { type DecodedRecord, decodeRecords } from '../../../protocol/records/decode.ts'
@@ -12,7 +13,7 @@ import type { LogRequest } from './command.ts'
 import { dumpOther } from './others.ts'
 import { overview } from './overview.ts'
 import { directoriesOf, topicOf } from './place.ts'
-import { LinePrinter, json, jsonBytes, rangeOf, right, shownBytes, size } from './print.ts'
+import { LinePrinter, json, jsonBytes, rangeOf, right, shownBytes } from './print.ts'
 import { timeOf } from './time.ts'
 
 const MAX_DECOMPRESSED_BYTES = 256 * 1024 * 1024

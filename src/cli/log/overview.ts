@@ -1,5 +1,6 @@
 // `samsa log dump DATA-DIRECTORY` lists the partitions, one per line. It uses the offset index and
 // batch headers, and decodes no records.
+import { plural, size } from '../../../base/number-text.ts'
 import { scanHeaders } from '../../../storage/segment/batch-scan.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { join } from '../../../storage/fs/path.ts'
@@ -8,7 +9,7 @@ import { partitionFiles } from '../../../storage/inspect/partition-files.ts'
 import { readEntries } from '../../../storage/inspect/index-entries.ts'
 import * as names from '../../../storage/segment/segment-file.ts'
 import type { LogRequest } from './command.ts'
-import { LinePrinter, json, plural, right, size } from './print.ts'
+import { LinePrinter, json, right } from './print.ts'
 
 const SCAN_WINDOW_BYTES = 64 * 1024
 

@@ -1,7 +1,7 @@
 // Output helpers for `samsa log`. Lines are written in chunks, so that a log of any size needs
 // little memory. Bytes are shown as text if possible, and JSON output preserves 64-bit numbers.
 import { isBytes } from '../../../base/built-in-types.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 import { printUntrusted } from '../shared/untrusted-output.ts'
 
 const CHUNK_CHARACTERS = 64 * 1024
@@ -86,27 +86,6 @@ export function json(value: unknown): string {
     if (typeof one === 'number' && !Number.isFinite(one)) return String(one)
     return isBytes(one) ? jsonBytes(one) : one
   })
-}
-
-/** Formats a size: 1234567 becomes '1.2 MB'. */
-export function size(bytes: number): string {
-  const units = ['KB', 'MB', 'GB', 'TB']
-  let unit = 'B'
-  let value = bytes
-  while (value >= 1000 && units.length > 0) {
-    value /= 1024
-    unit = units.shift()!
-  }
-  return unit === 'B' ? `${value} B` : `${value.toFixed(1)} ${unit}`
-}
-
-/** Adds thousands separators: 1234567 becomes '1,234,567'. */
-export function grouped(count: number): string {
-  return String(count).replaceAll(/\B(?=(\d{3})+$)/g, ',')
-}
-
-export function plural(count: number, noun: string): string {
-  return `${grouped(count)} ${noun}${count === 1 ? '' : 's'}`
 }
 
 export function rangeOf(first: number, last: number): string {

@@ -1,6 +1,7 @@
 // `samsa log repair` reports where a corrupt log would be truncated and what would be lost. With
 // --cut, it opens each corrupt log for recovery, which truncates it just as a start with
 // samsa.log.repair=true does.
+import { grouped, plural } from '../../../base/number-text.ts'
 import {
   HIGH_WATERMARK_CHECKPOINT,
   LOG_START_OFFSET_CHECKPOINT,
@@ -20,7 +21,7 @@ import { StartFailure, usageFailure } from '../../config/start-failure.ts'
 import { METADATA_DIRECTORY } from '../../broker/controller/format.ts'
 import { shellWord } from '../shared/hints.ts'
 import { directoriesOf } from './place.ts'
-import { grouped, json, LinePrinter, plural } from './print.ts'
+import { json, LinePrinter } from './print.ts'
 import type { LogRequest } from './command.ts'
 
 /** Resolves with exit code 0 if all logs are intact afterwards, and 1 if one is still corrupt. */

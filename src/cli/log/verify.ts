@@ -1,5 +1,6 @@
 // `samsa log verify` prints the findings of storage/inspect/verify.ts, ordered by file and
 // position, followed by advice. If there are no problems, it prints one line.
+import { grouped, plural, size } from '../../../base/number-text.ts'
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import type {
   FileFinding,
@@ -12,7 +13,7 @@ import { join } from '../../../storage/fs/path.ts'
 import { CLEAN_SHUTDOWN } from '../../../storage/directory/identity.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import type { LogRequest } from './command.ts'
-import { LinePrinter, grouped, json, plural, size } from './print.ts'
+import { LinePrinter, json } from './print.ts'
 
 const MAX_DECOMPRESSED_BYTES = 256 * 1024 * 1024
 

@@ -2,9 +2,9 @@
 import { usageFailure } from '../../config/start-failure.ts'
 import type { MirrorConfig } from '../../addons/mirror/mirror.ts'
 import { Selection } from '../../addons/mirror/selection.ts'
-import type { Arguments, CommandDeclaration } from '../arguments.ts'
+import type { Arguments, CommandDeclaration } from '../shared/arguments.ts'
 import { CONFIGURATION_OPTIONS } from '../shared/configuration.ts'
-import { CONSOLE_OPTIONS } from '../start/console.ts'
+import { CONSOLE_OPTIONS } from '../shared/servers/console.ts'
 
 export const mirrorDeclaration = {
   name: 'mirror',

@@ -1,9 +1,9 @@
 // Logs the progress of `samsa mirror`: every two seconds until it has caught up, then once a minute
 // while records arrive. It also logs when the mirror stalls and when it resumes.
 import type { Clock } from '../../../base/clock.ts'
+import { grouped, plural, size } from '../../../base/number-text.ts'
 import type { Progress } from '../../addons/mirror/mirror.ts'
 import type { Logger } from '../../../base/logger.ts'
-import { grouped, plural, size } from '../log/print.ts'
 
 const COPYING_MS = 2000
 const FOLLOWING_MS = 60_000

@@ -5,13 +5,13 @@ import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-fai
 import type { Address } from '../../net/network.ts'
 import { tlsNetwork } from '../../net/tls-network.ts'
 import { createLogger } from '../../../base/logger.ts'
-import { type CommandDeclaration, parseArguments } from '../arguments.ts'
+import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
 import { bootstrapOf, CONNECTION_OPTIONS } from '../shared/connection.ts'
-import { warnOfOtherAddress } from '../background/nearby.ts'
-import { type CommandContext, latestText, readText } from '../context.ts'
-import { ROUTE_OPTIONS } from './options.ts'
-import { deadLetterTopicOf, routesOf } from './routes.ts'
+import { warnOfOtherAddress } from '../shared/background-nearby.ts'
+import { type CommandContext, latestText, readText } from '../shared/context.ts'
+import { ROUTE_OPTIONS } from '../shared/servers/mqtt-options.ts'
+import { deadLetterTopicOf, routesOf } from '../shared/servers/mqtt-routes.ts'
 
 export const mqttDeclaration = {
   name: 'mqtt',

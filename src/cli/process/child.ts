@@ -7,10 +7,14 @@ import tty from 'node:tty'
 import { isError } from '../../../base/built-in-types.ts'
 import type { Environment } from '../../config/environment.ts'
 import { StartFailure } from '../../config/start-failure.ts'
-import { forwardSignals } from '../platform/signals.ts'
-import { commandSpawner } from '../platform/spawn.ts'
+import { forwardSignals } from '../../platform/signals.ts'
+import { commandSpawner } from '../../platform/spawn.ts'
 import { whenNpmExits } from './process-life.ts'
-import { endProcessTree, interruptProcessTree, signalProcessTree } from './process-tree.ts'
+import {
+  endProcessTree,
+  interruptProcessTree,
+  signalProcessTree,
+} from '../../platform/process-tree.ts'
 
 /** The exit codes that shells use. */
 const EXIT_NOT_FOUND = 127

@@ -15,7 +15,7 @@ import {
   type ProducerOptions,
   type ProducerRecord,
 } from '../../client/index.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 
 export interface InputRecord {
   readonly line: number

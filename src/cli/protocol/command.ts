@@ -1,8 +1,8 @@
 // `samsa protocol` lists the protocol messages that Samsa knows, as a table or as JSON with the
 // field names of Apache Kafka's message definitions.
 import { protocolTables } from '../../../protocol/tables.ts'
-import { type CommandDeclaration, columns, parseArguments } from '../arguments.ts'
-import type { CommandContext } from '../context.ts'
+import { type CommandDeclaration, columns, parseArguments } from '../shared/arguments.ts'
+import type { CommandContext } from '../shared/context.ts'
 
 export const protocolDeclaration = {
   name: 'protocol',

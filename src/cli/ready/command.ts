@@ -3,12 +3,12 @@
 import { Backoff } from '../../../base/retry.ts'
 import type { Client } from '../../client/index.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
-import { type Arguments, type CommandDeclaration, parseArguments } from '../arguments.ts'
+import { type Arguments, type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
 import { CONFIGURATION_OPTIONS, loadConfiguration } from '../shared/configuration.ts'
 import { CONNECTION_OPTIONS, withClient } from '../shared/connection.ts'
-import { warnOfOtherAddress } from '../background/nearby.ts'
-import type { CommandContext } from '../context.ts'
+import { warnOfOtherAddress } from '../shared/background-nearby.ts'
+import type { CommandContext } from '../shared/context.ts'
 import { DEFAULT_ADDRESS, localAddress } from '../shared/hints.ts'
 
 export const readyDeclaration = {

@@ -6,7 +6,7 @@ import { usageFailure } from '../../config/start-failure.ts'
 import type { Network } from '../../net/network.ts'
 import { securedNetwork } from '../../security/secured-network.ts'
 import { StoreError } from '../../security/stores.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 import { storedTls } from '../shared/stored-tls.ts'
 
 /**

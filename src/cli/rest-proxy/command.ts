@@ -9,20 +9,20 @@ import type { RestPort } from '../../net/rest/port.ts'
 import { securedNetwork } from '../../security/secured-network.ts'
 import { StoreError } from '../../security/stores.ts'
 import { createLogger } from '../../../base/logger.ts'
-import { type CommandDeclaration, parseArguments } from '../arguments.ts'
-import { clusterLogins } from '../servers/cluster-logins.ts'
+import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
+import { clusterLogins } from '../shared/servers/cluster-logins.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
 import { bootstrapOf, CONNECTION_OPTIONS } from '../shared/connection.ts'
-import type { CommandContext } from '../context.ts'
-import { localUrl, sessionKeys, taken } from '../servers/rest-ports.ts'
+import type { CommandContext } from '../shared/context.ts'
+import { localUrl, sessionKeys, taken } from '../shared/servers/rest-ports.ts'
 import { type ProxySettings, proxySettings } from './settings.ts'
 import {
   listeningTls,
   loginCluster,
   waitForCluster,
   secondsToWait,
-} from '../servers/server-start.ts'
-import { storesOf, WAIT_OPTION } from '../servers/server-start.ts'
+} from '../shared/servers/server-start.ts'
+import { storesOf, WAIT_OPTION } from '../shared/servers/server-start.ts'
 
 export const restProxyDeclaration = {
   name: 'rest-proxy',

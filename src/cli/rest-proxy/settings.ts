@@ -2,13 +2,13 @@
 // KAFKA_REST_* environment variables.
 import { usageFailure } from '../../config/start-failure.ts'
 import type { ProtobufJson } from '../../addons/rest-proxy/schemas.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 import {
   keysOf,
   listenersOf,
   type ServerSettings,
   type ServerArguments,
-} from '../servers/server-settings.ts'
+} from '../shared/servers/server-settings.ts'
 
 export interface ProxySettings extends ServerSettings {
   readonly registryUrl: string | undefined

@@ -1,7 +1,7 @@
 // Runs the user's command once, with new brokers, and collects what the brokers observed.
 import { ignoredBy } from '../../broker/findings/ignored.ts'
-import { Clusters } from '../../testing/clusters.ts'
-import { type ControlTarget, openControlPort } from '../../testing/control-port.ts'
+import { Clusters } from '../../testing/control-port/clusters.ts'
+import { type ControlTarget, openControlPort } from '../../testing/control-port/control-port.ts'
 import {
   enclosingRound,
   type Observations,
@@ -9,17 +9,17 @@ import {
   ROUND_VARIABLE,
   type RoundSetup,
   standingHazardsOf,
-} from '../../testing/enclosing-round.ts'
+} from '../../testing/setup/enclosing-round.ts'
 import { withStandingHazards } from '../../testing/hazards/standing-hazards.ts'
 import { TestKafka } from '../../testing/kafka.ts'
-import { startOnGivenPort } from '../../testing/start-brokers.ts'
-import { createKafkaOn, type SeededKafkaOptions } from '../../testing/start-kafka.ts'
-import type { CommandContext } from '../context.ts'
+import { startOnGivenPort } from '../../testing/brokers/start-brokers.ts'
+import { createKafkaOn, type SeededKafkaOptions } from '../../testing/setup/start-kafka.ts'
+import type { CommandContext } from '../shared/context.ts'
 import { withProgramName } from '../shared/hints.ts'
-import type { ServedContainers, Testcontainers } from '../testcontainers/testcontainers.ts'
-import { version } from '../version.ts'
+import type { ServedContainers, Testcontainers } from './testcontainers.ts'
+import { version } from '../shared/version.ts'
 import { brokerForEach } from './broker-for-each.ts'
-import { RUN_COMMAND_CONFIG, RUN_SERVERS } from './enclosing-run.ts'
+import { RUN_COMMAND_CONFIG, RUN_SERVERS } from '../shared/enclosing-run.ts'
 import { frameworkVariables } from './framework-variables.ts'
 import { loginVariables } from './login-variables.ts'
 import { type ProjectVariable, projectVariables } from './project-variables.ts'

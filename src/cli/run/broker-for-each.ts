@@ -1,14 +1,14 @@
 // Creates the brokers behind the Kafka port and the control port of `samsa run`: one at first, and
 // another for each additional test worker.
 import type { Network } from '../../net/network.ts'
-import { Clusters } from '../../testing/clusters.ts'
-import type { ControlTarget } from '../../testing/control-port.ts'
+import { Clusters } from '../../testing/control-port/clusters.ts'
+import type { ControlTarget } from '../../testing/control-port/control-port.ts'
 import { sharedPorts } from '../../net/shared-port.ts'
-import { startOnGivenPort } from '../../testing/start-brokers.ts'
-import { createKafkaOn, type StartKafkaOptions } from '../../testing/start-kafka.ts'
-import type { Started } from '../../testing/started.ts'
-import { topicsOf } from '../../testing/topics-of.ts'
-import type { Programs } from './programs.ts'
+import { startOnGivenPort } from '../../testing/brokers/start-brokers.ts'
+import { createKafkaOn, type StartKafkaOptions } from '../../testing/setup/start-kafka.ts'
+import type { Started } from '../../testing/brokers/started.ts'
+import { topicsOf } from '../../testing/reset/topics-of.ts'
+import type { Programs } from '../../platform/programs.ts'
 import { Workers } from './workers.ts'
 
 interface WorkerEnvironment {

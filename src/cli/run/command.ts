@@ -2,14 +2,15 @@
 // With --chaos, it runs the command again for each hazard.
 import process from 'node:process'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
-import type { RoundSetup } from '../../testing/enclosing-round.ts'
-import { PasswordMask } from '../../testing/password-mask.ts'
+import type { RoundSetup } from '../../testing/setup/enclosing-round.ts'
+import { PasswordMask } from '../../testing/trace/password-mask.ts'
 import type { ProbeOptions } from '../../testing/runners/probes.ts'
 import { NO_TESTS } from '../../testing/runners/test-run.ts'
-import { type CommandDeclaration, parseArguments } from '../arguments.ts'
-import type { CommandContext } from '../context.ts'
+import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
+import type { CommandContext } from '../shared/context.ts'
+import { notice } from '../shared/notice.ts'
 import { TEST_BROKER_OPTIONS, testBrokerOptions } from '../shared/test-broker-options.ts'
-import { version } from '../version.ts'
+import { version } from '../shared/version.ts'
 import { runAttempt, type RunSettings, type Supervisor } from './attempt.ts'
 import { CHAOS_OPTIONS, type ChaosPlan, chaosPlan } from './chaos/chaos-options.ts'
 import { ChaosRounds, type ChaosSummary } from './chaos/chaos-rounds.ts'
@@ -23,7 +24,7 @@ import { hasFired, resultsText } from './chaos/results-text.ts'
 import { attemptOf, calmResult, type RoundResult } from './chaos/round-result.ts'
 import { needsRegistry, parseProjectVariable } from './project-variables.ts'
 import { type RunReport, writeReport } from './report-file.ts'
-import { findingsText, notice, warningsText } from './summary.ts'
+import { findingsText, warningsText } from './summary.ts'
 import type { TraceFiles } from './trace-files.ts'
 import { type ProbedResult, withProbes } from './with-probes.ts'
 
@@ -194,9 +195,7 @@ async function parseRun(context: CommandContext, words: readonly string[]): Prom
       'Cannot use --fail-on-findings with samsa.findings.enable=false. Remove one of them.',
     )
   }
-  const containers = options.testcontainers
-    ? await import('../testcontainers/testcontainers.ts')
-    : undefined
+  const containers = options.testcontainers ? await import('./testcontainers.ts') : undefined
   containers?.warnAboutIgnoredOptions(context, options)
   return {
     command,

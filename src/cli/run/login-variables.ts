@@ -1,7 +1,7 @@
 // Passes TLS and SASL settings to the command of `samsa run`, in environment variables and
 // temporary files.
-import type { ClientSettings } from '../../testing/access.ts'
-import type { CommandContext } from '../context.ts'
+import type { ClientSettings } from '../../testing/brokers/access.ts'
+import type { CommandContext } from '../shared/context.ts'
 
 export interface LoginVariables {
   readonly variables: Readonly<Record<string, string>>

@@ -4,7 +4,7 @@ import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { writeFile } from '../../../storage/fs/whole-file.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import type { Finding, Warning } from '../../telemetry/finding.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 import type { ChaosSummary } from './chaos/chaos-rounds.ts'
 import type { RoundResult } from './chaos/round-result.ts'
 

@@ -10,12 +10,12 @@ import {
   ROUND_FORMAT,
   ROUND_VARIABLE,
   type RoundSetup,
-} from '../../testing/enclosing-round.ts'
+} from '../../testing/setup/enclosing-round.ts'
 import { MAX_EVENTS, MAX_SKIPS } from '../../testing/hazards/hazard-log.ts'
 import type { HazardReport } from '../../testing/hazards/hazard.ts'
 import { mergeOutput } from '../../testing/output/output-log.ts'
 import { unlessFileError } from '../../testing/runners/launch.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 
 export class RoundFolder {
   /** The variables for the command. They replace those of an enclosing `samsa run`. */

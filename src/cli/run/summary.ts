@@ -1,14 +1,7 @@
 // Formats the notices, findings and warnings that `samsa run` prints on standard error.
-import { TERMINAL_COLUMNS, wrapped } from '../../../base/wrap.ts'
+import { plural } from '../../../base/number-text.ts'
 import { type Finding, formatFinding, type Warning } from '../../telemetry/finding.ts'
-import { plural } from '../log/print.ts'
-
-const PREFIX = 'samsa: '
-
-export function notice(text: string): string {
-  const lines = wrapped(text, TERMINAL_COLUMNS - PREFIX.length)
-  return `${PREFIX}${lines.join(`\n${' '.repeat(PREFIX.length)}`)}\n`
-}
+import { notice } from '../shared/notice.ts'
 
 export function seconds(ms: number, decimals = 1): string {
   return `${(ms / 1000).toFixed(decimals)} s`

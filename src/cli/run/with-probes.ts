@@ -4,7 +4,7 @@ import process from 'node:process'
 import { unlessFileError } from '../../testing/runners/launch.ts'
 import { probeCommand, type ProbeOptions } from '../../testing/runners/probes.ts'
 import { NO_TESTS, type TestRun } from '../../testing/runners/test-run.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 import type { AttemptResult } from './attempt.ts'
 
 export interface ProbedResult extends AttemptResult {

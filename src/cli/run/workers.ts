@@ -2,11 +2,11 @@
 // address, so each connection is routed by looking up the process that opened it.
 import { isError } from '../../../base/built-in-types.ts'
 import type { Socket } from '../../net/network.ts'
-import type { Cluster, Clusters } from '../../testing/clusters.ts'
+import type { Cluster, Clusters } from '../../testing/control-port/clusters.ts'
 import type { TestKafka, TopicDeclaration } from '../../testing/kafka.ts'
-import type { StartKafkaOptions } from '../../testing/start-kafka.ts'
+import type { StartKafkaOptions } from '../../testing/setup/start-kafka.ts'
 import type { Accept, ConnectionRouter } from '../../net/shared-port.ts'
-import type { Connection, Program, Programs } from './programs.ts'
+import type { Connection, Program, Programs } from '../../platform/programs.ts'
 
 /** Patterns that match the command lines of the worker processes of common test runners. */
 const WORKERS: readonly RegExp[] = [

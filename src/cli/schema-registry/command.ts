@@ -4,21 +4,21 @@ import { StartFailure } from '../../config/start-failure.ts'
 import type { ClientTls } from '../../net/tls-network.ts'
 import type { RestPort } from '../../net/rest/port.ts'
 import { createLogger } from '../../../base/logger.ts'
-import { type CommandDeclaration, parseArguments } from '../arguments.ts'
-import { clusterLogins } from '../servers/cluster-logins.ts'
+import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
+import { clusterLogins } from '../shared/servers/cluster-logins.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
 import { bootstrapOf, CONNECTION_OPTIONS } from '../shared/connection.ts'
-import type { CommandContext } from '../context.ts'
-import { startRegistry, takePort } from './parts.ts'
+import type { CommandContext } from '../shared/context.ts'
+import { startRegistry, takePort } from '../shared/servers/registry-parts.ts'
 import { registrySettings } from './settings.ts'
-import { localUrl } from '../servers/rest-ports.ts'
+import { localUrl } from '../shared/servers/rest-ports.ts'
 import {
   listeningTls,
   loginCluster,
   waitForCluster,
   secondsToWait,
-} from '../servers/server-start.ts'
-import { storesOf, WAIT_OPTION } from '../servers/server-start.ts'
+} from '../shared/servers/server-start.ts'
+import { storesOf, WAIT_OPTION } from '../shared/servers/server-start.ts'
 
 export const schemaRegistryDeclaration = {
   name: 'schema-registry',

@@ -4,14 +4,14 @@
 import { usageFailure } from '../../config/start-failure.ts'
 import type { Level } from '../../addons/registry/config.ts'
 import { LEVELS } from '../../addons/registry/index.ts'
-import type { CommandContext } from '../context.ts'
-import { REGISTRY_DEFAULTS } from './parts.ts'
+import type { CommandContext } from '../shared/context.ts'
+import { REGISTRY_DEFAULTS } from '../shared/servers/registry-parts.ts'
 import {
   keysOf,
   listenersOf,
   type ServerSettings,
   type ServerArguments,
-} from '../servers/server-settings.ts'
+} from '../shared/servers/server-settings.ts'
 
 export interface RegistrySettings extends ServerSettings {
   readonly topic: string

@@ -2,7 +2,7 @@
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
 import { parseProperties } from '../../config/properties.ts'
 import type { ClientProperties } from '../../security/client-security.ts'
-import { type CommandContext, latestText, readText } from '../context.ts'
+import { type CommandContext, latestText, readText } from './context.ts'
 
 /**
  * Returns a context whose network uses the TLS and SASL settings in the file. `given` holds

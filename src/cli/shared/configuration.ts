@@ -1,12 +1,9 @@
 // The options with which `start`, `config`, `ready` and `mirror` specify the broker configuration.
-import type { FileSystem } from '../../../storage/fs/fs.ts'
-import { readFile } from '../../../storage/fs/whole-file.ts'
 import type { Environment } from '../../config/environment.ts'
-import { textOf } from '../../config/file-text.ts'
-import { type ReadText, withImageSecurity } from '../../config/image-security.ts'
+import { imageFiles, withImageSecurity } from '../../config/image-security.ts'
 import { type BrokerConfig, loadConfig } from '../../config/load.ts'
 import { usageFailure } from '../../config/start-failure.ts'
-import { type CommandContext, readText } from '../context.ts'
+import { type CommandContext, readText } from './context.ts'
 
 export const CONFIGURATION_OPTIONS = {
   port: {
@@ -92,13 +89,6 @@ export function loadConfiguration(
 function environmentOf({ environment, fs }: CommandContext): Environment {
   if (environment['SAMSA_CONTAINER'] !== 'true') return environment
   return withImageSecurity(environment, imageFiles(fs))
-}
-
-export function imageFiles(fs: FileSystem): ReadText {
-  return (path) => {
-    const bytes = readFile(fs, path)
-    return bytes && (textOf(bytes) ?? '')
-  }
 }
 
 /** Parses a port number. Throws StartFailure. */

@@ -4,9 +4,9 @@ import { Client, ClientError, KafkaError } from '../../client/index.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
 import type { Address } from '../../net/network.ts'
 import { PeerError } from '../../net/peer.ts'
-import { warnOfOtherAddress } from '../background/nearby.ts'
+import { warnOfOtherAddress } from './background-nearby.ts'
 import { type BrokerWait, waitForBroker } from './broker-wait.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from './context.ts'
 
 export const CONNECTION_OPTIONS = {
   'bootstrap-server': {

@@ -3,7 +3,7 @@
 import type { BrokerConfig } from '../../config/load.ts'
 import type { Listener } from '../../config/listeners.ts'
 import { nameOfLevel, NEWEST_RELEASED_LEVEL } from '../../broker/controller/releases.ts'
-import { echoInto, quoted } from '../platform/shell.ts'
+import { echoInto, quoted } from '../../platform/shell.ts'
 
 /**
  * Replaces `samsa` in the commands in `text` with the way the program was invoked, such as `npx

@@ -10,8 +10,8 @@ import type { RecordCodec, RegistryClient } from '../../addons/registry/serde/in
 import { schemaHeader, schemaKeyOf } from '../../addons/registry/serde/wire.ts'
 import type { ColumnType } from '../../addons/record-files/table-cells.ts'
 import { columnTypesOf } from '../../addons/seed/column-types.ts'
-import type { Arguments } from '../arguments.ts'
-import type { CommandContext } from '../context.ts'
+import type { Arguments } from './arguments.ts'
+import type { CommandContext } from './context.ts'
 import { isSchemaText, missingImport, schemaOfFile, withReferences } from './schema-files.ts'
 
 const text = <Value extends string>(value: Value, doc: string) =>

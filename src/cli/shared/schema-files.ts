@@ -6,7 +6,7 @@ import { avroSchemaOf, isAvroFile } from '../../addons/seed/avro-file.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import type { RegistryClient, SchemaToRegister } from '../../addons/registry/serde/index.ts'
-import { type CommandContext, readText } from '../context.ts'
+import { type CommandContext, readText } from './context.ts'
 
 /** Whether the file is a schema in text form. Other files are treated as Protobuf descriptors. */
 export function isSchemaText(path: string): boolean {

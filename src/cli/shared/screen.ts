@@ -1,5 +1,5 @@
 // Redraws the whole terminal, for commands with --watch.
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from './context.ts'
 
 /** An upper limit for the height that a terminal reports. */
 const MAX_ROWS = 1000

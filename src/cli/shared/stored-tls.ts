@@ -5,7 +5,7 @@ import type { BrokerConfig } from '../../config/load.ts'
 import type { ServerTls } from '../../net/tls-server.ts'
 import { storeReader } from '../../security/configured-stores.ts'
 import { serverTls, startingTls } from '../../security/listener-tls.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from './context.ts'
 
 /**
  * Uses the dynamic configs from the metadata log if they are readable, and the static ones

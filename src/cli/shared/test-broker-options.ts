@@ -1,13 +1,13 @@
 // The options that configure the in-memory broker of `samsa run` and `samsa embed`.
 import { createLogger } from '../../../base/logger.ts'
 import { usageFailure } from '../../config/start-failure.ts'
-import type { SeededKafkaOptions } from '../../testing/start-kafka.ts'
-import type { CommandDeclaration } from '../arguments.ts'
-import type { CommandContext } from '../context.ts'
+import type { SeededKafkaOptions } from '../../testing/setup/start-kafka.ts'
+import type { CommandDeclaration } from './arguments.ts'
+import type { CommandContext } from './context.ts'
 import { CONFIGURATION_OPTIONS } from './configuration.ts'
 import { LIKE_OPTION, likeSettings } from './like-option.ts'
 import { integerOption } from './option-values.ts'
-import { parseTopicOption } from './topic-option.ts'
+import { parseTopicOption } from '../../addons/seed/topic-option.ts'
 
 export const TEST_BROKER_OPTIONS = {
   topic: {

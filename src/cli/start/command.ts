@@ -1,6 +1,6 @@
 // `samsa start` runs a broker from the command line until it is stopped. This file also prints the
 // startup banner and sets up the log.
-import { nameAndVersion } from '../version.ts'
+import { nameAndVersion } from '../shared/version.ts'
 import { createLogger, type Logger, type LogLevel } from '../../../base/logger.ts'
 import { brokerKey } from '../../config/keys/index.ts'
 import type { BrokerConfig } from '../../config/load.ts'
@@ -11,11 +11,11 @@ import { NEWEST_RELEASED_LEVEL } from '../../broker/controller/releases.ts'
 import type { RequestObserver } from '../../broker/handlers/observer.ts'
 import type { Question, Reports } from '../../telemetry/report.ts'
 import type { Telemetry } from '../../telemetry/telemetry.ts'
-import { type Arguments, type CommandDeclaration, parseArguments } from '../arguments.ts'
+import { type Arguments, type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import { CONFIGURATION_OPTIONS, CONTROLLED, loadConfiguration } from '../shared/configuration.ts'
 import type { Address } from '../../net/network.ts'
-import type { ConsolePort } from '../console/door.ts'
-import type { BrokerDetails, CommandContext } from '../context.ts'
+import type { ConsolePort } from '../process/console-port.ts'
+import type { BrokerDetails, CommandContext } from '../shared/context.ts'
 import {
   withProgramName,
   bootstrapOption,
@@ -36,11 +36,11 @@ import {
   hasConsole,
   openConsole,
   telemetryOf,
-} from './console.ts'
+} from '../shared/servers/console.ts'
 import { seededSettings } from './seeded-directory.ts'
 import { SERVER_LOG_VARIABLE, withServerLog } from './server-log.ts'
 import { secureSetup, type SecureOverrides } from './secure.ts'
-import { ROUTE_OPTIONS } from '../mqtt/options.ts'
+import { ROUTE_OPTIONS } from '../shared/servers/mqtt-options.ts'
 
 export interface RunningBroker {
   readonly listeners: readonly {

@@ -3,19 +3,19 @@ import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
 import type { RunningBroker } from '../../broker/assembly/running.ts'
 import type { BrokerInternals } from '../../broker/broker.ts'
 import type { Address } from '../../net/network.ts'
-import { Clusters } from '../../testing/clusters.ts'
+import { Clusters } from '../../testing/control-port/clusters.ts'
 import {
   type ControlPort,
   type ControlTarget,
   openControlPort,
-} from '../../testing/control-port.ts'
-import { TestEnvironment } from '../../testing/environment.ts'
+} from '../../testing/control-port/control-port.ts'
+import { TestEnvironment } from '../../testing/brokers/environment.ts'
 import { TestKafka } from '../../testing/kafka.ts'
 import type { StartedRegistry } from '../../addons/registry/started-registry.ts'
 import type { OwnBroker } from './own-broker.ts'
 import type { Seeding } from './seed.ts'
-import { FixtureSeed } from '../../testing/seed.ts'
-import { version } from '../version.ts'
+import { FixtureSeed } from '../../testing/reset/seed.ts'
+import { version } from '../shared/version.ts'
 
 export interface Controlled extends ControlPort, OwnBroker {
   /**

@@ -17,7 +17,7 @@ import { plainUsers } from '../../security/plain.ts'
 import { loginModule, SaslError } from '../../security/sasl-listener.ts'
 import { type FindCredential, SCRAM_TYPES, type ScramMechanism } from '../../security/scram.ts'
 import { StoreError } from '../../security/stores.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 import { storedTls } from '../shared/stored-tls.ts'
 
 export interface GuardEnvironment {

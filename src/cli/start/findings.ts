@@ -3,7 +3,7 @@
 import type { Clock } from '../../../base/clock.ts'
 import type { RequestObserver } from '../../broker/handlers/observer.ts'
 import type { BrokerConfig } from '../../config/load.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 import { CLUSTER_NODE_VARIABLE } from '../process/process-life.ts'
 
 /**

@@ -3,10 +3,9 @@
 // the container can authenticate. A file that the user has replaced is left unchanged.
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { writeFile } from '../../../storage/fs/whole-file.ts'
-import { bitnamiClientFiles } from '../../config/image-security.ts'
+import { bitnamiClientFiles, imageFiles } from '../../config/image-security.ts'
 import type { Logger } from '../../../base/logger.ts'
-import { imageFiles } from '../shared/configuration.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 
 /**
  * Writes producer.properties and consumer.properties. A file system error is only logged, and does

@@ -9,12 +9,12 @@ import { PeerLog } from '../../net/peer-log.ts'
 import type { TlsListening } from '../../net/tls-server.ts'
 import type { Logger } from '../../../base/logger.ts'
 import { type Accept, type ConnectionRouter, sharedPorts } from '../../net/shared-port.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 import { guardingListener } from './entrance.ts'
 import { mqttGuard } from './mqtt-guard.ts'
-import { deadLetterTopicOf, type RouteOptions, routesOf } from '../mqtt/routes.ts'
+import { deadLetterTopicOf, type RouteOptions, routesOf } from '../shared/servers/mqtt-routes.ts'
 import { type OwnBroker, toOwnCluster } from './own-broker.ts'
-import { nameAndVersion } from '../version.ts'
+import { nameAndVersion } from '../shared/version.ts'
 
 export interface MqttEndpoint {
   readonly address: Address

@@ -20,7 +20,7 @@ import type { StartedRegistry } from '../../addons/registry/started-registry.ts'
 import { listenerAuthentication, guardingListener } from './entrance.ts'
 import type { PortEnvironment } from './other-ports.ts'
 import { otherBroker, type OwnBroker } from './own-broker.ts'
-import { localUrl, sessionKeys, taken } from '../servers/rest-ports.ts'
+import { localUrl, sessionKeys, taken } from '../shared/servers/rest-ports.ts'
 import { storedTls } from '../shared/stored-tls.ts'
 
 export interface ProxyEndpoint {

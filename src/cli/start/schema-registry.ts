@@ -12,8 +12,8 @@ import type { StartedRegistry } from '../../addons/registry/started-registry.ts'
 import { listenerAuthentication, guardingListener } from './entrance.ts'
 import type { PortEnvironment } from './other-ports.ts'
 import { type OwnBroker, toOwnCluster } from './own-broker.ts'
-import { startRegistry, takePort, REGISTRY_DEFAULTS } from '../schema-registry/parts.ts'
-import { isWildcard, localUrl } from '../servers/rest-ports.ts'
+import { startRegistry, takePort, REGISTRY_DEFAULTS } from '../shared/servers/registry-parts.ts'
+import { isWildcard, localUrl } from '../shared/servers/rest-ports.ts'
 import { storedTls } from '../shared/stored-tls.ts'
 
 export interface RegistryEndpoint {

@@ -8,7 +8,7 @@ import { propertyValue } from '../../config/properties.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
 import type { Logger } from '../../../base/logger.ts'
 import { portNumber } from '../shared/configuration.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 import type { Machine } from '../process/machine.ts'
 
 const LISTENER = 'SECURE'

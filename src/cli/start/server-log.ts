@@ -1,7 +1,7 @@
 // Copies the log of a broker that kafka-server-start.sh started to server.log, where scripts
 // written for Apache Kafka look for it.
 import { codeOf } from '../../../storage/fs/fs-error.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 
 /**
  * The variable in which the script passes the file's path. Its name does not start with SAMSA_ or

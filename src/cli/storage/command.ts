@@ -30,9 +30,9 @@ import { SaslError } from '../../security/sasl-listener.ts'
 import { type ScramUser, scramUser } from '../../security/scram-user.ts'
 import type { VoterEndpoint } from '../../broker/raft/control-records.ts'
 import type { Listener } from '../../config/listeners.ts'
-import { type Arguments, type CommandDeclaration, parseArguments } from '../arguments.ts'
-import { type CommandContext, readText } from '../context.ts'
-import { featureDependencies, unknownRelease, versionMapping } from './feature-levels.ts'
+import { type Arguments, type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
+import { type CommandContext, readText } from '../shared/context.ts'
+import { featureDependencies, unknownRelease, versionMapping } from '../shared/feature-levels.ts'
 import { featureAndLevel, firstFeatures } from './levels.ts'
 
 export const storageDeclaration = {

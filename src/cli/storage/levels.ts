@@ -15,7 +15,7 @@ import {
   NEWEST_RELEASED_LEVEL,
   reasonAgainst,
 } from '../../broker/controller/releases.ts'
-import { levelOf, unknownRelease } from './feature-levels.ts'
+import { levelOf, unknownRelease } from '../shared/feature-levels.ts'
 
 interface RequestedLevels {
   readonly release: string | undefined

@@ -1,5 +1,6 @@
 // `samsa topics` lists, creates, describes, alters and deletes topics.
 import { pushAll } from '../../../base/arrays.ts'
+import { plural } from '../../../base/number-text.ts'
 import { ownValue } from '../../../base/own-value.ts'
 import { createTopics, deleteTopics, increasePartitions } from '../../client/admin.ts'
 import { alterTopicConfigs, describeTopicConfigs } from '../../client/topic-configs.ts'
@@ -9,9 +10,9 @@ import { errorName, errors } from '../../../protocol/errors.ts'
 import { type Client, EARLIEST, LATEST, listOffsets } from '../../client/index.ts'
 import { nearest } from '../../config/nearest.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
-import { type Arguments, type CommandDeclaration, parseArguments } from '../arguments.ts'
+import { type Arguments, type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import { CONNECTION_OPTIONS, unknownTopic, withClient } from '../shared/connection.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 import { replicationFactorHint } from '../shared/hints.ts'
 import { pairOption } from '../shared/option-values.ts'
 import { printUntrusted } from '../shared/untrusted-output.ts'
@@ -346,10 +347,6 @@ function describeFailure(what: string, errorCode: number, message: string | null
   const reason = message === null ? '.' : `, ${message.replace(/\.?$/, '.')}`
   const hint = replicationFactorHint(reason)
   return `${what}: ${errorName(errorCode)}${reason}${hint === undefined ? '' : ` ${hint}`}`
-}
-
-function plural(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`
 }
 
 function lines(texts: readonly string[]): string {

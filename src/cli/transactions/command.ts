@@ -11,9 +11,9 @@ import {
 } from '../../client/admin.ts'
 import { type Client, KafkaError } from '../../client/index.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
-import { type CommandDeclaration, parseArguments } from '../arguments.ts'
+import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import { CONNECTION_OPTIONS, withClient } from '../shared/connection.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext } from '../shared/context.ts'
 import { printUntrusted } from '../shared/untrusted-output.ts'
 
 export const transactionsDeclaration = {

@@ -1,7 +1,7 @@
 // The control port's routes for hazards.
 import { usageFailure } from '../../config/start-failure.ts'
-import { rejectValue } from '../arguments.ts'
-import type { ControlRequest, Route } from '../control-routes.ts'
+import { rejectValue } from '../setup/arguments.ts'
+import type { ControlRequest, Route } from '../control-port/control-routes.ts'
 import type { TestKafka } from '../kafka.ts'
 import { type Hazard, HAZARD_KINDS, type HazardRule } from './hazard.ts'
 

@@ -7,7 +7,7 @@
 import { BatchView, buildBatch, type DecodedRecord } from '../../../protocol/records/index.ts'
 import { txnMarkerBatch } from '../../../storage/producers/txn-marker.ts'
 import type { Partition } from '../../broker/partition/partition.ts'
-import { readerKey } from '../consumer-positions.ts'
+import { readerKey } from '../groups/consumer-positions.ts'
 import type { Behavior, HazardContext } from './behavior.ts'
 import type { PartitionRead } from './partition-read.ts'
 import type { PartitionWrite } from './partition-write.ts'

@@ -5,8 +5,8 @@ import type { Fetch } from '../../../protocol/api/01-fetch.ts'
 import type { RequestOf } from '../../../protocol/schema/message.ts'
 import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
 import type { Connection } from '../../net/connection.ts'
-import { type ConsumerPositions, readerKey } from '../consumer-positions.ts'
-import type { GroupMembers } from '../group-members.ts'
+import { type ConsumerPositions, readerKey } from '../groups/consumer-positions.ts'
+import type { GroupMembers } from '../groups/group-members.ts'
 
 export interface ClientPartition {
   readonly clientId: string

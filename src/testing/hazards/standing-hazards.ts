@@ -1,7 +1,7 @@
 // Hazards for a whole run of `samsa run --chaos`. They apply to every cluster of the run, and fire
 // again after each reset. Tests can neither list nor remove them.
 import type { OutputLog } from '../output/output-log.ts'
-import type { TrafficSummary } from '../traffic-summary.ts'
+import type { TrafficSummary } from '../requests/traffic-summary.ts'
 import { HazardLog } from './hazard-log.ts'
 import type { HazardReport, HazardRule } from './hazard.ts'
 import { RoundWarnings } from './round-warnings.ts'

@@ -4,7 +4,7 @@ import { subscribedTopics } from '../../../protocol/state/subscription.ts'
 import { type EventFields, positionText } from '../../addons/trace/events.ts'
 import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
 import type { Connection } from '../../net/connection.ts'
-import type { GroupMembers } from '../group-members.ts'
+import type { GroupMembers } from '../groups/group-members.ts'
 import { type Answered, distinctTopics, errorOf, listText, nameOf } from './answered.ts'
 import type { TraceRecorder } from './recorder.ts'
 

@@ -3,7 +3,7 @@ import { printable } from '../../../base/printable.ts'
 import { textOf } from '../../addons/trace/document.ts'
 import { clipped, positionText, type TraceEvent } from '../../addons/trace/events.ts'
 import { shownPayload } from '../../addons/trace/payload.ts'
-import { timeOfDay } from '../timeout-report.ts'
+import { timeOfDay } from '../waits/timeout-report.ts'
 import type { TraceRecorder } from './recorder.ts'
 
 const MAX_LINES = 15

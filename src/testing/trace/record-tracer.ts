@@ -18,7 +18,7 @@ import {
 } from '../../addons/trace/events.ts'
 import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
 import { type AbortedTransaction, createAbortedFilter } from '../../client/aborted.ts'
-import type { GroupMembers } from '../group-members.ts'
+import type { GroupMembers } from '../groups/group-members.ts'
 import { joinedBytes, MAX_DECOMPRESSED_BYTES } from '../hazards/partition-read.ts'
 import { type Answered, distinctTopics, errorOf, listText } from './answered.ts'
 import { type NamedTopic, nameOf } from './answered.ts'

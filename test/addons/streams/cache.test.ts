@@ -8,7 +8,7 @@ import {
   SlidingWindows,
   StreamsBuilder,
 } from '../../../src/addons/streams/index.ts'
-import { input } from '../../apache/streams/main.ts'
+import { input } from '../../e2e/streams-operators/main.ts'
 import { CACHE_SIZES, cachingTask, COMPARABLE, finalResults } from './cached-results.ts'
 import { GUARANTEES, PATIENT, stage, text } from './stage.ts'
 

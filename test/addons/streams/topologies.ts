@@ -1,5 +1,5 @@
 // One small topology for each operator and window type, by name. They mirror the topologies in
-// test/apache/streams/Topologies.java.
+// test/e2e/streams-operators/Topologies.java.
 import {
   JoinWindows,
   keyValueStoreBuilder,

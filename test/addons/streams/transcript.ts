@@ -1,4 +1,4 @@
-// Runs a topology and records its output in the format of test/apache/streams/StreamsGolden.java.
+// Runs a topology and records its output in the format of test/e2e/streams-operators/StreamsGolden.java.
 import { Serdes, StreamsBuilder, TopologyTestDriver } from '../../../src/addons/streams/index.ts'
 import type { ErrorPolicy, Topology } from '../../../src/addons/streams/index.ts'
 import { topologies } from './topologies.ts'

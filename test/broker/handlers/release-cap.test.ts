@@ -12,7 +12,7 @@ import { decode } from '../../../protocol/schema/codec.ts'
 import { handlers } from '../../../src/broker/handlers/index.ts'
 import { KAFKA_RELEASES } from '../../../src/config/kafka-releases.ts'
 import { loadConfig } from '../../../src/config/load.ts'
-import RECORDED from '../../apache/releases/responses-3.9.2.json' with { type: 'json' }
+import RECORDED from '../../e2e/apache-kafka/releases/responses-3.9.2.json' with { type: 'json' }
 import { batchOf } from '../../support/batches.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
 import { ClusterHarness } from '../../support/cluster-harness.ts'

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { controllerRequests, PAGE, servedRequests } from '../../interop/matrix/page.ts'
+import { controllerRequests, PAGE, servedRequests } from '../../e2e/real-clients/matrix/page.ts'
 
 test('the compatibility page lists the served requests and their versions', () => {
   const head = '| API key | Request | Versions |\n| ---: | --- | --- |\n'

@@ -1,5 +1,5 @@
 // Tests `start --detach`, `status` and `stop` with real files and sockets. The background process
-// is simulated in this process. test/platforms/smoke.ts runs the real one.
+// is simulated in this process. test/e2e/platforms/smoke.ts runs the real one.
 import { appendFileSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -8,7 +8,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { detach } from '../../../src/cli/background/detach.ts'
 import type { SpawnBroker } from '../../../src/cli/background/process.ts'
 import { runCommand } from '../../../src/cli/commands.ts'
-import type { CommandContext } from '../../../src/cli/context.ts'
+import type { CommandContext } from '../../../src/cli/shared/context.ts'
 import { start, type StartBroker } from '../../../src/cli/start/command.ts'
 import { loadConfig } from '../../../src/config/load.ts'
 import { StartFailure } from '../../../src/config/start-failure.ts'

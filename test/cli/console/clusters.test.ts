@@ -1,6 +1,6 @@
 // Tests how `samsa console` parses clusters and registries from its command line.
 import { expect, test } from 'vitest'
-import { parseArguments } from '../../../src/cli/arguments.ts'
+import { parseArguments } from '../../../src/cli/shared/arguments.ts'
 import { clustersOf, registryOf } from '../../../src/cli/console/clusters.ts'
 import { consoleDeclaration } from '../../../src/cli/console/command.ts'
 import { writeFile } from '../../../storage/fs/whole-file.ts'

@@ -3,10 +3,10 @@ import path from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { pause, systemClock } from '../../../base/clock.ts'
 import { runCommand } from '../../../src/cli/commands.ts'
-import { EXERCISES } from '../../../src/cli/exercise/catalog.ts'
+import { EXERCISES } from '../../../src/grader/catalog.ts'
 import { LANGUAGES } from '../../../src/cli/exercise/starter.ts'
-import { isAlive } from '../../../src/cli/platform/signals.ts'
-import { allPrograms } from '../../../src/cli/run/programs.ts'
+import { isAlive } from '../../../src/platform/signals.ts'
+import { allPrograms } from '../../../src/platform/programs.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import { documentOf } from '../../testing/trace/saved.ts'
 import { fakeContext } from '../fake-context.ts'
@@ -90,7 +90,7 @@ describe('samsa exercise check', () => {
   })
 
   test('names the order that a program loses by committing first', async () => {
-    const program = path.resolve('test/exercises/programs/solutions.mjs')
+    const program = path.resolve('test/e2e/exercises/programs/solutions.mjs')
     const timeline = path.join(temporaryFolder(), 'timeline.html')
     const command = [process.execPath, program, 'at-least-once', 'commit-first']
     const words = ['check', 'at-least-once', '--timeline', timeline, '--', ...command]
@@ -101,7 +101,7 @@ describe('samsa exercise check', () => {
   })
 
   test('shows the transaction of the aborted order as aborted in the timeline', async () => {
-    const program = path.resolve('test/exercises/programs/solutions.mjs')
+    const program = path.resolve('test/e2e/exercises/programs/solutions.mjs')
     const timeline = path.join(temporaryFolder(), 'timeline.html')
     const command = [process.execPath, program, 'exactly-once', 'uncommitted']
     const words = ['check', 'exactly-once', '--json', '--timeline', timeline, '--', ...command]

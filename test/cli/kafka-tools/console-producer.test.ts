@@ -1,4 +1,4 @@
-// Tests that lines are parsed into records as by Apache Kafka's LineMessageReader. test/scripts
+// Tests that lines are parsed into records as by Apache Kafka's LineMessageReader. test/e2e/kafka-scripts
 // runs the same cases against Apache Kafka's tool.
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { BrokerHarness } from '../../support/broker-harness.ts'

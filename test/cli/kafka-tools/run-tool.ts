@@ -46,7 +46,7 @@ import {
 import { shareGroups, shareGroupsTool } from '../../../src/cli/kafka-tools/share-groups.ts'
 import { streamsGroups, streamsGroupsTool } from '../../../src/cli/kafka-tools/streams-groups.ts'
 import { topics, topicsTool } from '../../../src/cli/kafka-tools/topics.ts'
-import type { CommandContext } from '../../../src/cli/context.ts'
+import type { CommandContext } from '../../../src/cli/shared/context.ts'
 import type { Network } from '../../../src/net/network.ts'
 import type { BrokerHarness } from '../../support/broker-harness.ts'
 import { fakeContext } from '../fake-context.ts'

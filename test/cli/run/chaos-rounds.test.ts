@@ -1,14 +1,14 @@
 // Tests the order, repetition and outcomes of the rounds of --chaos, with scripted attempts.
 import { expect, test } from 'vitest'
 import type { VirtualClock } from '../../../base/virtual-clock.ts'
-import { parseArguments } from '../../../src/cli/arguments.ts'
+import { parseArguments } from '../../../src/cli/shared/arguments.ts'
 import { CHAOS_OPTIONS, chaosPlan } from '../../../src/cli/run/chaos/chaos-options.ts'
 import { ChaosRounds } from '../../../src/cli/run/chaos/chaos-rounds.ts'
 import { resultsText } from '../../../src/cli/run/chaos/results-text.ts'
 import type { RoundResult } from '../../../src/cli/run/chaos/round-result.ts'
 import { HazardLog } from '../../../src/testing/hazards/hazard-log.ts'
 import { NO_TESTS } from '../../../src/testing/runners/test-run.ts'
-import type { TrafficKind } from '../../../src/testing/traffic-summary.ts'
+import type { TrafficKind } from '../../../src/testing/requests/traffic-summary.ts'
 import { fakeContext } from '../fake-context.ts'
 
 interface Step {

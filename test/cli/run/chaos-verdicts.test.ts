@@ -1,6 +1,6 @@
 // Tests the verdicts, acceptance, repetition and output warnings of --chaos, with a scripted suite.
 import { describe, expect, test } from 'vitest'
-import { parseArguments } from '../../../src/cli/arguments.ts'
+import { parseArguments } from '../../../src/cli/shared/arguments.ts'
 import { chaosPlan } from '../../../src/cli/run/chaos/chaos-options.ts'
 import { ChaosRounds } from '../../../src/cli/run/chaos/chaos-rounds.ts'
 import { resultsText } from '../../../src/cli/run/chaos/results-text.ts'

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process'
 import { expect, onTestFinished, test } from 'vitest'
 import { runCommand } from '../../../src/cli/commands.ts'
-import { programsHere } from '../../../src/cli/run/programs.ts'
+import { programsHere } from '../../../src/platform/programs.ts'
 import { portHolderLine } from '../../../src/cli/shared/port-holder.ts'
 import { StartFailure } from '../../../src/config/start-failure.ts'
 import { skipWithout } from '../../support/platform.ts'

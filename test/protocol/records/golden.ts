@@ -1,5 +1,5 @@
 // Loads the batches that Apache Kafka's own classes built, and the values that those classes read
-// back from them (see test/apache/golden/RecordBatches.java).
+// back from them (see test/e2e/apache-kafka/golden/RecordBatches.java).
 import { readFileSync } from 'node:fs'
 
 export interface GoldenRecord {

@@ -12,7 +12,7 @@ import {
 } from '../../../src/client/index.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import type { TestKafka } from '../../../src/testing/index.ts'
-import { until } from '../../../src/testing/waits.ts'
+import { until } from '../../../src/testing/waits/waits.ts'
 import { codecs } from '../../support/batches.ts'
 
 const cleanups: (() => Promise<unknown>)[] = []

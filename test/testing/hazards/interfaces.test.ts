@@ -1,8 +1,8 @@
 // Tests how hazards are turned on: in the fixture, over the control port, and for a whole run.
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
 import { systemClock } from '../../../base/clock.ts'
-import { Clusters } from '../../../src/testing/clusters.ts'
-import { openControlPort } from '../../../src/testing/control-port.ts'
+import { Clusters } from '../../../src/testing/control-port/clusters.ts'
+import { openControlPort } from '../../../src/testing/control-port/control-port.ts'
 import { HazardLog } from '../../../src/testing/hazards/hazard-log.ts'
 import {
   StandingHazards,

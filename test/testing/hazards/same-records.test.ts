@@ -6,7 +6,7 @@ import { below, seededRandom } from '../../../base/random.ts'
 import { Producer } from '../../../src/client/index.ts'
 import { HAZARD_KINDS } from '../../../src/testing/hazards/hazard.ts'
 import { startKafka } from '../../../src/testing/index.ts'
-import { until } from '../../../src/testing/waits.ts'
+import { until } from '../../../src/testing/waits/waits.ts'
 import { seedsOf } from '../../support/seeds.ts'
 import { closeAll, connect, eventually, onClose, recordOf, startConsumer } from './clients.ts'
 

@@ -2,7 +2,7 @@
 import { Kafka, logLevel, Partitioners } from 'kafkajs'
 import { afterEach, describe, expect, test } from 'vitest'
 import { TransactionalProducer } from '../../../src/client/index.ts'
-import { standingHazardsOf } from '../../../src/testing/enclosing-round.ts'
+import { standingHazardsOf } from '../../../src/testing/setup/enclosing-round.ts'
 import type { HazardRule } from '../../../src/testing/hazards/hazard.ts'
 import { withStandingHazards } from '../../../src/testing/hazards/standing-hazards.ts'
 import { masked, maskedTopic } from '../../../src/testing/output/masking.ts'
@@ -12,7 +12,7 @@ import {
   mergeOutput,
   OutputLog,
 } from '../../../src/testing/output/output-log.ts'
-import { createKafka } from '../../../src/testing/start-kafka.ts'
+import { createKafka } from '../../../src/testing/setup/start-kafka.ts'
 import { closeAll, connect, onClose, recordOf } from '../hazards/clients.ts'
 
 /** Each record is written as `topic key value`. */

@@ -1,4 +1,4 @@
-// Tests Mocha's probe with a scripted Runner. test/chaos/runners.ts runs it in the real Mocha.
+// Tests Mocha's probe with a scripted Runner. test/e2e/chaos-runs/runners.ts runs it in the real Mocha.
 import { EventEmitter } from 'node:events'
 import { runInNewContext } from 'node:vm'
 import { expect, test } from 'vitest'

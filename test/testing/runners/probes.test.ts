@@ -1,4 +1,4 @@
-// Tests how probes are installed and read. test/chaos/runners.ts runs them in the real runners.
+// Tests how probes are installed and read. test/e2e/chaos-runs/runners.ts runs them in the real runners.
 import path from 'node:path'
 import { Script } from 'node:vm'
 import { describe, expect, test } from 'vitest'

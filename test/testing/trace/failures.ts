@@ -3,7 +3,7 @@
 import { Kafka, logLevel, Partitioners } from 'kafkajs'
 import type { EachMessagePayload } from 'kafkajs'
 import type { TestKafka } from '../../../src/testing/index.ts'
-import { until } from '../../kit/until.ts'
+import { until } from '../../support/until.ts'
 
 export const TOPICS = { orders: 1, bookings: 1 }
 export const PATIENT = { timeoutMs: 60_000 }

@@ -1,9 +1,10 @@
 // The trace page: the diagnosis, the filters, one pane for each timeline, and the selected event.
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
+import { plural } from '../../../../base/number-text.ts'
 import { Beetle } from '../../ui/beetle.tsx'
 import { ThemeButton } from '../../ui/theme-button.tsx'
 import { textOf, type Timeline, type TraceDocument } from '../document.ts'
-import { counted, durationText } from '../events.ts'
+import { durationText } from '../events.ts'
 import { pathOf } from '../record-path.ts'
 import { Details } from './details.tsx'
 import { EventList } from './event-list.tsx'
@@ -209,7 +210,7 @@ function Pane({ timeline, filter, selection, path, select }: PaneProps) {
     const count = (kind: string): number =>
       events.filter((event) => event.kind === kind && event.error === undefined).length
     const duration = durationText(events.at(-1)?.at ?? 0)
-    return `${counted(count('write'), 'write')}, ${count('delivery').toLocaleString('en-US')} received, ${duration}`
+    return `${plural(count('write'), 'write')}, ${count('delivery').toLocaleString('en-US')} received, ${duration}`
   }, [])
   const part = rows.length < events.length ? `${rows.length.toLocaleString('en-US')} of ` : ''
   const shared = { timeline, rows, path, select }
@@ -219,7 +220,7 @@ function Pane({ timeline, filter, selection, path, select }: PaneProps) {
         <h2>{label}</h2>
         <span class="faint" role="status">
           {part}
-          {counted(events.length, 'event')}: {totals}
+          {plural(events.length, 'event')}: {totals}
         </span>
       </div>
       <Lanes {...shared} selected={selection?.event} />

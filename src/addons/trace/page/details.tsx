@@ -1,7 +1,8 @@
 // The panel for the selected event: its fields, its record, and the path of that record.
+import { plural } from '../../../../base/number-text.ts'
 import type { ShownEvent, ShownPayload, ShownRecord, Timeline } from '../document.ts'
 import { textOf } from '../document.ts'
-import { counted, positionText } from '../events.ts'
+import { positionText } from '../events.ts'
 import { hasTakenEffect } from '../record-path.ts'
 import { JsonText } from './json-text.tsx'
 import { badgesOf, elapsedText, labelOf, toneOf } from './wording.ts'
@@ -126,7 +127,7 @@ function Steps({ timeline, index, path, select }: DetailsProps & { readonly time
         )
       })}
       {path.length > MAX_STEPS && (
-        <li class="faint">{counted(path.length - MAX_STEPS, 'more step')}</li>
+        <li class="faint">{plural(path.length - MAX_STEPS, 'more step')}</li>
       )}
     </ol>
   )
@@ -174,7 +175,7 @@ function Content({ record }: { readonly record: ShownRecord }) {
           </>
         ))}
       </dl>
-      {omittedHeaders && <p class="faint">{counted(omittedHeaders, 'more header')} left out.</p>}
+      {omittedHeaders && <p class="faint">{plural(omittedHeaders, 'more header')} left out.</p>}
       <p class="faint">Timestamp {Number.isNaN(date.getTime()) ? timestamp : date.toISOString()}</p>
     </div>
   )

@@ -1,8 +1,9 @@
 // The overview of a timeline, with one lane for each client. Its time axis compresses pauses, so
 // that a timeout of seconds does not squeeze the milliseconds before it into one spot.
 import { useMemo } from 'preact/hooks'
+import { plural } from '../../../../base/number-text.ts'
 import type { Timeline } from '../document.ts'
-import { counted, durationText } from '../events.ts'
+import { durationText } from '../events.ts'
 import { labelOf, laneColor, toneOf, TONES } from './wording.ts'
 
 const LANE_HEIGHT = 22
@@ -99,7 +100,7 @@ function LaneNames({ timeline }: { readonly timeline: Timeline }) {
         </div>
       ))}
       {timeline.lanes.length > MAX_LANES && (
-        <div>{counted(timeline.lanes.length - MAX_LANES, 'more lane')}</div>
+        <div>{plural(timeline.lanes.length - MAX_LANES, 'more lane')}</div>
       )}
     </div>
   )

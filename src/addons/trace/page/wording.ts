@@ -1,6 +1,7 @@
 // The labels and colours of events.
+import { plural } from '../../../../base/number-text.ts'
 import type { ShownEvent, Timeline } from '../document.ts'
-import { counted, durationText, type EventKind } from '../events.ts'
+import { durationText, type EventKind } from '../events.ts'
 
 /** Each tone is a CSS class. In the lanes, a later tone covers an earlier one. */
 export const TONES = ['idle', 'plain', 'commit', 'delivery', 'write', 'warn', 'bad'] as const
@@ -63,7 +64,7 @@ export function badgesOf(event: ShownEvent, { records }: Timeline): Badge[] {
   if (transaction === 'open') badges.push(['transaction still open', 'warn'])
   if (nth !== undefined) badges.push([`${kind === 'write' ? 'copy' : 'delivery'} ${nth}`, 'warn'])
   if (count !== undefined) {
-    badges.push([`${counted(count, 'time')} in ${durationText(durationMs)}`, ''])
+    badges.push([`${plural(count, 'time')} in ${durationText(durationMs)}`, ''])
   }
   return badges
 }

@@ -1,5 +1,6 @@
 // The checks before a hand-over. These functions turn facts about the cluster and the machine into
 // messages, and do no I/O.
+import { size } from '../../../../base/number-text.ts'
 import { METADATA_VERSION } from '../../../broker/controller/features.ts'
 import {
   FEATURE_LEVELS,
@@ -8,8 +9,7 @@ import {
   NEWEST_RELEASED_LEVEL,
 } from '../../../broker/controller/releases.ts'
 import { directoryOfEntry } from '../../../config/directory-list.ts'
-import { size } from '../../log/print.ts'
-import { hasPosixTools } from '../../platform/spawn.ts'
+import { hasPosixTools } from '../../../platform/spawn.ts'
 import type { PartitionFacts, Survey } from './survey.ts'
 
 export interface PreflightFinding {

@@ -2,9 +2,9 @@
 // reassignments, and shell scripts that call Apache Kafka's tools. Every script can be run again
 // after an interruption. This module does not depend on the launcher, because the caller supplies
 // the commands that stop the old nodes.
+import { plural, size } from '../../../../base/number-text.ts'
 import type { Address } from '../../../net/network.ts'
-import { posixWord } from '../../platform/shell.ts'
-import { size } from '../../log/print.ts'
+import { posixWord } from '../../../platform/shell.ts'
 import { addressText } from '../plan.ts'
 import { allowedUrls, type ApacheSettings, settingsText } from './apache-settings.ts'
 import type { ReassignmentStep } from './reassignments.ts'
@@ -94,16 +94,12 @@ export function stepsText({ newNodes, steps }: Move): string {
     ]),
     [
       'sh 3-partitions.sh',
-      `here: moves ${counted(count, 'partition')}, ${size(bytes)}, in ${counted(steps.length, 'step')}`,
+      `here: moves ${plural(count, 'partition')}, ${size(bytes)}, in ${plural(steps.length, 'step')}`,
     ],
     ['(your clients)', `bootstrap.servers=${serversOf(newNodes)}`],
     ['sh 4-retire.sh', 'here: stops and unregisters the old nodes'],
   ]
   return rows.map(([command, what]) => `  ${command!.padEnd(18)}  ${what}\n`).join('')
-}
-
-function counted(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`
 }
 
 function readMe(move: Move): string {
@@ -291,7 +287,7 @@ done
 
 `
   const moves = steps.map(({ partitions, bytes }, i) => {
-    const what = `Step ${i + 1} of ${steps.length}: ${counted(partitions.length, 'partition')}, ${size(bytes)}`
+    const what = `Step ${i + 1} of ${steps.length}: ${plural(partitions.length, 'partition')}, ${size(bytes)}`
     return `echo '${what}'\nmove ${stepFile(i)}\n`
   })
   const body = `move() {

@@ -13,7 +13,7 @@ import {
 import { levelAtStart, levelOfRelease } from '../../../broker/controller/releases.ts'
 import { StartFailure, usageFailure } from '../../../config/start-failure.ts'
 import type { Address } from '../../../net/network.ts'
-import { posixWord } from '../../platform/shell.ts'
+import { posixWord } from '../../../platform/shell.ts'
 import {
   addressText,
   clientAddress,

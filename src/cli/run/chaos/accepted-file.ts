@@ -5,7 +5,7 @@ import { codeOf } from '../../../../storage/fs/fs-error.ts'
 import { writeFile } from '../../../../storage/fs/whole-file.ts'
 import { usageFailure } from '../../../config/start-failure.ts'
 import { HAZARD_KINDS } from '../../../testing/hazards/hazard.ts'
-import { type CommandContext, readText } from '../../context.ts'
+import { type CommandContext, readText } from '../../shared/context.ts'
 import type { RoundHazard } from './chaos-options.ts'
 import type { Verdict } from './verdict.ts'
 

@@ -4,8 +4,8 @@ import { nearest } from '../../../config/nearest.ts'
 import { usageFailure } from '../../../config/start-failure.ts'
 import { HAZARD_KINDS, type HazardKind, type HazardRule } from '../../../testing/hazards/hazard.ts'
 import type { OutputFilter } from '../../../testing/output/output-log.ts'
-import type { TrafficFilter, TrafficKind } from '../../../testing/traffic-summary.ts'
-import type { CommandDeclaration } from '../../arguments.ts'
+import type { TrafficFilter, TrafficKind } from '../../../testing/requests/traffic-summary.ts'
+import type { CommandDeclaration } from '../../shared/arguments.ts'
 import { DEFAULT_ACCEPTED_FILE } from './accepted-file.ts'
 
 export const CHAOS_OPTIONS = {

@@ -1,12 +1,13 @@
 // Runs the rounds of `samsa run --chaos`: the calm round, and then each hazard that may fire.
 import { constants } from 'node:os'
-import type { RoundSetup } from '../../../testing/enclosing-round.ts'
+import { plural } from '../../../../base/number-text.ts'
+import type { RoundSetup } from '../../../testing/setup/enclosing-round.ts'
 import type { ProbeOptions } from '../../../testing/runners/probes.ts'
-import type { CommandContext } from '../../context.ts'
-import { plural } from '../../log/print.ts'
+import type { CommandContext } from '../../shared/context.ts'
+import { notice } from '../../shared/notice.ts'
 import type { Supervisor } from '../attempt.ts'
 import type { ProbedResult } from '../with-probes.ts'
-import { notice, seconds } from '../summary.ts'
+import { seconds } from '../summary.ts'
 import { type AcceptedEntry, AcceptedFile } from './accepted-file.ts'
 import {
   type ChaosPlan,

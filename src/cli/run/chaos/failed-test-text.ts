@@ -1,7 +1,7 @@
 // Formats the failed tests of a round, each with its message and its hazard events.
+import { plural } from '../../../../base/number-text.ts'
 import { printable } from '../../../../base/printable.ts'
 import { TERMINAL_COLUMNS, wrapped } from '../../../../base/wrap.ts'
-import { plural } from '../../log/print.ts'
 import type { FailedTest, RoundResult } from './round-result.ts'
 import type { Attribution } from './test-events.ts'
 import type { Problem } from './verdict.ts'

@@ -1,9 +1,10 @@
 // Formats the results of a chaos run for 80 columns. Commands to copy and test names are not split.
+import { plural } from '../../../../base/number-text.ts'
 import { printable } from '../../../../base/printable.ts'
 import { TERMINAL_COLUMNS, wrapped } from '../../../../base/wrap.ts'
 import { type Finding, formatFinding, type Warning } from '../../../telemetry/finding.ts'
-import { plural } from '../../log/print.ts'
-import { findingsText, notice, seconds, warningsText } from '../summary.ts'
+import { notice } from '../../shared/notice.ts'
+import { findingsText, seconds, warningsText } from '../summary.ts'
 import type { RoundHazard } from './chaos-options.ts'
 import type { ChaosSummary } from './chaos-rounds.ts'
 import { failedTestLines, paragraph } from './failed-test-text.ts'

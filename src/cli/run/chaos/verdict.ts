@@ -1,7 +1,7 @@
 // Judges one execution of the command under a hazard: which tests failed, how badly, and whether
 // the team has accepted that.
+import { plural } from '../../../../base/number-text.ts'
 import type { FailureKind, TestFailure, TestResult } from '../../../testing/runners/test-run.ts'
-import { plural } from '../../log/print.ts'
 import type { ProbedResult } from '../with-probes.ts'
 import type { AcceptedFile } from './accepted-file.ts'
 import type { PlannedRound } from './chaos-options.ts'

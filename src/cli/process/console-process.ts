@@ -1,0 +1,79 @@
+// Spawns the process that serves a broker's console. It receives its connections from the broker
+// process, and exits when it has been idle for a while or when the broker exits.
+import { spawn } from 'node:child_process'
+import type { Socket } from 'node:net'
+import process from 'node:process'
+import { answerTo } from './asking.ts'
+import type { ConsolePortOptions } from './console-port.ts'
+
+/** The environment variable that tells a console to receive its connections from its parent. */
+export const HANDED_SOCKETS = 'CONSOLE_GETS_SOCKETS'
+
+/** The environment variable in which the parent process passes the console's password. */
+export const PAGE_TOKEN = 'CONSOLE_TOKEN'
+
+/** The IPC message that accompanies a socket. */
+export const CONNECTION = 'connection'
+export type HandedSocket = typeof CONNECTION
+
+/**
+ * The message with which the console reports that it is idle. `taken` is the number of connections
+ * it has received.
+ */
+export interface IdleConsole {
+  readonly taken: number
+}
+
+export interface ConsoleProcess {
+  take(socket: Socket): void
+  end(): void
+}
+
+/** Spawns the console process. `ended` is called when it no longer accepts connections. */
+export function startConsole(options: ConsolePortOptions, ended: () => void): ConsoleProcess {
+  const { bootstrap, askNodes, token, registry } = options
+  const words = ['console', '-b', bootstrap]
+  if (registry !== undefined) words.push('--schema-registry', registry)
+  const child = spawn(process.execPath, [...process.execArgv, process.argv[1]!, ...words], {
+    stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
+    env: { ...process.env, [HANDED_SOCKETS]: '1', [PAGE_TOKEN]: token },
+  })
+  let given = 0
+  const end = (): void => {
+    ended()
+    if (child.connected) child.disconnect()
+  }
+  // Node sends sockets one at a time, and leaks the queued ones if the child exits.
+  const waiting = new Set<Socket>()
+  const gone = (): void => {
+    ended()
+    for (const socket of waiting) socket.destroy()
+  }
+  child.once('exit', gone)
+  child.once('error', gone)
+  child.on('message', (message: IdleConsole | object) => {
+    if (!('taken' in message)) {
+      void answerTo(message, askNodes, (answer) => {
+        if (child.connected) child.send(answer)
+      })
+      // The console process reports that it is idle. Stop it, unless a connection is still on its
+      // way to it.
+    } else if (message.taken === given) end()
+  })
+  child.unref()
+  // In Bun the parent's end of the channel has no unref().
+  child.channel?.unref?.()
+  return {
+    take: (socket) => {
+      given++
+      waiting.add(socket)
+      // Sending fails if the process has just exited. The connection is then closed, and the
+      // browser's next one starts a new process.
+      child.send(CONNECTION, socket, (error) => {
+        waiting.delete(socket)
+        if (error !== null) socket.destroy()
+      })
+    },
+    end,
+  }
+}

@@ -1,0 +1,168 @@
+// Parses the arguments of `samsa COMMAND` into options and operands, using parseArgs from
+// node:util. The same declarations generate the help text and docs/reference/commands.md.
+import { parseArgs } from 'node:util'
+import { TERMINAL_COLUMNS, wrapped } from '../../../base/wrap.ts'
+import { nearest } from '../../config/nearest.ts'
+import { usageFailure } from '../../config/start-failure.ts'
+
+export { wrapped }
+
+export interface OptionDeclaration {
+  readonly type: 'string' | 'boolean'
+  readonly short?: string
+  /** The option may be repeated. */
+  readonly multiple?: true
+  /** The placeholder for the value in the help, such as `FILE`. */
+  readonly value?: string
+  readonly doc: string
+}
+
+export interface CommandDeclaration {
+  readonly name: string
+  /** One or more sentences, without the final period. */
+  readonly summary: string
+  /** Operands as the help shows them: `TOPIC`, `[FILE]`. */
+  readonly operands: readonly string[]
+  /** The subcommands, which are passed as the first operand, and their descriptions. */
+  readonly actions?: Readonly<Record<string, string>>
+  readonly options: Readonly<Record<string, OptionDeclaration>>
+  /** Example command lines for the help. */
+  readonly examples?: readonly string[]
+}
+
+type OptionValue<O extends OptionDeclaration> = O extends { multiple: true }
+  ? readonly string[]
+  : O extends { type: 'boolean' }
+    ? boolean
+    : string | undefined
+
+export interface Arguments<D extends CommandDeclaration> {
+  readonly options: { readonly [Name in keyof D['options']]: OptionValue<D['options'][Name]> }
+  readonly operands: readonly string[]
+}
+
+/**
+ * Parses `words` according to the declaration. Throws StartFailure with exit code 2 on a usage
+ * error.
+ */
+export function parseArguments<D extends CommandDeclaration>(
+  declaration: D,
+  words: readonly string[],
+): Arguments<D> {
+  const { tokens } = parseArgs({
+    args: [...words],
+    options: declaration.options,
+    strict: false,
+    allowPositionals: true,
+    tokens: true,
+  })
+  const values: Record<string, unknown> = {}
+  for (const [name, option] of Object.entries(declaration.options)) {
+    values[name] = option.multiple ? [] : option.type === 'boolean' ? false : undefined
+  }
+  const operands: string[] = []
+  for (const token of tokens) {
+    if (token.kind === 'positional') operands.push(token.value)
+    if (token.kind === 'option') takeOption(declaration, values, token)
+  }
+  checkOperands(declaration, operands)
+  return { options: values as Arguments<D>['options'], operands }
+}
+
+interface OptionToken {
+  readonly name: string
+  readonly rawName: string
+  readonly value: string | undefined
+  readonly inlineValue: boolean | undefined
+}
+
+function takeOption(
+  { name: command, options }: CommandDeclaration,
+  values: Record<string, unknown>,
+  token: OptionToken,
+): void {
+  if (!Object.hasOwn(options, token.name)) {
+    const near = nearest(token.name, Object.keys(options))
+    const hint =
+      near === undefined ? `Run 'samsa ${command} --help' for usage.` : `Did you mean --${near}?`
+    throw usageFailure(`Unknown option ${token.rawName} for samsa ${command}. ${hint}`)
+  }
+  const option = options[token.name]!
+  if (option.type === 'boolean') {
+    if (token.value !== undefined)
+      throw usageFailure(`Option ${token.rawName} does not take a value.`)
+    values[token.name] = true
+    return
+  }
+  const isOption = !token.inlineValue && /^-[^\d]/.test(token.value ?? '')
+  if (token.value === undefined || isOption) {
+    throw usageFailure(`Option ${token.rawName} requires a value (${option.value ?? 'VALUE'}).`)
+  }
+  if (option.multiple) (values[token.name] as string[]).push(token.value)
+  else values[token.name] = token.value
+}
+
+function checkOperands(declaration: CommandDeclaration, operands: readonly string[]): void {
+  const { name, operands: declared } = declaration
+  const isOpen = declared.at(-1)?.endsWith('...]') ?? false
+  if (operands.length > declared.length && !isOpen) {
+    throw usageFailure(
+      `Unexpected argument '${operands[declared.length]}'. Run 'samsa ${name} --help' for ` +
+        'usage.',
+    )
+  }
+  const missing = declared.slice(operands.length).find((operand) => !operand.startsWith('['))
+  if (missing !== undefined) {
+    throw usageFailure(`Missing argument ${missing}. Run 'samsa ${name} --help' for usage.`)
+  }
+}
+
+const USAGE = 'Usage: '
+
+/** Returns each option as the help shows it, such as `-p, --port N`, with its description. */
+export function optionRows({ options }: CommandDeclaration): (readonly [string, string])[] {
+  return Object.entries(options).map(([option, { short, value, type, doc }]) => {
+    const names = `${short ? `-${short}, ` : ''}--${option}`
+    return [type === 'boolean' ? names : `${names} ${value ?? 'VALUE'}`, doc]
+  })
+}
+
+/** Returns the usage line of a command, such as `samsa consume TOPIC [OPTIONS]`. */
+export function usageOf({ name, operands, options }: CommandDeclaration): string {
+  // Arguments after `--` are not options of this command.
+  const optionsAt = operands.includes('--') ? operands.indexOf('--') : operands.length
+  const hasOptions = Object.keys(options).length > 0
+  const shown = hasOptions ? operands.toSpliced(optionsAt, 0, '[OPTIONS]') : operands
+  return ['samsa', name, ...shown].join(' ')
+}
+
+/** Returns the help text of a command, including the final line break. */
+export function helpOf(declaration: CommandDeclaration): string {
+  const { summary, actions, examples } = declaration
+  const rows = optionRows(declaration)
+  const usageLines = wrapped(usageOf(declaration), TERMINAL_COLUMNS - USAGE.length)
+  const usageText = usageLines.join(`\n${' '.repeat(USAGE.length)}`)
+  const parts = [`${wrapped(`${summary}.`).join('\n')}\n\n${USAGE}${usageText}\n`]
+  if (actions) parts.push(`Actions:\n${columns(Object.entries(actions))}`)
+  if (rows.length > 0) parts.push(`Options:\n${columns(rows)}`)
+  if (examples) parts.push(`Examples:\n${examples.map((line) => `  ${line}\n`).join('')}`)
+  return parts.join('\n')
+}
+
+/** A name that is longer than this is printed on a line of its own. */
+const MAX_NAME_COLUMNS = 30
+
+/** Formats rows of name and description as two aligned, wrapped columns. */
+export function columns(rows: readonly (readonly [string, string])[], indent = 2): string {
+  const fitting = rows.map(([name]) => name.length).filter((width) => width <= MAX_NAME_COLUMNS)
+  const width = Math.max(0, ...fitting)
+  const margin = ' '.repeat(indent + width + 2)
+  return rows
+    .map(([name, text]) => {
+      const lines = wrapped(text, TERMINAL_COLUMNS - margin.length)
+      const start = ' '.repeat(indent) + name.padEnd(width)
+      const first = name.length > width ? `${start}\n${margin}` : `${start}  `
+      return `${first}${lines.join(`\n${margin}`)}\n`
+    })
+    .join('')
+}

@@ -1,0 +1,132 @@
+// Everything outside the program that a command uses: streams, environment, files, time and
+// signals. main.ts supplies the real ones, so that tests can run a command without a process.
+import type { Clock } from '../../../base/clock.ts'
+import type { Random } from '../../../base/random.ts'
+import type { FileSystem } from '../../../storage/fs/fs.ts'
+import { readFile } from '../../../storage/fs/whole-file.ts'
+import { codeOf } from '../../../storage/fs/fs-error.ts'
+import type { Network } from '../../net/network.ts'
+import type { ConsolePort, ConsolePortOptions } from '../process/console-port.ts'
+import type { Environment } from '../../config/environment.ts'
+import { textOf } from '../../config/file-text.ts'
+import type { Question } from '../../telemetry/report.ts'
+import { StartFailure, usageFailure } from '../../config/start-failure.ts'
+import type { Machine } from '../process/machine.ts'
+import type { Programs } from '../../platform/programs.ts'
+
+export interface CommandContext {
+  /**
+   * The command that runs this program, such as `bin/samsa` or `samsa`. It is used in commands that
+   * users copy.
+   */
+  readonly program: string
+  readonly environment: Environment
+  readonly fs: FileSystem
+  /** Loads the network layer on demand, because not every command needs it. */
+  readonly network: () => Promise<Network>
+  /**
+   * The Java client properties from --command-config, which configure TLS and SASL for `network`.
+   */
+  readonly clientProperties?: ReadonlyMap<string, string>
+  readonly clock: Clock
+  readonly random: Random
+  /** Resolves after `ms` milliseconds and keeps the process alive until then. */
+  readonly pause: (ms: number) => Promise<void>
+  /** Returns the uptime of the process in milliseconds. */
+  readonly uptime: () => number
+  readonly out: (text: string | Uint8Array) => void
+  /** Like `out`, but the command keeps running if its output cannot be written. */
+  readonly log: (text: string) => void
+  /** Resolves when all earlier text has been written to standard output. */
+  readonly flushed: () => Promise<void>
+  /** Resolves when standard output has lost its reader, if the system can tell without a write. */
+  readonly outputClosed?: () => Promise<void>
+  readonly error: (text: string) => void
+  /** Whether standard input and standard output are both terminals. */
+  readonly isInteractive?: boolean
+  /** Whether standard output is a terminal. */
+  readonly isOutputTerminal?: boolean
+  /** Chunks of standard input. */
+  readonly input: () => AsyncIterable<Uint8Array>
+  /** Notifies the parent process that this one is ready. `answers` handles the parent's queries. */
+  readonly ready?: (answers?: (question: Question) => Promise<unknown>) => void
+  /** Receives the details for `samsa status`. Only a background broker has this function. */
+  readonly reportDetails?: (details: BrokerDetails) => void
+  /** Returns the current size of the terminal. */
+  readonly screen?: () => { readonly rows: number; readonly columns: number }
+  readonly machine?: Machine
+  /** Opens the port of the web console. Rejects with StartFailure. */
+  readonly openConsole?: (options: ConsolePortOptions) => Promise<ConsolePort>
+  /**
+   * Runs a program on this terminal, forwards signals to it, and resolves with its exit code.
+   * Rejects with StartFailure if the program does not exist. Aborting `stop` ends the program and
+   * the processes that it has started.
+   */
+  readonly run: (
+    words: readonly string[],
+    environment: Environment,
+    stop?: AbortSignal,
+  ) => Promise<number>
+  /** Loads the lookup that finds which local process opened a connection to this one. */
+  readonly programs?: () => Promise<Programs>
+  /**
+   * Resolves on the first SIGTERM or SIGINT, or when the terminal is closed. If the same SIGTERM or
+   * SIGINT arrives again, it terminates the process.
+   */
+  readonly stopSignal: () => Promise<string>
+  /** Makes the process ignore Ctrl-C, unless its standard input is a terminal. */
+  readonly ignoreInterrupts?: () => void
+  readonly pid?: number
+  /** Ends the process once its output is written, without waiting for timers or connections. */
+  readonly exit?: (exitCode: number) => void
+}
+
+/** The identity and the addresses of a broker that is ready. */
+export interface BrokerDetails {
+  /** The address for clients on this machine. */
+  readonly bootstrapServers: string
+  /** Each as `host:port (NAME)`. */
+  readonly listeners: readonly string[]
+  readonly nodeId: number
+  readonly clusterId: string
+  readonly mqttAddress: string | undefined
+  readonly schemaRegistryUrl: string | undefined
+  readonly restProxyUrl: string | undefined
+  readonly controlUrl: string | undefined
+  readonly consoleUrl: string | undefined
+}
+
+/** Reads a text file that was named on the command line. Throws StartFailure. */
+export function readText(context: CommandContext, path: string): string {
+  let bytes
+  try {
+    bytes = readFile(context.fs, path)
+  } catch (error) {
+    const code = codeOf(error)
+    if (code === '') throw error
+    throw usageFailure(`Cannot read ${path}: ${code === 'EACCES' ? 'permission denied' : code}.`)
+  }
+  if (bytes === undefined) throw usageFailure(`Cannot read ${path}: no such file.`)
+  const text = textOf(bytes)
+  if (text !== undefined) return text
+  throw usageFailure(
+    `Cannot read ${path}: its encoding is not UTF-8, UTF-16 or Latin-1. Save it as UTF-8.`,
+  )
+}
+
+/**
+ * Returns a function that rereads a file which may be replaced while the command runs. If the file
+ * is empty or unreadable, that function returns the previous text, which is initially `first`.
+ */
+export function latestText(context: CommandContext, path: string, first: string): () => string {
+  let last = first
+  return () => {
+    try {
+      // Reread only regular files, because reading a pipe again would block.
+      if (context.fs.stat(path)?.kind === 'file') last = readText(context, path) || last
+    } catch (error) {
+      if (!(error instanceof StartFailure) && codeOf(error) === '') throw error
+    }
+    return last
+  }
+}

@@ -1,0 +1,102 @@
+// Decides whether a broker or cluster gets a web console, and opens its port.
+import { EXIT_USAGE, StartFailure, usageFailure } from '../../../config/start-failure.ts'
+import type { BrokerConfig } from '../../../config/load.ts'
+import type { Address } from '../../../net/network.ts'
+import { Telemetry } from '../../../telemetry/telemetry.ts'
+import { portNumber } from '../configuration.ts'
+import type { AskNodes } from '../../process/asking.ts'
+import type { ConsolePort } from '../../process/console-port.ts'
+import type { CommandContext } from '../context.ts'
+import { bracketed } from '../hints.ts'
+import { CLUSTER_NODE_VARIABLE } from '../../process/process-life.ts'
+
+export const CONSOLE_OPTIONS = {
+  'console-port': {
+    type: 'string',
+    value: 'N',
+    doc: 'Serve the web console on port N (default: 8092, or the next free port)',
+  },
+  'no-console': { type: 'boolean', doc: 'Disable the web console' },
+} as const
+
+export interface ConsoleFlags {
+  readonly 'console-port': string | undefined
+  readonly 'no-console': boolean
+}
+
+export interface ConsoleTarget {
+  /** The addresses of the brokers' client listeners. */
+  readonly addresses: readonly Address[]
+  readonly askNodes: AskNodes
+  /**
+   * The host to listen on. `samsa start` passes '' (all interfaces) in a container, whose loopback
+   * cannot be reached from outside.
+   */
+  readonly host: string
+  /** The URL of the brokers' schema registry. */
+  readonly registry?: string | undefined
+  /** The console's password. */
+  readonly token?: string
+}
+
+/**
+ * Opens the console's port. Returns undefined if the console is disabled or no default port is
+ * free. Rejects with StartFailure if an explicitly requested port is unavailable.
+ */
+export async function openConsole(
+  context: CommandContext,
+  wishes: ConsoleFlags,
+  { addresses, ...looked }: ConsoleTarget,
+): Promise<ConsolePort | undefined> {
+  const text = wishes['console-port']
+  if (wishes['no-console']) {
+    if (text === undefined) return undefined
+    throw usageFailure('--console-port and --no-console cannot be used together.')
+  }
+  const port = text === undefined ? undefined : portNumber('--console-port', text)
+  const bootstrap = addresses
+    .map((each) => `${each.host === '' ? 'localhost' : bracketed(each.host)}:${each.port}`)
+    .join(',')
+  try {
+    return await context.openConsole?.({ ...looked, port, bootstrap })
+  } catch (error) {
+    // A console that nobody asked for must not prevent the broker from starting.
+    if (port === undefined && error instanceof StartFailure && error.exitCode !== EXIT_USAGE) {
+      return undefined
+    }
+    throw error
+  }
+}
+
+/**
+ * Creates the recorder of client activity that the console displays. Returns undefined for a
+ * standalone broker without a console, and for a cluster node with samsa.profile=kafka.
+ */
+export function telemetryOf(
+  context: CommandContext,
+  config: BrokerConfig,
+  wishes: ConsoleFlags,
+): Telemetry | undefined {
+  const isOfCluster = context.environment[CLUSTER_NODE_VARIABLE] !== undefined
+  const isSeen = isOfCluster
+    ? config.get('samsa.profile') !== 'kafka'
+    : !wishes['no-console'] && hasConsole(context, config, wishes)
+  return isSeen ? new Telemetry(context.clock) : undefined
+}
+
+/**
+ * Whether the broker's own console has to be set up. There is none by default with
+ * samsa.profile=kafka, on a controller-only node, or on a cluster node, which shares the launcher's
+ * console. It is always true with --console-port or --no-console, because `openConsole` validates
+ * and applies those options.
+ */
+export function hasConsole(
+  { environment }: CommandContext,
+  config: BrokerConfig,
+  wishes: ConsoleFlags,
+): boolean {
+  if (wishes['console-port'] !== undefined || wishes['no-console']) return true
+  const isBroker = config.get('process.roles')?.includes('broker') !== false
+  const isAlone = environment[CLUSTER_NODE_VARIABLE] === undefined
+  return isBroker && isAlone && config.get('samsa.profile') !== 'kafka'
+}

@@ -1,0 +1,77 @@
+// The seeding that `samsa start` and `samsa cluster start` share.
+import type { Logger } from '../../../../base/logger.ts'
+import { plural } from '../../../../base/number-text.ts'
+import { applySeed, type SeedResult } from '../../../addons/seed/apply.ts'
+import { waitForTopics } from '../../../addons/seed/reload.ts'
+import type { Seed } from '../../../addons/seed/seed.ts'
+import { Client, type ClientOptions } from '../../../client/client.ts'
+import type { RestHandler } from '../../../net/rest/exchange.ts'
+import type { CommandContext } from '../context.ts'
+import { toStartFailure } from '../connection.ts'
+
+export interface SeedTarget {
+  readonly cluster: Pick<ClientOptions, 'network' | 'bootstrap' | 'prefersBootstrap'>
+  readonly log: Logger
+  /** Without a registry, a temporary one writes the seed's schemas to the `_schemas` topic. */
+  readonly registry?: RestHandler | undefined
+  readonly isDurable: boolean
+  readonly keepsRecords: boolean
+  readonly expectsBrokers: boolean
+  readonly nowMs: number
+  /** Seeding ends early when this promise resolves. The next start resumes it. */
+  readonly stopped: Promise<unknown>
+}
+
+/** Resolves with a one-line summary, or with undefined if stopped. Rejects with StartFailure. */
+export async function seedCluster(
+  context: CommandContext,
+  seed: Seed,
+  { cluster, registry, stopped, ...options }: SeedTarget,
+): Promise<string | undefined> {
+  const { clock, random } = context
+  const client = new Client({ ...cluster, clock, clientId: 'samsa-seed' })
+  const needsRegistry = registry === undefined && seed.schemas.length > 0
+  const temporary = needsRegistry ? await temporaryRegistry(context, cluster, options) : undefined
+  try {
+    const serve = registry ?? temporary?.serve.bind(temporary)
+    const names = seed.topics.map(({ name }) => name)
+    // Asking a broker about a topic that it has not learned of yet would count as an error.
+    const syncMetadata = () =>
+      options.expectsBrokers ? waitForTopics(client, names, new Set()) : undefined
+    const applying = applySeed(client, seed, { ...options, random, registry: serve, syncMetadata })
+    const result = await Promise.race([applying, stopped.then(() => undefined)])
+    return result && summaryOf(result)
+  } catch (error) {
+    throw toStartFailure(error, cluster.bootstrap)
+  } finally {
+    await client.close()
+    await temporary?.close()
+  }
+}
+
+/** Returns the settings that keep retention from deleting seed records with old timestamps. */
+export function retentionSettings(seed: Seed): string[] {
+  const hasRecords = seed.topics.some(({ data }) => data !== undefined)
+  return hasRecords ? ['samsa.record.age=arrival'] : []
+}
+
+async function temporaryRegistry(
+  context: CommandContext,
+  cluster: SeedTarget['cluster'],
+  { log }: Pick<SeedTarget, 'log'>,
+) {
+  const { REGISTRY_DEFAULTS, startRegistry } = await import('./registry-parts.ts')
+  return startRegistry(context, cluster, {
+    ...REGISTRY_DEFAULTS,
+    log: { ...log, info: (message, fields) => log.debug(message, fields) },
+    network: await context.network(),
+    identity: { scheme: 'http', host: 'localhost', port: 0, isEligible: true },
+    tls: () => ({ checksHost: true, trusted: undefined }),
+  }).registry
+}
+
+export function summaryOf({ createdTopics, writtenRecords, keptTopics }: SeedResult): string {
+  const done = `Created ${plural(createdTopics, 'topic')} and wrote ${plural(writtenRecords, 'record')}`
+  if (keptTopics.length === 0) return done
+  return `${done}, skipping ${plural(keptTopics.length, 'topic')} with earlier records`
+}

@@ -1,0 +1,187 @@
+// One container: its state, its uploaded files, its ports and the server that Samsa runs for it.
+import path from 'node:path'
+import type { Clock } from '../../base/clock.ts'
+import { codeOf } from '../../storage/fs/fs-error.ts'
+import { MemoryFileSystem } from '../../storage/fs/memory-fs.ts'
+import { readFile, writeFile } from '../../storage/fs/whole-file.ts'
+import type { Environment } from '../config/environment.ts'
+import { StartFailure } from '../config/start-failure.ts'
+import type { Network } from '../net/network.ts'
+import { RestError } from '../net/rest/exchange.ts'
+import {
+  type ArchivedFile,
+  decompressed,
+  filesIn,
+  unpackedBytes,
+  uploadTooLarge,
+} from './archive.ts'
+import { ContainerLog } from './container-log.ts'
+import { ContainerNetwork } from './container-network.ts'
+import type { ContainerSpec } from './container-spec.ts'
+import { variablesIn } from './start-script.ts'
+
+/** The server that stands in for an image. */
+export interface Service {
+  /** Connects Kafka's tools to the broker, in memory. Only a broker has it. */
+  readonly toolNetwork?: Network
+  stop(): Promise<void>
+}
+
+export interface ContainerHost {
+  readonly clock: Clock
+  readonly network: Network
+  /** Starts the container's server, and resolves when clients can use it. */
+  readonly launch: (container: Container, environment: Environment) => Promise<Service>
+}
+
+export class Container {
+  readonly id: string
+  readonly name: string
+  readonly spec: ContainerSpec
+  readonly createdAt: number
+  readonly files: MemoryFileSystem
+  readonly log: ContainerLog
+  readonly network: ContainerNetwork
+  /** The container's aliases in each of its networks, by the network's name. */
+  readonly aliases = new Map<string, readonly string[]>()
+  readonly #host: ContainerHost
+  #status: 'created' | 'running' | 'exited' = 'created'
+  #service: Service | undefined
+  #error = ''
+  #startedAt: number | undefined
+  #finishedAt: number | undefined
+  #uploadedBytes = 0
+  /** Starting, launching and stopping happen one after the other. */
+  #lastChange: Promise<void> = Promise.resolve()
+
+  constructor(id: string, name: string, spec: ContainerSpec, host: ContainerHost) {
+    const { clock } = host
+    this.id = id
+    this.name = name
+    this.spec = spec
+    this.#host = host
+    this.createdAt = clock.now()
+    this.files = emptyFiles(clock)
+    this.log = new ContainerLog(clock)
+    this.network = new ContainerNetwork(host.network, clock)
+  }
+
+  get hostname(): string {
+    return this.spec.hostname ?? this.id.slice(0, 12)
+  }
+
+  get state() {
+    const [startedAt, finishedAt] = [this.#startedAt, this.#finishedAt]
+    return { status: this.#status, error: this.#error, startedAt, finishedAt }
+  }
+
+  /** Undefined until the server is ready, and after it has stopped. */
+  get service(): Service | undefined {
+    return this.#service
+  }
+
+  get uploadedBytes(): number {
+    return this.#uploadedBytes
+  }
+
+  /** Publishes the ports, and starts the server unless its start script is still missing. */
+  start(): Promise<void> {
+    return this.#change(async () => {
+      if (this.#status === 'running') return
+      if (this.#status === 'exited') throw cannotRestart()
+      await this.#exitOnFailure(() => this.network.publish(this.spec.ports))
+      this.#status = 'running'
+      this.#startedAt = this.#host.clock.now()
+      const greeting = this.spec.script?.greeting
+      if (greeting !== undefined) this.log.write(greeting)
+      await this.#exitOnFailure(() => this.#launchIfDue())
+    })
+  }
+
+  /**
+   * Stores the files of a tar archive. If the start script is among them, resolves only when the
+   * server is ready, because some Kafka modules do not wait for it themselves.
+   */
+  upload(archive: Buffer, directory: string, maxBytes: number): Promise<void> {
+    const tar = decompressed(archive, maxBytes)
+    const files = filesIn(tar, directory)
+    const size = unpackedBytes(tar, files)
+    if (size > maxBytes) throw uploadTooLarge()
+    this.#uploadedBytes += size
+    for (const file of files) this.#store(file)
+    return this.#change(() => this.#exitOnFailure(() => this.#launchIfDue()))
+  }
+
+  stop(): Promise<void> {
+    return this.#change(() => this.#exit())
+  }
+
+  #store({ path: file, bytes }: ArchivedFile): void {
+    if (/\/(server|kafka|schema-registry)\.properties$/.test(file)) {
+      throw new RestError(
+        400,
+        `Samsa does not read ${file} in a container. Set its keys with environment variables.`,
+      )
+    }
+    try {
+      this.files.mkdir(path.posix.dirname(file))
+      writeFile(this.files, file, bytes)
+    } catch (error) {
+      if (codeOf(error) === '') throw error
+      throw new RestError(400, `Samsa cannot copy ${file} into the container: ${codeOf(error)}.`)
+    }
+  }
+
+  async #launchIfDue(): Promise<void> {
+    if (this.#status !== 'running' || this.#service !== undefined) return
+    const { script, environment } = this.spec
+    const text = script === undefined ? '' : readFile(this.files, script.path)?.toString()
+    if (text === undefined) return
+    const exported = variablesIn(text, this.hostname)
+    this.#service = await this.#host.launch(this, { ...environment, ...exported })
+  }
+
+  /** The request fails too, because a client that waits for a log line would wait for minutes. */
+  async #exitOnFailure(run: () => Promise<void>): Promise<void> {
+    try {
+      await run()
+    } catch (error) {
+      const failure =
+        error instanceof StartFailure
+          ? new RestError(400, `Samsa cannot start ${this.spec.image.name}. ${error.message}`)
+          : (error as Error)
+      this.#error = failure.message
+      this.log.write(failure.message)
+      await this.#exit()
+      throw failure
+    }
+  }
+
+  async #exit(): Promise<void> {
+    if (this.#status === 'exited') return
+    const service = this.#service
+    this.#service = undefined
+    await this.network.close()
+    await service?.stop()
+    this.#status = 'exited'
+    this.#finishedAt = this.#host.clock.now()
+    this.log.end()
+  }
+
+  #change(run: () => Promise<void>): Promise<void> {
+    const change = this.#lastChange.then(run)
+    this.#lastChange = change.catch(() => undefined)
+    return change
+  }
+}
+
+export function emptyFiles(clock: Clock): MemoryFileSystem {
+  return new MemoryFileSystem({ defer: (run) => clock.endOfTurn(run), now: () => clock.now() })
+}
+
+export function cannotRestart(): RestError {
+  return new RestError(
+    501,
+    'Samsa cannot restart a container. Start a new container, or run this test with Docker.',
+  )
+}

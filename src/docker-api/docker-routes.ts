@@ -1,0 +1,226 @@
+// The endpoints of the Docker Engine API that the Testcontainers libraries call.
+import { ownValue } from '../../base/own-value.ts'
+import { RestError } from '../net/rest/exchange.ts'
+import { router } from '../net/rest/routes.ts'
+import type { LogLine } from './container-log.ts'
+import { parseContainerSpec } from './container-spec.ts'
+import { cannotRestart, type Container } from './container.ts'
+import {
+  containerJson,
+  containerSummaryJson,
+  imageJson,
+  infoJson,
+  networkJson,
+  versionJson,
+} from './docker-json.ts'
+import type { DockerReply, DockerRequest } from './docker-server.ts'
+import { type Engine, hasLabels } from './engine.ts'
+import { imageNamed } from './images.ts'
+import { type Fields, labelsIn, objectIn, parseFields, textIn, textsIn } from './json-fields.ts'
+
+interface Call extends DockerRequest {
+  readonly engine: Engine
+  /** The value of the route's placeholder. */
+  readonly id: string
+}
+
+type Handler = (call: Call) => DockerReply | Promise<DockerReply>
+
+const NO_CONTENT: DockerReply = { status: 204 }
+
+const ROUTES: Readonly<Record<string, Handler>> = {
+  'GET /_ping': () => ({ text: 'OK' }),
+  'GET /version': () => ({ json: versionJson() }),
+  'GET /info': () => ({ json: infoJson() }),
+  // Python logs in if DOCKER_AUTH_CONFIG is set. No image is ever pulled.
+  'POST /auth': () => ({ json: { Status: 'Login Succeeded' } }),
+
+  'GET /images/json': () => ({ json: [] }),
+  'GET /images/{name}/json': ({ engine, id }) => {
+    const used = engine.containers.find(({ spec }) => [id, `sha256:${id}`].includes(spec.image.id))
+    return { json: imageJson(used?.spec.image ?? imageNamed(id)) }
+  },
+  'POST /images/create': ({ query }) => {
+    const tag = query.get('tag') ?? ''
+    const separator = tag.includes(':') ? '@' : ':'
+    const image = imageNamed(`${query.get('fromImage') ?? ''}${tag && separator}${tag}`)
+    return { json: { status: `Status: Image is up to date for ${image.name}` } }
+  },
+
+  'GET /containers/json': listContainers,
+  'POST /containers/create': ({ engine, query, body }) => {
+    const spec = parseContainerSpec(fieldsOf(body))
+    const { id } = engine.createContainer(query.get('name') ?? '', spec)
+    return { status: 201, json: { Id: id, Warnings: [] } }
+  },
+  'GET /containers/{id}/json': ({ engine, id }) => ({
+    json: containerJson(engine, engine.container(id)),
+  }),
+  'GET /containers/{id}/logs': ({ engine, id, query }) => logsOf(engine.container(id), query),
+  'PUT /containers/{id}/archive': async ({ engine, id, query, body }) => {
+    await engine.upload(engine.container(id), body, query.get('path') ?? '/')
+    return { text: '' }
+  },
+  'POST /containers/{id}/start': async ({ engine, id }) => {
+    await engine.container(id).start()
+    return NO_CONTENT
+  },
+  'POST /containers/{id}/stop': stopContainer,
+  'POST /containers/{id}/kill': (call) => {
+    const signal = call.query.get('signal') || 'KILL'
+    if (/^((SIG)?(KILL|TERM|INT)|2|9|15)$/i.test(signal)) return stopContainer(call)
+    throw unsupported(`send the signal ${signal} to a container`)
+  },
+  'POST /containers/{id}/restart': () => Promise.reject(cannotRestart()),
+  'POST /containers/{id}/pause': () => Promise.reject(unsupported('pause a container')),
+  'DELETE /containers/{id}': async ({ engine, id }) => {
+    await engine.removeContainer(engine.container(id))
+    return NO_CONTENT
+  },
+
+  'POST /containers/{id}/exec': ({ engine, id, body }) => {
+    const fields = fieldsOf(body)
+    const command = textsIn(fields, 'Cmd')
+    const exec = engine.createExec(engine.container(id), command, fields['Tty'] === true)
+    return { status: 201, json: { Id: exec.id } }
+  },
+  'POST /exec/{id}/start': async ({ engine, id }) => {
+    const exec = engine.exec(id)
+    const { stdout, stderr } = await engine.runExec(exec)
+    return {
+      hasTty: exec.hasTty,
+      stream: (output) => {
+        output.write('stdout', stdout)
+        output.write('stderr', stderr)
+        output.end()
+      },
+    }
+  },
+  'GET /exec/{id}/json': ({ engine, id }) => {
+    const { state, container } = engine.exec(id)
+    const ExitCode = typeof state === 'number' ? state : null
+    return { json: { ID: id, ContainerID: container.id, Running: state === 'running', ExitCode } }
+  },
+
+  'GET /networks': ({ engine, query }) => {
+    const matches = parseFilters(query)
+    return { json: engine.networks.filter(matches).map(networkJson) }
+  },
+  'POST /networks/create': ({ engine, body }) => {
+    const fields = fieldsOf(body)
+    const { id } = engine.createNetwork(textIn(fields, 'Name'), labelsIn(fields))
+    return { status: 201, json: { Id: id, Warning: '' } }
+  },
+  // Java prunes at its exit if Ryuk is disabled. Networks are only records, and end with the run.
+  'POST /networks/prune': () => ({ json: { NetworksDeleted: [] } }),
+  'POST /images/prune': () => ({ json: { ImagesDeleted: [], SpaceReclaimed: 0 } }),
+  'POST /volumes/prune': () => ({ json: { VolumesDeleted: [], SpaceReclaimed: 0 } }),
+  'GET /networks/{id}': ({ engine, id }) => ({ json: networkJson(engine.network(id)) }),
+  'POST /networks/{id}/connect': ({ engine, id, body }) => {
+    const fields = fieldsOf(body)
+    const aliases = textsIn(objectIn(fields, 'EndpointConfig'), 'Aliases')
+    engine.container(textIn(fields, 'Container')).aliases.set(engine.network(id).name, aliases)
+    return { text: '' }
+  },
+  'DELETE /networks/{id}': ({ engine, id }) => {
+    engine.removeNetwork(engine.network(id))
+    return NO_CONTENT
+  },
+}
+
+/** Returns the function that serves requests. It rejects with RestError. */
+export function dockerApi(engine: Engine): (request: DockerRequest) => Promise<DockerReply> {
+  const route = router(ROUTES)
+  return async (request) => {
+    const { method } = request
+    const path = joinImageName(request.path)
+    let found
+    try {
+      found = route({ method, path })
+    } catch {
+      // A client would take 404 to mean that the container or image does not exist.
+      const shown = path.map((segment) => segment.replace(/^[\da-f]{64}$/, 'ID')).join('/')
+      throw unsupported(`serve the Docker API request ${method} /${shown}`)
+    }
+    return found.target({ ...request, engine, id: found.values[0] ?? '' })
+  }
+}
+
+/** Only some clients percent-encode the slashes in an image's name. */
+function joinImageName(path: readonly string[]): readonly string[] {
+  if (path[0] !== 'images' || path.length <= 3) return path
+  return ['images', path.slice(1, -1).join('/'), path.at(-1)!]
+}
+
+async function stopContainer({ engine, id }: Call): Promise<DockerReply> {
+  await engine.stopContainer(engine.container(id))
+  return NO_CONTENT
+}
+
+function listContainers({ engine, query }: Call): DockerReply {
+  const matches = parseFilters(query)
+  const containers = engine.containers.filter(({ id, name, spec, state: { status } }) => {
+    const isListed = status === 'running' || isSet(query, 'all')
+    return isListed && matches({ id, name, labels: spec.labels, status })
+  })
+  return { json: containers.map((container) => containerSummaryJson(engine, container)) }
+}
+
+interface Filtered {
+  readonly id: string
+  readonly name: string
+  readonly labels: Readonly<Record<string, string>>
+  readonly status?: string
+}
+
+function parseFilters(query: URLSearchParams): (item: Filtered) => boolean {
+  const filters = parseFields(query.get('filters') ?? '', 'filters')
+  // A filter is either a list of values, or an object with the values as its keys.
+  const valuesOf = (name: string): readonly string[] =>
+    Array.isArray(ownValue(filters, name))
+      ? textsIn(filters, name)
+      : Object.keys(objectIn(filters, name))
+  const allows = (name: string, matches: (value: string) => boolean): boolean =>
+    valuesOf(name).length === 0 || valuesOf(name).some(matches)
+  return ({ id, name, labels, status }) =>
+    hasLabels(labels, valuesOf('label')) &&
+    allows('id', (value) => id.startsWith(value)) &&
+    allows('status', (value) => value === status) &&
+    // Docker takes a regular expression. The libraries use only the anchors.
+    allows('name', (value) => `^${name}$`.includes(value.replace(/^\^\/?\??/, '^')))
+}
+
+function logsOf(container: Container, query: URLSearchParams): DockerReply {
+  const sinceMs = Number(query.get('since')) * 1000 || 0
+  const tail = /^\d+$/.test(query.get('tail') ?? '') ? Number(query.get('tail')) : Infinity
+  return {
+    hasTty: container.spec.hasTty,
+    stream: (output) => {
+      const line = ({ at, text }: LogLine): void => {
+        if (!isSet(query, 'stdout') || at < sinceMs) return
+        const time = isSet(query, 'timestamps') ? `${new Date(at).toISOString()} ` : ''
+        output.write('stdout', time + text)
+      }
+      const { lines } = container.log
+      lines.slice(Math.max(0, lines.length - tail)).forEach(line)
+      if (!isSet(query, 'follow') || container.state.status !== 'running') return output.end()
+      output.onClose(container.log.follow({ line, end: () => output.end() }))
+    },
+  }
+}
+
+function isSet(query: URLSearchParams, name: string): boolean {
+  return /^(1|true)$/i.test(query.get(name) ?? '')
+}
+
+function fieldsOf(body: Buffer): Fields {
+  return parseFields(body.toString(), 'body')
+}
+
+function unsupported(action: string): RestError {
+  return new RestError(
+    501,
+    `Samsa cannot ${action}: --testcontainers serves only what the Kafka modules of ` +
+      'Testcontainers need. Exclude this test, or run it with Docker and without --testcontainers.',
+  )
+}

@@ -1,0 +1,178 @@
+// The HTTP transport of the Docker API, on a Unix domain socket or a named pipe: size limits, the
+// error format, Docker's framing of output, and the connection upgrade for an exec.
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { Duplex, Writable } from 'node:stream'
+import { isError } from '../../base/built-in-types.ts'
+import { endResponse, readBody } from '../net/http-messages.ts'
+import { httpServer } from '../net/http-server.ts'
+import { RestError } from '../net/rest/exchange.ts'
+import type { Clock } from '../../base/clock.ts'
+import { MAX_UPLOADED_BYTES, uploadTooLarge } from './archive.ts'
+import { API_VERSION } from './docker-json.ts'
+
+export interface DockerRequest {
+  readonly method: string
+  /** The decoded segments, without the API version. */
+  readonly path: readonly string[]
+  readonly query: URLSearchParams
+  readonly body: Buffer
+}
+
+export type DockerReply =
+  | { readonly status?: number; readonly json?: object; readonly text?: string }
+  | { readonly hasTty: boolean; readonly stream: (output: Output) => void }
+
+/** The output of a container or an exec. */
+export interface Output {
+  write(stream: 'stdout' | 'stderr', text: string): void
+  end(): void
+  onClose(closed: () => void): void
+}
+
+export interface DockerServerOptions {
+  readonly clock: Clock
+  readonly pause: (ms: number) => Promise<void>
+  readonly serve: (request: DockerRequest) => Promise<DockerReply>
+  /** Reports a failed request to the user, because a test may hide the response. */
+  readonly notify: (message: string) => void
+}
+
+const MAX_JSON_BYTES = 1024 * 1024
+/** A client that follows a log is disconnected if it falls this far behind. */
+const MAX_UNSENT_BYTES = 16 * 1024 * 1024
+/**
+ * Python's Docker client loses output that arrives together with the response headers of an
+ * upgrade. A real command takes longer than this to print something.
+ */
+const UPGRADE_DELAY_MS = 100
+const STREAM_TYPE = 'application/vnd.docker.raw-stream'
+
+/** Resolves with a function that closes the server. Rejects with Node's error. */
+export async function listenForDocker(
+  address: string,
+  options: DockerServerOptions,
+): Promise<() => Promise<void>> {
+  const server = httpServer({ clock: options.clock, keepsIdle: true }, (request, response) => {
+    void respond(options, request, response)
+  })
+  const sockets = new Set<Duplex>()
+  server.on('connection', (socket) => {
+    sockets.add(socket)
+    socket.once('close', () => sockets.delete(socket))
+  })
+  server.on('upgrade', (request, socket) => void respondToUpgrade(options, request, socket))
+  await new Promise<void>((resolve, reject) => {
+    server.once('error', reject).listen({ path: address }, resolve)
+  })
+  return () =>
+    new Promise((resolve) => {
+      server.close(() => resolve())
+      for (const socket of sockets) socket.destroy()
+    })
+}
+
+async function respond(
+  options: DockerServerOptions,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
+  let reply: DockerReply
+  try {
+    const isUpload = request.method === 'PUT'
+    const body = await readBody(request, response, isUpload ? MAX_UPLOADED_BYTES : MAX_JSON_BYTES)
+    if (body === undefined && isUpload) throw uploadTooLarge()
+    if (body === undefined) {
+      throw new RestError(
+        413,
+        'Samsa accepts Docker API requests of up to 1 MiB, and cannot build or load images. Run ' +
+          'this test with Docker.',
+      )
+    }
+    reply = await options.serve(parseRequest(request, body))
+  } catch (error) {
+    if (request.socket.destroyed) return
+    reply = errorReply(options, error)
+  }
+  response.setHeader('api-version', API_VERSION).setHeader('ostype', 'linux')
+  if ('stream' in reply) {
+    response.writeHead(200, { 'content-type': STREAM_TYPE }).flushHeaders()
+    return reply.stream(outputTo(response, reply.hasTty))
+  }
+  const { status = 200, json, text = '' } = reply
+  const body = json === undefined ? text : `${JSON.stringify(json)}\n`
+  response.writeHead(status, {
+    'content-type': json === undefined ? 'text/plain' : 'application/json',
+    ...(status !== 204 && { 'content-length': Buffer.byteLength(body) }),
+  })
+  endResponse(response, body)
+}
+
+/** The Python and Go libraries start an exec with an upgrade to a raw stream. */
+async function respondToUpgrade(
+  options: DockerServerOptions,
+  request: IncomingMessage,
+  socket: Duplex,
+): Promise<void> {
+  // Discard the request's body and any standard input. Neither changes what the exec does.
+  socket.on('error', () => undefined).resume()
+  const reply = await Promise.resolve()
+    .then(() => options.serve(parseRequest(request, Buffer.alloc(0))))
+    .catch((error: unknown) => errorReply(options, error))
+  if (!('stream' in reply)) {
+    const body = JSON.stringify(reply.json ?? {})
+    socket.end(
+      `HTTP/1.1 ${reply.status ?? 200} Not upgraded\r\nContent-Type: application/json\r\n` +
+        `Content-Length: ${Buffer.byteLength(body)}\r\nConnection: close\r\n\r\n${body}`,
+    )
+    return
+  }
+  socket.write(
+    `HTTP/1.1 101 UPGRADED\r\nContent-Type: ${STREAM_TYPE}\r\nConnection: Upgrade\r\n` +
+      'Upgrade: tcp\r\n\r\n',
+  )
+  await options.pause(UPGRADE_DELAY_MS)
+  reply.stream(outputTo(socket, reply.hasTty))
+}
+
+function parseRequest({ method = 'GET', url = '/' }: IncomingMessage, body: Buffer): DockerRequest {
+  const at = url.includes('?') ? url.indexOf('?') : url.length
+  const segments = url
+    .slice(0, at)
+    .replace(/^\/v\d+\.\d+\//, '/')
+    .split('/')
+  try {
+    const path = segments.filter((segment) => segment !== '').map(decodeURIComponent)
+    return { method, path, query: new URLSearchParams(url.slice(at + 1)), body }
+  } catch {
+    throw new RestError(400, 'The path of a Docker API request has invalid percent-encoding.')
+  }
+}
+
+function errorReply({ notify }: DockerServerOptions, error: unknown): DockerReply {
+  if (error instanceof RestError) {
+    const { status, message } = error
+    // The libraries expect these responses, for example when they look for a container.
+    if (status !== 404 && status !== 409) notify(message)
+    return { status, json: { message } }
+  }
+  const message = `Samsa failed to serve a container: ${isError(error) ? error.message : String(error)}`
+  notify(message)
+  return { status: 500, json: { message } }
+}
+
+/** Without a TTY, each piece of output has a header of 8 bytes: the stream and the length. */
+function outputTo(target: Writable, hasTty: boolean): Output {
+  return {
+    write: (stream, text) => {
+      if (text === '' || target.destroyed) return
+      if (target.writableLength > MAX_UNSENT_BYTES) return void target.destroy()
+      const bytes = Buffer.from(text)
+      const header = Buffer.alloc(8)
+      header[0] = stream === 'stdout' ? 1 : 2
+      header.writeUInt32BE(bytes.length, 4)
+      target.write(hasTty ? bytes : Buffer.concat([header, bytes]))
+    },
+    end: () => void target.end(),
+    onClose: (closed) => void target.once('close', closed),
+  }
+}

@@ -1,0 +1,248 @@
+// The state behind the Docker API during one run of the command: its containers, their networks,
+// and the commands that tests execute in them.
+import type { Clock } from '../../base/clock.ts'
+import type { Random } from '../../base/random.ts'
+import type { Environment } from '../config/environment.ts'
+import type { Network } from '../net/network.ts'
+import { RestError } from '../net/rest/exchange.ts'
+import { distinctFindings, type Finding } from '../telemetry/finding.ts'
+import { MAX_UPLOADED_BYTES } from './archive.ts'
+import type { ContainerSpec } from './container-spec.ts'
+import { Container, type Service } from './container.ts'
+import { type ExecResult, execute, type ExecuteTool, ZOOKEEPER_PORT } from './exec.ts'
+import { type KafkaSettings, startKafkaService } from './kafka-service.ts'
+import { startReaperService } from './reaper-service.ts'
+
+/** Limits memory use. A running broker needs some megabytes. */
+const MAX_CONTAINERS = 200
+const MAX_NETWORKS = 1000
+/** Above this limit, the oldest exec is forgotten. */
+const MAX_EXECS = 1000
+
+export interface EngineSettings extends Omit<KafkaSettings, 'stopped'> {
+  readonly clock: Clock
+  readonly random: Random
+  readonly executeTool: ExecuteTool
+  readonly network: Network
+}
+
+/** A network is only a record: the containers that Samsa serves never connect to each other. */
+export interface DockerNetwork {
+  readonly id: string
+  readonly name: string
+  readonly labels: Readonly<Record<string, string>>
+}
+
+export interface Exec {
+  readonly id: string
+  readonly container: Container
+  readonly command: readonly string[]
+  readonly hasTty: boolean
+  /** 'created', 'running', or the exit code. */
+  state: 'created' | 'running' | number
+}
+
+export class Engine {
+  readonly #settings: EngineSettings
+  readonly #containers = new Map<string, Container>()
+  readonly #networks = new Map<string, DockerNetwork>()
+  readonly #execs = new Map<string, Exec>()
+  #findings: readonly Finding[] = []
+  #hasHadContainer = false
+  #isClosed = false
+
+  constructor(settings: EngineSettings) {
+    this.#settings = settings
+    this.createNetwork('bridge', {})
+  }
+
+  get containers(): readonly Container[] {
+    return [...this.#containers.values()]
+  }
+
+  get networks(): readonly DockerNetwork[] {
+    return [...this.#networks.values()]
+  }
+
+  /** The findings of the brokers that have stopped. */
+  get findings(): readonly Finding[] {
+    return this.#findings
+  }
+
+  /** Whether a test has created a container, apart from the reaper. */
+  get hasHadContainer(): boolean {
+    return this.#hasHadContainer
+  }
+
+  createContainer(requestedName: string, spec: ContainerSpec): Container {
+    if (this.#isClosed) throw new RestError(503, "The command of 'samsa run' has exited.")
+    const id = this.#newId()
+    const name = requestedName.replace(/^\//, '') || `samsa-${id.slice(0, 12)}`
+    const other = this.containers.find((container) => container.name === name)
+    // Testcontainers for Go recognizes Docker's wording.
+    if (other !== undefined) {
+      const conflict = `The container name "/${name}" is already in use by container "${other.id}"`
+      throw new RestError(409, `Conflict. ${conflict}.`)
+    }
+    if (this.#containers.size >= MAX_CONTAINERS) throw limitReached(MAX_CONTAINERS, 'containers')
+    const { clock, network } = this.#settings
+    const container = new Container(id, name, spec, {
+      clock,
+      network,
+      launch: (launched, environment) => this.#launch(launched, environment),
+    })
+    container.aliases.set(this.network(spec.network).name, spec.aliases)
+    this.#containers.set(id, container)
+    this.#hasHadContainer ||= spec.image.kind !== 'reaper'
+    return container
+  }
+
+  /** Finds a container by its name, its ID or a prefix of its ID. */
+  container(reference: string): Container {
+    return find(this.containers, reference, 'container')
+  }
+
+  upload(container: Container, archive: Buffer, directory: string): Promise<void> {
+    const used = this.containers.reduce((sum, { uploadedBytes }) => sum + uploadedBytes, 0)
+    return container.upload(archive, directory, MAX_UPLOADED_BYTES - used)
+  }
+
+  async stopContainer(container: Container): Promise<void> {
+    await (container.spec.removesOnExit ? this.removeContainer(container) : container.stop())
+  }
+
+  async removeContainer(container: Container): Promise<void> {
+    await container.stop()
+    this.#containers.delete(container.id)
+    for (const exec of this.#execs.values()) {
+      if (exec.container === container) this.#execs.delete(exec.id)
+    }
+  }
+
+  createNetwork(name: string, labels: DockerNetwork['labels']): DockerNetwork {
+    if (this.networks.some((network) => network.name === name)) {
+      throw new RestError(409, `network with name ${name} already exists`)
+    }
+    if (this.#networks.size >= MAX_NETWORKS) throw limitReached(MAX_NETWORKS, 'networks')
+    const network = { id: this.#newId(), name, labels }
+    this.#networks.set(network.id, network)
+    return network
+  }
+
+  network(reference: string): DockerNetwork {
+    return find(this.networks, reference, 'network')
+  }
+
+  removeNetwork({ id }: DockerNetwork): void {
+    this.#networks.delete(id)
+  }
+
+  createExec(container: Container, command: readonly string[], hasTty: boolean): Exec {
+    if (container.state.status !== 'running') {
+      throw new RestError(409, `container ${container.id} is not running`)
+    }
+    if (this.#execs.size >= MAX_EXECS) this.#execs.delete(this.#execs.keys().next().value!)
+    const exec: Exec = { id: this.#newId(), container, command, hasTty, state: 'created' }
+    this.#execs.set(exec.id, exec)
+    return exec
+  }
+
+  exec(id: string): Exec {
+    const exec = this.#execs.get(id)
+    if (exec === undefined) throw new RestError(404, `No such exec instance: ${id}`)
+    return exec
+  }
+
+  async runExec(exec: Exec): Promise<ExecResult> {
+    if (exec.state !== 'created') throw new RestError(409, `exec ${exec.id} has already started`)
+    exec.state = 'running'
+    let exitCode = 1
+    try {
+      const result = await execute(this.#settings.executeTool, exec.container, exec.command)
+      // Tests often ignore the exit code, so the user must see the reason too.
+      if (result.isRejected === true) this.#settings.notify(result.stderr.trimEnd())
+      exitCode = result.exitCode
+      return result
+    } finally {
+      exec.state = exitCode
+    }
+  }
+
+  /** Stops and removes all containers. */
+  async close(): Promise<void> {
+    this.#isClosed = true
+    await Promise.all(this.containers.map((container) => this.removeContainer(container)))
+  }
+
+  async #launch(container: Container, environment: Environment): Promise<Service> {
+    const { clock, notify } = this.#settings
+    const { image, ports } = container.spec
+    if (image.kind === 'reaper') {
+      return startReaperService(container, clock, (filters) => this.#reap(container, filters))
+    }
+    const service = await this.#launchServer(container, environment)
+    for (const port of ports.keys()) {
+      if (container.network.isListening(port) || port === ZOOKEEPER_PORT) continue
+      notify(`Nothing listens on the published port ${port} of ${image.name}.`)
+    }
+    return service
+  }
+
+  async #launchServer(container: Container, environment: Environment): Promise<Service> {
+    const { image } = container.spec
+    if (image.kind === 'kafka') {
+      const stopped = (findings: readonly Finding[]): void => {
+        this.#findings = distinctFindings([...this.#findings, ...findings])
+      }
+      return startKafkaService(container, environment, { ...this.#settings, stopped })
+    }
+    const { startRegistryService } = await import('./registry-service.ts')
+    const service = await startRegistryService(container, environment, this.#settings.clock)
+    this.#settings.notify(`Replaced ${image.name} with Samsa's schema registry.`)
+    return service
+  }
+
+  #reap(reaper: Container, filters: readonly (readonly string[])[]): void {
+    const matches = ({ labels }: Pick<DockerNetwork, 'labels'>): boolean =>
+      filters.some((filter) => hasLabels(labels, filter))
+    for (const container of this.containers) {
+      if (container !== reaper && !matches(container.spec)) continue
+      this.removeContainer(container).catch((error: unknown) => {
+        this.#settings.notify(`Cannot stop ${container.spec.image.name}: ${String(error)}`)
+      })
+    }
+    for (const network of this.networks.filter(matches)) this.removeNetwork(network)
+  }
+
+  #newId(): string {
+    return Buffer.from(this.#settings.random.bytes(32)).toString('hex')
+  }
+}
+
+/** Each wanted label has the form KEY or KEY=VALUE. */
+export function hasLabels(
+  labels: Readonly<Record<string, string>>,
+  wanted: readonly string[],
+): boolean {
+  const present = new Set(Object.entries(labels).flatMap(([key, text]) => [key, `${key}=${text}`]))
+  return wanted.every((label) => present.has(label))
+}
+
+function find<Item extends { readonly id: string; readonly name: string }>(
+  items: readonly Item[],
+  reference: string,
+  kind: string,
+): Item {
+  const found =
+    items.find(({ name }) => name === reference) ??
+    items.find(({ id }) => reference !== '' && id.startsWith(reference))
+  if (found === undefined) throw new RestError(404, `No such ${kind}: ${reference}`)
+  return found
+}
+
+function limitReached(limit: number, things: string): RestError {
+  return new RestError(
+    429,
+    `Samsa's limit of ${limit} ${things} is reached. Stop and remove those that are no longer used.`,
+  )
+}

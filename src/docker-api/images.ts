@@ -1,0 +1,79 @@
+// The container images that Samsa stands in for, and the Apache Kafka release that a tag names.
+import { createHash } from 'node:crypto'
+import { ownValue } from '../../base/own-value.ts'
+import { KAFKA_RELEASES } from '../config/kafka-releases.ts'
+import { RestError } from '../net/rest/exchange.ts'
+
+export interface Image {
+  /** The name as the client wrote it. */
+  readonly name: string
+  readonly id: string
+  readonly kind: 'kafka' | 'schema-registry' | 'reaper'
+  /** The Apache Kafka release in the image, if the tag names one. */
+  readonly release: Release | undefined
+}
+
+interface Release {
+  readonly major: number
+  readonly minor: number
+}
+
+type Repository = readonly [Image['kind'], releaseOf?: (tag: Release) => Release]
+
+const APACHE: Repository = ['kafka', (tag) => tag]
+const CONFLUENT: Repository = ['kafka', releaseInConfluentPlatform]
+
+const REPOSITORIES: Readonly<Record<string, Repository>> = {
+  'apache/kafka': APACHE,
+  'apache/kafka-native': APACHE,
+  'bitnami/kafka': APACHE,
+  'bitnamilegacy/kafka': APACHE,
+  'confluentinc/confluent-local': CONFLUENT,
+  'confluentinc/cp-kafka': CONFLUENT,
+  'confluentinc/cp-server': CONFLUENT,
+  'confluentinc/cp-schema-registry': ['schema-registry'],
+  'testcontainers/ryuk': ['reaper'],
+}
+
+/** Ignores a registry or mirror prefix. Throws RestError for an image that Samsa does not serve. */
+export function imageNamed(name: string): Image {
+  const segments = name.split('@')[0]!.split('/').slice(-2)
+  const [repository = '', tag = ''] = segments.join('/').split(':')
+  const known = ownValue(REPOSITORIES, repository)
+  if (known === undefined) {
+    const served = Object.keys(REPOSITORIES).filter((key) => REPOSITORIES[key]![0] !== 'reaper')
+    throw new RestError(
+      400,
+      `Samsa cannot run the image ${name}: --testcontainers serves only ${served.join(', ')}. ` +
+        'Exclude the tests that need this image, or run them with Docker and without ' +
+        '--testcontainers.',
+    )
+  }
+  const [kind, releaseOf] = known
+  const [, major, minor] = /^(\d+)\.(\d+)/.exec(tag) ?? []
+  const version = major === undefined ? undefined : { major: Number(major), minor: Number(minor) }
+  const id = `sha256:${createHash('sha256').update(name).digest('hex')}`
+  return { name, id, kind, release: version && releaseOf?.(version) }
+}
+
+/**
+ * Returns the value of samsa.like for an image: its own release, or the oldest supported one if
+ * the image is older. An image without a version, or a newer one, has no limit.
+ */
+export function likeOf({ release }: Image): { like: string; isTooOld: boolean } | undefined {
+  if (release === undefined) return undefined
+  const name = `${release.major}.${release.minor}`
+  if (Object.hasOwn(KAFKA_RELEASES, name)) return { like: name, isTooOld: false }
+  const oldest = Object.keys(KAFKA_RELEASES)[0]!
+  const [major = 0, minor = 0] = oldest.split('.').map(Number)
+  const isTooOld = release.major < major || (release.major === major && release.minor < minor)
+  return isTooOld ? { like: oldest, isTooOld } : undefined
+}
+
+/**
+ * Confluent Platform 7.x contains Apache Kafka 3.x, and 8.x contains 4.x. The result is inexact
+ * for earlier platforms, which are all older than samsa.like supports.
+ */
+function releaseInConfluentPlatform({ major, minor }: Release): Release {
+  return { major: major - 4, minor }
+}

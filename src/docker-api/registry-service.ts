@@ -1,0 +1,60 @@
+// Runs an in-memory schema registry for a cp-schema-registry container. It does not connect to
+// the broker that the container's variables name.
+import type { Clock } from '../../base/clock.ts'
+import { createLogger } from '../../base/logger.ts'
+import { VERSION } from '../../base/version.ts'
+import { examine } from '../addons/registry/bundled-formats.ts'
+import { LEVELS, memoryStore, openRegistryPort, Registry } from '../addons/registry/index.ts'
+import type { Environment } from '../config/environment.ts'
+import { usageFailure } from '../config/start-failure.ts'
+import type { Container, Service } from './container.ts'
+
+const DEFAULT_PORT = 8081
+
+/** Rejects with StartFailure. */
+export async function startRegistryService(
+  container: Container,
+  environment: Environment,
+  clock: Clock,
+): Promise<Service> {
+  const setting = (name: string): string | undefined =>
+    environment[`SCHEMA_REGISTRY_${name}`]?.trim() || undefined
+  if ((setting('AUTHENTICATION_METHOD') ?? 'NONE').toUpperCase() !== 'NONE') {
+    throw usageFailure(
+      'Its stand-in does not authenticate clients. Remove SCHEMA_REGISTRY_AUTHENTICATION_METHOD.',
+    )
+  }
+  const level = parseLevel(
+    setting('SCHEMA_COMPATIBILITY_LEVEL') ?? setting('AVRO_COMPATIBILITY_LEVEL') ?? 'BACKWARD',
+  )
+  const log = createLogger({ write: (line) => container.log.write(line) })
+  const address = { host: 'localhost', port: parsePort(setting('LISTENERS')) }
+  const port = await openRegistryPort({ network: container.network, clock, log, address })
+  const store = memoryStore(clock, container.hostname, level)
+  const registry = new Registry(store, { examine, close: () => undefined }, VERSION)
+  port.serve((request) => registry.serve(request))
+  // Tests wait for this line.
+  log.info('Server started, listening for requests...')
+  return {
+    stop: async () => {
+      await port.close()
+      await registry.close()
+    },
+  }
+}
+
+function parseLevel(text: string): (typeof LEVELS)[number] {
+  const level = LEVELS.find((name) => name === text.toUpperCase())
+  if (level !== undefined) return level
+  throw usageFailure(`Invalid compatibility level '${text}': expected one of ${LEVELS.join(', ')}.`)
+}
+
+function parsePort(listeners: string | undefined): number {
+  if (listeners === undefined) return DEFAULT_PORT
+  const port = /^http:\/\/[^,/]*:(\d{1,5})\/?$/.exec(listeners)?.[1]
+  if (port !== undefined) return Number(port)
+  throw usageFailure(
+    `Invalid value '${listeners}' for SCHEMA_REGISTRY_LISTENERS: expected one http listener, ` +
+      `such as http://0.0.0.0:${DEFAULT_PORT}.`,
+  )
+}

@@ -1,0 +1,106 @@
+// `samsa exercise check` plays an exercise's scenario against the learner's program.
+import process from 'node:process'
+import { isError } from '../../base/built-in-types.ts'
+import { forwardSignals } from '../platform/signals.ts'
+import type { Exercise } from './catalog.ts'
+import { startCheckBroker } from './check-broker.ts'
+import type { GraderContext } from './context.ts'
+import { CheckFailure, type Failure } from './failure.ts'
+import type { CheckReport } from './report.ts'
+import { Interrupted, Trial, type TrialOptions } from './trial.ts'
+
+const SHOWN_EVENTS = 10
+const SHOWN_OUTPUT_LINES = 25
+
+export interface CheckOptions extends TrialOptions {
+  /** The file for the timeline of a failed check. */
+  readonly timeline: string
+}
+
+/**
+ * Resolves when all processes of the program are gone, with undefined after Ctrl-C. Rejects with
+ * StartFailure if the command cannot be started.
+ */
+export async function checkExercise(
+  context: GraderContext,
+  exercise: Exercise,
+  options: CheckOptions,
+): Promise<CheckReport | undefined> {
+  const startedAt = context.clock.monotonic()
+  const broker = await startCheckBroker(exercise.topics)
+  const output: string[] = []
+  const print = (line: string): void => {
+    options.print(line)
+    if (output.push(line) > SHOWN_OUTPUT_LINES) output.shift()
+  }
+  const trial = new Trial(context, broker, { ...options, print })
+  void context.stopSignal().then(() => (trial.isInterrupted = true))
+  // A second Ctrl-C must not abort the cleanup, because the program's own process group gets no
+  // signal from the terminal.
+  const releaseSignals = forwardSignals(process.platform, process, {
+    isOnTerminal: false,
+    signal: () => undefined,
+  })
+  try {
+    const failure = await play(exercise, trial)
+    const events = failure ? relevantEvents(trial.events, failure.id) : []
+    await trial.end()
+    return {
+      exercise: exercise.name,
+      passed: failure === undefined,
+      reason: failure?.reason ?? null,
+      message: failure?.message ?? null,
+      hint: failure?.hint ?? null,
+      id: failure?.id ?? null,
+      record: failure?.record ?? null,
+      events,
+      output: failure ? output : [],
+      timeline: failure ? await saveTimeline(trial, exercise, failure, options) : null,
+      durationMs: Math.round(context.clock.monotonic() - startedAt),
+    }
+  } catch (error) {
+    if (error instanceof Interrupted) return undefined
+    throw error
+  } finally {
+    await trial.end().finally(releaseSignals)
+    await broker.kafka.stop()
+  }
+}
+
+async function play({ scenario }: Exercise, trial: Trial): Promise<Failure | undefined> {
+  try {
+    await scenario(trial)
+    // Reports a failure that came to light together with the last awaited event.
+    await trial.within(0, () => true)
+    return undefined
+  } catch (error) {
+    if (error instanceof CheckFailure) return error.failure
+    throw error
+  }
+}
+
+/** Returns the last events, after the earlier ones that mention the failure's record. */
+function relevantEvents(events: readonly string[], id: string | undefined): string[] {
+  const earlier = events.slice(0, -SHOWN_EVENTS)
+  const about = earlier.filter((event) => id !== undefined && event.split(/[^\w-]+/).includes(id))
+  const gap = about.length > 0 && about.at(-1) !== earlier.at(-1) ? ['...'] : []
+  return [...about.slice(-SHOWN_EVENTS), ...gap, ...events.slice(-SHOWN_EVENTS)]
+}
+
+/** Returns null if the timeline would be empty or cannot be written. The verdict stands anyway. */
+async function saveTimeline(
+  trial: Trial,
+  { name }: Exercise,
+  { message: summary, record }: Failure,
+  { timeline: file, say }: CheckOptions,
+): Promise<string | null> {
+  if (!trial.hasHadRequests) return null
+  try {
+    const title = `Exercise ${name}`
+    return await trial.broker.kafka.trace.save({ title, summary, file, ...(record && { record }) })
+  } catch (error) {
+    if (!isError(error)) throw error
+    say(`The timeline was not saved: ${error.message}`)
+    return null
+  }
+}

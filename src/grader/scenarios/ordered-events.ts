@@ -1,0 +1,156 @@
+// Exercise 1. The broker rejects one event while the customer's next events arrive, and rejects the
+// last event when the input has ended. Both errors are retriable, and each happens once.
+import { errors } from '../../../protocol/errors.ts'
+import { CheckFailure, type Failure, partitionName, placeName } from '../failure.ts'
+import { contentOf, fieldsOf, type Output, type SentRecord } from '../ledger.ts'
+import { aboutOutput } from '../input.ts'
+import { NO_ACKS_HINT } from '../loss.ts'
+import type { Trial } from '../trial.ts'
+
+export const EVENT_TOPICS = { events: 4 } as const
+
+const CUSTOMERS = ['anna', 'ben', 'chen', 'dara', 'emil', 'fatima', 'gus', 'hana']
+/** Time for a producer to send the next batch, or to exit, before it hears of the error. */
+const REJECT_AFTER_MS = 3000
+
+interface Event {
+  readonly id: string
+  readonly customer: string
+  readonly type: string
+}
+
+export async function orderedEvents(trial: Trial): Promise<void> {
+  const events: Event[] = []
+  const published = new Map<string, Output>()
+  const rejected = new Map<string, SentRecord>()
+  const create = (customer: string, type: string): Event => {
+    events.push({ id: `event-${events.length + 1}`, customer, type })
+    return events.at(-1)!
+  }
+  const linesOf = (some: readonly Event[]): string[] => some.map((one) => JSON.stringify(one))
+  const untilEvent = (isDone: () => boolean, { id }: Event): Promise<void> =>
+    trial.until(isDone, {
+      what: `${id} to arrive in the topic events`,
+      hang: (message) => ({ reason: 'hung', id, message, hint: HANG_HINT }),
+    })
+  const rejectOnce = ({ id }: Event): void => {
+    trial.treat = ({ sent }) => {
+      const record = sent.find((one) => fieldsOf(one)['id'] === id)
+      if (rejected.has(id) || record === undefined) return
+      rejected.set(id, record)
+      trial.announce(`Samsa rejected ${id} with the retriable error NOT_ENOUGH_REPLICAS`)
+      return { rejectAfterMs: REJECT_AFTER_MS, errorCode: errors.NOT_ENOUGH_REPLICAS }
+    }
+  }
+  trial.listener.published = (output) => {
+    const failure = output.topic === 'events' && judgeEvent(output, events, published)
+    if (failure) trial.fail(failure)
+  }
+
+  // Kafka accepts any sequence number in a producer's first batch. Rejecting that batch would
+  // therefore reorder the records of a correct producer too, so these events are all accepted.
+  const first = ['registered', 'ordered'].flatMap((type) => CUSTOMERS.map((it) => create(it, type)))
+  const instance = await trial.start(linesOf(first))
+  for (const event of first) await untilEvent(() => published.has(event.id), event)
+  if (new Set([...published.values()].map(({ partition }) => partition)).size === 1) {
+    throw new CheckFailure(ONE_PARTITION)
+  }
+
+  const overtaken = create('anna', 'paid')
+  rejectOnce(overtaken)
+  instance.writeLines(linesOf([overtaken]))
+  await untilEvent(() => rejected.has(overtaken.id), overtaken)
+  const next = create('anna', 'cancelled')
+  instance.writeLines(linesOf([next]))
+  await untilEvent(() => published.has(next.id), next)
+
+  const last = create('ben', 'paid')
+  rejectOnce(last)
+  instance.writeLines(linesOf([last]))
+  instance.closeInput()
+  trial.announce(`Samsa closed the input of instance 1 after ${last.id}`)
+  await trial.exitOf(instance, 'When the input ends, close the producer so that the process exits.')
+  const lost = events.find(({ id }) => !published.has(id))
+  if (lost !== undefined) throw new CheckFailure(loss(lost, lost === last, rejected.get(lost.id)))
+}
+
+const HANG_HINT =
+  'Publish each line as soon as you have read it, because Samsa sends more only after that. ' +
+  'Check the name of the topic, and that the producer retries after an error.'
+
+const ONE_PARTITION: Failure = {
+  reason: 'wrong-partition',
+  message: `The events of all ${CUSTOMERS.length} customers are in one partition of four.`,
+  hint: 'That keeps them in order, but only one consumer could work. Whose order matters?',
+}
+
+/** Adds an output to `published`, or returns the failure that it shows. */
+function judgeEvent(
+  output: Output,
+  events: readonly Event[],
+  published: Map<string, Output>,
+): Failure | undefined {
+  const index = events.findIndex((event) => isEvent(output, event))
+  const event = events[index]
+  if (event === undefined) {
+    return {
+      ...aboutOutput(output),
+      reason: 'wrong-output',
+      message: `The record at ${placeName(output)} has ${contentOf(output)}, which is no input line.`,
+      hint: 'The value must be the JSON object of one line, with all of its fields.',
+    }
+  }
+  const { id, customer } = event
+  if (published.has(id)) return undefined
+  published.set(id, output)
+  const about = { ...aboutOutput(output), id }
+  const own = events.filter((other) => other.customer === customer && published.has(other.id))
+  const apart = own.find((other) => published.get(other.id)!.partition !== output.partition)
+  if (apart !== undefined || output.key === null) {
+    const message =
+      apart === undefined
+        ? `${id} has no key, so nothing keeps it in the partition of ${customer}'s other events.`
+        : `${id} of ${customer} is in ${partitionName(output)}, but ${apart.id} of the same ` +
+          `customer is in ${partitionName(published.get(apart.id)!)}.`
+    const hint = 'Kafka keeps records in order only within a partition. What chooses the partition?'
+    return { ...about, reason: 'wrong-partition', message, hint }
+  }
+  const later = own.find(
+    (other) => events.indexOf(other) > index && published.get(other.id)!.offset < output.offset,
+  )
+  if (later === undefined) return undefined
+  return {
+    ...about,
+    reason: 'reordered',
+    message:
+      `${id} (${customer} ${event.type}) is at ${placeName(output)}, after the later ` +
+      `${later.id} (${customer} ${later.type}), which overtook it.`,
+    hint:
+      'While one request waited for its retry, the producer sent the next. Which producer ' +
+      'setting, or which way of sending, keeps the order across retries?',
+  }
+}
+
+function isEvent(record: SentRecord, event: Event): boolean {
+  const { id, customer, type } = fieldsOf(record)
+  return id === event.id && customer === event.customer && type === event.type
+}
+
+function loss({ id, customer, type }: Event, isLast: boolean, rejected?: SentRecord): Failure {
+  const start = `${id} (${customer} ${type}) was lost.`
+  if (rejected?.acks === 0) {
+    const message = `${start} The broker rejected it once, and with acks=0 the producer got no error.`
+    return { reason: 'lost', id, message, hint: NO_ACKS_HINT }
+  }
+  const cause = rejected
+    ? 'The broker rejected it once, and the program exited without sending it again.'
+    : 'The program exited without sending it.'
+  return {
+    reason: 'lost',
+    id,
+    message: `${start} ${cause}`,
+    hint: isLast
+      ? 'Sending only puts a record into a queue. How do you know that the broker has written it?'
+      : 'Does your producer hear of errors (acks), and does it retry after them?',
+  }
+}

@@ -1,0 +1,52 @@
+// Recognizes a wrong topic name. The broker creates any topic on first use, so the program sees no
+// error, and the check sees only that results are missing.
+import type { ArrivedRequest } from '../broker/handlers/interceptor.ts'
+import { nearest } from '../config/nearest.ts'
+import { topicsIn } from '../testing/faults/topic-fields.ts'
+import type { Failure } from './failure.ts'
+
+const MAX_OTHER_TOPICS = 20
+
+export class TopicUse {
+  readonly #named: readonly string[]
+  /** The task's topics that the program has neither read nor written. */
+  readonly #unused: Set<string>
+  /** The topics that the program has asked for, and that are not in the task. */
+  readonly #others = new Set<string>()
+
+  constructor(topics: readonly string[]) {
+    this.#named = topics
+    this.#unused = new Set(topics)
+  }
+
+  observe(arrived: ArrivedRequest): void {
+    const { name } = arrived.api
+    const isUse = name === 'Produce' || name === 'Fetch'
+    // A client that does not let the broker create topics gets no further than Metadata.
+    if (!isUse && name !== 'Metadata') return
+    for (const topic of topicsIn(arrived)) {
+      if (isUse) this.#unused.delete(topic)
+      const isOther = !this.#named.includes(topic) && !topic.startsWith('__')
+      if (isOther && this.#others.size < MAX_OTHER_TOPICS) this.#others.add(topic)
+    }
+  }
+
+  /** Adds the likely cause to a failure about missing results. Other topics are allowed. */
+  explain(failure: Failure): Failure {
+    const { reason, message } = failure
+    if (reason !== 'lost' && reason !== 'hung') return failure
+    if (this.#others.size === 0 || this.#unused.size === 0) return failure
+    for (const other of this.#others) {
+      const meant = nearest(other, this.#unused)
+      if (meant === undefined) continue
+      const [symptom] = message.split(/(?<=\.) /)
+      return {
+        ...failure,
+        message: `${symptom} The program used the topic ${other}, but the task names ${meant}.`,
+        hint: 'A mistyped topic name need not cause an error, because Kafka can create the topic.',
+      }
+    }
+    const [others, unused] = [[...this.#others].join(', '), [...this.#unused].join(' or ')]
+    return { ...failure, message: `${message} The program used ${others}, but not ${unused}.` }
+  }
+}

@@ -1,0 +1,111 @@
+// The clock of a broker under test. It runs at real speed, and a test can advance it. Records,
+// committed offsets and transactions age by wall-clock time. Sessions, long polls and idle
+// connections use monotonic time, which is advanced only if a test wants members to expire.
+import type { Alarm, Clock } from '../../../base/clock.ts'
+
+interface Waiting {
+  readonly deadline: number
+  readonly run: () => void
+  alarm: Alarm | null
+}
+
+const STEP_MS = 250
+/** The limit on ticks per time step. Remaining tasks run after the next step. */
+const MAX_TICKS = 1000
+/** Longer than any session, since group.max.session.timeout.ms is 30 minutes by default. */
+const MAX_SESSION_MS = 3_600_000
+
+export class AdjustableClock implements Clock {
+  readonly #machine: Clock
+  #aheadMs = 0
+  #monotonicAheadMs = 0
+  readonly #waiting = new Set<Waiting>()
+  #isStopped = false
+  /** The tasks that run at the end of the current tick. */
+  readonly #tickTasks = new Set<{ readonly run: () => void }>()
+
+  constructor(machine: Clock) {
+    this.#machine = machine
+  }
+
+  now(): number {
+    return this.#machine.now() + this.#aheadMs
+  }
+
+  monotonic(): number {
+    return this.#machine.monotonic() + this.#monotonicAheadMs
+  }
+
+  at(deadline: number, run: () => void): Alarm {
+    const waiting: Waiting = { deadline, run, alarm: null }
+    this.#waiting.add(waiting)
+    this.#arm(waiting)
+    return {
+      cancel: () => {
+        waiting.alarm?.cancel()
+        this.#waiting.delete(waiting)
+      },
+    }
+  }
+
+  endOfTurn(run: () => void): void {
+    const task = { run }
+    this.#tickTasks.add(task)
+    this.#machine.endOfTurn(() => {
+      if (this.#tickTasks.delete(task)) run()
+    })
+  }
+
+  /** Advances wall-clock time. */
+  advance(ms: number): void {
+    this.#aheadMs += ms
+  }
+
+  /**
+   * Advances monotonic time and runs the timers that become due. The first hour passes in small
+   * steps, because a very late timer would look as if the machine had slept, and the rest in one
+   * jump. The steps are synchronous, so no heartbeat can arrive in between.
+   */
+  advanceMonotonic(ms: number): void {
+    const inSteps = Math.min(ms, MAX_SESSION_MS)
+    for (let moved = 0; moved < inSteps; moved += STEP_MS) {
+      this.#step(Math.min(STEP_MS, inSteps - moved))
+      this.#runTicks()
+    }
+    this.#monotonicAheadMs += ms - inSteps
+    for (const waiting of this.#waiting) this.#arm(waiting)
+  }
+
+  #runTicks(): void {
+    for (let turns = 0; turns < MAX_TICKS && this.#tickTasks.size > 0; turns++) {
+      for (const task of Array.from(this.#tickTasks)) if (this.#tickTasks.delete(task)) task.run()
+    }
+  }
+
+  #step(ms: number): void {
+    this.#monotonicAheadMs += ms
+    const due = [...this.#waiting].filter(({ deadline }) => deadline <= this.monotonic())
+    for (const waiting of due.sort((one, other) => one.deadline - other.deadline)) {
+      // An earlier timer may have cancelled this one.
+      if (!this.#waiting.delete(waiting)) continue
+      waiting.alarm?.cancel()
+      waiting.run()
+    }
+  }
+
+  /** Cancels all timers permanently. A remaining timer would keep the stopped broker in memory. */
+  stop(): void {
+    this.#isStopped = true
+    for (const { alarm } of this.#waiting) alarm?.cancel()
+    this.#waiting.clear()
+  }
+
+  #arm(waiting: Waiting): void {
+    waiting.alarm?.cancel()
+    if (this.#isStopped) return
+    waiting.alarm = this.#machine.at(waiting.deadline - this.#monotonicAheadMs, () => {
+      this.#waiting.delete(waiting)
+      waiting.run()
+    })
+  }
+}

@@ -1,0 +1,124 @@
+// The environment of a broker under test: an adjustable clock, a network that this process can
+// reach in memory, an interceptor for requests, and a buffer of recent log lines.
+import { systemClock } from '../../../base/clock.ts'
+import { systemRandom } from '../../../base/random.ts'
+import type { FileSystem } from '../../../storage/fs/fs.ts'
+import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
+import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
+import {
+  type BrokerOptions,
+  type BrokerInternals,
+  type RunningBroker,
+  startBrokerOn,
+} from '../../broker/broker.ts'
+import { FindingDetectors } from '../../broker/findings/detectors.ts'
+import { fetchText } from '../../net/fetch-text.ts'
+import type { Network } from '../../net/network.ts'
+import { tcpNetwork } from '../../net/tcp-network.ts'
+import { createLogger, type Logger } from '../../../base/logger.ts'
+import { InsideNetwork } from '../../net/inside-network.ts'
+import { AdjustableClock } from './adjustable-clock.ts'
+import { FoldedLines } from '../waits/timeout-report.ts'
+import { TestInterceptor } from '../requests/interceptor.ts'
+
+/** Where a broker reads the files and URLs that its configuration names. */
+interface ConfigSources {
+  readonly configFiles: FileSystem
+  readonly fetchText?: typeof fetchText
+}
+
+export class TestEnvironment {
+  /**
+   * The real clock, for the fixture's timeouts. Advancing the broker's clock does not affect it.
+   */
+  readonly machineClock = systemClock()
+  readonly clock = new AdjustableClock(this.machineClock)
+  readonly network: InsideNetwork
+  readonly detectors = new FindingDetectors(this.machineClock)
+  readonly traffic = new TestInterceptor(
+    (socket) => this.network.isInside(socket),
+    () => this.detectors.disturb(),
+    this.clock,
+  )
+  /** The broker's most recent log lines since the last reset. */
+  readonly lines = new FoldedLines()
+  readonly #configSources: ConfigSources
+
+  /** `network` carries the connections from other processes. */
+  constructor(
+    network: Network = tcpNetwork(),
+    configSources: ConfigSources = { configFiles: nodeFileSystem(), fetchText },
+  ) {
+    this.#configSources = configSources
+    this.network = new InsideNetwork(network, this.machineClock)
+  }
+
+  /**
+   * Creates an in-memory file system. Pass the same one to `startBroker` again to restart a broker
+   * with its data.
+   */
+  memoryFiles(): FileSystem {
+    const { clock } = this
+    return new MemoryFileSystem({ defer: (run) => clock.endOfTurn(run), now: () => clock.now() })
+  }
+
+  async startBroker(
+    options: BrokerOptions,
+    fs = options.memory === true ? this.memoryFiles() : nodeFileSystem(),
+    watch?: (parts: BrokerInternals) => void,
+  ): Promise<RunningBroker> {
+    const { clock, network, traffic, detectors } = this
+    const observer = options.config.get('samsa.findings.enable') ? detectors : undefined
+    const broker = await startBrokerOn(
+      {
+        clock,
+        random: systemRandom(),
+        fs,
+        workingDirectory: process.cwd(),
+        network: network.outer,
+        ...this.#configSources,
+        security: () => import('../../broker/assembly/listener-security.ts'),
+        reports: () => import('../../broker/assembly/node-report.ts'),
+      },
+      { observer, ...options, interceptor: traffic, log: this.#recordingLogger(options.log) },
+      (parts) => {
+        traffic.shares.brokerStarts(parts)
+        traffic.hazards.brokerStarts(parts)
+        watch?.(parts)
+      },
+    )
+    detectors.brokerStarted(broker.nodeId)
+    return {
+      ...broker,
+      stop(ending) {
+        detectors.brokerStopped(broker.nodeId)
+        return broker.stop(ending)
+      },
+    }
+  }
+
+  #recordingLogger(log: Logger): Logger {
+    const own = createLogger({
+      clock: this.clock,
+      write: (line) => {
+        const withoutTime = line.slice(line.indexOf(' ') + 1)
+        this.lines.add(line.trimEnd(), !withoutTime.startsWith('INFO'), withoutTime)
+      },
+    })
+    const both =
+      (level: 'info' | 'warn' | 'error'): Logger['info'] =>
+      (message, facts) => {
+        own[level](message, facts)
+        log[level](message, facts)
+      }
+    return {
+      isDebug: log.isDebug,
+      ...(log.level !== undefined && { level: log.level }),
+      setLevel: (level) => log.setLevel?.(level),
+      debug: (message, facts) => log.debug(message, facts),
+      info: both('info'),
+      warn: both('warn'),
+      error: both('error'),
+    }
+  }
+}

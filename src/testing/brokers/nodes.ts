@@ -1,0 +1,181 @@
+// A cluster of several brokers in this process. Each has its own files, and all share the clock and
+// the request interceptor. The brokers connect to each other in memory.
+import { usageFailure } from '../../config/start-failure.ts'
+import type { BrokerConfig } from '../../config/load.ts'
+import type { RunningBroker } from '../../broker/assembly/running.ts'
+import type { FileSystem } from '../../../storage/fs/fs.ts'
+import type { Logger } from '../../../base/logger.ts'
+import { type Access, CLIENTS } from './access.ts'
+import type { TestEnvironment } from './environment.ts'
+import { until } from '../waits/waits.ts'
+
+export const MAX_NODES = 7
+const METADATA_SYNC_TIMEOUT_MS = 1000
+
+interface Node {
+  readonly files: FileSystem
+  readonly port: number
+  /** The running broker, or undefined while the node is stopped. */
+  broker: RunningBroker | undefined
+  /** Returns the last offset of the metadata log that the node has applied. */
+  readonly metadataOffset: () => number
+}
+
+export interface NodesOptions {
+  readonly count: number
+  readonly firstId: number
+  /** Returns the port of the node with this index, or 0 for a free port. */
+  readonly portOf: (index: number) => number
+  readonly instruments: TestEnvironment
+  /** The TLS and SASL settings, or undefined for a plaintext listener. */
+  readonly access: Access | undefined
+  readonly log: Logger
+  config(settings: readonly string[]): BrokerConfig
+  /** Called each time a broker has started. */
+  readonly started: (broker: RunningBroker) => void
+}
+
+export class Nodes {
+  readonly #options: NodesOptions
+  readonly #nodes = new Map<number, Node>()
+
+  private constructor(options: NodesOptions) {
+    this.#options = options
+  }
+
+  static async start(options: NodesOptions): Promise<Nodes> {
+    const { count, firstId, portOf, instruments } = options
+    if (!Number.isInteger(count) || count < 1 || count > MAX_NODES) {
+      throw usageFailure(
+        `Invalid brokers option: expected an integer from 1 to ${MAX_NODES}, got ${count}.`,
+      )
+    }
+    const nodes = new Nodes(options)
+    // Start all nodes at once, because none becomes ready without a majority.
+    const ids = Array.from({ length: count }, (_, i) => firstId + i)
+    await Promise.all(ids.map((id, i) => nodes.#start(id, instruments.memoryFiles(), portOf(i))))
+    return nodes
+  }
+
+  /** Returns the brokers that are running. */
+  running(): readonly RunningBroker[] {
+    return Array.from(this.#nodes.values(), ({ broker }) => broker).filter(
+      (broker) => broker !== undefined,
+    )
+  }
+
+  /**
+   * Returns the ports of all nodes, sorted by node ID. Stopped nodes are included, because they
+   * restart on the same port.
+   */
+  ports(): readonly number[] {
+    const ids = [...this.#nodes.keys()].sort((one, other) => one - other)
+    return ids.map((id) => this.#nodes.get(id)!.port)
+  }
+
+  async stop(id: number): Promise<void> {
+    const node = this.#node(id)
+    const { broker } = node
+    node.broker = undefined
+    await broker?.stop()
+  }
+
+  async restart(id: number): Promise<void> {
+    const { files, port } = this.#node(id)
+    await this.stop(id)
+    await this.#start(id, files, port)
+  }
+
+  async restartStopped(): Promise<void> {
+    const stopped = [...this.#nodes].filter(([, { broker }]) => broker === undefined)
+    await Promise.all(stopped.map(([id]) => this.restart(id)))
+  }
+
+  /**
+   * Waits until every running broker has the newest metadata, so that clients get the same response
+   * from each. Gives up after a second, because that may never happen without a quorum.
+   */
+  async syncMetadata(): Promise<void> {
+    const offsets = (): number[] =>
+      [...this.#nodes.values()]
+        .filter(({ broker }) => broker !== undefined)
+        .map((node) => node.metadataOffset())
+    const newest = Math.max(...offsets())
+    const haveAll = (): boolean => offsets().every((offset) => offset >= newest)
+    await until(() => Promise.resolve(haveAll() || undefined), {
+      timeoutMs: METADATA_SYNC_TIMEOUT_MS,
+    })
+  }
+
+  async stopAll(): Promise<void> {
+    await Promise.all(this.running().map((broker) => broker.stop({ withAll: true })))
+  }
+
+  #node(id: number): Node {
+    const node = this.#nodes.get(id)
+    if (node !== undefined) return node
+    const { firstId, count } = this.#options
+    throw usageFailure(
+      `Unknown broker ${id}: expected an ID from ${firstId} to ${firstId + count - 1}.`,
+    )
+  }
+
+  async #start(id: number, files: FileSystem, port: number): Promise<void> {
+    const { instruments, log, started } = this.#options
+    const config = this.#options.config(this.#settings(id, port))
+    let metadataOffset: Node['metadataOffset'] | undefined
+    const broker = await instruments.startBroker({ config, log, memory: true }, files, (parts) => {
+      metadataOffset = () => parts.metadata.image().offset
+    })
+    started(broker)
+    const bound = broker.listeners[0]!
+    this.#nodes.set(id, { files, port: bound.port, broker, metadataOffset: metadataOffset! })
+  }
+
+  /**
+   * Returns the listener settings, with the client listener first. The controller listener is in
+   * memory and uses the node's position as its port. If clients use TLS or SASL, the brokers also
+   * get an in-memory plaintext listener for each other.
+   */
+  #listeners(id: number, port: number): readonly string[] {
+    const { access, firstId, portOf } = this.#options
+    const position = id - firstId + 1
+    const controller = `CONTROLLER://127.0.0.1:${position}`
+    if (access === undefined) {
+      // Tests with a fixed port usually name localhost, which may resolve to ::1.
+      const host = portOf(position - 1) === 0 ? '127.0.0.1' : 'localhost'
+      return [
+        `listeners=PLAINTEXT://${host}:${port},${controller}`,
+        'listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT',
+      ]
+    }
+    const protocols = `${CLIENTS}:${access.protocol},BROKERS:PLAINTEXT,CONTROLLER:PLAINTEXT`
+    return [
+      `listeners=${CLIENTS}://localhost:${port},BROKERS://127.0.0.1:${MAX_NODES + position},${controller}`,
+      `listener.security.protocol.map=${protocols}`,
+      'inter.broker.listener.name=BROKERS',
+      ...access.settings(),
+    ]
+  }
+
+  #settings(id: number, port: number): readonly string[] {
+    const ids = Array.from({ length: this.#options.count }, (_, i) => this.#options.firstId + i)
+    const copies = Math.min(3, ids.length)
+    return [
+      `node.id=${id}`,
+      'samsa.cluster.id=dGVzdHMtb2Ytc2Ftc2EtMQ',
+      // As with a single broker, avoid Apache Kafka's three-second delay for each new group.
+      'samsa.profile=development',
+      'process.roles=broker,controller',
+      `controller.quorum.voters=${ids.map((voter, i) => `${voter}@127.0.0.1:${i + 1}`).join(',')}`,
+      'controller.listener.names=CONTROLLER',
+      ...this.#listeners(id, port),
+      // In-memory connections lose nothing, so the election timeouts can be short.
+      'controller.quorum.election.timeout.ms=100',
+      'controller.quorum.election.backoff.max.ms=50',
+      `default.replication.factor=${copies}`,
+      `offsets.topic.replication.factor=${copies}`,
+      `transaction.state.log.replication.factor=${copies}`,
+    ]
+  }
+}

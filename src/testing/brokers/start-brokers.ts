@@ -1,0 +1,167 @@
+// Starts one in-memory broker or a cluster of them, with settings that suit tests.
+import type { RunningBroker } from '../../broker/assembly/running.ts'
+import { type BrokerConfig, loadConfig } from '../../config/load.ts'
+import { usageFailure } from '../../config/start-failure.ts'
+import { rejectUnsupported } from '../../config/supported.ts'
+import type { Network } from '../../net/network.ts'
+import { tcpNetwork } from '../../net/tcp-network.ts'
+import { type Logger, silentLogger } from '../../../base/logger.ts'
+import { isTestRunner } from '../../../base/test-runner.ts'
+import { Access, CLIENTS } from './access.ts'
+import type { BrokerLayout } from '../control-port/embedded-layout.ts'
+import { TestEnvironment } from './environment.ts'
+import { checkPortsAreFree, withPortFallback } from './fixed-ports.ts'
+import { Nodes } from './nodes.ts'
+import { keptPorts } from '../../net/shared-port.ts'
+import { SingleBroker } from './single-broker.ts'
+import type { SeededKafkaOptions, StartKafkaOptions } from '../setup/start-kafka.ts'
+import { type Started, stopBrokers } from './started.ts'
+
+/**
+ * Defaults for tests. The internal topics have one partition, so that fewer logs are opened. Fetch
+ * sessions are off, so that every Fetch lists all its partitions.
+ */
+const DEFAULTS = [
+  'offsets.topic.num.partitions=1',
+  'transaction.state.log.num.partitions=1',
+  'share.coordinator.state.topic.num.partitions=1',
+  'max.incremental.fetch.session.cache.slots=0',
+  'log.segment.delete.delay.ms=0',
+  // Age records by their arrival, because advancing the broker's clock does not change the clients'
+  // timestamps.
+  'samsa.record.age=arrival',
+  // Accept timestamps far in the future, which clients write under fake timers.
+  'log.message.timestamp.after.max.ms=9223372036854775807',
+]
+
+/**
+ * Starts the brokers, and the schema registry if requested. Clients connect through `network`
+ * (default: TCP). If `network` is given, stopping a single broker leaves its ports open, because
+ * other brokers may share them. Rejects with StartFailure.
+ */
+export async function startBrokers(
+  options: SeededKafkaOptions & BrokerLayout,
+  network?: Network,
+): Promise<Started> {
+  if (options.seed === undefined) return startWithRegistry(options, network)
+  const { FixtureSeed } = await import('../reset/seed.ts')
+  const seed = await FixtureSeed.load(options.seed, options)
+  return { ...(await startWithRegistry(seed.extend(options), network)), seed }
+}
+
+/** Like `startBrokers`, but rejects if the `port` option cannot be used. */
+export function startOnGivenPort(
+  options: SeededKafkaOptions & BrokerLayout,
+  network?: Network,
+): Promise<Started> {
+  return startBrokers({ ...options, isPortRequired: true }, network)
+}
+
+async function startWithRegistry(
+  options: SeededKafkaOptions & BrokerLayout,
+  network?: Network,
+): Promise<Started> {
+  const warn = warningsTo(options.log)
+  const started = await withPortFallback(options, warn, (one) => startCluster(one, warn, network))
+  if (options.schemaRegistry !== true && options.schemaRegistryPort === undefined) return started
+  try {
+    const { startRegistry } = await import('./start-registry.ts')
+    return { ...started, registry: await startRegistry(started, options, network) }
+  } catch (error) {
+    await stopBrokers(started)
+    throw error
+  }
+}
+
+async function startCluster(
+  options: StartKafkaOptions & BrokerLayout,
+  warn: (warning: string) => void,
+  network?: Network,
+): Promise<Started> {
+  const { brokers: count = 1, port = 0, log = silentLogger, firstBrokerId } = options
+  const portOf = (index: number): number => options.ports?.[index] ?? (port && port + index)
+  const id = firstBrokerId === undefined ? [] : [`node.id=${firstBrokerId}`]
+  const configOf = (more: readonly string[], port?: number, own = options.config): BrokerConfig => {
+    const given = Object.entries(own ?? {}).map(([name, value]) => `${name}=${value}`)
+    const set = [...DEFAULTS, ...id, ...more, ...given]
+    const config = loadConfig(port === undefined ? { set } : { set, port })
+    rejectUnsupported(config)
+    for (const warning of config.warnings) warn(warning)
+    return config
+  }
+  const kept = count === 1 && network !== undefined ? keptPorts(network) : undefined
+  const instruments = new TestEnvironment(kept ?? network)
+  const access = await Access.of(options, instruments.machineClock.now())
+  if (access !== undefined && options.config?.['listeners'] !== undefined) {
+    throw usageFailure(
+      'Cannot set `listeners` in config together with the users or tls option, because ' +
+        'those options configure the listeners.',
+    )
+  }
+  await checkPortsAreFree(network ?? tcpNetwork(), portOf, count)
+  const started = (broker: RunningBroker): void => {
+    if (isTestRunner()) broker.unref()
+  }
+  if (count === 1) {
+    const config = (bound: RunningBroker['listeners'] = []): BrokerConfig => {
+      const first = bound[0]?.port ?? port
+      if (access !== undefined) return configOf(secured(access, first))
+      const listeners = options.config?.['listeners']
+      if (listeners === undefined) return configOf([], first)
+      if (bound.length === 0) return configOf([], options.port)
+      return configOf([], undefined, { ...options.config, listeners: withPorts(listeners, bound) })
+    }
+    const released = async (): Promise<void> => kept?.release()
+    const starting = SingleBroker.start({ instruments, log, config, started, released })
+    const single = await starting.catch(async (error: unknown) => {
+      await released()
+      throw error
+    })
+    const broker = single.running()[0]!
+    return { broker, single, instruments, access, port: broker.listeners[0]!.port }
+  }
+  const config = (settings: readonly string[]): BrokerConfig => configOf(settings)
+  const nodes = await Nodes.start({
+    count,
+    portOf,
+    firstId: firstBrokerId ?? 1,
+    instruments,
+    access,
+    log,
+    config,
+    started,
+  })
+  return { broker: nodes.running()[0]!, nodes, instruments, access, port: nodes.ports()[0]! }
+}
+
+/**
+ * Returns a function that reports each warning once. A fixture logs nothing by default, and `samsa
+ * run` only errors, but ignored options must show.
+ */
+function warningsTo(log: Logger | undefined): (warning: string) => void {
+  const reported = new Set<string>()
+  return (warning) => {
+    if (reported.has(warning)) return
+    reported.add(warning)
+    if (!warning.startsWith('Ignoring ')) log?.warn(warning)
+    else if (log === undefined) process.emitWarning(warning, 'SamsaWarning')
+    else log.error(warning)
+  }
+}
+
+/** Returns the value of `listeners` with the ports that were bound, in place of port 0. */
+function withPorts(listeners: string, bound: RunningBroker['listeners']): string {
+  return listeners.replaceAll(/(\w+)(:\/\/[^,]*:)\d+/g, (listener, name: string, host: string) => {
+    const found = bound.find((each) => each.name.toUpperCase() === name.toUpperCase())
+    return found === undefined ? listener : `${name}${host}${found.port}`
+  })
+}
+
+function secured(access: Access, port: number): string[] {
+  return [
+    `listeners=${CLIENTS}://localhost:${port}`,
+    `listener.security.protocol.map=${CLIENTS}:${access.protocol}`,
+    `inter.broker.listener.name=${CLIENTS}`,
+    ...access.settings(),
+  ]
+}

@@ -1,0 +1,74 @@
+// Starts an in-memory schema registry for a test, with the same users and certificate as its
+// brokers.
+import type { StartedRegistry } from '../../addons/registry/started-registry.ts'
+import { isSameSecret } from '../../../base/same-secret.ts'
+import { tcpNetwork } from '../../net/tcp-network.ts'
+import type { Network } from '../../net/network.ts'
+import { examine } from '../../addons/registry/bundled-formats.ts'
+import { memoryStore, openRegistryPort, Registry } from '../../addons/registry/index.ts'
+import type { RestGuard } from '../../net/rest/port.ts'
+import { clientTls } from '../../security/configured-stores.ts'
+import { serverTls } from '../../security/listener-tls.ts'
+import { silentLogger } from '../../../base/logger.ts'
+import { isTestRunner } from '../../../base/test-runner.ts'
+import { portFailure } from './fixed-ports.ts'
+import type { SeededKafkaOptions } from '../setup/start-kafka.ts'
+import type { Started } from './started.ts'
+
+export async function startRegistry(
+  { broker, instruments, access }: Started,
+  { users = {}, log = silentLogger, schemaRegistryPort = 0 }: SeededKafkaOptions,
+  network: Network = tcpNetwork(),
+): Promise<StartedRegistry> {
+  const clock = instruments.machineClock
+  const keyStore = access?.keyStore
+  const port = await openRegistryPort({
+    network,
+    clock,
+    log,
+    address: { host: 'localhost', port: schemaRegistryPort },
+    guard: {
+      identify: identifying(new Map(Object.entries(users))),
+      tls: keyStore === undefined ? undefined : tlsWith(keyStore),
+    },
+  }).catch((error: unknown) => {
+    throw portFailure('the schema registry', schemaRegistryPort, error)
+  })
+  if (isTestRunner()) port.listening.unref()
+  // Check schemas on this thread. A worker would slow each test file's startup, and the schemas are
+  // the test's own.
+  const examiner = { examine, close: () => undefined }
+  const registry = new Registry(memoryStore(clock, broker.clusterId), examiner, 'test')
+  port.serve((request) => {
+    instruments.traffic.hasHadClients = true
+    return registry.serve(request)
+  })
+  const number = port.listening.address.port
+  return {
+    url: keyStore === undefined ? `http://127.0.0.1:${number}` : `https://localhost:${number}`,
+    port: number,
+    serve: (request) => registry.serve(request),
+    accept: (socket) => port.accept(socket),
+    reset: () => registry.reset(),
+    stop: async () => {
+      await port.close()
+      await registry.close()
+    },
+  }
+}
+
+function identifying(users: ReadonlyMap<string, string>): RestGuard['identify'] {
+  return ({ username = '', password = '' }) => {
+    const expected = users.get(username)
+    const isRight = expected !== undefined && isSameSecret(password, expected)
+    return users.size === 0 || isRight ? { mayWrite: () => true } : undefined
+  }
+}
+
+function tlsWith(keyStore: string): RestGuard['tls'] {
+  const stores = clientTls(
+    (name) => (name === 'ssl.keystore.key' ? keyStore : null),
+    () => undefined,
+  )
+  return { tls: serverTls({ ...stores, clientCertificate: 'none' }), refused: () => undefined }
+}

@@ -1,0 +1,39 @@
+// The fixture's handle on its running brokers. No public declaration may name this type, because
+// that would pull half of the broker into the package's type declarations.
+import type { StartedRegistry } from '../../addons/registry/started-registry.ts'
+import type { RunningBroker } from '../../broker/assembly/running.ts'
+import type { Access } from './access.ts'
+import type { TestEnvironment } from './environment.ts'
+import type { Nodes } from './nodes.ts'
+import type { FixtureSeed } from '../reset/seed.ts'
+import type { SingleBroker } from './single-broker.ts'
+
+export interface Started {
+  /** The broker from the first start. `runningBrokers` returns the current ones. */
+  readonly broker: RunningBroker
+  /** Present if there is one broker and the fixture has started it. */
+  readonly single?: SingleBroker
+  /** Present for a cluster of several brokers, of which `broker` is the first. */
+  readonly nodes?: Nodes
+  readonly instruments: TestEnvironment
+  /** The TLS and SASL settings, or undefined for a plaintext listener. */
+  readonly access?: Access | undefined
+  /** The port for clients. */
+  readonly port: number
+  readonly registry?: StartedRegistry | undefined
+  readonly seed?: FixtureSeed | undefined
+  /** Whether the seed has been applied already, so that only a reset needs to apply it. */
+  readonly isSeeded?: boolean
+  /** The fixture's `trace` option. */
+  readonly trace?: string | boolean
+  /** Called once the fixture has stopped its brokers. */
+  readonly onStopped?: () => void
+}
+
+export function runningBrokers({ broker, nodes, single }: Started): readonly RunningBroker[] {
+  return (nodes ?? single)?.running() ?? [broker]
+}
+
+export function stopBrokers({ broker, nodes, single }: Started): Promise<void> {
+  return (nodes ?? single)?.stopAll() ?? broker.stop()
+}

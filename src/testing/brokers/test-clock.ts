@@ -1,0 +1,69 @@
+// TestClock, with which a test reads and advances the time of its brokers.
+import { keepProcessAlive } from '../../../base/clock.ts'
+import { durationText } from '../../addons/trace/events.ts'
+import { usageFailure } from '../../config/start-failure.ts'
+import { checkFields, rejectValue } from '../setup/arguments.ts'
+import { type Duration, milliseconds } from '../waits/duration.ts'
+import { runningBrokers, type Started } from './started.ts'
+
+/** Options of `advance`. */
+export interface AdvanceOptions {
+  /**
+   * Also expires group sessions, record locks of share groups and idle connections. Default: false.
+   */
+  readonly sessions?: boolean
+}
+
+export class TestClock {
+  readonly #running: () => Started
+  readonly #sessionsEnded: () => Promise<void>
+
+  /**
+   * For internal use. `running` must return a `Started`. `sessionsEnded` is called when idle
+   * connections may have been closed.
+   */
+  constructor(running: () => object, sessionsEnded: () => Promise<void>) {
+    this.#running = running as () => Started
+    this.#sessionsEnded = sessionsEnded
+  }
+
+  /** Returns the broker's time, in milliseconds since the epoch. */
+  now(): number {
+    return this.#running().instruments.clock.now()
+  }
+
+  /**
+   * Advances the broker's clock, for example by '7d', '90m' or 500 milliseconds. Resolves after
+   * retention, compaction, and the expiry of committed offsets and transactions have run. The clock
+   * never moves back, not even on `reset()`.
+   */
+  async advance(by: Duration, options: AdvanceOptions = {}): Promise<void> {
+    const ms = milliseconds(by, 'advance')
+    if (ms === 0)
+      throw usageFailure('Invalid duration for advance: expected at least 1 millisecond, got 0.')
+    checkFields('advance options', options, ['sessions'])
+    const { sessions = false } = options
+    if (typeof sessions !== 'boolean') rejectValue('sessions', sessions, 'true or false')
+    await keepProcessAlive(() => this.#advance(ms, sessions))
+  }
+
+  async #advance(ms: number, sessions: boolean): Promise<void> {
+    const { instruments } = this.#running()
+    const brokers = runningBrokers(this.#running())
+    const expire = (): Promise<unknown> => Promise.all(brokers.map((one) => one.expire()))
+    // A real broker would roll segments during the skipped time, and only closed segments are
+    // compacted. Compacting before the clock advances also starts the retention period of
+    // tombstones.
+    await Promise.all(brokers.map((one) => one.logs.roll()))
+    await expire()
+    instruments.clock.advance(ms)
+    const text = `Advanced by ${durationText(ms)}${sessions ? ', including sessions' : ''}`
+    instruments.traffic.tracer?.recorder.add({ kind: 'clock', text })
+    if (sessions) {
+      instruments.detectors.disturb()
+      instruments.clock.advanceMonotonic(ms)
+      await this.#sessionsEnded()
+    }
+    await expire()
+  }
+}

@@ -1,0 +1,128 @@
+// The clusters that one control port manages: the first cluster, which owns the port, and named
+// clusters that tests start. Each has its own records, groups, faults and clock.
+import { usageFailure } from '../../config/start-failure.ts'
+import type { Socket, SocketEvents } from '../../net/network.ts'
+import { distinctFindings, type Finding } from '../../telemetry/finding.ts'
+import type { BrokerLayout } from './embedded-layout.ts'
+import { withFreePorts } from '../brokers/fixed-ports.ts'
+import { TestKafka } from '../kafka.ts'
+import { startOnGivenPort } from '../brokers/start-brokers.ts'
+import { createKafkaOn, type SeededKafkaOptions } from '../setup/start-kafka.ts'
+import type { Started } from '../brokers/started.ts'
+
+/** Limits memory use. Each cluster needs some megabytes. */
+const MAX_CLUSTERS = 100
+
+export interface Cluster {
+  readonly kafka: TestKafka
+  /** Takes over a connection that arrived at another cluster's port. */
+  accept(socket: Socket): SocketEvents | undefined
+  /** Takes over a connection that arrived at another cluster's schema registry. */
+  acceptAtRegistry(socket: Socket): SocketEvents | undefined
+}
+
+export class Clusters {
+  readonly first: TestKafka
+  readonly #defaults: SeededKafkaOptions
+  readonly #others = new Map<string, Promise<Cluster>>()
+  /** The findings of the clusters that have been stopped. */
+  #pastFindings: readonly Finding[] = []
+
+  /** `defaults` has the default options for additional clusters, which get free ports. */
+  constructor(first: TestKafka, defaults: SeededKafkaOptions = {}) {
+    this.first = first
+    this.#defaults = withFreePorts(defaults)
+  }
+
+  /**
+   * Resolves with the cluster of this name, and starts it if it does not exist. Throws StartFailure
+   * for an invalid name or too many clusters, and rejects if the cluster fails to start.
+   */
+  start(
+    name: string,
+    options: SeededKafkaOptions = {},
+    layout: BrokerLayout = {},
+  ): Promise<Cluster> {
+    const running = this.#others.get(name)
+    if (running !== undefined) return running
+    if (!/^[\w.-]{1,100}$/.test(name)) {
+      const allowed = '1 to 100 letters, digits, dots, hyphens and underscores'
+      throw usageFailure(`Invalid cluster name ${JSON.stringify(name)}: expected ${allowed}.`)
+    }
+    if (this.#others.size >= MAX_CLUSTERS) {
+      throw usageFailure(
+        `The limit of ${MAX_CLUSTERS} clusters is reached. Stop one with DELETE /clusters/NAME.`,
+      )
+    }
+    const defaults = this.#defaults
+    const topics = { ...defaults.topics, ...options.topics }
+    const config = { ...defaults.config, ...options.config }
+    const starting = started({ ...defaults, ...options, topics, config }, layout)
+    this.#others.set(name, starting)
+    starting.catch(() => this.#others.delete(name))
+    return starting
+  }
+
+  /** Returns the cluster of this name. Throws StartFailure if it does not exist. */
+  named(name: string): Promise<Cluster> {
+    const found = this.#others.get(name)
+    if (found !== undefined) return found
+    const names = [...this.#others.keys()].join(', ') || 'none'
+    throw usageFailure(`Unknown cluster ${name} (running: ${names}). Start it with POST /clusters.`)
+  }
+
+  async stop(name: string): Promise<void> {
+    const { kafka } = await this.named(name)
+    this.#others.delete(name)
+    await this.#stop(kafka)
+  }
+
+  /**
+   * Returns the distinct findings of all clusters across all resets, including those of stopped
+   * clusters. It also works after everything has been stopped.
+   */
+  async findings(): Promise<readonly Finding[]> {
+    const running = [this.first, ...(await this.list()).map(({ kafka }) => kafka)]
+    const found = running.flatMap((kafka) => TestKafka.findingsSinceStart(kafka))
+    return distinctFindings([...found, ...this.#pastFindings])
+  }
+
+  #stop(kafka: TestKafka): Promise<void> {
+    const found = TestKafka.findingsSinceStart(kafka)
+    this.#pastFindings = distinctFindings([...this.#pastFindings, ...found])
+    return kafka.stop()
+  }
+
+  list(): Promise<readonly { readonly name: string; readonly kafka: TestKafka }[]> {
+    const all = Array.from(this.#others, async ([name, cluster]) => {
+      return { name, kafka: (await cluster).kafka }
+    })
+    return Promise.all(all)
+  }
+
+  /** Stops all clusters except the first, which its owner stops. */
+  async stopOthers(): Promise<void> {
+    const all = [...this.#others.values()]
+    this.#others.clear()
+    await Promise.all(all.map(async (cluster) => this.#stop((await cluster).kafka)))
+  }
+}
+
+async function started(options: SeededKafkaOptions, layout: BrokerLayout): Promise<Cluster> {
+  let brokers: Started | undefined
+  const kafka = createKafkaOn(async (checked) => {
+    brokers = await startOnGivenPort({ ...checked, ...layout })
+    return brokers
+  }, options)
+  try {
+    await kafka.start()
+  } catch (error) {
+    await kafka.stop()
+    throw error
+  }
+  return {
+    kafka,
+    accept: (socket) => brokers!.instruments.network.accept(socket),
+    acceptAtRegistry: (socket) => brokers!.registry?.accept(socket),
+  }
+}

@@ -1,0 +1,193 @@
+// Fault injection. Rules describe which client requests fail, and how. They apply between the
+// connection and the broker, so they work for clients in any language.
+import { usageFailure } from '../../config/start-failure.ts'
+import { type ErrorName, errors } from '../../../protocol/errors.ts'
+import type { ArrivedRequest, Intervention } from '../../broker/handlers/interceptor.ts'
+import { checkApi, checkFields, checkText, checkInteger, rejectName } from '../setup/arguments.ts'
+import { type Duration, milliseconds } from '../waits/duration.ts'
+import { concerns, namesTopics, rejectPartitions, topicNamingApis } from './topic-fields.ts'
+import { canReportError, errorResponse } from './error-response.ts'
+import type { ApiName } from '../requests/request-log.ts'
+
+/**
+ * What happens to a request that matches a rule:
+ * - `{ error }`: the broker does not process it, and responds with that error.
+ * - `{ delay }`: the broker processes it, and delays the response.
+ * - `{ throttle }`: the response tells the client that a quota throttles it for this long.
+ * - `'hang'`: the broker neither processes it nor responds.
+ * - `'disconnect'`: the broker closes the connection without processing it.
+ * - `'dropReply'`: the broker processes it, then closes the connection instead of responding.
+ */
+export type FaultEffect =
+  | { readonly error: ErrorName }
+  | { readonly delay: Duration }
+  | { readonly throttle: Duration }
+  | 'hang'
+  | 'disconnect'
+  | 'dropReply'
+
+/** Describes which requests fail, and how. An omitted field matches every request. */
+export interface FaultRule {
+  /** The name of the Kafka API, such as 'Produce', 'Fetch', 'OffsetCommit' or 'JoinGroup'. */
+  readonly api: ApiName
+  readonly topic?: string
+  readonly partition?: number
+  readonly group?: string
+  readonly clientId?: string
+  /** Affects only the nth matching request, counted from 1. */
+  readonly nth?: number
+  /** Affects at most this many requests. Default: no limit. */
+  readonly times?: number
+  readonly then: FaultEffect
+}
+
+/** An active fault rule. */
+export interface Fault {
+  readonly id: number
+  readonly rule: FaultRule
+  /** The number of requests that the rule has affected. */
+  readonly fired: number
+  remove(): void
+}
+
+interface Active {
+  readonly fault: { -readonly [Field in keyof Fault]: Fault[Field] }
+  seen: number
+}
+
+const RULE_FIELDS = ['api', 'topic', 'partition', 'group', 'clientId', 'nth', 'times', 'then']
+
+export class Faults {
+  readonly #active = new Map<number, Active>()
+  #nextId = 1
+
+  /**
+   * Activates a rule. If several rules match a request, the oldest one that its `nth` and `times`
+   * allow to fire applies. Throws StartFailure if the rule is invalid.
+   */
+  add(rule: FaultRule): Fault {
+    check(rule)
+    const id = this.#nextId++
+    const remove = (): void => void this.#active.delete(id)
+    const active: Active = { fault: { id, rule, fired: 0, remove }, seen: 0 }
+    this.#active.set(id, active)
+    return active.fault
+  }
+
+  list(): readonly Fault[] {
+    return Array.from(this.#active.values(), ({ fault }) => fault)
+  }
+
+  clear(): void {
+    this.#active.clear()
+  }
+
+  /** Returns the effect of the first applicable rule on a request, or null if there is none. */
+  meet(arrived: ArrivedRequest): Intervention | null {
+    for (const active of this.#active.values()) {
+      const { fault } = active
+      const { nth, times = Infinity, then } = fault.rule
+      if (!matches(fault.rule, arrived)) continue
+      active.seen++
+      if ((nth !== undefined && active.seen !== nth) || fault.fired >= times) continue
+      fault.fired++
+      return interventionOf(then, fault.rule, arrived)
+    }
+    return null
+  }
+}
+
+function matches(rule: FaultRule, arrived: ArrivedRequest): boolean {
+  const { api, topic, partition, group, clientId } = rule
+  if (api !== arrived.api.name) return false
+  if (clientId !== undefined && clientId !== arrived.clientId) return false
+  if (group !== undefined && !groupsIn(arrived.request).includes(group)) return false
+  return (topic === undefined && partition === undefined) || concerns(arrived, rule)
+}
+
+const GROUP_LISTS = ['groups', 'groupIds', 'groupsNames', 'coordinatorKeys'] as const
+
+function groupsIn(request: unknown): readonly unknown[] {
+  const fields = request as Readonly<Record<string, unknown>>
+  const lists = GROUP_LISTS.map((name) => fields[name]).flat()
+  const named = lists.map(
+    (one) => (one as { readonly groupId?: string } | undefined)?.groupId ?? one,
+  )
+  return [fields['groupId'], fields['key'], ...named]
+}
+
+function interventionOf(
+  effect: FaultEffect,
+  rule: FaultRule,
+  arrived: ArrivedRequest,
+): Intervention {
+  if (effect === 'hang' || effect === 'disconnect') return { refuse: effect }
+  if (effect === 'dropReply') return { loseReply: true }
+  if ('delay' in effect) return { delayMs: milliseconds(effect.delay, 'delay') }
+  if ('throttle' in effect) {
+    const throttleTimeMs = milliseconds(effect.throttle, 'throttle')
+    return {
+      reply: (reply) => {
+        // Like Apache Kafka, report the throttle time and stop reading from the connection for that
+        // long.
+        arrived.connection.throttle(throttleTimeMs)
+        return { ...(reply as object), throttleTimeMs }
+      },
+    }
+  }
+  // With acks=0 there is no response to carry the error, so close the connection, as Apache Kafka
+  // does.
+  if ((arrived.request as { readonly acks?: number }).acks === 0) return { refuse: 'disconnect' }
+  const errorCode = errors[effect.error]
+  const reply = rejectPartitions(arrived, rule, errorCode)
+  return reply === undefined ? { refuse: { reply: errorResponse(arrived, errorCode) } } : { reply }
+}
+
+/** Validates a rule, because plain JavaScript and HTTP callers have no type checker. */
+function check(rule: FaultRule): void {
+  checkFields('fault rule', rule, RULE_FIELDS)
+  const { api, topic, partition, group, clientId, nth, times, then } = rule
+  checkApi(api)
+  for (const [name, text] of Object.entries({ topic, group, clientId })) {
+    if (text !== undefined) checkText(name, text)
+  }
+  if (partition !== undefined) checkInteger('partition', partition)
+  if ((topic ?? partition) !== undefined && !namesTopics(api)) {
+    const able = topicNamingApis().join(', ')
+    throw usageFailure(
+      `A fault rule for ${api} cannot have a topic or partition. Only rules for these APIs ` +
+        `can: ${able}.`,
+    )
+  }
+  for (const [name, count] of Object.entries({ nth, times })) {
+    if (count === undefined || (Number.isInteger(count) && count > 0)) continue
+    throw usageFailure(
+      `Invalid ${name}: expected an integer of at least 1, got ${JSON.stringify(count)}.`,
+    )
+  }
+  checkEffect(then)
+  if (typeof then === 'object' && 'error' in then && !namesTopics(api) && !canReportError(api)) {
+    throw usageFailure(
+      `A fault rule cannot make ${api} return an error, because the ${api} response has no ` +
+        "top-level error code. Set `then` to 'hang' or 'disconnect' instead.",
+    )
+  }
+}
+
+function checkEffect(then: FaultEffect): void {
+  if (then === 'hang' || then === 'disconnect' || then === 'dropReply') return
+  const effect = (typeof then === 'object' && then !== null ? then : {}) as Record<string, unknown>
+  const [[name, value] = [], more] = Object.entries(effect)
+  if (more === undefined && name === 'error') {
+    if (Object.hasOwn(errors, String(value)) && value !== 'NONE') return
+    rejectName(`Unknown Kafka error ${String(value)}`, String(value), Object.keys(errors))
+  }
+  if (more === undefined && (name === 'delay' || name === 'throttle')) {
+    milliseconds(value as Duration, name)
+    return
+  }
+  throw usageFailure(
+    `Invalid value ${JSON.stringify(then)} for \`then\` in a fault rule: expected { error }, ` +
+      "{ delay }, { throttle }, 'hang', 'disconnect' or 'dropReply'.",
+  )
+}

@@ -1,0 +1,158 @@
+// Locates topics and partitions in requests and responses. A fault rule uses this to fail one topic
+// of a request and let the broker handle the others.
+import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
+import { complete } from './error-response.ts'
+
+/** The names of the topic and partition fields in a request and in its response. */
+interface TopicFields {
+  readonly topics: string
+  readonly partitions?: string
+  readonly partition?: string
+  readonly answers: string
+  readonly answeredPartitions?: string
+  readonly answeredPartition?: string
+  /** The fields that a failed partition or topic needs in addition to its error code. */
+  readonly blank?: Readonly<Record<string, unknown>>
+}
+
+const TOPIC_FIELDS: Readonly<Record<string, TopicFields>> = {
+  Produce: {
+    topics: 'topicData',
+    partitions: 'partitionData',
+    partition: 'index',
+    answers: 'responses',
+    answeredPartitions: 'partitionResponses',
+    answeredPartition: 'index',
+    blank: { baseOffset: -1 },
+  },
+  Fetch: {
+    topics: 'topics',
+    partitions: 'partitions',
+    partition: 'partition',
+    answers: 'responses',
+    answeredPartitions: 'partitions',
+    answeredPartition: 'partitionIndex',
+    blank: { highWatermark: -1, records: new Uint8Array(0) },
+  },
+  ListOffsets: ofPartitions('topics'),
+  OffsetCommit: ofPartitions('topics'),
+  TxnOffsetCommit: ofPartitions('topics'),
+  DeleteRecords: { ...ofPartitions('topics'), blank: { lowWatermark: -1 } },
+  OffsetForLeaderEpoch: {
+    ...ofPartitions('topics'),
+    partition: 'partition',
+    answeredPartition: 'partition',
+  },
+  Metadata: { topics: 'topics', answers: 'topics' },
+  CreateTopics: { topics: 'topics', answers: 'topics' },
+  DeleteTopics: { topics: 'topics', answers: 'responses' },
+  CreatePartitions: { topics: 'topics', answers: 'results' },
+}
+
+function ofPartitions(topics: string): TopicFields {
+  return {
+    topics,
+    partitions: 'partitions',
+    partition: 'partitionIndex',
+    answers: 'topics',
+    answeredPartitions: 'partitions',
+    answeredPartition: 'partitionIndex',
+  }
+}
+
+type Fields = Record<string, unknown>
+
+/** Returns whether a fault rule for this API can select a topic. */
+export function namesTopics(api: string): boolean {
+  return TOPIC_FIELDS[api] !== undefined
+}
+
+export function topicNamingApis(): readonly string[] {
+  return Object.keys(TOPIC_FIELDS)
+}
+
+/** Returns the distinct topic names in a request. */
+export function topicsIn(arrived: ArrivedRequest): readonly string[] {
+  const { topics } = topicFieldsOf(arrived)
+  const names = topics.map((topic) => nameOf(arrived, topic)).filter((name) => name !== '')
+  return [...new Set(names)]
+}
+
+export interface PartitionSelector {
+  readonly topic?: string | undefined
+  readonly partition?: number | undefined
+}
+
+/** Returns whether the request includes the selected topic and partition. */
+export function concerns(arrived: ArrivedRequest, wanted: PartitionSelector): boolean {
+  const { places: fields, topics } = topicFieldsOf(arrived)
+  return topics.some((topic) => {
+    if (wanted.topic !== undefined && nameOf(arrived, topic) !== wanted.topic) return false
+    if (wanted.partition === undefined) return true
+    return partitionsOf(topic, fields).some((one) => one[fields!.partition!] === wanted.partition)
+  })
+}
+
+/**
+ * Removes the selected partitions from the request, so that the broker handles only the others.
+ * Returns a function that adds their errors to the response, or undefined if the API is not in
+ * TOPIC_FIELDS.
+ */
+export function rejectPartitions(
+  arrived: ArrivedRequest,
+  wanted: PartitionSelector,
+  errorCode: number,
+): ((reply: unknown) => unknown) | undefined {
+  const { places: fields, topics } = topicFieldsOf(arrived)
+  if (fields === undefined) return undefined
+  const refused: Fields[] = []
+  const left = topics.filter((topic) => {
+    if (wanted.topic !== undefined && nameOf(arrived, topic) !== wanted.topic) return true
+    const { name, topic: other, topicId } = topic
+    const names = { name, topic: other, topicId }
+    const { partitions, partition, answeredPartitions, answeredPartition } = fields
+    if (partitions === undefined) {
+      refused.push({ ...fields.blank, ...names, errorCode })
+      return false
+    }
+    const all = partitionsOf(topic, fields)
+    const isWanted = (one: Fields): boolean =>
+      wanted.partition === undefined || one[partition!] === wanted.partition
+    const answers = all
+      .filter(isWanted)
+      .map((one) => ({ ...fields.blank, [answeredPartition!]: one[partition!], errorCode }))
+    if (answers.length > 0) refused.push({ ...names, [answeredPartitions!]: answers })
+    topic[partitions] = all.filter((one) => !isWanted(one))
+    return (topic[partitions] as unknown[]).length > 0
+  })
+  ;(arrived.request as Fields)[fields.topics] = left
+  const { api, version } = arrived
+  const { [fields.answers]: errors } = complete(api.response.kind, version, {
+    [fields.answers]: refused,
+  })
+  return (reply) => {
+    const served = (reply as Fields)[fields.answers] as readonly unknown[]
+    return { ...(reply as Fields), [fields.answers]: [...served, ...(errors as unknown[])] }
+  }
+}
+
+function topicFieldsOf(arrived: ArrivedRequest): {
+  readonly places: TopicFields | undefined
+  readonly topics: readonly Fields[]
+} {
+  const fields = TOPIC_FIELDS[arrived.api.name]
+  const list = fields === undefined ? null : (arrived.request as Fields)[fields.topics]
+  return { places: fields, topics: Array.isArray(list) ? (list as Fields[]) : [] }
+}
+
+function partitionsOf(topic: Fields, fields: TopicFields | undefined): readonly Fields[] {
+  const list = fields?.partitions === undefined ? null : topic[fields.partitions]
+  return Array.isArray(list) ? (list as Fields[]) : []
+}
+
+function nameOf({ topicName }: ArrivedRequest, topic: Fields): string {
+  const name = topic['name'] ?? topic['topic']
+  if (typeof name === 'string' && name !== '') return name
+  const id = topic['topicId']
+  return typeof id === 'string' ? (topicName(id) ?? '') : ''
+}

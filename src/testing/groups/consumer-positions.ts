@@ -1,0 +1,321 @@
+// Tracks the positions of consumers across resets.
+//
+// A consumer that stays connected during a reset keeps its position. If the topic grows past that
+// position before its next fetch, it would skip the new records. Such a fetch therefore gets
+// OFFSET_OUT_OF_RANGE, and the consumer applies its auto.offset.reset. Its commits for records from
+// before the reset are discarded.
+//
+// Consumers are identified by client ID and not by connection, because they may look up offsets on
+// one connection, fetch on another, and reconnect in between.
+import { errors } from '../../../protocol/errors.ts'
+import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
+import type { Connection } from '../../net/connection.ts'
+import { rejectPartitions } from '../faults/topic-fields.ts'
+
+interface Reader {
+  connection: Connection
+  /** The lowest offset that the connection has fetched since the last reset. */
+  first: number
+  /** The reader on a closed connection whose position this one has taken over. */
+  before?: Pick<Reader, 'first' | 'at'> | undefined
+  /** The offset of the last fetch. */
+  from: number
+  /** The highest position that the consumer can have reached with that fetch. */
+  to: number
+  /** Whether the consumer fetches with isolation.level=read_uncommitted. */
+  readsAborted: boolean
+  /** The value of the request counter at the last fetch. */
+  at: number
+  /** The value of the request counter when the consumer got OFFSET_OUT_OF_RANGE. */
+  rejectedAt?: number
+}
+
+interface AskedPartition {
+  readonly partition: number
+  fetchOffset: number
+  lastFetchedEpoch: number
+  currentLeaderEpoch: number
+}
+
+interface Topics<Partition> {
+  readonly name?: string
+  readonly topic?: string
+  readonly topicId?: string
+  readonly partitions: readonly Partition[]
+}
+
+interface CommitRequest {
+  readonly memberId: string
+  readonly topics: readonly Topics<{
+    readonly partitionIndex: number
+    readonly committedOffset: number
+  }>[]
+}
+
+/** A heartbeat of the consumer protocol or the streams protocol. */
+interface Heartbeat {
+  readonly memberId: string
+  /** 0 means that the member joins. */
+  readonly memberEpoch: number
+}
+
+/** A partition in a ListOffsets or OffsetFetch response. */
+interface FoundOffset {
+  readonly partitionIndex: number
+  readonly offset?: number
+  readonly committedOffset?: number
+}
+
+interface OffsetsReply {
+  readonly topics?: readonly Topics<FoundOffset>[]
+  readonly groups?: readonly { readonly topics: readonly Topics<FoundOffset>[] }[]
+}
+
+interface FetchReply {
+  readonly responses: readonly Topics<{
+    readonly partitionIndex: number
+    readonly highWatermark: number
+  }>[]
+}
+
+export class ConsumerPositions {
+  /** The consumers that have fetched since the last reset. All maps are keyed by `readerKey`. */
+  #current = new Map<string, Reader[]>()
+  /** The consumers whose position is from before the last reset. */
+  #outdated = new Map<string, Reader[]>()
+  /**
+   * The offsets that the broker has returned since the last reset, with the request counter at that
+   * time.
+   */
+  #returnedOffsets = new Map<string, Map<number, number>>()
+  /** The IDs of the members that joined since the last reset. */
+  #joined = new Set<string>()
+  #requests = 0
+
+  /** The number of requests so far, which serves as a logical clock. */
+  get moment(): number {
+    return this.#requests
+  }
+
+  /** Marks all current positions as outdated. Called on a reset. */
+  markOutdated(): void {
+    const outdated = new Map(this.#current)
+    for (const [key, readers] of this.#outdated) {
+      const left = readers.filter(({ connection }) => connection.isServing())
+      if (left.length > 0) outdated.set(key, [...left, ...(outdated.get(key) ?? [])])
+    }
+    this.#outdated = outdated
+    this.#current = new Map()
+    this.#returnedOffsets = new Map()
+    this.#joined = new Set()
+  }
+
+  /** Returns how many open connections of the client have fetched the partition after `moment`. */
+  countSince(key: string, moment: number): number {
+    const readers = this.#current.get(key) ?? []
+    return readers.filter(({ at, connection }) => at > moment && connection.isServing()).length
+  }
+
+  /** Returns the last fetch of each open connection on which the client reads the partition. */
+  fetchesOf(key: string): readonly Readonly<Omit<Reader, 'to' | 'rejectedAt'>>[] {
+    return (this.#current.get(key) ?? []).filter(({ connection }) => connection.isServing())
+  }
+
+  /** Like `fetchesOf`, but for closed connections that no new connection has replaced yet. */
+  closedFetchesOf(key: string): ReturnType<ConsumerPositions['fetchesOf']> {
+    return (this.#current.get(key) ?? []).filter(({ connection }) => !connection.isServing())
+  }
+
+  /** Returns the offset from which the connection last asked for the partition. */
+  fetchOffsetOf(key: string, connection: Connection): number | undefined {
+    return this.#current.get(key)?.find((one) => one.connection === connection)?.from
+  }
+
+  /**
+   * Observes a request before it is handled. Returns a function that observes or rewrites its
+   * response, if that is needed.
+   */
+  observe(arrived: ArrivedRequest): ((reply: unknown) => unknown) | undefined {
+    this.#requests++
+    const { api } = arrived
+    if (api.name === 'Fetch') return this.#fetch(arrived)
+    if (api.name === 'OffsetCommit') return this.#commit(arrived)
+    if (api.name === 'ListOffsets' || api.name === 'OffsetFetch') {
+      return (reply) => this.#recordOffsets(arrived, reply as OffsetsReply)
+    }
+    if (api.name === 'JoinGroup') {
+      return (reply) => {
+        this.#joined.add((reply as { readonly memberId: string }).memberId)
+        return reply
+      }
+    }
+    if (api.name === 'ShareGroupHeartbeat') {
+      return (reply) => forceRejoin(reply as { errorCode: number })
+    }
+    if (api.name === 'ConsumerGroupHeartbeat' || api.name === 'StreamsGroupHeartbeat') {
+      const { memberEpoch, memberId: asked } = arrived.request as Heartbeat
+      if (memberEpoch !== 0) return (reply) => forceRejoin(reply as { errorCode: number })
+      return (reply) => {
+        this.#joined.add((reply as { readonly memberId: string | null }).memberId ?? asked)
+        return reply
+      }
+    }
+    return undefined
+  }
+
+  #fetch(arrived: ArrivedRequest): (reply: unknown) => unknown {
+    const { connection, request } = arrived
+    const { isolationLevel } = request as { readonly isolationLevel: number }
+    for (const topic of (request as { topics: readonly Topics<AskedPartition>[] }).topics) {
+      for (const partition of topic.partitions) {
+        const key = keyOf(arrived, topic, partition.partition)
+        if (this.#isCurrent(key, connection, partition.fetchOffset)) {
+          this.#move(key, connection, partition.fetchOffset, isolationLevel === 0)
+          continue
+        }
+        partition.fetchOffset = Number.MAX_SAFE_INTEGER
+        partition.lastFetchedEpoch = -1
+        partition.currentLeaderEpoch = -1
+      }
+    }
+    return (reply) => {
+      for (const topic of (reply as FetchReply).responses) {
+        for (const { partitionIndex, highWatermark } of topic.partitions) {
+          const readers = this.#current.get(keyOf(arrived, topic, partitionIndex))
+          const reader = readers?.find((one) => one.connection === connection)
+          if (reader !== undefined) reader.to = Math.max(reader.from, highWatermark)
+        }
+      }
+      return reply
+    }
+  }
+
+  /** Returns whether a fetch offset refers to the records since the last reset. */
+  #isCurrent(key: string, connection: Connection, offset: number): boolean {
+    const current = this.#current.get(key) ?? []
+    if (offset === 0 || current.some((one) => one.connection === connection)) return true
+    const candidates = (this.#outdated.get(key) ?? []).filter((one) => covers(one, offset))
+    const old = candidates.find((one) => one.connection === connection) ?? candidates[0]
+    if (old === undefined) return true
+    const isBack = (one: Reader): boolean => !one.connection.isServing() && covers(one, offset)
+    if (current.some(isBack)) return true
+    // Accept an offset that the broker returned after this consumer was rejected or, if there was
+    // no rejection, one that is fetched on a different connection. Being returned is not enough,
+    // because consumers that share a client ID share the key, and one may still have an old
+    // position.
+    const returnedAt = this.#returnedOffsets.get(key)?.get(offset) ?? -1
+    if (returnedAt > (old.rejectedAt ?? (old.connection === connection ? Infinity : -1)))
+      return true
+    old.rejectedAt = this.#requests
+    return false
+  }
+
+  #move(key: string, connection: Connection, offset: number, readsAborted: boolean): void {
+    let readers = this.#current.get(key)
+    if (readers === undefined) this.#current.set(key, (readers = []))
+    const known = indexOfReader(readers, connection)
+    const reader: Reader = {
+      connection,
+      ...originOf(readers[known], connection, offset),
+      from: offset,
+      to: offset,
+      readsAborted,
+      at: this.#requests,
+    }
+    if (known === -1) {
+      readers.push(reader)
+      const outdated = this.#outdated.get(key) ?? []
+      const old = indexOfReader(outdated, connection)
+      if (old !== -1) outdated.splice(old, 1)
+    } else readers[known] = reader
+  }
+
+  #recordOffsets(arrived: ArrivedRequest, reply: OffsetsReply): OffsetsReply {
+    const ofGroups = (reply.groups ?? []).flatMap(({ topics }) => topics)
+    for (const topic of [...(reply.topics ?? []), ...ofGroups]) {
+      for (const { partitionIndex, offset, committedOffset = offset } of topic.partitions) {
+        const key = keyOf(arrived, topic, partitionIndex)
+        const told = this.#returnedOffsets.get(key) ?? new Map<number, number>()
+        this.#returnedOffsets.set(key, told.set(committedOffset!, this.#requests))
+      }
+    }
+    return reply
+  }
+
+  /**
+   * Discards a commit for records from before the reset, but reports success. Storing it would make
+   * the group appear to have no lag although nobody has read the new records.
+   */
+  #commit(arrived: ArrivedRequest): ((reply: unknown) => unknown) | undefined {
+    const { memberId, topics } = arrived.request as CommitRequest
+    if (memberId === '' || this.#joined.has(memberId)) return undefined
+    const changes: ((reply: unknown) => unknown)[] = []
+    for (const topic of topics) {
+      for (const { partitionIndex: partition, committedOffset } of topic.partitions) {
+        const key = keyOf(arrived, topic, partition)
+        if (this.#current.has(key) || committedOffset <= 0) continue
+        if (this.#outdated.get(key)?.some((one) => covers(one, committedOffset)) !== true) continue
+        const change = rejectPartitions(
+          arrived,
+          { topic: nameOf(arrived, topic), partition },
+          errors.NONE,
+        )
+        if (change !== undefined) changes.push(change)
+      }
+    }
+    if (changes.length === 0) return undefined
+    return (reply) => changes.reduce((changed, change) => change(changed), reply)
+  }
+}
+
+/**
+ * Replaces GROUP_ID_NOT_FOUND with UNKNOWN_MEMBER_ID. Advancing the clock can remove a group
+ * together with its last member, which normally takes minutes. Clients give up on
+ * GROUP_ID_NOT_FOUND, but rejoin on UNKNOWN_MEMBER_ID.
+ */
+function forceRejoin<Reply extends { readonly errorCode: number }>(reply: Reply): Reply {
+  if (reply.errorCode !== errors.GROUP_ID_NOT_FOUND) return reply
+  return { ...reply, errorCode: errors.UNKNOWN_MEMBER_ID }
+}
+
+/**
+ * Finds the entry of this connection, or else of a closed connection, whose consumer has presumably
+ * reconnected.
+ */
+function indexOfReader(readers: readonly Reader[], connection: Connection): number {
+  const same = readers.findIndex((one) => one.connection === connection)
+  return same === -1 ? readers.findIndex((one) => !one.connection.isServing()) : same
+}
+
+/** Returns where a connection began. `last` is its previous entry, or the one it replaces. */
+function originOf(
+  last: Reader | undefined,
+  connection: Connection,
+  offset: number,
+): Pick<Reader, 'first' | 'before'> {
+  if (last?.connection === connection) {
+    return { first: Math.min(last.first, offset), before: last.before }
+  }
+  if (last === undefined || !covers(last, offset)) return { first: offset }
+  return { first: offset, before: { first: last.before?.first ?? last.first, at: last.at } }
+}
+
+function covers({ from, to }: Reader, offset: number): boolean {
+  return from <= offset && offset <= to
+}
+
+function nameOf({ topicName }: ArrivedRequest, topic: Omit<Topics<unknown>, 'partitions'>): string {
+  return topic.name || topic.topic || (topicName(topic.topicId ?? '') ?? '')
+}
+
+function keyOf(
+  arrived: ArrivedRequest,
+  topic: Omit<Topics<unknown>, 'partitions'>,
+  partition: number,
+): string {
+  return readerKey(arrived.clientId, nameOf(arrived, topic), partition)
+}
+
+export function readerKey(clientId: string | null, topic: string, partition: number): string {
+  return `${partition}:${topic}:${clientId ?? ''}`
+}

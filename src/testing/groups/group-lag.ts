@@ -1,0 +1,279 @@
+// Computes a group's progress: its lag, and whether its members have started fetching.
+import type { Uuid } from '../../../base/uuid.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { Codecs } from '../../../protocol/records/index.ts'
+import { coordinatorOf } from '../../client/admin.ts'
+import type { Client, TopicMetadata } from '../../client/client.ts'
+import { consume, EARLIEST, LATEST, listOffsets } from '../../client/consume.ts'
+import { type DescribedGroup, describeGroup, describeGroups } from '../../client/describe-groups.ts'
+import { committedOffsets } from '../../client/group-offsets.ts'
+import { listShareGroupOffsets } from '../../client/share-offsets.ts'
+import { countReadable, type UnreadRange } from '../../addons/console/readable-records.ts'
+import type { GroupMembers } from './group-members.ts'
+import { readerKey, type ConsumerPositions } from './consumer-positions.ts'
+import { KafkaRecord } from '../records/record.ts'
+import type { ShareReaders } from './share-readers.ts'
+
+interface TopicPartition {
+  readonly topic: string
+  readonly partition: number
+}
+
+export interface PartitionLag extends TopicPartition, UnreadRange {
+  /**
+   * The committed offset, or null if the group has no valid one. For a share group, this is the
+   * start offset.
+   */
+  readonly committed: number | null
+  /**
+   * The number of records that the group can still read. With the precision 'upper bound', it may
+   * be too high.
+   */
+  readonly lag: number
+  /**
+   * Whether a member has fetched up to the end of the partition. Always false for a share group.
+   */
+  readonly isFetched: boolean
+}
+
+export interface GroupProgress {
+  readonly isSharing: boolean
+  /** The lag in each partition of the topics that the group reads or has read. */
+  readonly lags: readonly PartitionLag[]
+  /** Whether any member has been assigned partitions. */
+  readonly isAssigned: boolean
+  /** Assigned partitions that their members have not fetched yet. */
+  readonly unread: readonly TopicPartition[]
+}
+
+/** The state of groups that the fixture has observed in clients' requests. */
+interface SeenGroups {
+  readonly members: GroupMembers
+  readonly readers: ConsumerPositions
+  readonly shares: ShareReaders
+}
+
+export interface LagSource {
+  readonly client: Client
+  readonly codecs: Codecs
+  readonly seen: SeenGroups
+}
+
+/** An exact lag requires reading the whole backlog. An upper bound is 0 only if the lag is 0. */
+export type Precision = 'exact' | 'upper bound'
+
+const FETCH_BYTES = { exact: 1024 * 1024, 'upper bound': 16 * 1024 } as const
+
+/**
+ * Returns the group's progress, or undefined while its lag is unknown: the group does not exist, is
+ * rebalancing, or has neither members nor known topics yet.
+ */
+export async function progressOf(
+  source: LagSource,
+  group: string,
+  precision: Precision,
+): Promise<GroupProgress | undefined> {
+  const { client, seen } = source
+  const [classic] = await describeGroups(client, 'classic', [group], 'any')
+  const found = classic!.errorCode === errors.NONE ? classic : await describeGroup(client, group)
+  if (found === undefined || REBALANCING_STATES.has(found.state)) return undefined
+  if (found.type === 'share') return progressOfShareGroup(source, found, precision)
+  const committed = await committedOffsets(client, group)
+  if (found.state === 'Dead' && committed.size === 0) return undefined
+  const { members } = found
+  // Include subscribed topics without commits, so that they count even after the members have left.
+  const topics = new Set([
+    ...committed.keys(),
+    ...assignedTo(found).map(({ topic }) => topic),
+    ...seen.members.topicsOf(group),
+  ])
+  // A group exists from its first JoinGroup request, which may only return a member ID. Its topics
+  // are unknown until the member has joined.
+  if (members.length === 0 && topics.size === 0) return undefined
+  const lags = await Promise.all(
+    Array.from(topics, async (topic) => {
+      const bounds = await boundsOf(client, topic)
+      if (bounds === undefined) return []
+      const fetchesOf = (partition: number) =>
+        members.flatMap(({ clientId }) =>
+          seen.readers.fetchesOf(readerKey(clientId, topic, partition)),
+        )
+      const byOffsets = offsetLags(topic, bounds, committed.get(topic), fetchesOf)
+      return readableLags(source, bounds.metadata, byOffsets, precision)
+    }),
+  )
+  return {
+    isSharing: false,
+    lags: lags.flat(),
+    isAssigned: assignedTo(found).length > 0,
+    unread: members.flatMap((member) => seen.members.unreadBy(member)),
+  }
+}
+
+/** The group states during a rebalance. */
+const REBALANCING_STATES: ReadonlySet<string> = new Set([
+  'PreparingRebalance',
+  'CompletingRebalance',
+  'Assigning',
+  'Reconciling',
+  'NotReady',
+])
+
+/**
+ * Returns whether the group has no lag and will receive the next record. It will if each of its
+ * partitions has a committed offset or is already being fetched.
+ */
+export function isUpToDate({ lags, unread }: GroupProgress): boolean {
+  const hasOffset = (one: TopicPartition): boolean =>
+    lags.some(
+      ({ topic, partition, committed }) =>
+        topic === one.topic && partition === one.partition && committed !== null,
+    )
+  return totalOf(lags) === 0 && unread.every(hasOffset)
+}
+
+export function totalOf(lags: readonly PartitionLag[]): number {
+  return lags.reduce((sum, { lag }) => sum + lag, 0)
+}
+
+function assignedTo({ members }: Pick<DescribedGroup, 'members'>): TopicPartition[] {
+  return members.flatMap(({ assigned }) =>
+    assigned.flatMap(({ topic, partitions }) =>
+      partitions.map((partition) => ({ topic, partition })),
+    ),
+  )
+}
+
+interface Bounds {
+  readonly metadata: TopicMetadata
+  readonly starts: ReadonlyMap<number, number>
+  readonly ends: ReadonlyMap<number, number>
+}
+
+/**
+ * Returns the start and end offsets of a topic's partitions, or undefined if the topic does not
+ * exist.
+ */
+async function boundsOf(client: Client, topic: string): Promise<Bounds | undefined> {
+  try {
+    client.forget(topic)
+    const metadata = await client.topic(topic)
+    const indexes = metadata.partitions.map((one) => one.partitionIndex)
+    const [starts, ends] = await Promise.all([
+      listOffsets(client, topic, indexes, EARLIEST),
+      listOffsets(client, topic, indexes, LATEST),
+    ])
+    return { metadata, starts, ends }
+  } catch (error) {
+    const { errorCode } = error as { readonly errorCode?: number }
+    if (errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION) return undefined
+    throw error
+  }
+}
+
+/** Returns the lag as a difference of offsets. */
+function offsetLags(
+  topic: string,
+  bounds: Bounds,
+  offsets: ReadonlyMap<number, number> | undefined,
+  fetchesOf: (partition: number) => ReturnType<ConsumerPositions['fetchesOf']>,
+): PartitionLag[] {
+  return Array.from(bounds.ends, ([partition, end]) => {
+    const offset = offsets?.get(partition) ?? -1
+    // A commit beyond the end offset refers to records that a reset has removed.
+    const committed = offset >= 0 && offset <= end ? offset : null
+    const from = Math.max(committed ?? 0, bounds.starts.get(partition)!)
+    // Several groups may use the same client id. If one of them reads only committed records,
+    // counting aborted records could keep its lag above 0, so that waiting for the group times out.
+    const fetches = fetchesOf(partition)
+    const readsAborted = fetches.length > 0 && fetches.every((fetch) => fetch.readsAborted)
+    const isFetched = fetches.some((fetch) => fetch.from >= end)
+    return { topic, partition, committed, from, end, lag: end - from, readsAborted, isFetched }
+  })
+}
+
+/**
+ * Lowers each lag to the number of records that the group can read, or to an upper bound of that
+ * number, depending on `precision`.
+ */
+async function readableLags(
+  { client, codecs }: LagSource,
+  topic: TopicMetadata,
+  lags: readonly PartitionLag[],
+  precision: Precision,
+): Promise<PartitionLag[]> {
+  const behind = lags.filter(({ lag }) => lag > 0)
+  const counts = await countReadable(client, topic, behind, {
+    codecs,
+    fetchBytes: FETCH_BYTES[precision],
+    isEnough: ({ records }) => precision === 'upper bound' && records > 0,
+  })
+  return lags.map((one) => ({ ...one, lag: Math.min(one.lag, counts.get(one.partition) ?? 0) }))
+}
+
+/** Returns the first record that the group has not committed, or undefined if an open transaction
+ * keeps the group from reading it. */
+export async function nextRecord(
+  { client, codecs }: LagSource,
+  { topic, partition, from, readsAborted }: PartitionLag,
+): Promise<KafkaRecord | undefined> {
+  const options = {
+    codecs,
+    partitions: [partition],
+    from: new Map([[partition, from]]),
+    reset: () => 'earliest' as const,
+    committed: !readsAborted,
+  }
+  for await (const [record] of consume(client, topic, options)) {
+    if (record !== undefined) return new KafkaRecord(topic, record)
+  }
+  return undefined
+}
+
+async function progressOfShareGroup(
+  source: LagSource,
+  found: DescribedGroup,
+  precision: Precision,
+): Promise<GroupProgress> {
+  const { client } = source
+  const seen = source.seen.shares
+  const { groupId, members } = found
+  const coordinator = await coordinatorOf(client, groupId)
+  const written = (await listShareGroupOffsets(client, [groupId], coordinator)).get(groupId)
+  const assigned = assignedTo(found)
+  const topics = new Set([...(written?.keys() ?? []), ...assigned.map(({ topic }) => topic)])
+  const ids = new Map<string, Uuid>()
+  const lagOf = async (topic: string): Promise<PartitionLag[]> => {
+    const bounds = await boundsOf(client, topic)
+    if (bounds === undefined) return []
+    const { metadata, starts, ends } = bounds
+    const { topicId } = metadata
+    const readsAborted = seen.readsAborted(groupId)
+    ids.set(topic, topicId)
+    const byOffsets = Array.from(ends, ([partition, end]) => {
+      // The start offset is stored only after the first record is acknowledged.
+      const position = written?.get(topic)?.get(partition)
+      const here = seen.positionOf({ groupId, topic, topicId, partition })
+      const start = position?.start ?? here?.start ?? 0
+      const hasBegun = position !== undefined || here?.hasBegun === true
+      const lag = position?.lag ?? Math.max(0, end - start)
+      // Prefer the leader's in-memory start offset, because the stored one trails it. If the
+      // leader's offset is beyond all completed offsets, an administrator has moved the group back,
+      // so the stored offset applies.
+      const led = seen.lastStartOf({ groupId, topic, topicId, partition }) ?? start
+      const current = led <= end - lag ? led : start
+      const from = Math.max(start, current, starts.get(partition)!)
+      const committed = hasBegun ? start : null
+      return { topic, partition, committed, from, end, lag, readsAborted, isFetched: false }
+    })
+    return readableLags(source, metadata, byOffsets, precision)
+  }
+  const lags = await Promise.all(Array.from(topics, lagOf))
+  const unread = members.flatMap((member) =>
+    assignedTo({ members: [member] }).filter(({ topic, partition }) => {
+      const topicId = ids.get(topic)
+      return topicId !== undefined && !seen.reads(member.memberId, topicId, partition)
+    }),
+  )
+  return { isSharing: true, lags: lags.flat(), isAssigned: assigned.length > 0, unread }
+}

@@ -1,0 +1,133 @@
+// Waits for consumer groups, and builds the error messages for waits that time out.
+import type { ListedGroup } from '../../client/admin.ts'
+import {
+  type GroupProgress,
+  isUpToDate,
+  type PartitionLag,
+  type Precision,
+  totalOf,
+} from './group-lag.ts'
+import type { KafkaRecord } from '../records/record.ts'
+import { recordLine } from '../waits/timeout-report.ts'
+import { until, type WaitLimits } from '../waits/waits.ts'
+
+export interface AwaitedGroup {
+  readonly name: string
+  /** Resolves with undefined while the group's lag is unknown. */
+  readonly progress: (precision: Precision) => Promise<GroupProgress | undefined>
+  /** Resolves with undefined if an open transaction blocks the group. */
+  readonly nextRecord: (lag: PartitionLag) => Promise<KafkaRecord | undefined>
+  /** Resolves with all groups of the cluster, or with undefined if a broker does not respond. */
+  readonly allGroups: () => Promise<readonly ListedGroup[] | undefined>
+  /** Whether the group had members during the last reset. */
+  readonly isSurvivor: boolean
+}
+
+/** Returns the group's lag once it is not rebalancing, or an error message on timeout. */
+export async function lagOf(group: AwaitedGroup, options: WaitLimits): Promise<number | string> {
+  const { isDone, last } = await watch(group, () => true, options, 'exact')
+  return isDone ? totalOf(last!.lags) : explainUnknown(group)
+}
+
+/**
+ * Waits until the members are fetching all their partitions. Returns an error message on timeout.
+ */
+export async function untilReading(
+  group: AwaitedGroup,
+  options: WaitLimits,
+): Promise<string | undefined> {
+  const isReading = ({ isAssigned, unread }: GroupProgress): boolean =>
+    isAssigned && unread.length === 0
+  const { isDone, last } = await watch(group, isReading, options)
+  if (isDone) return undefined
+  if (last === undefined) return explainUnknown(group)
+  if (!last.isAssigned)
+    return `No consumer of the group ${group.name} has been assigned partitions.`
+  const unread = last.unread.map(({ topic, partition }) => `${topic}-${partition}`)
+  return (
+    `The consumers of the group ${group.name} have not started fetching from ` +
+    `${unread.join(', ')}.`
+  )
+}
+
+/**
+ * Waits until the group has no lag and will receive the next record. Returns an error message on
+ * timeout.
+ */
+export async function untilUpToDate(
+  group: AwaitedGroup,
+  options: WaitLimits,
+): Promise<string | undefined> {
+  const { isDone, last } = await watch(group, isUpToDate, options)
+  if (isDone) return undefined
+  if (last === undefined) return explainUnknown(group)
+  // For a share group, the error message states the number of unacknowledged records, so the lag
+  // must be exact.
+  const { lags, isSharing } = (last.isSharing ? await group.progress('exact') : last) ?? last
+  const behind = lags.filter(({ lag }) => lag > 0)
+  if (behind.length === 0) {
+    return (
+      `The consumers of the group ${group.name} have not started fetching from all their ` +
+      'partitions.'
+    )
+  }
+  const fields = behind.map(({ topic, partition, committed, end, lag }) => {
+    const done = isSharing ? `${lag} unacknowledged` : `committed ${committed ?? 'nothing'}`
+    return `${topic}-${partition} (${done}, end ${end})`
+  })
+  const next = behind.slice(0, MAX_NEXT_RECORDS).map(async (lag) => {
+    const record = await group.nextRecord(lag)
+    if (record !== undefined) return recordLine(record)
+    return `  ${lag.topic}-${lag.partition}: blocked by an open transaction`
+  })
+  const hasSkippedCommit = behind.some(
+    ({ committed, isFetched }) => committed === null && isFetched,
+  )
+  return [
+    `The group ${group.name} still has lag in ${fields.join(', ')}.`,
+    `The first record that the group has not ${isSharing ? 'acknowledged' : 'committed'}:`,
+    ...(await Promise.all(next)),
+    ...(group.isSurvivor && hasSkippedCommit ? [SKIPPED_COMMIT_HINT] : []),
+  ].join('\n')
+}
+
+const MAX_NEXT_RECORDS = 10
+const MAX_GROUPS_LISTED = 20
+
+const SKIPPED_COMMIT_HINT =
+  "The group's consumers have fetched these records, but have not committed any offsets " +
+  'since the broker was last reset. Offsets start at 0 again after a reset, and some clients ' +
+  '(franz-go, librdkafka with auto commit) skip a commit if they committed the same offset ' +
+  'before the reset. With these clients, start a new consumer in each test.'
+
+/** Polls the group's progress until `isEnough` returns true or the wait times out. */
+async function watch(
+  { progress }: AwaitedGroup,
+  isEnough: (progress: GroupProgress) => boolean,
+  options: WaitLimits,
+  precision: Precision = 'upper bound',
+): Promise<{ readonly isDone: boolean; readonly last: GroupProgress | undefined }> {
+  let last: GroupProgress | undefined
+  const isDone = await until(async () => {
+    last = await progress(precision)
+    return last !== undefined && isEnough(last) ? true : undefined
+  }, options)
+  return { isDone: isDone === true, last }
+}
+
+/** Explains why the group's progress is unknown. */
+async function explainUnknown({ name, allGroups }: AwaitedGroup): Promise<string> {
+  const subject = `The consumer group ${name}`
+  const groups = await allGroups()
+  if (groups === undefined)
+    return `${subject} cannot be looked up, because a broker is unavailable.`
+  const state = groups.find(({ groupId }) => groupId === name)?.groupState
+  if (state === 'Empty') return `${subject} has no members and no committed offsets.`
+  if (state !== undefined) return `${subject} is still rebalancing.`
+  if (groups.length === 0) return `${subject} does not exist. There are no groups.`
+  const names = groups.map(({ groupId }) => groupId).sort()
+  const listed = names.slice(0, MAX_GROUPS_LISTED).join(', ')
+  const more =
+    names.length > MAX_GROUPS_LISTED ? ` and ${names.length - MAX_GROUPS_LISTED} more` : ''
+  return `${subject} does not exist. Existing groups: ${listed}${more}.`
+}

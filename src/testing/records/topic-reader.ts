@@ -1,0 +1,111 @@
+// Reads the records of a topic for the fixture, and waits for a record that matches.
+import { errors } from '../../../protocol/errors.ts'
+import type { Codecs } from '../../../protocol/records/index.ts'
+import type { Client } from '../../client/client.ts'
+import { consume } from '../../client/consume.ts'
+import { ClientError, KafkaError } from '../../client/errors.ts'
+import { PeerError } from '../../net/peer.ts'
+import { KafkaRecord } from './record.ts'
+import { recordsReport } from '../waits/timeout-report.ts'
+import { WaitDeadline, type WaitLimits } from '../waits/waits.ts'
+
+export type Matches = (record: KafkaRecord, all: readonly KafkaRecord[]) => boolean
+
+/** The parts of the fixture that the reader uses. */
+interface ReaderSource {
+  readonly codecs: Codecs
+  /** Returns the fixture's shared client. */
+  client(): Client
+  /** Creates another client, which the caller must close. */
+  connect(): Client
+  /** Whether the test has stopped the only broker. */
+  isStopped(): boolean
+  /** Returns a function that tells whether a stopped broker may explain a later disconnect. */
+  watchFailover(): () => boolean
+}
+
+export class TopicReader {
+  readonly #source: ReaderSource
+
+  constructor(source: ReaderSource) {
+    this.#source = source
+  }
+
+  /** Returns the committed records, sorted by partition and offset. */
+  async records(topic: string): Promise<KafkaRecord[]> {
+    const client = this.#source.client()
+    client.forget(topic)
+    const found: KafkaRecord[] = []
+    const options = { codecs: this.#source.codecs, committed: true }
+    for await (const batch of consume(client, topic, options)) {
+      for (const record of batch) found.push(new KafkaRecord(topic, record))
+    }
+    return found.sort((a, b) => a.partition - b.partition || a.offset - b.offset)
+  }
+
+  recordsIfExists(topic: string): Promise<KafkaRecord[] | undefined> {
+    return this.records(topic).catch((error: unknown) => {
+      if (isMissingTopic(error)) return undefined
+      throw error
+    })
+  }
+
+  /** Returns the first record that matches, or an error message on timeout. */
+  async waitFor(
+    topic: string,
+    matches: Matches,
+    limits: WaitLimits,
+  ): Promise<KafkaRecord | string> {
+    // Use a separate connection, because a waiting Fetch would block later requests on the shared
+    // one.
+    const client = this.#source.connect()
+    const deadline = new WaitDeadline(limits)
+    deadline.onExpired(() => void client.close())
+    try {
+      while (!deadline.isOver) {
+        const mayReturn = this.#source.watchFailover()
+        const found = await this.#follow(client, topic, matches).catch((error: unknown) => {
+          // If a broker was stopped, read the topic again from its new leaders.
+          client.forget(topic)
+          if (deadline.isOver || isMissingTopic(error)) return undefined
+          if (mayReturn() && isDisconnect(error)) return undefined
+          throw error
+        })
+        if (found !== undefined) return found
+        if (!deadline.isOver) await client.sleep(10)
+      }
+    } finally {
+      deadline.end()
+      await client.close()
+    }
+    const noMatch = `No record in topic ${topic} matched within ${deadline.timeoutMs} ms.`
+    if (this.#source.isStopped()) return noMatch
+    // On a busy machine the wait can time out before its first read, so check once more.
+    const all = await this.recordsIfExists(topic)
+    const last = all?.find((record, i) => matches(record, all.slice(0, i + 1)))
+    return last ?? `${noMatch} ${recordsReport(topic, all)}`
+  }
+
+  async #follow(client: Client, topic: string, matches: Matches): Promise<KafkaRecord | undefined> {
+    const seen: KafkaRecord[] = []
+    const options = { codecs: this.#source.codecs, committed: true, follow: true }
+    for await (const batch of consume(client, topic, options)) {
+      for (const one of batch) {
+        const record = new KafkaRecord(topic, one)
+        seen.push(record)
+        if (matches(record, seen)) return record
+      }
+    }
+    return undefined
+  }
+}
+
+/** Returns whether a stopped or restarting broker can cause this error. */
+export function isDisconnect(error: unknown): boolean {
+  if (error instanceof KafkaError) return error.isRetriable
+  return error instanceof PeerError || error instanceof ClientError
+}
+
+function isMissingTopic(error: unknown): boolean {
+  return error instanceof KafkaError && error.errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION
+}

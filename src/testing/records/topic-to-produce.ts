@@ -1,0 +1,37 @@
+// Looks up the topic to which the fixture produces. A client cannot tell whether a missing topic is
+// about to be created, so it would retry until its timeout if automatic creation is off.
+import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { RESOURCE_BROKER } from '../../broker/controller/image.ts'
+import type { Client } from '../../client/client.ts'
+import { KafkaError } from '../../client/errors.ts'
+
+const KEY = 'auto.create.topics.enable'
+
+/**
+ * Returns the topic's partition count, after letting the broker create the topic if it is missing.
+ * `brokerId` is any running broker. Rejects with KafkaError.
+ */
+export async function partitionCountToProduce(
+  client: Client,
+  topic: string,
+  brokerId: number,
+): Promise<number> {
+  try {
+    return (await client.topic(topic)).partitions.length
+  } catch (error) {
+    const { UNKNOWN_TOPIC_OR_PARTITION: missing } = errors
+    if (!(error instanceof KafkaError) || error.errorCode !== missing) throw error
+    if (await createsTopics(client, brokerId)) {
+      return (await client.topic(topic, true)).partitions.length
+    }
+    throw new KafkaError(missing, `topic ${topic} (${KEY} is false, so create the topic first)`)
+  }
+}
+
+async function createsTopics(client: Client, brokerId: number): Promise<boolean> {
+  const resourceName = String(brokerId)
+  const resources = [{ resourceType: RESOURCE_BROKER, resourceName, configurationKeys: [KEY] }]
+  const { results } = await client.send(DescribeConfigs, { resources }, { to: brokerId })
+  return results[0]?.configs[0]?.value !== 'false'
+}

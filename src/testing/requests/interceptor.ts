@@ -1,0 +1,142 @@
+// Intercepts the requests of clients to a broker under test. It records them, injects faults,
+// runs hazards, handles consumers after a reset, and tracks group members. Only hazards see the
+// fixture's own requests.
+import type { Clock } from '../../../base/clock.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type {
+  ArrivedRequest,
+  Interceptor,
+  Intervention,
+} from '../../broker/handlers/interceptor.ts'
+import type { Socket } from '../../net/network.ts'
+import { Faults } from '../faults/faults.ts'
+import { GroupMembers } from '../groups/group-members.ts'
+import { HazardRunner } from '../hazards/hazard-runner.ts'
+import { LateAcknowledgements } from '../reset/late-acknowledgements.ts'
+import { ConsumerPositions } from '../groups/consumer-positions.ts'
+import { RequestLog } from './request-log.ts'
+import { ShareReaders } from '../groups/share-readers.ts'
+import { rejectPartitions } from '../faults/topic-fields.ts'
+import type { RequestTracer } from '../trace/request-tracer.ts'
+
+/** Requests that can make a topic differ from its declaration. */
+const CHANGE_TOPICS: ReadonlySet<string> = new Set([
+  'AlterConfigs',
+  'CreatePartitions',
+  'DeleteTopics',
+  'IncrementalAlterConfigs',
+])
+
+const FETCHES: ReadonlySet<string> = new Set(['Fetch', 'ShareFetch'])
+/**
+ * Caps the wait of each Fetch. Some clients finish their last Fetch before they disconnect, which
+ * takes kafkajs 5 s.
+ */
+const MAX_FETCH_WAIT_MS = 100
+
+export class TestInterceptor implements Interceptor {
+  readonly faults = new Faults()
+  readonly requests = new RequestLog()
+  readonly readers = new ConsumerPositions()
+  readonly members = new GroupMembers(this.readers)
+  readonly shares = new ShareReaders()
+  readonly hazards: HazardRunner
+  /** Present while a trace is being recorded. */
+  tracer: RequestTracer | undefined
+  /** Takes the place of the fault rules while `samsa exercise check` plays a scenario. */
+  script: Interceptor | undefined
+  readonly #late = new LateAcknowledgements()
+  /** Whether a request since the last reset may have deleted, extended or reconfigured a topic. */
+  hasChangedTopics = false
+  /** Whether a client other than the fixture has ever sent a request. */
+  hasHadClients = false
+  /** Whether a reset is restoring the seed. */
+  isSeeding = false
+  readonly #isInside: (socket: Socket) => boolean
+  readonly #interferes: () => void
+
+  /**
+   * `interferes` is called when a request meets a fault or is held back during seeding, and while a
+   * hazard delays a client.
+   */
+  constructor(isInside: (socket: Socket) => boolean, interferes: () => void, clock: Clock) {
+    const { members, readers } = this
+    this.hazards = new HazardRunner(clock, { members, readers }, interferes)
+    this.#interferes = interferes
+    this.#isInside = isInside
+  }
+
+  /** Marks the positions of all consumers as outdated. Called on a reset. */
+  markOutdated(): void {
+    this.readers.markOutdated()
+    this.shares.markOutdated()
+    this.#late.markOutdated()
+  }
+
+  arrived(request: ArrivedRequest): Intervention | null {
+    if (CHANGE_TOPICS.has(request.api.name)) this.hasChangedTopics = true
+    if (this.#isInside(request.connection.socket)) {
+      const effect = this.hazards.meet(request, true)
+      return this.tracer?.inside(request, effect) ?? effect ?? null
+    }
+    this.hasHadClients = true
+    const answered = this.requests.add(request)
+    const traced = this.tracer?.arrived(request)
+    const changed = this.readers.observe(request) ?? this.#late.observe(request)
+    const seen = this.members.observe(request) ?? this.shares.observe(request)
+    if (FETCHES.has(request.api.name)) limitWait(request.request as { maxWaitMs: number })
+    const planned = this.#holdBack(request) ?? this.script?.arrived(request)
+    const fault = planned ?? this.faults.meet(request)
+    if (fault) this.#interferes()
+    if (fault && !planned) this.tracer?.faultInjected(request, fault)
+    const hazard = fault?.refuse === undefined ? this.hazards.meet(request, false) : undefined
+    return {
+      ...fault,
+      ...(hazard && { delivery: () => ({ ...hazard.delivery?.(), ...fault }) }),
+      reply: (reply) => {
+        const current = changed === undefined ? reply : changed(reply)
+        const served = hazard === undefined ? current : hazard.reply(current)
+        const sent = fault?.reply === undefined ? served : fault.reply(served)
+        seen?.(sent)
+        answered(sent)
+        traced?.(sent, fault?.loseReply === true)
+        return sent
+      },
+    }
+  }
+
+  /**
+   * Makes clients retry while the seed is incomplete. Otherwise 'latest' could be an offset in the
+   * middle of the seed's records, and a topic that a client writes to first would not get them.
+   */
+  #holdBack(request: ArrivedRequest): Intervention | undefined {
+    if (!this.isSeeding) return undefined
+    const { name } = request.api
+    if (name === 'Metadata') return postponeAutoCreation(request)
+    if (name !== 'ListOffsets' && name !== 'Produce') return undefined
+    const reply = rejectPartitions(request, {}, errors.LEADER_NOT_AVAILABLE)
+    return reply && { reply }
+  }
+}
+
+/** Reports missing topics as having no leader yet, instead of creating them. */
+function postponeAutoCreation({ request }: ArrivedRequest): Intervention | undefined {
+  const asked = request as { allowAutoTopicCreation: boolean }
+  if (!asked.allowAutoTopicCreation) return undefined
+  asked.allowAutoTopicCreation = false
+  return {
+    reply: (reply) => {
+      const served = reply as { readonly topics: readonly { readonly errorCode: number }[] }
+      const topics = served.topics.map((topic) =>
+        topic.errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION
+          ? { ...topic, errorCode: errors.LEADER_NOT_AVAILABLE }
+          : topic,
+      )
+      return { ...served, topics }
+    },
+  }
+}
+
+function limitWait(fetch: { maxWaitMs: number }): void {
+  fetch.maxWaitMs = Math.min(fetch.maxWaitMs, MAX_FETCH_WAIT_MS)
+}

@@ -1,0 +1,82 @@
+// Records which kinds of traffic occur in the calm round of `samsa run --chaos`, so that the rounds
+// of hazards that could not fire are skipped. If it is uncertain whether a kind of traffic
+// occurred, it is reported as seen, so the hazard's round still runs.
+import type { Fetch } from '../../../protocol/api/01-fetch.ts'
+import type { RequestOf } from '../../../protocol/schema/message.ts'
+import { Selection } from '../../addons/mirror/selection.ts'
+import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
+
+/**
+ * 'partitions' means that one client ID has read several partitions, or that there are too many
+ * client IDs to track.
+ */
+export type TrafficKind = 'produce' | 'consume' | 'partitions' | `consume ${string}`
+
+export interface TrafficFilter {
+  /** Patterns for the client IDs to ignore. */
+  readonly spare: readonly string[]
+  /** Patterns for the topics whose consumers are ignored. */
+  readonly spareTopics?: readonly string[]
+  /** Patterns for the topics whose consumers are reported separately, as `consume PATTERN`. */
+  readonly topics: readonly string[]
+}
+
+const MAX_CLIENTS = 10_000
+
+interface AnyFetch extends Partial<Pick<RequestOf<typeof Fetch>, 'replicaId' | 'replicaState'>> {
+  readonly topics: readonly {
+    readonly topic?: string
+    readonly topicId: string
+    readonly partitions: readonly {
+      readonly partition?: number
+      readonly partitionIndex?: number
+    }[]
+  }[]
+}
+
+export class TrafficSummary {
+  readonly #unspared: Selection
+  readonly #unsparedTopics: Selection
+  readonly #topics: ReadonlyMap<string, Selection>
+  readonly #seen = new Set<TrafficKind>()
+  /** The first partition that each client ID has fetched. */
+  readonly #firstPartitions = new Map<string, string>()
+
+  constructor({ spare, spareTopics, topics }: TrafficFilter) {
+    this.#unspared = new Selection([], spare)
+    this.#unsparedTopics = new Selection([], spareTopics)
+    this.#topics = new Map(topics.map((pattern) => [pattern, new Selection([pattern])]))
+  }
+
+  get seen(): TrafficKind[] {
+    return [...this.#seen]
+  }
+
+  /** Observes a request that does not come from the fixture itself. */
+  observe({ api, request, clientId, topicName }: ArrivedRequest): void {
+    const isFetch = api.name === 'Fetch' || api.name === 'ShareFetch'
+    if ((!isFetch && api.name !== 'Produce') || !this.#unspared.has(clientId ?? '')) return
+    if (!isFetch) return void this.#seen.add('produce')
+    const { replicaId = -1, replicaState, topics } = request as AnyFetch
+    if (replicaId >= 0 || (replicaState?.replicaId ?? -1) >= 0) return
+    for (const { topic, topicId, partitions } of topics) {
+      const name = topic || (topicName(topicId) ?? topicId)
+      if (!this.#unsparedTopics.has(name)) continue
+      this.#seen.add('consume')
+      for (const [pattern, selection] of this.#topics) {
+        if (selection.has(name)) this.#seen.add(`consume ${pattern}`)
+      }
+      for (const { partition, partitionIndex } of partitions) {
+        this.#fetched(clientId ?? '', `${name}-${partition ?? partitionIndex}`)
+      }
+    }
+  }
+
+  #fetched(clientId: string, partition: string): void {
+    if (this.#seen.has('partitions')) return
+    const first = this.#firstPartitions.get(clientId) ?? partition
+    this.#firstPartitions.set(clientId, first)
+    if (first !== partition || this.#firstPartitions.size > MAX_CLIENTS)
+      this.#seen.add('partitions')
+  }
+}

@@ -1,0 +1,107 @@
+// The records that an application sent before a reset. A reset writes them again if the test has
+// asked to keep them. Otherwise a wait that times out says that a reset deleted them, if they were
+// sent before the first test.
+import { Codecs } from '../../../protocol/records/index.ts'
+import type { Client } from '../../client/client.ts'
+import { consume, type ConsumedRecord } from '../../client/consume.ts'
+import { produce } from '../../client/produce.ts'
+import type { RequestLog } from '../requests/request-log.ts'
+
+/** The Python and Java packages replace the call at the end with their own option. */
+const DELETED =
+  'A reset deleted earlier records of this topic. To keep the records that the application sends ' +
+  'while it starts, use declareCurrentTopics({ keepRecords: true }).'
+const MAX_EMPTIED_TOPICS = 1000
+
+/**
+ * What can precede a reset: the application's startup, a test, or an unrelated test suite that has
+ * used the same broker.
+ */
+export const PHASES = ['startup', 'test', 'suite'] as const
+export type Phase = (typeof PHASES)[number]
+
+export class KeptRecords {
+  readonly #codecs = new Codecs()
+  #kept = new Map<string, readonly ConsumedRecord[]>()
+  /** The topics to which the fixture has produced since the last reset. */
+  readonly #produced = new Set<string>()
+  /** The topics whose startup records a reset has deleted. */
+  readonly #emptied = new Set<string>()
+  /** The phase that the last reset has ended. */
+  #ended: Phase = 'suite'
+
+  get isEmpty(): boolean {
+    return this.#kept.size === 0
+  }
+
+  /** Replaces the kept records with the committed records that these topics have now. */
+  async keep(client: Client, topics: readonly string[]): Promise<void> {
+    const kept = new Map<string, readonly ConsumedRecord[]>()
+    for (const topic of topics) {
+      const records = await this.#read(client, topic)
+      if (records.length > 0) kept.set(topic, records)
+    }
+    this.#kept = kept
+  }
+
+  /** Forgets the kept records, except those of these topics. */
+  retain(topics: readonly string[]): void {
+    this.#kept = new Map([...this.#kept].filter(([topic]) => topics.includes(topic)))
+  }
+
+  /** Writes the kept records to topics that are empty or contain only the seed. */
+  async restore(client: Client): Promise<void> {
+    for (const [topic, records] of this.#kept) {
+      // The kept records start with those of the seed, which has been applied again already.
+      const seeded = await this.#read(client, topic)
+      const lastSeeded = new Map(seeded.map(({ partition, offset }) => [partition, offset]))
+      const missing = records
+        .filter(({ partition, offset }) => offset > (lastSeeded.get(partition) ?? -1))
+        .map(({ key, value, headers, timestamp, partition }) => {
+          return { key, value, headers, timestamp, partition }
+        })
+      await produce(client, topic, missing)
+    }
+  }
+
+  fixtureProduced(topic: string): void {
+    this.#produced.add(topic)
+  }
+
+  /**
+   * Notes the topics that a reset empties. Call it before the request log is cleared. By default,
+   * the first reset of a suite ends the startup, and each later one ends a test.
+   */
+  noteReset(requests: RequestLog, after: Phase | undefined): void {
+    this.#ended = after ?? (this.#ended === 'suite' ? 'startup' : 'test')
+    if (this.#ended === 'suite') this.#emptied.clear()
+    const written = this.#ended === 'startup' ? [...this.#written(requests)] : []
+    const emptied = written.filter((topic) => !this.#kept.has(topic))
+    this.#produced.clear()
+    for (const topic of emptied) {
+      if (this.#emptied.size < MAX_EMPTIED_TOPICS) this.#emptied.add(topic)
+    }
+  }
+
+  /**
+   * Returns a line for a wait that has timed out, or ''. After the first test, the line appears
+   * only for a topic without new records.
+   */
+  hint(topic: string, requests: RequestLog): string {
+    if (!this.#emptied.has(topic) || this.#kept.has(topic)) return ''
+    return this.#ended === 'startup' || !this.#written(requests).has(topic) ? `\n${DELETED}` : ''
+  }
+
+  #written(requests: RequestLog): ReadonlySet<string> {
+    return new Set([...this.#produced, ...requests.all('Produce').flatMap(({ topics }) => topics)])
+  }
+
+  async #read(client: Client, topic: string): Promise<ConsumedRecord[]> {
+    client.forget(topic)
+    const found: ConsumedRecord[] = []
+    for await (const batch of consume(client, topic, { codecs: this.#codecs, committed: true })) {
+      for (const record of batch) found.push(record)
+    }
+    return found
+  }
+}

@@ -1,0 +1,85 @@
+// Reports success when a share consumer acknowledges records that a reset has removed, as is done
+// for late offset commits. Otherwise the application under test would report errors during the next
+// test.
+import { ShareAcknowledge } from '../../../protocol/api/79-share-acknowledge.ts'
+import { ShareFetch } from '../../../protocol/api/78-share-fetch.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { ResponseOf } from '../../../protocol/schema/message.ts'
+import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
+import { partitionKey } from '../../broker/share/share-sessions.ts'
+
+type FetchReply = ResponseOf<typeof ShareFetch>
+type AcknowledgeReply = ResponseOf<typeof ShareAcknowledge>
+
+export class LateAcknowledgements {
+  /**
+   * For each member ID, the partitions from which the member has acquired records since the last
+   * reset.
+   */
+  #given = new Map<string, Set<string>>()
+  /**
+   * For each member ID, the partitions whose latest acquired records are from before the last
+   * reset.
+   */
+  #outdated = new Map<string, Set<string>>()
+
+  markOutdated(): void {
+    for (const [memberId, keys] of this.#given) {
+      for (const key of keys) add(this.#outdated, memberId, key)
+    }
+    this.#given = new Map()
+  }
+
+  /**
+   * Observes a request before it is handled. For ShareFetch and ShareAcknowledge, returns a
+   * function that rewrites the response.
+   */
+  observe({ api, request }: ArrivedRequest): ((reply: unknown) => unknown) | undefined {
+    if (api !== ShareFetch && api !== ShareAcknowledge) return undefined
+    const { memberId } = request as { readonly memberId: string | null }
+    const member = memberId ?? ''
+    if (api === ShareFetch) return (reply) => this.#fetched(member, reply as FetchReply)
+    return (reply) => this.#acknowledged(member, reply as AcknowledgeReply)
+  }
+
+  #fetched(member: string, reply: FetchReply): FetchReply {
+    const responses = reply.responses.map(({ topicId, partitions }) => ({
+      topicId,
+      partitions: partitions.map((one) => {
+        const key = partitionKey(topicId, one.partitionIndex)
+        const isLate = this.#isLate(member, key, one.acknowledgeErrorCode)
+        if (one.acquiredRecords.length > 0) {
+          add(this.#given, member, key)
+          this.#outdated.get(member)?.delete(key)
+        }
+        if (!isLate) return one
+        return { ...one, acknowledgeErrorCode: errors.NONE, acknowledgeErrorMessage: null }
+      }),
+    }))
+    return { ...reply, responses }
+  }
+
+  #acknowledged(member: string, reply: AcknowledgeReply): AcknowledgeReply {
+    const responses = reply.responses.map(({ topicId, partitions }) => ({
+      topicId,
+      partitions: partitions.map((one) => {
+        const key = partitionKey(topicId, one.partitionIndex)
+        if (!this.#isLate(member, key, one.errorCode)) return one
+        return { ...one, errorCode: errors.NONE, errorMessage: null }
+      }),
+    }))
+    return { ...reply, responses }
+  }
+
+  #isLate(member: string, key: string, errorCode: number): boolean {
+    return (
+      errorCode === errors.INVALID_RECORD_STATE && this.#outdated.get(member)?.has(key) === true
+    )
+  }
+}
+
+function add(all: Map<string, Set<string>>, member: string, key: string): void {
+  const keys = all.get(member)
+  if (keys === undefined) all.set(member, new Set([key]))
+  else keys.add(key)
+}

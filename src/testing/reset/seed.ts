@@ -1,0 +1,79 @@
+// The seed of a test fixture. It is read once, and written at the start and after each reset.
+import { systemClock } from '../../../base/clock.ts'
+import { type Logger, silentLogger } from '../../../base/logger.ts'
+import { systemRandom } from '../../../base/random.ts'
+import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
+import { applySeed } from '../../addons/seed/apply.ts'
+import { loadSeed } from '../../addons/seed/load.ts'
+import type { Seed } from '../../addons/seed/seed.ts'
+import { deferredConfigOf } from '../../addons/seed/topics.ts'
+import type { Client } from '../../client/client.ts'
+import { usageFailure } from '../../config/start-failure.ts'
+import type { StartKafkaOptions } from '../setup/start-kafka.ts'
+import type { Started } from '../brokers/started.ts'
+
+export class FixtureSeed {
+  readonly #seed: Seed
+  readonly #log: Logger
+
+  constructor(seed: Seed, log: Logger = silentLogger) {
+    this.#seed = seed
+    this.#log = log
+  }
+
+  /** Reads the folder of the `seed` option. Rejects with StartFailure. */
+  static async load(directory: string, options: StartKafkaOptions): Promise<FixtureSeed> {
+    const seed = await loadSeed({
+      fs: nodeFileSystem(),
+      directory,
+      nowMs: systemClock().now(),
+      // The fixture's log is silent by default.
+      warn: (message) => process.emitWarning(message, 'SamsaSeedWarning'),
+      brokerSetting: (name) => options.config?.[name],
+    })
+    if (seed.schemas.length > 0 && options.schemaRegistry === false) {
+      throw usageFailure(
+        'The seed contains schemas, which need a schema registry. Remove the option ' +
+          'schemaRegistry: false.',
+      )
+    }
+    return new FixtureSeed(seed, options.log)
+  }
+
+  /** Adds the schema registry and the users that the seed needs to the fixture's options. */
+  extend(options: StartKafkaOptions): StartKafkaOptions {
+    const { schemas, users: seeded } = this.#seed
+    const { users = {} } = options
+    // The seed's users alone do not enable authentication. `users` is spread twice, so that its
+    // first user stays the default and its passwords take precedence.
+    const hasLogin = Object.keys(users).length > 0
+    return {
+      ...options,
+      ...(schemas.length > 0 && { schemaRegistry: true }),
+      ...(hasLogin && { users: { ...users, ...Object.fromEntries(seeded), ...users } }),
+    }
+  }
+
+  declares(topic: string): boolean {
+    return this.#seed.topics.some(({ name }) => name === topic)
+  }
+
+  /** Whether a reset can empty the topic and fill it again, without recreating it. */
+  canRefill(topic: string): boolean {
+    const found = this.#seed.topics.find(({ name }) => name === topic)
+    return found !== undefined && deferredConfigOf(found).size === 0
+  }
+
+  async apply(client: Client, { broker, instruments, nodes, registry }: Started): Promise<void> {
+    // Wait until all brokers have dropped the topics that a reset deleted.
+    await nodes?.syncMetadata()
+    await applySeed(client, this.#seed, {
+      log: this.#log,
+      random: systemRandom(),
+      nowMs: instruments.clock.now(),
+      registry: registry?.serve,
+      isDurable: broker.dataDirectory !== null,
+      syncMetadata: () => nodes?.syncMetadata(),
+    })
+  }
+}

@@ -1,0 +1,42 @@
+// Describes the topics of running brokers as declarations, so that another fixture can create the
+// same topics.
+import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
+import { connectClient } from '../../client/client.ts'
+import type { TopicDeclaration } from '../kafka.ts'
+import type { Started } from '../brokers/started.ts'
+
+const TOPIC = 2
+/** The config source DYNAMIC_TOPIC_CONFIG, which marks values set on the topic itself. */
+const DYNAMIC_TOPIC_CONFIG = 1
+
+export async function topicsOf({
+  instruments,
+  nodes,
+  port,
+}: Started): Promise<Readonly<Record<string, TopicDeclaration>>> {
+  const client = await connectClient({
+    network: instruments.network.inner,
+    clock: instruments.machineClock,
+    bootstrap: (nodes?.ports() ?? [port]).map((one) => ({ host: '127.0.0.1', port: one })),
+    clientId: 'samsa-testing',
+  })
+  try {
+    const { topics } = await client.metadata(null)
+    const own = topics.filter(({ isInternal }) => !isInternal)
+    const resources = own.map(({ name }) => {
+      return { resourceType: TOPIC, resourceName: name!, configurationKeys: null }
+    })
+    const { results } = await client.send(DescribeConfigs, { resources })
+    return Object.fromEntries(
+      own.map(({ name, partitions }) => {
+        const configs = results.find((one) => one.resourceName === name)?.configs ?? []
+        const config = configs
+          .filter((one) => one.configSource === DYNAMIC_TOPIC_CONFIG && one.value !== null)
+          .map((one) => [one.name, one.value!])
+        return [name!, { partitions: partitions.length, config: Object.fromEntries(config) }]
+      }),
+    )
+  } finally {
+    await client.close()
+  }
+}

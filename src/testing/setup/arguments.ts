@@ -1,0 +1,202 @@
+// Validates the arguments that tests pass to the fixture, because plain JavaScript and HTTP callers
+// have no type checker. A failed check throws a StartFailure that describes the invalid value.
+import { isPromise } from '../../../base/built-in-types.ts'
+import { apis } from '../../../protocol/api/index.ts'
+import { PARTITIONERS } from '../../client/partitioner.ts'
+import { nearest } from '../../config/nearest.ts'
+import { usageFailure } from '../../config/start-failure.ts'
+import type { TopicDeclaration } from '../kafka.ts'
+import type { Content, RecordToSend, RecordWithHeaderList } from '../records/record.ts'
+import type { ApiName } from '../requests/request-log.ts'
+import type { WaitOptions } from '../waits/waits.ts'
+
+const RECORD_FIELDS = ['key', 'value', 'headers', 'partition', 'timestamp', 'partitioner']
+const MAX_SHOWN_CHARACTERS = 80
+
+/** Formats a value for an error message. */
+function formatValue(value: unknown): string {
+  if (typeof value === 'function') return 'a function'
+  if (isPromise(value)) return 'a promise'
+  if (typeof value === 'bigint' || typeof value === 'symbol') return String(value)
+  let text: string
+  try {
+    text = JSON.stringify(value) ?? String(value)
+  } catch {
+    // JSON.stringify throws for circular objects and for bigint values.
+    text = 'an object that cannot be converted to JSON'
+  }
+  return text.length > MAX_SHOWN_CHARACTERS ? `${text.slice(0, MAX_SHOWN_CHARACTERS)}...` : text
+}
+
+/** Throws an error for an invalid argument. `what` names the argument. */
+export function rejectValue(what: string, value: unknown, expected: string): never {
+  throw usageFailure(`Invalid ${what}: expected ${expected}, got ${formatValue(value)}.`)
+}
+
+/**
+ * Throws an error for an unknown name. `message` is followed by the closest known name. If none is
+ * close, it is followed by all known names, or by a link to the docs if there are more than ten.
+ */
+export function rejectName(message: string, name: string, known: readonly string[]): never {
+  const near = nearest(name, known)
+  const few =
+    known.length > 10
+      ? 'see docs/reference/compatibility.md'
+      : `expected one of ${known.join(', ')}`
+  throw usageFailure(`${message}: ${near === undefined ? few : `did you mean ${near}?`}`)
+}
+
+export function checkFields(what: string, given: unknown, known: readonly string[]): void {
+  if (!isPlain(given)) rejectValue(what, given, `an object with the fields ${known.join(', ')}`)
+  for (const name of Object.keys(given)) {
+    if (!known.includes(name)) rejectName(`Unknown field ${name} in the ${what}`, name, known)
+  }
+}
+
+export function checkText(what: string, value: unknown): void {
+  if (typeof value !== 'string' || value === '') rejectValue(what, value, 'a non-empty string')
+}
+
+export function checkInteger(what: string, value: unknown, from = 0): void {
+  if (Number.isInteger(value) && (value as number) >= from) return
+  rejectValue(what, value, `an integer of at least ${from}`)
+}
+
+export function checkTopicName(topic: unknown): void {
+  if (typeof topic !== 'string' || topic === '')
+    rejectValue('topic name', topic, 'a non-empty string')
+}
+
+export function checkGroupName(group: unknown): void {
+  if (typeof group !== 'string' || group === '')
+    rejectValue('group ID', group, 'a non-empty string')
+}
+
+export function checkApi(api: unknown): asserts api is ApiName {
+  const names = apis.map(({ name }) => name)
+  if (!names.includes(api as string))
+    rejectName(
+      `Unknown Kafka API ${typeof api === 'string' ? api : formatValue(api)}`,
+      String(api),
+      names,
+    )
+}
+
+export function checkTopics(topics: unknown): void {
+  if (!isPlain(topics)) rejectValue('topics', topics, 'an object such as { orders: 1 }')
+  for (const [name, topic] of Object.entries(topics)) checkTopic(name, topic)
+}
+
+/** Validates a topic declaration, and returns it with all configuration values as strings. */
+export function checkTopic(name: string, topic: unknown): TopicDeclaration {
+  if (typeof topic === 'number') {
+    checkInteger(`partition count of topic ${name}`, topic, 1)
+    return topic
+  }
+  if (!isPlain(topic)) {
+    rejectValue(
+      `declaration of topic ${name}`,
+      topic,
+      'a partition count or { partitions, config }',
+    )
+  }
+  checkFields(`declaration of topic ${name}`, topic, ['partitions', 'config'])
+  const { partitions = 1, config = {} } = topic
+  checkInteger(`partition count of topic ${name}`, partitions, 1)
+  if (!isPlain(config))
+    rejectValue(`config of topic ${name}`, config, 'an object of Kafka configuration keys')
+  const values = Object.entries(config).map(([key, value]) => {
+    if (!['string', 'number', 'boolean'].includes(typeof value))
+      rejectValue(`value for ${key}`, value, 'a string, number or boolean')
+    return [key, String(value)]
+  })
+  return { partitions: partitions as number, config: Object.fromEntries(values) }
+}
+
+export function checkRecord(record: unknown): RecordToSend | RecordWithHeaderList {
+  if (typeof record === 'string') return { value: record }
+  if (Array.isArray(record)) {
+    throw usageFailure(
+      'produce does not take an array. Pass each record as an argument: produce(topic, ' +
+        '...records).',
+    )
+  }
+  if (!isPlain(record))
+    rejectValue('record', record, 'a string or an object such as { key, value }')
+  const wrong = Object.keys(record).find((name) => !RECORD_FIELDS.includes(name))
+  if (wrong !== undefined) {
+    const near = nearest(wrong, RECORD_FIELDS)
+    const hint =
+      near === undefined ? `expected one of ${RECORD_FIELDS.join(', ')}.` : `did you mean ${near}?`
+    throw usageFailure(
+      `Unknown field ${wrong} in a record: ${hint} To send an object as JSON, pass it as { ` +
+        'value: object }.',
+    )
+  }
+  const { key, value, headers = {}, partition, timestamp, partitioner } = record
+  if (value === undefined)
+    throw usageFailure('A record needs a value. Pass null to send a tombstone.')
+  checkContent('record value', value)
+  if (key !== undefined) checkContent('record key', key)
+  const pairs = isPlain(headers) ? Object.entries(headers) : headers
+  if (!isPairList(pairs)) {
+    rejectValue('headers', headers, "an object such as { trace: '7' }, or [name, value] pairs")
+  }
+  for (const [name, header] of pairs) checkContent(`value of header ${name}`, header)
+  if (partitioner !== undefined && !PARTITIONERS.some((name) => name === partitioner)) {
+    rejectValue('partitioner', partitioner, `one of ${PARTITIONERS.join(', ')}`)
+  }
+  if (partition !== undefined) checkInteger('partition', partition)
+  if (timestamp !== undefined && !Number.isInteger(timestamp)) {
+    rejectValue('timestamp', timestamp, 'milliseconds since the epoch, such as Date.now()')
+  }
+  return record as unknown as RecordToSend
+}
+
+export function isPairList(value: unknown): value is readonly (readonly [string, unknown])[] {
+  const isPair = (pair: unknown): boolean =>
+    Array.isArray(pair) && pair.length === 2 && typeof pair[0] === 'string'
+  return Array.isArray(value) && value.every(isPair)
+}
+
+export function checkDeclaration(options: unknown): void {
+  checkFields('declaration options', options, ['keepRecords'])
+  const { keepRecords = false } = options as { readonly keepRecords?: unknown }
+  if (typeof keepRecords !== 'boolean') rejectValue('keepRecords', keepRecords, 'true or false')
+}
+
+function checkContent(what: string, content: unknown): asserts content is Content {
+  const isNone = content === undefined || isPromise(content)
+  if (isNone || ['function', 'symbol', 'bigint'].includes(typeof content)) {
+    rejectValue(what, content, 'a string, bytes or a JSON value')
+  }
+}
+
+export function checkWait(options: unknown): void {
+  checkFields('wait options', options, ['timeoutMs', 'signal'])
+  const { timeoutMs, signal } = options as WaitOptions
+  if (timeoutMs !== undefined && !(typeof timeoutMs === 'number' && timeoutMs >= 0)) {
+    rejectValue('timeoutMs', timeoutMs, 'a number of milliseconds')
+  }
+  if (signal !== undefined && typeof signal?.addEventListener !== 'function') {
+    rejectValue('signal', signal, 'an AbortSignal')
+  }
+}
+
+/** Converts the result of a `waitFor` predicate to a boolean. Throws if it is a promise. */
+export function checkMatch(result: unknown): boolean {
+  if (!isPromise(result)) return Boolean(result)
+  throw usageFailure(
+    'The predicate of waitFor returned a promise. A promise is always truthy, so every ' +
+      'record would match. Use a function that is not async.',
+  )
+}
+
+function isPlain(value: unknown): value is Readonly<Record<string, unknown>> {
+  return (
+    typeof value === 'object' &&
+    value !== null &&
+    !Array.isArray(value) &&
+    !ArrayBuffer.isView(value)
+  )
+}

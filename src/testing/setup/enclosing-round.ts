@@ -1,0 +1,148 @@
+// Makes a fixture in a test's own process part of the `samsa run` that started the process. The
+// fixture installs the hazards of the current round, and writes what it observes to a file in the
+// round's folder. The writes are synchronous, so that they also work while the process exits.
+import { mkdtempSync, renameSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+import { type Alarm, systemClock } from '../../../base/clock.ts'
+import { codeOf } from '../../../storage/fs/fs-error.ts'
+import type { Finding, Warning } from '../../telemetry/finding.ts'
+import type { HazardReport, HazardRule } from '../hazards/hazard.ts'
+import { StandingHazards } from '../hazards/standing-hazards.ts'
+import { type OutputFilter, OutputLog, type TopicOutput } from '../output/output-log.ts'
+import {
+  type TrafficFilter,
+  type TrafficKind,
+  TrafficSummary,
+} from '../requests/traffic-summary.ts'
+
+/** The environment variable that holds an EnclosingRound as JSON. */
+export const ROUND_VARIABLE = 'SAMSA_RUN_ROUND'
+/** Each fixture writes this file in its own subfolder of the round's folder. */
+export const OBSERVATIONS_FILE = 'observations.json'
+/**
+ * The version of EnclosingRound and Observations. The command and the fixture may come from
+ * different installations of Samsa, and a fixture ignores a round of another version.
+ */
+export const ROUND_FORMAT = 1
+
+/** How often the observations are written. A killed process loses those since the last write. */
+const WRITE_INTERVAL_MS = 250
+
+/** Describes what the brokers do in one run of the user's command. */
+export interface RoundSetup {
+  readonly rules: readonly HazardRule[]
+  /** Present if the brokers should summarize their traffic. */
+  readonly traffic?: TrafficFilter
+  /** Present if the brokers should count the records that clients write. */
+  readonly output?: OutputFilter
+  /** The folder for the brokers' traces, if they should record any. */
+  readonly traceFolder?: string
+}
+
+export interface EnclosingRound extends RoundSetup {
+  readonly format: number
+  readonly folder: string
+}
+
+export interface Observations {
+  /** One report for each rule, in the same order. */
+  readonly hazards: readonly HazardReport[]
+  readonly traffic: readonly TrafficKind[]
+  readonly findings: readonly Finding[]
+  /** Missing if the fixture comes from an older installation of Samsa. */
+  readonly warnings?: readonly Warning[]
+  readonly output?: readonly TopicOutput[]
+}
+
+export function standingHazardsOf(setup: RoundSetup): StandingHazards {
+  const { rules, traffic, output, traceFolder } = setup
+  return new StandingHazards(
+    rules,
+    traffic && new TrafficSummary(traffic),
+    output && new OutputLog(output),
+    traceFolder,
+  )
+}
+
+export function observationsOf(
+  hazards: StandingHazards,
+  findings: readonly Finding[],
+): Observations {
+  return {
+    hazards: hazards.reports(),
+    traffic: hazards.traffic?.seen ?? [],
+    findings,
+    warnings: hazards.warnings.all(),
+    output: hazards.output?.report() ?? [],
+  }
+}
+
+/**
+ * Returns the round of the enclosing `samsa run`, or undefined if there is none or it has a
+ * different ROUND_FORMAT.
+ */
+export function enclosingRound(text = process.env[ROUND_VARIABLE]): EnclosingRound | undefined {
+  if (text?.startsWith(`{"format":${ROUND_FORMAT},`) !== true) return undefined
+  return JSON.parse(text) as EnclosingRound
+}
+
+/** Reports the observations of one fixture, from its start until `leave` is called. */
+export class RoundMember {
+  readonly hazards: StandingHazards
+  readonly #folder: string
+  readonly #findings: () => readonly Finding[]
+  readonly #clock = systemClock()
+  #ownFolder: string | undefined
+  #written = ''
+  #alarm: Alarm | undefined
+
+  constructor(round: EnclosingRound, findings: () => readonly Finding[]) {
+    this.hazards = standingHazardsOf(round)
+    this.#folder = round.folder
+    this.#findings = findings
+    // Raise the limit, so that many open fixtures do not cause a warning about leaked listeners.
+    changeListenerLimit(1)
+    process.on('exit', this.#exit)
+    this.#writeLater()
+  }
+
+  leave(): void {
+    this.#alarm?.cancel()
+    process.off('exit', this.#exit)
+    changeListenerLimit(-1)
+    this.#write()
+  }
+
+  #writeLater(): void {
+    this.#alarm = this.#clock.at(this.#clock.monotonic() + WRITE_INTERVAL_MS, () => {
+      this.#write()
+      this.#writeLater()
+    })
+  }
+
+  readonly #exit = (): void => {
+    this.#write()
+    this.hazards.onExit?.()
+  }
+
+  readonly #write = (): void => {
+    const text = JSON.stringify(observationsOf(this.hazards, this.#findings()))
+    if (text === this.#written) return
+    try {
+      this.#ownFolder ??= mkdtempSync(path.join(this.#folder, 'fixture-'))
+      const file = path.join(this.#ownFolder, OBSERVATIONS_FILE)
+      writeFileSync(`${file}.tmp`, text)
+      renameSync(`${file}.tmp`, file)
+      this.#written = text
+    } catch (error) {
+      // The round may be over and its folder removed. That must not fail a test.
+      if (codeOf(error) === '') throw error
+    }
+  }
+}
+
+function changeListenerLimit(by: number): void {
+  const limit = process.getMaxListeners()
+  // 0 means that there is no limit.
+  if (limit > 0) process.setMaxListeners(Math.max(1, limit + by))
+}

@@ -1,0 +1,138 @@
+// The functions that create the test fixture, `startKafka` and `createKafka`, and their options.
+import { StartFailure } from '../../config/start-failure.ts'
+import { checkedOptions, replaceFlagsWithOptions } from '../../config/start-options.ts'
+import type { Logger } from '../../../base/logger.ts'
+import { checkUsers, type Users } from '../brokers/access.ts'
+import { checkTopics } from './arguments.ts'
+import { enclosingRound, RoundMember } from './enclosing-round.ts'
+import { checkPorts } from '../brokers/fixed-ports.ts'
+import { type StandingHazards, standingHazardsIn } from '../hazards/standing-hazards.ts'
+import { TestKafka, type TopicDeclaration } from '../kafka.ts'
+import { startBrokers } from '../brokers/start-brokers.ts'
+import type { Started } from '../brokers/started.ts'
+
+/** Options of startKafka. */
+export interface StartKafkaOptions {
+  /**
+   * The topics to create, with their partition counts, such as { orders: 3 }. `reset()` empties
+   * them.
+   */
+  readonly topics?: Readonly<Record<string, TopicDeclaration>>
+  /** The number of brokers, from 1 to 7. Their IDs start at 1. Default: 1. */
+  readonly brokers?: number
+  /** The port on localhost. Further brokers take the next ports. Default: free ports. */
+  readonly port?: number
+  /** Kafka's configuration keys, such as { 'auto.create.topics.enable': 'false' }. */
+  readonly config?: Readonly<Record<string, string>>
+  /**
+   * SASL users and their passwords, such as { alice: 'secret' }. `clientSettings()` returns the
+   * matching client settings. Default: no authentication.
+   */
+  readonly users?: Users
+  /** Enables TLS with a generated certificate. Default: false. */
+  readonly tls?: boolean
+  /** Also starts a schema registry, at `schemaRegistryUrl`. Default: only if the seed has schemas. */
+  readonly schemaRegistry?: boolean
+  /** Receives the broker's log lines. Default: none are written. */
+  readonly log?: Logger
+}
+
+/**
+ * All options of startKafka. This is a separate type, so that existing code with
+ * `Required<StartKafkaOptions>` still compiles.
+ */
+export interface SeededKafkaOptions extends StartKafkaOptions {
+  /**
+   * The path of a seed folder, whose topics, records, schemas and group offsets are loaded at
+   * startup and restored by `reset()`. A relative path is resolved against the working directory.
+   */
+  readonly seed?: string
+  /** Starts a schema registry on this port of localhost. Default: a free port. */
+  readonly schemaRegistryPort?: number
+  /**
+   * Records a timeline, including the keys and values of records. Give the folder for its HTML
+   * files, or true for 'samsa-traces'. `useKafka` writes a file for each failed test. Without
+   * `useKafka`, a wait that times out writes one if a folder is given. Default: false.
+   */
+  readonly trace?: string | boolean
+}
+
+const OPTIONS = {
+  topics: 'object',
+  seed: 'string',
+  brokers: 'number',
+  port: 'number',
+  config: 'object',
+  users: 'object',
+  tls: 'boolean',
+  schemaRegistry: 'boolean',
+  schemaRegistryPort: 'number',
+  trace: 'string',
+  log: 'object',
+} as const satisfies Record<keyof SeededKafkaOptions, string>
+
+export const OPTION_NAMES = Object.keys(OPTIONS)
+
+/**
+ * Starts an in-memory Kafka broker in this process and creates the declared topics. Resolves when
+ * clients can connect, and rejects with a StartFailure whose message says what to change. A broker
+ * that is never stopped does not keep the test runner alive.
+ */
+export async function startKafka(options: SeededKafkaOptions = {}): Promise<TestKafka> {
+  const kafka = createKafka(options)
+  await kafka.start()
+  return kafka
+}
+
+/**
+ * Like `startKafka`, but does not start the broker. Use it with hooks: `beforeAll(() =>
+ * kafka.start())` and `afterAll(() => kafka.stop())`.
+ */
+export function createKafka(options: SeededKafkaOptions = {}): TestKafka {
+  return createKafkaOn(startBrokers, options)
+}
+
+/**
+ * Like `createKafka`, with a custom way to start the brokers. `start` must resolve with a
+ * `Started`.
+ */
+export function createKafkaOn(
+  start: (options: SeededKafkaOptions) => Promise<object>,
+  options: SeededKafkaOptions,
+): TestKafka {
+  const types = typeof options?.trace === 'boolean' ? { ...OPTIONS, trace: 'boolean' } : OPTIONS
+  const checked = checkedOptions('startKafka', types, options)
+  // The port may be a string, for example if it comes from an environment variable.
+  const port: unknown = checked.port
+  const given = port === undefined ? checked : { ...checked, port: Number(port) }
+  const { topics = {}, users = {} } = given
+  checkTopics(topics)
+  checkUsers(users)
+  checkPorts(given)
+  return new TestKafka(topics, async () => {
+    try {
+      const started = { ...((await start(given)) as Started), trace: given.trace || false }
+      return joinRound(started, standingHazardsIn(options))
+    } catch (error) {
+      if (!(error instanceof StartFailure)) throw error
+      throw new StartFailure(replaceFlagsWithOptions(error.message), error.exitCode, error.cause)
+    }
+  })
+}
+
+/**
+ * Installs the hazards of `samsa run`. Its own brokers pass them in `hazards`. Any other broker
+ * joins the round of the `samsa run` that started this process, if there is one.
+ */
+function joinRound(started: Started, hazards: StandingHazards | undefined): Started {
+  const { traffic, detectors } = started.instruments
+  const round = hazards === undefined ? enclosingRound() : undefined
+  const member = round && new RoundMember(round, () => detectors.findingsSinceStart())
+  traffic.hazards.standing = hazards ?? member?.hazards
+  const unwatch = traffic.hazards.standing?.warnings.watch(() => detectors.warningsSinceStart())
+  const onStopped = (): void => {
+    unwatch?.()
+    member?.leave()
+  }
+  return { ...started, onStopped }
+}

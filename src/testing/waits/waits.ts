@@ -1,0 +1,98 @@
+// Timeouts and polling for the fixture's waits. A wait keeps the process alive, because its test is
+// still running.
+import { keepAliveAlarm } from '../../../base/clock.ts'
+
+/**
+ * The error with which a wait rejects when it times out. Its message describes what the broker saw
+ * instead.
+ */
+export class WaitTimeout extends Error {
+  override readonly name = 'WaitTimeout'
+  readonly code = 'WAIT_TIMEOUT'
+}
+
+export interface WaitOptions {
+  /**
+   * The timeout in milliseconds. Default: 4000, so that the wait fails with a useful message before
+   * the test runner's own timeout.
+   */
+  readonly timeoutMs?: number
+  /** Cancels the wait when aborted. You can pass the signal of the current test. */
+  readonly signal?: AbortSignal
+}
+
+/** The options of a wait inside the fixture. */
+export interface WaitLimits extends WaitOptions {
+  /**
+   * Returns the total time for which hazards have delayed clients. The timeout is extended by the
+   * amount that this grows during the wait, up to MAX_EXTENSION_MS.
+   */
+  readonly delayedMs?: () => number
+}
+
+const MAX_EXTENSION_MS = 30_000
+const DEFAULT_TIMEOUT_MS = 4000
+const POLL_INTERVAL_MS = 5
+
+export class WaitDeadline {
+  readonly timeoutMs: number
+  isOver = false
+  #alarm: { cancel(): void }
+  #ended: () => void = () => undefined
+  readonly #signal: AbortSignal | undefined
+  readonly #over = (): void => {
+    this.isOver = true
+    this.#ended()
+  }
+
+  constructor({ timeoutMs = DEFAULT_TIMEOUT_MS, signal, delayedMs = () => 0 }: WaitLimits = {}) {
+    signal?.throwIfAborted()
+    this.timeoutMs = timeoutMs
+    const delayedBefore = delayedMs()
+    let extendedMs = 0
+    const expire = (): void => {
+      const owedMs = Math.min(delayedMs() - delayedBefore, MAX_EXTENSION_MS) - extendedMs
+      if (owedMs <= 0) return this.#over()
+      const stepMs = Math.ceil(owedMs)
+      extendedMs += stepMs
+      this.#alarm = keepAliveAlarm(stepMs, expire)
+    }
+    this.#alarm = keepAliveAlarm(timeoutMs, expire)
+    this.#signal = signal
+    signal?.addEventListener('abort', this.#over)
+  }
+
+  /** Registers a callback for when the wait times out or is aborted. */
+  onExpired(run: () => void): void {
+    this.#ended = run
+  }
+
+  /** Cancels the timer. Throws the signal's reason if the wait was aborted. */
+  end(): void {
+    this.#alarm.cancel()
+    this.#signal?.removeEventListener('abort', this.#over)
+    this.#signal?.throwIfAborted()
+  }
+}
+
+/**
+ * Polls until the callback returns a value other than undefined, and resolves with it. Resolves
+ * with undefined on timeout.
+ */
+export async function until<Answer>(
+  ask: () => Promise<Answer | undefined>,
+  options: WaitLimits = {},
+): Promise<Answer | undefined> {
+  const deadline = new WaitDeadline(options)
+  try {
+    for (;;) {
+      const answer = await ask()
+      if (answer !== undefined || deadline.isOver) return answer
+      await new Promise<void>((resolve) => {
+        keepAliveAlarm(POLL_INTERVAL_MS, resolve)
+      })
+    }
+  } finally {
+    deadline.end()
+  }
+}

@@ -1,0 +1,135 @@
+import { expect, test, vi } from 'vitest'
+import { parseArguments } from '../../../src/cli/shared/arguments.ts'
+import { builtFiles } from '../../../src/cli/shared/built-files.ts'
+import { readText } from '../../../src/cli/shared/context.ts'
+import { learn, learnDeclaration } from '../../../src/cli/learn/command.ts'
+import { fakeContext } from '../fake-context.ts'
+
+test('samsa learn takes optional lesson files as operands', () => {
+  expect(parseArguments(learnDeclaration, []).operands).toEqual([])
+  expect(parseArguments(learnDeclaration, ['a.md', 'b.md']).operands).toEqual(['a.md', 'b.md'])
+})
+
+test('serves custom lessons first and uses the command with which Samsa was started', async () => {
+  const context = fakeContext({ program: 'npx samsa' })
+  const built = JSON.stringify({ version: '1', files: [{ name: '01-log', text: 'it ships' }] })
+  context.addFile(`${builtFiles()}/pages/lab/lessons.json`, built)
+  const own = '# Mine\n\n## Do it\n    samsa cluster start\n'
+  context.addFile('mine.md', own)
+  const running = learn(context, ['mine.md', '--port', '0'])
+  const { address } = await vi.waitFor(
+    () => /(?<address>http\S+)/.exec(context.printed.out)!.groups!,
+  )
+  const { files } = (await (await fetch(`${address}/lessons.json`)).json()) as never
+  expect(files).toEqual([
+    { name: 'mine', text: own.replace('samsa', 'npx samsa') },
+    { name: '01-log', text: 'it ships' },
+  ])
+  expect((await fetch(`${address}/../package.json`)).status).toBe(404)
+  // An invalid URL must not crash the server.
+  expect((await fetch(`${address}//`)).status).toBe(404)
+  context.signal('SIGINT')
+  expect(await running).toBe(0)
+})
+
+const NOTICES = 'THIRD-PARTY-NOTICES.txt'
+const LESSON = '# Mine\nAbout.\n\n## Do it\nText.\n\ndo: write "a"\ncheck: "a" is committed\n'
+
+function withBuiltLab(more = {}) {
+  const context = fakeContext(more)
+  const files = [{ name: '01-log', text: LESSON }]
+  const folder = `${builtFiles()}/pages/lab`
+  context.addFile(`${folder}/lessons.json`, JSON.stringify({ version: '1', files }))
+  for (const name of ['index.html', 'page.js', 'worker.js', 'page.css', NOTICES]) {
+    context.addFile(`${folder}/${name}`, name)
+  }
+  return context
+}
+
+/** Starts `samsa learn` on a free port, calls `visit`, and stops the command. */
+async function whileServing(context, visit) {
+  const before = context.printed.out.length
+  const { promise, end } = endOfServing()
+  const running = learn({ ...context, stopSignal: () => promise }, ['--port', '0'])
+  const address = await vi.waitFor(() => /http\S+/.exec(context.printed.out.slice(before))![0])
+  try {
+    await visit(`${address}/bookmarks.json`)
+  } finally {
+    end()
+    await running
+  }
+}
+
+function endOfServing() {
+  let end
+  const promise = new Promise<string>((resolve) => {
+    end = resolve
+  })
+  return { promise, end }
+}
+
+const put = async (url, body) => (await fetch(url, { method: 'PUT', body })).status
+
+test('keeps progress across ports and does not overwrite it with invalid input', async () => {
+  const context = withBuiltLab({ environment: { HOME: '/home/ann' } })
+  const bookmarks = { last: '01-log', steps: { '01-log': 2 }, finished: ['02'] }
+  await whileServing(context, async (url) => {
+    expect(await (await fetch(url)).json()).toEqual({ steps: {}, finished: [] })
+    expect(await put(url, JSON.stringify(bookmarks))).toBe(204)
+    expect(await put(url, 'null')).toBe(400)
+    expect(await put(url, ' '.repeat(70_000))).toBe(413)
+  })
+  expect(context.fs.readdir('/home/ann/.local/state/samsa')).toEqual(['lab.json'])
+  await whileServing(context, async (url) => {
+    expect(await (await fetch(url)).json()).toEqual(bookmarks)
+  })
+})
+
+test('keeps serving the lab if progress cannot be saved', async () => {
+  const context = withBuiltLab({ environment: { XDG_STATE_HOME: '/state' } })
+  context.addFile('/state/samsa', 'a file, where the folder belongs')
+  await whileServing(context, async (url) => {
+    expect(await put(url, '{"steps":{},"finished":[]}')).toBe(507)
+    expect((await fetch(url.replace('bookmarks', 'lessons'))).status).toBe(200)
+  })
+})
+
+test('--site writes the lessons that it reports, together with their translations', async () => {
+  const context = withBuiltLab()
+  context.addFile('/class/mine.md', LESSON)
+  context.addFile('/class/mine.de.md', '# Meins\n## Tu es\nText.')
+  context.addFile('/class/mine.fr.md', '# Le mien\n## Fais-le\nenglish: outdated\nTexte.')
+  context.addFile('/class/fr.txt', 'language: Français\nWrite\n  Écrire')
+  expect(await learn(context, ['--site', '/site', '/class/mine.md', '/class/fr.txt'])).toBe(0)
+  expect(context.printed.out).toMatch(
+    /^Exported the lab with 2 lessons to \/site\n[^]*<iframe .*mine&embed/,
+  )
+  expect(context.printed.error).toMatch(/mine\.fr\.md is missing ## Do it \(english: \w+\)/)
+  expect(context.fs.readdir('/site')).toHaveLength(6)
+  expect(readText(context, `/site/${NOTICES}`)).toBe(NOTICES)
+  const { files, languages } = JSON.parse(readText(context, '/site/lessons.json'))
+  expect(files.map(({ name }) => name)).toEqual(['mine', 'mine.de', 'mine.fr', '01-log'])
+  expect(languages.map(({ name }) => name)).toEqual(['fr'])
+})
+
+test.for([
+  ['/bad.md', '# Mine\n## Do it\ndo: fly', /^[/\\]bad\.md is not a valid lesson\. Line 3: /],
+  ['/01-log.de.md', 'Nur Text', /^[/\\]01-log\.de\.md is not a valid lesson\. .*title/],
+  [
+    '/fr.txt',
+    'language: Français\n  Écrire',
+    /^[/\\]fr\.txt is not a valid phrase book\. Line 2: /,
+  ],
+] as const)('writes no site given %s', async ([file, text, why]) => {
+  const context = withBuiltLab()
+  context.addFile(file, text)
+  await expect(learn(context, ['--site', '/site', file])).rejects.toThrow(why)
+  expect(context.fs.stat('/site')).toBeUndefined()
+})
+
+test('--lesson prints a link to that lesson on the port in use', async () => {
+  const context = withBuiltLab({ stopSignal: async () => 'SIGINT' })
+  await learn(context, ['--lesson', '1', '--port', '0'])
+  expect(context.printed.out).toMatch(/localhost:\d+\/\?lesson=1\n/)
+  await expect(learn(context, ['--lesson', '2'])).rejects.toThrow(/'2' for --lesson.*01-log/)
+})

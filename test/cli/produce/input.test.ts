@@ -1,0 +1,198 @@
+// Tests what `samsa produce` and `samsa consume` do with hostile, huge or misdeclared text.
+import { gzipSync } from 'node:zlib'
+import { beforeEach, expect, test } from 'vitest'
+import {
+  consoleConsumer,
+  consoleConsumerTool,
+} from '../../../src/cli/kafka-tools/console-consumer.ts'
+import { parseToolOptions } from '../../../src/cli/kafka-tools/options.ts'
+import { AVRO_FILES } from '../../addons/seed/avro-files.ts'
+import { passing } from '../../support/broker-client.ts'
+import { transactions } from '../../../src/cli/transactions/command.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
+import { createTopic } from '../../support/requests.ts'
+import { TxnProducer } from '../../support/txn-producer.ts'
+import { fakeContext } from '../fake-context.ts'
+import { launch, run } from '../run-client-command.ts'
+
+let harness: BrokerHarness
+
+beforeEach(async () => {
+  harness = await BrokerHarness.start()
+  createTopic(harness.link(), 't')
+})
+
+test('consume escapes control characters on a terminal, but not in a pipe', async () => {
+  const line = '\x1b]0;title\x07:\x1b[2J\u009b\té\n'
+  await run(harness, 'produce t -k :', line)
+  const shown = async (options: string, isOutputTerminal: boolean) => {
+    const command = `consume t --from-beginning ${options}`
+    return (await launch(harness, command, { isOutputTerminal }).finished()).out
+  }
+  expect(await shown('-k :', false)).toBe(line)
+  expect(await shown('-k :', true)).toBe('\\u001b]0;title\\u0007:\\u001b[2J\\u009b\té\n')
+  expect(await shown('--json', true)).toContain('"value":"\\u001b[2J\\u009b\\té"')
+})
+
+test('other commands escape what clients have chosen on a terminal', async () => {
+  await run(harness, 'produce t', '\x1b[2J')
+  const producer = new TxnProducer(harness.link(), '\x1b[2J')
+  producer.findCoordinator()
+  producer.init()
+  const context = fakeContext({
+    network: async () => harness.network,
+    clock: harness.clock,
+    isOutputTerminal: true,
+  })
+  await harness.settled(transactions(context, ['--all']))
+  const words =
+    '--bootstrap-server localhost:9092 --topic t --partition 0 --offset 0 --max-messages 1'
+  await passing(
+    harness,
+    consoleConsumer(context, parseToolOptions(consoleConsumerTool, words.split(' '))),
+  )
+  expect(context.printed.out.match(/\\u001b\[2J/g)).toHaveLength(2)
+})
+
+test('produce escapes control characters in its errors', async () => {
+  const { error } = await run(harness, 'produce t --json', '\x1b[2J\n{"value":1,"\u009b":1}')
+  expect(error).toMatch(/\\u001b\[2J.*\n.*\\u009b/)
+  expect(error).not.toContain('\x1b')
+})
+
+test('produce stops reading as soon as a line passes the limit', async () => {
+  let chunks = 0
+  const input = async function* () {
+    yield Buffer.from('first\n')
+    for (const chunk = Buffer.alloc(1_000_000, 'x'); ++chunks < 300;) yield chunk
+  }
+  const { code, error } = await launch(harness, 'produce t', { input }).finished()
+  expect([code, chunks]).toEqual([1, 101])
+  expect(error).toMatch(/^1 record sent to t\nLine 2 is longer than the limit of 100 MB/)
+})
+
+test('produce rejects deep nesting and sends the other lines', async () => {
+  const deep = '['.repeat(100_000) + ']'.repeat(100_000)
+  const { error } = await run(
+    harness,
+    'produce t --json',
+    `{"value":1,"headers":${deep}}\n{"value":1}`,
+  )
+  expect(error).toMatch(/line 1 was not sent: .*more than 1000 levels.*\n1 record sent/)
+})
+
+test('produce warns if no line contains the key separator', async () => {
+  const { error } = await run(harness, 'produce t -k t', 'a\tb\n')
+  expect(error).toMatch(/No line contains the key separator.*-k tab/s)
+  expect((await run(harness, 'produce t -k :', 'a\nb:c\n')).error).toBe('2 records sent to t\n')
+  expect((await run(harness, 'produce t -k :', '')).error).toBe('0 records sent to t\n')
+})
+
+test('produce warns about a date that is read as milliseconds', async () => {
+  const { error } = await run(harness, 'produce t --json', '{"value":1,"timestamp":20261224}')
+  expect(error).toContain('line 1: The timestamp 20261224 looks like a date')
+})
+
+test('produce reads a table, and reports a bad row without losing the others', async () => {
+  const csv = 'id;n\n007;1\n"a\nb";x\n8;3\n'
+  const { code, error } = await run(
+    harness,
+    'produce t --format table --key-field id --numbers n',
+    csv,
+  )
+  expect(code).toBe(1)
+  expect(error).toMatch(/^samsa: line 3 was not sent: .* is not a number.\n2 records sent/)
+  const { out } = await run(harness, 'consume t --from-beginning -k =')
+  expect(out).toBe('007={"id":"007","n":1}\n8={"id":"8","n":3}\n')
+})
+
+test.each([
+  ['--json', '{"id":1}', 'pass: --format values (without --json)'],
+  ['--json', '{\n"value": 1\n}', /^samsa: line 1 .*pass: --format records \(without --json\)/],
+  ['--json', '[{"value": 1},\n{"value": 2}]', /^samsa: line 1 .*pass: --format records/],
+  ['-k :', Buffer.from(AVRO_FILES.null, 'base64'), /^0 records sent.*Pass --format avro/s],
+  ['orders.csv', '', "reads standard input, as in 'samsa produce t < orders.csv'"],
+  [
+    '--format lines',
+    Buffer.from('a\n\xe9', 'latin1'),
+    /1 record sent.*from line 2 on.*--encoding windows-1252/s,
+  ],
+  ['--key-field id', '', '--key-field requires --format'],
+  ['--format values -k :', '', '--key-separator: This option requires the format lines.'],
+  ['--partitioner md5', '', 'expected one of murmur2, crc32, fnv1a'],
+])('produce %s names the option to use', async (options, input, message) => {
+  expect((await run(harness, `produce t ${options}`, input)).error).toMatch(message)
+})
+
+test("consume --format has kcat's placeholders", async () => {
+  const json =
+    '{"key":"k","value":"é","timestamp":5,"headers":{"a":1,"b":null}}\n{"value":null,"timestamp":6}'
+  await run(harness, 'produce t --json', json)
+  const { out } = await run(
+    harness,
+    'consume t --offset 0 --format %t/%p/%o@%T\\t%k(%K)=%s(%S)[%h]%%\\x21\\n',
+  )
+  expect(out).toBe('t/0/0@5\tk(1)=é(2)[a=1,b=NULL]%!\nt/0/1@6\t(-1)=(-1)[]%!\n')
+  expect((await run(harness, 'consume t --format %v')).error).toMatch(
+    /Unknown placeholder '%v'.* %s \(value\)/,
+  )
+  expect((await run(harness, 'consume t -f %k:%s\\n')).error).toContain('pass --format, because -f')
+})
+
+test('produce --partitioner selects the hash', async () => {
+  createTopic(harness.link(), 'p', { partitions: 7 })
+  await run(harness, 'produce p -k : --partitioner crc32', '123456789:x')
+  // The standard check value of CRC-32.
+  expect((await run(harness, 'consume p --offset 0 --format %p')).out).toBe(`${0xcbf43926 % 7}`)
+})
+
+test.each(['tab', '\\t'])('-k %s means a tab in produce and consume', async (name) => {
+  await run(harness, `produce t -k ${name}`, 'k1\tstable\n')
+  expect((await run(harness, 'consume t --from-beginning -k =')).out).toBe('k1=stable\n')
+  expect((await run(harness, `consume t --from-beginning -k ${name}`)).out).toBe('k1\tstable\n')
+})
+
+test.each([
+  ['gzip', gzipSync('a\n')],
+  ['zstd', Buffer.from('28b52ffd0458', 'hex')],
+  ['ZIP', Buffer.from('PK\x03\x04')],
+  ['Parquet', Buffer.from('PAR1\x15\x04')],
+])('produce recognizes %s input', async (name, bytes) => {
+  const error = expect.stringContaining(name)
+  expect(await run(harness, 'produce t', bytes)).toMatchObject({ code: 0, error })
+  expect(await run(harness, 'produce t --format lines', bytes)).toMatchObject({ code: 1, error })
+})
+
+test.each([
+  ['--json', '1969-12-31T10:00:00Z'],
+  ['--format records', '-9000w'],
+])('produce %s does not move the time %s to 1970', async (option, timestamp) => {
+  const { error } = await run(
+    harness,
+    `produce t ${option}`,
+    JSON.stringify({ value: 1, timestamp }),
+  )
+  expect(error).toMatch(/before 1970.*\n0 records sent/)
+})
+
+test.each([
+  ['t', 600_000, 'exceeds'],
+  ['t', 1_100_000, 'over 1100000 values'],
+  ['missing', 1_100_000, 'over 1100000 values'],
+])(
+  'produce names the inner array of a large item, and continues (%#)',
+  async (topic, count, reason) => {
+    const input = `{"data":[${'1,'.repeat(count)}1]}\n{}`
+    const { error } = await run(harness, `produce ${topic} --format values`, input)
+    expect(error).toMatch(new RegExp(`${reason}.*inner array "data".*\n1 record sent`))
+  },
+)
+
+test('produce counts one record and one line in the singular', async () => {
+  const input = async function* () {
+    harness.clock.advance(5000)
+    yield Buffer.from(`{}\n${'{x}\n'.repeat(11)}`)
+  }
+  const { error } = await launch(harness, 'produce t --format values', { input }).finished()
+  expect(error).toContain('1 record sent so far\n1 more line was rejected')
+})

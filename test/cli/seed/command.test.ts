@@ -1,0 +1,168 @@
+// `samsa seed`, and commands that use a schema registry, against an in-memory broker.
+import { expect, test } from 'vitest'
+import { systemClock } from '../../../base/clock.ts'
+import { RegistryClient } from '../../../src/addons/registry/serde/index.ts'
+import { runCommand } from '../../../src/cli/commands.ts'
+import type { CommandContext } from '../../../src/cli/shared/context.ts'
+import { produce } from '../../../src/client/index.ts'
+import { tcpNetwork } from '../../../src/net/tcp-network.ts'
+import { avro, startTarget, text } from '../../addons/seed/harness.ts'
+import { fakeContext } from '../fake-context.ts'
+
+async function start(files: Record<string, string> = {}, { fs, addFile } = fakeContext()) {
+  const target = await startTarget({
+    schemaRegistry: true,
+    config: {
+      'samsa.record.age': 'timestamp',
+      'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+      'allow.everyone.if.no.acl.found': 'true',
+    },
+  })
+  const { port, registry } = target.started
+  for (const [name, content] of Object.entries(files)) addFile(`/s/${name}`, content)
+  const run = async (line: string, typed = '', more: Partial<CommandContext> = {}) => {
+    const input = async function* () {
+      yield Buffer.from(typed)
+    }
+    const context = fakeContext({
+      fs,
+      network: async () => tcpNetwork(),
+      clock: systemClock(),
+      input,
+      ...more,
+    })
+    const words = `${line} -b 127.0.0.1:${port}`.replace(
+      'REGISTRY',
+      `--schema-registry ${registry.url}`,
+    )
+    return { code: await runCommand(context, words.split(' ')), ...context.printed }
+  }
+  const values = async (topic: string) =>
+    (await target.records(topic)).map(({ value }) => text(value))
+  return { ...target, run, values, addFile, fs }
+}
+
+const manifest = (value: string, more = '') =>
+  `topics: {t: {${more} records: [{key: k, value: ${value}}]}}\ngroups: {g: {offsets: {t: latest}}}`
+
+test('replaces records and settings only with --reload, after validation and consent', async () => {
+  const { run, values, addFile } = await start({ 'seed.yaml': manifest('old') })
+  expect(await run('seed /s')).toEqual({
+    code: 0,
+    out: 'Created 1 topic and wrote 1 record\n',
+    error: '',
+  })
+  await run('produce other', 'untouched')
+  addFile('/s/seed.yaml', manifest('new', 'partitions: 0,'))
+  expect((await run('seed /s --reload --yes')).code).toBe(2)
+  addFile('/s/seed.yaml', manifest('new', 'partitions: 2, config: {cleanup.policy: compact},'))
+  expect((await run('seed /s')).error).toContain('cleanup.policy is delete instead of compact')
+  const piped = await run('seed /s --reload', 'y\n')
+  expect(piped.code).toBe(2)
+  expect(piped.error).toMatch(/^Cluster \S+ at .*\n.*\n.*RECORDS\n +t +1 +1\n.*requires --yes/)
+  for (const answer of ['n\n', '\n', '']) {
+    expect((await run('seed /s --reload', answer, { isInteractive: true })).code).toBe(1)
+  }
+  expect(await values('t')).toEqual(['old'])
+  const { out } = await run('seed /s --reload --json', 'y\n', { isInteractive: true })
+  expect(JSON.parse(out)).toEqual({
+    createdTopics: 1,
+    writtenRecords: 1,
+    keptTopics: [],
+    deletedTopics: ['t'],
+  })
+  expect([await values('t'), await values('other')]).toEqual([['new'], ['untouched']])
+  expect(JSON.parse((await run('groups describe g --json')).out).lag).toBe(0)
+  expect((await run('seed /s')).error).toBe('')
+})
+
+test('warns if retention would delete old records at once', async () => {
+  const records = 'records: [{key: k, value: 1, timestamp: 2020-01-01}, {key: k, value: 2}]'
+  const { run } = await start({
+    'seed.yaml': `topics:\n  a: {config: {retention.ms: 86400000}, ${records}}\n  b: {config: {retention.ms: -1}, ${records}}\n  c: {${records}}`,
+  })
+  const { error } = await run('seed /s')
+  expect(error).toMatch(/^samsa: Retention may delete 1 of the records of a at once.*\n$/)
+  expect((await run('topics describe c')).out).toMatch(/retention\.ms\W+-1/)
+})
+
+const TWO_TOPICS = 'topics: {t: {records: [{value: old}]}, u: {records: [{value: old}]}}'
+const onlyAllowed = (operations: string) =>
+  `acls: [{principal: 'User:*', topic: u, operations: [${operations}]}, ` +
+  "{principal: 'User:*', cluster: true, operations: [describe, describe_configs, alter]}]"
+
+test.each([
+  ['delete', 'read, write, create', 'Cannot reload topic u without the permission DELETE'],
+  ['write', 'read, delete, create', 'Cannot reload topic u without the permission WRITE'],
+  ['create', 'read, write, delete', 'Cannot create topic u'],
+])('deletes nothing if it may not %s one of the topics', async (_, allowed, message) => {
+  const { run, values } = await start({ 'seed.yaml': `${TWO_TOPICS}\n${onlyAllowed(allowed)}` })
+  expect(await run('seed /s')).toMatchObject({ code: 0 })
+  const { error } = await run('seed /s --reload --yes')
+  expect([await values('t'), await values('u')]).toEqual([['old'], ['old']])
+  expect(error).toContain(message)
+})
+
+test('deletes nothing if the cluster would reject a topic', async () => {
+  const { run, values, addFile } = await start({ 'seed.yaml': TWO_TOPICS })
+  await run('seed /s')
+  await run('topics create a_b')
+  addFile('/s/seed.yaml', 'topics: {t: {replicas: 3, records: [{value: new}]}, a.b: 1}')
+  const { error } = await run('seed /s --reload --yes')
+  expect([await values('t'), error]).toEqual([['old'], expect.stringContaining('collides')])
+  addFile('/s/seed.yaml', 'topics: {t: {replicas: 3, records: [{value: new}]}}')
+  await run('seed /s --reload --yes')
+  expect(await values('t')).toEqual(['new'])
+})
+
+test('deletes nothing if the registry rejects a schema', async () => {
+  const { run, addFile } = await start({
+    'seed.yaml': `${manifest('{id: 1}')}\nschemas: {t-value: s.avsc}`,
+    's.avsc': avro('A', [{ name: 'id', type: 'long' }]),
+  })
+  expect((await run('seed /s')).error).toContain('Pass --schema-registry')
+  expect((await run('seed /s REGISTRY')).code).toBe(0)
+  addFile('/s/s.avsc', avro('A', [{ name: 'id', type: 'int' }]))
+  expect((await run('seed /s --reload --yes REGISTRY')).error).toContain('Cannot seed the subject')
+  await run('produce t --format table REGISTRY', 'id\n9007199254740993\n')
+  const { out } = await run('consume t --from-beginning REGISTRY')
+  expect(out).toBe('{"id":1}\n{"id":9007199254740993}\n')
+})
+
+test("decodes and exports records with the schema of the topic's context", async () => {
+  const files = fakeContext()
+  const source = await start({}, files)
+  const { url } = source.started.registry
+  const registry = new RegistryClient({ url, network: tcpNetwork(), clock: systemClock() })
+  const schema = (name: string) =>
+    ({ type: 'AVRO', text: avro('A', [{ name, type: 'int' }]) }) as const
+  await registry.register('people-value', schema('age'))
+  await registry.register(':.eu:orders-value', schema('euros'))
+  const record = { key: null, value: Buffer.of(0, 0, 0, 0, 1, 60), timestamp: Date.now() }
+  await source.run('topics create orders')
+  await produce(source.client, 'orders', [record], {})
+  expect((await source.run('consume orders --from-beginning REGISTRY')).out).toBe('{"euros":30}\n')
+  expect((await source.run('export /out --topic orders REGISTRY')).error).toBe('')
+  const target = await start({}, files)
+  await target.run('seed /out REGISTRY')
+  expect((await target.run('consume orders --from-beginning REGISTRY')).out).toBe('{"euros":30}\n')
+})
+
+test('explains what to pass instead of a file, and how to replace records', async () => {
+  const { run } = await start({ 'seed.yaml': manifest('a'), 'data/a.csv': 'a' })
+  expect((await run('seed /s/seed.yaml')).error).toContain(
+    '/s/seed.yaml is a file. Pass its folder',
+  )
+  expect((await run('seed /s/data')).error).toContain('topics:\n      orders:\n        records:')
+  await run('seed /s')
+  expect((await run('seed /s')).out).toMatch(/earlier records\nTo replace them, pass --reload/)
+})
+
+test('writes the records with a warning if it may not change the retention', async () => {
+  const acls = onlyAllowed('read, write, describe_configs')
+  const { run, values, addFile } = await start({ 'seed.yaml': `topics: {u: 1}\n${acls}` })
+  await run('seed /s')
+  addFile('/s/seed.yaml', TWO_TOPICS)
+  expect((await run('seed /s')).error).toMatch(/retention.ms=-1 for topic u .*AUTHORIZATION/)
+  expect(await values('u')).toEqual(['old'])
+})

@@ -1,0 +1,114 @@
+// `npx tsx test/e2e/cluster-tools/main.ts` administers three Apache Kafka brokers and three Samsa brokers with
+// Apache Kafka's tools (steps.ts). It compares the output line by line, ignoring addresses,
+// generated IDs and times. Requires Java 17 and Maven.
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { javaTool, type Printed, printedBy } from '../apache-kafka/printed.ts'
+import { STEPS, type Step, type Tool } from './steps.ts'
+import { startComparedCluster, type ComparedCluster } from './compared-cluster.ts'
+
+const CLASSES: Readonly<Record<Tool, string>> = {
+  topics: 'org.apache.kafka.tools.TopicCommand',
+  reassign: 'org.apache.kafka.tools.reassign.ReassignPartitionsCommand',
+  elect: 'org.apache.kafka.tools.LeaderElectionCommand',
+  quorum: 'org.apache.kafka.tools.MetadataQuorumCommand',
+  groups: 'org.apache.kafka.tools.consumer.group.ConsumerGroupCommand',
+  'log-dirs': 'org.apache.kafka.tools.LogDirsCommand',
+  cluster: 'org.apache.kafka.tools.ClusterTool',
+  produce: 'org.apache.kafka.tools.ConsoleProducer',
+  consume: 'org.apache.kafka.tools.consumer.ConsoleConsumer',
+}
+/** Attempts for steps that wait on the cluster, such as for a replica to catch up. */
+const MAX_TRIES = 30
+
+const home = mkdtempSync(path.join(tmpdir(), 'samsa-tools-'))
+process.on('exit', () => rmSync(home, { recursive: true, force: true }))
+
+/** Maps the content of each JSON file written so far to its path. */
+const files = new Map<string, string>()
+
+const clusters = [
+  await startComparedCluster('Apache', home, '4.4'),
+  await startComparedCluster('Samsa', home, '4.4'),
+]
+let failed = 0
+for (const step of STEPS) {
+  const [theirs, ours] = await Promise.all(clusters.map((cluster) => run(step, cluster)))
+  const text = 'tool' in step ? `${step.tool} ${step.words.join(' ')}` : JSON.stringify(step)
+  const isOwn = 'ownWay' in step
+  if (isOwn && step.ownWay.test(ours)) process.stdout.write(`own way  ${text}\n`)
+  else if (!isOwn && theirs === ours) process.stdout.write(`same     ${text}\n`)
+  else {
+    failed++
+    process.stdout.write(`differs  ${text}\n--- Apache\n${theirs}\n--- Samsa\n${ours}\n---\n`)
+  }
+}
+process.stdout.write(`${STEPS.length - failed} passed, ${failed} failed\n`)
+process.exit(failed === 0 ? 0 : 1)
+
+/** Runs a step, and returns the normalized output that is compared between the clusters. */
+async function run(step: Step, cluster: ComparedCluster): Promise<string> {
+  if ('stop' in step) await cluster.stop(step.stop)
+  else if ('kill' in step) await cluster.kill(step.kill)
+  else if ('start' in step) await cluster.start(step.start)
+  else if ('replaceDisk' in step) await cluster.replaceDisk(step.replaceDisk)
+  else {
+    for (let tries = 1; ; tries++) {
+      const printed = await give(step, cluster)
+      const text = comparable(printed, cluster)
+      if (!('until' in step) || step.until.test(text) || tries === MAX_TRIES) return text
+    }
+  }
+  return ''
+}
+
+function give(step: Extract<Step, { tool: Tool }>, cluster: ComparedCluster): Promise<Printed> {
+  const servers = ['--bootstrap-server', cluster.addresses.slice(0, 2).join(',')]
+  const words = step.words.map((word) => (word.startsWith('{') ? fileOf(word) : word))
+  // Some tools take a subcommand before their options.
+  const all = words[0]!.startsWith('--')
+    ? [...servers, ...words]
+    : placed(step.tool, words, servers)
+  return printedBy([...javaTool(CLASSES[step.tool]), ...all], 'input' in step ? step.input : '')
+}
+
+function placed(tool: Tool, words: readonly string[], servers: readonly string[]): string[] {
+  return tool === 'quorum' ? [...servers, ...words] : [words[0]!, ...servers, ...words.slice(1)]
+}
+
+function fileOf(text: string): string {
+  const known = files.get(text)
+  if (known !== undefined) return known
+  const name = path.join(home, `${files.size}.json`)
+  writeFileSync(name, text)
+  files.set(text, name)
+  return name
+}
+
+function comparable({ code, out, error }: Printed, cluster: ComparedCluster): string {
+  let text = `${out}\n${error}`
+  for (const [i, address] of cluster.addresses.entries()) {
+    text = text
+      .replaceAll(address, `NODE${i + 1}`)
+      .replaceAll(address.split(':')[1]!, `PORT${i + 1}`)
+  }
+  for (const [i, address] of cluster.controllers.entries()) {
+    text = text.replaceAll(address, `CONTROLLER${i + 1}`)
+  }
+  const lines = text
+    .replaceAll(`${home}/${cluster.name}`, 'HOME')
+    .replace(/TopicId: \S+/g, 'TopicId: ID')
+    .replace(/console-consumer-\S+/g, 'MEMBER')
+    // The coordinator's broker depends on the random placement of its partition.
+    .replace(/NODE\d\s+\(\d\)/, 'COORDINATOR')
+    .replace(
+      /^(LeaderId|LeaderEpoch|HighWatermark|MaxFollowerLag|MaxFollowerLagTimeMs): .*$/gm,
+      '$1',
+    )
+    .replace(/^\d\s+(\S+)\s+\d+\s+\d+\s+\d{13}\s+\d{13}\s+(?=Leader|Follower)/gm, 'N $1 ')
+    .split('\n')
+    // Remove empty lines and stack traces.
+    .filter((line) => line.trim() !== '' && !/^\s+at |^Caused by|^\s+\.\.\. \d+/.test(line))
+  return [`exit ${code}`, ...lines.map((line) => line.trimEnd())].join('\n')
+}

@@ -1,0 +1,169 @@
+// Differential test against Apache Kafka 4.4.0. It runs every scenario, and then random request
+// sequences, against Apache Kafka and the broker under test. It fails on any difference that
+// docs/reference/differences.md does not list.
+//
+//   npm run oracle [-- --release 4.4|3.9] [--only NAME,...] [--seed N] [--sequences N]
+//                  [--against samsa|apache] [--answers FILE]
+//
+// Both clusters are formatted with the feature levels of --release. --answers writes Apache Kafka's
+// responses to FILE. Scenarios with `security`, `voters`, `at-controller` or `two-nodes` in their
+// names run on separate pairs of clusters.
+import { writeFileSync } from 'node:fs'
+import { logTail } from '../../support/program.ts'
+import { listed, readDifferences, type Difference } from './differences.ts'
+import { type Pair, type PairKind, startPair } from './pair.ts'
+import { show } from './pick.ts'
+import { play, type Finding, type Played } from './play.ts'
+import { drawSequence, randomScenario, showDraws, type Draw } from './random.ts'
+import { changingVoters, fixedVoters } from './quorum/voters.ts'
+import { print, printFindings, printTable } from './report.ts'
+import { settingsAtController } from './scenarios/44-broker-settings.ts'
+import { scenarios } from './scenarios/index.ts'
+import { securityScenarios, unlistedScenarios } from './security/index.ts'
+import type { Entry, Scenario } from './trial.ts'
+import { twoNodeScenarios } from './two-nodes/scenarios.ts'
+
+const args = process.argv.slice(2)
+const option = (name: string) => {
+  const at = args.indexOf(`--${name}`)
+  return at === -1 ? undefined : args[at + 1]
+}
+const only = option('only')
+const against = option('against') === 'apache' ? 'apache' : 'samsa'
+const release = option('release') ?? '4.4'
+const seed = Number(option('seed') ?? Date.now() % 1_000_000)
+const sequences = Number(option('sequences') ?? (only === undefined ? 30 : 0))
+const length = Number(option('length') ?? 40)
+const most = Number(option('most') ?? 8)
+const answersFile = option('answers')
+const run = (Date.now() % 1_679_616).toString(36)
+
+const started = performance.now()
+const differences = against === 'apache' ? [] : readDifferences()
+const allowed = new Map<Finding, Difference>()
+const played: Played[] = []
+print(`apache against ${against}, both at ${release}, seed ${seed}`)
+const chosen = (all: readonly Scenario[]) =>
+  all.filter(
+    ({ name }) => only === undefined || only.split(',').some((part) => name.includes(part)),
+  )
+const ranges = [
+  await playAll('open', chosen(scenarios), sequences),
+  await playAll('secured', chosen(securityScenarios), 0),
+  await playAll('unlisted', chosen(unlistedScenarios), 0),
+  await playAll('fixed', chosen([fixedVoters, settingsAtController]), 0),
+  await playAll('changing', chosen([changingVoters]), 0),
+  await playAll('two-nodes', chosen(twoNodeScenarios), 0),
+]
+if (answersFile !== undefined) {
+  const entries = played.flatMap((one) => one.entries)
+  writeFileSync(answersFile, entries.map((entry) => `${showAll(entry)}\n`).join(''))
+}
+process.exitCode = report(ranges.find((one) => one !== undefined))
+print(`${((performance.now() - started) / 1000).toFixed(1)} s`)
+
+function showAll({ api, version, label, by, request, result }: Entry): string {
+  return `${api} v${version} [${label}${by === '' ? '' : `, ${by}`}] ${show(request, Infinity)}\n    ${show(result, Infinity)}`
+}
+
+/**
+ * Runs the scenarios on a new pair of clusters, and returns the API versions that each side
+ * advertises. Returns undefined if there is nothing to run.
+ */
+async function playAll(
+  kind: PairKind,
+  some: readonly Scenario[],
+  randomSequences: number,
+): Promise<Pair['ranges'] | undefined> {
+  if (some.length + randomSequences === 0) return undefined
+  const pair = await startPair(against, kind, release)
+  let isWell = false
+  try {
+    for (const scenario of some) {
+      const result = await play(scenario, pair.sides, { ...pair, run })
+      allow(result)
+      played.push(result)
+      progress(result)
+    }
+    for (let i = 0; i < randomSequences; i++) {
+      const result = await playSequence(seed + i, pair)
+      played.push(result)
+      progress(result)
+    }
+    isWell = played.every(({ findings }) => findings.every((finding) => allowed.has(finding)))
+  } catch (error) {
+    print(logTail(pair.logFile, 15))
+    throw error
+  } finally {
+    await pair.stop({ keep: !isWell })
+  }
+  return pair.ranges
+}
+
+/** Prints the report and returns the exit code. */
+function report(versions: Pair['ranges'] | undefined): number {
+  if (versions === undefined) {
+    print(`no scenario is called ${only}`)
+    return 1
+  }
+  for (const api of versions[1].keys()) {
+    if (!versions[0].has(api)) throw new Error(`${against} advertises ${api}, Apache does not`)
+  }
+  const unlisted = played.flatMap((one) => one.findings).filter((one) => !allowed.has(one))
+  printFindings(unlisted, most)
+  const unfaithful = played.flatMap((one) => one.unfaithful)
+  for (const answer of unfaithful) print(`does not re-encode to its own bytes: ${answer}`)
+  printTable(played, allowed, versions)
+  const stale = only === undefined ? differences.filter((row) => !row.used) : []
+  for (const row of stale)
+    print(`no longer differs, remove from docs/reference/differences.md: ${row.row}`)
+  const answers = played.reduce((sum, one) => sum + one.entries.length, 0)
+  print(
+    `\n${answers} answers of ${played.length} scenarios compared: ${unlisted.length} differences, ` +
+      `${allowed.size} listed, ${unfaithful.length} not re-encoded, ${stale.length} stale rows; ` +
+      `both at ${release}, seed ${seed}`,
+  )
+  return unlisted.length + unfaithful.length + stale.length === 0 ? 0 : 1
+}
+
+/** Prints a progress line if a scenario was slow or had findings. The report has the details. */
+function progress({ scenario, findings, ms }: Played): void {
+  if (findings.length === 0 && ms < 2500) return
+  process.stderr.write(`${scenario}: ${findings.length} findings, ${(ms / 1000).toFixed(1)} s\n`)
+}
+
+/** Records which listed difference allows each finding. Returns false if any is unlisted. */
+function allow({ scenario, findings }: Played): boolean {
+  for (const finding of findings) {
+    const row = listed(differences, { ...finding, scenario })
+    if (row !== undefined) allowed.set(finding, row)
+  }
+  return findings.every((finding) => allowed.has(finding))
+}
+
+/**
+ * Runs one random sequence. If it finds an unlisted difference, shrinks the sequence and prints the
+ * remaining draws.
+ */
+async function playSequence(sequenceSeed: number, pair: Pair): Promise<Played> {
+  let draws = drawSequence(sequenceSeed, length)
+  let attempt = 0
+  const once = (some: readonly Draw[]) => {
+    const name = `random-${sequenceSeed}-${attempt++}`
+    return play(randomScenario(name, some), pair.sides, { ...pair, run })
+  }
+  let result = await once(draws)
+  if (allow(result)) return result
+  // Working backwards until the deadline, drop each request that is not needed to cause a
+  // difference.
+  const deadline = performance.now() + 15_000
+  for (let at = draws.length - 1; at >= 0 && performance.now() < deadline; at--) {
+    const fewer = draws.filter((_, i) => i !== at)
+    const again = await once(fewer)
+    if (allow(again)) continue
+    draws = fewer
+    result = again
+  }
+  print(`seed ${sequenceSeed} differs with ${draws.length} requests: ${showDraws(draws)}`)
+  return result
+}

@@ -1,0 +1,277 @@
+// `npx tsx test/e2e/kafka-scripts/main.ts [LIST [WORDS]] [--first=N]` compares the scripts in bin/ with
+// Apache Kafka's tools. It runs each case with Apache's tool on one broker and with Samsa's script
+// on another, and compares the output line by line. WORDS selects the cases whose arguments contain
+// that text. LIST is clients, console, admin, features, security, groups, shares or streams, or
+// startup to run startup.ts. --first runs only the first N cases of a list. Requires Java 17 and
+// Maven.
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { stablePort } from '../../support/port.ts'
+import { javaTool, newestJavaTool, printedBy } from '../apache-kafka/printed.ts'
+import { startProgram } from '../../support/program.ts'
+import { startApache } from '../apache-kafka/apache.ts'
+import { ADMIN_CASES } from './admin-cases.ts'
+import { CASES, type Case } from './cases.ts'
+import { CONSOLE_CASES } from './console-cases.ts'
+import { FEATURE_CASES } from './feature-cases.ts'
+import { GROUP_CASES } from './group-cases.ts'
+import { startMembers } from './group-members.ts'
+import { SECURITY_CASES } from './security-cases.ts'
+import { SHARE_CASES } from './share-cases.ts'
+import { checkStartup } from './startup.ts'
+import { STREAMS_CASES } from './streams-cases.ts'
+import { startStreamsMembers } from './streams-members.ts'
+
+const CLASSES = {
+  'kafka-topics': 'org.apache.kafka.tools.TopicCommand',
+  'kafka-console-producer': 'org.apache.kafka.tools.ConsoleProducer',
+  'kafka-console-consumer': 'org.apache.kafka.tools.consumer.ConsoleConsumer',
+  'kafka-consumer-groups': 'org.apache.kafka.tools.consumer.group.ConsumerGroupCommand',
+  'kafka-share-groups': 'org.apache.kafka.tools.consumer.group.ShareGroupCommand',
+  'kafka-streams-groups': 'org.apache.kafka.tools.streams.StreamsGroupCommand',
+  'kafka-groups': 'org.apache.kafka.tools.GroupsCommand',
+  'kafka-configs': 'kafka.admin.ConfigCommand',
+  'kafka-client-metrics': 'org.apache.kafka.tools.ClientMetricsCommand',
+  'kafka-get-offsets': 'org.apache.kafka.tools.GetOffsetShell',
+  'kafka-log-dirs': 'org.apache.kafka.tools.LogDirsCommand',
+  'kafka-leader-election': 'org.apache.kafka.tools.LeaderElectionCommand',
+  'kafka-metadata-quorum': 'org.apache.kafka.tools.MetadataQuorumCommand',
+  'kafka-delete-records': 'org.apache.kafka.tools.DeleteRecordsCommand',
+  'kafka-cluster': 'org.apache.kafka.tools.ClusterTool',
+  'kafka-reassign-partitions': 'org.apache.kafka.tools.reassign.ReassignPartitionsCommand',
+  'kafka-acls': 'org.apache.kafka.tools.AclCommand',
+  'kafka-delegation-tokens': 'org.apache.kafka.tools.DelegationTokenCommand',
+  'kafka-features': 'org.apache.kafka.tools.FeatureCommand',
+  'kafka-storage': 'kafka.tools.StorageTool',
+} as const
+/** The output of these tools depends on their jars, so they run with the newest release's jars. */
+const NEWEST: readonly Case['tool'][] = ['kafka-features', 'kafka-storage']
+
+interface Printed {
+  readonly code: number | null
+  readonly out: string
+  /** The first line of standard error. The rest is a table of options or a stack trace. */
+  readonly error: string
+}
+
+const scratch = mkdtempSync(path.join(tmpdir(), 'samsa-scripts-'))
+process.on('exit', () => rmSync(scratch, { recursive: true, force: true }))
+
+/** An argument with one of these names is replaced by the path of a file with this JSON content. */
+const FILES: Readonly<Record<string, unknown>> = {
+  OFFSETS: { partitions: [{ topic: 'pay', partition: 0, offset: 1 }], version: 1 },
+  MOVES: { version: 1, partitions: [{ topic: 'pay', partition: 0, replicas: [1] }] },
+  TOPICS: { topics: [{ topic: 'pay' }], version: 1 },
+}
+for (const [name, content] of Object.entries(FILES)) {
+  writeFileSync(path.join(scratch, name), JSON.stringify(content))
+}
+/** CSV files for --from-file, with the offsets of one group or of two. */
+const PLANS = {
+  PLAN: 'orders,0,2\norders,1,1000\n',
+  LINES: 'lines,0,1\nlines,1,1000\n',
+  PLANS: 'idle,orders,2,1\nother,pay,0,2\n"other",pay,1,0\n',
+}
+for (const [name, text] of Object.entries(PLANS)) writeFileSync(path.join(scratch, name), text)
+/** The login module and credentials of the super user on the brokers that require SASL. */
+const MODULE = 'org.apache.kafka.common.security.plain.PlainLoginModule required'
+const ADMIN = `username="admin" password="secret"`
+writeFileSync(
+  path.join(scratch, 'ADMIN'),
+  `security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config=${MODULE} ${ADMIN};\n`,
+)
+const NAMED = [...Object.keys(FILES), ...Object.keys(PLANS), 'ADMIN']
+
+/** Node configurations for `kafka-storage format`. Each side gets its own data directories. */
+const NODES = {
+  STATIC: 'quorum.voters=1@',
+  NEWEST: 'quorum.voters=1@',
+  DYNAMIC: 'quorum.bootstrap.servers=',
+}
+for (const side of ['apache', 'samsa']) {
+  const home = path.join(scratch, `${side}-nodes`)
+  mkdirSync(home)
+  for (const [name, quorum] of Object.entries(NODES)) {
+    const lines = [
+      'process.roles=broker,controller',
+      'node.id=1',
+      `controller.${quorum}localhost:9093`,
+      'listeners=PLAINTEXT://localhost:9092,CONTROLLER://localhost:9093',
+      'controller.listener.names=CONTROLLER',
+      `log.dirs=${path.join(home, name.toLowerCase())}`,
+    ]
+    writeFileSync(path.join(home, name), `${lines.join('\n')}\n`)
+  }
+}
+
+const LISTS = {
+  clients: { cases: CASES, broker: plain },
+  console: { cases: CONSOLE_CASES, broker: plain },
+  admin: { cases: ADMIN_CASES, broker: plain },
+  features: { cases: FEATURE_CASES, broker: plain },
+  security: { cases: SECURITY_CASES, broker: secured },
+  groups: { cases: GROUP_CASES, broker: withMembers },
+  shares: { cases: SHARE_CASES, broker: plain },
+  streams: { cases: STREAMS_CASES, broker: withStreams },
+}
+const first = process.argv.find((word) => word.startsWith('--first='))
+const caseCount = first === undefined ? Infinity : Number(first.slice('--first='.length))
+if (!(caseCount > 0)) throw new Error(`Invalid ${first}: expected a positive number`)
+const args = process.argv.slice(2).filter((word) => word !== first)
+const wanted = args[0] as keyof typeof LISTS | 'startup' | undefined
+const lists =
+  wanted === undefined ? Object.values(LISTS) : wanted === 'startup' ? [] : [LISTS[wanted]]
+
+let passed = 0
+let failed = 0
+const [, words = ''] = args
+if (wanted === undefined || wanted === 'startup') passed += await checkStartup(scratch, words)
+for (const { cases, broker } of lists) {
+  const [apaches, ours] = await Promise.all([broker('apache'), broker('samsa')])
+  const chosen = cases.filter((each) => each.words.join(' ').includes(words))
+  for (const one of chosen.slice(0, caseCount)) {
+    const second = one.onFirstBroker ? apaches : ours
+    const [theirs, own] = await Promise.all([run(one, apaches, true), run(one, second, false)])
+    const text = `${one.tool}.sh ${one.words.join(' ')}`
+    const [expected, found] = [theirs, own].map((printed) => JSON.stringify(printed, null, 2))
+    if (expected === found) passed++
+    else {
+      failed++
+      process.stdout.write(`${text} differs\nApache: ${expected}\nSamsa: ${found}\n`)
+    }
+  }
+}
+process.stdout.write(`${passed} passed, ${failed} failed\n`)
+process.exit(failed === 0 ? 0 : 1)
+
+async function plain(name: string): Promise<string> {
+  const port = await stablePort()
+  return samsa(name, port, [])
+}
+
+async function samsa(name: string, port: number, set: readonly string[]): Promise<string> {
+  const keys = set.flatMap((assignment) => ['--set', assignment])
+  const words = ['bin/samsa', 'start', '--memory', '--port', String(port), ...keys]
+  const program = startProgram(process.execPath, words, { logFile: path.join(scratch, name) })
+  await program.line(/started/, 60_000)
+  return `localhost:${port}`
+}
+
+/**
+ * Starts Apache Kafka with consumer groups. Both tools run against Apache Kafka for these cases.
+ */
+async function withMembers(): Promise<string> {
+  const { bootstrap } = await startApache({ heapMegabytes: 256 })
+  await startMembers(bootstrap.port)
+  return `localhost:${bootstrap.port}`
+}
+
+/** Starts a broker with streams groups: Apache Kafka for Apache's tool, Samsa for the script. */
+async function withStreams(name: string): Promise<string> {
+  const config = { 'group.streams.initial.rebalance.delay.ms': '0' }
+  if (name === 'apache') {
+    const { bootstrap } = await startApache({ config, heapMegabytes: 256 })
+    await startStreamsMembers(bootstrap.port)
+    return `localhost:${bootstrap.port}`
+  }
+  const port = await stablePort()
+  const set = Object.entries(config).map(([key, value]) => `${key}=${value}`)
+  const address = await samsa(name, port, set)
+  await startStreamsMembers(port)
+  return address
+}
+
+/**
+ * Starts a broker with SASL, ACLs and delegation tokens: Apache Kafka for Apache's tool, and Samsa
+ * for the script in bin/.
+ */
+async function secured(name: string): Promise<string> {
+  const config = {
+    'listener.security.protocol.map': 'CONTROLLER:PLAINTEXT,PLAINTEXT:SASL_PLAINTEXT',
+    'sasl.enabled.mechanisms': 'PLAIN',
+    'sasl.mechanism.inter.broker.protocol': 'PLAIN',
+    'listener.name.plaintext.plain.sasl.jaas.config': `${MODULE} ${ADMIN} user_admin="secret";`,
+    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+    'super.users': 'User:admin;User:ANONYMOUS',
+    'delegation.token.secret.key': 'secret of the cluster',
+  }
+  if (name === 'apache') {
+    const { bootstrap } = await startApache({ config, heapMegabytes: 256 })
+    return `localhost:${bootstrap.port}`
+  }
+  const set = Object.entries(config).map(([key, value]) => `${key}=${value}`)
+  return samsa(name, await stablePort(), set)
+}
+
+async function run(one: Case, address: string, isApache: boolean): Promise<Printed> {
+  const { tool, words, input = '' } = one
+  const javaCommand = NEWEST.includes(tool) ? newestJavaTool : javaTool
+  const level = `-Dlog4j2.level=${one.comparesWarnings ? 'WARN' : 'OFF'}`
+  const java = () =>
+    javaCommand(CLASSES[tool]).map((word) => word.replace(/^-Dlog4j2.level=.*/, level))
+  const command = isApache ? java() : [path.join('bin', `${tool}.sh`)]
+  const home = path.join(scratch, `${isApache ? 'apache' : 'samsa'}-nodes`)
+  const server = one.isAlone ? [] : ['--bootstrap-server', address]
+  const given = words
+    .filter((word) => word !== '')
+    .map((word) => (NAMED.includes(word) ? path.join(scratch, word) : word))
+    .map((word) => (word in NODES ? path.join(home, word) : word))
+  const all = one.serverLast ? [...given, ...server] : [...server, ...given]
+  const { code, out, error } = await printedBy([...command, ...all], input)
+  const first = one.comparesError ? error.trimStart().split('\n')[0]! : ''
+  // Without a Log4j configuration, Apache's tools log to standard output.
+  const logged = /^.*\bWARN (?:\S+ - )?(.*)\n/gm
+  const warnings = one.comparesWarnings ? [...(error + out).matchAll(logged)] : []
+  const rest = one.comparesWarnings ? out.replace(logged, '').trimStart() : out
+  const said = warnings.map(([, sentence]) => `${sentence}\n`).join('') + rest
+  const text = comparable(said.replaceAll(home, 'HOME'), address)
+  return {
+    code,
+    out: one.isUnordered ? sorted(text) : text,
+    error: comparable(first.replaceAll(home, 'HOME').replace(/^samsa: /, ''), address),
+  }
+}
+
+function sorted(text: string): string {
+  return text
+    .split('\n')
+    .map((line) => line.trim())
+    .filter((line) => line !== '')
+    .sort()
+    .join('\n')
+}
+
+/** Masks or removes the parts of the output that differ from broker to broker. */
+function comparable(text: string, address: string): string {
+  return (
+    text
+      // Remove generated group names first, because some are 22 characters long, like an ID.
+      .replace(/^console-consumer-\d+\n/gm, '')
+      .replaceAll(address.replace('localhost', '127.0.0.1'), 'ADDRESS')
+      .replaceAll(address, 'ADDRESS')
+      .replaceAll(address.replace('localhost:', ''), 'PORT')
+      .replace(/(Cluster ?I[dD]: +)\S+/, '$1ID')
+      .replace(/(HighWatermark: +|^\d+ +\t\S+\t)\d+/gm, '$1OFFSET')
+      .replace(/\b1\d{12}\b|\b\d+ ms ago */g, 'TIME')
+      .replace(/TopicId: \S+/g, 'TopicId: ID')
+      .replace(/^\S{22}$|(?<=directory\.id=)\S{22}/gm, 'ID')
+      .replace(/Epoch: \d+$/gm, 'Epoch: OFFSET')
+      // Mask the ID, HMAC and timestamps of delegation tokens.
+      .replace(/tokenId : \S{22}/g, 'tokenId : ID')
+      .replace(/^\S{22} {1,}\S{86}==/gm, 'ID HMAC')
+      .replace(/\d{4}-\d\d-\d\dT\d\d:\d\d/g, 'MINUTE')
+      .replace(/CreateTime:\d+/g, 'CreateTime:TIME')
+      // Mask the generated IDs of classic members.
+      .replace(/\b(old-)[0-9a-f-]{36}/g, '$1ID')
+      .replace(/(?<=^mixed +)[\w-]{22}(?= )/gm, 'ID')
+      // Samsa adds a suggestion that Apache Kafka's message does not have.
+      .replace(/ \(did you mean .*\)/, '')
+      // Apache's tools list these values in a different order on each run.
+      .replace(
+        /(?<=^Invalid state list .* are: |one of the following scenarios: |takes one of these options: ).*/gm,
+        'ALL',
+      )
+      .trimEnd()
+  )
+}

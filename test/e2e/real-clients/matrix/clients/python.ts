@@ -1,0 +1,91 @@
+// The Python clients. Each library is installed from a file of pinned versions into its own virtual
+// environment in the cache. kcat is here too, because its program is written in Python.
+import path from 'node:path'
+import { runProgram } from '../../../../support/program.ts'
+import { fetched } from '../../fetched.ts'
+import { PYTHON, requireKcat } from '../../prepare.ts'
+import type { ClientProgram } from '../client-program.ts'
+
+const PROGRAMS = 'test/e2e/real-clients/matrix/programs/python'
+const LINES = `${PROGRAMS}/lines.py`
+const KCAT = 'test/e2e/real-clients/matrix/programs/kcat/kcat.py'
+
+export const python: readonly ClientProgram[] = [
+  {
+    name: 'confluent-kafka',
+    title: 'confluent-kafka 2.16.1 (librdkafka 2.16.0)',
+    language: 'Python',
+    ...inEnvironment('confluent-kafka', ['librdkafka.py']),
+  },
+  {
+    name: 'kafka-python-2',
+    title: 'kafka-python 2.0.2',
+    language: 'Python',
+    ...inEnvironment('kafka-python-2', ['kafka_python_2.py', 'kafkapython.py']),
+  },
+  {
+    name: 'kafka-python-3',
+    title: 'kafka-python 3.0.12',
+    language: 'Python',
+    ...inEnvironment('kafka-python-3', ['kafka_python_3.py', 'kafkapython.py']),
+  },
+  {
+    name: 'aiokafka',
+    title: 'aiokafka 0.14.0',
+    language: 'Python',
+    ...inEnvironment('aiokafka', ['aio.py']),
+  },
+  {
+    name: 'kcat',
+    title: 'kcat 1.7.1 (librdkafka 2.0.2)',
+    language: 'C',
+    files: [LINES, KCAT],
+    isAlone: true,
+    prepare() {
+      requireKcat()
+      return [PYTHON, '-B', path.resolve(KCAT)]
+    },
+  },
+]
+
+/** The first file in `sources` is the entry point. */
+function inEnvironment(
+  name: string,
+  sources: readonly string[],
+): Pick<ClientProgram, 'files' | 'prepare'> {
+  const pins = `${PROGRAMS}/pins/${name}.txt`
+  const files = [...sources, 'background.py'].map((source) => `${PROGRAMS}/${source}`)
+  return {
+    files: [pins, LINES, ...files],
+    prepare: () => [pythonOf(name), '-B', path.resolve(files[0]!)],
+  }
+}
+
+/** Returns the path of a Python interpreter that has the named library installed. */
+export function pythonOf(name: string): string {
+  return pythonWith(`matrix-python-${name}`, `${PROGRAMS}/pins/${name}.txt`)
+}
+
+/**
+ * Returns the path of a Python interpreter with the libraries in the requirements file `pins`.
+ * `name` is the name of its environment in the cache.
+ */
+export function pythonWith(name: string, pins: string): string {
+  return path.join(environment(name, pins), 'bin', 'python')
+}
+
+function environment(name: string, pins: string): string {
+  return fetched(name, [pins], (fresh) => {
+    try {
+      runProgram(PYTHON, ['-m', 'venv', fresh])
+    } catch (error) {
+      if (!String(error).includes('ensurepip')) throw error
+      const advice = "Debian's python3-venv is missing: run scripts/install-packages.sh"
+      throw new Error(advice, { cause: error })
+    }
+    // Install wheels only, so that nothing is compiled. The pins list every dependency.
+    const options = ['--quiet', '--disable-pip-version-check', '--no-deps', '--only-binary=:all:']
+    const pip = ['-m', 'pip', 'install', ...options, '-r', path.resolve(pins)]
+    runProgram(path.join(fresh, 'bin', 'python'), pip)
+  })
+}

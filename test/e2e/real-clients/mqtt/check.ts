@@ -1,0 +1,31 @@
+// Checks MQTT with real clients in five languages, and with fleets of devices while the servers are
+// killed and restarted. `--scenario=TEXT` runs only the parts whose names contain TEXT.
+import { runProgram } from '../../../support/program.ts'
+import { requireInstalled, requireKcat, requirePython } from '../prepare.ts'
+import type { Check, Trial } from '../trial.ts'
+import { clients } from './clients.ts'
+import { ALL_MESSAGES, answering, behindMosquitto, onOwnPort, sending } from './fleet.ts'
+import { mosquittoBridge } from './mosquitto-bridge.ts'
+
+const PARTS: Readonly<Record<string, (trial: Trial) => Promise<void>>> = {
+  clients,
+  'a Mosquitto bridge': mosquittoBridge,
+  'messages through the own port': (trial) => onOwnPort(trial, sending),
+  'messages through Mosquitto in 3.1.1': (trial) => behindMosquitto(trial, sending, '3.1.1'),
+  'commands through the own port': (trial) => onOwnPort(trial, answering),
+  'commands through Mosquitto in 5': (trial) => behindMosquitto(trial, answering, '5'),
+}
+
+export const mqtt: Check = {
+  name: 'mqtt',
+  about: `MQTT clients, and ${ALL_MESSAGES} messages and commands under which everything is killed`,
+  async run(trial) {
+    requirePython('paho.mqtt.client', 'python3-paho-mqtt')
+    requireInstalled('mosquitto', () => runProgram('sh', ['-c', 'command -v mosquitto']))
+    requireKcat()
+    const wanted = trial.settings.get('scenario') ?? ''
+    const chosen = Object.entries(PARTS).filter(([name]) => name.includes(wanted))
+    if (chosen.length === 0) throw new Error(`there are ${Object.keys(PARTS).join(', ')}`)
+    for (const [name, play] of chosen) await trial.part(name, play)
+  },
+}

@@ -1,0 +1,343 @@
+// Rules of Kafka's protocols that matter only in rare orderings of events. Each entry has the
+// source text that implements the rule, a replacement that breaks it, and the tests that must then
+// fail. `npx tsx test/e2e/safety-rules/main.ts` breaks them one at a time.
+
+export interface Rule {
+  readonly name: string
+  readonly file: string
+  /** The source text to replace. It must occur exactly once in the file. */
+  readonly text: string
+  readonly broken: string
+  /** Test files, at least one of which must fail. */
+  readonly found: readonly string[]
+  /** A range of seeds that the test files run instead of their defaults, until one fails. */
+  readonly seeds?: string
+}
+
+const QUORUM = 'src/broker/raft/quorum.ts'
+const RECONFIGURATION = 'src/broker/raft/reconfiguration.ts'
+const ELIGIBLE = 'src/broker/controller/eligible-leaders.ts'
+const PARTITION = 'src/broker/controller/partition-change.ts'
+const CLASSIC_MEMBERS = 'src/broker/coordinator/group/consumer/classic-members.ts'
+const SHARE_LEADER = 'src/broker/share/share-leader.ts'
+const UPGRADE = 'src/broker/coordinator/group/consumer/upgrade.ts'
+
+const reconfiguration = ['test/broker/raft/reconfiguration.test.ts']
+const schedules = ['test/broker/raft/quorum.test.ts']
+const eligible = ['test/broker/controller/eligible-leaders.test.ts']
+const events = ['test/broker/controller/eligible-random.test.ts']
+const migration = ['test/broker/coordinator/group/consumer/migration.test.ts']
+/** The same runs as `npm run sim -- --groups --seeds 1-200`. */
+const byShortRuns = { found: ['test/simulation/groups.test.ts'], seeds: '1-200' }
+
+/** KIP-853: dynamic controller quorums. */
+const voters: readonly Rule[] = [
+  {
+    name: 'a voter change is committed before the next one starts',
+    file: RECONFIGURATION,
+    text: "return highWatermark <= (rules.votersOffset ?? -1) ? 'voters not committed' : undefined",
+    broken: 'return undefined',
+    found: schedules,
+  },
+  {
+    name: 'a leader commits a record of its epoch before it changes the voters',
+    file: RECONFIGURATION,
+    text: "if (role.name !== 'leader' || highWatermark <= role.startOffset) return",
+    broken: "if (role.name !== 'leader') return",
+    found: reconfiguration,
+  },
+  {
+    name: 'a new voter has caught up with the log',
+    file: RECONFIGURATION,
+    text: 'return progress.caughtUpAt > -Infinity && ',
+    broken: 'return ',
+    found: reconfiguration,
+  },
+  {
+    name: 'a voter set takes effect as soon as it is in the log',
+    file: 'src/broker/raft/voter-history.ts',
+    text: 'return history.at(-1)!',
+    broken: 'return history.at(-2) ?? history.at(-1)!',
+    found: ['test/broker/raft/voter-history.test.ts'],
+  },
+  {
+    name: 'a truncated voter set no longer applies',
+    file: 'src/broker/raft/voter-history.ts',
+    text: 'const kept = history.filter(({ offset }) => offset < endOffset)',
+    broken: 'const kept = history',
+    found: ['test/broker/raft/voter-history.test.ts'],
+  },
+  {
+    name: 'a leader that is not a voter does not count towards the majority',
+    file: 'src/broker/raft/progress.ts',
+    text: 'ends.sort((a, b) => b - a)',
+    broken: 'ends.sort((a, b) => b - a).unshift(...(isOwn ? [] : [syncedOffset]))',
+    found: reconfiguration,
+  },
+  {
+    name: 'a fetch with a different directory ID does not count for the voter',
+    file: 'src/broker/raft/progress.ts',
+    text: 'const isOther = directories !== undefined && progress.directoryId !== directories.get(voter)',
+    broken: 'const isOther = directories === undefined && progress === undefined',
+    found: reconfiguration,
+  },
+  {
+    name: 'a node whose disk was replaced does not respond as the former voter',
+    file: 'src/broker/raft/server.ts',
+    text: 'return voterId === own.nodeId && (orUnknown(directoryId) ?? own.directoryId) === own.directoryId',
+    broken: 'return voterId === own.nodeId || directoryId === undefined',
+    found: ['test/broker/raft/server.test.ts'],
+  },
+  {
+    name: 'a vote does not carry over to a candidate with a different directory ID',
+    file: QUORUM,
+    text: 'return votedDirectoryId === undefined || votedDirectoryId === candidateDirectoryId',
+    broken: 'return votedDirectoryId === undefined || candidateDirectoryId !== undefined',
+    found: reconfiguration,
+  },
+  {
+    name: 'a removed leader keeps leading until its removal is committed',
+    file: QUORUM,
+    text: "return role.name === 'leader' && !isVoter(rules) && highWatermark > (rules.votersOffset ?? -1)",
+    broken: "return role.name === 'leader' && !isVoter(rules) && highWatermark > -2",
+    found: reconfiguration,
+  },
+  {
+    name: 'a removed leader resigns once its removal is committed',
+    file: QUORUM,
+    text: "return role.name === 'leader' && !isVoter(rules) && highWatermark > (rules.votersOffset ?? -1)",
+    broken: "return role.name === 'leader' && !isVoter(rules) && highWatermark > Infinity",
+    found: reconfiguration,
+  },
+  {
+    name: 'a voter whose removal is uncommitted can still be a candidate',
+    file: QUORUM,
+    text: 'return rules.isRemoved === true && highWatermark <= (rules.votersOffset ?? -1)',
+    broken: 'return rules.isRemoved === true && highWatermark < -1',
+    found: reconfiguration,
+  },
+  {
+    name: 'a voter whose removal is committed cannot be a candidate',
+    file: QUORUM,
+    text: 'return rules.isRemoved === true && highWatermark <= (rules.votersOffset ?? -1)',
+    broken: 'return rules.isRemoved === true && highWatermark > -2',
+    found: reconfiguration,
+  },
+  {
+    name: 'a controller that may become a voter syncs records before reporting them',
+    file: 'src/broker/raft/quorum-rules.ts',
+    text: 'return rules.mayVote === true || isVoter(rules)',
+    broken: 'return isVoter(rules)',
+    found: reconfiguration,
+  },
+]
+
+/** KIP-966: eligible leader replicas. */
+const eligibleLeaders: readonly Rule[] = [
+  {
+    name: 'a replica that leaves an ISR below the minimum stays eligible',
+    file: ELIGIBLE,
+    text: 'const had = [...partition.isr, ...partition.eligibleLeaderReplicas]',
+    broken: 'const had = partition.eligibleLeaderReplicas',
+    found: eligible,
+  },
+  {
+    name: 'a replica is not eligible after an unclean shutdown',
+    file: ELIGIBLE,
+    text: '&& !isr.includes(id) && id !== uncleanBroker',
+    broken: '&& !isr.includes(id) && uncleanBroker !== -2',
+    found: events,
+  },
+  {
+    name: 'the ELR is empty when the ISR has the minimum size',
+    file: PARTITION,
+    text: 'eligible: unclean || isEnough ? []',
+    broken: 'eligible: unclean ? []',
+    found: events,
+  },
+  {
+    name: 'the ELR is empty after an unclean election',
+    file: PARTITION,
+    text: 'eligible: unclean || isEnough ? []',
+    broken: 'eligible: isEnough ? []',
+    found: eligible,
+  },
+  {
+    name: 'an eligible replica is elected only if the ISR is empty',
+    file: PARTITION,
+    text: 'const complete = isr.length > 0 ? isr : eligible',
+    broken: 'const complete = [...eligible, ...isr]',
+    found: events,
+  },
+  {
+    name: 'the last known leader is elected if the ELR is empty',
+    file: ELIGIBLE,
+    text: 'if (before >= 0) return [before]',
+    broken: 'if (before >= 0) return []',
+    found: eligible,
+  },
+  {
+    name: 'the last known leader is not elected while a replica is eligible',
+    file: PARTITION,
+    text: 'if (complete.length === 0 && lastLeader.length === 1',
+    broken: 'if (lastLeader.length === 1',
+    found: events,
+  },
+  {
+    name: 'changing min.insync.replicas clears the ELR',
+    file: ELIGIBLE,
+    text: "if (name !== 'ConfigRecord' || value.name !== MIN_INSYNC_REPLICAS) return []",
+    broken: "if (name !== 'ConfigRecord' || value.name !== '') return []",
+    found: eligible,
+  },
+  {
+    name: 'a replica that lost its log is not eligible',
+    file: 'src/broker/controller/assign-replicas-to-dirs.ts',
+    text: 'const change = isGone ? { ...moved, uncleanBroker: brokerId } : moved',
+    broken: 'const change = isGone ? { ...moved } : moved',
+    found: eligible,
+  },
+]
+
+/** KIP-848: members of both protocols in one group. */
+const mixedGroups: readonly Rule[] = [
+  {
+    name: 'a classic group created by a downgrade on leave is kept',
+    file: 'src/broker/coordinator/group/consumer/heartbeat.ts',
+    text: 'if (!isLeaving && !isGroupError(reply)) retireClassicGroup',
+    broken: 'if (!isGroupError(reply)) retireClassicGroup',
+    ...byShortRuns,
+  },
+  {
+    name: 'the next coordinator completes the rebalance of a downgrade',
+    file: 'src/broker/coordinator/group/shard.ts',
+    text: 'if (isTooLarge || isJustDowngraded(context.state, group.groupId))',
+    broken: 'if (isTooLarge)',
+    ...byShortRuns,
+  },
+  {
+    name: 'the heartbeat of a classic member renews the target of a consumer group',
+    file: CLASSIC_MEMBERS,
+    text: 'const group = withNewTarget(context, before)',
+    broken: 'const group = before',
+    ...byShortRuns,
+  },
+  {
+    name: 'a classic member of a consumer group is not evicted while it sends heartbeats',
+    file: CLASSIC_MEMBERS,
+    text: 'trackMemberConnection(context, caller, request, memberId)',
+    broken: '',
+    ...byShortRuns,
+  },
+  {
+    name: 'a rebalance continues after an upgrade interrupts it',
+    file: UPGRADE,
+    text: 'if (isUnfinished) maybeBumpEpoch(draft, true)',
+    broken: '',
+    found: migration,
+  },
+  {
+    name: 'an upgrade does not reassign partitions that a cooperative member still owns',
+    file: UPGRADE,
+    text: 'for (const moved of members) writeUnrevoked(draft, moved)',
+    broken: '',
+    found: migration,
+  },
+  {
+    name: 'a static member that rejoins an incomplete generation triggers a rebalance',
+    file: 'src/broker/coordinator/group/classic/join.ts',
+    text: 'if (hasUnassignedPartitions(context.environment.image.cluster, group))',
+    broken: 'if (group.members.size === 0)',
+    found: migration,
+  },
+]
+
+/** KIP-890 and KIP-932: operations that wait for an unavailable coordinator. */
+const absentCoordinators: readonly Rule[] = [
+  {
+    name: "writes from two producer epochs do not restart each other's verification",
+    file: 'src/broker/handlers/verifications.ts',
+    text: 'const guard = this.#guardOf(partition, producerId)',
+    broken: `if (this.#guardOf(partition, producerId).newest?.epoch !== epoch) this.end(partition, producerId)
+      const guard = this.#guardOf(partition, producerId)`,
+    ...byShortRuns,
+  },
+  {
+    name: 'the lock on a share record expires after its acknowledgement is rejected',
+    file: SHARE_LEADER,
+    text: 'else this.#arm(this.#records!.nextExpiry())',
+    broken: 'else if (this.#records!.nextExpiry() <= this.#now()) this.#arm(this.#now())',
+    ...byShortRuns,
+  },
+  {
+    name: 'archived share records are persisted when the coordinator is back',
+    file: SHARE_LEADER,
+    text: 'else if (change.isFinal) this.#rewriteLater()',
+    broken: "else if (this.#start === 'on its way') this.#rewriteLater()",
+    found: ['test/broker/share/share-leader.test.ts'],
+  },
+  {
+    name: 'the start offset of a share group is persisted before the first delivery',
+    file: SHARE_LEADER,
+    text: "if (this.#partition.startMoves()) this.#start = 'unwritten'",
+    broken: '',
+    ...byShortRuns,
+  },
+  {
+    name: 'a new leader delivers share records that have no stored state',
+    file: 'src/broker/share/share-partition.ts',
+    text: 'this.#records.append(firstOffset - 1, free)',
+    broken: "this.#records.append(firstOffset - 1, { ...free, state: 'archived' })",
+    ...byShortRuns,
+  },
+]
+
+const SEQUENCE_SEARCH = 'storage/log/sequence-search.ts'
+
+const storedRecords: readonly Rule[] = [
+  {
+    name: 'stored records: a retry after a restart has the content of the stored batch',
+    file: SEQUENCE_SEARCH,
+    text: 'stored !== undefined && hasSameContent(stored, sent) ? stored : undefined',
+    broken: 'stored',
+    ...byShortRuns,
+  },
+  {
+    name: 'stored records: a retry after a restart is among the last five batches',
+    file: SEQUENCE_SEARCH,
+    text: 'lastBatchesOf(log, sent, unretained)',
+    broken: 'lastBatchesOf(log, sent, { ...unretained, count: 1000 })',
+    found: ['test/broker/partition/append.test.ts'],
+  },
+  {
+    name: 'stored records: a batch is not acknowledged because its place in the log is deleted',
+    file: SEQUENCE_SEARCH,
+    text: 'const candidates = ',
+    broken: `if (log.segments().first().baseOffset > 0 && !lastBatchesOf(log, sent, { ...unretained, count: 1000 }).some((one) => one.lastSequence === sent.lastSequence))
+      return { lastSequence: sent.lastSequence, lastOffset: unretained.endOffset - 1, offsetDelta: unretained.endOffset, timestamp: -1 }
+    const candidates = `,
+    ...byShortRuns,
+  },
+  {
+    name: 'stored records: a partition is not compacted while it moves to another log directory',
+    file: 'src/broker/partition/log-cleaner.ts',
+    text: 'return this.#options.partitions.futureOf(partition) !== undefined',
+    broken: 'return false',
+    ...byShortRuns,
+  },
+  {
+    name: 'stored records: a leader moves a log that has gaps',
+    file: 'src/broker/partition/directory-moves.ts',
+    text: '!partition.leads && source.gapFrom < Infinity',
+    broken: 'source.gapFrom < Infinity',
+    ...byShortRuns,
+  },
+]
+
+export const rules: readonly Rule[] = [
+  ...voters,
+  ...eligibleLeaders,
+  ...mixedGroups,
+  ...absentCoordinators,
+  ...storedRecords,
+]

@@ -1,0 +1,140 @@
+// Runs cluster simulations from the command line.
+//
+//   npm run sim -- --seed N [--nodes 3|5] [--minutes M] [--moves] [--elr] [--voters] [--dirs]
+//
+//   --seed N         Run one simulation and print its timeline
+//   --seeds FROM-TO  Run a range of seeds in order and report those that fail
+//   --moves          Reassign partitions between brokers during the run
+//   --elr            Make the controller track eligible leader replicas
+//   --voters         Add and remove voters in the controller quorum
+//   --dirs           Give each broker two log directories
+//   --open           Show the run in the lab, event by event
+//   --quorum         Run random schedules of only the quorum's rules (thousands per second)
+//   --groups         Run short simulations of coordinators and clients, rotating through the scenes
+//   --scene NAME     With --groups, use this scene for every seed
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { setImmediate } from 'node:timers/promises'
+import { parseArgs } from 'node:util'
+import { type Played, playQuorum } from '../../simulation/quorum-seeds.ts'
+import type { Scene } from '../../../src/simulation/scenes/scene.ts'
+import { scenes } from '../../../src/simulation/scenes/scenes.ts'
+import { playShortRun } from '../../../src/simulation/short-run.ts'
+import { simulate } from '../../../src/simulation/simulation.ts'
+import type { SimulationSetup } from '../../../src/addons/lab/events.ts'
+import { servePage } from '../lab/browsers.ts'
+
+const LOGS = 'logs/sim'
+const USAGE = `npm run sim -- --seed N | --seeds FROM-TO [--nodes 3|5] [--minutes M] [--moves] [--elr] [--voters] [--dirs] [--open | --quorum | --groups [--scene ${scenes.map(({ name }) => name).join('|')}]]`
+
+interface Asked extends Required<Omit<SimulationSetup, 'seed'>> {
+  readonly from: number
+  readonly to: number
+  readonly isQuorum: boolean
+  readonly isShort: boolean
+  readonly scene: Scene | undefined
+  readonly isOpened: boolean
+}
+
+process.exitCode = await main(process.argv.slice(2))
+
+async function main(args: readonly string[]): Promise<number> {
+  const asked = read(args)
+  if (asked === undefined) {
+    process.stderr.write(`${USAGE}\n`)
+    return 2
+  }
+  if (asked.isOpened) return open(asked)
+  if (asked.from < asked.to || asked.isQuorum) return playAll(asked)
+  return asked.isShort ? showShort(asked) : show(asked)
+}
+
+function read(args: readonly string[]): Asked | undefined {
+  const text = { type: 'string' } as const
+  const options = {
+    seed: text,
+    seeds: text,
+    nodes: { ...text, default: '3' },
+    minutes: { ...text, default: '2' },
+    quorum: { type: 'boolean', default: false },
+    groups: { type: 'boolean', default: false },
+    scene: text,
+    moves: { type: 'boolean', default: false },
+    elr: { type: 'boolean', default: false },
+    voters: { type: 'boolean', default: false },
+    dirs: { type: 'boolean', default: false },
+    open: { type: 'boolean', default: false },
+  } as const
+  try {
+    const { values } = parseArgs({ args: [...args], options })
+    const range = /^(\d+)(?:-(\d+))?$/.exec(values.seeds ?? values.seed ?? '')
+    const [from, to] = [Number(range?.[1]), Number(range?.[2] ?? range?.[1])]
+    const [nodes, minutes] = [Number(values.nodes), Number(values.minutes)]
+    const { quorum: isQuorum, groups: isShort, open: isOpened, moves, elr, voters, dirs } = values
+    const scene = scenes.find(({ name }) => isShort && name === values.scene)
+    if (values.scene !== scene?.name || (isShort && (isQuorum || isOpened))) return undefined
+    const isGood = from <= to && (nodes === 3 || nodes === 5) && minutes > 0
+    const kind = { nodes, minutes, moves, elr, voters, dirs }
+    return isGood ? { ...kind, from, to, isQuorum, isShort, scene, isOpened } : undefined
+  } catch {
+    return undefined
+  }
+}
+
+/** Runs one seed and prints its timeline. */
+async function show({ from: seed, ...settings }: Asked): Promise<number> {
+  const { failure, records, timeline } = await simulate({ seed, ...settings })
+  process.stdout.write(`${timeline.join('\n')}\n\n`)
+  const outcome = failure === undefined ? 'all of them once and in order' : String(failure.stack)
+  process.stdout.write(`seed ${seed}: ${records} records acknowledged, ${outcome}\n`)
+  return failure === undefined ? 0 : 1
+}
+
+async function showShort({ from: seed, scene }: Asked): Promise<number> {
+  const { failure, timeline } = await playShortRun(seed, scene)
+  process.stdout.write(`${timeline.join('\n')}\n\n`)
+  process.stdout.write(`seed ${seed}: ${failure?.stack ?? 'everything has recovered'}\n`)
+  return failure === undefined ? 0 : 1
+}
+
+/** Serves the lab until Ctrl-C, and prints the URL that shows this run. */
+async function open({ from: seed, nodes, minutes, ...kinds }: Asked): Promise<number> {
+  const { address } = await servePage('dist/pages/lab', new Map())
+  const asked = (['moves', 'elr', 'voters', 'dirs'] as const).filter((kind) => kinds[kind])
+  const settings = [`seed=${seed}`, `nodes=${nodes}`, `minutes=${minutes}`, ...asked]
+  process.stdout.write(`${address}#${settings.join('&')}\n`)
+  return 0
+}
+
+async function play(seed: number, asked: Asked): Promise<Played> {
+  if (asked.isQuorum) return playQuorum(seed)
+  return asked.isShort ? playShortRun(seed, asked.scene) : simulate({ ...asked, seed })
+}
+
+async function playAll(asked: Asked): Promise<number> {
+  const { from, to } = asked
+  const startedAt = performance.now()
+  let failures = 0
+  let toldAt = startedAt
+  const tell = (seed: number): void => {
+    toldAt = performance.now()
+    const seconds = Math.round((toldAt - startedAt) / 1000)
+    const line = `${seed - from + 1} of ${to - from + 1} seeds in ${seconds} s, ${failures} failed`
+    process.stdout.write(process.stdout.isTTY ? `\r${line}` : `${line}\n`)
+  }
+  for (let seed = from; seed <= to; seed++) {
+    const { failure, timeline } = await play(seed, asked)
+    if (failure !== undefined) {
+      failures++
+      mkdirSync(LOGS, { recursive: true })
+      const file = `${LOGS}/${asked.isShort ? 'groups' : 'seed'}-${seed}.log`
+      writeFileSync(file, `${timeline.join('\n')}\n${failure.stack}\n`)
+      process.stdout.write(`seed ${seed}: ${failure.message.slice(0, 200)} (${file})\n`)
+    }
+    // A run never yields to the real event loop, so let signals be handled here.
+    await setImmediate()
+    if (performance.now() - toldAt > (process.stdout.isTTY ? 500 : 30_000)) tell(seed)
+  }
+  tell(to)
+  if (process.stdout.isTTY) process.stdout.write('\n')
+  return failures === 0 ? 0 : 1
+}

@@ -1,0 +1,31 @@
+// Tests parsing the output of lsof and ps, whose format is the same on macOS and Linux.
+import { expect, test } from 'vitest'
+import { holderIn, programsIn } from '../../src/platform/programs.ts'
+
+test('finds the process that opened a connection in lsof output', () => {
+  const text = [
+    'p100',
+    'f20',
+    'n127.0.0.1:9092->127.0.0.1:50001',
+    'p200',
+    'f7',
+    'n127.0.0.1:50001->127.0.0.1:9092',
+  ].join('\n')
+  expect(holderIn(text, { from: 50_001, to: 9092 })).toBe(200)
+  expect(holderIn(text, { from: 50_002, to: 9092 })).toBeUndefined()
+  expect(holderIn('', { from: 50_001, to: 9092 })).toBeUndefined()
+})
+
+test('parses the parent, start time and full command of each process from ps output', () => {
+  const text = `    1     0 Mon Dec 21 00:12:54 2026     /sbin/launchd
+ 4711     1 Tue Dec  1 09:02:03 2026     python3 -u -c import sys;exec(eval(sys.stdin.readline()))
+`
+  const programs = programsIn(text)
+  expect(programs.get(4711)).toEqual({
+    pid: 4711,
+    parent: 1,
+    begun: 'Tue Dec  1 09:02:03 2026',
+    command: 'python3 -u -c import sys;exec(eval(sys.stdin.readline()))',
+  })
+  expect(programs.size).toBe(2)
+})

@@ -1,0 +1,190 @@
+// Tests the stage table of `npm run verify` against this checkout, and the runner in a temporary Git
+// repository with stages of its own.
+import { execFileSync, spawnSync } from 'node:child_process'
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { buildSync } from 'esbuild'
+import { afterAll, beforeEach, describe, expect, test } from 'vitest'
+import { Inputs, isNpmTestOnly, matchesAny } from '../../scripts/verify-inputs.ts'
+import { RECORD } from '../../scripts/verify-record.ts'
+import { NPM_TEST_ONLY, STAGES } from '../../scripts/verify-stages.ts'
+import { skipWithout } from '../support/platform.ts'
+
+describe.skipIf(!existsSync('.git'))('the stage table', () => {
+  const CODE = /^(base|bench|bin|docker|examples|native|protocol|scripts|sdks|src|storage|test)\//
+  let inputs
+  beforeEach(() => void (inputs ??= new Inputs(STAGES)))
+  const selectedBy = (file) =>
+    STAGES.filter((stage) => inputs.dependsOnAny(stage, [file])).map(({ name }) => name)
+
+  test('every source and harness file selects a stage or is left to npm test', () => {
+    const running = STAGES.filter(({ isStatic }) => !isStatic)
+    const covered = new Set(running.flatMap((stage) => inputs.of(stage)))
+    const code = inputs.files.filter((file) => CODE.test(file) && !file.endsWith('/tsconfig.json'))
+    expect(
+      code.filter((file) => !covered.has(file) && !isNpmTestOnly(file)),
+      "add their folder to a stage's sources or to NPM_TEST_ONLY in scripts/verify-stages.ts",
+    ).toEqual([])
+  })
+
+  test('every path in the table matches a file', () => {
+    const patterns = [...NPM_TEST_ONLY, ...STAGES.flatMap(({ sources }) => sources)]
+    const isStale = (pattern) => !inputs.files.some((file) => matchesAny(file, [pattern]))
+    expect(patterns.filter(isStale)).toEqual([])
+  })
+
+  test.for([
+    ['src/addons/streams/record-cache.ts', 'lab'],
+    ['src/simulation/simulation.ts', 'sim'],
+    ['storage/log/log.ts', 'sim'],
+    ['test/e2e/real-clients/python/ledger.py', 'crash'],
+    ['test/e2e/real-clients/hand-over/in-place.ts', 'hand-over'],
+    ['test/support/program.ts', 'oracle'],
+  ])('%s selects %s', ([file, stage]) => {
+    expect(selectedBy(file)).toContain(stage)
+  })
+
+  test('an interoperability check selects only the stages that run it', () => {
+    expect(selectedBy('test/e2e/real-clients/mirror.ts')).toEqual(['test-types', 'mirror'])
+  })
+})
+
+describe('the runner', () => {
+  const scratch = mkdtempSync(path.join(tmpdir(), 'samsa-verify-'))
+  afterAll(() => rmSync(scratch, { recursive: true }))
+  const stage = (name, more = {}) => ({
+    name,
+    covers: name,
+    command: `sh test/${name}/run.sh full`,
+    short: `sh test/${name}/run.sh short`,
+    sources: [`src/${name}/`],
+    skipsBuild: true,
+    ...more,
+  })
+  const stages = [
+    stage('one'),
+    stage('two', { skipsBuild: false, fullNeeds: ['no-such-program'] }),
+    stage('three', { command: 'npm run three', short: undefined }),
+  ]
+  const program = path.join(scratch, 'verify.mjs')
+  const contents = `import { verify } from './scripts/verify-runner.ts'
+    process.exitCode = await verify(${JSON.stringify(stages)}, process.argv.slice(2))`
+  const stdin = { contents, resolveDir: process.cwd() }
+  buildSync({ stdin, bundle: true, platform: 'node', format: 'esm', outfile: program })
+
+  let tree
+  beforeEach(() => {
+    tree = mkdtempSync(path.join(scratch, 'tree-'))
+    git('init', '-q')
+    const scripts = { three: 'tsx test/three/main.ts', build: 'echo built >> dist/cli.cjs' }
+    write('package.json', JSON.stringify({ scripts }))
+    write('.gitattributes', '* text=auto eol=lf\n')
+    write('.gitignore', 'dist/\nlogs/\n')
+    for (const name of ['one', 'two']) {
+      write(`src/${name}/a.ts`, 'first\nsecond\n')
+      write(`test/${name}/run.sh`, 'exit 0\n')
+    }
+    write('test/three/main.ts', "import '../support/used.ts'\n")
+    write('test/support/used.ts')
+    write('scripts/verify.ts')
+    write('dist/cli.cjs')
+    commit()
+  })
+
+  function verify(words, variables = {}) {
+    const env = { ...process.env, CI: '', TEST_CACHE_DIR: path.join(tree, 'logs'), ...variables }
+    const args = [program, ...words.split(' ')]
+    return spawnSync(process.execPath, args, { cwd: tree, env, encoding: 'utf8' })
+  }
+  const listed = (words) => JSON.parse(verify(`--list --json ${words}`).stdout)
+  const names = (words) => listed(words).map(({ name }) => name)
+  const read = (file) => readFileSync(path.join(tree, file), 'utf8')
+  const git = (...words) => execFileSync('git', words, { cwd: tree, stdio: 'pipe' })
+
+  function write(file, text = '') {
+    mkdirSync(path.dirname(path.join(tree, file)), { recursive: true })
+    writeFileSync(path.join(tree, file), text)
+  }
+
+  function commit() {
+    const who = ['-c', 'user.name=test', '-c', 'user.email=test@localhost']
+    git('add', '-A')
+    git(...who, '-c', 'commit.gpgsign=no', 'commit', '-qm', 'change')
+  }
+
+  test('--changed selects stages by new, modified and committed files', () => {
+    write('src/one/new.ts')
+    expect(names('--changed')).toEqual(['one'])
+    commit()
+    write('test/support/used.ts', 'changed')
+    expect(names('--changed')).toEqual(['three'])
+    expect(names('--changed=HEAD~1 two')).toEqual(['one', 'two', 'three'])
+    const { status, stderr } = verify('--changed=nowhere')
+    expect([status, stderr]).toEqual([2, expect.stringContaining('no commit nowhere')])
+  })
+
+  test('a hash depends on content and names, but not on line endings or commits', () => {
+    const hashes = () => listed('one three').map(({ hash }) => hash)
+    const [one, three] = hashes()
+    write('src/one/a.ts', 'first\r\nsecond\r\n')
+    write('test/three/unit.test.ts')
+    expect(hashes()).toEqual([one, three])
+    rmSync(path.join(tree, 'src/one/a.ts'))
+    write('src/one/b.ts', 'first\nsecond\n')
+    write('test/three/programs/client.py')
+    const changed = hashes()
+    expect(new Set([one, three, ...changed]).size).toBe(4)
+    commit()
+    expect(hashes()).toEqual(changed)
+  })
+
+  test('--due continues with the stages that have not passed with their inputs', (context) => {
+    skipWithout(context, 'shell')
+    write('test/two/run.sh', 'exit 1\n')
+    expect(verify('--short one two').status).toBe(1)
+    expect(names('--due')).toEqual(['two', 'three'])
+    write('src/one/a.ts', 'changed')
+    expect(names('--due')).toEqual(['one', 'two', 'three'])
+  })
+
+  test('records the form, and keeps a full pass of the same inputs', (context) => {
+    skipWithout(context, 'shell')
+    write('test/one/run.sh', 'echo form $1\n')
+    expect(verify('one --short').stderr).toMatch(/^one +\? /)
+    expect(read('logs/verify/one.log')).toBe('form short\n')
+    expect(read(RECORD)).toMatch(/^one +short /m)
+    verify('one')
+    expect(verify('one --short').stderr).toMatch(/^one +\d+:\d\d /)
+    expect(read(RECORD)).toMatch(/^one +full /m)
+  })
+
+  test('does not record a skipped stage, or any stage in CI', (context) => {
+    skipWithout(context, 'shell')
+    expect(verify('one', { CI: 'true' }).stderr).toMatch(/^one +passed/m)
+    write('test/one/run.sh', 'echo no network; exit 77\n')
+    const { status, stdout } = verify('one two --json')
+    expect(JSON.parse(stdout).stages).toMatchObject([
+      { result: 'skipped', reasons: expect.arrayContaining(['no network']) },
+      { result: 'skipped', reasons: ['needs no-such-program'] },
+    ])
+    expect([status, existsSync(path.join(tree, RECORD))]).toEqual([0, false])
+  })
+
+  test('rebuilds an outdated dist/ before a stage uses it', (context) => {
+    skipWithout(context, 'shell')
+    verify('two --short')
+    expect(read('dist/cli.cjs')).toBe('')
+    utimesSync(path.join(tree, 'dist/cli.cjs'), 1, 1)
+    verify('two --short')
+    expect(read('dist/cli.cjs')).toBe('built\n')
+  })
+})

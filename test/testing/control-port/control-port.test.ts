@@ -1,0 +1,224 @@
+// Tests the control port as applications in other languages use it, through HTTP only.
+import { request as send } from 'node:http'
+import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
+import { Clusters } from '../../../src/testing/control-port/clusters.ts'
+import { openControlPort } from '../../../src/testing/control-port/control-port.ts'
+import { startKafka } from '../../../src/testing/index.ts'
+
+let kafka
+let port
+
+beforeAll(async () => {
+  kafka = await startKafka({ topics: { orders: 1 } })
+  const target = { clusters: new Clusters(kafka, { topics: { orders: 2 } }) }
+  port = await openControlPort(target, { host: '127.0.0.1', port: 0 }, '1.0.0')
+})
+beforeEach(() => kafka.reset())
+afterAll(async () => {
+  await port.stop()
+  await kafka.stop()
+})
+
+/**
+ * Sends `body` as JSON and returns the status and response. Does not use fetch, which cannot set
+ * the Host header.
+ */
+function ask(method, path, body?: unknown, headers = {}) {
+  return new Promise<{ status: number; answer }>((resolve, reject) => {
+    const type = body === undefined ? {} : { 'content-type': 'application/json' }
+    const options = { ...port.address, method, path, headers: { ...type, ...headers } }
+    const asked = send(options, async (response) => {
+      const text = (await response.toArray()).join('')
+      const lines = text
+        .split('\n')
+        .filter(Boolean)
+        .map((line) => JSON.parse(line))
+      const isLines = response.headers['content-type'] === 'application/x-ndjson'
+      resolve({ status: response.statusCode, answer: isLines ? lines : lines[0] })
+    })
+    asked.on('error', reject)
+    asked.end(body === undefined ? undefined : JSON.stringify(body))
+  })
+}
+
+test.each([
+  ['GET', '/nothing', 404, 'Unknown path /nothing. See /openapi.json for all paths.'],
+  ['GET', '/status/', 404, 'Unknown path /status/. See /openapi.json for all paths.'],
+  ['DELETE', '/faults/', 404, 'Unknown path /faults/. See /openapi.json for all paths.'],
+  ['GET', '/st%61tus', 404, 'Unknown path /st%61tus. See /openapi.json for all paths.'],
+  ['GET', '/reset', 404, '/reset does not support GET: expected POST.'],
+  [
+    'PUT',
+    '/topics/a/records',
+    404,
+    '/topics/a/records does not support PUT: expected POST or GET.',
+  ],
+  ['HEAD', '/status', 404, undefined],
+  ['GET', '/topics/%zz/records', 400, 'URI malformed'],
+  ['GET', '/topics/%zz/nothing', 400, 'URI malformed'],
+])('rejects %s %s with status %i', async (method, path, status, error) => {
+  const response = await ask(method, path)
+  expect([response.status, response.answer?.error]).toEqual([status, error])
+})
+
+test('produces, lists and waits for records', async () => {
+  const records = [
+    { key: 'a', value: { paid: true, lines: [{ id: 1 }] } },
+    { valueBase64: '/w==', headers: { from: 'test' } },
+  ]
+  expect(await ask('POST', '/topics/orders/records', records)).toEqual({ status: 204 })
+  const { answer } = await ask('GET', '/topics/orders/records')
+  expect(answer).toMatchObject([
+    {
+      topic: 'orders',
+      partition: 0,
+      offset: 0,
+      key: 'a',
+      value: '{"paid":true,"lines":[{"id":1}]}',
+    },
+    { offset: 1, key: null, valueBase64: '/w==', headers: { from: 'test' } },
+  ])
+  const found = await ask('POST', '/topics/orders/wait', { json: { lines: [{ id: 1 }] } })
+  expect(found).toMatchObject({ status: 200, answer: { offset: 0 } })
+  const second = await ask('POST', '/topics/orders/wait', { count: 2 })
+  expect(second.answer.offset).toBe(1)
+  const failed = await ask('POST', '/topics/orders/wait', { key: 'b', timeoutMs: 1 })
+  expect(failed.status).toBe(408)
+  expect(failed.answer.error).toMatch(
+    /^No record in topic orders matched within 1 ms\. The topic has these records:/,
+  )
+})
+
+test('follow=true streams new records until the client disconnects', async () => {
+  await kafka.produce('orders', 'a')
+  const values = []
+  await new Promise<void>((resolve) => {
+    const path = '/topics/orders/records?follow=true'
+    const asked = send({ ...port.address, path }, (response) => {
+      response.on('data', (line) => {
+        values.push(JSON.parse(line).value)
+        if (values.length === 1) void kafka.produce('orders', 'b')
+        else asked.destroy()
+      })
+      response.on('close', resolve)
+      response.on('error', () => undefined)
+    })
+    asked.end()
+  })
+  expect(values).toEqual(['a', 'b'])
+})
+
+test('manages topics, faults, the clock and the request log', async () => {
+  expect((await ask('POST', '/topics', { name: 'new', partitions: 2 })).status).toBe(204)
+  expect((await ask('POST', '/topics', { name: 'new' })).answer.error).toMatch(
+    'TOPIC_ALREADY_EXISTS',
+  )
+  const rule = { api: 'Produce', topic: 'orders', then: { error: 'NOT_ENOUGH_REPLICAS' } }
+  const { answer } = await ask('POST', '/faults', rule)
+  expect(answer).toMatchObject({ fired: 0, rule })
+  expect((await ask('GET', '/faults')).answer).toEqual([answer])
+  expect((await ask('DELETE', `/faults/${answer.id}`)).status).toBe(204)
+  expect((await ask('DELETE', `/faults/${answer.id}`)).answer.error).toMatch(
+    'Unknown fault rule 1. GET /faults lists the active rules.',
+  )
+  const before = kafka.clock.now()
+  const moved = await ask('POST', '/clock', { advance: '2h' })
+  expect(moved.answer.now).toBeGreaterThanOrEqual(before + 7_200_000)
+  expect((await ask('GET', '/requests?api=Produce')).answer).toEqual([])
+  const none = await ask('POST', '/groups/none/wait', { timeoutMs: 1 })
+  expect(none.status).toBe(408)
+  expect(none.answer.error).toMatch('The consumer group none does not exist')
+  const unread = await ask('POST', '/groups/none/wait', { until: 'reading', timeoutMs: 1 })
+  expect(unread.status).toBe(408)
+  expect((await ask('POST', '/groups/none/wait', { until: 'done' })).answer.error).toBe(
+    'Invalid value for "until": expected "committed" or "reading", got "done".',
+  )
+  expect((await ask('POST', '/reset')).status).toBe(204)
+  expect((await ask('GET', '/topics/new/records')).status).toBe(404)
+})
+
+test('additional clusters are isolated and are served under /clusters/NAME', async () => {
+  const { answer: a } = await ask('POST', '/clusters', { name: 'a', topics: { prices: 1 } })
+  expect(a).toEqual({
+    name: 'a',
+    bootstrapServers: expect.stringMatching(/^127\.0\.0\.1:\d+$/),
+    controlUrl: `http://127.0.0.1:${port.address.port}/clusters/a`,
+  })
+  // Creating the cluster is idempotent, so every helper of a test suite can request it.
+  expect((await ask('POST', '/clusters', { name: 'a' })).answer).toEqual(a)
+  expect((await ask('GET', '/clusters')).answer).toEqual([a])
+  const status = (await ask('GET', '/clusters/a/status')).answer
+  expect(status.bootstrapServers).toBe(a.bootstrapServers)
+  expect((await ask('POST', '/clusters/a/topics/orders/records', { value: 'x' })).status).toBe(204)
+  expect((await ask('GET', '/topics/orders/records')).answer).toEqual([])
+  expect((await ask('GET', '/clusters/a/topics/prices/records')).answer).toEqual([])
+  expect((await ask('POST', '/reset')).status).toBe(204)
+  expect((await ask('GET', '/clusters/a/topics/orders/records')).answer).toHaveLength(1)
+  expect((await ask('DELETE', '/clusters/a')).status).toBe(204)
+  const gone = await ask('GET', '/clusters/a/status')
+  expect(gone.answer.error).toBe('Unknown cluster a (running: none). Start it with POST /clusters.')
+  const wrong = await ask('POST', '/clusters', { name: 'a/b' })
+  expect(wrong.answer.error).toMatch('Invalid cluster name "a/b": expected 1 to 100 letters')
+  const broken = await ask('POST', '/clusters', { name: 'c', config: { 'num.partitions': 'x' } })
+  expect(broken.answer.error).toMatch('num.partitions')
+  expect((await ask('GET', '/clusters')).answer).toEqual([])
+})
+
+test('rejects invalid requests with an error message', async () => {
+  const error = async (...words: Parameters<typeof ask>) => (await ask(...words)).answer.error
+  expect(await error('GET', '/nowhere')).toBe(
+    'Unknown path /nowhere. See /openapi.json for all paths.',
+  )
+  expect(await error('GET', '/reset')).toBe('/reset does not support GET: expected POST.')
+  expect(await error('POST', '/topics/orders/records', [{}])).toMatch('needs a value')
+  expect(await error('POST', '/topics', { nme: 'a' })).toMatch(
+    'Unknown field nme in the request body: did you mean name?',
+  )
+  expect(await error('POST', '/clock', { advance: 'soon' })).toMatch('Invalid duration for advance')
+  expect(await error('POST', '/faults', { api: 'Prodce', then: 'hang' })).toMatch('mean Produce?')
+  expect(await error('POST', '/topics/orders/wait', { timeoutMs: 'x' })).toMatch(
+    'Invalid timeoutMs',
+  )
+})
+
+test('requires a JSON content type from browsers only', async () => {
+  const curl = { 'content-type': 'application/x-www-form-urlencoded', 'user-agent': 'curl/8.5.0' }
+  const topic = { name: 'sent-by-curl', partitions: 2 }
+  expect((await ask('POST', '/topics', topic, curl)).status).toBeLessThan(300)
+  const status = async (type, headers) =>
+    (await ask('POST', '/reset', {}, { 'content-type': type, ...headers })).status
+  for (const type of ['text/plain', 'application/x-www-form-urlencoded', 'multipart/form-data']) {
+    // Older browsers that do not send the Origin header.
+    expect(await status(type, { 'user-agent': 'Mozilla/5.0 (X11; Linux x86_64)' })).toBe(415)
+    expect(await status(type, { referer: 'https://evil.example/' })).toBe(415)
+    expect(await status(type, { 'sec-fetch-site': 'none' })).toBe(415)
+    expect(await status(type, { origin: 'https://evil.example' })).toBe(403)
+  }
+})
+
+test('rejects cross-site requests and untrusted Host headers', async () => {
+  const status = async (headers) => (await ask('POST', '/reset', undefined, headers)).status
+  expect(await status({ origin: 'https://evil.example' })).toBe(403)
+  expect(await status({ origin: 'null' })).toBe(403)
+  expect(await status({ 'sec-fetch-site': 'cross-site' })).toBe(403)
+  expect(await status({ 'sec-fetch-site': 'same-site' })).toBe(403)
+  expect(await status({ host: 'evil.example:80', origin: 'http://evil.example:80' })).toBe(403)
+  for (const host of ['localhost:1', 'samsa', '10.0.0.7:8090', '[::1]:9', 'host.docker.internal']) {
+    expect(await status({ host, origin: `http://${host}` })).toBe(204)
+  }
+})
+
+test('the OpenAPI document lists the paths, and all its references resolve', async () => {
+  const { answer } = await ask('GET', '/openapi.json')
+  expect(Object.keys(answer.paths)).toEqual(
+    expect.arrayContaining(['/reset', '/clock', '/faults', '/topics/{topic}/records']),
+  )
+  const references = [...JSON.stringify(answer).matchAll(/"\$ref":"#\/([^"]+)"/g)]
+  expect(references.length).toBeGreaterThan(3)
+  for (const [, path] of references) {
+    expect(path!.split('/').reduce((part, name) => part?.[name], answer)).toBeDefined()
+  }
+  const operations = Object.values<object>(answer.paths).flatMap((path) => Object.values(path))
+  const ids = operations.map(({ operationId }) => operationId)
+  expect(new Set(ids).size).toBe(ids.length)
+})

@@ -1,0 +1,21 @@
+// Tests how the fixture tracks group members from their requests.
+import { expect, test } from 'vitest'
+import { StreamsGroupHeartbeat } from '../../../protocol/api/88-streams-group-heartbeat.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { ConsumerPositions } from '../../../src/testing/groups/consumer-positions.ts'
+import { GroupMembers } from '../../../src/testing/groups/group-members.ts'
+
+test('a streams member that reconnects without a new assignment is still listed', () => {
+  const members = new GroupMembers(new ConsumerPositions())
+  const heartbeat = (connection, activeTasks) => {
+    const request = { groupId: 'g', memberId: 'm', memberEpoch: 1, topology: null }
+    const arrived = { api: StreamsGroupHeartbeat, request, connection, clientId: 'app' }
+    members.observe(arrived as never)({ errorCode: errors.NONE, activeTasks })
+  }
+  const first = { clientId: 'app', isServing: () => true }
+  heartbeat(first, [])
+  first.isServing = () => false
+  expect(members.inGroup('g')).toEqual([])
+  heartbeat({ clientId: 'app', isServing: () => true }, null)
+  expect(members.inGroup('g')).toMatchObject([{ memberId: 'm' }])
+})
