@@ -42,7 +42,7 @@ test.each([
   await write('t', 'xyz')
   const start = { from: new Map([[0, offset]]), reset: () => 'latest' as const }
   const reader = consume(client, 't', { codecs: new Codecs(), follow: true, ...start })
-  const records = (await pass(reader.next(), 35_000)).value ?? []
+  const records = (await pass(reader.next(), 35_000)).value || []
   expect(Buffer.concat(records.map(({ value }) => value!)).toString()).toBe(expected)
 })
 
