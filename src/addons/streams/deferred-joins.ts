@@ -2,7 +2,8 @@
 // table that is derived from it. Each side of the join would find the other side's new row before
 // it has seen that change. The old results would then be wrong, and a deletion would be lost. These
 // joins therefore collect the changes of both sides, and emit one result when both have arrived, or
-// else when the update of the shared table has been forwarded everywhere.
+// else as soon as no remaining child of the shared tables leads to the join.
+import type { AnyRecord } from './record.ts'
 import type { SubTopology, Topology } from './topology.ts'
 
 /** The changes of one row that a join has collected. */
@@ -11,6 +12,8 @@ export interface DeferredRow {
   readonly isComplete: boolean
   emit(): void
 }
+
+type Forward = (record: AnyRecord, childName?: string) => void
 
 interface Pending<RecordContext> {
   readonly row: DeferredRow
@@ -22,6 +25,10 @@ interface Join<RecordContext> {
   /** True if a shared table reaches the join through an asynchronous operator. */
   readonly awaitsCalls: boolean
   readonly depth: number
+  readonly sharedTables: readonly string[]
+  readonly upstream: ReadonlySet<string>
+  /** This join and the deferred joins that its results reach. */
+  readonly downstream: Join<RecordContext>[]
   readonly rows: Map<string, Pending<RecordContext>>
 }
 
@@ -35,19 +42,30 @@ export interface DeferringTask<RecordContext> {
 export class DeferredJoins<RecordContext> {
   /** By name. A join comes after the joins that are upstream of it. */
   readonly #joins = new Map<string, Join<RecordContext>>()
-  readonly #sharedTables = new Set<string>()
+  readonly #topology: Topology
   readonly #task: DeferringTask<RecordContext>
-  #isForwarding = false
+  /** For each update in progress, the joins that it may still reach. */
+  readonly #reachable: Set<Join<RecordContext>>[] = []
 
   constructor(topology: Topology, part: SubTopology, task: DeferringTask<RecordContext>) {
+    this.#topology = topology
     this.#task = task
     for (const { name } of part.nodes) {
       const shared = topology.deferredJoins.get(name)
       if (shared === undefined) continue
       const depth = task.depths.get(name)!
       const awaitsCalls = shared.some((table) => task.depths.get(table)! < depth)
-      this.#joins.set(name, { awaitsCalls, depth, rows: new Map() })
-      for (const table of shared) this.#sharedTables.add(table)
+      const upstream = topology.upstreamOf(name)
+      const join: Join<RecordContext> = {
+        awaitsCalls,
+        depth,
+        sharedTables: shared,
+        upstream,
+        downstream: [],
+        rows: new Map(),
+      }
+      this.#joins.set(name, join)
+      for (const node of upstream) this.#joins.get(node)?.downstream.push(join)
     }
   }
 
@@ -55,9 +73,22 @@ export class DeferredJoins<RecordContext> {
     return [...this.#joins.values()].every(({ rows }) => rows.size === 0)
   }
 
-  /** Returns true if the node has to forward its updates through `during`. */
-  isSharedTable(node: string): boolean {
-    return this.#sharedTables.has(node)
+  /** Wraps the `forward` of a shared table, so that each join runs after its last input. */
+  forwarderOf(node: string, forward: Forward): Forward {
+    const joins = [...this.#joins.values()].filter((join) => join.sharedTables.includes(node))
+    if (joins.length === 0) return forward
+    const children = [...new Set(this.#topology.childrenOf(node))]
+    const steps = children.map((child) => ({
+      child,
+      due: joins.filter(({ upstream }) => children.findLast((one) => upstream.has(one)) === child),
+    }))
+    return (record, childName) =>
+      this.#hold(joins, () => {
+        for (const { child, due } of steps) {
+          if (childName === undefined || childName === child) forward(record, child)
+          this.#release(due)
+        }
+      })
   }
 
   /** Replaces the pending changes of a join's row with the result of `update`. */
@@ -66,8 +97,8 @@ export class DeferredJoins<RecordContext> {
     recordContext: RecordContext,
     update: (earlier: Row | undefined) => Row,
   ): void {
-    const { rows, awaitsCalls } = this.#joins.get(join)!
-    this.during(() => {
+    const { rows, awaitsCalls, downstream } = this.#joins.get(join)!
+    this.#hold(downstream, () => {
       const row = update(rows.get(id)?.row as Row | undefined)
       // Operators that were added after the join expect it to have run. After asynchronous calls,
       // however, the two sides may be from different updates.
@@ -78,25 +109,33 @@ export class DeferredJoins<RecordContext> {
     })
   }
 
-  /** Runs `forward`. The outermost call then emits the rows that no further change can reach. */
-  during(forward: () => void): void {
-    if (this.#isForwarding) return forward()
-    this.#isForwarding = true
+  /** Delays these joins until `work` releases them or returns. */
+  #hold(joins: readonly Join<RecordContext>[], work: () => void): void {
+    const held = new Set(joins)
+    this.#reachable.push(held)
     try {
-      forward()
-      for (const { awaitsCalls, depth, rows } of this.#joins.values()) {
-        if (awaitsCalls && this.#task.isWaitingBefore(depth)) continue
-        for (const { row, recordContext } of rows.values())
-          this.#task.run(recordContext, () => row.emit())
-        rows.clear()
-      }
+      work()
+      this.#release(held)
     } finally {
-      this.#isForwarding = false
+      this.#reachable.pop()
+    }
+  }
+
+  /** Ends the innermost hold on these joins, and emits the rows that no further change can reach. */
+  #release(joins: Iterable<Join<RecordContext>>): void {
+    for (const join of joins) {
+      const { awaitsCalls, depth, rows } = join
+      this.#reachable.at(-1)!.delete(join)
+      if (rows.size === 0 || this.#reachable.some((held) => held.has(join))) continue
+      if (awaitsCalls && this.#task.isWaitingBefore(depth)) continue
+      for (const { row, recordContext } of rows.values())
+        this.#task.run(recordContext, () => row.emit())
+      rows.clear()
     }
   }
 
   /** Emits the rows that were waiting for asynchronous calls that have now finished. */
   resume(): void {
-    this.during(() => undefined)
+    this.#hold([...this.#joins.values()], () => undefined)
   }
 }

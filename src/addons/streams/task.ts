@@ -398,9 +398,7 @@ export class Task {
         if (!this.observedTimes.has(name)) this.observedTimes.set(name, { ms: 0 })
         return this.observedTimes.get(name)!
       },
-      forward: this.#joins.isSharedTable(node.name)
-        ? (record, childName) => this.#joins.during(() => forward(record, childName))
-        : forward,
+      forward: this.#joins.forwarderOf(node.name, forward),
       defer: (row, update) => this.#joins.add(row, this.#recordContext!, update),
       getStateStore: (store) => this.#storeFor(node.name, store),
       schedule: (intervalMs, type, punctuate) => this.#schedule(depth, intervalMs, type, punctuate),

@@ -53,6 +53,16 @@ test('such a join does not see how a later operator modifies the value', () => {
   expect(resultsOf(modifying, ['x'])).toEqual(['x/x'])
 })
 
+test('such a join runs before later operators if an update reaches only one side', () => {
+  const lookingUp = (stream) => {
+    const table = stream.toTable()
+    const some = table.toStream().filter((_key, value) => value === 'y')
+    const joined = table.leftJoin(some.toTable(), slash).toStream().toTable(text)
+    return table.toStream().leftJoin(joined, slash).toTable(text)
+  }
+  expect(resultsOf(lookingUp, ['x', 'y', 'z'])).toEqual(['x/x/null', 'y/y/y', 'z/z/y'])
+})
+
 test('a join of two aggregates of one stream emits a result for each side, as in Kafka Streams', () => {
   const both = (stream) => stream.groupByKey().count().join(stream.toTable(), slash)
   expect(resultsOf(both, ['x', 'y'])).toEqual(['1/x', '2/x', '2/y'])
