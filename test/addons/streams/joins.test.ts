@@ -63,6 +63,14 @@ test('such a join runs before later operators if an update reaches only one side
   expect(resultsOf(lookingUp, ['x', 'y', 'z'])).toEqual(['x/x/null', 'y/y/y', 'z/z/y'])
 })
 
+test.each(['leftJoin', 'outerJoin'])('such a %s ignores the deletion of a missing row', (join) => {
+  const joining = (stream) => {
+    const table = stream.toTable()
+    return table[join](table.mapValues(String), slash)
+  }
+  expect(resultsOf(joining, [null, 'x', null, null])).toEqual(['x/x', 'null'])
+})
+
 test('a join of two aggregates of one stream emits a result for each side, as in Kafka Streams', () => {
   const both = (stream) => stream.groupByKey().count().join(stream.toTable(), slash)
   expect(resultsOf(both, ['x', 'y'])).toEqual(['1/x', '2/x', '2/y'])

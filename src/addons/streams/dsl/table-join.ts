@@ -67,6 +67,7 @@ class JoinedTable<K, V, VO, VR> implements TableView<K, VR> {
   readonly #left: TableView<K, V>
   readonly #right: TableView<K, VO>
   readonly #join: (left: V | null, right: VO | null) => VR | null
+  readonly #kind: JoinKind
   readonly #needs: ChangeNeeds = { sendsOldValues: false, retractsFailedRows: false }
 
   constructor(
@@ -77,6 +78,7 @@ class JoinedTable<K, V, VO, VR> implements TableView<K, VR> {
   ) {
     this.#left = left
     this.#right = right
+    this.#kind = kind
     const needsLeft = kind !== 'outer'
     const needsRight = kind === 'inner'
     this.#join = (one, other) => {
@@ -160,6 +162,9 @@ class JoinedTable<K, V, VO, VR> implements TableView<K, VR> {
     left: StreamRecord<K, Change<V>>,
     right: StreamRecord<K, Change<VO>>,
   ): void {
+    // Without old values, an inner join cannot tell whether a deleted row existed.
+    const hasOldValues = this.#kind !== 'inner' || this.#needs.sendsOldValues
+    if (hasOldValues && isEmpty(left.value) && isEmpty(right.value)) return
     const pairs = {
       newValue: [left.value.newValue, right.value.newValue] as const,
       oldValue: [left.value.oldValue, right.value.oldValue] as const,
@@ -184,8 +189,7 @@ class JoinedTable<K, V, VO, VR> implements TableView<K, VR> {
         const { key, value: change } = record
         if (key === null) return context.drop('null-key-or-value')
         const found = get(key)
-        const isNothing = change.newValue === null && change.oldValue === null
-        if (found === null && (needsOther || isNothing)) return
+        if (found === null && (needsOther || isEmpty(change))) return
         const theirs = found?.value ?? null
         const joined = mapChange(context, change, (mine) => join(mine, theirs), this.#needs)
         if (joined === null) return
@@ -194,6 +198,10 @@ class JoinedTable<K, V, VO, VR> implements TableView<K, VR> {
       }
     }
   }
+}
+
+function isEmpty({ newValue, oldValue }: Change<unknown>): boolean {
+  return newValue === null && oldValue === null
 }
 
 function latest(
