@@ -2,7 +2,10 @@
 import { isUtf8 } from 'node:buffer'
 import { isError } from '../../../base/built-in-types.ts'
 import type { Clock } from '../../../base/clock.ts'
+import { membersOf } from '../../../base/exact-json.ts'
 import { before1970 } from '../../addons/record-files/fields.ts'
+import type { RecordForm } from '../../addons/record-files/form.ts'
+import { exportFormatOf } from '../../addons/record-files/tool-exports.ts'
 import { SCHEMA_HEADERS } from '../../addons/registry/serde/wire.ts'
 import { encodeJson, type FileRecord } from '../../addons/seed/file-record.ts'
 import { likelyForm } from '../../addons/seed/own-format.ts'
@@ -34,7 +37,7 @@ export function jsonRecord(
     const startsLongerJson = /^\s*(\{\s*$|\[\s*$|\[\s*\{.*,\s*$)/.test(text)
     const fix = startsLongerJson
       ? ({ format: 'records' } as const)
-      : likelyForm(text, error.message)
+      : (exportedArrayForm(text, error.message) ?? likelyForm(text, error.message))
     // Text that is not JSON is more likely a broken record than another format.
     if (fix === undefined || fix.format === 'lines') return error
     return new Error(`${error.message}${optionsAdvice(fix)} (without --json)`)
@@ -48,6 +51,13 @@ export function jsonRecord(
   }
   if (typeof given === 'string' && timestamp < 0) return new Error(`${before1970(given)}.`)
   return encodedRecord(record, { timestamp, writers, isText: false })
+}
+
+/** Recognizes another tool's export that is one JSON array on a single line. */
+function exportedArrayForm(text: string, message: string): RecordForm | undefined {
+  if (!message.startsWith('Expected an object') || !/^\s*\[\s*\{/.test(text)) return undefined
+  const format = exportFormatOf(membersOf(text.trim())[0]!.text)
+  return format && { format }
 }
 
 interface Encoding {

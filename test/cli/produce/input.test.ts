@@ -124,6 +124,17 @@ test.each([
   expect((await run(harness, `produce t ${options}`, input)).error).toMatch(message)
 })
 
+test.each([
+  ['redpanda-console', { partitionID: 0, offset: 0, timestamp: 1, value: { payload: 'a' } }],
+  ['kaf', { topic: 't', partition: 0, offset: 0, timestamp: '2020-01-01T00:00:00Z', payload: 'a' }],
+  ['kafka-ui', { Partition: 0, Offset: 0, Timestamp: '2020-01-01T00:00:00Z', Value: 'a' }],
+])('produce --json recognizes an export of %s', async (format, item) => {
+  for (const input of [JSON.stringify(item), JSON.stringify([item, item])]) {
+    expect((await run(harness, 'produce t --json', input)).error).toContain(`--format ${format} `)
+    expect((await run(harness, `produce t --format ${format}`, input)).code).toBe(0)
+  }
+})
+
 test("consume --format has kcat's placeholders", async () => {
   const json =
     '{"key":"k","value":"é","timestamp":5,"headers":{"a":1,"b":null}}\n{"value":null,"timestamp":6}'
