@@ -1,6 +1,8 @@
-// Explains a JSON item that is too large because it wraps the records, as in {"data": [...]}.
+// Explains a JSON item that is rejected because it wraps the records, as in {"data": [...]}.
 import { excerpt } from './entry.ts'
+import { isObject } from './fields.ts'
 
+const MAX_WRAPPER_DEPTH = 3
 const MAX_SCANNED = 64 * 1024
 /** Matches a bracket, or a string with its content in the first group. It may be cut off. */
 const TOKEN = /"((?:[^"\\]|\\.)*)"?|[[\]{}]/g
@@ -24,7 +26,21 @@ export function innerArrayAdvice(item: string | Uint8Array | null): string {
   }
   const depth = open.findIndex(({ bracket }) => bracket === '[')
   if (depth < 1) return ''
-  const path = open.slice(1, depth + 1).map((each) => each.name)
+  return adviceFor(open.slice(1, depth + 1).map((each) => each.name))
+}
+
+/** Like `innerArrayAdvice`, for a parsed item of any size. It names the first array of objects. */
+export function innerObjectsAdvice(item: unknown, path: readonly string[] = []): string {
+  if (Array.isArray(item)) return isObject(item[0]) ? adviceFor(path) : ''
+  if (!isObject(item) || path.length === MAX_WRAPPER_DEPTH) return ''
+  for (const [name, member] of Object.entries(item)) {
+    const advice = innerObjectsAdvice(member, [...path, name])
+    if (advice !== '') return advice
+  }
+  return ''
+}
+
+function adviceFor(path: readonly string[]): string {
   return (
     `. If each element of the inner array ${excerpt(path.join('.'))} is a record, extract that ` +
     'array first, for example with jq'

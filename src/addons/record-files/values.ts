@@ -12,7 +12,7 @@ import {
 import { formatErrorAt, ImportFormatError, isObject } from './fields.ts'
 import { UNCLOSED_ARRAY } from './file-format.ts'
 import type { RecordForm } from './form.ts'
-import { innerArrayAdvice } from './inner-array.ts'
+import { innerArrayAdvice, innerObjectsAdvice } from './inner-array.ts'
 import { JsonValues } from './json.ts'
 
 export interface JsonLayout {
@@ -110,7 +110,8 @@ export function fieldOf(text: string, parsed: unknown, name: string): FieldPart 
   if (similar !== undefined) return fieldOf(text, parsed, similar)
   const known = listOfNames(names)
   throw new ImportFormatError(
-    `the field ${excerpt(name)} is missing. The item has ${known || 'no fields'}`,
+    `the field ${excerpt(name)} is missing. The item has ${known || 'no fields'}` +
+      innerObjectsAdvice(parsed),
   )
 }
 

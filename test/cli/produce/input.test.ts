@@ -199,6 +199,15 @@ test.each([
   },
 )
 
+test.each([
+  ['{"type":"FeatureCollection","features":[{"id":1}]}', /is missing.*inner array "features"/],
+  ['{"result":{"data":[{"id":1}]}}', /is missing.*inner array "result.data"/],
+  ['{"tags":["a","b","c"]}', /The item has "tags"\.?\n/],
+])('produce explains the missing key field of %s', async (input, message) => {
+  const { error } = await run(harness, 'produce t --format values --key-field id', input)
+  expect(error).toMatch(message)
+})
+
 test('produce counts one record and one line in the singular', async () => {
   const input = async function* () {
     harness.clock.advance(5000)
