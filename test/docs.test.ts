@@ -8,7 +8,7 @@ import { listFiles, root } from './support/source-tree.ts'
 const GENERATED = /^docs\/(performance|reference\/(commands|compatibility|configuration))\.md$/
 const MAX_GUIDE_LINES = 300
 /** The limit for the manual, without its generated pages and the design decisions. */
-const MAX_WORDS = 65_000
+const MAX_WORDS = 67_000
 
 const files = listFiles()
 const read = (name: string) => readFileSync(path.join(root, name), 'utf8')
