@@ -1,0 +1,61 @@
+#!/usr/bin/env bash
+# Builds a stand-in for a public image from this machine's programs, and imports it into the Podman of engine.sh.
+# Usage: image.sh NAME:TAG. The last part of NAME is node, postgres, redis or kcat. The tag does not select a version.
+set -euo pipefail
+image=$1
+if [[ ${CONTAINERS_STORAGE_CONF:-} != /tmp/engine.* ]]; then
+  echo 'Run image.sh inside engine.sh.' >&2
+  exit 2
+fi
+root=$(mktemp -d)
+trap 'rm -rf "$root"' EXIT
+chmod 755 "$root"
+mkdir -p "$root"/{usr/bin,etc} && mkdir -m 1777 "$root/tmp" && ln -s usr/bin "$root/bin"
+printf '%s\n' root:x:0:0::/:/bin/sh postgres:x:999:999::/tmp:/bin/sh >"$root/etc/passwd"
+
+add_libraries() {
+  ldd "$@" | grep -oP '\s\K/\S+' | sort -u | xargs cp --dereference --parents --target-directory "$root"
+}
+
+add_programs() {
+  local files
+  mapfile -t files < <(type -P "$@")
+  cp --dereference "${files[@]}" "$root/usr/bin"
+  add_libraries "${files[@]}"
+}
+
+add_programs sh bash cat grep sleep true
+path=/usr/bin
+name=${image##*/}
+case ${name%%:*} in
+  node)
+    add_programs "$(node -p process.execPath)"
+    changes=('CMD ["node"]')
+    ;;
+  kcat)
+    add_programs kcat
+    changes=('ENTRYPOINT ["kcat"]')
+    ;;
+  redis)
+    # Debian's redis-server is a link to redis-check-rdb.
+    add_programs redis-cli redis-check-rdb
+    ln -s redis-check-rdb "$root/usr/bin/redis-server"
+    changes=('CMD ["redis-server","--protected-mode","no"]' 'EXPOSE 6379')
+    ;;
+  postgres)
+    home=$(printf '%s\n' /usr/lib/postgresql/* | sort -V | tail -n 1)
+    tar -C / -c --exclude bitcode --exclude 'llvmjit*' "${home#/}" usr/share/{postgresql,zoneinfo} | tar -C "$root" -x
+    add_libraries "$home"/bin/* "$home"/lib/{uuid-ossp,pgcrypto}.so
+    install -d -o 999 "$root"/var/{run/postgresql,lib/postgresql}
+    install "$(dirname "$0")/postgres-entrypoint.sh" "$root/usr/bin/docker-entrypoint.sh"
+    path+=:$home/bin
+    changes=('USER 999' 'ENTRYPOINT ["docker-entrypoint.sh"]' 'CMD ["postgres"]' 'EXPOSE 5432' 'STOPSIGNAL SIGINT')
+    ;;
+  *)
+    echo "Cannot build $image: expected node, postgres, redis or kcat." >&2
+    exit 2
+    ;;
+esac
+[[ $image == */* ]] || image=library/$image
+[[ ${image%%/*} == *.* ]] || image=docker.io/$image
+tar -C "$root" -c . | podman import --quiet "--change=ENV PATH=$path" "${changes[@]/#/--change=}" - "$image" >/dev/null
