@@ -1,14 +1,15 @@
 // Parses what the probes write. Each process appends JSON lines to a file of its own in the folder
 // that LOG_VARIABLE names. Times are milliseconds since the epoch.
 //
-//   {"event":"begin","runner":"pytest"}
+//   {"event":"begin","runner":"pytest"}                            "canSelect":false if it runs all
 //   {"event":"start","id":ID,"name":NAME,"time":T,"parent":ID}     parent only for a subtest
 //   {"event":"end","id":ID,"time":T,"status":S,"kind":K,"message":M}   the last end of an ID counts
 //   {"event":"error","name":NAME,"kind":K,"message":M}             a failure outside any test
-//   {"event":"done"}
+//   {"event":"done","failureCode":N}                               see TestRun.failureCodes
 //
 // An end with "isOwn":true is a failure that the test's subtests did not cause. A start without an
-// end is a crash. The Java package also writes this format.
+// end is a crash. An end lists a test's further failures in "others", each with a kind and a
+// message, and may have "isSuite" (see TestResult). The Java package also writes this format.
 import {
   type FailureKind,
   type SuiteError,
@@ -22,6 +23,7 @@ export const LOG_VARIABLE = 'SAMSA_TEST_LOG'
 /** Names a file with one test name per line. If it is set, the probes run only those tests. */
 export const ONLY_VARIABLE = 'SAMSA_TEST_ONLY'
 
+/** From the least to the most serious. */
 const KINDS: readonly FailureKind[] = ['assertion', 'timeout', 'exception', 'crash']
 const UNFINISHED: TestFailure = {
   kind: 'crash',
@@ -40,14 +42,19 @@ export function parseProbeLog(text: string, endedAt: number): TestRun {
   const runners = new Set<string>()
   const started = new Map<unknown, Started>()
   const errors: SuiteError[] = []
+  const failureCodes: number[] = []
   let openRuns = 0
+  let canSelect = true
   for (const line of text.split('\n').flatMap(parseLine)) {
     const { event, id } = line
     if (event === 'begin') {
       runners.add(textOf(line['runner']))
+      canSelect &&= line['canSelect'] !== false
       openRuns++
-    } else if (event === 'done') openRuns--
-    else if (event === 'start') started.set(id, { start: line })
+    } else if (event === 'done') {
+      if (typeof line['failureCode'] === 'number') failureCodes.push(line['failureCode'])
+      openRuns--
+    } else if (event === 'start') started.set(id, { start: line })
     else if (event === 'end' && started.has(id)) started.get(id)!.end = line
     else if (event === 'error') errors.push({ name: textOf(line['name']), ...failureOf(line) })
   }
@@ -56,7 +63,13 @@ export function parseProbeLog(text: string, endedAt: number): TestRun {
     const message = 'A test process exited before its runner had finished.'
     errors.push({ name: '', kind: 'crash', message })
   }
-  return { runners: [...runners], tests, errors, canSelect: true }
+  return {
+    runners: [...runners],
+    tests,
+    errors,
+    canSelect,
+    ...(failureCodes.length > 0 && { failureCodes }),
+  }
 }
 
 /** A killed process can leave half a line. */
@@ -83,9 +96,25 @@ function resultsOf(all: readonly Started[], endedAt: number): TestResult[] {
       const span = { start: Number(start['time']), end: Number(end?.['time'] ?? endedAt) }
       if (end === undefined) return { name, span, status: 'failed', failure: UNFINISHED }
       const { status } = end
-      if (status === 'failed') return { name, span, status, failure: failureOf(end) }
+      if (status === 'failed') {
+        return {
+          name,
+          span,
+          status,
+          failure: worstFailureOf(end),
+          ...(end['isSuite'] === true && { isSuite: true }),
+        }
+      }
       return { name, span, status: status === 'passed' ? status : 'skipped' }
     })
+}
+
+/** An assertion or a timeout, which can be accepted, must not hide a later exception. */
+function worstFailureOf(end: Line): TestFailure {
+  const others = Array.isArray(end['others']) ? (end['others'] as Line[]) : []
+  return [end, ...others]
+    .map(failureOf)
+    .reduce((worst, one) => (KINDS.indexOf(one.kind) > KINDS.indexOf(worst.kind) ? one : worst))
 }
 
 function failureOf({ kind, message }: Line): TestFailure {

@@ -23,6 +23,8 @@ export interface ProbeOptions {
   readonly mayDeleteResults?: boolean
   /** The names of the tests to run (default: all). A runner may run some others too. */
   readonly only?: readonly string[]
+  /** Receives a function that returns the tests so far. A running test looks like a crash. */
+  readonly watch?: (readSoFar: () => TestRun) => void
 }
 
 export interface ProbedCommand {
@@ -54,12 +56,16 @@ export function probeCommand(site: LaunchSite, options: ProbeOptions): ProbedCom
   installMavenProbe(launch)
   installGradleProbe(launch, builds)
   const reports = new JunitReports(fs, builds)
-  const read = (endedAt: number): TestRun => {
+  const readLogs = (endedAt: number): TestRun => {
     const runs = (unlessFileError(() => fs.readdir(logs)) ?? []).sort().map((name) => {
       const text = unlessFileError(() => readFile(fs, path.join(logs, name))?.toString())
       return parseProbeLog(text ?? '', endedAt)
     })
-    const probed = merged(runs)
+    return merged(runs)
+  }
+  options.watch?.(() => readLogs(Infinity))
+  const read = (endedAt: number): TestRun => {
+    const probed = readLogs(endedAt)
     return merged([probed, reports.readFresh(probed.tests)])
   }
   return { command, environment, read }
@@ -67,10 +73,12 @@ export function probeCommand(site: LaunchSite, options: ProbeOptions): ProbedCom
 
 function merged(all: readonly TestRun[]): TestRun {
   const runs = all.filter(({ tests, errors }) => tests.length + errors.length > 0)
+  const failureCodes = runs.flatMap((run) => run.failureCodes ?? [])
   return {
     runners: [...new Set(runs.flatMap(({ runners }) => runners))],
     tests: runs.flatMap(({ tests }) => tests),
     errors: runs.flatMap(({ errors }) => errors),
     canSelect: runs.length > 0 && runs.every(({ canSelect }) => canSelect),
+    ...(failureCodes.length > 0 && { failureCodes }),
   }
 }

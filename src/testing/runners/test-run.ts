@@ -15,6 +15,8 @@ export interface TestResult {
   /** Milliseconds since the epoch. Absent if the runner does not report times. */
   readonly span?: { readonly start: number; readonly end: number }
   readonly failure?: TestFailure
+  /** Set if the test has run a whole suite whose tests Samsa cannot tell apart, as in Ginkgo. */
+  readonly isSuite?: boolean
 }
 
 /** A failure outside any test, such as in a suite's setup or in a background task. */
@@ -31,6 +33,8 @@ export interface TestRun {
   readonly errors: readonly SuiteError[]
   /** Whether every runner can run a selection of the tests (`ProbeOptions.only`). */
   readonly canSelect: boolean
+  /** The exit codes with which runners report their failed tests, if that is not always 1. */
+  readonly failureCodes?: readonly number[]
 }
 
 export const NO_TESTS: TestRun = { runners: [], tests: [], errors: [], canSelect: false }
@@ -38,16 +42,34 @@ export const NO_TESTS: TestRun = { runners: [], tests: [], errors: [], canSelect
 const MAX_MESSAGE_LENGTH = 2000
 // oxlint-disable-next-line no-control-regex
 const COLOR_CODE = /\u001B\[[\d;]*m/g
+/** The messages of these errors quote names from the code, which may contain "timeout". */
+const PROGRAMMING_ERROR =
+  /^([\w.]+\.)?((Type|Reference|Range|Syntax|Key|Index|Name|Attribute|Value|UnboundLocal)Error|(NullPointer|IllegalArgument|ClassCast)Exception)\b|\btest panicked: /
+const TIMEOUT_TYPE = /^[\w.$]*(Timeout|TimedOut)\w*(:|$)|\bETIMEDOUT\b|\wTimeout(Error|Exception)\b/
+const TIMEOUT_WORDS =
+  /\btimed[ -]out\b|deadline ?exceeded|(^|\s|thrown: ")time-?out(Error|Exception)?[.,:!"]?(\s|$)/i
 
 /** Recognizes timeouts by their message, because most runners have no error type for them. */
 export function testFailure(kind: FailureKind, text: string): TestFailure {
   const message = text.replaceAll(COLOR_CODE, '').trim().slice(0, MAX_MESSAGE_LENGTH)
   const [firstLine = ''] = message.split('\n', 1)
   const isTimeout =
-    (kind === 'exception' && /timed?[ -]?out|deadline ?exceeded/i.test(firstLine)) ||
+    (kind === 'exception' &&
+      !PROGRAMMING_ERROR.test(firstLine) &&
+      (TIMEOUT_TYPE.test(firstLine) || TIMEOUT_WORDS.test(firstLine))) ||
     (kind === 'assertion' &&
       /\btimed out\b|\btimeout (waiting|after|while)|deadline exceeded/i.test(firstLine))
   return { kind: isTimeout ? 'timeout' : kind, message }
+}
+
+/** Returns whether a runner has chosen this exit code to report its failed tests. */
+export function isFailureCode({ runners, failureCodes = [] }: TestRun, exitCode: number): boolean {
+  // Mocha exits with its number of failures, to which each parallel worker contributes.
+  const total = failureCodes.reduce((sum, code) => sum + code, 0)
+  return (
+    failureCodes.includes(exitCode) ||
+    (runners.includes('mocha') && exitCode === Math.min(total, 255))
+  )
 }
 
 /** Returns the tests that were running at `time`. There are several if they ran in parallel. */

@@ -177,12 +177,12 @@ test('announces a hanging round, stops it and fails it even if it then exits wit
     'Round gaps will be stopped in 35 s unless the command exits or Samsa can inject the hazard.',
   )
   expect(output).toMatch('Round gaps has made no progress for 66 s. Stopping it.')
-  expect(output).toMatch('The command made no progress, so Samsa stopped it.')
+  expect(output).toMatch('The command did not finish in time, so Samsa stopped it.')
 })
 
 test('does not stop a long round in which the hazard keeps firing', async () => {
   const during: Step['during'] = ({ clock, fire }) => {
-    for (let i = 0; i < 20; i++) {
+    for (let i = 0; i < 2; i++) {
       clock.advance(50_000)
       fire()
     }

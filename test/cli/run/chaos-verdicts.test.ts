@@ -26,6 +26,10 @@ interface Step {
   readonly times?: 'none' | 'overlapping'
   readonly errors?: SuiteError[]
   readonly exitCode?: number
+  readonly failureCodes?: number[]
+  readonly isSuite?: boolean
+  /** What the user saves in the accepted file meanwhile. */
+  readonly edit?: object
   /** The number of equal records for each key of the topic shipments. */
   readonly writes?: Record<string, number>
 }
@@ -37,12 +41,16 @@ const DECLARATION = { ...runDeclaration, operands: [] }
 const ORDER = ['a', 'b', 'c']
 const OUTCOMES = { redeliver: 'redelivered', 'lost-ack': 'not-retried', skew: 'delayed' }
 
-function testsOf({ fails = {}, times, message }: Step, names: readonly string[]): TestResult[] {
+function testsOf(
+  { fails = {}, times, message, isSuite }: Step,
+  names: readonly string[],
+): TestResult[] {
   return names.map((name) => {
     const start = times === 'overlapping' ? 0 : 10 * ORDER.indexOf(name)
     const kind = fails[name]
     return {
       name,
+      isSuite,
       status: kind ? 'failed' : 'passed',
       ...(times !== 'none' && { span: { start, end: times ? 30 : start + 9 } }),
       ...(kind && { failure: { kind, message: message ?? `${kind} in ${name}` } }),
@@ -77,7 +85,8 @@ async function play(flags: string, script: Script, accepted: object[] | null = [
         return log.report()
       })
       const tests = [...testsOf(step, names), ...testsOf({}, step.retried ?? [])]
-      const { errors = [] } = step
+      const { errors = [], failureCodes, edit } = step
+      if (edit) context.addFile(FILE, JSON.stringify(edit))
       const hasFailed = errors.length > 0 || tests.some(({ failure }) => failure)
       const records = Object.entries(step.writes ?? {}).map(([key, count]) => [
         key,
@@ -91,7 +100,13 @@ async function play(flags: string, script: Script, accepted: object[] | null = [
         traffic: ['produce', 'consume', 'partitions'],
         findings: [],
         output: [{ topic: 'shipments', records: Object.fromEntries(records) }],
-        tests: { runners: ['pytest'], tests, errors, canSelect: step.times !== 'none' },
+        tests: {
+          runners: ['pytest'],
+          tests,
+          errors,
+          failureCodes,
+          canSelect: step.times !== 'none',
+        },
       }
     },
   })
@@ -283,6 +298,8 @@ describe('acceptance', () => {
   test.each<[string, Step, string]>([
     ['a crash', { fails: { a: 'crash' } }, 'BROKE    a'],
     ['a crash after the tests', { fails: changed, exitCode: 139 }, 'crashed with exit code 139'],
+    ['an unexplained exit code', { fails: changed, exitCode: 3 }, 'exited with code 3'],
+    ['a suite under one name', { fails: changed, isSuite: true }, 'cannot be accepted'],
     ['a round that stopped early', { fails: changed, runs: ['a'] }, '2 tests of the calm round'],
     ['a crash that is ignored', { fails: { ...changed, c: 'crash' }, exitCode: 0 }, 'BROKE    c'],
     [
@@ -310,6 +327,27 @@ describe('acceptance', () => {
   ])('fails if %s in only the first attempt', async (_, first) => {
     const script: Script = ({ count }) => [{}, first][count] ?? { fails: changed }
     expect((await play(REDELIVER, script, [entry('a')])).outcomes).toEqual(['redeliver failed'])
+  })
+
+  test.each([130, 140])('accepts the exit code %i if it counts failures', async (exitCode) => {
+    const script = underHazards({ fails: changed, exitCode, failureCodes: [exitCode] })
+    expect((await play(REDELIVER, script, [entry('a')])).outcomes).toEqual(['redeliver accepted'])
+  })
+
+  test('--accept says why it skips a test with a random name', async () => {
+    const { file, text, outcomes } = await play(`${REDELIVER} --accept`, ({ count }) => ({
+      runs: [`a${count}`],
+      fails: count ? { [`a${count}`]: 'assertion' } : {},
+    }))
+    expect([file, outcomes]).toEqual([[], ['redeliver failed']])
+    expect(text).toMatch('its name differs between runs')
+    expect(text).not.toMatch('--accept')
+  })
+
+  test('--accept keeps edits that were made during the run', async () => {
+    const edit = { accepted: [entry('b', { reason: 'new' })] }
+    const { file } = await play(`${REDELIVER} --accept`, underHazards({ fails: changed, edit }))
+    expect(file).toMatchObject([entry('a'), ...edit.accepted])
   })
 
   test('another test that fails once beside an accepted test is flaky', async () => {

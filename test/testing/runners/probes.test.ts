@@ -120,6 +120,11 @@ describe('probe logs', () => {
     ['exception', 'KeyError: 7\n  in wait(timeout=5)', 'exception'],
     ['assertion', 'a_test.go:9: timed out waiting for orders', 'timeout'],
     ['assertion', 'assert config.timeout == 5', 'assertion'],
+    ['exception', "TypeError: Cannot read properties of null (reading 'timeoutMs')", 'exception'],
+    ['exception', 'ReferenceError: timeout is not defined', 'exception'],
+    ['exception', 'Error: invalid session.timeout.ms', 'exception'],
+    ['exception', 'Error: Timeout of 2000ms exceeded.', 'timeout'],
+    ['exception', 'thrown: "Exceeded timeout of 5000 ms for a test.', 'timeout'],
     ['crash', 'panic: test timed out', 'crash'],
   ] as const)('an %s with the message %j counts as %s', (kind, message, expected) => {
     expect(testFailure(kind, message).kind).toBe(expected)

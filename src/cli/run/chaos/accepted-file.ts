@@ -35,7 +35,7 @@ export class AcceptedFile {
     this.path = file
     this.#context = context
     this.existed = isRequired || this.#onFile('read', () => context.fs.stat(file)) !== undefined
-    this.#entries = this.existed ? parseEntries(file, readText(context, file)) : []
+    this.#entries = this.existed ? parseFile(file, readText(context, file)).accepted : []
   }
 
   get entries(): readonly AcceptedEntry[] {
@@ -53,6 +53,12 @@ export class AcceptedFile {
 
   /** Adds changed tests, and writes the file if any is new. Throws StartFailure. */
   add(tests: readonly string[], hazard: RoundHazard): void {
+    if (tests.length === 0) return
+    const { fs } = this.#context
+    // A run takes minutes, during which the user may have edited the file.
+    const exists = this.#onFile('read', () => fs.stat(this.path)) !== undefined
+    const current = exists ? parseFile(this.path, readText(this.#context, this.path)) : undefined
+    this.#entries = current?.accepted ?? this.#entries
     const added = [...new Set(tests)]
       .filter((test) => !this.accepts(test, [hazard], 'changed'))
       .map((test): AcceptedEntry => ({ test, hazard, verdict: 'changed', reason: '' }))
@@ -61,8 +67,7 @@ export class AcceptedFile {
     // Not localeCompare, which depends on the machine.
     const keyOf = (entry: AcceptedEntry): string => `${entry.test}\0${entry.hazard}`
     this.#entries = [...this.#entries, ...added].sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1))
-    const text = `${JSON.stringify({ accepted: this.#entries }, null, 2)}\n`
-    const { fs } = this.#context
+    const text = `${JSON.stringify({ ...current, accepted: this.#entries }, null, 2)}\n`
     this.#onFile('write', () => {
       if (fs.stat(path.dirname(this.path)) === undefined) fs.mkdir(path.dirname(this.path))
       // The reasons were typed by hand, so a failed write must not destroy them.
@@ -83,18 +88,20 @@ export class AcceptedFile {
   }
 }
 
-function parseEntries(file: string, text: string): AcceptedEntry[] {
+/** The result also has the fields that the user has added. */
+function parseFile(file: string, text: string): { readonly accepted: AcceptedEntry[] } {
   const reject = (problem: string): never => {
     throw usageFailure(`Invalid file ${file}: ${problem}. See docs/guides/chaos.md for its format.`)
   }
-  let entries: unknown
+  let content: { readonly accepted?: unknown } | null | undefined
   try {
-    entries = (JSON.parse(text) as { readonly accepted?: unknown } | null)?.accepted
+    content = JSON.parse(text) as typeof content
   } catch (error) {
     reject((error as Error).message)
   }
+  const entries = content?.accepted
   if (!Array.isArray(entries)) return reject('expected an object with an array "accepted"')
-  return entries.map((entry: Readonly<Record<string, unknown>> | null, i) => {
+  const accepted = entries.map((entry: Readonly<Record<string, unknown>> | null, i) => {
     const { test, hazard, verdict = 'changed', reason = '' } = entry ?? {}
     const expect = (field: string, what: string): never =>
       reject(`expected ${what} in "${field}" of entry ${i + 1}`)
@@ -105,4 +112,5 @@ function parseEntries(file: string, text: string): AcceptedEntry[] {
     // Other fields, such as a link to a ticket, survive when the file is written again.
     return { ...entry, verdict, reason } as AcceptedEntry
   })
+  return { ...content, accepted }
 }

@@ -3,6 +3,7 @@ import { constants } from 'node:os'
 import { plural } from '../../../../base/number-text.ts'
 import type { RoundSetup } from '../../../testing/setup/enclosing-round.ts'
 import type { ProbeOptions } from '../../../testing/runners/probes.ts'
+import { isFailureCode, NO_TESTS, type TestRun } from '../../../testing/runners/test-run.ts'
 import type { CommandContext } from '../../shared/context.ts'
 import { notice } from '../../shared/notice.ts'
 import type { Supervisor } from '../attempt.ts'
@@ -26,7 +27,7 @@ import {
   untriedResult,
 } from './round-result.ts'
 import { type PlayedRound, staleEntries, type StaleEntry } from './stale-entries.ts'
-import { watchForStall } from './stall-watch.ts'
+import { type StallEvents, watchForStall } from './stall-watch.ts'
 import { type Execution, EXIT_SIGNAL, firedIn, judge, type Judgement } from './verdict.ts'
 
 export interface RoundsOptions {
@@ -180,7 +181,9 @@ export class ChaosRounds {
     const repeat = this.#options.repeatCommand(hazard)
     const { outcome, failedTests = [] } = hazardResult(round, judged, repeat)
     if (outcome === 'failed' && this.#options.plan.acceptance.isAdding) {
-      const changed = failedTests.filter((test) => test.verdict === 'changed' && !test.accepted)
+      const changed = failedTests.filter(
+        (test) => test.verdict === 'changed' && !test.accepted && !test.cannotAccept,
+      )
       this.#accepted.add(
         changed.map((test) => test.name),
         hazard,
@@ -239,36 +242,48 @@ export class ChaosRounds {
   ): Promise<Execution> {
     const calmMs = this.#calm.durationMs
     let stalled = false
-    const events = {
-      slow: (elapsedMs: number, untilStopMs: number): void =>
+    const events: StallEvents = {
+      slow: (elapsedMs, untilStopMs, limit) =>
         this.#say(
-          `Round ${name} will be stopped in ${seconds(untilStopMs, 0)} unless the command ` +
-            'exits or Samsa can inject the hazard. This round has been running for ' +
-            `${seconds(elapsedMs, 0)}, and the round without hazards took ${seconds(calmMs)}.`,
+          `Round ${name} will be stopped in ${seconds(untilStopMs, 0)} unless the command exits` +
+            (limit === 'total' ? '' : ' or Samsa can inject the hazard') +
+            `. This round has been running for ${seconds(elapsedMs, 0)}, and the round without ` +
+            `hazards took ${seconds(calmMs)}.`,
         ),
-      stalled: (idleMs: number): void => {
+      stalled: (spentMs, limit) => {
         stalled = true
-        this.#say(`Round ${name} has made no progress for ${seconds(idleMs, 0)}. Stopping it.`)
+        const time = seconds(spentMs, 0)
+        const problem = {
+          idle: `has made no progress for ${time}`,
+          total: `has reached its time limit of ${time}`,
+          exit: `is still running ${time} after its last test`,
+        }[limit]
+        this.#say(`Round ${name} ${problem}. Stopping it.`)
       },
     }
-    const { clock } = this.#context
-    const supervise: Supervisor = (start) => watchForStall(start(), { clock, calmMs }, events)
-    const result = await this.#attempt({ rules }, supervise, only)
+    let readTests = (): TestRun => NO_TESTS
+    const watched = { clock: this.#context.clock, calm: this.#calm, testsSoFar: () => readTests() }
+    const supervise: Supervisor = (start) => watchForStall(start(), watched, events)
+    const result = await this.#attempt({ rules }, supervise, {
+      watch: (read) => (readTests = read),
+      ...(only && { only }),
+    })
     return { ...result, stalled, ...(only && { only }) }
   }
 
   async #attempt(
     setup: RoundSetup,
     supervise: Supervisor,
-    only?: readonly string[],
+    probes: Pick<ProbeOptions, 'only' | 'watch'> = {},
   ): Promise<ProbedResult> {
     const { attempt, plan } = this.#options
     const result = await attempt(
       { ...setup, output: plan.output },
       // A signal may arrive while the brokers start.
       async (start) => this.#interruption ?? supervise(start),
-      { isEnabled: plan.usesProbes, mayDeleteResults: true, ...(only && { only }) },
+      { isEnabled: plan.usesProbes, mayDeleteResults: true, ...probes },
     )
+    if (isFailureCode(result.tests, result.exitCode)) return result
     if (result.exitCode === EXIT_INTERRUPTED || result.exitCode === EXIT_WINDOWS_INTERRUPTED) {
       this.#interruption ??= EXIT_INTERRUPTED
     }
@@ -289,6 +304,7 @@ function canRepeatAlone({ execution, tests, problems }: Judgement): boolean {
     execution.tests.canSelect &&
     firedIn(execution) > 0 &&
     (hasCrashed || problems.length === 0) &&
+    !tests.some(({ isNew }) => isNew) &&
     count > 0 &&
     count <= MAX_TESTS_REPEATED_ALONE &&
     count < ran

@@ -45,7 +45,13 @@ export function resultsText(results: readonly RoundResult[], options: ResultsOpt
     const problem =
       `The command failed with exit code ${exitCode} in the calm round (without hazards), so ` +
       'Samsa skipped the other rounds.'
-    return observed + notice(`${problem} Make the command pass without --chaos first.`)
+    return (
+      observed +
+      notice(
+        `${problem} Make the command pass without --chaos first. If it already does, try ` +
+          '--no-probes, with which Samsa loads nothing into its processes.',
+      )
+    )
   }
   const lines = results.flatMap((result) => [
     ...headlines(result),
@@ -109,7 +115,7 @@ function details({ hazard, outcome, reason, attempts }: RoundResult): string[] {
   const last = attempts.findLast(({ only }) => only === undefined)
   const texts = reason === null ? [] : [reason]
   if (attempts.some(({ stalled }) => stalled)) {
-    texts.push('The command made no progress, so Samsa stopped it.')
+    texts.push('The command did not finish in time, so Samsa stopped it.')
   }
   if (last === undefined || !['passed', 'accepted', 'flaky'].includes(outcome)) return texts
   if (outcome === 'passed' && hazard !== null && last.tests?.failed) {
@@ -138,7 +144,7 @@ function failureLines(result: RoundResult, failure: Failure, options: ResultsOpt
   const { hazard, failedTests = [], attempts } = result
   const alternative = hazard === null ? undefined : options.inPowerShell?.(hazard)
   const { messages, advice, repeat, lesson, guide } = failure
-  const texts: string[] = []
+  const texts = [...new Set(failedTests.flatMap(({ cannotAccept }) => cannotAccept ?? []))]
   if (failedTests.every(({ accepted }) => accepted)) {
     const hidden = attempts.at(-1)!.fired - messages.length
     if (attempts[0]!.tests === undefined) {
@@ -230,11 +236,12 @@ function totalsText(results: readonly RoundResult[], { accepted }: ChaosSummary)
     ...(broken.size > 0 ? [`${plural(broken.size, 'test')} broke`] : []),
     ...(changed.size > 0 ? [`${plural(changed.size, 'test')} changed`] : []),
   ]
+  const canAccept = failed.some(({ name, cannotAccept }) => changed.has(name) && !cannotAccept)
   const hint =
     'A changed test has found a bug, or is stricter than Kafka allows. In the second case, run ' +
     `again with --accept to record it in ${accepted.file}.`
   return (
-    (changed.size > 0 ? notice(hint) : '') +
+    (canAccept ? notice(hint) : '') +
     notice(verdicts.length === 0 ? total : `${total} ${verdicts.join(', ')}.`)
   )
 }

@@ -91,6 +91,8 @@ export interface FailedTest extends TestFailure, TestEvents {
   readonly name: string
   readonly verdict: Verdict
   readonly accepted: boolean
+  /** Present if the test's name does not identify its failure. Says why. */
+  readonly cannotAccept?: string
   /** Whether the test failed in both the first and the last attempt. */
   readonly repeated: boolean
   /** The number of events, of which `events` has at most MAX_EVENTS_PER_TEST. */
@@ -105,6 +107,10 @@ export interface Failure extends Pick<HazardText, 'lesson' | 'guide'> {
   readonly repeat: string
 }
 
+const WHOLE_SUITE =
+  'A Ginkgo or gocheck suite cannot be accepted, because its tests all run under one name.'
+const CHANGING_NAME =
+  'A test cannot be accepted if its name differs between runs. Remove random IDs and times from it.'
 const CATCH_COMMIT = 'Catch the commit error'
 const MAX_EVENTS_IN_FAILURE = 3
 const MAX_EVENTS_PER_TEST = 10
@@ -211,6 +217,8 @@ function failedTestsOf(judged: readonly Judgement[]): FailedTest[] {
       verdict: worst.verdict,
       ...worst.failure,
       accepted: failures.every(({ isAccepted }) => isAccepted),
+      ...(worst.isNew && failures.length < judged.length && { cannotAccept: CHANGING_NAME }),
+      ...(worst.test.isSuite && { cannotAccept: WHOLE_SUITE }),
       repeated: failures.length > 1,
       attribution,
       eventCount: events.length,

@@ -1,7 +1,12 @@
 // Judges one execution of the command under a hazard: which tests failed, how badly, and whether
 // the team has accepted that.
 import { plural } from '../../../../base/number-text.ts'
-import type { FailureKind, TestFailure, TestResult } from '../../../testing/runners/test-run.ts'
+import {
+  type FailureKind,
+  isFailureCode,
+  type TestFailure,
+  type TestResult,
+} from '../../../testing/runners/test-run.ts'
 import type { ProbedResult } from '../with-probes.ts'
 import type { AcceptedFile } from './accepted-file.ts'
 import type { PlannedRound } from './chaos-options.ts'
@@ -21,6 +26,8 @@ export interface JudgedTest {
   readonly failure: TestFailure
   readonly verdict: Verdict
   readonly isAccepted: boolean
+  /** Whether the calm round had no test of this name. */
+  readonly isNew: boolean
 }
 
 /** A failure that has no test name, and therefore cannot be accepted. */
@@ -51,6 +58,8 @@ export interface Baseline {
 
 /** Shells report a process that a signal has killed with this code plus the signal's number. */
 export const EXIT_SIGNAL = 128
+/** Runners and build tools exit with 1 after a failed test, and make exits with 2. */
+const MAX_EXIT_OF_FAILED_TESTS = 2
 
 export function judge(execution: Execution, baseline: Baseline): Judgement {
   const { round, accepted } = baseline
@@ -65,8 +74,14 @@ export function judge(execution: Execution, baseline: Baseline): Judgement {
     const failure = test.failure!
     const verdict = verdictOf(failure.kind, round)
     const isAccepted =
-      hasFired && failure.kind !== 'crash' && accepted.accepts(test.name, hazards, verdict)
-    const judged = { test, failure, verdict, isAccepted }
+      hasFired &&
+      failure.kind !== 'crash' &&
+      !test.isSuite &&
+      accepted.accepts(test.name, hazards, verdict)
+    const isNew = !baseline.calm.tests.tests.some(
+      ({ name }) => name === test.name || isSubtest(name, test.name),
+    )
+    const judged = { test, failure, verdict, isAccepted, isNew }
     tests.set(test.name, worse(tests.get(test.name) ?? judged, judged))
   }
   const failed = [...tests.values()]
@@ -158,10 +173,18 @@ function problemsOf(
     void problems.push({ verdict, name: '', message })
   const hasCrashed = failed.some(({ failure }) => failure.kind === 'crash')
   if (!hasCrashed && problems.length === 0) {
+    const isExplained = exitCode <= MAX_EXIT_OF_FAILED_TESTS || isFailureCode(tests, exitCode)
     if (stalled) add(null, 'The command did not exit after its tests.')
-    else if (exitCode > EXIT_SIGNAL) add('broke', `The command crashed with exit code ${exitCode}.`)
-    else if (failed.length === 0) {
+    else if (!isExplained && exitCode > EXIT_SIGNAL) {
+      add('broke', `The command crashed with exit code ${exitCode}.`)
+    } else if (failed.length === 0) {
       add(null, `The command exited with code ${exitCode}, but its runner reported no failed test.`)
+    } else if (!isExplained && failed.every(({ isAccepted }) => isAccepted)) {
+      add(
+        null,
+        `The command exited with code ${exitCode}, which the accepted tests do not explain. ` +
+          "If a script starts the test runner, let it exit with the runner's code.",
+      )
     }
   }
   const missing = only === undefined ? missingTests(tests.tests, calm.tests.tests) : 0
@@ -189,8 +212,6 @@ function missingTests(tests: readonly TestResult[], calm: readonly TestResult[])
       if (status !== 'skipped') balance.set(name, (balance.get(name) ?? 0) + step)
     }
   }
-  const isSubtest = (name: string, parent: string): boolean =>
-    name.startsWith(`${parent}/`) || name.startsWith(`${parent} > `)
   const calmNames = [...namesWith('passed', calm)]
   const known = new Set(calm.map(({ name }) => name))
   // A name with a random part is missing here and new there, so the two cancel out. The retries of
@@ -203,6 +224,10 @@ function missingTests(tests: readonly TestResult[], calm: readonly TestResult[])
     })
     .reduce((sum, [, count]) => sum + count, 0)
   return Math.max(0, missing)
+}
+
+function isSubtest(name: string, parent: string): boolean {
+  return name.startsWith(`${parent}/`) || name.startsWith(`${parent} > `)
 }
 
 function namesWith(status: TestResult['status'], tests: readonly TestResult[]): Set<string> {
