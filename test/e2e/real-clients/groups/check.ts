@@ -15,6 +15,7 @@ import {
   forgotten,
   type GroupMember,
   idsOf,
+  installLibraries,
   killMember,
   LIBRARIES,
   type Library,
@@ -38,6 +39,8 @@ export const groups: Check = {
     requirePython('confluent_kafka', 'python3-confluent-kafka')
     const only = trial.settings.get('scenario')
     const isWanted = (scenario: string): boolean => only === undefined || only === scenario
+    // The producer would otherwise build up a backlog, and one member commits record by record.
+    installLibraries()
     const stage = await Stage.open(trial)
     if (isWanted('killed')) await killed(stage)
     if (isWanted('changed')) await changed(stage)
@@ -120,6 +123,12 @@ class Stage {
     await until('every record', PATIENCE_MS, () => missing().length === 0).catch(() => undefined)
     const { trial } = this
     trial.equal(`${group}: nothing is missing`, missing().slice(0, 5), [])
+    if (missing().length > 0) {
+      for (const { child } of members.filter(({ child }) => !child.hasEnded())) {
+        const idleMs = Date.now() - Number(child.of('records').at(-1)?.['at'])
+        trial.figure(`${group}: ms since ${child.name} received a record`, idleMs)
+      }
+    }
     trial.equal(`${group}: no partition had two members`, shared(members).slice(0, 5), [])
     const again = forgotten(members)
     trial.equal(`${group}: only records after the last commit came again`, again.slice(0, 5), [])

@@ -42,6 +42,11 @@ const COMMANDS: { readonly [Name in Library]: () => readonly string[] } = {
 
 export const LIBRARIES = Object.keys(COMMANDS) as Library[]
 
+/** Downloads and builds the clients, which can take minutes the first time. */
+export function installLibraries(): void {
+  for (const library of LIBRARIES) COMMANDS[library]()
+}
+
 export interface GroupMember {
   readonly child: Child
   readonly library: Library
