@@ -21,8 +21,8 @@ type RequestedPartition = Request['topics'][number]['partitions'][number]
 type PartitionReply = Reply['topics'][number]['partitions'][number]
 type Context = RequestContext<Reply>
 
-const LATEST = -1
-const EARLIEST = -2
+export const LATEST = -1
+export const EARLIEST = -2
 const MAX_TIMESTAMP = -3
 const EARLIEST_LOCAL = -4
 const LATEST_TIERED = -5
@@ -38,7 +38,7 @@ const MIN_VERSIONS: Record<number, number> = {
   [EARLIEST_PENDING_UPLOAD]: 11,
 }
 
-const CONSUMER = -1
+export const CONSUMER = -1
 /** The replica id that debugging tools send. Followers serve such requests, not only the leader. */
 const DEBUGGING_REPLICA = -2
 
@@ -121,20 +121,8 @@ function* lookUp(
     const since = MIN_VERSIONS[asked.timestamp]
     if (since === undefined || version < since) return refused(asked, errors.UNSUPPORTED_VERSION)
   }
-  const image = node.metadata.image().topicsByName.get(topic)
-  if (image?.partitions[asked.partitionIndex] === undefined) {
-    return refused(asked, errors.UNKNOWN_TOPIC_OR_PARTITION)
-  }
-  const servedBy = request.replicaId === DEBUGGING_REPLICA ? 'any replica' : 'leader'
-  const partition =
-    servedBy === 'leader'
-      ? node.partitions.get(topic, asked.partitionIndex)
-      : node.partitions.held(topic, asked.partitionIndex)
-  if (partition === undefined) {
-    return refused(asked, node.partitions.errorForMissingOnRead(topic, asked.partitionIndex))
-  }
-  const failure = partition.checkForReading(asked.currentLeaderEpoch, servedBy)
-  if (failure !== errors.NONE) return refused(asked, failure)
+  const partition = partitionToList(node, request, topic, asked)
+  if (typeof partition === 'number') return refused(asked, partition)
   const isConsumer = request.replicaId === CONSUMER
   const lastFetchable = !isConsumer
     ? partition.log.writtenEndOffset
@@ -169,13 +157,35 @@ function* lookUp(
       break
     }
     yield
-    const changed = partition.check(asked.currentLeaderEpoch, servedBy)
+    const changed = partition.check(asked.currentLeaderEpoch, servedBy(request))
     if (changed !== errors.NONE) return refused(asked, changed)
   }
   if (place === undefined || place.offset >= lastFetchable) {
     return behind ? refused(asked, notAvailable) : refused(asked, errors.NONE)
   }
   return found(asked, place, version)
+}
+
+/** Returns the partition, or an error code if this broker cannot list its offsets. */
+export function partitionToList(
+  node: Context['node'],
+  request: Request,
+  topic: string,
+  { partitionIndex, currentLeaderEpoch }: RequestedPartition,
+): Partition | number {
+  const image = node.metadata.image().topicsByName.get(topic)
+  if (image?.partitions[partitionIndex] === undefined) return errors.UNKNOWN_TOPIC_OR_PARTITION
+  const partition =
+    servedBy(request) === 'leader'
+      ? node.partitions.get(topic, partitionIndex)
+      : node.partitions.held(topic, partitionIndex)
+  if (partition === undefined) return node.partitions.errorForMissingOnRead(topic, partitionIndex)
+  const failure = partition.checkForReading(currentLeaderEpoch, servedBy(request))
+  return failure === errors.NONE ? partition : failure
+}
+
+function servedBy({ replicaId }: Request): 'any replica' | 'leader' {
+  return replicaId === DEBUGGING_REPLICA ? 'any replica' : 'leader'
 }
 
 interface OffsetResult {

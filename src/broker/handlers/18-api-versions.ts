@@ -7,7 +7,7 @@ import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.
 import { KRAFT_VERSION } from '../controller/features.ts'
 import { withoutIdleTelemetry } from './client-subscription.ts'
 import { handle, type Handler, type RequestContext } from './handler.ts'
-import { capOn } from './release-cap.ts'
+import { capOn, type ReleaseCap } from './release-cap.ts'
 
 type Request = RequestOf<typeof ApiVersions>
 type Reply = ResponseDraft<typeof ApiVersions>
@@ -40,7 +40,7 @@ export const apiVersions = handle(ApiVersions, '0-5', (context: Context, request
   connection.session?.versionsTold()
   return {
     errorCode: errors.NONE,
-    apiKeys: advertised(cap?.limit(handlers) ?? handlers),
+    apiKeys: advertised(cap?.limit(handlers) ?? handlers, cap),
     throttleTimeMs: 0,
     // Clients before version 4 cannot read a range that starts at 0 (KAFKA-17011).
     supportedFeatures: (cap ?? node).supportedFeatures
@@ -60,10 +60,10 @@ export const apiVersions = handle(ApiVersions, '0-5', (context: Context, request
  * Returns the version ranges to advertise. Produce starts at 0, because librdkafka compresses only
  * if version 0 is in the range (KAFKA-18659).
  */
-function advertised(handlers: readonly Handler[]): Reply['apiKeys'] {
+function advertised(handlers: readonly Handler[], cap: ReleaseCap | null = null): Reply['apiKeys'] {
   return handlers.map(({ api, min, max }) => ({
     apiKey: api.key,
-    minVersion: api.key === 0 ? 0 : min,
+    minVersion: api.key === 0 || cap?.servesRemovedVersions(api) === true ? 0 : min,
     maxVersion: max,
   }))
 }

@@ -3,6 +3,7 @@
 // or version closes the connection, except for ApiVersions, which gets an error response. Compare
 // `KafkaApis.handle` in Apache Kafka.
 import { errors } from '../../../protocol/errors.ts'
+import { isRemovedVersion } from '../../../protocol/removed-versions.ts'
 import { reader, writer } from '../../../protocol/schema/codec.ts'
 import { beginFrame, endFrame } from '../../../protocol/wire/frame.ts'
 import {
@@ -31,7 +32,8 @@ import type { Handler, DeferredResponse, RequestContext } from './handler.ts'
 import type { Interceptor, Intervention } from './interceptor.ts'
 import type { Node } from './node.ts'
 import type { RequestObserver } from './observer.ts'
-import { capOn } from './release-cap.ts'
+import { capOn, type ReleaseCap } from './release-cap.ts'
+import { removedVersionHandlers } from './removed-versions.ts'
 import { failureInPlaceOf } from './error-response.ts'
 
 export interface RequestTrace {
@@ -77,6 +79,8 @@ export class RequestDispatcher {
   readonly #node: Node
   /** Handlers by listener name, then by API key. */
   readonly #tables = new Map<string, readonly (Handler | undefined)[]>()
+  /** The handlers of removed versions, by API key and then by version. */
+  readonly #removed: (readonly Handler[] | undefined)[] = []
   readonly #trace: RequestTrace
   readonly #interceptor: Interceptor | null
   /**
@@ -129,14 +133,16 @@ export class RequestDispatcher {
     if (!supports(handler, header.apiVersion)) {
       // samsa.like limits the versions in the table. Connections that are exempt from that limit
       // are checked for only here, which keeps the check off the normal path.
-      if (capOn(this.#node, connection) === null) handler = this.#uncapped(connection, header)
+      const cap = capOn(this.#node, connection)
+      handler =
+        cap === null ? this.#uncapped(connection, header) : this.#older(cap, handler, header)
       if (!supports(handler, header.apiVersion)) {
         return this.#unsupported(slot, header, handler, refusal === undefined)
       }
     }
     // Like Apache Kafka, ignore bytes after the body. librdkafka 2.16 leaves three there when it
     // requests all topics (Metadata version 13).
-    const request = reader(handler.api.request, header.apiVersion)(input)
+    const request = reader(handler.encoding.request, header.apiVersion)(input)
     if (refusal !== undefined) {
       return new PendingRequest(
         this.#node,
@@ -159,6 +165,13 @@ export class RequestDispatcher {
     return this.#node.handlersOn(listenerName).find(({ api }) => api.key === apiKey)
   }
 
+  /** Returns the handler of a removed version that the release serves, or else `handler`. */
+  #older(cap: ReleaseCap, handler: Handler | undefined, header: ReusedHead): Handler | undefined {
+    if (handler === undefined || !cap.servesRemovedVersions(handler.api)) return handler
+    const removed = (this.#removed[header.apiKey] ??= removedVersionHandlers(handler))
+    return removed[header.apiVersion] ?? handler
+  }
+
   /** Rejects a request with an unsupported API key or version. */
   #unsupported(
     slot: ReplySlot<Connection>,
@@ -172,10 +185,13 @@ export class RequestDispatcher {
       return refuse(slot, `API key ${header.apiKey} is not supported on this listener${setting}`)
     }
     if (header.apiKey !== API_VERSIONS_KEY || !mayRespond) {
+      const isRemoved = isRemovedVersion(handler.api, header.apiVersion)
+      const min = cap?.servesRemovedVersions(handler.api) === true ? 0 : handler.min
+      const hint = isRemoved ? '. Apache Kafka 4.0 removed it, and samsa.like=3.9 serves it' : ''
       return refuse(
         slot,
         `unsupported ${handler.api.name} version ${header.apiVersion} (supported versions` +
-          `${setting}: ${handler.min}-${handler.max})`,
+          `${setting}: ${min}-${handler.max})${hint}`,
       )
     }
     const reply = unsupportedVersion([handler])
@@ -196,6 +212,7 @@ class PendingRequest implements RequestContext<unknown>, DeferredResponse<unknow
   readonly #slot: ReplySlot<Connection>
   readonly #handler: Handler
   readonly #correlationId: number
+  readonly #sentVersion: number
   #whenSent: (() => void) | undefined = undefined
   /** In the state 'held', an interceptor is delaying the response. */
   #state: 'serving' | 'waiting' | 'held' | 'done' = 'serving'
@@ -215,7 +232,8 @@ class PendingRequest implements RequestContext<unknown>, DeferredResponse<unknow
 
   constructor(node: Node, slot: ReplySlot<Connection>, handler: Handler, header: ReusedHead) {
     this.node = node
-    this.version = header.apiVersion
+    this.version = Math.max(header.apiVersion, handler.api.versions.min)
+    this.#sentVersion = header.apiVersion
     this.clientId = header.clientId
     this.#slot = slot
     this.#handler = handler
@@ -280,10 +298,10 @@ class PendingRequest implements RequestContext<unknown>, DeferredResponse<unknow
    * reject the request, and may change, delay or drop the response.
    */
   intercept(interceptor: Interceptor, request: unknown): Started {
-    const { node, version, clientId, connection } = this
+    const { node, clientId, connection } = this
     const intervention = interceptor.arrived({
       api: this.#handler.api,
-      version,
+      version: this.#sentVersion,
       clientId,
       connection,
       nodeId: node.id,
@@ -373,7 +391,7 @@ class PendingRequest implements RequestContext<unknown>, DeferredResponse<unknow
    * from another node.
    */
   #encoded(reply: unknown): unknown {
-    const { version } = this
+    const version = this.#sentVersion
     try {
       encode(this.#handler, version, this.#correlationId, reply)
       return reply
@@ -438,7 +456,7 @@ class PendingRequest implements RequestContext<unknown>, DeferredResponse<unknow
   #writeTrace({ trace, request, startedAt }: Traced, outcome: string): void {
     trace.answered({
       api: this.#handler.api.name,
-      version: this.version,
+      version: this.#sentVersion,
       clientId: this.clientId,
       subject: subjectOf(request),
       connection: this.#slot.connection.describe(),
@@ -451,7 +469,8 @@ class PendingRequest implements RequestContext<unknown>, DeferredResponse<unknow
 /** Holds the most recently encoded response until `fill` takes it. */
 const out = new Writer()
 
-function encode({ api }: Handler, version: number, correlationId: number, reply: unknown): void {
+function encode(handler: Handler, version: number, correlationId: number, reply: unknown): void {
+  const api = handler.encoding
   out.reset()
   out.errorCodes = errors.NONE
   const mark = beginFrame(out)

@@ -12,6 +12,7 @@ import type { Node } from './node.ts'
 /** Describes one request and its sender to the handler. It is valid until the request completes. */
 export interface RequestContext<Reply> {
   readonly node: Node
+  /** A version that Apache Kafka 4.0 removed counts as the oldest one that it kept. */
   readonly version: number
   readonly clientId: string | null
   readonly connection: Connection
@@ -53,6 +54,8 @@ export interface DeferredResponse<Reply> {
 
 export interface Handler {
   readonly api: Api
+  /** Reads the requests and writes the responses. It is `api`, except for a removed version. */
+  readonly encoding: Api
   readonly min: number
   readonly max: number
   /**
@@ -87,6 +90,7 @@ export function handle<A extends Api>(
   )
   return {
     api,
+    encoding: api,
     min,
     max,
     orderIsFixed: options.orderIsFixed === true,

@@ -35,7 +35,7 @@ export function failAuthentication<Reply>(
  * mistake the challenge that rejects their token for success, and learn only from this response
  * that they are not authenticated.
  */
-export function rejectDuringAuthentication({ api, min, max }: Handler): Handler {
+export function rejectDuringAuthentication({ api, encoding, min, max }: Handler): Handler {
   const serve: Handler['serve'] = (context, request) => {
     const { node, connection, version } = context
     const reason = `the client sent a ${api.name} request before SASL authentication was complete`
@@ -49,7 +49,7 @@ export function rejectDuringAuthentication({ api, min, max }: Handler): Handler 
     const why = { errorCode: errors.ILLEGAL_SASL_STATE, errorMessage }
     return failAuthentication(context, errorResponseFor(api, version, request, why), later)
   }
-  return { api, min, max, orderIsFixed: false, serve }
+  return { api, encoding, min, max, orderIsFixed: false, serve }
 }
 
 /**

@@ -1,5 +1,7 @@
 // Limits the API versions and features on client listeners to those of a default broker of an
 // Apache Kafka release (samsa.like). The stored feature levels do not change.
+import { isRemovedVersion } from '../../../protocol/removed-versions.ts'
+import type { Api } from '../../../protocol/schema/message.ts'
 import type { KafkaRelease } from '../../config/kafka-releases.ts'
 import { releaseNamed } from '../../config/like.ts'
 import type { Connection } from '../../net/connection.ts'
@@ -36,6 +38,11 @@ export class ReleaseCap {
       const max = Math.min(handler.max, range.max)
       return min <= max ? [{ ...handler, min, max }] : []
     })
+  }
+
+  /** Returns true if the release has versions of the API that Apache Kafka 4.0 removed. */
+  servesRemovedVersions(api: Api): boolean {
+    return this.#ranges.get(api.key)?.min === 0 && isRemovedVersion(api, 0)
   }
 
   /** Returns the highest level of a feature that clients see, which is the release's default. */

@@ -9,7 +9,6 @@ import { ShareGroupDescribe } from '../../../protocol/api/77-share-group-describ
 import { StreamsGroupDescribe } from '../../../protocol/api/89-streams-group-describe.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { decode } from '../../../protocol/schema/codec.ts'
-import { handlers } from '../../../src/broker/handlers/index.ts'
 import { KAFKA_RELEASES } from '../../../src/config/kafka-releases.ts'
 import { loadConfig } from '../../../src/config/load.ts'
 import RECORDED from '../../e2e/apache-kafka/releases/responses-3.9.2.json' with { type: 'json' }
@@ -40,11 +39,10 @@ describe('compared with Apache Kafka 3.9.2', () => {
     async ({ version, response }) => {
       const theirs = decode(ApiVersions.response, version, Buffer.from(response!, 'hex'))
       const ours = (await startLike('3.9')).link().ask(ApiVersions, version, SOFTWARE)
-      // Samsa does not have the old versions that Apache Kafka 4 removed.
-      const oldest = new Map(handlers.map(({ api, min }) => [api.key, api.key === 0 ? 0 : min]))
-      const expected = theirs.apiKeys.map((range) => {
-        return { ...range, minVersion: Math.max(range.minVersion, oldest.get(range.apiKey)!) }
-      })
+      // Older versions of Fetch need the old message formats.
+      const expected = theirs.apiKeys.map((range) =>
+        range.apiKey === Fetch.key ? { ...range, minVersion: 4 } : range,
+      )
       expect(ours.apiKeys.toSorted((a, b) => a.apiKey - b.apiKey)).toEqual(expected)
       expect(new Set(ours.supportedFeatures)).toEqual(new Set(theirs.supportedFeatures))
       expect(ours.finalizedFeatures).toEqual(theirs.finalizedFeatures)

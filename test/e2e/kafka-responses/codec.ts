@@ -1,6 +1,7 @@
 // The oracle's adapter for Samsa's message codec. It encodes partial requests as frames and decodes
 // responses. It also re-encodes responses, to check that decoding lost nothing.
 import * as protocol from '../../../protocol/index.ts'
+import { isRemovedVersion, removedVersionsOf } from '../../../protocol/removed-versions.ts'
 import { isPresent, type Kind } from '../../../protocol/schema/kind.ts'
 
 export type ApiName = string
@@ -8,10 +9,10 @@ export type Message = { readonly [member: string]: unknown }
 
 const byName = new Map<string, protocol.Api>(protocol.apis.map((api) => [api.name, api]))
 
-export function apiNamed(name: ApiName): protocol.Api {
+export function apiNamed(name: ApiName, version = Infinity): protocol.Api {
   const api = byName.get(name)
   if (api === undefined) throw new Error(`no API is called ${name}`)
-  return api
+  return isRemovedVersion(api, version) ? removedVersionsOf(api) : api
 }
 
 export function apiName(key: number): ApiName {
@@ -35,7 +36,7 @@ export function encodeRequest(
   request: Message,
   head: Head,
 ): Buffer {
-  const { key, request: message } = apiNamed(name)
+  const { key, request: message } = apiNamed(name, version)
   const out = new protocol.Writer(1024)
   const { correlationId, clientId } = head
   protocol.writeRequestHeader(out, { apiKey: key, apiVersion: version, correlationId, clientId })
@@ -54,7 +55,7 @@ export function frame(bytes: Uint8Array): Buffer {
 
 /** Decodes a response's header and body, without the length prefix. Throws on trailing bytes. */
 export function decodeReply(name: ApiName, version: number, bytes: Buffer): Message {
-  const { key, response } = apiNamed(name)
+  const { key, response } = apiNamed(name, version)
   const source = new protocol.Reader(bytes)
   protocol.readResponseHeader(source, protocol.responseHeaderVersion(key, version))
   const body = protocol.reader(response, version)(source)
@@ -64,7 +65,7 @@ export function decodeReply(name: ApiName, version: number, bytes: Buffer): Mess
 
 /** Encodes a response with Samsa's writer, without the correlation ID. */
 export function encodeReply(name: ApiName, version: number, body: Message): Buffer {
-  const { key, response } = apiNamed(name)
+  const { key, response } = apiNamed(name, version)
   const out = new protocol.Writer(1024)
   const headerVersion = protocol.responseHeaderVersion(key, version)
   protocol.writeResponseHeader(out, headerVersion, 0)

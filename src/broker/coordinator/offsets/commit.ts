@@ -98,6 +98,9 @@ function recordOf(
   { group, topic, partition }: { group: string; topic: Topic; partition: Partition },
   { expireTimestamp, ...producer }: Common,
 ): GroupRecord {
+  // Only version 1, which Apache Kafka 4.0 removed, has this field.
+  const { commitTimestamp = -1 } = partition as { readonly commitTimestamp?: number }
+  const hasTimestamp = commitTimestamp !== -1 && Number.isFinite(commitTimestamp)
   return {
     kind: 'offset',
     group,
@@ -108,7 +111,7 @@ function recordOf(
       offset: partition.committedOffset,
       leaderEpoch: partition.committedLeaderEpoch,
       metadata: partition.committedMetadata ?? '',
-      commitTimestamp: context.environment.now,
+      commitTimestamp: hasTimestamp ? commitTimestamp : context.environment.now,
       expireTimestamp,
       topicId: topic.topicId,
     },
