@@ -12,7 +12,7 @@ interface ProbeSettings {
   readonly goFlags: string | undefined
 }
 
-/** Coverage reports and stack traces leave out the files in node_modules. */
+/** Coverage reports and stack traces leave out the files in node_modules. Also in loader.cjs. */
 const SCRIPTS = 'node_modules/samsa-probe'
 
 export function probeSource(name: string): string {
@@ -28,6 +28,6 @@ export function copyScripts(launch: Launch): string {
   return path.dirname(launch.write(`${SCRIPTS}/settings.json`, JSON.stringify(settings)))
 }
 
-function probeFolder(): string {
+export function probeFolder(): string {
   return fileURLToPath(new URL('probes', import.meta.url))
 }

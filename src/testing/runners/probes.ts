@@ -52,7 +52,7 @@ export function probeCommand(site: LaunchSite, options: ProbeOptions): ProbedCom
   installPytestProbe(launch)
   const scripts = copyScripts(launch)
   installGoProbe(launch, scripts)
-  installNodeProbes(launch, scripts)
+  installNodeProbes(launch)
   installMavenProbe(launch)
   installGradleProbe(launch, builds)
   const reports = new JunitReports(fs, builds)

@@ -18,6 +18,7 @@ import { pythonWith } from '../real-clients/matrix/clients/python.ts'
 import { mavenLibs } from '../real-clients/maven.ts'
 import { runProgram } from '../../support/program.ts'
 import { checkLateFailure, LATE_FAILURES } from './late-failures.ts'
+import { checkEdge, RUNNER_EDGES } from './runner-edges.ts'
 import { type Check, reportedRun } from './samsa-run.ts'
 
 interface Suite {
@@ -86,6 +87,9 @@ export function runnerChecks(): Check[] {
       },
     })
     const checks = [inCopy([], (project) => check(suite, project))]
+    for (const edge of RUNNER_EDGES[suite.folder] ?? []) {
+      checks.push(inCopy(['edge'], (project) => checkEdge(project, edge, suite.prepare?.() ?? {})))
+    }
     const late = LATE_FAILURES[suite.folder]
     if (late === undefined) return checks
     const checkLate = (project: string): void =>

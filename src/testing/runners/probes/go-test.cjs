@@ -1,5 +1,6 @@
 // The wrapper around each test binary of `go test`. ../go-test.ts installs it.
 'use strict'
+const { failureIn } = require('./go-failure.cjs')
 const {
   escapeRegExp,
   hideFromChildren,
@@ -16,6 +17,8 @@ const has = (pattern) => words.some((word) => pattern.test(word))
 // go run uses the wrapper too.
 const isProbed = LOG_FOLDER && /\.test(\.exe)?$/.test(binary) && !has(/^-test\.(bench|fuzz|list)=/)
 const isQuiet = !has(/^-test\.v(=true|=test2json)?$/)
+// A second -run would replace the user's, and run the tests that it excludes.
+const canSelect = !has(/^-test\.run(=|$)/)
 const folder = relative(process.cwd())
 const prefix = folder === '' ? '' : folder + ' > '
 
@@ -23,7 +26,7 @@ if (isProbed) {
   const added = isQuiet ? ['-test.v=true'] : []
   const only = selectedNames()?.filter((name) => name.startsWith(prefix))
   const tops = only?.map((name) => escapeRegExp(name.slice(prefix.length).split('/')[0]))
-  if (tops) added.push('-test.run=^(' + tops.join('|') + ')$')
+  if (tops && canSelect) added.push('-test.run=^(' + tops.join('|') + ')$')
   // The last value of a flag counts, and the first word that is not a flag ends the flags.
   const end = words.findLastIndex((word) => word.startsWith('-test.')) + 1
   words = words.slice(0, end).concat(added, words.slice(end))
@@ -45,11 +48,16 @@ child.on('error', (error) => {
 })
 
 const MAX_LOG_LENGTH = 1 << 24
+const MAX_PANIC_LENGTH = 1 << 16
+/** The summaries of Ginkgo and gocheck, which run a whole suite inside one Go test. */
+const SUITE_SUMMARY = /Ran \d+ of \d+ Specs? in |^OOPS: \d+ passed/
 const tests = new Map()
 let current
 let isInLog = false
 let count = 0
 let panic
+/** The output from the panic's message on. */
+let panicText = ''
 let lastFailed
 let hasSummary = false
 
@@ -104,23 +112,14 @@ function onResult(test, result, seconds) {
   const latest = test.parent ? test.time + seconds * 1000 + 10 : Infinity
   const time = test.endedBy ?? Math.min(now(), latest)
   const status = { PASS: 'passed', FAIL: 'failed', SKIP: 'skipped' }[result]
-  log('end', { id: test.id, time, status, ...(result === 'FAIL' && failureIn(utf8(test.log))) })
+  log('end', {
+    id: test.id,
+    time,
+    status,
+    isSuite: test.isSuite,
+    ...(result === 'FAIL' && failureIn(utf8(test.log))),
+  })
   if (result === 'FAIL' && !lastFailed?.name.startsWith(test.name + '/')) lastFailed = test
-}
-
-/** Picks the entry that most likely failed the test, because t.Log and t.Error look alike. */
-function failureIn(text) {
-  const entries = text.split(/^ {4}(?=\S)/m).filter(Boolean)
-  const entry =
-    entries.find((one) => one.includes('Error Trace:')) ??
-    entries.findLast((one) => /want|expect|got|fail|error|timed? ?out/i.test(one)) ??
-    entries.at(-1) ??
-    'The test failed without a message.'
-  const message = entry.replace(/\s*Error Trace:[^]*?\sError:\s*/, ' ').replace(/^\s*Test:.*$/m, '')
-  const isError = /Received unexpected error|race detected during/.test(message)
-  const lines = message.replace(/(unexpected error:)\s+/, '$1 ').replace(/^[ \t]+/gm, '')
-  const isOwn = entry.includes('Error Trace:')
-  return { kind: isError ? 'exception' : 'assertion', message: lines.slice(0, 2000), isOwn }
 }
 
 /** Handles a line of standard output, and returns its quiet form. */
@@ -146,6 +145,7 @@ function onLine(raw) {
     if (current.log.length < MAX_LOG_LENGTH) current.log += line
     return ''
   }
+  if (current && SUITE_SUMMARY.test(line)) current.isSuite = true
   if (/^(PASS|FAIL)\r?\n$/.test(line)) hasSummary = true
   return line
 }
@@ -160,17 +160,35 @@ function finish(code) {
   }
   // A panic in a test reports the test as failed first. A panic in another goroutine does not.
   const running = [...tests.values()].filter((test) => !test.isEnded && !test.isPaused)
-  const crashed = lastFailed && /\[recovered/.test(panic) ? [lastFailed] : running
-  const message = panic ?? 'The test binary exited with code ' + code + ' during this test.'
-  for (const { id } of crashed) log('end', { id, status: 'failed', kind: 'crash', message })
-  if (crashed.length === 0) log('error', { name: folder, kind: 'crash', message })
+  const crashed = lastFailed && /\[recovered/.test(panic) ? lastFailed : culpritAmong(running)
+  const message = panic ?? 'The test binary exited with code ' + code + ' before it had finished.'
+  for (const { id } of running) log('end', { id, status: 'skipped' })
+  if (crashed) log('end', { id: crashed.id, status: 'failed', kind: 'crash', message })
+  else log('error', { name: folder, kind: 'crash', message })
   log('done')
+}
+
+/** Returns the only running test, or the only one in the stack of the goroutine that panicked. */
+function culpritAmong(running) {
+  const leaves = running.filter((test) => !running.some(({ parent }) => parent === test))
+  if (leaves.length === 1) return leaves[0]
+  const stack = panicText.split(/^goroutine \d+ /m)[1] ?? ''
+  const functions = new Set(stack.split(/[.(\s]/))
+  const named = leaves.filter(({ name }) => functions.has(name.split('/')[0]))
+  return named.length === 1 ? named[0] : undefined
+}
+
+/** Go prints a panic in many small writes. */
+function notePanic(text) {
+  const start = panicText === '' ? text.search(/^(panic|fatal error): /m) : 0
+  if (start === -1 || panicText.length > MAX_PANIC_LENGTH) return
+  panicText += text.slice(start)
+  panic = utf8(panicText.split(/\r?\n/, 1)[0])
 }
 
 let rest = ''
 if (isProbed) {
-  log('begin', { runner: 'go test' })
-  const notePanic = (text) => (panic ??= /^(panic|fatal error): .*/m.exec(utf8(text))?.[0])
+  log('begin', { runner: 'go test', canSelect })
   child.stdout.setEncoding('latin1').on('data', (text) => {
     const lines = (rest + text).split(/(?<=\n)/)
     rest = lines.at(-1).endsWith('\n') ? '' : lines.pop()

@@ -2,7 +2,14 @@
 // it would replace the reporters in the user's configuration file.
 'use strict'
 const { hideFromChildren, log, now, relative } = require('./log.cjs')
-const { failureOf, nameOf, onRequire, selectedTitles, worstOf } = require('./runner-hooks.cjs')
+const {
+  allOf,
+  failureOf,
+  loggingErrors,
+  nameOf,
+  onRequire,
+  selectedTitles,
+} = require('./runner-hooks.cjs')
 
 onRequire('jest-config', (original, parent) => {
   if (!/@jest[\\/]core[\\/]/.test(parent)) return undefined
@@ -10,18 +17,33 @@ onRequire('jest-config', (original, parent) => {
     const configs = await original.readConfigs(...given)
     const { globalConfig } = configs
     const reporters = [...(globalConfig.reporters ?? [['default', {}]]), [__filename, {}]]
-    const testNamePattern = selectedTitles() ?? globalConfig.testNamePattern
+    const testNamePattern = narrowed(globalConfig.testNamePattern)
     const changed = Object.freeze({ ...globalConfig, reporters, testNamePattern })
     return { ...configs, globalConfig: changed }
   }
   return { ...original, __esModule: true, readConfigs }
 })
 
+// globalTeardown runs after the reporters have finished.
+onRequire('@jest/core', (original, parent) => {
+  if (!/jest-cli[\\/]/.test(parent)) return undefined
+  return { ...original, __esModule: true, runCLI: loggingErrors('', original.runCLI) }
+})
+
+function narrowed(own) {
+  const selected = selectedTitles()
+  return selected && own ? `^(?=[^]*?(?:${own}))${selected}` : (selected ?? own)
+}
+
 module.exports = class {
   count = 0
   /** The IDs of the tests that are running, and of the latest try of each test, by name. */
   running = new Map()
   finished = new Map()
+
+  constructor({ testFailureExitCode }) {
+    this.failureCode = Number(testFailureExitCode)
+  }
 
   onRunStart() {
     hideFromChildren()
@@ -49,7 +71,7 @@ module.exports = class {
   }
 
   failureIn({ failureDetails, failureMessages }) {
-    return worstOf(failureMessages.map((text, i) => this.describe(text, failureDetails?.[i])))
+    return allOf(failureMessages.map((text, i) => this.describe(text, failureDetails?.[i])))
   }
 
   describe(text, details) {
@@ -69,6 +91,6 @@ module.exports = class {
   }
 
   onRunComplete() {
-    log('done')
+    log('done', { failureCode: this.failureCode })
   }
 }

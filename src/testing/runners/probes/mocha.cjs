@@ -2,7 +2,15 @@
 // in place. With --parallel, each worker has a Runner of its own.
 'use strict'
 const { hideFromChildren, log, now } = require('./log.cjs')
-const { failureOf, install, nameOf, onRequire, selectedTitles } = require('./runner-hooks.cjs')
+const {
+  allOf,
+  failureOf,
+  install,
+  loggingErrors,
+  nameOf,
+  onRequire,
+  selectedTitles,
+} = require('./runner-hooks.cjs')
 
 let isWatching = false
 for (const request of ['./runner', './runner.js', './runner.cjs']) {
@@ -18,19 +26,39 @@ for (const request of ['./runner', './runner.js', './runner.cjs']) {
   })
 }
 
+let isWatchingTeardown = false
+for (const request of ['../mocha', '../mocha.js', '../mocha.cjs']) {
+  onRequire(request, (exported) => {
+    const prototype = exported?.prototype
+    if (isWatchingTeardown || !prototype?.runGlobalTeardown) return
+    isWatchingTeardown = true
+    prototype.runGlobalTeardown = loggingErrors('mochaGlobalTeardown', prototype.runGlobalTeardown)
+  })
+}
+
 const ids = new WeakMap()
-const failedTests = new WeakSet()
+const failures = new WeakMap()
 let count = 0
 
 function watch(runner) {
   const pattern = selectedTitles()
-  if (pattern) runner.grep(new RegExp(pattern), false)
+  if (pattern) {
+    const { _grep: own, _invert: isInverted } = runner
+    const selected = new RegExp(pattern)
+    runner.grep(
+      { test: (title) => selected.test(title) && own.test(title) !== Boolean(isInverted) },
+      false,
+    )
+  }
   hideFromChildren()
   let running
   const end = (test, result) => {
-    // Later failures of a test are usually consequences of the first.
-    if (ids.has(test) && !failedTests.has(test)) log('end', { id: ids.get(test), ...result })
-    if (result.status === 'failed') failedTests.add(test)
+    if (result.status === 'failed') failures.set(test, [...(failures.get(test) ?? []), result])
+    if (ids.has(test))
+      log('end', {
+        id: ids.get(test),
+        ...(failures.has(test) ? allOf(failures.get(test)) : result),
+      })
     if (test === running) running = undefined
   }
   runner.on('start', () => log('begin', { runner: 'mocha' }))
@@ -54,5 +82,5 @@ function watch(runner) {
     if (test) end(test, failureOf(error))
     else log('error', { name: nameOf(failed.file, failed.titlePath()), ...failureOf(error) })
   })
-  runner.on('end', () => log('done'))
+  runner.on('end', () => log('done', { failureCode: Math.min(runner.failures, 255) }))
 }

@@ -3,6 +3,7 @@
 // test object, which is an async resource, and wraps the methods that start and finish a test.
 'use strict'
 const { readFileSync } = require('node:fs')
+const { resolve } = require('node:path')
 const { hideFromChildren, log, relative, selectedNames } = require('./log.cjs')
 const { failureOf, install, nameOf } = require('./runner-hooks.cjs')
 
@@ -61,6 +62,18 @@ function watch(prototype) {
       log('end', { id: ids.get(this), ...result })
     } else if (error?.failureType === 'hookFailed') {
       log('error', { name: fullName(this), ...failure })
+    } else if (error?.exitCode !== undefined) {
+      // node --test reports how the process of a file has ended. Failed tests explain only code 1.
+      const { failureType, exitCode, signal } = error
+      if (failureType !== 'subtestsFailed' || exitCode !== 1) logExit(this.name, exitCode ?? signal)
+    } else if (
+      error &&
+      this.parent &&
+      !['subtestsFailed', 'cancelledByParent'].includes(error.failureType) &&
+      !this.isTodo
+    ) {
+      // The function of a suite has thrown, or a suite or a file has timed out.
+      if (this.constructor.name !== 'TestHook') log('error', { name: fullName(this), ...failure })
     }
     if (!this.parent && count > 0 && !isDone && Object.getPrototypeOf(this) === prototype) {
       isDone = true
@@ -71,4 +84,9 @@ function watch(prototype) {
     }
     return postRun.apply(this, arguments)
   }
+}
+
+function logExit(file, code) {
+  const message = `The process of this test file exited with ${code}.`
+  log('error', { name: relative(resolve(file)), kind: 'crash', message })
 }

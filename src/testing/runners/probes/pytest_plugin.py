@@ -1,9 +1,11 @@
 """The probe for pytest. ../pytest.ts installs it, and ../probe-log.ts reads its events."""
 
+import inspect
 import json
 import os
 import queue
 import time
+import traceback
 
 import pytest
 
@@ -35,6 +37,8 @@ class Probe:
         self.count = 0
         self.result = {}
         self.thread_error = None
+        self.running = None
+        self.function_fixtures = set()
 
     def log(self, event, **fields):
         fields.update(event=event, time=int(CLOCK[0]() * 1000))
@@ -42,6 +46,12 @@ class Probe:
 
     def pytest_sessionstart(self):
         self.log("begin", runner="pytest")
+
+    @pytest.hookimpl(hookwrapper=True, tryfirst=True)
+    def pytest_sessionfinish(self):
+        outcome = yield
+        if outcome.excinfo is not None:
+            self.log("error", name="", message=describe(outcome.excinfo[1])[1][:2000])
 
     def pytest_unconfigure(self):
         self.log("done")
@@ -52,25 +62,30 @@ class Probe:
             self.log("error", name=report.nodeid, message=report.longreprtext[-2000:])
 
     @pytest.hookimpl(trylast=True)
-    def pytest_collection_modifyitems(self, config, items):
+    def pytest_collection_modifyitems(self, items):
         if not os.environ.get("SAMSA_TEST_ONLY"):
             return
         with open(os.environ["SAMSA_TEST_ONLY"], encoding="utf-8") as file:
             only = set(file.read().split("\n"))
-        # An empty selection would exit with 5, and end a script that runs pytest several times.
-        if not any(item.nodeid in only for item in items):
-            for item in items:
+        # Deselected tests would be missing from the user's reports, and pytest exits with 5 if
+        # none is left.
+        for item in items:
+            if item.nodeid not in only:
                 item.add_marker(pytest.mark.skip(reason="not repeated by samsa run"))
-            return
-        config.hook.pytest_deselected(items=[item for item in items if item.nodeid not in only])
-        items[:] = [item for item in items if item.nodeid in only]
+
+    @pytest.hookimpl(tryfirst=True)
+    def pytest_fixture_setup(self, fixturedef):
+        if fixturedef.scope == "function":
+            self.function_fixtures.add(getattr(inspect.unwrap(fixturedef.func), "__code__", None))
 
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
     def pytest_runtest_protocol(self, item):
         self.count += 1
         self.result, self.thread_error = None, None
         self.log("start", id=self.count, name=item.nodeid)
+        self.running = item
         outcome = yield
+        self.running = None
         if outcome.excinfo is not None:
             return
         result = self.result or {"status": "skipped"}
@@ -85,17 +100,33 @@ class Probe:
         if outcome.excinfo is not None:
             return
         report = outcome.get_result()
+        kind, message, is_shared = "assertion", "", False
+        if call.excinfo is not None:
+            kind, message = describe(call.excinfo.value)
+            # pytest blames the last test for the teardown of a fixture that many tests share.
+            is_shared = call.when == "teardown" and not any(
+                frame.f_code in self.function_fixtures
+                for frame, _ in traceback.walk_tb(call.excinfo.tb)
+            )
+        # This hook may run in a forked process, from which only the report comes back.
+        report.samsa_failure = [kind, message[:2000], is_shared]
+
+    def pytest_runtest_logreport(self, report):
+        # The main process of pytest-xdist receives the reports that its workers have logged.
+        if self.running is None:
+            return
         # A plugin that reruns a failed test starts again with the setup.
         if report.when == "setup" or self.result is None:
             self.result = {"status": "passed"}
         if report.failed:
-            kind, message = "assertion", report.longreprtext
-            if call.excinfo is not None:
-                kind, message = describe(call.excinfo.value)
-            # A failed assertion must not hide an exception in a later subtest or in the teardown.
-            earlier = self.result.get("kind")
-            if earlier is None or (kind == "exception" and earlier != kind):
-                self.result = {"status": "failed", "kind": kind, "message": message[:2000]}
+            kind, message, is_shared = getattr(report, "samsa_failure", ["crash", "", False])
+            failure = {"kind": kind, "message": message or report.longreprtext[:2000]}
+            if is_shared:
+                self.log("error", name="teardown after " + report.nodeid, **failure)
+            elif self.result["status"] == "failed":
+                self.result["others"].append(failure)
+            else:
+                self.result = dict(failure, status="failed", others=[])
         elif report.skipped and self.result["status"] == "passed":
             self.result = {"status": "skipped"}
 

@@ -1,6 +1,6 @@
 // The code that the probes for JavaScript runners share.
 'use strict'
-const { escapeRegExp, LOG_FOLDER, relative, selectedNames } = require('./log.cjs')
+const { escapeRegExp, log, LOG_FOLDER, relative, selectedNames } = require('./log.cjs')
 
 const Module = require('node:module')
 
@@ -29,15 +29,30 @@ function nameOf(file, titles) {
   return (file ? [relative(file), ...titles] : titles).join(' > ')
 }
 
-/** Returns a pattern for the selected tests' titles, which runners join with spaces. */
+/**
+ * Returns a pattern for the selected tests' titles, which runners join with spaces. It matches whole
+ * titles, which have passed the user's own filter in the first attempt.
+ */
 function selectedTitles() {
   const titles = selectedNames()?.map((name) => name.split(' > ').slice(1).map(escapeRegExp))
-  return titles && '(?:^| )(?:' + titles.map((parts) => parts.join('(?: > | )')).join('|') + ')$'
+  return titles && '^ ?(?:' + titles.map((parts) => parts.join('(?: > | )')).join('|') + ')$'
 }
 
 /** A failed assertion must not hide an exception in a hook that runs after it. */
-function worstOf(failures) {
-  return failures.find(({ kind }) => kind === 'exception') ?? failures[0]
+function allOf([first, ...others]) {
+  return first && { ...first, others }
+}
+
+/** Wraps an async function of a runner whose errors reach no reporter. */
+function loggingErrors(name, original) {
+  return async function () {
+    try {
+      return await original.apply(this, arguments)
+    } catch (error) {
+      log('error', { name, ...failureOf(error) })
+      throw error
+    }
+  }
 }
 
 function failureOf(error) {
@@ -48,4 +63,4 @@ function failureOf(error) {
   return { status: 'failed', kind: isAssertion ? 'assertion' : 'exception', message }
 }
 
-module.exports = { failureOf, install, nameOf, onRequire, selectedTitles, worstOf }
+module.exports = { allOf, failureOf, install, loggingErrors, nameOf, onRequire, selectedTitles }

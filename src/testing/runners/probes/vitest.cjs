@@ -4,10 +4,18 @@
 const { readdirSync, realpathSync } = require('node:fs')
 const path = require('node:path')
 const { hideFromChildren, log, relative } = require('./log.cjs')
-const { failureOf, install, nameOf, selectedTitles, worstOf } = require('./runner-hooks.cjs')
+const {
+  allOf,
+  failureOf,
+  install,
+  loggingErrors,
+  nameOf,
+  selectedTitles,
+} = require('./runner-hooks.cjs')
 
 const main = /vitest/.test(process.argv[1] ?? '') ? realpathSync(process.argv[1]) : ''
 const home = /^(.*[\\/]vitest)[\\/](vitest\.mjs|dist[\\/]cli\.js)$/.exec(main)
+const hasPattern = process.argv.some((word) => /^(-t|--test-?name-?pattern)\b/i.test(word))
 if (home !== null) {
   selectTests()
   findVitest(path.join(home[1], 'dist'))
@@ -15,7 +23,6 @@ if (home !== null) {
 
 function selectTests() {
   const pattern = selectedTitles()
-  const hasPattern = process.argv.some((word) => /^(-t|--test-?name-?pattern)\b/i.test(word))
   if (pattern && !hasPattern) {
     const end = process.argv.indexOf('--')
     process.argv.splice(end === -1 ? process.argv.length : end, 0, '--testNamePattern=' + pattern)
@@ -50,7 +57,7 @@ function watch(prototype) {
     const isNew = logged.get(task.id) !== version
     logged.set(task.id, version)
     if (state === 'run' || !isNew) return
-    const failure = state === 'fail' && (worstOf((errors ?? []).map(failureOf)) ?? failureOf())
+    const failure = state === 'fail' && (allOf((errors ?? []).map(failureOf)) ?? failureOf())
     const result = failure || { status: state === 'pass' ? 'passed' : 'skipped' }
     log('end', { id: task.id, time: Math.ceil(startTime + (duration ?? 0)), ...result })
   }
@@ -60,9 +67,9 @@ function watch(prototype) {
       log('error', { name: fullName(task), ...failureOf(error) })
     task.tasks.forEach(finish)
   }
-  const observe = ({ state }, event, packs) => {
+  const observe = ({ state, projects, coreWorkspaceProject }, event, packs) => {
     if (event === 'onTaskUpdate') {
-      if (!isRunning) log('begin', { runner: 'vitest' })
+      if (!isRunning) log('begin', { runner: 'vitest', canSelect: !hasPattern })
       isRunning = true
       for (const [id] of packs) update(state.idMap.get(id))
     } else if (isRunning && (event === 'onFinished' || event === 'onTestRunEnd')) {
@@ -73,11 +80,18 @@ function watch(prototype) {
         log('error', { name, ...failureOf(error), kind: 'exception' })
       }
       log('done')
+      new Set([...projects, coreWorkspaceProject]).forEach(watchTeardown)
     }
   }
   hideFromChildren()
   prototype.report = function (event, first) {
     install(() => observe(this, event, first))
     return report.apply(this, arguments)
+  }
+}
+
+function watchTeardown(project) {
+  for (const method of ['_teardownGlobalSetup', 'teardownGlobalSetup']) {
+    if (project?.[method]) project[method] = loggingErrors('globalSetup', project[method])
   }
 }

@@ -9,6 +9,24 @@ final class Failures {
 
   private Failures() {}
 
+  /**
+   * Returns the exception that a failed assertion hides, or else the failure itself. JUnit adds the
+   * exceptions of assertAll and of AfterEach methods as suppressed. A timeout is left as it is,
+   * because it suppresses the exception with which the test reacted to the interrupt.
+   */
+  static Throwable worstOf(Throwable failure) {
+    if (!kindOf(failure).equals("assertion")) {
+      return failure;
+    }
+    return Arrays.stream(failure.getSuppressed())
+        // Reactor and Kotlin attach exceptions that only carry a stack trace.
+        .filter(one -> !one.getClass().getName().matches("(reactor|kotlinx)\\..*"))
+        .filter(one -> !"#block terminated with an error".equals(one.getMessage()))
+        .filter(one -> kindOf(one).equals("exception"))
+        .findFirst()
+        .orElse(failure);
+  }
+
   /** Returns "timeout", "assertion" or "exception". */
   static String kindOf(Throwable failure) {
     String type = failure.getClass().getSimpleName();

@@ -65,7 +65,8 @@ public final class TestLogListener implements TestExecutionListener {
     ACTIVE.compareAndSet(this, null);
   }
 
-  private void logFailure(TestIdentifier test, Throwable failure) {
+  private void logFailure(TestIdentifier test, Throwable thrown) {
+    Throwable failure = Failures.worstOf(thrown);
     String kind = Failures.kindOf(failure);
     String message = Failures.messageOf(failure);
     if (test.isTest()) {
