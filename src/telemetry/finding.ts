@@ -34,16 +34,27 @@ export interface Finding {
   readonly timestamp: number
 }
 
-export const WARNING_KINDS = ['commit-one-behind', 'commit-moved-back'] as const
+const STRICT_WARNING_KINDS = ['commit-one-behind', 'commit-moved-back'] as const
+
+export const WARNING_KINDS = [
+  ...STRICT_WARNING_KINDS,
+  'commit-never-advances',
+  'key-in-several-partitions',
+] as const
 
 export type WarningKind = (typeof WARNING_KINDS)[number]
 
 /**
  * A possible bug with weaker evidence than a finding. Warnings are kept apart from findings, and
- * fail only `samsa run --strict`.
+ * fail at most `samsa run --strict`.
  */
 export interface Warning extends Omit<Finding, 'kind'> {
   readonly kind: WarningKind
+}
+
+/** Returns false for the warnings about behaviour that an application may intend. */
+export function failsStrictRun({ kind }: Warning): boolean {
+  return STRICT_WARNING_KINDS.some((one) => one === kind)
 }
 
 export const MAX_FINDINGS = 100

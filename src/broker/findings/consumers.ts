@@ -13,6 +13,7 @@ import type { MetadataImage, TopicImage } from '../controller/image.ts'
 import { BeganAtEnd } from './began-at-end.ts'
 import { type Commit, CommitBeyondFetched } from './commit-beyond-fetched.ts'
 import { CommitMovedBack } from './commit-moved-back.ts'
+import { CommitNeverAdvances } from './commit-never-advances.ts'
 import { CommitOneBehind, type Software } from './commit-one-behind.ts'
 import type { Evidence } from './evidence.ts'
 import type { Members } from './members.ts'
@@ -43,6 +44,7 @@ export class Consumers {
   readonly #beyond: CommitBeyondFetched
   readonly #oneBehind: CommitOneBehind
   readonly #movedBack: CommitMovedBack
+  readonly #neverAdvances: CommitNeverAdvances
 
   constructor(shared: Shared) {
     this.#shared = shared
@@ -51,16 +53,22 @@ export class Consumers {
     this.#beyond = new CommitBeyondFetched(shared.evidence)
     this.#oneBehind = new CommitOneBehind(shared.evidence)
     this.#movedBack = new CommitMovedBack(shared.evidence)
+    this.#neverAdvances = new CommitNeverAdvances(shared.evidence)
   }
 
   clear(): void {
     this.#beganAtEnd.clear()
     this.#oneBehind.clear()
     this.#movedBack.clear()
+    this.#neverAdvances.clear()
   }
 
   warnings(): Warning[] {
-    return [...this.#shared.evidence.warned(), ...this.#oneBehind.warnings()]
+    return [
+      ...this.#shared.evidence.warned(),
+      ...this.#oneBehind.warnings(),
+      ...this.#neverAdvances.warnings(),
+    ]
   }
 
   connected(peer: Peer, software: Software): void {
@@ -207,13 +215,19 @@ export class Consumers {
         reader.committedOffset = committedOffset
         this.#stuck.committed(reader)
       }
+      if (peer === undefined)
+        this.#neverAdvances.committedByOther(group, partition, committedOffset)
       if (peer === undefined || managesOwnCommits(peer) || group.length > MAX_NAME_LENGTH) return
       const readers = partition.readers.filter(
         (one) => one.servedFrom >= 0 && one.peer.clientId === peer.clientId,
       )
       const commit = { peer, group, memberId, partition, offset: committedOffset, isAlone, readers }
       this.#oneBehind.committed(commit)
-      if (readers.length > 0) this.#movedBack.committed(commit)
+      if (readers.length === 0) {
+        return this.#neverAdvances.committedByOther(group, partition, committedOffset)
+      }
+      this.#movedBack.committed(commit)
+      this.#neverAdvances.committed(commit)
     })
   }
 

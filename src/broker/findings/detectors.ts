@@ -7,6 +7,7 @@ import type { Metadata } from '../../../protocol/api/03-metadata.ts'
 import type { OffsetCommit } from '../../../protocol/api/08-offset-commit.ts'
 import type { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
 import type { DeleteTopics } from '../../../protocol/api/20-delete-topics.ts'
+import type { CreatePartitions } from '../../../protocol/api/37-create-partitions.ts'
 import type { ShareGroupHeartbeat } from '../../../protocol/api/76-share-group-heartbeat.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { BatchView } from '../../../protocol/records/index.ts'
@@ -75,7 +76,7 @@ export class FindingDetectors implements RequestObserver {
 
   /** Returns the current warnings, and those that existed at each reset. */
   warningsSinceStart(): readonly Warning[] {
-    const current = this.#listed(this.#consumers.warnings())
+    const current = this.#listed([...this.#consumers.warnings(), ...this.#partitioners.warnings()])
     return distinctFindings([...this.#warningsBeforeReset, ...current])
   }
 
@@ -197,6 +198,14 @@ export class FindingDetectors implements RequestObserver {
       if (fetch.replicaId >= 0 || fetch.replicaState.replicaId >= 0) return false
       if (!peer.isTool) this.#consumers.fetches(peer, image, fetch)
       return true
+    }
+    if (name === 'CreatePartitions') {
+      for (const asked of (request as RequestOf<typeof CreatePartitions>).topics) {
+        const topic = image.topicsByName.get(asked.name)
+        if (topic !== undefined && asked.count > topic.partitions.length)
+          this.#partitioners.grows(topic)
+      }
+      return false
     }
     if (peer.isTool) {
       if (peer.clientId !== FIXTURE_CLIENT_ID) return false

@@ -105,6 +105,13 @@ const FIXES: Readonly<Record<FindingKind | WarningKind, readonly [Advice, string
     "Also check that the application did not commit another partition's offset.",
   ],
   'commit-one-behind': [COMMIT_NEXT, 'A committed offset names the next record to read.'],
+  'commit-never-advances': [COMMIT_NEXT, 'Also check for a record whose processing never ends.'],
+  'key-in-several-partitions': [
+    {
+      unknown:
+        "If their order matters, use a partitioner that hashes the key, and do not set the records' partition.",
+    },
+  ],
   'commit-moved-back': [
     {
       java:

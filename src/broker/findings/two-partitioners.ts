@@ -1,11 +1,12 @@
 // Detects producers that send the same key to different partitions, because they hash it
 // differently. A producer counts as using a hash only while every sampled key agrees with it, which
-// tells hashing apart from explicit partitions and custom partitioners.
+// tells hashing apart from explicit partitions and custom partitioners. The same samples show a
+// single producer that sends one key to several partitions.
 import { isUtf8 } from 'node:buffer'
 import type { Clock } from '../../../base/clock.ts'
 import { BatchView, Codecs, RecordCursor, recordBytes } from '../../../protocol/records/index.ts'
 import { type Partitioner, PARTITIONERS, partitionOfKey } from '../../client/partitioner.ts'
-import type { Finding } from '../../telemetry/finding.ts'
+import type { Finding, Warning } from '../../telemetry/finding.ts'
 import { FIXTURE_CLIENT_ID } from '../../telemetry/own-clients.ts'
 import type { TopicImage } from '../controller/image.ts'
 import type { AppendedBatch } from '../handlers/observer.ts'
@@ -17,6 +18,8 @@ import type { Library, Peer } from './peer.ts'
  * connection are evicted to make room.
  */
 const MAX_WRITERS = 200
+/** The maximum number of topics that are remembered to have grown. The oldest is dropped. */
+const MAX_GROWN_TOPICS = 1000
 const MAX_KEYS_PER_WRITER = 200
 /** Longer keys are not sampled. */
 const MAX_KEY_BYTES = 128
@@ -64,6 +67,8 @@ interface Writer {
   hashes: readonly Partitioner[]
   /** The partition of each sampled key, whose bytes are stored as a Latin-1 string. */
   readonly keys: Map<string, number>
+  /** The first key that was sampled in two partitions. */
+  split: { readonly key: string; readonly partitions: readonly [number, number] } | undefined
   sampledRecords: number
   /** The monotonic time of the last sample. */
   sampledAt: number
@@ -74,6 +79,7 @@ export class TwoPartitioners {
   readonly #clock: Clock
   readonly #writers = new Map<Peer, Map<string, Writer>>()
   #count = 0
+  readonly #grownTopicIds = new Set<string>()
   /** The writers of the seed, from before the fixture's start or last reset had completed. */
   #seed: readonly Writer[] = []
   readonly #batch = new BatchView(new Uint8Array(0))
@@ -87,7 +93,7 @@ export class TwoPartitioners {
   appended(peer: Peer, topic: TopicImage, batch: AppendedBatch, now: number): void {
     if (peer.isTool && !DATA_SOURCES.has(peer.clientId)) return
     const writer = this.#writerOf(peer, topic)
-    if (writer === undefined || writer.hashes.length === 0 || writer.partitionCount < 2) return
+    if (writer === undefined || writer.split !== undefined || writer.partitionCount < 2) return
     // After partitions were added, a producer uses the old count until it refreshes its metadata.
     if (writer.partitionCount !== topic.partitions.length || writer.topicId !== topic.id) return
     const isInitial = writer.sampledRecords < MAX_INITIAL_RECORDS
@@ -107,6 +113,30 @@ export class TwoPartitioners {
         if (finding === undefined) continue
         yield finding
         break
+      }
+    }
+  }
+
+  /** Keys move when partitions are added, also on a new connection of a client with old metadata. */
+  grows({ id }: TopicImage): void {
+    const ids = this.#grownTopicIds.add(id)
+    if (ids.size > MAX_GROWN_TOPICS) ids.delete(ids.values().next().value!)
+  }
+
+  *warnings(): Generator<Warning> {
+    for (const { split, peer, topic, topicId, since } of this.#all()) {
+      if (split === undefined || this.#grownTopicIds.has(topicId)) continue
+      // A streams task writes each key to the changelog partition that has the task's number.
+      if (peer.library === 'samsa' || peer.clientId.includes('-StreamThread-')) continue
+      yield {
+        kind: 'key-in-several-partitions',
+        message:
+          `Client ${peer.name} sent key ${keyText(split.key)} to partitions ` +
+          `${split.partitions.join(' and ')} of ${topic}. Records with this key are not kept in order.`,
+        fix: fixFor('key-in-several-partitions', peer.library),
+        clientId: peer.clientId,
+        topic,
+        timestamp: since,
       }
     }
   }
@@ -142,6 +172,7 @@ export class TwoPartitioners {
       partitionCount: topic.partitions.length,
       hashes: PARTITIONERS,
       keys: new Map(),
+      split: undefined,
       sampledRecords: 0,
       sampledAt: -Infinity,
       since: this.#clock.now(),
@@ -172,7 +203,7 @@ export class TwoPartitioners {
       : recordBytes(batch, (this.#codecs ??= new Codecs()), MAX_DECOMPRESSED_BYTES)
     if (ArrayBuffer.isView(records)) {
       const cursor = this.#cursor.at(records, 0, records.length, batch.recordCount)
-      while (cursor.index + 1 < count && writer.hashes.length > 0 && cursor.next()) {
+      while (cursor.index + 1 < count && writer.split === undefined && cursor.next()) {
         const { keyStart, keyLength } = cursor
         if (keyLength <= 0 || keyLength > MAX_KEY_BYTES) continue
         addKey(
@@ -194,7 +225,10 @@ function addKey(writer: Writer, key: Buffer, partition: number): void {
   const agrees = (hash: Partitioner): boolean =>
     partitionOfKey(key, writer.partitionCount, hash) === partition
   if (!writer.hashes.every(agrees)) writer.hashes = writer.hashes.filter(agrees)
-  if (writer.keys.size < MAX_KEYS_PER_WRITER) writer.keys.set(key.toString('latin1'), partition)
+  const text = key.toString('latin1')
+  const earlier = writer.keys.get(text) ?? partition
+  if (earlier !== partition) writer.split = { key: text, partitions: [earlier, partition] }
+  else if (writer.keys.size < MAX_KEYS_PER_WRITER) writer.keys.set(text, partition)
 }
 
 /** Returns the hash that the writer evidently uses, if there is one. */

@@ -2,6 +2,7 @@
 // With --chaos, it runs the command again for each hazard.
 import process from 'node:process'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { failsStrictRun } from '../../telemetry/finding.ts'
 import type { RoundSetup } from '../../testing/setup/enclosing-round.ts'
 import { PasswordMask } from '../../testing/trace/password-mask.ts'
 import type { ProbeOptions } from '../../testing/runners/probes.ts'
@@ -284,7 +285,7 @@ function conclude(context: CommandContext, asked: Run, progress: Progress): Endi
   }
   const hasChaosWarning =
     chaos !== undefined && (chaos.outputWarnings.length > 0 || !hasFired(rounds))
-  if (isStrict && (isUnused || warnings.length > 0 || hasChaosWarning)) {
+  if (isStrict && (isUnused || warnings.some(failsStrictRun) || hasChaosWarning)) {
     context.error(notice('Exiting with code 1 because of --strict.'))
     return { outcome: 'failed', exitCode: EXIT_FAILURE }
   }

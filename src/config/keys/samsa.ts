@@ -15,6 +15,8 @@ const FINDING_KINDS = [
   'commit-beyond-fetched',
   'commit-one-behind',
   'commit-moved-back',
+  'commit-never-advances',
+  'key-in-several-partitions',
 ]
 
 export const samsaKeys = {

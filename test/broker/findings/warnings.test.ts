@@ -1,6 +1,7 @@
-// Tests the warnings about commits, against the commit patterns of correct clients.
+// Tests the warnings against the request patterns of correct clients.
 import { beforeEach, describe, expect, test } from 'vitest'
 import { errors } from '../../../protocol/errors.ts'
+import { failsStrictRun } from '../../../src/telemetry/finding.ts'
 import { type ScriptedClient, Wire } from './wire.ts'
 
 let wire: Wire
@@ -251,6 +252,71 @@ describe('commit-moved-back', () => {
   ])('is not reported for %s', (_, run) => {
     run()
     after(2000)
+    expect(kinds()).toEqual([])
+  })
+})
+
+describe('commit-never-advances', () => {
+  const thrice = (offset: number) => app.commit(offset).commit(offset).commit(offset)
+
+  test.each([0, 1])('is reported for offset %i, and does not fail --strict', (offset) => {
+    receive(0, 5)
+    thrice(offset)
+    expect(kinds()).toEqual(['commit-never-advances'])
+    expect([wire.kinds(), wire.detectors.warningsSinceStart().filter(failsStrictRun)]).toEqual([
+      [],
+      [],
+    ])
+  })
+
+  test.each<[string, () => unknown]>([
+    ['stops before its next commit', () => (receive(0, 1), thrice(1), receive(1, 9))],
+    ['takes one record and closes', () => receive(0, 9).commit(1).commit(1)],
+    ['is paused', () => (app.fetch(0, { end: 9 }), thrice(1))],
+    ['advances later', () => (receive(0, 9), thrice(0).commit(4))],
+    [
+      'advances in a transaction',
+      () => (receive(0, 9), thrice(0).commit(9, { api: 'TxnOffsetCommit' })),
+    ],
+    ['retries a record', () => (receive(0, 9), receive(0, 9), thrice(0))],
+    [
+      'shares its client ID',
+      () => (receive(0, 9, 0, wire.connect()), app.fetch(0, { end: 9 }), thrice(0)),
+    ],
+  ])('is not reported for a consumer that %s', (_, run) => {
+    run()
+    expect(kinds()).toEqual([])
+  })
+})
+
+describe('key-in-several-partitions', () => {
+  const spread = (client = app, keys = ['k']) =>
+    client.produce('orders', 0, keys).produce('orders', 1, keys)
+
+  test('is reported after keys that fit no hash, and does not fail --strict', () => {
+    spread(app.produce('orders', 0, 'a b c d e f g h'.split(' ')))
+    const warnings = wire.detectors.warningsSinceStart()
+    expect(warnings).toMatchObject([
+      { message: expect.stringContaining('"k" to partitions 0 and 1') },
+    ])
+    expect([wire.kinds(), warnings.filter(failsStrictRun)]).toEqual([[], []])
+  })
+
+  test.each<[string, () => unknown]>([
+    ['empty keys', () => spread(app, [''])],
+    ['a custom hash', () => app.produce().produce('orders', 1, ['j']).produce()],
+    ['Kafka Streams', () => spread(wire.connect('app-StreamThread-1-producer'))],
+    ['a recreated topic', () => (app.produce(), wire.setTopic('orders', 2, 'new'), spread())],
+    [
+      'added partitions',
+      () => {
+        app.send('CreatePartitions', { topics: [{ name: 'orders', count: 3 }] })
+        wire.setTopic('orders', 3)
+        spread()
+      },
+    ],
+  ])('is not reported for %s', (_, run) => {
+    run()
     expect(kinds()).toEqual([])
   })
 })
