@@ -109,7 +109,8 @@ const FIXES: Readonly<Record<FindingKind | WarningKind, readonly [Advice, string
   'key-in-several-partitions': [
     {
       unknown:
-        "If their order matters, use a partitioner that hashes the key, and do not set the records' partition.",
+        'If their order matters, use a partitioner that hashes the key, and do not set ' +
+        "the records' partition.",
     },
   ],
   'commit-moved-back': [

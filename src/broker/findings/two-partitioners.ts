@@ -117,7 +117,7 @@ export class TwoPartitioners {
     }
   }
 
-  /** Keys move when partitions are added, also on a new connection of a client with old metadata. */
+  /** Keys move when partitions are added, even on a new connection if its metadata is old. */
   grows({ id }: TopicImage): void {
     const ids = this.#grownTopicIds.add(id)
     if (ids.size > MAX_GROWN_TOPICS) ids.delete(ids.values().next().value!)

@@ -43,8 +43,11 @@ const MAX_MESSAGE_LENGTH = 2000
 // oxlint-disable-next-line no-control-regex
 const COLOR_CODE = /\u001B\[[\d;]*m/g
 /** The messages of these errors quote names from the code, which may contain "timeout". */
-const PROGRAMMING_ERROR =
-  /^([\w.]+\.)?((Type|Reference|Range|Syntax|Key|Index|Name|Attribute|Value|UnboundLocal)Error|(NullPointer|IllegalArgument|ClassCast)Exception)\b|\btest panicked: /
+const PROGRAMMING_ERRORS = [
+  /^(Type|Reference|Range|Syntax|Key|Index|Name|Attribute|Value|UnboundLocal)Error\b/,
+  /^([\w.]+\.)?(NullPointer|IllegalArgument|ClassCast)Exception\b/,
+  /\btest panicked: /,
+]
 const TIMEOUT_TYPE = /^[\w.$]*(Timeout|TimedOut)\w*(:|$)|\bETIMEDOUT\b|\wTimeout(Error|Exception)\b/
 const TIMEOUT_WORDS =
   /\btimed[ -]out\b|deadline ?exceeded|(^|\s|thrown: ")time-?out(Error|Exception)?[.,:!"]?(\s|$)/i
@@ -55,7 +58,7 @@ export function testFailure(kind: FailureKind, text: string): TestFailure {
   const [firstLine = ''] = message.split('\n', 1)
   const isTimeout =
     (kind === 'exception' &&
-      !PROGRAMMING_ERROR.test(firstLine) &&
+      !PROGRAMMING_ERRORS.some((pattern) => pattern.test(firstLine)) &&
       (TIMEOUT_TYPE.test(firstLine) || TIMEOUT_WORDS.test(firstLine))) ||
     (kind === 'assertion' &&
       /\btimed out\b|\btimeout (waiting|after|while)|deadline exceeded/i.test(firstLine))
