@@ -78,6 +78,17 @@ const DROPPED_KEYS: readonly string[] = [
   'process.roles',
 ] satisfies BrokerKeyName[]
 
+/**
+ * Before 4.2, Apache Kafka accepts a trailing comma in these lists. The Kafka module for .NET
+ * writes one.
+ */
+const LENIENT_LISTS: readonly string[] = [
+  'advertised.listeners',
+  'controller.listener.names',
+  'listeners',
+] satisfies BrokerKeyName[]
+const LENIENT_RELEASES = /^(3\.|4\.[01]\b)/
+
 /** Fewer partitions mean fewer logs to open. A container's variables override these. */
 const DEFAULTS = {
   KAFKA_OFFSETS_TOPIC_NUM_PARTITIONS: '1',
@@ -108,8 +119,12 @@ export function brokerConfigOf(sources: ConfigSources): BrokerConfig {
     SAMSA_LIKE: sources.like,
     ...variables,
   }
+  const like = sources.overrides['samsa.like'] ?? environment['SAMSA_LIKE'] ?? ''
   for (const { variable, name, value } of environmentEntries(variables)) {
     rejectCluster(variable, name, value)
+    if (LENIENT_LISTS.includes(name) && LENIENT_RELEASES.test(like)) {
+      environment[variable] = value.trimEnd().replace(/,$/, '')
+    }
     if (DROPPED_KEYS.includes(name)) delete environment[variable]
     else if (!isAllowed(withoutListenerPrefix(name))) {
       throw usageFailure(

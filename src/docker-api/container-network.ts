@@ -1,12 +1,21 @@
 // The network as the server in a container sees it. The server listens on its container ports,
 // and a published port receives the connections to a host port on loopback, whatever address the
-// configuration names. An unpublished port opens no socket, and outgoing connections fail.
+// configuration names. With a relay, each listener also gets a loopback port for the connections of
+// other containers. No other socket is opened, and outgoing connections fail.
 import type { Clock } from '../../base/clock.ts'
 import { codeOf } from '../../storage/fs/fs-error.ts'
 import type { Address, Listening, Network, Socket, SocketEvents } from '../net/network.ts'
 import { RestError } from '../net/rest/exchange.ts'
 import type { Accept } from '../net/shared-port.ts'
 import type { TlsListening } from '../net/tls-server.ts'
+import { ContainerSocket } from './container-socket.ts'
+
+interface RelayEntrance {
+  /** The name under which other containers reach the server. */
+  readonly hostname: string
+  /** Passes the connections to a container port on to a loopback port of the host. */
+  expose(port: number, hostPort: number): Promise<void>
+}
 
 export class ContainerNetwork implements Network {
   readonly #host: Network
@@ -14,7 +23,12 @@ export class ContainerNetwork implements Network {
   /** The host's listeners, by container port. */
   readonly #published = new Map<number, Listening>()
   /** The server's listeners, by container port. */
-  readonly #listeners = new Map<number, Accept>()
+  readonly #listeners = new Map<number, { accept: Accept; tls: TlsListening | undefined }>()
+  /** The host's listeners for the relay, by container port. */
+  readonly #relayed = new Map<number, Listening>()
+  readonly #sockets = new Set<ContainerSocket>()
+  #relay: RelayEntrance | undefined
+  #isFrozen = false
 
   constructor(host: Network, clock: Clock) {
     this.#host = host
@@ -34,6 +48,20 @@ export class ContainerNetwork implements Network {
     return Array.from(this.#published, ([port, { address }]) => [port, address.port])
   }
 
+  /** Makes the current and future listeners available to other containers. */
+  async relayThrough(relay: RelayEntrance): Promise<void> {
+    this.#relay = relay
+    for (const [port, { tls }] of this.#listeners) await this.#bindForRelay(port, tls)
+  }
+
+  setFrozen(isFrozen: boolean): void {
+    this.#isFrozen = isFrozen
+    for (const socket of this.#sockets) {
+      if (isFrozen) socket.freeze()
+      else socket.thaw()
+    }
+  }
+
   isListening(port: number): boolean {
     return this.#listeners.has(port)
   }
@@ -46,12 +74,15 @@ export class ContainerNetwork implements Network {
       await plain.close()
       await this.#bind(port, plain.address.port, tls)
     }
-    this.#listeners.set(port, accept)
+    await this.#bindForRelay(port, tls)
+    this.#listeners.set(port, { accept, tls })
     return {
       address,
       close: () => Promise.resolve(void this.#listeners.delete(port)),
       unref: () => undefined,
-      renew: (changed) => this.#published.get(port)?.renew?.(changed),
+      renew: (changed) => {
+        for (const bound of [this.#published, this.#relayed]) bound.get(port)?.renew?.(changed)
+      },
     }
   }
 
@@ -65,13 +96,44 @@ export class ContainerNetwork implements Network {
   }
 
   async close(): Promise<void> {
-    const all = [...this.#published.values()]
+    const all = [...this.#published.values(), ...this.#relayed.values()]
+    if (this.#isFrozen) for (const socket of this.#sockets) socket.destroy()
+    this.#relayed.clear()
     this.#published.clear()
     await Promise.all(all.map((listening) => listening.close()))
   }
 
+  #accept(port: number, socket: ContainerSocket): SocketEvents | undefined {
+    if (this.#isFrozen) socket.freeze()
+    const events = this.#listeners.get(port)?.accept(socket)
+    if (events === undefined) return undefined
+    this.#sockets.add(socket)
+    return {
+      bytes: (chunk) => events.bytes(chunk),
+      drained: () => events.drained(),
+      ended: () => (events.ended === undefined ? socket.end() : events.ended()),
+      closed: (error) => {
+        this.#sockets.delete(socket)
+        // This runs the callbacks of any held output, which release its buffers.
+        socket.thaw()
+        events.closed(error)
+      },
+    }
+  }
+
+  async #bindForRelay(port: number, tls: TlsListening | undefined): Promise<void> {
+    if (this.#relay === undefined) return
+    // Without advertised.listeners, the broker advertises the local address of each connection.
+    const local = { host: this.#relay.hostname, port }
+    const accept: Accept = (socket) => this.#accept(port, new ContainerSocket(socket, local))
+    const listening = await this.#host.listen({ host: '127.0.0.1', port: 0 }, accept, tls)
+    await this.#relayed.get(port)?.close()
+    this.#relayed.set(port, listening)
+    await this.#relay.expose(port, listening.address.port)
+  }
+
   async #bind(port: number, hostPort: number, tls?: TlsListening): Promise<void> {
-    const accept: Accept = (socket) => this.#listeners.get(port)?.(socket)
+    const accept: Accept = (socket) => this.#accept(port, new ContainerSocket(socket))
     try {
       const address = { host: 'localhost', port: hostPort }
       this.#published.set(port, await this.#host.listen(address, accept, tls))

@@ -1,6 +1,7 @@
 // Validates a request to create a container, and keeps the parts that Samsa acts on.
 import type { Environment } from '../config/environment.ts'
 import { RestError } from '../net/rest/exchange.ts'
+import { composeRejection, isFromCompose } from './compose.ts'
 import { type Image, imageNamed } from './images.ts'
 import {
   asFields,
@@ -24,7 +25,8 @@ export interface ContainerSpec {
   readonly ports: ReadonlyMap<number, number>
   /** The name or ID of the container's first network. */
   readonly network: string
-  readonly aliases: readonly string[]
+  /** The aliases in each network, by its name or ID. */
+  readonly networks: ReadonlyMap<string, readonly string[]>
   readonly hasTty: boolean
   readonly hasHealthCheck: boolean
   readonly removesOnExit: boolean
@@ -33,13 +35,16 @@ export interface ContainerSpec {
 const MAX_PUBLISHED_PORTS = 32
 
 /** Throws RestError for a request that is invalid, or that Samsa cannot serve. */
-export function parseContainerSpec(body: Fields): ContainerSpec {
-  const image = imageNamed(textIn(body, 'Image'))
+export function parseContainerSpec(body: Fields, kafkaImages: readonly string[]): ContainerSpec {
+  const image = imageNamed(textIn(body, 'Image'), kafkaImages)
+  if (isFromCompose(labelsIn(body))) throw composeRejection(image)
   const host = objectIn(body, 'HostConfig')
   // The reaper asks for the Docker socket, which Samsa's stand-in for it does not need.
   if (image.kind !== 'reaper') rejectHostAccess(host)
   const endpoints = objectIn(objectIn(body, 'NetworkingConfig'), 'EndpointsConfig')
   const mode = textIn(host, 'NetworkMode').replace(/^default$/, '')
+  const network = Object.keys(endpoints)[0] ?? (mode || 'bridge')
+  const aliasesIn = (name: string) => textsIn(objectIn(endpoints, name), 'Aliases')
   return {
     image,
     hostname: textIn(body, 'Hostname') || undefined,
@@ -47,10 +52,8 @@ export function parseContainerSpec(body: Fields): ContainerSpec {
     labels: labelsIn(body),
     script: awaitedScript([...textsIn(body, 'Entrypoint'), ...textsIn(body, 'Cmd')]),
     ports: publishedPorts(body, host),
-    network: Object.keys(endpoints)[0] ?? (mode || 'bridge'),
-    aliases: Object.keys(endpoints).flatMap((name) =>
-      textsIn(objectIn(endpoints, name), 'Aliases'),
-    ),
+    network,
+    networks: new Map([network, ...Object.keys(endpoints)].map((name) => [name, aliasesIn(name)])),
     hasTty: body['Tty'] === true,
     hasHealthCheck: textsIn(objectIn(body, 'Healthcheck'), 'Test').length > 1,
     removesOnExit: host['AutoRemove'] === true,

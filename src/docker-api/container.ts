@@ -27,9 +27,18 @@ export interface Service {
   stop(): Promise<void>
 }
 
+/** Represents a container in the networks of a real engine. */
+export interface Presence {
+  /** Joins and leaves networks to match the container's `aliases`. Rejects with RestError. */
+  update(): Promise<void>
+  addressIn(network: string): string | undefined
+  close(): Promise<void>
+}
+
 export interface ContainerHost {
   readonly clock: Clock
   readonly network: Network
+  readonly presenceOf: ((container: Container) => Presence) | undefined
   /** Starts the container's server, and resolves when clients can use it. */
   readonly launch: (container: Container, environment: Environment) => Promise<Service>
 }
@@ -44,8 +53,9 @@ export class Container {
   readonly network: ContainerNetwork
   /** The container's aliases in each of its networks, by the network's name. */
   readonly aliases = new Map<string, readonly string[]>()
+  readonly presence: Presence | undefined
   readonly #host: ContainerHost
-  #status: 'created' | 'running' | 'exited' = 'created'
+  #status: 'created' | 'running' | 'paused' | 'exited' = 'created'
   #service: Service | undefined
   #error = ''
   #startedAt: number | undefined
@@ -64,6 +74,7 @@ export class Container {
     this.files = emptyFiles(clock)
     this.log = new ContainerLog(clock)
     this.network = new ContainerNetwork(host.network, clock)
+    this.presence = host.presenceOf?.(this)
   }
 
   get hostname(): string {
@@ -80,8 +91,31 @@ export class Container {
     return this.#service
   }
 
+  /** The command of a health check is not run. A container is healthy while its server is ready. */
+  get health(): 'starting' | 'healthy' | 'unhealthy' {
+    if (this.#status === 'exited' || this.#status === 'paused') return 'unhealthy'
+    return this.#service === undefined ? 'starting' : 'healthy'
+  }
+
+  /** As in Docker, a paused container counts as running. */
+  get isRunning(): boolean {
+    return this.#status === 'running' || this.#status === 'paused'
+  }
+
   get uploadedBytes(): number {
     return this.#uploadedBytes
+  }
+
+  /** Returns the container's DNS names in a network. The Kafka modules advertise the hostname. */
+  namesIn(network: string): string[] {
+    const aliases = this.aliases.get(network) ?? []
+    return [...new Set([...aliases, this.name, this.hostname, this.id.slice(0, 12)])]
+  }
+
+  requireStatus(status: 'created' | 'running' | 'paused'): void {
+    if (this.#status === status) return
+    const actual = this.#status === 'paused' ? 'paused' : `not ${status}`
+    throw new RestError(409, `container ${this.id} is ${actual}`)
   }
 
   /** Publishes the ports, and starts the server unless its start script is still missing. */
@@ -89,6 +123,8 @@ export class Container {
     return this.#change(async () => {
       if (this.#status === 'running') return
       if (this.#status === 'exited') throw cannotRestart()
+      this.requireStatus('created')
+      await this.#exitOnFailure(async () => this.presence?.update())
       await this.#exitOnFailure(() => this.network.publish(this.spec.ports))
       this.#status = 'running'
       this.#startedAt = this.#host.clock.now()
@@ -110,6 +146,25 @@ export class Container {
     this.#uploadedBytes += size
     for (const file of files) this.#store(file)
     return this.#change(() => this.#exitOnFailure(() => this.#launchIfDue()))
+  }
+
+  /** Joins a network, or leaves it if `aliases` is undefined. */
+  setNetwork(name: string, aliases: readonly string[] | undefined): Promise<void> {
+    return this.#change(async () => {
+      if (aliases === undefined) this.aliases.delete(name)
+      else this.aliases.set(name, aliases)
+      if (this.isRunning) await this.#exitOnFailure(async () => this.presence?.update())
+    })
+  }
+
+  /** Stops or resumes all traffic. The server's timers keep running. */
+  setPaused(isPaused: boolean): Promise<void> {
+    return this.#change(async () => {
+      this.requireStatus(isPaused ? 'running' : 'paused')
+      this.#status = isPaused ? 'paused' : 'running'
+      this.network.setFrozen(isPaused)
+      await this.#exitOnFailure(() => this.#launchIfDue())
+    })
   }
 
   stop(): Promise<void> {
@@ -161,6 +216,7 @@ export class Container {
     if (this.#status === 'exited') return
     const service = this.#service
     this.#service = undefined
+    await this.presence?.close()
     await this.network.close()
     await service?.stop()
     this.#status = 'exited'

@@ -16,6 +16,11 @@ export interface DockerHost {
   readonly variables: Environment
 }
 
+export interface UserSettings {
+  readonly environment: Environment
+  readonly fs: FileSystem
+}
+
 const SOCKET = 'docker.sock'
 
 /** `directory` must be private to the user. Throws StartFailure if its path is too long. */
@@ -54,14 +59,21 @@ function variablesFor(url: string): Environment {
 }
 
 /** Returns a warning if the user has set tc.host, which all libraries prefer to DOCKER_HOST. */
-export function overrideWarning({
-  environment,
-  fs,
-}: {
-  readonly environment: Environment
-  readonly fs: FileSystem
-}): string | undefined {
-  const home = environment['HOME'] ?? environment['USERPROFILE']
+export function overrideWarning(settings: UserSettings): string | undefined {
+  const file = userProperty(settings, 'tc.host')?.file
+  if (file === undefined) return undefined
+  return (
+    `tc.host in ${file} overrides --testcontainers, so Testcontainers will use that Docker host ` +
+    'instead of Samsa. Remove the line, or quit Testcontainers Desktop, which writes it.'
+  )
+}
+
+/** Returns a non-empty value from ~/.testcontainers.properties. */
+export function userProperty(
+  { environment, fs }: UserSettings,
+  key: string,
+): { file: string; value: string } | undefined {
+  const home = homeOf(environment)
   if (home === undefined) return undefined
   const file = path.join(home, '.testcontainers.properties')
   let properties
@@ -71,9 +83,10 @@ export function overrideWarning({
     if (codeOf(error) === '' && !(error instanceof StartFailure)) throw error
     return undefined
   }
-  if (!properties.findLast(({ name }) => name === 'tc.host')?.value.trim()) return undefined
-  return (
-    `tc.host in ${file} overrides --testcontainers, so Testcontainers will use that Docker host ` +
-    'instead of Samsa. Remove the line, or quit Testcontainers Desktop, which writes it.'
-  )
+  const value = properties.findLast(({ name }) => name === key)?.value.trim()
+  return value ? { file, value } : undefined
+}
+
+export function homeOf(environment: Environment): string | undefined {
+  return environment['HOME'] ?? environment['USERPROFILE']
 }

@@ -116,14 +116,12 @@ export function containerSummaryJson(engine: Engine, container: Container): obje
   }
 }
 
-function stateJson({ state, spec, service }: Container): object {
-  // The command of a health check is not run. The container is healthy while its server is ready.
-  const waiting = state.status === 'exited' ? 'unhealthy' : 'starting'
-  const Health = { Status: service === undefined ? waiting : 'healthy', FailingStreak: 0, Log: [] }
+function stateJson({ state, spec, health, isRunning }: Container): object {
+  const Health = { Status: health, FailingStreak: 0, Log: [] }
   return {
     Status: state.status,
-    Running: state.status === 'running',
-    Paused: false,
+    Running: isRunning,
+    Paused: state.status === 'paused',
     Restarting: false,
     OOMKilled: false,
     Dead: false,
@@ -135,13 +133,18 @@ function stateJson({ state, spec, service }: Container): object {
   }
 }
 
-function endpointsJson({ networks }: Engine, { aliases }: Container): object {
+function endpointsJson({ networks }: Engine, { aliases, presence }: Container): object {
   return Object.fromEntries(
     networks
       .filter(({ name }) => aliases.has(name))
       .map(({ id, name }) => [
         name,
-        { NetworkID: id, Aliases: aliases.get(name), IPAddress: LOOPBACK, Gateway: LOOPBACK },
+        {
+          NetworkID: id,
+          Aliases: aliases.get(name),
+          IPAddress: presence?.addressIn(name) ?? LOOPBACK,
+          Gateway: LOOPBACK,
+        },
       ]),
   )
 }

@@ -1,7 +1,7 @@
 // The endpoints of the Docker Engine API that the Testcontainers libraries call.
-import { ownValue } from '../../base/own-value.ts'
 import { RestError } from '../net/rest/exchange.ts'
 import { router } from '../net/rest/routes.ts'
+import { composeRejection, isComposeAgent } from './compose.ts'
 import type { LogLine } from './container-log.ts'
 import { parseContainerSpec } from './container-spec.ts'
 import { cannotRestart, type Container } from './container.ts'
@@ -14,8 +14,9 @@ import {
   versionJson,
 } from './docker-json.ts'
 import type { DockerReply, DockerRequest } from './docker-server.ts'
-import { type Engine, hasLabels } from './engine.ts'
-import { imageNamed } from './images.ts'
+import type { Engine } from './engine.ts'
+import { matchesContainer, matchesNetwork, parseFilters } from './filters.ts'
+import { type Image, imageNamed } from './images.ts'
 import { type Fields, labelsIn, objectIn, parseFields, textIn, textsIn } from './json-fields.ts'
 
 interface Call extends DockerRequest {
@@ -36,20 +37,15 @@ const ROUTES: Readonly<Record<string, Handler>> = {
   'POST /auth': () => ({ json: { Status: 'Login Succeeded' } }),
 
   'GET /images/json': () => ({ json: [] }),
-  'GET /images/{name}/json': ({ engine, id }) => {
-    const used = engine.containers.find(({ spec }) => [id, `sha256:${id}`].includes(spec.image.id))
-    return { json: imageJson(used?.spec.image ?? imageNamed(id)) }
-  },
-  'POST /images/create': ({ query }) => {
-    const tag = query.get('tag') ?? ''
-    const separator = tag.includes(':') ? '@' : ':'
-    const image = imageNamed(`${query.get('fromImage') ?? ''}${tag && separator}${tag}`)
+  'GET /images/{name}/json': (call) => ({ json: imageJson(requestedImage(call, call.id)) }),
+  'POST /images/create': (call) => {
+    const image = requestedImage(call, pulledImage(call.query))
     return { json: { status: `Status: Image is up to date for ${image.name}` } }
   },
 
   'GET /containers/json': listContainers,
   'POST /containers/create': ({ engine, query, body }) => {
-    const spec = parseContainerSpec(fieldsOf(body))
+    const spec = parseContainerSpec(fieldsOf(body), engine.kafkaImages)
     const { id } = engine.createContainer(query.get('name') ?? '', spec)
     return { status: 201, json: { Id: id, Warnings: [] } }
   },
@@ -72,7 +68,8 @@ const ROUTES: Readonly<Record<string, Handler>> = {
     throw unsupported(`send the signal ${signal} to a container`)
   },
   'POST /containers/{id}/restart': () => Promise.reject(cannotRestart()),
-  'POST /containers/{id}/pause': () => Promise.reject(unsupported('pause a container')),
+  'POST /containers/{id}/pause': (call) => setPaused(call, true),
+  'POST /containers/{id}/unpause': (call) => setPaused(call, false),
   'DELETE /containers/{id}': async ({ engine, id }) => {
     await engine.removeContainer(engine.container(id))
     return NO_CONTENT
@@ -84,14 +81,16 @@ const ROUTES: Readonly<Record<string, Handler>> = {
     const exec = engine.createExec(engine.container(id), command, fields['Tty'] === true)
     return { status: 201, json: { Id: exec.id } }
   },
-  'POST /exec/{id}/start': async ({ engine, id }) => {
+  'POST /exec/{id}/start': async ({ engine, id, body }) => {
     const exec = engine.exec(id)
+    // As in Docker, this request selects the framing, and the exec's own TTY merges the streams.
+    const hasTty = body.length === 0 ? exec.hasTty : fieldsOf(body)['Tty'] === true
     const { stdout, stderr } = await engine.runExec(exec)
     return {
-      hasTty: exec.hasTty,
+      hasTty,
       stream: (output) => {
         output.write('stdout', stdout)
-        output.write('stderr', stderr)
+        output.write(exec.hasTty ? 'stdout' : 'stderr', stderr)
         output.end()
       },
     }
@@ -103,8 +102,9 @@ const ROUTES: Readonly<Record<string, Handler>> = {
   },
 
   'GET /networks': ({ engine, query }) => {
-    const matches = parseFilters(query)
-    return { json: engine.networks.filter(matches).map(networkJson) }
+    const filters = parseFilters(query)
+    const networks = engine.networks.filter((one) => matchesNetwork(filters, engine, one))
+    return { json: networks.map(networkJson) }
   },
   'POST /networks/create': ({ engine, body }) => {
     const fields = fieldsOf(body)
@@ -116,10 +116,20 @@ const ROUTES: Readonly<Record<string, Handler>> = {
   'POST /images/prune': () => ({ json: { ImagesDeleted: [], SpaceReclaimed: 0 } }),
   'POST /volumes/prune': () => ({ json: { VolumesDeleted: [], SpaceReclaimed: 0 } }),
   'GET /networks/{id}': ({ engine, id }) => ({ json: networkJson(engine.network(id)) }),
-  'POST /networks/{id}/connect': ({ engine, id, body }) => {
+  'POST /networks/{id}/connect': async ({ engine, id, body }) => {
     const fields = fieldsOf(body)
     const aliases = textsIn(objectIn(fields, 'EndpointConfig'), 'Aliases')
-    engine.container(textIn(fields, 'Container')).aliases.set(engine.network(id).name, aliases)
+    await engine.container(textIn(fields, 'Container')).setNetwork(engine.network(id).name, aliases)
+    return { text: '' }
+  },
+  'POST /networks/{id}/disconnect': async ({ engine, id, body }) => {
+    const container = engine.container(textIn(fieldsOf(body), 'Container'))
+    const { name } = engine.network(id)
+    // Leaving the last network would have to close the published ports too.
+    if (![...container.aliases.keys()].some((other) => other !== name)) {
+      throw unsupported('disconnect a container from its last network')
+    }
+    await container.setNetwork(name, undefined)
     return { text: '' }
   },
   'DELETE /networks/{id}': ({ engine, id }) => {
@@ -140,10 +150,25 @@ export function dockerApi(engine: Engine): (request: DockerRequest) => Promise<D
     } catch {
       // A client would take 404 to mean that the container or image does not exist.
       const shown = path.map((segment) => segment.replace(/^[\da-f]{64}$/, 'ID')).join('/')
-      throw unsupported(`serve the Docker API request ${method} /${shown}`)
+      const action = `serve the Docker API request ${method} /${shown}`
+      if (path.length > 2 && /^(containers|exec)$/.test(path[0]!)) throw unsupported(action)
+      throw unsupported(action, 'Add --other-containers to pass it to your Docker or Podman.')
     }
     return found.target({ ...request, engine, id: found.values[0] ?? '' })
   }
+}
+
+/** Returns the name of the image that a pull request asks for. */
+export function pulledImage(query: URLSearchParams): string {
+  const tag = query.get('tag') ?? ''
+  const separator = tag.includes(':') ? '@' : ':'
+  return `${query.get('fromImage') ?? ''}${tag && separator}${tag}`
+}
+
+function requestedImage({ engine, headers }: Call, name: string): Image {
+  const image = engine.usedImage(name) ?? imageNamed(name, engine.kafkaImages)
+  if (isComposeAgent(headers['user-agent'])) throw composeRejection(image)
+  return image
 }
 
 /** Only some clients percent-encode the slashes in an image's name. */
@@ -157,37 +182,19 @@ async function stopContainer({ engine, id }: Call): Promise<DockerReply> {
   return NO_CONTENT
 }
 
+async function setPaused({ engine, id }: Call, isPaused: boolean): Promise<DockerReply> {
+  await engine.container(id).setPaused(isPaused)
+  return NO_CONTENT
+}
+
 function listContainers({ engine, query }: Call): DockerReply {
-  const matches = parseFilters(query)
-  const containers = engine.containers.filter(({ id, name, spec, state: { status } }) => {
-    const isListed = status === 'running' || isSet(query, 'all')
-    return isListed && matches({ id, name, labels: spec.labels, status })
-  })
+  const filters = parseFilters(query)
+  const listsAll = isSet(query, 'all') || filters.has('status')
+  const containers = engine.containers.filter(
+    (container) =>
+      (listsAll || container.isRunning) && matchesContainer(filters, engine, container),
+  )
   return { json: containers.map((container) => containerSummaryJson(engine, container)) }
-}
-
-interface Filtered {
-  readonly id: string
-  readonly name: string
-  readonly labels: Readonly<Record<string, string>>
-  readonly status?: string
-}
-
-function parseFilters(query: URLSearchParams): (item: Filtered) => boolean {
-  const filters = parseFields(query.get('filters') ?? '', 'filters')
-  // A filter is either a list of values, or an object with the values as its keys.
-  const valuesOf = (name: string): readonly string[] =>
-    Array.isArray(ownValue(filters, name))
-      ? textsIn(filters, name)
-      : Object.keys(objectIn(filters, name))
-  const allows = (name: string, matches: (value: string) => boolean): boolean =>
-    valuesOf(name).length === 0 || valuesOf(name).some(matches)
-  return ({ id, name, labels, status }) =>
-    hasLabels(labels, valuesOf('label')) &&
-    allows('id', (value) => id.startsWith(value)) &&
-    allows('status', (value) => value === status) &&
-    // Docker takes a regular expression. The libraries use only the anchors.
-    allows('name', (value) => `^${name}$`.includes(value.replace(/^\^\/?\??/, '^')))
 }
 
 function logsOf(container: Container, query: URLSearchParams): DockerReply {
@@ -203,7 +210,7 @@ function logsOf(container: Container, query: URLSearchParams): DockerReply {
       }
       const { lines } = container.log
       lines.slice(Math.max(0, lines.length - tail)).forEach(line)
-      if (!isSet(query, 'follow') || container.state.status !== 'running') return output.end()
+      if (!isSet(query, 'follow') || !container.isRunning) return output.end()
       output.onClose(container.log.follow({ line, end: () => output.end() }))
     },
   }
@@ -217,10 +224,13 @@ function fieldsOf(body: Buffer): Fields {
   return parseFields(body.toString(), 'body')
 }
 
-function unsupported(action: string): RestError {
+function unsupported(
+  action: string,
+  advice = 'Exclude this test, or run it with Docker and without --testcontainers.',
+): RestError {
   return new RestError(
     501,
     `Samsa cannot ${action}: --testcontainers serves only what the Kafka modules of ` +
-      'Testcontainers need. Exclude this test, or run it with Docker and without --testcontainers.',
+      `Testcontainers need. ${advice}`,
   )
 }

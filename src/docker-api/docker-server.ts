@@ -1,7 +1,7 @@
 // The HTTP transport of the Docker API, on a Unix domain socket or a named pipe: size limits, the
 // error format, Docker's framing of output, and the connection upgrade for an exec.
-import type { IncomingMessage, ServerResponse } from 'node:http'
-import type { Duplex, Writable } from 'node:stream'
+import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http'
+import type { Duplex, Readable, Writable } from 'node:stream'
 import { isError } from '../../base/built-in-types.ts'
 import { endResponse, readBody } from '../net/http-messages.ts'
 import { httpServer } from '../net/http-server.ts'
@@ -10,16 +10,26 @@ import type { Clock } from '../../base/clock.ts'
 import { MAX_UPLOADED_BYTES, uploadTooLarge } from './archive.ts'
 import { API_VERSION } from './docker-json.ts'
 
-export interface DockerRequest {
+export interface RequestHead {
   readonly method: string
+  readonly url: string
+  readonly headers: IncomingHttpHeaders
   /** The decoded segments, without the API version. */
   readonly path: readonly string[]
   readonly query: URLSearchParams
+}
+
+export interface DockerRequest extends RequestHead {
   readonly body: Buffer
 }
 
 export type DockerReply =
-  | { readonly status?: number; readonly json?: object; readonly text?: string }
+  | {
+      readonly status?: number
+      readonly json?: object
+      readonly text?: string
+      readonly isJson?: boolean
+    }
   | { readonly hasTty: boolean; readonly stream: (output: Output) => void }
 
 /** The output of a container or an exec. */
@@ -33,6 +43,12 @@ export interface DockerServerOptions {
   readonly clock: Clock
   readonly pause: (ms: number) => Promise<void>
   readonly serve: (request: DockerRequest) => Promise<DockerReply>
+  /** Streams some requests to a real engine, instead of passing them to `serve`. */
+  readonly proxy?: {
+    takes(request: RequestHead): boolean
+    request(request: IncomingMessage, response: ServerResponse): Promise<void>
+    upgrade(request: IncomingMessage, socket: Duplex): Promise<void>
+  }
   /** Reports a failed request to the user, because a test may hide the response. */
   readonly notify: (message: string) => void
 }
@@ -52,15 +68,22 @@ export async function listenForDocker(
   address: string,
   options: DockerServerOptions,
 ): Promise<() => Promise<void>> {
-  const server = httpServer({ clock: options.clock, keepsIdle: true }, (request, response) => {
-    void respond(options, request, response)
-  })
+  const server = httpServer(
+    {
+      clock: options.clock,
+      keepsIdle: true,
+      // An engine may read a build context or an image slowly.
+      isStream: () => options.proxy !== undefined,
+      upgrade: (request, socket) => void respondToUpgrade(options, request, socket),
+    },
+    (request, response) => void respond(options, request, response),
+  )
+  if (options.proxy !== undefined) server.requestTimeout = 0
   const sockets = new Set<Duplex>()
   server.on('connection', (socket) => {
     sockets.add(socket)
     socket.once('close', () => sockets.delete(socket))
   })
-  server.on('upgrade', (request, socket) => void respondToUpgrade(options, request, socket))
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject).listen({ path: address }, resolve)
   })
@@ -78,17 +101,19 @@ async function respond(
 ): Promise<void> {
   let reply: DockerReply
   try {
+    const head = parseHead(request)
+    if (options.proxy?.takes(head)) return await options.proxy.request(request, response)
     const isUpload = request.method === 'PUT'
     const body = await readBody(request, response, isUpload ? MAX_UPLOADED_BYTES : MAX_JSON_BYTES)
     if (body === undefined && isUpload) throw uploadTooLarge()
     if (body === undefined) {
       throw new RestError(
         413,
-        'Samsa accepts Docker API requests of up to 1 MiB, and cannot build or load images. Run ' +
-          'this test with Docker.',
+        'Samsa accepts Docker API requests of up to 1 MiB, and cannot build or load images ' +
+          'without --other-containers.',
       )
     }
-    reply = await options.serve(parseRequest(request, body))
+    reply = await options.serve({ ...head, body })
   } catch (error) {
     if (request.socket.destroyed) return
     reply = errorReply(options, error)
@@ -98,10 +123,10 @@ async function respond(
     response.writeHead(200, { 'content-type': STREAM_TYPE }).flushHeaders()
     return reply.stream(outputTo(response, reply.hasTty))
   }
-  const { status = 200, json, text = '' } = reply
+  const { status = 200, json, text = '', isJson = json !== undefined } = reply
   const body = json === undefined ? text : `${JSON.stringify(json)}\n`
   response.writeHead(status, {
-    'content-type': json === undefined ? 'text/plain' : 'application/json',
+    'content-type': isJson ? 'application/json' : 'text/plain',
     ...(status !== 204 && { 'content-length': Buffer.byteLength(body) }),
   })
   endResponse(response, body)
@@ -113,11 +138,18 @@ async function respondToUpgrade(
   request: IncomingMessage,
   socket: Duplex,
 ): Promise<void> {
-  // Discard the request's body and any standard input. Neither changes what the exec does.
-  socket.on('error', () => undefined).resume()
-  const reply = await Promise.resolve()
-    .then(() => options.serve(parseRequest(request, Buffer.alloc(0))))
-    .catch((error: unknown) => errorReply(options, error))
+  socket.on('error', () => undefined)
+  let reply: DockerReply
+  try {
+    const head = parseHead(request)
+    if (options.proxy?.takes(head)) return await options.proxy.upgrade(request, socket)
+    reply = await options.serve({ ...head, body: await upgradeBody(request, socket) })
+  } catch (error) {
+    if (socket.destroyed) return
+    reply = errorReply(options, error)
+  }
+  // Discard any standard input, which does not change what an exec does.
+  socket.resume()
   if (!('stream' in reply)) {
     const body = JSON.stringify(reply.json ?? {})
     socket.end(
@@ -134,15 +166,29 @@ async function respondToUpgrade(
   reply.stream(outputTo(socket, reply.hasTty))
 }
 
-function parseRequest({ method = 'GET', url = '/' }: IncomingMessage, body: Buffer): DockerRequest {
+/** Depending on its version, Node.js parses the body of an upgrade or leaves it in the socket. */
+async function upgradeBody(request: IncomingMessage, socket: Readable): Promise<Buffer> {
+  const length = Math.min(Number(request.headers['content-length'] ?? 0), MAX_JSON_BYTES)
+  let body = Buffer.alloc(0)
+  if (length === 0) return body
+  for (const source of [request, socket]) {
+    for await (const chunk of source.iterator({ destroyOnReturn: false })) {
+      body = Buffer.concat([body, chunk as Buffer])
+      if (body.length >= length) return body.subarray(0, length)
+    }
+  }
+  return body
+}
+
+function parseHead({ method = 'GET', url = '/', headers }: IncomingMessage): RequestHead {
   const at = url.includes('?') ? url.indexOf('?') : url.length
   const segments = url
     .slice(0, at)
-    .replace(/^\/v\d+\.\d+\//, '/')
+    .replace(/^\/v\d[\d.]*\//, '/')
     .split('/')
   try {
     const path = segments.filter((segment) => segment !== '').map(decodeURIComponent)
-    return { method, path, query: new URLSearchParams(url.slice(at + 1)), body }
+    return { method, url, headers, path, query: new URLSearchParams(url.slice(at + 1)) }
   } catch {
     throw new RestError(400, 'The path of a Docker API request has invalid percent-encoding.')
   }

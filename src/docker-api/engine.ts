@@ -8,8 +8,10 @@ import { RestError } from '../net/rest/exchange.ts'
 import { distinctFindings, type Finding } from '../telemetry/finding.ts'
 import { MAX_UPLOADED_BYTES } from './archive.ts'
 import type { ContainerSpec } from './container-spec.ts'
-import { Container, type Service } from './container.ts'
+import { Container, type ContainerHost, type Service } from './container.ts'
 import { type ExecResult, execute, type ExecuteTool, ZOOKEEPER_PORT } from './exec.ts'
+import { hasLabels } from './filters.ts'
+import type { Image } from './images.ts'
 import { type KafkaSettings, startKafkaService } from './kafka-service.ts'
 import { startReaperService } from './reaper-service.ts'
 
@@ -24,6 +26,11 @@ export interface EngineSettings extends Omit<KafkaSettings, 'stopped'> {
   readonly random: Random
   readonly executeTool: ExecuteTool
   readonly network: Network
+  /** The values of --kafka-image. */
+  readonly kafkaImages: readonly string[]
+  readonly presenceOf?: ContainerHost['presenceOf']
+  /** Receives the label filters of a Testcontainers session that has ended. */
+  readonly sessionEnded?: (filters: readonly (readonly string[])[]) => void
 }
 
 /** A network is only a record: the containers that Samsa serves never connect to each other. */
@@ -60,6 +67,10 @@ export class Engine {
     return [...this.#containers.values()]
   }
 
+  get kafkaImages(): readonly string[] {
+    return this.#settings.kafkaImages
+  }
+
   get networks(): readonly DockerNetwork[] {
     return [...this.#networks.values()]
   }
@@ -78,23 +89,36 @@ export class Engine {
     if (this.#isClosed) throw new RestError(503, "The command of 'samsa run' has exited.")
     const id = this.#newId()
     const name = requestedName.replace(/^\//, '') || `samsa-${id.slice(0, 12)}`
+    this.requireFreeName(name)
+    if (this.#containers.size >= MAX_CONTAINERS) throw limitReached(MAX_CONTAINERS, 'containers')
+    const { clock, network } = this.#settings
+    const container = new Container(id, name, spec, {
+      clock,
+      network,
+      presenceOf: spec.image.kind === 'reaper' ? undefined : this.#settings.presenceOf,
+      launch: (launched, environment) => this.#launch(launched, environment),
+    })
+    for (const [reference, aliases] of spec.networks) {
+      container.aliases.set(this.network(reference).name, aliases)
+    }
+    this.#containers.set(id, container)
+    this.#hasHadContainer ||= spec.image.kind !== 'reaper'
+    return container
+  }
+
+  requireFreeName(name: string): void {
     const other = this.containers.find((container) => container.name === name)
     // Testcontainers for Go recognizes Docker's wording.
     if (other !== undefined) {
       const conflict = `The container name "/${name}" is already in use by container "${other.id}"`
       throw new RestError(409, `Conflict. ${conflict}.`)
     }
-    if (this.#containers.size >= MAX_CONTAINERS) throw limitReached(MAX_CONTAINERS, 'containers')
-    const { clock, network } = this.#settings
-    const container = new Container(id, name, spec, {
-      clock,
-      network,
-      launch: (launched, environment) => this.#launch(launched, environment),
-    })
-    container.aliases.set(this.network(spec.network).name, spec.aliases)
-    this.#containers.set(id, container)
-    this.#hasHadContainer ||= spec.image.kind !== 'reaper'
-    return container
+  }
+
+  /** Returns the image with this ID, if a container uses it. */
+  usedImage(id: string): Image | undefined {
+    return this.containers.find(({ spec }) => [id, `sha256:${id}`].includes(spec.image.id))?.spec
+      .image
   }
 
   /** Finds a container by its name, its ID or a prefix of its ID. */
@@ -129,6 +153,17 @@ export class Engine {
     return network
   }
 
+  /** Records a network of the real engine, in place of an earlier network with the same name. */
+  adoptNetwork(network: DockerNetwork): void {
+    const isFull = this.#networks.size >= MAX_NETWORKS
+    const isUsed = (name: string): boolean =>
+      name === 'bridge' || this.containers.some(({ aliases }) => aliases.has(name))
+    for (const { id, name } of this.networks) {
+      if (name === network.name || (isFull && !isUsed(name))) this.#networks.delete(id)
+    }
+    this.#networks.set(network.id, network)
+  }
+
   network(reference: string): DockerNetwork {
     return find(this.networks, reference, 'network')
   }
@@ -138,13 +173,15 @@ export class Engine {
   }
 
   createExec(container: Container, command: readonly string[], hasTty: boolean): Exec {
-    if (container.state.status !== 'running') {
-      throw new RestError(409, `container ${container.id} is not running`)
-    }
+    container.requireStatus('running')
     if (this.#execs.size >= MAX_EXECS) this.#execs.delete(this.#execs.keys().next().value!)
     const exec: Exec = { id: this.#newId(), container, command, hasTty, state: 'created' }
     this.#execs.set(exec.id, exec)
     return exec
+  }
+
+  hasExec(id: string): boolean {
+    return this.#execs.has(id)
   }
 
   exec(id: string): Exec {
@@ -178,7 +215,7 @@ export class Engine {
     const { clock, notify } = this.#settings
     const { image, ports } = container.spec
     if (image.kind === 'reaper') {
-      return startReaperService(container, clock, (filters) => this.#reap(container, filters))
+      return startReaperService(container, clock, (filters) => void this.#reap(container, filters))
     }
     const service = await this.#launchServer(container, environment)
     for (const port of ports.keys()) {
@@ -202,30 +239,25 @@ export class Engine {
     return service
   }
 
-  #reap(reaper: Container, filters: readonly (readonly string[])[]): void {
+  async #reap(reaper: Container, filters: readonly (readonly string[])[]): Promise<void> {
     const matches = ({ labels }: Pick<DockerNetwork, 'labels'>): boolean =>
       filters.some((filter) => hasLabels(labels, filter))
-    for (const container of this.containers) {
-      if (container !== reaper && !matches(container.spec)) continue
-      this.removeContainer(container).catch((error: unknown) => {
-        this.#settings.notify(`Cannot stop ${container.spec.image.name}: ${String(error)}`)
-      })
-    }
+    const removals = this.containers
+      .filter((container) => container === reaper || matches(container.spec))
+      .map((container) =>
+        this.removeContainer(container).catch((error: unknown) => {
+          this.#settings.notify(`Cannot stop ${container.spec.image.name}: ${String(error)}`)
+        }),
+      )
     for (const network of this.networks.filter(matches)) this.removeNetwork(network)
+    // A real network can be removed only after its relays.
+    await Promise.all(removals)
+    this.#settings.sessionEnded?.(filters)
   }
 
   #newId(): string {
     return Buffer.from(this.#settings.random.bytes(32)).toString('hex')
   }
-}
-
-/** Each wanted label has the form KEY or KEY=VALUE. */
-export function hasLabels(
-  labels: Readonly<Record<string, string>>,
-  wanted: readonly string[],
-): boolean {
-  const present = new Set(Object.entries(labels).flatMap(([key, text]) => [key, `${key}=${text}`]))
-  return wanted.every((label) => present.has(label))
 }
 
 function find<Item extends { readonly id: string; readonly name: string }>(

@@ -22,6 +22,8 @@ type Repository = readonly [Image['kind'], releaseOf?: (tag: Release) => Release
 
 const APACHE: Repository = ['kafka', (tag) => tag]
 const CONFLUENT: Repository = ['kafka', releaseInConfluentPlatform]
+/** The tags of a company's own image can follow any scheme, so they select no release. */
+const DECLARED: Repository = ['kafka']
 
 const REPOSITORIES: Readonly<Record<string, Repository>> = {
   'apache/kafka': APACHE,
@@ -35,20 +37,39 @@ const REPOSITORIES: Readonly<Record<string, Repository>> = {
   'testcontainers/ryuk': ['reaper'],
 }
 
-/** Ignores a registry or mirror prefix. Throws RestError for an image that Samsa does not serve. */
-export function imageNamed(name: string): Image {
-  const segments = name.split('@')[0]!.split('/').slice(-2)
-  const [repository = '', tag = ''] = segments.join('/').split(':')
-  const known = ownValue(REPOSITORIES, repository)
-  if (known === undefined) {
-    const served = Object.keys(REPOSITORIES).filter((key) => REPOSITORIES[key]![0] !== 'reaper')
-    throw new RestError(
-      400,
-      `Samsa cannot run the image ${name}: --testcontainers serves only ${served.join(', ')}. ` +
-        'Exclude the tests that need this image, or run them with Docker and without ' +
-        '--testcontainers.',
+/** Like `findImage`, but throws RestError for an image that Samsa does not serve. */
+export function imageNamed(name: string, kafkaImages: readonly string[] = []): Image {
+  const image = findImage(name, kafkaImages)
+  if (image !== undefined) return image
+  const served = Object.keys(REPOSITORIES).filter((key) => REPOSITORIES[key]![0] !== 'reaper')
+  const message =
+    `Samsa cannot run the image ${name}: --testcontainers serves only ${served.join(', ')}. ` +
+    `Add --other-containers to run it on your Docker or Podman. ${brokerImageHint(name)}`
+  throw new RestError(400, message.trimEnd())
+}
+
+/** Returns advice for an image that Samsa does not serve but that may be a broker, or else ''. */
+export function brokerImageHint(name: string): string {
+  if (/(^|\/)redpanda([:@]|$)|\b(ogunalp\/kafka-native|strimzi-test-container)\b/.test(name)) {
+    return (
+      "If Quarkus Dev Services starts this broker, use Samsa instead with plain 'samsa run', or " +
+      'add --env KAFKA_BOOTSTRAP_SERVERS.'
     )
   }
+  const repository = name.replace(/(:[^/@]+)?(@.*)?$/, '')
+  if (!/kafka(-(native|broker|server|kraft))?$/.test(repository)) return ''
+  return `To replace it with a Samsa broker, add --kafka-image ${repository}.`
+}
+
+/** Ignores a registry or mirror prefix. `kafkaImages` has the values of --kafka-image. */
+export function findImage(name: string, kafkaImages: readonly string[]): Image | undefined {
+  const tagged = name.split('@')[0]!
+  const [, untagged = '', tag = 'latest'] = /^(.*?)(?::([^/:]*))?$/s.exec(tagged)!
+  const forms = [name, untagged, `${untagged}:${tag}`].map((form) => `/docker.io/${form}`)
+  const isDeclared = kafkaImages.some((own) => forms.some((form) => form.endsWith(`/${own}`)))
+  const repository = untagged.split('/').slice(-2).join('/')
+  const known = ownValue(REPOSITORIES, repository) ?? (isDeclared ? DECLARED : undefined)
+  if (known === undefined) return undefined
   const [kind, releaseOf] = known
   const [, major, minor] = /^(\d+)\.(\d+)/.exec(tag) ?? []
   const version = major === undefined ? undefined : { major: Number(major), minor: Number(minor) }

@@ -28,7 +28,10 @@ export async function startRegistryService(
     setting('SCHEMA_COMPATIBILITY_LEVEL') ?? setting('AVRO_COMPATIBILITY_LEVEL') ?? 'BACKWARD',
   )
   const log = createLogger({ write: (line) => container.log.write(line) })
-  const address = { host: 'localhost', port: parsePort(setting('LISTENERS')) }
+  // The host's ports are on loopback either way. 0.0.0.0 lets clients other than browsers use any
+  // host name, which other containers need for an alias with a dot.
+  const host = container.presence === undefined ? 'localhost' : '0.0.0.0'
+  const address = { host, port: parsePort(setting('LISTENERS')) }
   const port = await openRegistryPort({ network: container.network, clock, log, address })
   const store = memoryStore(clock, container.hostname, level)
   const registry = new Registry(store, { examine, close: () => undefined }, VERSION)

@@ -29,6 +29,8 @@ const PREPARATIONS = [
   /^echo '[^']*' >>? (zookeeper\.properties|\/etc\/confluent\/docker\/ensure)$/,
   /^zookeeper-server-start zookeeper\.properties &$/,
 ]
+/** These variables configure only the JVM. Quarkus computes some of them with the shell. */
+const JVM_VARIABLE = /^((KAFKA_)?JMX_\w+|KAFKA_(HEAP|JVM_PERFORMANCE|GC_LOG|LOG4J)_OPTS)$/
 const HOST_NAME = /\$\(hostname[^()]{0,40}\)|\$HOSTNAME\b|\$\{HOSTNAME\}/g
 /** The argument may be quoted in any way, also inside the argument of an `echo`. */
 const SCRAM_USER = /--add-scram[ =]+[\\"']*(SCRAM-SHA-\d+=\[.*?\])(?=[\\"'\s]|$)/g
@@ -39,7 +41,7 @@ const SCRAM_USER = /--add-scram[ =]+[\\"']*(SCRAM-SHA-\d+=\[.*?\])(?=[\\"'\s]|$)
  */
 export function awaitedScript(command: readonly string[]): AwaitedScript | undefined {
   const script = inlineScript(command)
-  const path = /while \[ ! -f (\/\S{1,1024}) \]/.exec(script ?? '')?.[1]
+  const path = /while \[ ! -[efrsx] (\/\S{1,1024}) \]/.exec(script ?? '')?.[1]
   if (path !== undefined) return { path, greeting: /^echo '([^']*)';/.exec(script!)?.[1] }
   if (script === undefined ? command.every(isLauncher) : onlyLaunches(script)) return undefined
   throw new RestError(
@@ -60,7 +62,7 @@ export function variablesIn(script: string, hostname: string): Environment {
   const variables = new Map<string, string>()
   for (const line of script.split('\n')) {
     const [, name, text = ''] = /^export (\w+)=(.*)$/.exec(line.trim()) ?? []
-    if (name === undefined) continue
+    if (name === undefined || JVM_VARIABLE.test(name)) continue
     const words = shellWords(text.replaceAll(HOST_NAME, () => hostname))
     if (words === undefined || words.length > 1) throw unsupported(`${name} needs a shell`)
     variables.set(name, words[0] ?? '')

@@ -2,6 +2,7 @@
 // own limits apply only after listen(), and some of these servers never call it. For example, a
 // console inside a broker receives connections that the broker has accepted.
 import { createServer, type IncomingMessage, type RequestListener, type Server } from 'node:http'
+import type { Duplex } from 'node:stream'
 import type { Alarm, Clock } from '../../base/clock.ts'
 
 /**
@@ -23,6 +24,8 @@ export interface HttpOptions {
    * complete.
    */
   readonly isStream?: ((request: IncomingMessage) => boolean) | undefined
+  /** Takes over the connection of an upgrade request, which then has no timeout. */
+  readonly upgrade?: (request: IncomingMessage, socket: Duplex) => void
   /** Default: MAX_HTTP_CONNECTIONS. */
   readonly maxConnections?: number
 }
@@ -45,6 +48,13 @@ export function httpServer(options: HttpOptions, serve: RequestListener): Server
       'The URL in the request line must include a host and must not include a user name.\n',
     )
   })
+  const { upgrade } = options
+  if (upgrade !== undefined) {
+    server.on('upgrade', (request, socket, head) => {
+      socket.once('close', connections.begin(request)).unshift(head)
+      upgrade(request, socket)
+    })
+  }
   // Without this listener Node sends 100 Continue before the request has been checked.
   server.on('checkContinue', (request, response) => server.emit('request', request, response))
   // Without this property Node drops the responses to a client that has closed its sending side.

@@ -222,7 +222,6 @@ test('rejects what it cannot serve, and prints the reason', async () => {
       [await docker.launch(voters), 400, 'a cluster of several containers'],
       [await docker.launch({}, {}, `${TOPICS} --list &`), 400, 'it runs kafka-topics'],
       [await docker.upload(id, properties), 400, 'does not read /mnt/shared/config/'],
-      [await docker.call(`POST /containers/${id}/pause`), 501, 'cannot pause'],
       [await docker.call(`POST /containers/${id}/kill?signal=STOP`), 501, 'signal STOP'],
       [await docker.call(`POST /containers/${id}/restart`), 501, 'cannot restart'],
       [await docker.call(`GET /containers/${id}/archive`), 501, 'GET /containers/ID/archive'],

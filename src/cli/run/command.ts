@@ -26,6 +26,7 @@ import { attemptOf, calmResult, type RoundResult } from './chaos/round-result.ts
 import { needsRegistry, parseProjectVariable } from './project-variables.ts'
 import { type RunReport, writeReport } from './report-file.ts'
 import { findingsText, warningsText } from './summary.ts'
+import { containerOptions, TESTCONTAINERS_OPTIONS } from './testcontainers-options.ts'
 import type { TraceFiles } from './trace-files.ts'
 import { type ProbedResult, withProbes } from './with-probes.ts'
 
@@ -65,12 +66,7 @@ export const runDeclaration = {
         'Share one broker among the parallel workers of a test runner such as Jest or ' +
         'pytest-xdist (default: one broker per worker)',
     },
-    testcontainers: {
-      type: 'boolean',
-      doc:
-        "Replace the containers of Testcontainers' Kafka module with Samsa brokers, without " +
-        'Docker. The command gets DOCKER_HOST instead of KAFKA_BOOTSTRAP_SERVERS',
-    },
+    ...TESTCONTAINERS_OPTIONS,
     ...CHAOS_OPTIONS,
     'fail-on-findings': {
       type: 'boolean',
@@ -196,11 +192,13 @@ async function parseRun(context: CommandContext, words: readonly string[]): Prom
       'Cannot use --fail-on-findings with samsa.findings.enable=false. Remove one of them.',
     )
   }
-  const containers = options.testcontainers ? await import('./testcontainers.ts') : undefined
+  const ofContainers = containerOptions(options)
+  const containers = ofContainers && (await import('./testcontainers.ts'))
   containers?.warnAboutIgnoredOptions(context, options)
   return {
     command,
-    testcontainers: containers && new containers.Testcontainers(context, kafkaOptions.config),
+    testcontainers:
+      containers && new containers.Testcontainers(context, ofContainers, kafkaOptions.config),
     kafkaOptions,
     isShared: options.shared,
     variables,

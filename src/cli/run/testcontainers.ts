@@ -10,11 +10,19 @@ import type { StandingHazards } from '../../testing/hazards/standing-hazards.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { withProgramName } from '../shared/hints.ts'
 import { dockerHostIn, overrideWarning } from '../../docker-api/docker-host.ts'
-import { dockerApi } from '../../docker-api/docker-routes.ts'
+import { type DockerApi, forwardingApi, standaloneApi } from '../../docker-api/docker-api.ts'
 import { listenForDocker } from '../../docker-api/docker-server.ts'
-import { Engine } from '../../docker-api/engine.ts'
+import type { EngineSettings } from '../../docker-api/engine.ts'
+import {
+  engineCandidates,
+  findEngine,
+  mountVariables,
+} from '../../docker-api/forwarding/discovery.ts'
+import type { RealEngine } from '../../docker-api/forwarding/real-engine.ts'
+import { brokerImageHint } from '../../docker-api/images.ts'
 import { notice } from '../shared/notice.ts'
 import { executeTool } from './container-tools.ts'
+import type { ContainerOptions } from './testcontainers-options.ts'
 
 const MAX_NOTICES = 100
 const MAX_NOTICE_LENGTH = 1000
@@ -32,20 +40,38 @@ export interface ServedContainers {
 }
 
 export class Testcontainers {
-  /** The warning for a command that has created no container. */
-  readonly unusedText = notice(
-    'No Kafka container reached Samsa. Check that the tests use Testcontainers, that they were ' +
-      'not skipped or cached, and that the build passes DOCKER_HOST on to them.',
-  )
+  readonly #options: ContainerOptions
   readonly #context: CommandContext
   readonly #overrides: Readonly<Record<string, string>>
   /** Each notice is printed once, however many containers and rounds there are. */
   readonly #notices = new Set<string>()
+  #real: RealEngine | undefined
+  #lastRejection: string | undefined
+  #hasForwarded = false
 
   /** `overrides` has the configuration from --set and --like. */
-  constructor(context: CommandContext, overrides: Readonly<Record<string, string>> = {}) {
+  constructor(
+    context: CommandContext,
+    options: ContainerOptions,
+    overrides: Readonly<Record<string, string>> = {},
+  ) {
     this.#context = context
+    this.#options = options
     this.#overrides = overrides
+  }
+
+  /** The warning for a command that has created no Kafka container. */
+  get unusedText(): string {
+    const advice = this.#hasForwarded
+      ? 'All containers went to your engine. If one of them is Kafka, pass its image to ' +
+        '--kafka-image.'
+      : 'Check that the tests use Testcontainers, that they were not skipped or cached, and that ' +
+        'the build passes DOCKER_HOST on to them.'
+    return this.#format(
+      this.#lastRejection === undefined
+        ? `No Kafka container reached Samsa. ${advice}`
+        : `No Kafka container was started. ${this.#lastRejection}`,
+    )
   }
 
   /** Opens a new socket, whose brokers get `hazards`. Rejects with StartFailure. */
@@ -56,7 +82,8 @@ export class Testcontainers {
     if (warning !== undefined) notify(warning)
     const network = await context.network()
     const { clock, pause, random } = context
-    const engine = new Engine({
+    const { api, ofEngine } = await this.#createApi({
+      kafkaImages: this.#options.kafkaImages,
       clock,
       random,
       executeTool: (container, words) => executeTool(context, container, words),
@@ -65,16 +92,20 @@ export class Testcontainers {
       overrides: this.#overrides,
       notify,
     })
+    const { engine } = api
+    const rejected = (message: string): void => {
+      this.#lastRejection = message
+      notify(message)
+    }
     let directory: { readonly path: string; remove(): void } | undefined
     try {
       directory = context.machine!.temporary()
       const { address, variables } = dockerHostIn(directory.path, process.platform)
-      const serve = dockerApi(engine)
-      const closeServer = await listenForDocker(address, { clock, pause, notify, serve })
+      const closeServer = await listenForDocker(address, { ...api, clock, pause, notify: rejected })
       const close = async (): Promise<readonly Finding[]> => {
         try {
           await closeServer()
-          await engine.close()
+          await api.close()
           return engine.findings
         } finally {
           directory?.remove()
@@ -82,11 +113,12 @@ export class Testcontainers {
       }
       let closing: Promise<readonly Finding[]> | undefined
       return {
-        variables: (ofRun) => ({ ...onlySamsaVariables(ofRun), ...variables }),
+        variables: (ofRun) => ({ ...onlySamsaVariables(ofRun), ...variables, ...ofEngine }),
         wasUsed: () => engine.hasHadContainer,
         close: () => (closing ??= close()),
       }
     } catch (error) {
+      await api.close()
       directory?.remove()
       if (error instanceof StartFailure || codeOf(error) === '') throw error
       throw new StartFailure(
@@ -96,11 +128,30 @@ export class Testcontainers {
     }
   }
 
+  async #createApi(settings: EngineSettings): Promise<{ api: DockerApi; ofEngine?: Environment }> {
+    const { forwards, relayImage } = this.#options
+    if (!forwards) return { api: standaloneApi(settings) }
+    const { environment, fs, clock } = this.#context
+    const host = { environment, fs, platform: process.platform, uid: process.getuid?.() }
+    const real = (this.#real ??= await findEngine(engineCandidates(host), clock))
+    const forwarded = (image: string): void => {
+      this.#hasForwarded = true
+      this.#notify(`Passed ${image} to the engine at ${real.socketPath}. ${brokerImageHint(image)}`)
+    }
+    const api = forwardingApi(settings, { real, relayImage, forwarded })
+    return { api, ofEngine: mountVariables(real, host) }
+  }
+
   #notify(message: string): void {
-    const text = printable(message.slice(0, MAX_NOTICE_LENGTH))
+    const text = this.#format(message)
     if (this.#notices.has(text) || this.#notices.size >= MAX_NOTICES) return
     this.#notices.add(text)
-    this.#context.error(notice(withProgramName(text, this.#context.program)))
+    this.#context.error(text)
+  }
+
+  #format(message: string): string {
+    const text = printable(message.slice(0, MAX_NOTICE_LENGTH).trimEnd())
+    return notice(withProgramName(text, this.#context.program))
   }
 }
 

@@ -1,0 +1,63 @@
+// The options of `samsa run` for Testcontainers. The Docker API itself is loaded only on demand.
+import { usageFailure } from '../../config/start-failure.ts'
+
+const DEFAULT_RELAY_IMAGE = 'node:22-alpine'
+
+export const TESTCONTAINERS_OPTIONS = {
+  testcontainers: {
+    type: 'boolean',
+    doc:
+      "Replace the containers of Testcontainers' Kafka module with Samsa brokers, without " +
+      'Docker. The command gets DOCKER_HOST instead of KAFKA_BOOTSTRAP_SERVERS',
+  },
+  'other-containers': {
+    type: 'boolean',
+    doc: 'With --testcontainers, run all other containers on your Docker or Podman',
+  },
+  'kafka-image': {
+    type: 'string',
+    multiple: true,
+    value: 'NAME',
+    doc: 'With --testcontainers, also replace this image with a broker (repeatable)',
+  },
+  'relay-image': {
+    type: 'string',
+    value: 'NAME',
+    doc: `Connect other containers to Kafka through this Node.js image (default: ${DEFAULT_RELAY_IMAGE})`,
+  },
+} as const
+
+export interface ContainerOptions {
+  readonly forwards: boolean
+  readonly kafkaImages: readonly string[]
+  readonly relayImage: string
+}
+
+/** Returns undefined without --testcontainers. Throws StartFailure. */
+export function containerOptions(options: {
+  readonly testcontainers: boolean
+  readonly 'other-containers': boolean
+  readonly 'kafka-image': readonly string[]
+  readonly 'relay-image': string | undefined
+}): ContainerOptions | undefined {
+  for (const [name, needed] of [
+    ['other-containers', 'testcontainers'],
+    ['kafka-image', 'testcontainers'],
+    ['relay-image', 'other-containers'],
+  ] as const) {
+    for (const value of [options[name] ?? []].flat()) {
+      if (value === false) continue
+      if (!options[needed]) throw usageFailure(`--${name} needs --${needed}. Add that option.`)
+      if (value === true || /^\w+([.:@/-]-*\w+)*$/.test(value)) continue
+      throw usageFailure(
+        `Invalid value '${value}' for --${name}: expected an image name, as in team/image:1.0.`,
+      )
+    }
+  }
+  if (!options.testcontainers) return undefined
+  return {
+    forwards: options['other-containers'],
+    kafkaImages: options['kafka-image'],
+    relayImage: options['relay-image'] ?? DEFAULT_RELAY_IMAGE,
+  }
+}

@@ -1,0 +1,114 @@
+// Finds the user's Docker or Podman in the places where the Testcontainers libraries look for it.
+import { createHash } from 'node:crypto'
+import path from 'node:path'
+import type { Clock } from '../../../base/clock.ts'
+import { codeOf } from '../../../storage/fs/fs-error.ts'
+import { readFile } from '../../../storage/fs/whole-file.ts'
+import type { Environment } from '../../config/environment.ts'
+import { StartFailure } from '../../config/start-failure.ts'
+import { RestError } from '../../net/rest/exchange.ts'
+import { homeOf, userProperty, type UserSettings } from '../docker-host.ts'
+import { type Fields, objectIn, parseFields, textIn } from '../json-fields.ts'
+import { RealEngine } from './real-engine.ts'
+
+interface Host extends UserSettings {
+  readonly platform: NodeJS.Platform
+  readonly uid: number | undefined
+}
+
+const DISCOVERY_TIMEOUT_MS = 900
+const DEFAULT_SOCKET = '/var/run/docker.sock'
+
+/**
+ * Returns the sockets to try, in order. An engine that the user has selected is the only candidate.
+ * Throws StartFailure if that engine is not local.
+ */
+export function engineCandidates(host: Host): string[] {
+  const { DOCKER_HOST, XDG_RUNTIME_DIR, TMPDIR } = host.environment
+  if (DOCKER_HOST) return [localSocketIn(DOCKER_HOST, 'DOCKER_HOST')]
+  const property = userProperty(host, 'docker.host')
+  if (property) return [localSocketIn(property.value, `docker.host in ${property.file}`)]
+  const ofContext = contextSocket(host)
+  if (ofContext !== undefined) return [ofContext]
+  if (host.platform === 'win32') {
+    return ['docker_engine', 'podman-machine-default'].map((name) => `\\\\.\\pipe\\${name}`)
+  }
+  const runtime = XDG_RUNTIME_DIR || `/run/user/${host.uid}`
+  const home = homeOf(host.environment)
+  return [
+    DEFAULT_SOCKET,
+    `${runtime}/docker.sock`,
+    ...(home ? [`${home}/.docker/run/docker.sock`, `${home}/.docker/desktop/docker.sock`] : []),
+    ...(host.platform === 'darwin' && TMPDIR
+      ? [path.posix.join(TMPDIR, 'podman/podman-machine-default-api.sock')]
+      : [`${runtime}/podman/podman.sock`, '/run/podman/podman.sock']),
+  ]
+}
+
+/** Resolves with the first candidate that responds. Rejects with StartFailure within a second. */
+export async function findEngine(candidates: readonly string[], clock: Clock): Promise<RealEngine> {
+  const deadline = clock.monotonic() + DISCOVERY_TIMEOUT_MS
+  const tried: string[] = []
+  for (const candidate of candidates) {
+    const timeoutMs = deadline - clock.monotonic()
+    if (timeoutMs <= 0) break
+    const engine = new RealEngine(candidate, clock)
+    try {
+      const { status } = await engine.send({ method: 'GET', url: '/_ping' }, { timeoutMs })
+      if (status === 200) return engine
+      tried.push(`${candidate} (HTTP status ${status})`)
+    } catch (error) {
+      tried.push(`${candidate} (${codeOf((error as Error).cause) || 'no response'})`)
+    }
+  }
+  throw new StartFailure(
+    `--other-containers needs Docker or Podman, but none responded at ${tried.join(', ')}. ` +
+      'Start the engine, or set DOCKER_HOST to a socket that you may use.',
+  )
+}
+
+/**
+ * Names the socket that containers such as LocalStack mount. The libraries would derive it from
+ * DOCKER_HOST, but an engine in a virtual machine cannot mount Samsa's socket.
+ */
+export function mountVariables({ socketPath }: RealEngine, host: Host): Environment {
+  const name = 'TESTCONTAINERS_DOCKER_SOCKET_OVERRIDE'
+  const isNative = host.platform === 'linux' && !socketPath.includes('/.docker/desktop/')
+  return { [name]: host.environment[name] || (isNative ? socketPath : DEFAULT_SOCKET) }
+}
+
+function contextSocket({ environment, fs }: Host): string | undefined {
+  const home = homeOf(environment)
+  const directory = environment['DOCKER_CONFIG'] || (home && path.join(home, '.docker'))
+  if (!directory) return undefined
+  const read = (file: string, select: (fields: Fields) => string): string => {
+    try {
+      return select(parseFields(readFile(fs, path.join(directory, file))?.toString() ?? '', file))
+    } catch (error) {
+      if (codeOf(error) === '' && !(error instanceof RestError)) throw error
+      return ''
+    }
+  }
+  const name =
+    environment['DOCKER_CONTEXT'] || read('config.json', (all) => textIn(all, 'currentContext'))
+  if (name === '' || name === 'default') return undefined
+  const digest = createHash('sha256').update(name).digest('hex')
+  const url = read(`contexts/meta/${digest}/meta.json`, (meta) =>
+    textIn(objectIn(objectIn(meta, 'Endpoints'), 'docker'), 'Host'),
+  )
+  if (url !== '') return localSocketIn(url, `the Docker context '${name}'`)
+  throw new StartFailure(
+    `Cannot read the Docker context '${name}' in ${directory}. Set DOCKER_HOST to your engine.`,
+  )
+}
+
+function localSocketIn(url: string, origin: string): string {
+  const file = /^unix:\/\/(\/[^/\\].*)$/.exec(url)?.[1]
+  if (file !== undefined) return file
+  const pipe = /^npipe:\/{2,4}\.\/pipe\/(\w[\w.-]*)$/.exec(url)?.[1]
+  if (pipe !== undefined) return `\\\\.\\pipe\\${pipe}`
+  throw new StartFailure(
+    `Cannot use ${url.replace(/\/\/.*@/, '//')} (from ${origin}) for --other-containers: ` +
+      'expected a local socket. Set DOCKER_HOST to unix:///PATH or npipe:////./pipe/NAME.',
+  )
+}
