@@ -281,6 +281,20 @@ export const STAGES: readonly Stage[] = [
     fullNeeds: [...JAVA, 'go'],
   },
   {
+    name: 'forwarding',
+    covers: 'runs Kafka beside real containers on a private Podman',
+    command: tsx('test/e2e/other-containers/main.ts'),
+    short: tsx('test/e2e/other-containers/main.ts python kill'),
+    sources: [
+      'src/docker-api/',
+      'src/cli/run/testcontainers',
+      'test/e2e/container-engine/',
+      'test/e2e/other-containers/',
+    ],
+    needs: ['root', 'apt-get', 'unshare', 'python3'],
+    fullNeeds: [...JAVA, 'go', 'openssl'],
+  },
+  {
     name: 'container',
     covers: 'tests the image as a replacement for four other images',
     command: tsx('test/e2e/container-image/main.ts'),

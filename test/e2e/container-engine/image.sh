@@ -24,7 +24,8 @@ add_programs() {
   add_libraries "${files[@]}"
 }
 
-add_programs sh bash cat grep sleep true
+# The libraries' port checks need these programs.
+add_programs sh bash awk cat grep sleep true
 path=/usr/bin
 name=${image##*/}
 case ${name%%:*} in

@@ -30,7 +30,7 @@ export interface Finished {
 
 const here = import.meta.dirname
 const ISOLATE = path.join(here, 'isolate.sh')
-const SAMSA = path.resolve(here, '../../../bin/samsa')
+export const SAMSA = path.resolve(here, '../../../bin/samsa')
 const EXIT_SKIPPED = 77
 const TIMEOUT_MS = 900_000
 
@@ -90,23 +90,24 @@ export function nodeSuite(words: readonly string[], source = path.join(here, 'no
   }
 }
 
-export function pythonSuite(): Suite {
+export function pythonSuite(source = path.join(here, 'python')): Suite {
   const requirements = path.join(here, 'python/requirements.txt')
   const cache = fetched('testcontainers-python', [requirements], (fresh) => {
     runProgram('python3', ['-m', 'pip', 'install', '--target', fresh, '-r', requirements])
   })
   return {
-    install: copyOf(path.join(here, 'python')),
+    install: copyOf(source),
     command: ['python3', '-m', 'pytest', '-q'],
     keep: [cache],
     variables: { PYTHONPATH: cache },
   }
 }
 
-export function goSuite(): Suite {
-  const source = path.join(here, 'go')
+export function goSuite(source = path.join(here, 'go')): Suite {
+  const module = path.join(here, 'go/go.mod')
   const files = readdirSync(source).map((name) => path.join(source, name))
-  const cache = fetched('testcontainers-go', files, (fresh) => {
+  const cache = fetched('testcontainers-go', [...new Set([...files, module])], (fresh) => {
+    cpSync(module, path.join(fresh, 'go.mod'))
     cpSync(source, fresh, { recursive: true })
     // -mod=mod resolves only the modules that this package imports.
     runProgram('go', ['test', '-mod=mod', '-c', '-vet=off', '-o', 'suite'], { cwd: fresh })
@@ -118,7 +119,7 @@ export function goSuite(): Suite {
   }
 }
 
-export function javaSuite(profile: 'v1' | 'v2'): Suite {
+export function javaSuite(profile: 'v1' | 'v2', tests = path.join(here, 'java/src')): Suite {
   const source = path.join(here, 'java')
   const repository = path.join(homedir(), '.m2')
   const maven = ['--batch-mode', `-P${profile}`, `-Dmaven.repo.local=${repository}/repository`]
@@ -127,7 +128,10 @@ export function javaSuite(profile: 'v1' | 'v2'): Suite {
     runProgram('mvn', [...maven, '--quiet', '-DskipTests', 'test'], { cwd: fresh })
   })
   return {
-    install: copyOf(source),
+    install: (directory) => {
+      cpSync(path.join(source, 'pom.xml'), path.join(directory, 'pom.xml'))
+      cpSync(tests, path.join(directory, 'src'), { recursive: true })
+    },
     command: ['mvn', ...maven, '--offline', 'test'],
     keep: [repository],
   }
