@@ -66,7 +66,7 @@
   <profiles>
     <!-- spring-kafka 3.0.0, with the Surefire release of that Spring Boot. -->
     <profile>
-      <id>oldest</id>
+      <id>boot3.0</id>
       <properties>
         <boot.version>3.0.0</boot.version>
         <surefire.version>2.22.2</surefire.version>
@@ -82,6 +82,15 @@
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <!-- These two override the version in the profile above, for spring-kafka 2.6 and 2.8. -->
+    <profile>
+      <id>boot2.4</id>
+      <properties><boot.version>2.4.13</boot.version></properties>
+    </profile>
+    <profile>
+      <id>boot2.7</id>
+      <properties><boot.version>2.7.18</boot.version></properties>
     </profile>
     <profile>
       <id>boot3</id>

@@ -11,7 +11,7 @@ class Billing {
   @Autowired private KafkaTemplate<String, String> template;
 
   @KafkaListener(id = "billing", topics = "${app.topic}")
-  void bill(String order) {
-    template.send("invoices", "invoice for " + order).join();
+  void bill(String order) throws Exception {
+    template.send("invoices", "invoice for " + order).get();
   }
 }

@@ -21,7 +21,7 @@ class ChaosSample {
 
   @Test
   void billsOnce() throws Exception {
-    template.send("orders", "tea").join();
+    template.send("orders", "tea").get();
     long end = System.nanoTime() + Duration.ofSeconds(60).toNanos();
     String address = broker.getBrokersAsString();
     while (KafkaTestUtils.getCurrentOffset(address, "billing", "orders", 0) == null) {

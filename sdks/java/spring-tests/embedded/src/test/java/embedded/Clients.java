@@ -9,12 +9,12 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
-import org.apache.kafka.common.TopicPartitionInfo;
+import org.apache.kafka.common.PartitionInfo;
 import org.apache.kafka.common.config.ConfigResource;
 import org.springframework.kafka.test.EmbeddedKafkaBroker;
 import org.springframework.kafka.test.utils.KafkaTestUtils;
 
-/** Kafka clients, with only the API that spring-kafka 3.0 to 4.x share. */
+/** Kafka clients, with only the API that spring-kafka 2.6 to 4.x share. */
 final class Clients {
   private Clients() {}
 
@@ -25,9 +25,9 @@ final class Clients {
     return new KafkaConsumer<>(properties);
   }
 
-  static List<TopicPartitionInfo> partitions(String address, String topic) throws Exception {
-    try (Admin admin = Admin.create(Map.of("bootstrap.servers", address))) {
-      return admin.describeTopics(List.of(topic)).allTopicNames().get().get(topic).partitions();
+  static List<PartitionInfo> partitions(String address, String topic) {
+    try (var consumer = new KafkaConsumer<>(KafkaTestUtils.consumerProps(address, "g", "false"))) {
+      return consumer.partitionsFor(topic);
     }
   }
 

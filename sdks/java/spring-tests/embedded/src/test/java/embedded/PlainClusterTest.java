@@ -23,7 +23,7 @@ class PlainClusterTest {
     assertEquals(3, address.split(",").length);
     var partitions = Clients.partitions(address, "orders");
     assertEquals(4, partitions.size());
-    partitions.forEach(partition -> assertEquals(3, partition.replicas().size()));
+    partitions.forEach(partition -> assertEquals(3, partition.replicas().length));
     assertEquals("4", Clients.config(address).get("num.partitions").value());
   }
 

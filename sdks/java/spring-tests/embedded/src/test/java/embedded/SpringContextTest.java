@@ -3,7 +3,9 @@ package embedded;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.time.Duration;
+import java.util.ArrayList;
 import org.apache.kafka.clients.admin.Config;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.RepetitionInfo;
 import org.junit.jupiter.api.Test;
@@ -13,7 +15,6 @@ import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.kafka.core.KafkaTemplate;
 import org.springframework.kafka.test.EmbeddedKafkaBroker;
 import org.springframework.kafka.test.context.EmbeddedKafka;
-import org.springframework.kafka.test.utils.KafkaTestUtils;
 import org.springframework.test.annotation.DirtiesContext;
 
 @SpringBootTest
@@ -33,8 +34,11 @@ class SpringContextTest {
     try (var consumer = Clients.consumer(broker)) {
       broker.consumeFromAnEmbeddedTopic(consumer, "invoices");
       template.send("orders", "tea");
-      var invoices = KafkaTestUtils.getRecords(consumer, Duration.ofSeconds(60), count);
-      assertEquals(count, invoices.count());
+      var invoices = new ArrayList<ConsumerRecord<Integer, String>>();
+      for (int second = 0; second < 60 && invoices.size() < count; second++) {
+        consumer.poll(Duration.ofSeconds(1)).forEach(invoices::add);
+      }
+      assertEquals(count, invoices.size());
       invoices.forEach(invoice -> assertEquals("invoice for tea", invoice.value()));
     }
   }

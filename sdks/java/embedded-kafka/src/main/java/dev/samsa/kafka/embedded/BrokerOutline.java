@@ -13,10 +13,13 @@ import org.springframework.asm.SpringAsmInfo;
 
 /** The members of a broker class, and which of its methods use Apache Kafka's server. */
 final class BrokerOutline extends ClassVisitor {
-  /** Matches internal names, descriptors and generic signatures. */
+  /**
+   * Matches internal names, descriptors and generic signatures. spring-kafka 2 throws the server's
+   * KafkaException from methods that use only a client, such as createTopics.
+   */
   private static final Pattern SERVER_TYPE = Pattern.compile(
       "(^|(?<![/a-z])L|\\([A-Z\\[]*L)(kafka|scala|org/apache/(zookeeper|kafka/common/test))/"
-          + "|\\$EmbeddedZookeeper");
+          + "(?!common/KafkaException)|\\$EmbeddedZookeeper");
 
   private final Set<String> members = new HashSet<>();
   private final Set<String> serverMethods = new HashSet<>();

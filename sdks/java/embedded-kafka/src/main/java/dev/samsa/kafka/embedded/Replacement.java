@@ -13,7 +13,7 @@ final class Replacement {
       "To use Apache Kafka, set the system property " + SWITCH + "=false.";
   static final String SPRING_PACKAGE = "org.springframework.kafka.test.";
 
-  /** A class in spring-kafka 3.0, and an interface since 3.1. */
+  /** A class up to spring-kafka 3.0, and an interface since 3.1. */
   private static final String BROKER = "EmbeddedKafkaBroker";
   private static final String KRAFT_BROKER = "EmbeddedKafkaKraftBroker";
   /** Exists in spring-kafka 3.1 to 3.3. */
@@ -70,13 +70,13 @@ final class Replacement {
 
   /** A repackaged jar has no version. The structure of its classes is still checked. */
   private static void checkVersion(String version) {
-    if (version != null && version.matches("[12]\\..*")) {
+    if (version != null && version.matches("(1|2\\.[0-5])\\..*")) {
       throw new IllegalStateException(
           "Samsa cannot replace the embedded broker of spring-kafka-test " + version + ": expected "
-              + "3.0 to 4.x. Upgrade spring-kafka-test. " + HOW_TO_SWITCH);
+              + "2.6 to 4.x. Upgrade spring-kafka-test. " + HOW_TO_SWITCH);
     }
-    if (version != null && !version.matches("[34]\\..*")) {
-      throw new IllegalArgumentException("found version " + version + ", expected 3.0 to 4.x");
+    if (version != null && !version.matches("[234]\\..*")) {
+      throw new IllegalArgumentException("found version " + version + ", expected 2.6 to 4.x");
     }
   }
 

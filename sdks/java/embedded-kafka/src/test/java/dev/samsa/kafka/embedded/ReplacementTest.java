@@ -59,7 +59,7 @@ class ReplacementTest {
 
   @Test
   void asksToUpgradeAReleaseThatIsTooOld() throws IOException {
-    try (URLClassLoader loader = release("2.9.12", UnaryOperator.identity())) {
+    try (URLClassLoader loader = release("2.5.17", UnaryOperator.identity())) {
       assertRejects("Upgrade spring-kafka-test.", () -> Replacement.replaceIn(loader));
     }
   }
