@@ -6,12 +6,16 @@
 # With the variables of confluentinc/cp-kafka-rest, it runs a REST proxy (docs/add-ons/rest-proxy.md).
 ARG NODE_IMAGE=node:22-bookworm-slim
 FROM ${NODE_IMAGE} AS build
+# The compiler is for the native module.
+RUN apt-get update && apt-get install --yes --no-install-recommends gcc libc6-dev tini
 WORKDIR /build
 COPY . .
 RUN npm ci && npm pack --pack-destination /tmp
 
 FROM ${NODE_IMAGE}
 COPY --from=build /tmp/samsa-*.tgz /tmp/
+COPY --from=build /usr/bin/tini /usr/bin/
+COPY --from=build /usr/share/doc/tini/copyright /usr/share/doc/tini/
 COPY docker/bin/ /usr/local/bin/
 RUN npm install --global --omit=dev /tmp/samsa-*.tgz \
   && rm -rf /tmp/samsa-*.tgz /root/.npm \
@@ -22,5 +26,6 @@ VOLUME /data
 EXPOSE 9092
 ENV SAMSA_CONTAINER=true
 HEALTHCHECK --interval=5s --timeout=5s --start-period=5s CMD samsa-health
-ENTRYPOINT ["samsa-entrypoint"]
+# PID 1 ignores SIGTERM until it has a handler, so without tini a stop during startup would end in SIGKILL.
+ENTRYPOINT ["tini", "-s", "--", "samsa-entrypoint"]
 CMD ["/etc/confluent/docker/run"]

@@ -226,9 +226,9 @@ export const STAGES: readonly Stage[] = [
   },
   {
     name: 'spring',
-    covers: 'tests @SamsaKafka and @EmbeddedKafka on Spring Boot 3 and 4, and runs the example',
+    covers: 'tests @SamsaKafka and @EmbeddedKafka on Spring Boot 2 to 4, and runs the example',
     command: 'bash sdks/java/spring-tests/run.sh && bash examples/testing/play.sh spring',
-    short: 'bash sdks/java/spring-tests/run.sh boot4 embedded-oldest embedded-boot4',
+    short: 'bash sdks/java/spring-tests/run.sh boot4 embedded-boot2.4 embedded-boot4',
     sources: [
       'sdks/java/',
       'scripts/stage-runtime.mjs',
@@ -296,9 +296,9 @@ export const STAGES: readonly Stage[] = [
   },
   {
     name: 'container',
-    covers: 'tests the image as a replacement for four other images',
+    covers: 'runs the image on Podman, and tests it as a replacement for four other images',
     command: tsx('test/e2e/container-image/main.ts'),
-    short: tsx('test/e2e/container-image/main.ts kraft bitnami-sasl schema-registry'),
+    short: tsx('test/e2e/container-image/main.ts kraft bitnami-sasl schema-registry engine'),
     sources: [
       'docker/',
       '.dockerignore',

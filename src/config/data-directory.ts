@@ -75,8 +75,10 @@ export function directoryFailure(directory: string, error: unknown): unknown {
   const isBadName = code === 'EINVAL' && (error as { syscall?: string }).syscall === 'mkdir'
   const reason = isBadName ? INVALID_NAME : code && REASONS[code]
   if (!reason) return error
+  const advice =
+    reason === NO_PERMISSION ? 'Change its owner, run as its owner, or choose' : 'Choose'
   return new StartFailure(
-    `The data directory ${directory} ${reason}. Choose another directory with --data-dir.`,
+    `The data directory ${directory} ${reason}. ${advice} another directory with --data-dir.`,
     undefined,
     error,
   )

@@ -184,3 +184,31 @@ test('a folder mounted at /seed becomes the seed of the broker', () => {
   mkdirSync(path.join(home, 'seed'))
   expect(start().stdout).toBe(`samsa-volume samsa start --seed=${home}/seed --memory\n`)
 })
+
+test("the entry point passes Samsa's commands to Samsa, even if the system has the same name", () => {
+  program('samsa', 'echo samsa "$@"')
+  for (const name of ['topics', 'groups', 'export', 'help', 'status', 'logs']) {
+    expect(run(path.join(bin, 'samsa-entrypoint'), [name, '-x']).stdout).toBe(`samsa ${name} -x\n`)
+  }
+})
+
+test.each([
+  ['tini', 0],
+  ['samsa-init', 9],
+])('if a client command is a child of %s, the health check exits with %i', (parent, status) => {
+  program('samsa', 'exit 9')
+  const root = imageRoot({
+    '/proc/2/comm': `${parent}\n`,
+    '/proc/3/cmdline': 'node\0/usr/local/bin/samsa\0consume\0orders\0',
+    '/proc/3/status': 'Name:\tnode\nPPid:\t2\n',
+  })
+  expect(run(path.join(bin, 'samsa-health'), [], root).status).toBe(status)
+})
+
+test('the broker gets the gateway of each network', () => {
+  program('samsa-init', 'echo "$SAMSA_CONTAINER_HOST"')
+  const routes = 'eth0 00000000 0100590A\neth1 00000000 0101590A\neth1 0001590A 00000000\n'
+  const PATH = `${home}:${bin}:${process.env['PATH']}`
+  const variables = { PATH, ...imageRoot({ '/proc/net/route': routes }) }
+  expect(run(path.join(bin, 'samsa-run'), [], variables).stdout).toBe('10.89.0.1,10.89.1.1\n')
+})

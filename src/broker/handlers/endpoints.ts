@@ -122,13 +122,15 @@ function ownAddress(
 }
 
 /**
- * Whether the client connected from the container's host (`host`, from samsa.container.host)
+ * Whether the client connected from the container's host (`hosts`, from samsa.container.host)
  * through a published port. Such a client cannot always reach the container's internal address.
  * Some container engines make its connection appear to come from the container itself.
  */
-function isFromHost({ socket }: Connection, host: string): boolean {
+function isFromHost({ socket }: Connection, hosts: string): boolean {
   const remote = javaAddress(socket.remote.host)
-  return remote === javaAddress(host) || remote === javaAddress(socket.local.host)
+  return [...hosts.split(','), socket.local.host].some(
+    (host) => javaAddress(host.trim()) === remote,
+  )
 }
 
 function withoutMapping(host: string): string {

@@ -36,6 +36,7 @@ function told(remote: string, containerHost: string | null): unknown {
 test('a container advertises localhost to its host and its own address to other containers', () => {
   expect(told('::ffff:172.17.0.1', '172.17.0.1')).toEqual(['localhost:9092'])
   expect(told('172.17.0.2', '172.17.0.1')).toEqual(['localhost:9092'])
+  expect(told('172.18.0.1', '172.17.0.1,172.18.0.1')).toEqual(['localhost:9092'])
   expect(told('172.17.0.3', '172.17.0.1')).toEqual(['172.17.0.2:9092'])
 })
 

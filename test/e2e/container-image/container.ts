@@ -17,7 +17,7 @@ export interface Container {
   run(command: string): Promise<void>
   /** Sends SIGTERM to the container's PID 1, and resolves with the exit code. */
   stop(): Promise<number | null>
-  /** Sends SIGKILL, as an engine does after its stop timeout. A shell as PID 1 ignores SIGTERM. */
+  /** Sends SIGKILL, as an engine does after its stop timeout. */
   kill(): Promise<number | null>
 }
 
@@ -32,8 +32,7 @@ export function startContainer(
     'HOME=/home/node',
     ...Object.entries(service.environment).map(([name, value]) => `${name}=${value}`),
   ]
-  const [entrypoint, ...usual] = image.command
-  const command = [service.entrypoint ?? entrypoint!, ...(service.command ?? usual)]
+  const command = [service.entrypoint ?? image.entrypoint, service.command ?? image.command].flat()
   const root = image.root
   writeFileSync(path.join(root, 'etc', 'hosts'), networks.hosts('broker'))
   for (const { from, to } of service.mounts ?? []) mount(from, to, root)

@@ -18,7 +18,10 @@ export interface Image {
   /** The root of the image's file system. All containers run in it, without a copy of their own. */
   readonly root: string
   readonly environment: readonly string[]
+  readonly entrypoint: readonly string[]
   readonly command: readonly string[]
+  /** Writes an archive for `podman load`. */
+  save(file: string): void
   /** Empties the volumes and restores the files that containers edit. */
   reset(): void
   remove(): void
@@ -26,7 +29,7 @@ export interface Image {
 
 const MINUTES = 60_000
 const BASE = `localhost/samsa-base:${process.version}`
-const IMAGE = 'localhost/samsa'
+export const IMAGE = 'localhost/samsa'
 const EDITED = [
   '/etc/confluent/docker/configure',
   '/etc/confluent/docker/ensure',
@@ -62,7 +65,9 @@ export function buildImage(): Image {
   return {
     root,
     environment: config.Env,
-    command: [...config.Entrypoint, ...config.Cmd],
+    entrypoint: config.Entrypoint,
+    command: config.Cmd,
+    save: (file) => void buildah('push', '-q', IMAGE, `docker-archive:${file}:${IMAGE}`),
     reset() {
       for (const [i, file] of edited.entries()) writeFileSync(file, texts[i]!)
       for (const volume of Object.keys(config.Volumes)) {

@@ -1,16 +1,17 @@
-// `npx tsx test/e2e/container-image/main.ts [NAME...]` builds docker/Dockerfile without a container engine
+// `npx tsx test/e2e/container-image/main.ts [NAME...]` builds docker/Dockerfile, runs it on Podman,
 // and tests the image as a replacement for other Kafka images. It starts the broker service of
 // typical Compose files and replays the steps of the Testcontainers modules. kcat connects to each
 // broker from the host and from another container. Requires root, buildah, debootstrap, iproute2,
 // kcat and python3-yaml.
 import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
 import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { pythonOf } from '../real-clients/matrix/clients/python.ts'
 import { type Service, readCompose } from './compose.ts'
 import { type Container, startContainer } from './container.ts'
-import { buildImage } from './image.ts'
+import { buildImage, IMAGE } from './image.ts'
 import { Networks } from './networks.ts'
 import { type Engine, SCENARIOS } from './scenarios.ts'
 import { MODULES } from './testcontainers.ts'
@@ -97,6 +98,14 @@ for (const [name, scenario] of Object.entries(SCENARIOS)) {
   await scenario(engine)
   ofScenarios.length = 0
   done(name, 'passed')
+}
+if (isWanted('engine')) {
+  const archive = path.join(engine.scratch, 'samsa.tar')
+  image.save(archive)
+  const launcher = ['test/e2e/container-engine/engine.sh', '--keep', engine.scratch, '--']
+  const checks = [process.execPath, '--import=tsx', 'test/e2e/container-image/on-engine.ts']
+  execFileSync('bash', [...launcher, ...checks, archive, IMAGE], { stdio: 'inherit' })
+  done('engine', 'passed')
 }
 process.stdout.write(`${passed} passed, 0 failed\n`)
 
