@@ -10,7 +10,14 @@ type Rule = (timeline: Timeline, wait: ShownEvent | undefined) => Diagnosis | un
 
 const MAX_QUOTED_LENGTH = 60
 /** The outcomes of hazards that often fail a test, the most harmful first. */
-const HARMFUL = ['never-came-back', 'written-twice', 'not-retried', 'redelivered', 'overtaken']
+const HARMFUL = [
+  'lost',
+  'never-came-back',
+  'written-twice',
+  'not-retried',
+  'redelivered',
+  'overtaken',
+]
 
 /** `isComplete` is false if earlier events were left out, so that an absence proves nothing. */
 export function diagnose(timeline: Timeline, isComplete: boolean): Diagnosis | undefined {
@@ -47,7 +54,13 @@ function harmfulHazard(timeline: Timeline): Diagnosis | undefined {
     ({ kind, record, nth }) => kind === 'delivery' && record === hazard.record && nth !== undefined,
   )
   if (hazard.outcome !== 'redelivered' || again === -1) return quoted(timeline, hazard)
-  const double = events.slice(again).find(({ kind, nth }) => kind === 'write' && nth !== undefined)
+  // Another client may repeat itself for its own reasons.
+  const double = events
+    .slice(again)
+    .find(
+      ({ kind, nth, lane }) =>
+        kind === 'write' && nth !== undefined && lane === events[again]!.lane,
+    )
   const effect =
     double === undefined
       ? ''

@@ -68,7 +68,7 @@ export async function runAttempt(
   setup: RoundSetup,
   supervise: Supervisor,
 ): Promise<AttemptResult> {
-  const hazards = standingHazardsOf(setup)
+  const hazards = standingHazardsOf(setup, context.fs)
   const options = withStandingHazards(settings.kafkaOptions, hazards)
   const target = await controlTarget(context, options, settings.isShared)
   const folder = new RoundFolder(context, setup)

@@ -34,7 +34,8 @@ export const runDeclaration = {
   name: 'run',
   summary:
     'Run a command, such as your tests, with a temporary in-memory broker. The command finds ' +
-    'the broker in KAFKA_BOOTSTRAP_SERVERS',
+    'the broker in KAFKA_BOOTSTRAP_SERVERS. Add --chaos-basic to look for double processing ' +
+    'and lost data',
   operands: ['--', 'COMMAND...'],
   options: {
     ...TEST_BROKER_OPTIONS,
@@ -70,6 +71,7 @@ export const runDeclaration = {
     ...CHAOS_OPTIONS,
     'fail-on-findings': {
       type: 'boolean',
+      heading: 'Results',
       doc:
         'Exit with code 1 if the command passes but the broker reports findings, which are ' +
         'probable bugs in your Kafka clients (default: only print the findings)',
@@ -95,6 +97,8 @@ export const runDeclaration = {
   },
   examples: [
     'samsa run -- npm test',
+    'samsa run --chaos-basic -- pytest',
+    'samsa run --chaos-basic --spare-readers out --may-repeat out -- pytest',
     'samsa run --topic orders:3 -- pytest -x',
     'samsa run --port 9092 -- go test ./...',
     'samsa run --env KAFKA_ADDR -- npm test',
@@ -225,7 +229,9 @@ async function runRounds(
   const { traces } = progress
   const attempt = (setup: RoundSetup, supervise: Supervisor, probes: ProbeOptions) => {
     const probed = (own: RoundSetup): Promise<ProbedResult> =>
-      withProbes(context, probes, (inner) => runAttempt(inner, asked, own, supervise))
+      withProbes(context, probes, (inner, testLog) =>
+        runAttempt(inner, asked, { ...own, testLog }, supervise),
+      )
     return traces?.record(setup, probed) ?? probed(setup)
   }
   if (asked.plan === undefined) {
@@ -268,6 +274,7 @@ function conclude(context: CommandContext, asked: Run, progress: Progress): Endi
       ? findingsText(findings) + warningsText(warnings)
       : resultsText(asked.mask.data(rounds), {
           ...chaos,
+          plan: asked.plan,
           warnings,
           program: context.program,
           inPowerShell: (hazard) =>

@@ -14,6 +14,7 @@ import {
 import { MAX_EVENTS, MAX_SKIPS } from '../../testing/hazards/hazard-log.ts'
 import type { HazardReport } from '../../testing/hazards/hazard.ts'
 import { mergeOutput } from '../../testing/output/output-log.ts'
+import { mergeTopicUses } from '../../testing/requests/client-summary.ts'
 import { unlessFileError } from '../../testing/runners/launch.ts'
 import type { CommandContext } from '../shared/context.ts'
 
@@ -66,6 +67,7 @@ export function mergeObservations(
     findings: distinctFindings(all.flatMap(({ findings }) => findings)),
     warnings: distinctWarnings(all.flatMap(({ warnings = [] }) => warnings)),
     output: mergeOutput(all.flatMap(({ output = [] }) => output)),
+    topicUses: mergeTopicUses(all.flatMap(({ topicUses = [] }) => topicUses)),
   }
 }
 

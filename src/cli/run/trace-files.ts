@@ -14,6 +14,7 @@ import { unlessFileError } from '../../testing/runners/launch.ts'
 import { withoutDiagnostics } from '../../testing/waits/timeout-report.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { notice } from '../shared/notice.ts'
+import { isNewHarm } from './chaos/broker-verdict.ts'
 import type { RoundResult } from './chaos/round-result.ts'
 import { AttemptTrace } from './trace-split.ts'
 import type { ProbedResult } from './with-probes.ts'
@@ -113,11 +114,15 @@ export class TraceFiles {
     if (calm === undefined) return []
     const failed = rounds.filter(({ outcome }) => /^(failed|inconclusive|flaky)$/.test(outcome))
     const pages = failuresIn(calm)
-    for (const { hazard, failedTests = [] } of failed) {
+    for (const { hazard, failedTests = [], brokerVerdicts } of failed) {
       if (hazard === null) continue
       const attempts = later.filter(({ hazards }) =>
         hazard === 'combined' ? hazards.includes(',') : hazards === hazard,
       )
+      const harm = brokerVerdicts?.find(isNewHarm)
+      if (harm !== undefined && attempts[0] !== undefined) {
+        pages.push({ attempt: attempts[0], test: undefined, failure: harm.event.message })
+      }
       const names = failedTests.filter(({ accepted }) => !accepted).map(({ name }) => name)
       const isReported = ({ test }: Page): boolean =>
         test === undefined ? names.length === 0 : names.includes(test)

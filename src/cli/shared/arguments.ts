@@ -15,6 +15,8 @@ export interface OptionDeclaration {
   /** The placeholder for the value in the help, such as `FILE`. */
   readonly value?: string
   readonly doc: string
+  /** Starts a section of the help, which has this option and those after it. */
+  readonly heading?: string
 }
 
 export interface CommandDeclaration {
@@ -144,7 +146,12 @@ export function helpOf(declaration: CommandDeclaration): string {
   const usageText = usageLines.join(`\n${' '.repeat(USAGE.length)}`)
   const parts = [`${wrapped(`${summary}.`).join('\n')}\n\n${USAGE}${usageText}\n`]
   if (actions) parts.push(`Actions:\n${columns(Object.entries(actions))}`)
-  if (rows.length > 0) parts.push(`Options:\n${columns(rows)}`)
+  const sections = Object.values(declaration.options).flatMap(({ heading }, start) =>
+    heading !== undefined || start === 0 ? [{ heading: heading ?? 'Options', start }] : [],
+  )
+  for (const [i, { heading, start }] of sections.entries()) {
+    parts.push(`${heading}:\n${columns(rows.slice(start, sections[i + 1]?.start))}`)
+  }
   if (examples) parts.push(`Examples:\n${examples.map((line) => `  ${line}\n`).join('')}`)
   return parts.join('\n')
 }

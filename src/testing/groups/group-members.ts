@@ -102,6 +102,11 @@ export class GroupMembers {
     return this.#connected().filter((member) => member.clientId === (clientId ?? ''))
   }
 
+  /** Like `inGroup`, but returns the members of all groups that subscribe to the topic. */
+  subscribersOf(topic: string): GroupMember[] {
+    return this.#connected().filter(({ group }) => this.topicsOf(group).has(topic))
+  }
+
   #connected(): GroupMember[] {
     return Array.from(this.#members.values()).filter(({ connection }) => connection.isServing())
   }

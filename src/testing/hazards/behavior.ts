@@ -9,7 +9,9 @@ import type { HazardOptions, HazardSkip } from './hazard.ts'
 import type { PartitionRead } from './partition-read.ts'
 import type { PartitionWrite } from './partition-write.ts'
 import type { ReaderGroups } from './reader-groups.ts'
+import { SparedReaders } from './spared-readers.ts'
 import type { StartOffsets } from './start-offsets.ts'
+import type { TestProgress } from './test-starts.ts'
 import { topicSelection } from './topic-selection.ts'
 
 /** How long a hazard waits for each reaction of a client. */
@@ -59,6 +61,8 @@ export interface ClusterView {
   now(): number
   /** Returns the real time in milliseconds since the epoch, which a test cannot advance. */
   realTime(): number
+  /** Returns undefined outside a chaos run, and if no test runner has reported. */
+  tests(): TestProgress | undefined
   broker(nodeId: number): BrokerInternals
   /** Whether a reset has begun, during which hazards must not fire. */
   isEnding(): boolean
@@ -71,6 +75,7 @@ export class HazardContext {
   readonly selectsTopic: (topic: string) => boolean
   readonly #log: HazardLog
   readonly #unspared: Selection
+  readonly #spared: SparedReaders
 
   constructor(log: HazardLog, cluster: ClusterView) {
     this.cluster = cluster
@@ -78,20 +83,31 @@ export class HazardContext {
     this.selectsTopic = topicSelection(log.options)
     this.#log = log
     this.#unspared = new Selection([], log.options.spare)
+    this.#spared = new SparedReaders(log.options)
   }
 
   selectsGroup(group: string): boolean {
-    return (this.options.group ?? group) === group
+    return (this.options.group ?? group) === group && !this.#sparesGroup(group)
   }
 
-  selectsClient({ clientId, isInside }: Pick<PartitionRead, 'clientId' | 'isInside'>): boolean {
-    if (isInside || (this.options.clientId ?? clientId) !== clientId) return false
-    return this.#unspared.has(clientId)
+  #sparesGroup(group: string): boolean {
+    return this.#spared.hasGroup(group, this.cluster.members.topicsOf(group))
+  }
+
+  sparesClient({ clientId, isInside }: Pick<PartitionRead, 'clientId' | 'isInside'>): boolean {
+    return isInside || !this.#unspared.has(clientId)
+  }
+
+  selectsClient(client: Pick<PartitionRead, 'clientId' | 'isInside'>): boolean {
+    const { clientId = client.clientId } = this.options
+    return clientId === client.clientId && !this.sparesClient(client)
   }
 
   /** Whether the options select the consumer. The topic is not checked. */
   selectsReader(read: PartitionRead): boolean {
     const { group } = this.options
+    if (this.#spared.hasTopic(read.topic)) return false
+    if (this.cluster.readerGroups.groupsOf(read).some((one) => this.#sparesGroup(one))) return false
     return this.selectsClient(read) && (group === undefined || read.groups.includes(group))
   }
 

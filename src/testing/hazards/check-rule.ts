@@ -2,19 +2,43 @@
 import { usageFailure } from '../../config/start-failure.ts'
 import { checkFields, checkText, rejectName, rejectValue } from '../setup/arguments.ts'
 import { HAZARD_KINDS, type HazardKind, type HazardOptions } from './hazard.ts'
+import { recordsName } from './wording.ts'
 
-const OPTION_NAMES = ['group', 'topic', 'clientId', 'spare', 'spareTopics', 'hide']
+const OPTION_NAMES = [
+  'group',
+  'topic',
+  'clientId',
+  'spare',
+  'spareTopics',
+  'spareReaders',
+  'spareGroups',
+  'hide',
+]
 
 /** Throws StartFailure if the kind or an option is invalid. */
 export function checkRule(kind: HazardKind, options: HazardOptions): void {
   if (typeof kind !== 'string') rejectValue('hazard kind', kind, HAZARD_KINDS.join(', '))
   if (!HAZARD_KINDS.includes(kind)) rejectName(`Unknown hazard ${kind}`, kind, HAZARD_KINDS)
   checkFields('hazard options', options, OPTION_NAMES)
-  const { group, topic, clientId, spare = [], spareTopics = [], hide } = options
+  const {
+    group,
+    topic,
+    clientId,
+    spare = [],
+    spareTopics = [],
+    spareReaders = [],
+    spareGroups = [],
+    hide,
+  } = options
   for (const [name, text] of Object.entries({ group, topic, clientId })) {
     if (text !== undefined) checkText(name, text)
   }
-  for (const [name, patterns] of Object.entries({ spare, spareTopics })) {
+  for (const [name, patterns] of Object.entries({
+    spare,
+    spareTopics,
+    spareReaders,
+    spareGroups,
+  })) {
     if (!Array.isArray(patterns)) rejectValue(name, patterns, "an array such as ['test-*']")
     for (const pattern of patterns) checkText(`pattern in ${name}`, pattern)
   }
@@ -30,10 +54,13 @@ export function checkRule(kind: HazardKind, options: HazardOptions): void {
         "Use 'clientId' or 'topic' instead.",
     )
   }
-  if (topic === undefined && (kind === 'tombstones' || kind === 'duplicates')) {
+  if (
+    topic === undefined &&
+    (kind === 'tombstones' || kind === 'duplicates' || kind === 'malformed')
+  ) {
     throw usageFailure(
       `The '${kind}' hazard requires the 'topic' option. Set it to a topic that can ` +
-        `contain ${kind} in production.`,
+        `contain ${recordsName(kind)} in production.`,
     )
   }
 }

@@ -6,6 +6,7 @@ import { errors } from '../../../protocol/errors.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
 import type { RequestOf, ResponseOf } from '../../../protocol/schema/message.ts'
 import type { ArrivedRequest, Delivery } from '../../broker/handlers/interceptor.ts'
+import { rejectPartitions } from '../faults/topic-fields.ts'
 import { readerKey } from '../groups/consumer-positions.ts'
 import type { GroupMember } from '../groups/group-members.ts'
 import type { Behavior, ClusterView, ReplyChange } from './behavior.ts'
@@ -70,6 +71,9 @@ export class DataPath {
         for (const behavior of this.#behaviors()) behavior.write?.(write)
       }
     }
+    const rejections = [...writes.values()].flatMap((write) =>
+      write.rejection === undefined ? [] : rejectPartitions(arrived, write, write.rejection)!,
+    )
     const reply: ReplyChange = (reply) => {
       const { responses } = reply as ResponseOf<typeof Produce>
       for (const { name, topicId, partitionResponses } of responses) {
@@ -78,7 +82,11 @@ export class DataPath {
           if (errorCode === errors.NONE) writes.get(`${topic}-${index}`)?.acknowledge(baseOffset)
         }
       }
-      return reply
+      if (rejections.length === 0) return reply
+      return withMergedTopics(
+        rejections.reduce((changed, change) => change(changed), reply),
+        arrived,
+      )
     }
     const isLost = (): boolean => [...writes.values()].some((write) => write.losesResponse)
     return { reply, delivery: () => (isLost() ? { loseReply: true } : {}) }
@@ -145,6 +153,18 @@ export class DataPath {
     }
     return reads
   }
+}
+
+/** Lists each topic once, because a client may keep only one entry for a topic. */
+function withMergedTopics(given: unknown, { topicName }: ArrivedRequest): unknown {
+  const reply = given as ResponseOf<typeof Produce>
+  const topics = new Map<string | undefined, (typeof reply.responses)[number]>()
+  for (const topic of reply.responses) {
+    const name = topic.name || (topicName(topic.topicId) ?? topic.topicId)
+    const earlier = topics.get(name)?.partitionResponses ?? []
+    topics.set(name, { ...topic, partitionResponses: [...earlier, ...topic.partitionResponses] })
+  }
+  return { ...reply, responses: [...topics.values()] }
 }
 
 /** Whether a request is for one partition. Within a fetch session, it lists only changes. */

@@ -23,11 +23,13 @@ export class HazardLog {
   constructor(kind: HazardKind, options: HazardOptions) {
     checkRule(kind, options)
     this.kind = kind
-    const { spare, spareTopics } = options
+    const { spare, spareTopics, spareReaders, spareGroups } = options
     this.options = {
       ...options,
       ...(spare && { spare: [...spare] }),
       ...(spareTopics && { spareTopics: [...spareTopics] }),
+      ...(spareReaders && { spareReaders: [...spareReaders] }),
+      ...(spareGroups && { spareGroups: [...spareGroups] }),
     }
   }
 

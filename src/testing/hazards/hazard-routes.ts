@@ -15,8 +15,8 @@ const options = {
   topic: {
     ...text,
     description:
-      'Affect only this topic (* and ? are wildcards). Required if kind is "tombstones" or ' +
-      '"duplicates"',
+      'Affect only this topic (* and ? are wildcards). Required if kind is "tombstones", ' +
+      '"duplicates" or "malformed"',
   },
   clientId: { ...text, description: 'Affect only the clients with this client ID' },
   spare: {
@@ -28,6 +28,16 @@ const options = {
     type: 'array',
     items: text,
     description: 'Do not affect these topics (* and ? are wildcards)',
+  },
+  spareReaders: {
+    type: 'array',
+    items: text,
+    description: 'Do not affect the consumers of these topics (* and ? are wildcards)',
+  },
+  spareGroups: {
+    type: 'array',
+    items: text,
+    description: 'Do not affect these groups (* and ? are wildcards)',
   },
   hide: {
     enum: ['even', 'odd'],
@@ -65,6 +75,19 @@ const event = {
         'If kind is "redeliver": whether the consumer rejoined and continued after the record',
     },
     isIdempotent: { type: 'boolean' },
+    library: text,
+    rejected: {
+      type: 'object',
+      properties: {
+        topic: text,
+        partition: count,
+        records: count,
+        key: { type: ['string', 'null'] },
+      },
+      description: 'If kind is "failed-send": the rejected batch',
+    },
+    isCommitted: { type: 'boolean' },
+    deadLetterTopic: text,
     other: {
       type: 'object',
       properties: position,

@@ -1,17 +1,21 @@
 // Runs the hazards of one cluster: those that a test adds, and the standing hazards of `samsa run`.
 // Hazards have no timers. They compare their deadlines with the clock when a request arrives.
 import { type Clock, systemClock } from '../../../base/clock.ts'
+import { errors } from '../../../protocol/errors.ts'
 import type { BrokerInternals } from '../../broker/broker.ts'
 import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import { OutputRecorder } from '../output/output-recorder.ts'
+import { RepeatedOutput } from '../output/repeated-output.ts'
 import { until } from '../waits/waits.ts'
 import { type Behavior, type ClusterView, HazardContext, PATIENCE_MS } from './behavior.ts'
 import { DataPath, type HazardEffect } from './data-path.ts'
+import { FailedSend } from './failed-send.ts'
 import { HazardLog, type OpenEvent } from './hazard-log.ts'
 import type { Hazard, HazardKind, HazardOptions, Hazards } from './hazard.ts'
 import { ExtraRecords, Gaps } from './insertions.ts'
 import { LostAck } from './lost-ack.ts'
+import { Malformed } from './malformed.ts'
 import { ReaderGroups } from './reader-groups.ts'
 import { Redeliver } from './redeliver.ts'
 import { Skew } from './skew.ts'
@@ -27,6 +31,8 @@ const MAX_RECENT_EVENTS = 5
  * 'redeliver' chooses its record from those that the other hazards let through.
  */
 const ORDER: readonly HazardKind[] = [
+  'failed-send',
+  'malformed',
   'tombstones',
   'duplicates',
   'gaps',
@@ -57,7 +63,9 @@ export class HazardRunner implements Hazards {
   readonly #dataPath: DataPath
   readonly #brokers = new Map<number, BrokerInternals>()
   #active: readonly Active[] = []
-  #recorder: OutputRecorder | undefined
+  /** The behaviors of a chaos run that are not hazards. */
+  #observers: readonly Behavior[] = []
+  #repeated: RepeatedOutput | undefined
   #nextId = 1
   #isEnding = false
   #recent: OpenEvent[] = []
@@ -80,13 +88,17 @@ export class HazardRunner implements Hazards {
     this.#cluster = {
       ...seen,
       readerGroups,
-      starts: new StartOffsets(seen.members, readerGroups),
+      starts: new StartOffsets(seen.members, readerGroups, (topic, partition) =>
+        this.#emptyEnd(topic, partition),
+      ),
+      tests: () => this.standing?.tests?.read(),
       now: () => clock.monotonic(),
       realTime: () => machineClock.now(),
       broker: (nodeId) => this.#brokers.get(nodeId)!,
       isEnding: () => this.#isEnding,
       fired: (event) => {
         this.onFired?.(event)
+        this.#repeated?.hazardFired(event)
         if (this.#recent.push(event) > MAX_RECENT_EVENTS) this.#recent.shift()
       },
     }
@@ -165,7 +177,11 @@ export class HazardRunner implements Hazards {
    */
   restart(): void {
     this.#active = []
-    this.#recorder = this.standing?.output && new OutputRecorder(this.standing.output)
+    const { output, clients } = this.standing ?? {}
+    this.#repeated = output?.filter.mayRepeat && new RepeatedOutput(output.filter, this.#cluster)
+    const recorders =
+      output && clients ? [new OutputRecorder(output), clients.observer(this.#cluster)] : []
+    this.#observers = this.#repeated ? [this.#repeated, ...recorders] : recorders
     this.#recent = []
     this.#isEnding = false
     this.#cluster.starts.forgetCommits()
@@ -180,7 +196,7 @@ export class HazardRunner implements Hazards {
     // Fetch that is already waiting when the hazard is added.
     if (name === 'Fetch' || name === 'ShareFetch') return this.#dataPath.fetch(arrived, isInside)
     const observed = isInside ? undefined : this.#cluster.starts.observe(arrived)
-    const isIdle = this.#active.length === 0 && this.#recorder === undefined
+    const isIdle = this.#active.length === 0 && this.#observers.length === 0
     if (isIdle) return observed && { reply: observed }
     if (name === 'Produce') return this.#dataPath.produce(arrived, isInside)
     if (isInside) return undefined
@@ -218,8 +234,15 @@ export class HazardRunner implements Hazards {
 
   #behaviors(): Behavior[] {
     const behaviors = this.#active.map(({ behavior }) => behavior)
-    // The recorder comes last, so that it sees whether a response is lost.
-    return this.#recorder === undefined ? behaviors : [...behaviors, this.#recorder]
+    // The observers come last, so that they see whether a response is lost.
+    return [...behaviors, ...this.#observers]
+  }
+
+  #emptyEnd(topic: string, partition: number): number | undefined {
+    const log = [...this.#brokers.values()]
+      .map(({ partitions }) => partitions.get(topic, partition))
+      .find((one) => one?.check(-1) === errors.NONE)?.log
+    return log?.logStartOffset === log?.logEndOffset ? log?.logEndOffset : undefined
   }
 
   #runningUntil(): number {
@@ -228,11 +251,12 @@ export class HazardRunner implements Hazards {
 }
 
 function createBehavior(kind: HazardKind, context: HazardContext, isStanding: boolean): Behavior {
-  // Tests that know nothing of hazards often share a group, and use a topic each.
-  if (kind === 'redeliver') return new Redeliver(context, isStanding ? 'group-and-topic' : 'group')
+  if (kind === 'redeliver') return new Redeliver(context, isStanding ? 'test' : 'group')
   if (kind === 'lost-ack') return new LostAck(context)
+  if (kind === 'failed-send') return new FailedSend(context)
+  if (kind === 'malformed') return new Malformed(context)
   if (kind === 'skew') return new Skew(context)
-  return kind === 'gaps' ? new Gaps(context) : new ExtraRecords(context, kind)
+  return kind === 'gaps' ? new Gaps(context, isStanding) : new ExtraRecords(context, kind)
 }
 
 /** The getters are own properties, so that JSON and test matchers see them. */

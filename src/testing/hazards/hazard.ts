@@ -8,6 +8,8 @@ export const HAZARD_KINDS = [
   'gaps',
   'tombstones',
   'duplicates',
+  'failed-send',
+  'malformed',
 ] as const
 
 /**
@@ -17,6 +19,8 @@ export const HAZARD_KINDS = [
  * - `'gaps'`: each batch is followed by an offset that has no record.
  * - `'tombstones'`: each batch is preceded by a tombstone for its first key.
  * - `'duplicates'`: each batch is preceded by a copy of its first record.
+ * - `'failed-send'`: a write is rejected while a group holds uncommitted records.
+ * - `'malformed'`: a topic's first JSON record is preceded by a copy with half of its value.
  */
 export type HazardKind = (typeof HAZARD_KINDS)[number]
 
@@ -26,7 +30,7 @@ export interface HazardOptions {
   readonly group?: string
   /**
    * Affects only this topic, or the topics that match this pattern, in which * matches any text and
-   * ? matches one character. Required for 'tombstones' and 'duplicates'.
+   * ? matches one character. Required for 'tombstones', 'duplicates' and 'malformed'.
    */
   readonly topic?: string
   /** Affects only the clients with this client ID. */
@@ -35,6 +39,10 @@ export interface HazardOptions {
   readonly spare?: readonly string[]
   /** Exempts topics, by name or by pattern, even if `topic` selects them. */
   readonly spareTopics?: readonly string[]
+  /** Exempts the consumers of these topics or patterns. A group is exempt on all of its topics. */
+  readonly spareReaders?: readonly string[]
+  /** Exempts groups, by name or by pattern. */
+  readonly spareGroups?: readonly string[]
   /**
    * For 'skew': the partitions to hide, by their position among all partitions that the consumer
    * reads, sorted by topic and partition and counted from 0. Default: 'even'.
@@ -53,7 +61,10 @@ export interface HazardRule extends HazardOptions {
  *   `'redelivered'` when the group receives the record again.
  * - lost-ack: `'not-retried'`, then `'written-twice'` or `'deduplicated'`.
  * - skew: `'delayed'`, then `'overtaken'` if another partition delivers a record meanwhile.
- * - gaps, tombstones and duplicates: `'delivered'`.
+ * - gaps, tombstones and duplicates: `'delivered'`. For gaps also `'shifted'`, if a client looks up
+ *   an end offset that includes a marker.
+ * - failed-send: `'undecided'`, then `'resent'`, `'dead-lettered'`, `'stopped'` or `'lost'`.
+ * - malformed: `'not-committed'`, then `'got-past'`, or `'undecided'` if commits cannot tell.
  */
 export type HazardOutcome =
   | 'never-came-back'
@@ -65,6 +76,14 @@ export type HazardOutcome =
   | 'delayed'
   | 'overtaken'
   | 'delivered'
+  | 'shifted'
+  | 'undecided'
+  | 'resent'
+  | 'dead-lettered'
+  | 'stopped'
+  | 'lost'
+  | 'not-committed'
+  | 'got-past'
 
 export interface RecordPosition {
   readonly topic: string
@@ -90,6 +109,20 @@ export interface HazardEvent extends RecordPosition {
   readonly keptPosition?: boolean
   /** For 'lost-ack': whether the producer was idempotent. */
   readonly isIdempotent?: boolean
+  /** For 'lost-ack': the producer's client library, if Samsa recognizes it. */
+  readonly library?: string
+  /** For 'failed-send': the rejected batch. The event's position is that of the group's input. */
+  readonly rejected?: {
+    readonly topic: string
+    readonly partition: number
+    readonly records: number
+    /** The start of the first record's key, or null if there is none or it is binary. */
+    readonly key: string | null
+  }
+  /** For 'failed-send': true once the input has been committed without a proven retry. */
+  readonly isCommitted?: boolean
+  /** For 'failed-send': the topic to which the application wrote instead. */
+  readonly deadLetterTopic?: string
   /** The record that is the second copy ('lost-ack'), or that was delivered first ('skew'). */
   readonly other?: RecordPosition
   /** A description of the event for users. */
@@ -108,6 +141,8 @@ export type HazardSkipReason =
   | 'no-acks'
   | 'single-partition'
   | 'no-key'
+  | 'not-json'
+  | 'unknown-writer'
   | 'limit'
 
 /** Explains why a hazard did not affect a client or topic that its options select. */

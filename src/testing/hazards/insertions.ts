@@ -4,19 +4,31 @@
 //
 // Tombstones and duplicates go before the producer's batch. A test that waits for its last record
 // has then seen them, and the latest value of each key stays the same.
+import type { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
 import { BatchView, buildBatch, type DecodedRecord } from '../../../protocol/records/index.ts'
+import type { RequestOf } from '../../../protocol/schema/message.ts'
 import { txnMarkerBatch } from '../../../storage/producers/txn-marker.ts'
+import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
 import type { Partition } from '../../broker/partition/partition.ts'
 import { readerKey } from '../groups/consumer-positions.ts'
 import type { Behavior, HazardContext } from './behavior.ts'
 import type { PartitionRead } from './partition-read.ts'
 import type { PartitionWrite } from './partition-write.ts'
+import { LATEST_TIMESTAMP } from './start-offsets.ts'
+import { recordsName } from './wording.ts'
 
 /**
  * The producer IDs that identify inserted batches. They are far above those that the controller
  * allocates, so inserted batches never affect a real producer's sequence or transaction.
  */
-const PRODUCER_IDS = { gaps: 2 ** 50, tombstones: 2 ** 50 + 1, duplicates: 2 ** 50 + 2 } as const
+export const PRODUCER_IDS = {
+  gaps: 2 ** 50,
+  tombstones: 2 ** 50 + 1,
+  duplicates: 2 ** 50 + 2,
+  malformed: 2 ** 50 + 3,
+} as const
+
+type RecordKind = Exclude<keyof typeof PRODUCER_IDS, 'gaps'>
 
 /** Appends the abort marker of an empty transaction after each batch. */
 export class Gaps implements Behavior {
@@ -24,8 +36,13 @@ export class Gaps implements Behavior {
   readonly #deliveries: Deliveries
   /** The log end offset of each partition after its latest marker. */
   readonly #markedTo = new WeakMap<Partition, number>()
+  /** The latest shifted end offset of each partition that a client has looked up. */
+  readonly #reported = new WeakMap<Partition, number>()
+  readonly #reportsLookups: boolean
 
-  constructor(context: HazardContext) {
+  /** Only a chaos run reports lookups. A test that adds the hazard counts the markers it reads. */
+  constructor(context: HazardContext, reportsLookups: boolean) {
+    this.#reportsLookups = reportsLookups
     this.#context = context
     this.#deliveries = new Deliveries(context, PRODUCER_IDS.gaps)
   }
@@ -51,6 +68,23 @@ export class Gaps implements Behavior {
     write.onAcknowledged(mark)
   }
 
+  /** A marker also affects a client that only looks up the end offset. */
+  request({ api, request, nodeId, clientId: id }: ArrivedRequest): undefined {
+    const [context, clientId] = [this.#context, id ?? '']
+    if (api.name !== 'ListOffsets' || !this.#reportsLookups) return
+    if (!context.selectsClient({ clientId, isInside: false })) return
+    for (const { name: topic, partitions } of (request as RequestOf<typeof ListOffsets>).topics) {
+      for (const { partitionIndex: partition, timestamp } of partitions) {
+        const target = context.cluster.broker(nodeId).partitions.get(topic, partition)
+        if (target === undefined || timestamp !== LATEST_TIMESTAMP) continue
+        const end = this.#markedTo.get(target)
+        if (end === undefined || end === this.#reported.get(target)) continue
+        this.#reported.set(target, end)
+        context.fire({ topic, partition, offset: end - 1, clientId, outcome: 'shifted' })
+      }
+    }
+  }
+
   served(read: PartitionRead): void {
     this.#deliveries.observe(read)
   }
@@ -72,26 +106,11 @@ export class ExtraRecords implements Behavior {
   }
 
   write(write: PartitionWrite): void {
-    const context = this.#context
-    const { topic } = write
-    if (!context.selectsTopic(topic) || context.cluster.isEnding()) return
-    if (write.batch()?.isTransactional === true) {
-      const message =
-        `Cannot inject ${this.#kind} into transactional writes to ${topic}, because the ` +
-        'injected records would remain even if the transaction were aborted.'
-      context.skip({ reason: 'transactional', topic, message })
-      return
-    }
-    if (!write.willBeAppended()) return
+    if (!canInsertBefore(write, this.#context, this.#kind)) return
     const records = write.records()
-    const record = this.#kind === 'duplicates' ? records[0] : this.#tombstoneFor(topic, records)
-    if (record === undefined) return
-    const producerId = PRODUCER_IDS[this.#kind]
-    // Continue this producer's sequence numbers, because a real Kafka log never has two batches
-    // with the same producer ID, epoch and sequence number.
-    const previous = write.source.target.log.producers.get(producerId)?.batches.at(-1)
-    const baseSequence = (previous?.lastSequence ?? -1) + 1
-    write.append(buildBatch([record], { producerId, producerEpoch: 0, baseSequence }))
+    const record =
+      this.#kind === 'duplicates' ? records[0] : this.#tombstoneFor(write.topic, records)
+    if (record !== undefined) insertBefore(write, record, this.#kind)
   }
 
   #tombstoneFor(topic: string, records: readonly DecodedRecord[]): DecodedRecord | undefined {
@@ -104,18 +123,49 @@ export class ExtraRecords implements Behavior {
     return undefined
   }
 
-  /** Exempt consumers get a marker in place of an inserted record, so they see only a gap. */
   filter(read: PartitionRead): void {
-    const context = this.#context
-    if (read.isEmpty || !context.selectsTopic(read.topic) || context.selectsReader(read)) return
-    if (read.source.shareGroup !== undefined) return
-    const producerId = PRODUCER_IDS[this.#kind]
-    read.replace((batch) => (batch.producerId === producerId ? markerAt(batch) : undefined))
+    hideFromExempt(read, this.#context, this.#kind)
   }
 
   served(read: PartitionRead): void {
     this.#deliveries.observe(read)
   }
+}
+
+/** Records a skip if the batch is transactional. */
+export function canInsertBefore(
+  write: PartitionWrite,
+  context: HazardContext,
+  kind: RecordKind,
+): boolean {
+  const { topic } = write
+  if (!context.selectsTopic(topic) || context.cluster.isEnding()) return false
+  if (write.batch()?.isTransactional !== true) return write.willBeAppended()
+  const message =
+    `Cannot inject ${recordsName(kind)} into transactional writes to ${topic}, because the ` +
+    'injected records would remain even if the transaction were aborted.'
+  context.skip({ reason: 'transactional', topic, message })
+  return false
+}
+
+export function insertBefore(write: PartitionWrite, record: DecodedRecord, kind: RecordKind): void {
+  const producerId = PRODUCER_IDS[kind]
+  // Continue this producer's sequence numbers, because a real Kafka log never has two batches
+  // with the same producer ID, epoch and sequence number.
+  const previous = write.source.target.log.producers.get(producerId)?.batches.at(-1)
+  const baseSequence = (previous?.lastSequence ?? -1) + 1
+  write.append(buildBatch([record], { producerId, producerEpoch: 0, baseSequence }))
+}
+
+/** Exempt consumers get a marker in place of an inserted record, so they see only a gap. */
+export function hideFromExempt(
+  read: PartitionRead,
+  context: HazardContext,
+  kind: RecordKind,
+): void {
+  if (read.isEmpty || !context.selectsTopic(read.topic) || context.selectsReader(read)) return
+  if (read.source.shareGroup !== undefined) return
+  read.replace((batch) => (batch.producerId === PRODUCER_IDS[kind] ? markerAt(batch) : undefined))
 }
 
 /** Fires an event when a selected consumer receives an inserted batch for the first time. */
@@ -150,11 +200,11 @@ function abortMarker(producerId: number, timestampMs: number): Buffer {
   return txnMarkerBatch(marker, timestampMs)
 }
 
-/** Returns an abort marker that replaces a single-record batch at the same offset. */
-function markerAt(batch: BatchView): Uint8Array {
+/** Returns an abort marker that replaces a batch, at its last offset. */
+export function markerAt(batch: BatchView): Uint8Array {
   const bytes = abortMarker(PRODUCER_IDS.gaps, batch.maxTimestamp)
   const marker = new BatchView(bytes)
-  marker.setBaseOffset(batch.baseOffset)
+  marker.setBaseOffset(batch.lastOffset)
   marker.setPartitionLeaderEpoch(batch.partitionLeaderEpoch)
   return bytes
 }

@@ -18,3 +18,16 @@ export function isOldKafkaPython(clientId: string): boolean {
 export function isMultiplexing({ softwareName }: Connection): boolean {
   return /rdkafka|^confluent-kafka-|^(apache-kafka-java|sarama|kgo)$/.test(softwareName)
 }
+
+/** Names a client's library by its software name, or else by the library's default client ID. */
+export function libraryOf(
+  { softwareName }: Pick<Connection, 'softwareName'>,
+  clientId: string,
+): string | undefined {
+  if (softwareName === 'apache-kafka-java') return 'java'
+  if (softwareName === 'kgo') return 'franz-go'
+  if (/rdkafka|^confluent-kafka-/.test(softwareName)) return 'librdkafka'
+  if (isKafkaGo(clientId)) return 'kafka-go'
+  const named = /^(sarama|kafkajs|kafka-python|aiokafka)/
+  return (named.exec(softwareName) ?? named.exec(clientId))?.[1]
+}

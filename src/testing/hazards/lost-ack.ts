@@ -1,10 +1,11 @@
 // The hazard 'lost-ack' writes a producer's first batch, and closes the connection instead of
 // responding. The batch is never rejected: later batches that are in flight would then be accepted,
 // and the retry of an idempotent producer would fail with OUT_OF_ORDER_SEQUENCE_NUMBER.
-import { crc32c, type DecodedRecord } from '../../../protocol/records/index.ts'
 import type { Connection } from '../../net/connection.ts'
+import { exactFingerprint } from '../output/fingerprint.ts'
 import { type Behavior, type HazardContext, PATIENCE_MS } from './behavior.ts'
 import type { OpenEvent } from './hazard-log.ts'
+import { libraryOf } from './libraries.ts'
 import type { PartitionWrite } from './partition-write.ts'
 import { readerName } from './wording.ts'
 
@@ -72,7 +73,7 @@ export class LostAck implements Behavior {
     if (this.#tried.has(producer) || !context.hasRoom(this.#tried)) return
     const [first] = write.records()
     if (first === undefined) return
-    const [fingerprint, hasKey] = [fingerprintOf(first), first.key !== null]
+    const [fingerprint, hasKey] = [exactFingerprint(first), first.key !== null]
     write.onAcknowledged((offset) => {
       const { connection } = write.source.arrived
       if (this.#isOff || this.#tried.has(producer) || context.cluster.isEnding()) return
@@ -82,6 +83,8 @@ export class LostAck implements Behavior {
       write.losesResponse = true
       const position = { topic, partition: write.partition, offset }
       const event = context.fire({ ...position, clientId, isIdempotent, outcome: 'not-retried' })
+      const library = libraryOf(connection, clientId)
+      if (library !== undefined) event.library = library
       const deadline = context.cluster.now() + PATIENCE_MS
       this.#losses.add({ event, connection, fingerprint, hasKey, deadline })
     })
@@ -98,7 +101,7 @@ export class LostAck implements Behavior {
         connection !== write.source.arrived.connection,
     )
     if (candidates.length === 0) return false
-    const fingerprints = write.records().map(fingerprintOf)
+    const fingerprints = write.records().map(exactFingerprint)
     const repeated = candidates.filter(({ fingerprint }) => fingerprints.includes(fingerprint))
     const loss = repeated.find(({ event }) => event.partition === write.partition) ?? repeated[0]
     if (loss === undefined) return false
@@ -114,9 +117,4 @@ export class LostAck implements Behavior {
     })
     return true
   }
-}
-
-/** Ignores the timestamp, which some clients set again when they retry. */
-function fingerprintOf({ key, value }: DecodedRecord): string {
-  return [key, value].map((bytes) => bytes && crc32c(bytes, 0, bytes.length)).join(':')
 }

@@ -4,6 +4,8 @@ import { CODEC_MASK } from '../../../protocol/records/batch.ts'
 import {
   BatchView,
   type Codecs,
+  type DecodedRecord,
+  decodeRecords,
   MAGIC_V2,
   nextBatch,
   RecordCursor,
@@ -117,6 +119,46 @@ export class PartitionRead {
     this.records = Buffer.concat(
       batches.map(({ buffer, start, end }, i) => changed[i] ?? buffer.subarray(start, end)),
     )
+  }
+
+  /** Removes the batches from this offset on. */
+  truncate(offset: number): void {
+    const first = this.batches().find(({ baseOffset }) => baseOffset >= offset)
+    if (first?.start === 0) this.hide()
+    else if (first !== undefined) this.records = this.#bytes().subarray(0, first.start)
+  }
+
+  /** Returns an uncompressed batch with some of the records, or undefined if none is kept. */
+  subset(batch: BatchView, keeps: (offset: number) => boolean): Uint8Array | undefined {
+    const plain = recordBytes(batch, this.#codecs, MAX_DECOMPRESSED_BYTES)
+    if (!ArrayBuffer.isView(plain)) return batch.buffer.subarray(batch.start, batch.end)
+    const cursor = new RecordCursor().at(plain, 0, plain.length, batch.recordCount)
+    const kept: Uint8Array[] = []
+    let lastOffsetDelta = 0
+    while (cursor.next()) {
+      if (!keeps(batch.baseOffset + cursor.offsetDelta)) continue
+      kept.push(plain.subarray(cursor.start, cursor.start + cursor.sizeInBytes))
+      lastOffsetDelta = cursor.offsetDelta
+    }
+    if (kept.length === 0) return undefined
+    return batchWith(batch, Buffer.concat(kept), {
+      attributes: batch.attributes & ~CODEC_MASK,
+      baseTimestamp: batch.baseTimestamp,
+      maxTimestamp: undefined,
+      count: kept.length,
+      lastOffsetDelta,
+    })
+  }
+
+  /** Returns the records that the application will see. */
+  visibleRecords(): DecodedRecord[] {
+    const { fetchOffset, aborted } = this.source
+    const isAborted = createAbortedFilter(this.#bytes(), aborted)
+    return this.batches().flatMap(({ isControl, baseOffset, buffer, start, end }) => {
+      if (isControl || isAborted(baseOffset)) return []
+      const all = decodeRecords(buffer.subarray(start, end), this.#codecs, MAX_DECOMPRESSED_BYTES)
+      return Array.isArray(all) ? all.filter(({ offset }) => offset >= fetchOffset) : []
+    })
   }
 
   /** Skips markers, aborted transactions and records before the fetch offset. */

@@ -35,6 +35,10 @@ export class PartitionWrite {
   readonly source: WriteSource
   /** Whether the connection closes in place of the response. */
   losesResponse = false
+  /** The error code with which a hazard rejects the batch. */
+  rejection: number | undefined
+  /** The indexes of the records that are copies which --may-repeat allows. */
+  readonly allowedCopies = new Set<number>()
   readonly #codecs: Codecs
   readonly #listeners: ((baseOffset: number) => void)[] = []
 
@@ -74,6 +78,7 @@ export class PartitionWrite {
    */
   willBeAppended(): boolean {
     const { arrived, broker, target, acks, bytes } = this.source
+    if (this.rejection !== undefined) return false
     const permissions = broker.authorizer?.permissionsOn(arrived.connection)
     if (permissions?.has('WRITE', 'TOPIC', this.topic) === false || Math.abs(acks) > 1) return false
     const { isr = [], replicas = [] } = target.replicas?.assignment ?? {}

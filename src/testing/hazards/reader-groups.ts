@@ -7,6 +7,7 @@ import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
 import type { Connection } from '../../net/connection.ts'
 import { type ConsumerPositions, readerKey } from '../groups/consumer-positions.ts'
 import type { GroupMembers } from '../groups/group-members.ts'
+import type { PartitionRead } from './partition-read.ts'
 
 export interface ClientPartition {
   readonly clientId: string
@@ -63,6 +64,12 @@ export class ReaderGroups {
       return within.filter(({ groups }) => groups.includes(group)).map(({ fetch }) => fetch)
     }
     return this.#beforeReconnect(group, clientId, key)
+  }
+
+  /** Returns the groups for which the connection may be reading. */
+  groupsOf(read: PartitionRead): readonly string[] {
+    if (read.groups.length < 2) return read.groups
+    return read.groups.filter((group) => this.mayReadFor(group, read, read.source.connection))
   }
 
   /** Returns false only if the connection evidently reads the partition for another group. */

@@ -16,7 +16,9 @@ import { type Behavior, type HazardContext, PATIENCE_MS, type ReplyChange } from
 import type { OpenEvent } from './hazard-log.ts'
 import type { RecordPosition } from './hazard.ts'
 import type { PartitionRead } from './partition-read.ts'
+import type { PartitionWrite } from './partition-write.ts'
 import type { ClientPartition } from './reader-groups.ts'
+import { RedeliverySchedule } from './redelivery-schedule.ts'
 import { ResumePositions } from './resume-positions.ts'
 import { readerName } from './wording.ts'
 
@@ -44,8 +46,8 @@ interface Allowance {
 interface Trial {
   readonly member: GroupMember
   readonly allowance: Allowance
-  /** The entry of this trial in `#tried`. */
-  readonly key: string
+  /** Makes the group due for another trial. */
+  readonly reschedule: () => void
   /** The events of the group's earlier trials whose records have not been redelivered yet. */
   readonly awaited: readonly OpenEvent[]
   readonly startedAt: number
@@ -78,11 +80,11 @@ interface Commit<Partition> {
 
 export class Redeliver implements Behavior {
   readonly #context: HazardContext
-  readonly #oncePer: 'group' | 'group-and-topic'
+  readonly #schedule: RedeliverySchedule
   /** The latest trial of each group, even if it is over. */
   readonly #trials = new Map<string, Trial>()
-  /** The groups, or the pairs of a group and a topic, that have had their trial. */
-  readonly #tried = new Set<string>()
+  /** The event of each group whose rejected commit is the group's latest commit. */
+  readonly #lastRejected = new Map<string, OpenEvent>()
   /** The groups whose trial was called off, each with the function that retracts its skip. */
   readonly #postponed = new Map<string, () => void>()
   readonly #triedClients = new Set<string>()
@@ -92,8 +94,8 @@ export class Redeliver implements Behavior {
   readonly #resume: ResumePositions
   #isOff = false
 
-  constructor(context: HazardContext, oncePer: 'group' | 'group-and-topic') {
-    this.#oncePer = oncePer
+  constructor(context: HazardContext, oncePer: 'group' | 'test') {
+    this.#schedule = new RedeliverySchedule(context, oncePer)
     this.#context = context
     this.#resume = new ResumePositions(context.cluster)
   }
@@ -114,6 +116,10 @@ export class Redeliver implements Behavior {
   turnOff(): void {
     this.#isOff = true
     for (const trial of this.#running) if (trial.state === 'holding') trial.state = 'over'
+  }
+
+  write(write: PartitionWrite): void {
+    this.#schedule.written(write)
   }
 
   filter(read: PartitionRead): void {
@@ -177,19 +183,17 @@ export class Redeliver implements Behavior {
     return undefined
   }
 
-  /** Starts a trial for each group to which the reader may belong, and that has not had one. */
+  /** Starts a trial for each group to which the reader may belong, and that is due for one. */
   #begin(read: PartitionRead): void {
     const context = this.#context
     const { cluster } = context
     if (cluster.isEnding() || !context.selectsTopic(read.topic)) return
     if (read.source.members.length === 0) return this.#skipManualAssignment(read)
     const members = read.source.members.filter(({ group }) => this.#mayReadFor(group, read))
-    const keyOf = ({ group }: GroupMember): string =>
-      this.#oncePer === 'group' ? group : `${read.topic}:${group}`
-    const fresh = members.filter(
-      (member) => !this.#tried.has(keyOf(member)) && this.#canTry(member),
-    )
-    if (fresh.length === 0 || read.firstRecord() === undefined) return
+    const first = read.firstRecord()
+    if (first === undefined) return
+    const fresh = members.filter((member) => this.#isDue(member, read, first.offset))
+    if (fresh.length === 0 || read.isEmpty) return
     const allowance: Allowance = { left: members.length, connections: new WeakSet(), served: [] }
     for (const member of fresh) {
       const { clientId, group } = member
@@ -202,7 +206,7 @@ export class Redeliver implements Behavior {
       const trial: Trial = {
         member,
         allowance,
-        key: keyOf(member),
+        reschedule: this.#schedule.begin(group, read, first.offset),
         awaited: earlier.filter(({ outcome }) => outcome === 'came-back'),
         startedAt: cluster.now(),
         retractSkip: context.skip({ reason: 'no-heartbeat', group, clientId, message }),
@@ -212,22 +216,32 @@ export class Redeliver implements Behavior {
         rejoinedAt: Infinity,
       }
       this.#trials.set(group, trial)
-      this.#tried.add(trial.key)
       this.#triedClients.add(clientId)
       this.#running.add(trial)
     }
   }
 
+  /** If a later record is due, ends the response before it, so that the next Fetch starts there. */
+  #isDue(member: GroupMember, read: PartitionRead, firstOffset: number): boolean {
+    if (!this.#context.selectsGroup(member.group)) return false
+    const previous = this.#trials.get(member.group)
+    const isBusy = previous !== undefined && this.#isRunning(previous)
+    const due = this.#schedule.due(member.group, read, isBusy)
+    if (due === undefined) return false
+    if (due.isWaiting !== true && due.offset <= firstOffset) return this.#canTry(member)
+    read.truncate(due.offset)
+    return false
+  }
+
   #canTry({ group, protocol, since }: GroupMember): boolean {
     const context = this.#context
-    if (!context.selectsGroup(group)) return false
     const previous = this.#trials.get(group)
     // An earlier trial of the group must have reached the point at which the consumer is back.
     if (previous !== undefined && this.#isRunning(previous)) {
       if (previous.state !== 'rejoined' || since < previous.removedAt) return false
     }
     if (this.#postponed.has(group) && context.cluster.starts.of(group) === undefined) return false
-    if (protocol !== 'streams') return context.hasRoom(this.#tried)
+    if (protocol !== 'streams') return context.hasRoom(this.#schedule)
     const message = `Group ${group} uses the streams protocol, which the redeliver hazard does not support.`
     context.skip({ reason: 'streams-group', group, message })
     return false
@@ -235,7 +249,9 @@ export class Redeliver implements Behavior {
 
   #commit(trial: Trial, arrived: ArrivedRequest): ReplyChange | undefined {
     const { memberId } = arrived.request as MemberRequest
-    if (trial.event?.outcome !== 'never-came-back') delete trial.event?.stoppedCommitting
+    const rejected = this.#lastRejected.get(trial.member.group)
+    if (rejected !== trial.event || rejected?.outcome !== 'never-came-back')
+      delete rejected?.stoppedCommitting
     const record = committedRecord(arrived, trial.allowance.served)
     if (memberId !== trial.member.memberId) {
       const isAnonymous = arrived.api.name === 'TxnOffsetCommit' && memberId === ''
@@ -251,6 +267,7 @@ export class Redeliver implements Behavior {
       if (trial.event?.outcome === 'never-came-back' && errorCode !== errors.NONE) {
         trial.event.commitError ??= errorName(errorCode)
         trial.event.stoppedCommitting = true
+        this.#lastRejected.set(trial.member.group, trial.event)
       }
       return reply
     }
@@ -292,7 +309,7 @@ export class Redeliver implements Behavior {
     const { group, clientId } = trial.member
     trial.state = 'over'
     trial.retractSkip()
-    this.#tried.delete(trial.key)
+    trial.reschedule()
     if (this.#postponed.has(group)) return
     const message =
       `${readerName(clientId, group)} has a partition without a committed offset, and Samsa ` +
@@ -373,7 +390,9 @@ export class Redeliver implements Behavior {
     this.#context.skipShareGroup(group, 'whose members do not own partitions or commit offsets')
   }
 
-  #skipManualAssignment({ clientId }: PartitionRead): void {
+  #skipManualAssignment(read: PartitionRead): void {
+    if (!this.#context.selectsReader(read)) return
+    const { clientId } = read
     const { options, cluster } = this.#context
     // Do not mistake a group member for a consumer with manual assignment: it may still fetch a
     // partition that has just been revoked, or that it has lost.

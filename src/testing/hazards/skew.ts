@@ -4,8 +4,10 @@
 // A client that fetches each partition on its own connection gets a late response instead. Kafka
 // never leaves the only partition of a Fetch empty if it has a record (KIP-74), and kafka-go fails
 // on such a response.
+import type { Connection } from '../../net/connection.ts'
 import { type Behavior, type HazardContext, MAX_TRACKED } from './behavior.ts'
 import type { OpenEvent } from './hazard-log.ts'
+import { isMultiplexing } from './libraries.ts'
 import type { PartitionRead } from './partition-read.ts'
 import { readerName } from './wording.ts'
 
@@ -23,7 +25,7 @@ interface Partition {
 
 interface Consumer {
   /** The partitions that the consumer has fetched, by name. */
-  readonly partitions: Map<string, Partition>
+  readonly partitions: Map<string, Partition & { readonly connection: Connection }>
   /** For each partition, the offset below which records have been delayed already. */
   readonly delayedTo: Map<string, number>
   delays: number
@@ -77,7 +79,8 @@ export class Skew implements Behavior {
       this.#consumers.set(key, consumer)
     }
     if (!context.selectsTopic(read.topic) || consumer.partitions.size >= MAX_TRACKED) return
-    consumer.partitions.set(nameOf(read), { topic: read.topic, partition: read.partition })
+    const { topic, partition, connection } = read.source
+    consumer.partitions.set(nameOf(read), { topic, partition, connection })
   }
 
   filter(read: PartitionRead): void {
@@ -113,7 +116,11 @@ export class Skew implements Behavior {
   /** Returns whether the partition is one of those to hide from this consumer. */
   #hides(consumer: Consumer, read: PartitionRead): boolean {
     const context = this.#context
-    const all = new Map(consumer.partitions)
+    const all = new Map<string, Partition>(
+      [...consumer.partitions].filter(([, one]) =>
+        mayShareConsumer(one.connection, read.source.connection),
+      ),
+    )
     // Add the assignment, because a consumer may not have fetched all of its partitions yet.
     for (const { partitions } of read.source.members) {
       for (const one of partitions ?? []) {
@@ -151,6 +158,13 @@ export class Skew implements Behavior {
     this.#hiddenUntil = consumer.hiddenUntil
     return true
   }
+}
+
+/** Unrelated consumers often have the same client ID, such as those of successive tests. */
+function mayShareConsumer(other: Connection, own: Connection): boolean {
+  if (other === own) return true
+  if (!other.isServing()) return false
+  return !isMultiplexing(own) || other.socket.local.port !== own.socket.local.port
 }
 
 function consumerKey({ clientId, groups }: PartitionRead): string {

@@ -1,10 +1,12 @@
 // Hazards for a whole run of `samsa run --chaos`. They apply to every cluster of the run, and fire
 // again after each reset. Tests can neither list nor remove them.
 import type { OutputLog } from '../output/output-log.ts'
+import { ClientSummary } from '../requests/client-summary.ts'
 import type { TrafficSummary } from '../requests/traffic-summary.ts'
 import { HazardLog } from './hazard-log.ts'
 import type { HazardReport, HazardRule } from './hazard.ts'
 import { RoundWarnings } from './round-warnings.ts'
+import type { TestStarts } from './test-starts.ts'
 
 /**
  * The key is a symbol, so that the option survives `{ ...options }` but cannot be set through the
@@ -19,6 +21,10 @@ export class StandingHazards {
   readonly traffic: TrafficSummary | undefined
   /** Counts the records that clients write, so that rounds can be compared. */
   readonly output: OutputLog | undefined
+  /** Stays empty without `output`. */
+  readonly clients = new ClientSummary()
+  /** Present if probes log the tests of the run. */
+  tests: TestStarts | undefined
   readonly warnings = new RoundWarnings()
   /** Present with `samsa run --trace`: the folder to which the clusters write their traces. */
   readonly traceFolder: string | undefined

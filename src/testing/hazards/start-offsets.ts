@@ -33,11 +33,15 @@ export interface OffsetsReply {
   }[]
 }
 
-const LATEST_TIMESTAMP = -1
+export const LATEST_TIMESTAMP = -1
+
+/** Returns the end offset of a partition if it has no records. */
+type EmptyEnd = (topic: string, partition: number) => number | undefined
 
 export class StartOffsets {
   readonly #members: GroupMembers
   readonly #groups: ReaderGroups
+  readonly #emptyEnd: EmptyEnd
   /** The partitions that are known to have a committed offset, such as orders-0:billing. */
   readonly #committed = new Set<string>()
   /**
@@ -46,7 +50,8 @@ export class StartOffsets {
    */
   readonly #askedForEnd = new Set<string>()
 
-  constructor(members: GroupMembers, groups: ReaderGroups) {
+  constructor(members: GroupMembers, groups: ReaderGroups, emptyEnd: EmptyEnd) {
+    this.#emptyEnd = emptyEnd
     this.#members = members
     this.#groups = groups
   }
@@ -90,7 +95,10 @@ export class StartOffsets {
         if (start !== undefined && others.length === 0) {
           positions.set(name, Math.min(start, positions.get(name) ?? start))
         } else if (!this.#committed.has(`${name}:${group}`) && this.#mayResetToEnd(reader)) {
-          return undefined
+          // An empty partition has only one position, whatever auto.offset.reset is.
+          const end = this.#emptyEnd(topic, partition)
+          if (end === undefined) return undefined
+          positions.set(name, end)
         }
       }
     }

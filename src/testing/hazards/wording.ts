@@ -1,5 +1,11 @@
 // The messages that explain hazards to users.
-import type { HazardEvent, HazardKind, HazardOptions, RecordPosition } from './hazard.ts'
+import type {
+  HazardEvent,
+  HazardKind,
+  HazardOptions,
+  HazardOutcome,
+  RecordPosition,
+} from './hazard.ts'
 import { isKafkaGo, isOldKafkaPython } from './libraries.ts'
 
 /** An event without the messages that are derived from it. */
@@ -21,6 +27,28 @@ const LOOP_MAY_HAVE_ENDED =
   'Catch the commit error and keep polling. The consumer did not commit again, so its loop may ' +
   'have ended while the client kept fetching in the background. '
 
+const IDEMPOTENCE_ADVICE: Readonly<Record<string, string>> = {
+  java: 'Set enable.idempotence=true and acks=all, and leave retries above 0.',
+  librdkafka: 'Set enable.idempotence=true and acks=all.',
+  kafkajs: 'Create the producer with idempotent: true.',
+  'kafka-python': 'Set enable_idempotence=True, and upgrade kafka-python if it lacks that option.',
+  aiokafka: 'Set enable_idempotence=True.',
+  sarama:
+    'Set Producer.Idempotent to true, Producer.RequiredAcks to WaitForAll and ' +
+    'Net.MaxOpenRequests to 1.',
+  'franz-go': 'Remove the DisableIdempotentWrite option, and require acks from all replicas.',
+  'kafka-go': 'kafka-go has no idempotent producer, so make consumers skip duplicates by an ID.',
+}
+
+const UNKNOWN_LIBRARY_ADVICE =
+  'Turn on idempotence if your client library has it. Otherwise, make consumers skip duplicates ' +
+  'by an ID.'
+
+/** Names the records that a hazard inserts. */
+export function recordsName(kind: HazardKind): string {
+  return kind === 'malformed' ? 'malformed records' : kind
+}
+
 export function describeEvent(event: EventFacts): Wording {
   const record = positionText(event)
   const reader = readerName(event.clientId, event.group)
@@ -29,6 +57,10 @@ export function describeEvent(event: EventFacts): Wording {
       return describeRedelivery(event)
     case 'lost-ack':
       return describeLostAck(event)
+    case 'failed-send':
+      return describeFailedSend(event)
+    case 'malformed':
+      return describeMalformed(event)
     case 'skew':
       return {
         message:
@@ -41,7 +73,10 @@ export function describeEvent(event: EventFacts): Wording {
       }
     case 'gaps':
       return {
-        message: `${reader} read past ${record}, which is a transaction marker and not a record.`,
+        message:
+          event.outcome === 'shifted'
+            ? `${reader} looked up an end offset that counts the transaction marker at ${record}.`
+            : `${reader} read past ${record}, which is a transaction marker and not a record.`,
         advice:
           (isKafkaGo(event.clientId) ? KAFKA_GO_MARKERS : '') +
           (isOldKafkaPython(event.clientId) ? KAFKA_PYTHON_MARKERS : '') +
@@ -104,8 +139,52 @@ function describeRedelivery(event: EventFacts): Wording {
   }
 }
 
+function describeFailedSend(event: EventFacts): Wording {
+  const { topic, partition, records, key } = event.rejected!
+  const keyed = key === null ? '' : ` (${records === 1 ? '' : 'first '}key ${key})`
+  const endings: Partial<Record<HazardOutcome, string>> = {
+    lost: 'The group committed that input, but the write was not repeated in full, and no dead letter was written.',
+    resent: 'The write was repeated.',
+    'dead-lettered': `A write to ${event.deadLetterTopic} followed, which Samsa counts as a dead letter.`,
+    stopped: 'The consumer left its group without committing all of that input.',
+  }
+  const undecided =
+    event.isCommitted === true
+      ? 'The group committed that input, and Samsa cannot tell whether another write saved the data.'
+      : 'Samsa saw neither a certain retry nor the commit of all uncommitted input.'
+  return {
+    message:
+      `Samsa rejected ${records === 1 ? 'a record' : `${records} records`}${keyed} that ` +
+      `${clientName(event.clientId)} sent to ${topic}-${partition}, while group ${event.group} ` +
+      `had uncommitted input from ${positionText(event)} on. ${endings[event.outcome] ?? undecided}`,
+    advice:
+      'Wait for the result of each send before its input is committed. If the send fails, retry ' +
+      'it, write a dead letter, or stop without committing. After aborting a transaction, seek ' +
+      'back to the committed offsets.',
+  }
+}
+
+function describeMalformed(event: EventFacts): Wording {
+  const { clientId, group, outcome } = event
+  const endings: Partial<Record<HazardOutcome, string>> = {
+    'got-past': 'and committed past it',
+    'not-committed': 'and did not commit past it',
+  }
+  const undecided =
+    group === undefined
+      ? 'but is not a group member, so Samsa cannot tell whether it continued'
+      : 'and committed it, but not the valid record after it'
+  return {
+    message:
+      `${readerName(clientId, group)} received truncated JSON at ${positionText(event)}, ` +
+      `${endings[outcome] ?? undecided}.`,
+    advice: 'Catch the parsing error, write the record to a dead letter topic, and continue.',
+  }
+}
+
 function describeLostAck(event: EventFacts): Wording {
-  const { clientId, isIdempotent, other, outcome } = event
+  const { clientId, isIdempotent, other, outcome, library = '' } = event
+  const idempotence = IDEMPOTENCE_ADVICE[library] ?? UNKNOWN_LIBRARY_ADVICE
   const loss =
     `The broker wrote the record at ${positionText(event)}, but the connection to ` +
     `${clientName(clientId)} closed before the write was acknowledged.`
@@ -113,8 +192,8 @@ function describeLostAck(event: EventFacts): Wording {
     return {
       message: `${loss} The producer did not retry.`,
       advice:
-        "Enable the producer's retries and idempotence. Even if a send reports an error, the " +
-        'record may have been written.',
+        "Enable the producer's retries. Even if a send reports an error, the record may have " +
+        `been written.${isIdempotent === true ? '' : ` ${idempotence}`}`,
     }
   }
   if (other === undefined) {
@@ -130,9 +209,10 @@ function describeLostAck(event: EventFacts): Wording {
     return {
       message: `${twice}, because it has no key and the producer chose another partition for the retry.`,
       advice:
-        `Give every record a key${isIdempotent === true ? '' : ', and enable idempotence'}. ` +
-        'Idempotence works only within a partition. If a retry goes to another one, as in ' +
-        'kafkajs, the broker may also discard a later record as a duplicate.',
+        isIdempotent === true
+          ? 'Give every record a key. Idempotence works only within a partition. If a retry goes ' +
+            'to another one, the broker may also discard a later record as a duplicate.'
+          : `Give every record a key. ${idempotence}`,
     }
   }
   if (isIdempotent === true) {
@@ -145,23 +225,20 @@ function describeLostAck(event: EventFacts): Wording {
   }
   return {
     message: `${twice}, because the producer is not idempotent.`,
-    advice:
-      'Set enable.idempotence=true and acks=all. In kafkajs, set idempotent: true. In ' +
-      'kafka-python, set enable_idempotence=True. In Spring Boot, set ' +
-      'spring.kafka.producer.properties.enable.idempotence=true. In Sarama, set ' +
-      'Producer.Idempotent to true and Net.MaxOpenRequests to 1.',
+    advice: idempotence,
   }
 }
 
 /** Explains why a hazard has not fired if it has not skipped anything either. */
 export function describeIdleHazard(kind: HazardKind, options: HazardOptions): string {
   const { group, topic, clientId, spare = [], spareTopics = [] } = options
+  const hasSpared = [spare, options.spareReaders ?? [], options.spareGroups ?? []].flat().length > 0
   const role = kind === 'lost-ack' ? 'producer' : 'consumer'
   const subject =
     `No ${role}` +
     (group === undefined ? '' : ` of group ${group}`) +
     (clientId === undefined ? '' : ` with client ID ${clientId}`)
-  const exempt = [spare.length > 0 && 'clients', spareTopics.length > 0 && 'topics'].filter(Boolean)
+  const exempt = [hasSpared && 'clients', spareTopics.length > 0 && 'topics'].filter(Boolean)
   const spared = exempt.length === 0 ? '' : `, apart from spared ${exempt.join(' and ')}`
   const where = topic === undefined ? '' : ` ${kind === 'lost-ack' ? 'to' : 'from'} ${topic}`
   const missing = {
@@ -171,8 +248,14 @@ export function describeIdleHazard(kind: HazardKind, options: HazardOptions): st
     gaps: `read a record${where} that was written while the hazard was on`,
     tombstones: `read a record${where} that was written while the hazard was on`,
     duplicates: `read a record${where} that was written while the hazard was on`,
+    malformed: `read a JSON record${where} that was written while the hazard was on`,
+    'failed-send': `had uncommitted records at the first write to ${topic ?? 'an output topic'}`,
   }
-  return `${subject} ${missing[kind]}${spared}.`
+  const caveat =
+    kind === 'failed-send'
+      ? ' Samsa cannot try a send that arrives after the commit of its input.'
+      : ''
+  return `${subject} ${missing[kind]}${spared}.${caveat}`
 }
 
 /** Names a consumer at the start of a sentence. */

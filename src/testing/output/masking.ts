@@ -16,8 +16,13 @@ const VARYING = new RegExp(
 /** Test suites also make topic names unique with shorter numbers and words. */
 const TOPIC_SUFFIX = /(?<![a-z\d])(?=[a-z]*\d)[a-z\d]{5,}(?![a-z\d])|\d{4,}/gi
 
-export function masked(text: string): string {
-  return text.replaceAll(VARYING, '*')
+export function masked(text: string, kept?: ReadonlySet<string>): string {
+  return text.replaceAll(VARYING, (part) => (kept?.has(part) === true ? part : '*'))
+}
+
+/** Returns the IDs and times that `masked` replaces. */
+export function varyingParts(text: string): string[] {
+  return text.match(VARYING) ?? []
 }
 
 /** The result is also a topic pattern that matches the name. */

@@ -15,6 +15,8 @@ export interface OutputDifference {
 export interface TopicComparison extends OutputDifference {
   /** Whether the only change is copies of records that the calm round wrote exactly once. */
   readonly isPlainDuplicate: boolean
+  /** Whether any record of the calm round was written more often. */
+  readonly hasCopies: boolean
 }
 
 type Records = NonNullable<TopicOutput['records']>
@@ -28,7 +30,7 @@ interface Pair {
 }
 
 /**
- * Returns the topics that differ, apart from those whose names or records are evidently random.
+ * Returns the topics that differ, apart from those whose names are evidently random.
  * The others may still differ by chance, which `isReproduced` can rule out.
  */
 export function compareOutput(
@@ -44,7 +46,7 @@ export function compareOutput(
     if (one === null || other === null) return []
     const pairs = pairsOf(one ?? {}, other ?? {})
     const isInBoth = one !== undefined && other !== undefined
-    const isRandom = isInBoth ? !pairs.some((it) => it.calm > 0 && it.hazard > 0) : isRenamed
+    const isRandom = !isInBoth && isRenamed
     return isRandom || pairs.every(isEqual) ? [] : [comparisonOf(topic, pairs)]
   })
 }
@@ -133,6 +135,7 @@ function comparisonOf(topic: string, pairs: readonly Pair[]): TopicComparison {
     calmRecords: total.calm,
     message,
     isPlainDuplicate,
+    hasCopies: changed.some(({ calm, hazard }) => calm > 0 && hazard > calm),
   }
 }
 

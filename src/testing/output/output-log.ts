@@ -2,11 +2,15 @@
 // Only checksums of the values are kept.
 import { crc32c, type DecodedRecord } from '../../../protocol/records/index.ts'
 import { Selection } from '../../addons/mirror/selection.ts'
+import type { ReaderExemptions } from '../hazards/spared-readers.ts'
 import { topicSelection } from '../hazards/topic-selection.ts'
+import { latin1 } from './fingerprint.ts'
 import { masked, maskedTopic } from './masking.ts'
 
 /** Patterns for the client IDs and topics to ignore. */
-export interface OutputFilter {
+export interface OutputFilter extends ReaderExemptions {
+  /** The topics of --may-repeat, in which the copies that a hazard has caused do not count. */
+  readonly mayRepeat?: readonly string[]
   readonly spare: readonly string[]
   readonly spareTopics?: readonly string[]
 }
@@ -34,15 +38,17 @@ const MAX_DISTINCT_RECORDS_PER_TOPIC = 2000
 const MAX_COMPARED_LENGTH = 4096
 const MAX_KEY_LENGTH = 40
 /** The internal topics of Kafka Streams, whose content depends on when its caches are flushed. */
-const INTERNAL_TOPIC = /-(changelog|repartition)$/
+export const INTERNAL_TOPIC = /-(changelog|repartition)$/
 
 export class OutputLog {
+  readonly filter: OutputFilter
   readonly #clients: Selection
   readonly #selectsTopic: (topic: string) => boolean
   readonly #topics = new Map<string, Map<string, RecordCount> | null>()
   #size = 0
 
   constructor(filter: OutputFilter) {
+    this.filter = filter
     this.#clients = new Selection([], filter.spare)
     this.#selectsTopic = topicSelection(filter)
   }
@@ -119,13 +125,17 @@ function counterIn(counts: Map<string, RecordCount>, record: DecodedRecord): Rec
 /** Returns Latin-1 text, which keeps every byte of a binary format. */
 function maskedText(bytes: Uint8Array | null): string | null {
   if (bytes === null) return null
-  const length = Math.min(bytes.length, 4 * MAX_COMPARED_LENGTH)
-  const text = Buffer.from(bytes.buffer, bytes.byteOffset, length).toString('latin1')
+  const text = latin1(bytes.subarray(0, 4 * MAX_COMPARED_LENGTH))
   return masked(text).slice(0, MAX_COMPARED_LENGTH)
 }
 
 function checksum(text: string | null): string {
   return text === null ? '' : crc32c(Buffer.from(text, 'latin1'), 0, text.length).toString(36)
+}
+
+/** Returns the start of a key, or null if there is none or it is binary. */
+export function keyLabel(key: Uint8Array | null): string | null {
+  return key && labelOf(latin1(key))
 }
 
 function labelOf(key: string): string | null {

@@ -31,7 +31,9 @@ export class OutputRecorder implements Behavior {
 
   write(write: PartitionWrite): void {
     if (write.isInside) return
-    const counters = this.#log.countersOf(write.clientId, write.topic, () => write.records())
+    const counters = this.#log.countersOf(write.clientId, write.topic, () =>
+      write.records().filter((_, index) => !write.allowedCopies.has(index)),
+    )
     if (counters.length === 0) return
     if (write.source.acks === 0) {
       for (const counter of counters) counter.count++

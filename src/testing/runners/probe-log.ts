@@ -73,7 +73,7 @@ export function parseProbeLog(text: string, endedAt: number): TestRun {
 }
 
 /** A killed process can leave half a line. */
-function parseLine(text: string): Line[] {
+export function parseLine(text: string): Line[] {
   try {
     return text.startsWith('{') ? [JSON.parse(text) as Line] : []
   } catch {

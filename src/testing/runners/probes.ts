@@ -45,7 +45,7 @@ export function probeCommand(site: LaunchSite, options: ProbeOptions): ProbedCom
   const { command, environment } = launch
   if (!isEnabled) return { command, environment, read: () => NO_TESTS }
 
-  const logs = path.join(site.folder, 'log')
+  const logs = logFolderIn(site.folder)
   fs.mkdir(logs)
   environment[LOG_VARIABLE] = logs
   environment[ONLY_VARIABLE] = only && launch.write('only.txt', `${only.join('\n')}\n`)
@@ -69,6 +69,10 @@ export function probeCommand(site: LaunchSite, options: ProbeOptions): ProbedCom
     return merged([probed, reports.readFresh(probed.tests)])
   }
   return { command, environment, read }
+}
+
+export function logFolderIn(folder: string): string {
+  return path.join(folder, 'log')
 }
 
 function merged(all: readonly TestRun[]): TestRun {

@@ -5,10 +5,13 @@ import { mkdtempSync, renameSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { type Alarm, systemClock } from '../../../base/clock.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
+import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import type { Finding, Warning } from '../../telemetry/finding.ts'
 import type { HazardReport, HazardRule } from '../hazards/hazard.ts'
 import { StandingHazards } from '../hazards/standing-hazards.ts'
+import { TestStarts } from '../hazards/test-starts.ts'
 import { type OutputFilter, OutputLog, type TopicOutput } from '../output/output-log.ts'
+import type { TopicUse } from '../requests/client-summary.ts'
 import {
   type TrafficFilter,
   type TrafficKind,
@@ -37,6 +40,8 @@ export interface RoundSetup {
   readonly output?: OutputFilter
   /** The folder for the brokers' traces, if they should record any. */
   readonly traceFolder?: string
+  /** The folder in which probes log the tests, if any do. */
+  readonly testLog?: string | undefined
 }
 
 export interface EnclosingRound extends RoundSetup {
@@ -52,16 +57,19 @@ export interface Observations {
   /** Missing if the fixture comes from an older installation of Samsa. */
   readonly warnings?: readonly Warning[]
   readonly output?: readonly TopicOutput[]
+  readonly topicUses?: readonly TopicUse[]
 }
 
-export function standingHazardsOf(setup: RoundSetup): StandingHazards {
-  const { rules, traffic, output, traceFolder } = setup
-  return new StandingHazards(
+export function standingHazardsOf(setup: RoundSetup, fs = nodeFileSystem()): StandingHazards {
+  const { rules, traffic, output, traceFolder, testLog } = setup
+  const hazards = new StandingHazards(
     rules,
     traffic && new TrafficSummary(traffic),
     output && new OutputLog(output),
     traceFolder,
   )
+  if (testLog !== undefined) hazards.tests = new TestStarts(fs, testLog)
+  return hazards
 }
 
 export function observationsOf(
@@ -74,6 +82,7 @@ export function observationsOf(
     findings,
     warnings: hazards.warnings.all(),
     output: hazards.output?.report() ?? [],
+    topicUses: hazards.clients.uses,
   }
 }
 

@@ -99,8 +99,10 @@ test('runs skew twice, skips a hazard without traffic and explains a failure', a
         orders-0@4 again.
         Probable fix: Make processing idempotent, and discard buffered records when
         their partition is revoked or lost.
-        If the affected client or topic belongs to your test code, exempt it with
-        --spare CLIENT_ID or --spare-topic TOPIC.
+        The hazard hit these groups. If a group belongs to your tests and not to the
+        application, add its option:
+          billing
+            --spare-group billing
         Repeat: samsa run --chaos-only redeliver -- pytest
         Lesson: 4, "Committed offsets: at most once, at least once" (samsa learn)
         Guide: docs/guides/chaos.md#a-consumer-gets-a-record-twice

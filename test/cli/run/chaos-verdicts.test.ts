@@ -7,6 +7,8 @@ import { resultsText } from '../../../src/cli/run/chaos/results-text.ts'
 import type { RoundResult } from '../../../src/cli/run/chaos/round-result.ts'
 import { runDeclaration } from '../../../src/cli/run/command.ts'
 import { HazardLog } from '../../../src/testing/hazards/hazard-log.ts'
+import type { HazardOutcome } from '../../../src/testing/hazards/hazard.ts'
+import type { TopicUse } from '../../../src/testing/requests/client-summary.ts'
 import type { FailureKind, SuiteError, TestResult } from '../../../src/testing/runners/test-run.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import { fakeContext } from '../fake-context.ts'
@@ -17,6 +19,8 @@ interface Step {
   /** The message of every failure. */
   readonly message?: string
   readonly commitError?: string
+  readonly outcome?: HazardOutcome
+  readonly topicUses?: TopicUse[]
   /** The tests that start (default: all that are selected). */
   readonly runs?: string[]
   /** The tests during which the hazards fire (default: all that run). */
@@ -39,7 +43,13 @@ type Script = (execution: { hazards: string; only?: readonly string[]; count: nu
 const FILE = '/accepted.json'
 const DECLARATION = { ...runDeclaration, operands: [] }
 const ORDER = ['a', 'b', 'c']
-const OUTCOMES = { redeliver: 'redelivered', 'lost-ack': 'not-retried', skew: 'delayed' }
+const OUTCOMES = {
+  redeliver: 'redelivered',
+  'lost-ack': 'not-retried',
+  skew: 'delayed',
+  'failed-send': 'resent',
+}
+const REJECTED = { topic: 'shipments', partition: 0, records: 1, key: 'k' }
 
 function testsOf(
   { fails = {}, times, message, isSuite }: Step,
@@ -80,7 +90,15 @@ async function play(flags: string, script: Script, accepted: object[] | null = [
           const place = { topic, partition: 0, offset: 0, clientId: 'shop', group: 'billing' }
           const time = 10 * ORDER.indexOf(topic) + 5
           const { commitError } = step
-          log.add({ ...place, kind, time, commitError, outcome: OUTCOMES[kind] ?? 'delivered' })
+          const outcome = step.outcome ?? OUTCOMES[kind] ?? 'delivered'
+          log.add({
+            ...place,
+            kind,
+            time,
+            commitError,
+            outcome,
+            ...(kind === 'failed-send' && { rejected: REJECTED }),
+          })
         }
         return log.report()
       })
@@ -97,8 +115,9 @@ async function play(flags: string, script: Script, accepted: object[] | null = [
         durationMs: 2000,
         isUnused: false,
         hazards: logs,
-        traffic: ['produce', 'consume', 'partitions'],
+        traffic: ['produce', 'consume', 'partitions', 'consume a'],
         findings: [],
+        topicUses: step.topicUses,
         output: [{ topic: 'shipments', records: Object.fromEntries(records) }],
         tests: {
           runners: ['pytest'],
@@ -154,8 +173,10 @@ describe('verdicts', () => {
             again.
           Probable fix: Make processing idempotent, and discard buffered records when
           their partition is revoked or lost.
-          If the affected client or topic belongs to your test code, exempt it with
-          --spare CLIENT_ID or --spare-topic TOPIC.
+          The hazard hit these groups. If a group belongs to your tests and not to the
+          application, add its option:
+            billing
+              --spare-group billing
           Repeat: samsa run --chaos-only redeliver -- pytest
           Lesson: 4, "Committed offsets: at most once, at least once" (samsa learn)
           Guide: docs/guides/chaos.md#a-consumer-gets-a-record-twice
@@ -180,7 +201,7 @@ describe('verdicts', () => {
     const fails = { a: 'exception', b: 'assertion' } as const
     const { text } = await play(REDELIVER, underHazards({ fails, firesIn: ['a'] }))
     expect(text.replaceAll(/\s+/g, ' ')).toContain(
-      'assertion in b The hazard did not fire during this test, but an earlier test broke. ' +
+      'assertion in b Samsa recorded no event during this test, but an earlier test broke. ' +
         'Fix that test first, because this failure may be a consequence. Probable fix',
     )
   })
@@ -205,7 +226,7 @@ describe('verdicts', () => {
   test.each<[string, Step, string[], string]>([
     ['overlapping', { times: 'overlapping' }, ORDER, 'Other tests ran at the same time'],
     ['unknown', { times: 'none' }, ORDER, 'The time of this test is unknown'],
-    ['earlier', { firesIn: ['a', 'c'] }, ['a'], 'The hazard did not fire during this test'],
+    ['earlier', { firesIn: ['a', 'c'] }, ['a'], 'Samsa recorded no event during this test'],
   ])('says that %s events are only candidates', async (attribution, step, topics, words) => {
     const script = underHazards({ ...step, fails: { b: 'assertion' } })
     const { round, text } = await play(REDELIVER, (it) => (it.only ? {} : script(it)))
@@ -461,3 +482,82 @@ describe('output warnings', () => {
     expect(failed.outputWarnings).toEqual([])
   })
 })
+
+describe('--chaos-basic', () => {
+  const fails = { a: 'assertion' } as const
+  const sendEnds =
+    (step: Step): Script =>
+    ({ hazards }) =>
+      hazards === 'failed-send' ? { fails, ...step } : {}
+
+  test.each<[Step, string, number]>([
+    [{}, 'passed', 3],
+    [{ outcome: 'undecided' }, 'undecided', 3],
+    [{ firesIn: [] }, 'not tried', 3],
+    [{ outcome: 'lost', fails: {} }, 'FAILED', 4],
+  ])('judges %j as %s, whatever the tests report', async (step, word, count) => {
+    const { text, executions } = await play('--chaos-basic', sendEnds(step))
+    expect(text).toContain(`failed-send ${word}`)
+    expect(executions).toHaveLength(count)
+  })
+
+  test('needs at most six executions, even if the output varies', async () => {
+    const { executions } = await play('--chaos-basic', ({ hazards, only, count }) => ({
+      writes: { x: count + 2 },
+      ...(hazards === 'failed-send' && { outcome: 'lost' }),
+      ...(hazards === 'redeliver' && !only && { fails }),
+    }))
+    expect(executions).toHaveLength(6)
+  })
+
+  test.each([
+    ['ship*', 'accepted'],
+    ['other', 'FAILED'],
+  ])('an entry for the topic %s makes a loss %s', async (topic, word) => {
+    const { text } = await play('--chaos-basic', sendEnds({ outcome: 'lost' }), [
+      { topic, hazard: 'failed-send' },
+    ])
+    expect(text).toContain(`failed-send ${word}`)
+  })
+
+  test.each([
+    ['commits', 'FAILED'],
+    ['subscribes', 'undecided'],
+  ] as const)(
+    'a group that %s when calm and stops at a malformed record is %s',
+    async (use, word) => {
+      const { text } = await play('--chaos-only malformed --may-hold a:malformed', ({ count }) =>
+        count === 0
+          ? { topicUses: [{ use, name: 'billing', topic: 'a' }] }
+          : { fails, outcome: 'not-committed' },
+      )
+      expect(text).toContain(`malformed   ${word}`)
+    },
+  )
+
+  test('suggests a flag that spares no other group, and reports on the given flags', async () => {
+    const topicUses: TopicUse[] = [
+      { use: 'subscribes', name: 'billing', topic: 'a' },
+      { use: 'subscribes', name: 'ledger', topic: 'a' },
+      { use: 'writes-without-idempotence', name: 'shop', topic: 'a' },
+    ]
+    const { text } = await play(
+      '--chaos-basic --spare-group ledger --spare-readers typo',
+      ({ count }) => ({ topicUses, ...(count > 0 && { fails }) }),
+    )
+    expect(text).toMatch(/billing reads a\s+--spare-group billing/)
+    expect(text).toMatch(
+      /Spared groups: ledger.*--spare-readers typo matched nothing.*shop \(to a\)/s,
+    )
+  })
+})
+
+test.each([true, false])(
+  'other contents give a warning if the calm output repeats: %s',
+  async (repeats) => {
+    const { text } = await play(REDELIVER, ({ hazards, count }) => ({
+      writes: { [repeats ? hazards : count]: 1 },
+    }))
+    expect(text.includes('changed what the application wrote')).toBe(repeats)
+  },
+)

@@ -35,7 +35,7 @@ export interface Client {
   prepare(): readonly string[]
 }
 
-const PROGRAMS = path.resolve('test/e2e/chaos-runs/programs')
+export const PROGRAMS = path.resolve('test/e2e/chaos-runs/programs')
 
 export const CLIENTS: readonly Client[] = [
   {
@@ -48,17 +48,17 @@ export const CLIENTS: readonly Client[] = [
     protocols: ['classic', 'consumer'],
     prepare: () => [pythonOf('confluent-kafka'), '-B', path.join(PROGRAMS, 'pairs.py')],
   },
-  { name: 'java', protocols: ['classic', 'consumer'], prepare: prepareJava },
+  { name: 'java', protocols: ['classic', 'consumer'], prepare: () => prepareJava('Pairs') },
 ]
 
-function prepareJava(): readonly string[] {
+export function prepareJava(name: string): readonly string[] {
   const pom = 'test/e2e/real-clients/matrix/programs/java/4.4.0/pom.xml'
-  const source = path.join(PROGRAMS, 'Pairs.java')
+  const source = path.join(PROGRAMS, `${name}.java`)
   const jars = path.join(mavenLibs('matrix-kafka-clients-4.4.0', pom), '*')
-  const classes = fetched('chaos-java', [source, pom], (fresh) => {
+  const classes = fetched(`chaos-java-${name.toLowerCase()}`, [source, pom], (fresh) => {
     requireTool('javac', ['-version'])
     runProgram('javac', ['-cp', jars, '-d', fresh, source])
   })
   const quiet = '-Dorg.slf4j.simpleLogger.defaultLogLevel=warn'
-  return ['java', ...JVM, quiet, '-cp', [classes, jars].join(path.delimiter), 'Pairs']
+  return ['java', ...JVM, quiet, '-cp', [classes, jars].join(path.delimiter), name]
 }

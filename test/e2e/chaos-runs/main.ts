@@ -9,6 +9,7 @@ import { correctClientChecks } from './correct-clients.ts'
 import { exampleChecks } from './examples.ts'
 import { guideChecks } from './guide.ts'
 import { pairChecks } from './pairs.ts'
+import { relayChecks } from './relays.ts'
 import { runnerChecks } from './runners.ts'
 import type { Check } from './samsa-run.ts'
 
@@ -21,6 +22,7 @@ const checks = [
   ...exampleChecks(),
   ...guideChecks(),
   ...pairChecks(),
+  ...relayChecks(),
   ...correctClientChecks(),
   ...runnerChecks(),
 ].filter(({ labels }) =>

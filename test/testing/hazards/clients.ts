@@ -1,4 +1,5 @@
 // Clients that reach the fixture over TCP, so that hazards affect them.
+import { Kafka, logLevel, Partitioners } from 'kafkajs'
 import { systemClock } from '../../../base/clock.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
 import { BatchView } from '../../../protocol/records/index.ts'
@@ -114,6 +115,21 @@ export async function startConsumer(
   }
   onClose(stop)
   return { values, offsets, consumer, stop }
+}
+
+/** Returns a function that writes one batch, with the client ID `sender` and no idempotence. */
+export async function startSender({ bootstrapServers }: Pick<TestKafka, 'bootstrapServers'>) {
+  const client = new Kafka({
+    brokers: [bootstrapServers],
+    clientId: 'sender',
+    logLevel: logLevel.NOTHING,
+    retry: { initialRetryTime: 10 },
+  })
+  const producer = client.producer({ createPartitioner: Partitioners.DefaultPartitioner })
+  await producer.connect()
+  onClose(() => producer.disconnect())
+  return (topic: string, ...values: string[]) =>
+    producer.send({ topic, messages: values.map((value) => ({ value })) })
 }
 
 /** Fetches one partition of `orders` from offset 0, and returns the batches as they arrive. */

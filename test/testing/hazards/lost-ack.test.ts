@@ -2,6 +2,8 @@
 import { Kafka, logLevel } from 'kafkajs'
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
 import { produce, Producer, TransactionalProducer } from '../../../src/client/index.ts'
+import { libraryOf } from '../../../src/testing/hazards/libraries.ts'
+import { describeEvent } from '../../../src/testing/hazards/wording.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 import { codecs } from '../../support/batches.ts'
 import { closeAll, connect, eventually, onClose, recordOf, valuesIn } from './clients.ts'
@@ -48,9 +50,7 @@ test('a producer without idempotence writes its first batch twice', async () => 
         'The broker wrote the record at orders-0@0, but the connection to client shop closed ' +
         'before the write was acknowledged. The record was written again as orders-0@2, ' +
         'because the producer is not idempotent.',
-      advice: expect.stringMatching(
-        /enable\.idempotence=true.*kafkajs.*enable_idempotence=True.*spring\.kafka.*Sarama/,
-      ),
+      advice: expect.stringMatching(/^Turn on idempotence if your client library has it/),
     },
   ])
 })
@@ -161,4 +161,17 @@ test('exempts the fixture and spared clients, and reports acks=0 as not tried', 
   await kafka.waitFor('orders', ({ value }) => value === 'c')
   expect(await valuesIn(kafka)).toEqual(['a', 'b', 'c'])
   expect(hazard.notTried).toBe('Client app produces with acks=0, so it gets no responses.')
+})
+
+test.each([
+  ['apache-kafka-java', 'producer-1', /^Set enable.idempotence=true[^.]*\.$/],
+  ['', 'kafkajs', /^Create the producer with idempotent: true\.$/],
+  ['', 'app@host (github.com/segmentio/kafka-go)', /^kafka-go has no idempotent producer/],
+])('advises the client "%s" "%s" only on its own settings', (softwareName, clientId, advice) => {
+  const other = { topic: 'orders', partition: 0, offset: 1 }
+  const library = libraryOf({ softwareName }, clientId)
+  const facts = { ...other, offset: 0, time: 0, clientId, library, other }
+  expect(describeEvent({ ...facts, kind: 'lost-ack', outcome: 'written-twice' }).advice).toMatch(
+    advice,
+  )
 })

@@ -185,7 +185,7 @@ describe('with a group that has no committed offset', () => {
       return values
     }
     expect(await read('a', 'b')).toEqual(['a', 'a', 'b'])
-    expect(await read('c')).toEqual(['c'])
+    expect(await read('c')).toEqual(isStanding ? ['c', 'c'] : ['c'])
   })
 })
 

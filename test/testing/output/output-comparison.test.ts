@@ -64,12 +64,15 @@ describe('compareOutput', () => {
 
   test.each([
     ['duplicates that the calm round has too', ['a 7', 'a 7'], ['a 7', 'a 7']],
-    ['random values that are not masked', ['a 7 qwert'], ['a 7 zxcvb', 'a 7 zxcvb']],
     ['random topic names that are not masked', ['a-qwert 7'], ['a-zxcvb 7']],
     ['a random name without a digit', ['a-qw3rt 7', 'a-zx4vb 7'], ['a-po1uy 7', 'a-lkjhg 7']],
     ['internal topics', ['_a 7', 'a-changelog 7'], ['_a 7', '_a 7', 'a-changelog 8']],
   ])('ignores %s', (_, calm, hazard) => {
     expect(messages(calm, hazard)).toEqual([])
+  })
+
+  test("finds a change in a topic's only record", () => {
+    expect(messages(['a 7 total=30'], ['a 7 total=60'])).toHaveLength(1)
   })
 
   test('gives up on a topic with too many distinct records, and keeps the others', () => {

@@ -11,7 +11,9 @@ from ._errors import SamsaError
 
 __tracebackhide__ = True
 
-HazardKind: TypeAlias = Literal["redeliver", "lost-ack", "skew", "gaps", "tombstones", "duplicates"]
+HazardKind: TypeAlias = Literal[
+    "redeliver", "lost-ack", "skew", "gaps", "tombstones", "duplicates", "failed-send", "malformed"
+]
 
 
 @dataclass(frozen=True)
@@ -127,6 +129,8 @@ class Hazards:
         client_id: str | None = None,
         spare: Iterable[str] | None = None,
         spare_topics: Iterable[str] | None = None,
+        spare_readers: Iterable[str] | None = None,
+        spare_groups: Iterable[str] | None = None,
         hide: Literal["even", "odd"] | None = None,
     ) -> Hazard:
         """Turns a hazard on until the next reset.
@@ -137,11 +141,19 @@ class Hazards:
         - "gaps": each batch is followed by an offset that has no record.
         - "tombstones": each batch of `topic` is preceded by a tombstone for its first key.
         - "duplicates": each batch of `topic` is preceded by a copy of its first record.
+        - "failed-send": a topic's first write is rejected while a group has uncommitted records.
+        - "malformed": the first JSON record of `topic` is preceded by a truncated copy.
 
-        `group`, `topic` and `client_id` limit the hazard. `spare` exempts client IDs, and
-        `spare_topics` exempts topics. Both of them and `topic` take * and ? as wildcards.
+        `group`, `topic` and `client_id` limit the hazard. `spare` exempts client IDs,
+        `spare_topics` topics, `spare_readers` the consumers of topics, and `spare_groups` groups.
+        These four and `topic` take * and ? as wildcards.
         """
-        for name, given in (("spare", spare), ("spare_topics", spare_topics)):
+        for name, given in (
+            ("spare", spare),
+            ("spare_topics", spare_topics),
+            ("spare_readers", spare_readers),
+            ("spare_groups", spare_groups),
+        ):
             if isinstance(given, str):
                 raise TypeError(
                     f"Invalid {name}: expected a list such as [{given!r}], got a string."
@@ -153,6 +165,8 @@ class Hazards:
             "clientId": client_id,
             "spare": None if spare is None else [*spare],
             "spareTopics": None if spare_topics is None else [*spare_topics],
+            "spareReaders": None if spare_readers is None else [*spare_readers],
+            "spareGroups": None if spare_groups is None else [*spare_groups],
             "hide": hide,
         }
         return Hazard(self._lease, self._lease.call("POST", "/hazards", without_none(rule)))

@@ -5,8 +5,10 @@ import { codeOf } from '../../../../storage/fs/fs-error.ts'
 import { writeFile } from '../../../../storage/fs/whole-file.ts'
 import { usageFailure } from '../../../config/start-failure.ts'
 import { HAZARD_KINDS } from '../../../testing/hazards/hazard.ts'
+import { matcher } from '../../../testing/hazards/spared-readers.ts'
 import { type CommandContext, readText } from '../../shared/context.ts'
 import type { RoundHazard } from './chaos-options.ts'
+import { isJudgedByBroker } from './hazard-texts.ts'
 import type { Verdict } from './verdict.ts'
 
 export interface AcceptedEntry {
@@ -16,6 +18,14 @@ export interface AcceptedEntry {
   readonly verdict: Verdict
   readonly reason: string
 }
+
+/** Accepts what the broker has found on a topic. Such an entry is written only by hand. */
+interface TopicEntry extends Pick<AcceptedEntry, 'hazard' | 'reason'> {
+  /** A name or a pattern. */
+  readonly topic: string
+}
+
+type Entry = AcceptedEntry | TopicEntry
 
 export const DEFAULT_ACCEPTED_FILE = 'samsa-accepted.json'
 
@@ -28,7 +38,7 @@ export class AcceptedFile {
   /** The entries that this run has added. */
   readonly added: AcceptedEntry[] = []
   readonly #context: CommandContext
-  #entries: readonly AcceptedEntry[]
+  #entries: readonly Entry[]
 
   /** Throws StartFailure if the file is invalid, or if it `isRequired` and does not exist. */
   constructor(context: CommandContext, file: string, isRequired: boolean) {
@@ -39,11 +49,17 @@ export class AcceptedFile {
   }
 
   get entries(): readonly AcceptedEntry[] {
-    return this.#entries
+    return this.#entries.filter(isForTest)
+  }
+
+  acceptsTopic(topic: string, hazard: RoundHazard): boolean {
+    return this.#entries.some(
+      (entry) => entry.hazard === hazard && !isForTest(entry) && matcher([entry.topic])(topic),
+    )
   }
 
   accepts(test: string, hazards: readonly RoundHazard[], verdict: Verdict): boolean {
-    return this.#entries.some(
+    return this.entries.some(
       (entry) =>
         entry.test === test &&
         hazards.includes(entry.hazard) &&
@@ -65,7 +81,8 @@ export class AcceptedFile {
     if (added.length === 0) return
     for (const entry of added) this.added.push(entry)
     // Not localeCompare, which depends on the machine.
-    const keyOf = (entry: AcceptedEntry): string => `${entry.test}\0${entry.hazard}`
+    const keyOf = (entry: Entry): string =>
+      `${isForTest(entry) ? entry.test : entry.topic}\0${entry.hazard}`
     this.#entries = [...this.#entries, ...added].sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1))
     const text = `${JSON.stringify({ ...current, accepted: this.#entries }, null, 2)}\n`
     this.#onFile('write', () => {
@@ -88,8 +105,12 @@ export class AcceptedFile {
   }
 }
 
+function isForTest(entry: Entry): entry is AcceptedEntry {
+  return !isJudgedByBroker(entry.hazard)
+}
+
 /** The result also has the fields that the user has added. */
-function parseFile(file: string, text: string): { readonly accepted: AcceptedEntry[] } {
+function parseFile(file: string, text: string): { readonly accepted: Entry[] } {
   const reject = (problem: string): never => {
     throw usageFailure(`Invalid file ${file}: ${problem}. See docs/guides/chaos.md for its format.`)
   }
@@ -102,13 +123,17 @@ function parseFile(file: string, text: string): { readonly accepted: AcceptedEnt
   const entries = content?.accepted
   if (!Array.isArray(entries)) return reject('expected an object with an array "accepted"')
   const accepted = entries.map((entry: Readonly<Record<string, unknown>> | null, i) => {
-    const { test, hazard, verdict = 'changed', reason = '' } = entry ?? {}
+    const { test, topic, hazard, verdict = 'changed', reason = '' } = entry ?? {}
     const expect = (field: string, what: string): never =>
       reject(`expected ${what} in "${field}" of entry ${i + 1}`)
+    if (typeof reason !== 'string') expect('reason', 'a string')
+    if (isJudgedByBroker(hazard)) {
+      if (typeof topic !== 'string' || topic === '') expect('topic', "a topic's name")
+      return { ...entry, reason } as TopicEntry
+    }
     if (typeof test !== 'string' || test === '') expect('test', "a test's name")
     if (!HAZARDS.includes(hazard)) expect('hazard', `one of ${HAZARDS.join(', ')}`)
     if (verdict !== 'changed' && verdict !== 'broke') expect('verdict', 'changed or broke')
-    if (typeof reason !== 'string') expect('reason', 'a string')
     // Other fields, such as a link to a ticket, survive when the file is written again.
     return { ...entry, verdict, reason } as AcceptedEntry
   })

@@ -3,18 +3,25 @@ import { invalidTopicName } from '../../../broker/controller/topic-name.ts'
 import { nearest } from '../../../config/nearest.ts'
 import { usageFailure } from '../../../config/start-failure.ts'
 import { HAZARD_KINDS, type HazardKind, type HazardRule } from '../../../testing/hazards/hazard.ts'
+import { recordsName } from '../../../testing/hazards/wording.ts'
 import type { OutputFilter } from '../../../testing/output/output-log.ts'
 import type { TrafficFilter, TrafficKind } from '../../../testing/requests/traffic-summary.ts'
 import type { CommandDeclaration } from '../../shared/arguments.ts'
 import { DEFAULT_ACCEPTED_FILE } from './accepted-file.ts'
 
 export const CHAOS_OPTIONS = {
+  'chaos-basic': {
+    type: 'boolean',
+    heading: 'Chaos runs',
+    doc:
+      'Start here. Run the command normally, then with a redelivered record, then with a ' +
+      'failed send. Exit with code 1 if a round fails; see docs/guides/chaos.md',
+  },
   chaos: {
     type: 'boolean',
     doc:
-      'Run the command once normally, then once for each hazard (a simulated delivery ' +
-      'problem): redeliver, lost-ack, two variants of skew, and gaps. Exit with code 1 if a ' +
-      'round fails; see docs/guides/chaos.md',
+      'Run the command once normally, then once for each of these hazards (simulated delivery ' +
+      'problems): redeliver, lost-ack, two variants of skew, and gaps',
   },
   'chaos-quick': {
     type: 'boolean',
@@ -26,7 +33,7 @@ export const CHAOS_OPTIONS = {
     type: 'string',
     multiple: true,
     value: 'HAZARD,...',
-    doc: 'Like --chaos, but run only the listed hazards, such as redeliver,lost-ack (repeatable)',
+    doc: 'Like --chaos, but run only the listed hazards, such as failed-send,gaps (repeatable)',
   },
   'chaos-topic': {
     type: 'string',
@@ -35,6 +42,29 @@ export const CHAOS_OPTIONS = {
     doc:
       'Simulate delivery problems only for this topic. In TOPIC, * matches any text and ? ' +
       'matches one character (repeatable; default: all topics)',
+  },
+  'spare-readers': {
+    type: 'string',
+    multiple: true,
+    value: 'TOPIC',
+    heading: 'Describe your tests and topics to a chaos run',
+    doc:
+      "Exempt every group that subscribes to TOPIC, such as the tests' readers of an output. " +
+      'TOPIC may contain * and ? (repeatable)',
+  },
+  'spare-group': {
+    type: 'string',
+    multiple: true,
+    value: 'GROUP',
+    doc: 'Exempt this consumer group. GROUP may contain * and ? (repeatable)',
+  },
+  'may-repeat': {
+    type: 'string',
+    multiple: true,
+    value: 'TOPIC',
+    doc:
+      'Declare that TOPIC is written at least once. Exempt readers do not see the copies that ' +
+      'a hazard causes. TOPIC may contain * and ? (repeatable)',
   },
   spare: {
     type: 'string',
@@ -57,8 +87,8 @@ export const CHAOS_OPTIONS = {
     multiple: true,
     value: 'TOPIC:KIND,...',
     doc:
-      'Add a chaos round that injects KIND (tombstones or duplicates) into TOPIC. Use it ' +
-      'for topics that may contain such records. TOPIC may contain * and ? (repeatable)',
+      'Add a chaos round that injects KIND (tombstones, duplicates or malformed) into TOPIC. ' +
+      'Use it for topics that may contain such records. TOPIC may contain * and ? (repeatable)',
   },
   accept: {
     type: 'boolean',
@@ -81,6 +111,10 @@ export const CHAOS_OPTIONS = {
 
 interface ChaosFlags {
   readonly chaos: boolean
+  readonly 'chaos-basic': boolean
+  readonly 'spare-readers': readonly string[]
+  readonly 'spare-group': readonly string[]
+  readonly 'may-repeat': readonly string[]
   readonly strict: boolean
   readonly 'chaos-quick': boolean
   readonly 'chaos-only': readonly string[]
@@ -106,6 +140,8 @@ export interface ChaosPlan {
   /** One hazard each. A quick run combines them once it knows which can fire. */
   readonly rounds: readonly PlannedRound[]
   readonly isQuick: boolean
+  /** Whether --chaos-basic alone has chosen the hazards. */
+  readonly isBasic: boolean
   readonly isStrict: boolean
   readonly usesProbes: boolean
   readonly traffic: TrafficFilter
@@ -119,11 +155,16 @@ export interface ChaosPlan {
 }
 
 /** The hazards that apply only to the topics for which --may-hold declares them. */
-const DECLARED_KINDS: readonly HazardKind[] = ['tombstones', 'duplicates']
+const DECLARED_KINDS: readonly HazardKind[] = ['tombstones', 'duplicates', 'malformed']
+const BASIC_KINDS: readonly HazardKind[] = ['redeliver', 'failed-send']
+const CHAOS_KINDS: readonly HazardKind[] = ['redeliver', 'lost-ack', 'skew', 'gaps']
 const DEPENDENT_OPTIONS = [
   'chaos-topic',
   'spare',
   'spare-topic',
+  'spare-readers',
+  'spare-group',
+  'may-repeat',
   'may-hold',
   'accept',
   'accept-file',
@@ -132,19 +173,26 @@ const DEPENDENT_OPTIONS = [
 
 /** Returns undefined if the flags ask for no hazards. Throws StartFailure. */
 export function chaosPlan(flags: ChaosFlags): ChaosPlan | undefined {
-  const { spare, 'spare-topic': spareTopics, 'accept-file': file } = flags
+  const { 'may-repeat': mayRepeat, 'accept-file': file } = flags
+  const isFull = flags.chaos || flags['chaos-quick']
   const only = flags['chaos-only'].flatMap((text) => kindsIn('--chaos-only', text, HAZARD_KINDS))
   const declared = flags['may-hold'].flatMap(declarationsIn)
-  if (!flags.chaos && !flags['chaos-quick'] && only.length === 0) {
+  if (!isFull && !flags['chaos-basic'] && only.length === 0) {
     const option = DEPENDENT_OPTIONS.find((name) => [flags[name] || []].flat().length > 0)
     if (option === undefined) return undefined
-    throw usageFailure(`Option --${option} requires --chaos, --chaos-quick or --chaos-only.`)
+    throw usageFailure(
+      `Option --${option} requires --chaos, --chaos-basic, --chaos-quick or --chaos-only.`,
+    )
   }
   checkValues(flags)
-  // A fixture from an older installation of Samsa would reject spareTopics.
-  const exempt = { spare, ...(spareTopics.length > 0 && { spareTopics }) }
+  const exempt = exemptionsIn(flags)
   const selected = [...new Set(flags['chaos-topic'])]
-  const kinds = HAZARD_KINDS.filter((kind) => only.length === 0 || only.includes(kind))
+  const preset = [
+    ...(isFull ? CHAOS_KINDS : []),
+    ...(flags['chaos-basic'] ? BASIC_KINDS : []),
+    ...DECLARED_KINDS,
+  ]
+  const kinds = HAZARD_KINDS.filter((kind) => (only.length > 0 ? only : preset).includes(kind))
   const rounds = kinds.flatMap((kind): PlannedRound[] => {
     const isDeclared = DECLARED_KINDS.includes(kind)
     const topics = isDeclared
@@ -153,8 +201,8 @@ export function chaosPlan(flags: ChaosFlags): ChaosPlan | undefined {
     if (isDeclared && topics.length === 0) {
       if (!only.includes(kind)) return []
       throw usageFailure(
-        `Option --chaos-only ${kind} requires a topic to inject ${kind} into. Add --may-hold ` +
-          `TOPIC:${kind}.`,
+        `Option --chaos-only ${kind} requires a topic to inject ${recordsName(kind)} into. ` +
+          `Add --may-hold TOPIC:${kind}.`,
       )
     }
     const rule: HazardRule = { kind, ...exempt }
@@ -167,10 +215,11 @@ export function chaosPlan(flags: ChaosFlags): ChaosPlan | undefined {
   return {
     rounds,
     isQuick: flags['chaos-quick'],
+    isBasic: !isFull && only.length === 0,
     isStrict: flags.strict,
     usesProbes: !flags['no-probes'],
     traffic: { ...exempt, topics: [...selected, ...declared.map(({ topic }) => topic)] },
-    output: exempt,
+    output: { ...exempt, ...(mayRepeat.length > 0 && { mayRepeat }) },
     acceptance: {
       file: file ?? DEFAULT_ACCEPTED_FILE,
       isRequired: file !== undefined && !flags.accept,
@@ -179,11 +228,29 @@ export function chaosPlan(flags: ChaosFlags): ChaosPlan | undefined {
   }
 }
 
+/** Omits unused options, which a fixture from an older installation of Samsa would reject. */
+function exemptionsIn(flags: ChaosFlags): Omit<OutputFilter, 'mayRepeat'> {
+  const {
+    'spare-topic': spareTopics,
+    'spare-readers': spareReaders,
+    'spare-group': spareGroups,
+  } = flags
+  return {
+    spare: flags.spare,
+    ...(spareTopics.length > 0 && { spareTopics }),
+    ...(spareReaders.length > 0 && { spareReaders }),
+    ...(spareGroups.length > 0 && { spareGroups }),
+  }
+}
+
 function checkValues(flags: ChaosFlags): void {
+  if (flags['spare-group'].includes('')) {
+    throw usageFailure("Invalid value '' for --spare-group: expected a group ID, such as 'test-*'.")
+  }
   if (flags.spare.includes('')) {
     throw usageFailure("Invalid value '' for --spare: expected a client ID, such as 'test-*'.")
   }
-  for (const option of ['chaos-topic', 'spare-topic'] as const) {
+  for (const option of ['chaos-topic', 'spare-topic', 'spare-readers', 'may-repeat'] as const) {
     for (const pattern of flags[option]) checkTopicPattern(`--${option}`, pattern)
   }
   if (flags['accept-file'] === '') {
@@ -218,6 +285,7 @@ export function missingTraffic(
   }
   if (hazard === 'lost-ack') return unless(['produce'], 'No producer wrote a record')
   if (hazard === 'skew') return unless(['partitions'], 'No consumer read two partitions')
+  if (hazard === 'failed-send') return unless(['produce'], 'No producer wrote a record')
   const topics = rules.flatMap(({ topic }) => topic ?? [])
   if (topics.length === 0) return unless(['consume'], 'No consumer read a topic')
   const needed = topics.map((topic): TrafficKind => `consume ${topic}`)
@@ -228,8 +296,8 @@ function declarationsIn(text: string): { readonly topic: string; readonly kind: 
   const [, topic, kinds] = /^([^:]+):(.+)$/s.exec(text) ?? []
   if (topic === undefined || kinds === undefined) {
     throw usageFailure(
-      `Invalid value '${text}' for --may-hold: expected TOPIC:tombstones, TOPIC:duplicates ` +
-        'or TOPIC:tombstones,duplicates.',
+      `Invalid value '${text}' for --may-hold: expected TOPIC:tombstones, TOPIC:duplicates, ` +
+        'TOPIC:malformed or a list such as TOPIC:tombstones,duplicates.',
     )
   }
   checkTopicPattern('--may-hold', topic)

@@ -1,6 +1,7 @@
 // Runs the rounds of `samsa run --chaos`: the calm round, and then each hazard that may fire.
 import { constants } from 'node:os'
 import { plural } from '../../../../base/number-text.ts'
+import { matcher } from '../../../testing/hazards/spared-readers.ts'
 import type { RoundSetup } from '../../../testing/setup/enclosing-round.ts'
 import type { ProbeOptions } from '../../../testing/runners/probes.ts'
 import { isFailureCode, NO_TESTS, type TestRun } from '../../../testing/runners/test-run.ts'
@@ -10,6 +11,8 @@ import type { Supervisor } from '../attempt.ts'
 import type { ProbedResult } from '../with-probes.ts'
 import { seconds } from '../summary.ts'
 import { type AcceptedEntry, AcceptedFile } from './accepted-file.ts'
+import { brokerResult, brokerVerdicts, isNewHarm } from './broker-verdict.ts'
+import { type CalmNotes, calmNotes } from './calm-notes.ts'
 import {
   type ChaosPlan,
   combinedRound,
@@ -17,7 +20,7 @@ import {
   type PlannedRound,
   type RoundHazard,
 } from './chaos-options.ts'
-import { HAZARD_TEXTS } from './hazard-texts.ts'
+import { HAZARD_TEXTS, isJudgedByBroker } from './hazard-texts.ts'
 import { outputCandidates, type OutputWarning, warningOf } from './output-warnings.ts'
 import {
   attemptOf,
@@ -28,6 +31,7 @@ import {
 } from './round-result.ts'
 import { type PlayedRound, staleEntries, type StaleEntry } from './stale-entries.ts'
 import { type StallEvents, watchForStall } from './stall-watch.ts'
+import { suggestionsFor } from './suggestions.ts'
 import { type Execution, EXIT_SIGNAL, firedIn, judge, type Judgement } from './verdict.ts'
 
 export interface RoundsOptions {
@@ -44,7 +48,7 @@ export interface RoundsOptions {
 }
 
 /** The results of a chaos run that belong to no single round. Also a part of `--report`. */
-export interface ChaosSummary {
+export interface ChaosSummary extends CalmNotes {
   readonly outputWarnings: readonly OutputWarning[]
   readonly accepted: {
     readonly file: string
@@ -65,6 +69,8 @@ export class ChaosRounds {
   readonly #accepted: AcceptedFile
   readonly #results: RoundResult[] = []
   readonly #played: PlayedRound[] = []
+  /** The executions that the broker has judged. They may reproduce the calm output of a topic. */
+  readonly #witnesses: Execution[] = []
   #calm!: ProbedResult
   #interruption: number | undefined
 
@@ -86,7 +92,9 @@ export class ChaosRounds {
     const { plan } = this.#options
     // The signal also reaches the command, which may handle it and exit with any code.
     void this.#context.stopSignal().then((name) => (this.#interruption ??= exitCodeOf(name)))
-    const together = plan.isQuick ? plan.rounds.filter(({ hazard }) => hazard !== 'redeliver') : []
+    const together = plan.isQuick
+      ? plan.rounds.filter(({ hazard }) => hazard !== 'redeliver' && !isJudgedByBroker(hazard))
+      : []
     const alone = plan.rounds.filter((round) => !together.includes(round))
     const total = 1 + alone.length + Math.min(1, together.length)
     this.#say(`Round 1 of ${total}: calm (baseline, no simulated delivery problems)`)
@@ -104,7 +112,8 @@ export class ChaosRounds {
     const { path: file, added, entries } = this.#accepted
     const stale =
       this.#interruption === undefined ? staleEntries(entries, this.#calm, this.#played) : []
-    return { outputWarnings, accepted: { file, added, stale } }
+    const notes = this.#obstacle() === undefined && calmNotes(plan, this.#calm.topicUses ?? [])
+    return { outputWarnings, accepted: { file, added, stale }, ...notes }
   }
 
   async #plainRound(round: PlannedRound, title: string): Promise<RoundResult> {
@@ -116,7 +125,38 @@ export class ChaosRounds {
       return this.#finish(untriedResult(round, missing))
     }
     this.#say(`${title}: ${round.name} (${HAZARD_TEXTS[round.rules[0]!.kind].summary})`)
+    if (isJudgedByBroker(round.hazard)) return this.#finish(await this.#brokerRound(round))
     return this.#finish(await this.#confirm(round, await this.#execute(round)))
+  }
+
+  async #brokerRound(round: PlannedRound): Promise<RoundResult> {
+    const { name, hazard } = round
+    const evidence = { calm: this.#calm, accepted: this.#accepted }
+    this.#say('Tests may fail in this round. Samsa judges it by the requests of your clients.')
+    const first = await this.#watchedAttempt(round)
+    const executions = [first]
+    this.#witnesses.push(first)
+    if (this.#interruption === undefined && brokerVerdicts(first, evidence).some(isNewHarm)) {
+      this.#say(`Round ${name} failed. Repeating it to confirm the result.`)
+      executions.push(await this.#watchedAttempt(round))
+    }
+    if (this.#interruption !== undefined) {
+      return {
+        name,
+        hazard,
+        outcome: 'interrupted',
+        reason: null,
+        attempts: executions.map(attemptOf),
+      }
+    }
+    const repeat = this.#options.repeatCommand(hazard)
+    return this.#withSuggestions(brokerResult(round, executions, evidence, repeat), first)
+  }
+
+  #withSuggestions(result: RoundResult, first: Execution): RoundResult {
+    if (result.failure === undefined) return result
+    const { mayRepeat } = this.#options.plan.output
+    return { ...result, suggestions: suggestionsFor(first, this.#calm, mayRepeat) }
   }
 
   /** Tries several hazards at once, and one by one only if something new fails. */
@@ -191,15 +231,24 @@ export class ChaosRounds {
       judged = judged.map(({ execution }) => this.#judge(round, execution))
     }
     this.#played.push({ round, judged })
-    return hazardResult(round, judged, repeat)
+    return this.#withSuggestions(hazardResult(round, judged, repeat), first.execution)
   }
 
   async #outputWarnings(): Promise<OutputWarning[]> {
     if (this.#obstacle() !== undefined) return []
-    let candidates = outputCandidates([this.#calm], this.#played)
-    // A quick run spends no execution on this, and instead trusts the clearest kind of difference.
-    if (this.#options.plan.isQuick) {
-      return candidates.filter((one) => one.isRepeatable || one.isPlainDuplicate).map(warningOf)
+    const { isQuick, isBasic, output } = this.#options.plan
+    let candidates = outputCandidates([this.#calm], this.#played, this.#witnesses)
+    // These runs spend no execution on this, and instead trust the clearest kinds of difference.
+    if (isQuick || isBasic) {
+      const mayRepeat = matcher(output.mayRepeat)
+      return candidates
+        .filter(
+          (one) =>
+            one.isRepeatable ||
+            one.isPlainDuplicate ||
+            (one.change === 'more' && !one.hasCopies && mayRepeat(one.topic)),
+        )
+        .map(warningOf)
     }
     if (candidates.some(({ isRepeatable }) => !isRepeatable)) {
       this.#say('Repeating the calm round to check that its output is the same each time.')

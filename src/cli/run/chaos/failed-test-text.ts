@@ -3,26 +3,26 @@ import { plural } from '../../../../base/number-text.ts'
 import { printable } from '../../../../base/printable.ts'
 import { TERMINAL_COLUMNS, wrapped } from '../../../../base/wrap.ts'
 import type { FailedTest, RoundResult } from './round-result.ts'
-import type { Attribution } from './test-events.ts'
+import { type Attribution, distinctEvents } from './test-events.ts'
 import type { Problem } from './verdict.ts'
 
 const INDENT = '    '
-const DETAIL_INDENT = '      '
+export const DETAIL_INDENT = '      '
 const MAX_TESTS_SHOWN = 10
 const MAX_PROBLEMS_SHOWN = 3
 const MAX_MESSAGE_LINES = 6
-/** Events with the same outcome read almost alike, so each outcome is shown once. */
-const MAX_EVENTS_SHOWN = 2
+/** Similar events read almost alike, so each outcome is shown once for a client and topic. */
+const MAX_EVENTS_SHOWN = 4
 
 const INTRODUCTIONS: Readonly<Record<Attribution, string>> = {
   exact: '',
   overlapping: 'Other tests ran at the same time, so this is only a candidate: ',
-  earlier: 'The hazard did not fire during this test. A candidate from before it: ',
+  earlier: 'Samsa recorded no event during this test. A candidate from before it: ',
   unknown: 'The time of this test is unknown, so this is only a candidate: ',
 }
 
 const AFTER_BROKEN_TEST =
-  'The hazard did not fire during this test, but an earlier test broke. Fix that test first, ' +
+  'Samsa recorded no event during this test, but an earlier test broke. Fix that test first, ' +
   'because this failure may be a consequence.'
 
 export function failedTestLines(result: RoundResult): string[] {
@@ -73,11 +73,13 @@ function followsBrokenTest(test: FailedTest, all: readonly FailedTest[]): boolea
 }
 
 function eventTexts({ attribution, events, eventCount }: FailedTest): string[] {
-  const shown = events
-    .filter((event, i) => events.findIndex(({ outcome }) => outcome === event.outcome) === i)
-    .slice(0, attribution === 'exact' ? MAX_EVENTS_SHOWN : 1)
-  const texts = shown.map((event) => INTRODUCTIONS[attribution] + event.message)
-  if (shown.length === 0) texts.push('The hazard did not fire during or before this test.')
+  const shown = distinctEvents(events).slice(0, MAX_EVENTS_SHOWN)
+  const texts = shown.map(
+    (event, i) =>
+      (i === 0 || attribution === 'exact' ? INTRODUCTIONS[attribution] : 'Another candidate: ') +
+      event.message,
+  )
+  if (shown.length === 0) texts.push('Samsa recorded no event during or before this test.')
   if (eventCount > shown.length) {
     const noun = attribution === 'exact' ? 'more event' : 'more candidate'
     texts.push(`${texts.pop()} (${plural(eventCount - shown.length, noun)})`)

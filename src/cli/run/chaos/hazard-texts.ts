@@ -14,6 +14,11 @@ const OFFSETS = { number: 4, title: 'Committed offsets: at most once, at least o
 const COMPACTION = { number: 6, title: 'Compaction and tombstones' }
 const IDEMPOTENCE = { number: 11, title: 'Idempotence and transactions' }
 
+/** Whether the hazard's round is judged by the clients' requests instead of the tests' results. */
+export function isJudgedByBroker(hazard: unknown): boolean {
+  return hazard === 'failed-send' || hazard === 'malformed'
+}
+
 export const HAZARD_TEXTS: Readonly<Record<HazardKind, HazardText>> = {
   redeliver: {
     summary: 'a consumer gets a record twice',
@@ -39,6 +44,16 @@ export const HAZARD_TEXTS: Readonly<Record<HazardKind, HazardText>> = {
     summary: 'a topic contains tombstones',
     lesson: COMPACTION,
     guide: 'docs/guides/chaos.md#a-topic-contains-tombstones',
+  },
+  'failed-send': {
+    summary: 'a send fails',
+    lesson: OFFSETS,
+    guide: 'docs/guides/chaos.md#a-send-fails',
+  },
+  malformed: {
+    summary: 'a topic contains a malformed record',
+    lesson: OFFSETS,
+    guide: 'docs/guides/chaos.md#a-topic-contains-a-malformed-record',
   },
   duplicates: {
     summary: 'a topic contains duplicates',

@@ -21,10 +21,14 @@ export interface OutputCandidate extends TopicComparison {
   readonly isRepeatable: boolean
 }
 
-/** `calmRuns` has the calm round, and its repetition if there was one. */
+/**
+ * `calmRuns` has the calm round, and its repetition if there was one. `uncompared` are executions
+ * whose output may differ, but may also reproduce that of the calm round.
+ */
 export function outputCandidates(
   calmRuns: readonly ProbedResult[],
   played: readonly PlayedRound[],
+  uncompared: readonly ProbedResult[] = [],
 ): OutputCandidate[] {
   const [calm = [], ...repeated] = calmRuns.map(({ output = [] }) => output)
   const rounds = played.map(({ round, judged }) => ({
@@ -32,7 +36,8 @@ export function outputCandidates(
     runs: judged.filter(({ execution }) => execution.only === undefined),
   }))
   const outputs = rounds.flatMap(({ runs }) => runs.map(({ execution }) => execution.output ?? []))
-  const witnesses = repeated.length > 0 ? repeated : outputs
+  const witnesses =
+    repeated.length > 0 ? repeated : [...outputs, ...uncompared.map(({ output = [] }) => output)]
   const candidates = rounds.flatMap(({ round, runs }) => {
     const [first = [], ...others] = runs
       .filter(({ execution }) => firedIn(execution) > 0)

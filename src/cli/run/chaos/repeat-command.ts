@@ -77,7 +77,8 @@ function repeatedWords(given: RunArguments, hazard: string): string[] {
   const others = flags.filter((word) => word !== '--accept')
   if (hazard === 'combined') return ['run', ...others, '--', ...command]
   const kept = others.filter(
-    (word, i) => !/^--chaos(-quick|-only(=.*)?)?$/s.test(word) && others[i - 1] !== '--chaos-only',
+    (word, i) =>
+      !/^--chaos(-basic|-quick|-only(=.*)?)?$/s.test(word) && others[i - 1] !== '--chaos-only',
   )
   return ['run', '--chaos-only', hazard, ...kept, '--', ...command]
 }

@@ -2,18 +2,24 @@
 import { plural } from '../../../../base/number-text.ts'
 import { printable } from '../../../../base/printable.ts'
 import { TERMINAL_COLUMNS, wrapped } from '../../../../base/wrap.ts'
+import { matcher } from '../../../testing/hazards/spared-readers.ts'
 import { type Finding, formatFinding, type Warning } from '../../../telemetry/finding.ts'
 import { notice } from '../../shared/notice.ts'
 import { findingsText, seconds, warningsText } from '../summary.ts'
-import type { RoundHazard } from './chaos-options.ts'
+import { brokerVerdictLines } from './broker-verdict-text.ts'
+import type { ChaosPlan, RoundHazard } from './chaos-options.ts'
 import type { ChaosSummary } from './chaos-rounds.ts'
 import { failedTestLines, paragraph } from './failed-test-text.ts'
+import { isJudgedByBroker } from './hazard-texts.ts'
 import type { Attempt, Failure, RoundOutcome, RoundResult } from './round-result.ts'
+import { flagText, notesText, suggestionLines } from './suggestions-text.ts'
+import { REPEATING_HAZARDS } from './suggestions.ts'
 import type { Reach } from './test-events.ts'
 
 export interface ResultsOptions extends ChaosSummary {
   /** The command with which the user starts Samsa. */
   readonly program: string
+  readonly plan?: ChaosPlan | undefined
   /** The warnings of the calm round. */
   readonly warnings: readonly Warning[]
   /** Returns the line that repeats a hazard in PowerShell, if the usual one does not work there. */
@@ -29,6 +35,7 @@ const OUTCOME_WORDS: Readonly<Record<RoundOutcome, string>> = {
   failed: 'FAILED',
   inconclusive: 'INCONCLUSIVE',
   flaky: 'flaky',
+  undecided: 'undecided',
   accepted: 'accepted',
   passed: 'passed',
   split: 'split',
@@ -57,6 +64,7 @@ export function resultsText(results: readonly RoundResult[], options: ResultsOpt
     ...headlines(result),
     ...details(result).flatMap((text) => paragraph(text)),
     ...failedTestLines(result),
+    ...brokerVerdictLines(result, options.accepted.file),
     ...(result.failure === undefined ? [] : failureLines(result, result.failure, options)),
     ...(result.failure === undefined ? [] : newFindings(result.attempts.at(-1)!, findings)),
   ])
@@ -65,8 +73,21 @@ export function resultsText(results: readonly RoundResult[], options: ResultsOpt
     outputText(options),
     observed,
     acceptanceText(options),
+    notesText(options),
+    nextStepText(results, options),
     totalsText(results.slice(1), options),
   ].join('')
+}
+
+function nextStepText(results: readonly RoundResult[], { plan }: ResultsOptions): string {
+  const isOpen = results.some(({ outcome }) =>
+    ['failed', 'inconclusive', 'interrupted'].includes(outcome),
+  )
+  if (plan?.isBasic !== true || isOpen) return ''
+  return notice(
+    'Next step: try --chaos-only gaps if your code calculates with offsets, or if a topic has a ' +
+      'transactional producer in production.',
+  )
 }
 
 export function hasFired(results: readonly RoundResult[]): boolean {
@@ -81,7 +102,7 @@ function headlines({ name, hazard, outcome, attempts }: RoundResult): string[] {
   if (isListed || (attempts.length > 1 && first?.tests === undefined)) {
     facts.push(`${attempts.length} attempts`)
   }
-  const head = `  ${name.padEnd(10)}  ${OUTCOME_WORDS[outcome].padEnd(12)}  ${facts.join(', ')}`
+  const head = `  ${name.padEnd(11)} ${OUTCOME_WORDS[outcome].padEnd(12)}  ${facts.join(', ')}`
   const listed = (isListed ? attempts : []).flatMap((attempt, i) => {
     const scope = attempt.only === undefined ? '' : ' (failed tests only)'
     return paragraph(`Attempt ${i + 1}${scope}: ${endingOf(attempt)}, ${factsOf(attempt, hazard)}`)
@@ -95,7 +116,10 @@ function factsOf({ durationMs, fired, tests }: Attempt, hazard: RoundHazard | nu
     const ignored = tests?.failed ? `, ${plural(tests.failed, 'ignored failure')}` : ''
     return tests === undefined ? time : `${time}, ${plural(tests.ran, 'test')}${ignored}`
   }
-  const reach = hazard === 'combined' || fired === 0 ? undefined : tests?.reached[hazard]
+  const reach =
+    hazard === 'combined' || isJudgedByBroker(hazard) || fired === 0
+      ? undefined
+      : tests?.reached[hazard]
   if (reach) return `${time}, reached ${reachText(reach, tests!.ran)}`
   return `${time}, fired ${plural(fired, 'time')}`
 }
@@ -117,7 +141,12 @@ function details({ hazard, outcome, reason, attempts }: RoundResult): string[] {
   if (attempts.some(({ stalled }) => stalled)) {
     texts.push('The command did not finish in time, so Samsa stopped it.')
   }
-  if (last === undefined || !['passed', 'accepted', 'flaky'].includes(outcome)) return texts
+  if (last === undefined || !['passed', 'accepted', 'flaky', 'undecided'].includes(outcome))
+    return texts
+  const missed = [...new Set([...last.skipped.map(({ message }) => message), ...last.notTried])]
+    .slice(0, MAX_SKIPS_SHOWN)
+    .map((text) => `Not tried: ${text}`)
+  if (isJudgedByBroker(hazard)) return [...texts, ...missed]
   if (outcome === 'passed' && hazard !== null && last.tests?.failed) {
     texts.push(`${plural(last.tests.failed, 'test')} failed, but the command exited with code 0.`)
   }
@@ -128,16 +157,20 @@ function details({ hazard, outcome, reason, attempts }: RoundResult): string[] {
   if (reached.length > 0 && reached.every(([, reach]) => reach?.tests === 0)) {
     texts.push('The hazard fired only outside the tests, for example during their setup.')
   }
-  if (hazard === 'redeliver' && !last.events.some((one) => one.outcome === 'redelivered')) {
-    texts.push(
-      last.events.some(({ keptPosition }) => keptPosition)
-        ? 'The consumer rejoined its group but kept its position, so nothing was redelivered.'
-        : 'The tests ended before Samsa could redeliver a record. In each test, wait until the ' +
-            'consumer group has no lag before you check the results.',
-    )
-  }
-  const missed = [...new Set([...last.skipped.map(({ message }) => message), ...last.notTried])]
-  return [...texts, ...missed.slice(0, MAX_SKIPS_SHOWN).map((text) => `Not tried: ${text}`)]
+  return [...texts, ...(hazard === 'redeliver' ? missingRedeliveries(last) : []), ...missed]
+}
+
+function missingRedeliveries({ events }: Attempt): string[] {
+  const missing = events.filter(({ outcome }) => outcome !== 'redelivered')
+  if (missing.length === 0) return []
+  const fact =
+    missing.length === events.length
+      ? 'No record arrived twice.'
+      : `${missing.length} of ${events.length} tried records did not arrive twice.`
+  const cause = missing.some(({ keptPosition }) => keptPosition)
+    ? 'The consumer rejoined its group but kept its position.'
+    : 'In each test, wait until the consumer group has no lag before you check the results.'
+  return [`${fact} ${cause}`]
 }
 
 function failureLines(result: RoundResult, failure: Failure, options: ResultsOptions): string[] {
@@ -145,7 +178,7 @@ function failureLines(result: RoundResult, failure: Failure, options: ResultsOpt
   const alternative = hazard === null ? undefined : options.inPowerShell?.(hazard)
   const { messages, advice, repeat, lesson, guide } = failure
   const texts = [...new Set(failedTests.flatMap(({ cannotAccept }) => cannotAccept ?? []))]
-  if (failedTests.every(({ accepted }) => accepted)) {
+  if (!isJudgedByBroker(hazard) && failedTests.every(({ accepted }) => accepted)) {
     const hidden = attempts.at(-1)!.fired - messages.length
     if (attempts[0]!.tests === undefined) {
       texts.push('Samsa got no results from a test runner, so it judged the whole command.')
@@ -156,14 +189,9 @@ function failureLines(result: RoundResult, failure: Failure, options: ResultsOpt
     }
   }
   for (const text of advice) texts.push(`Probable fix: ${text}`)
-  if (hazard === 'redeliver' || hazard === 'lost-ack') {
-    texts.push(
-      'If the affected client or topic belongs to your test code, exempt it with ' +
-        '--spare CLIENT_ID or --spare-topic TOPIC.',
-    )
-  }
   return [
     ...texts.flatMap((text) => paragraph(text)),
+    ...suggestionLines(result),
     `${INDENT}Repeat: ${repeat}`,
     ...(alternative === undefined ? [] : [`${INDENT}Repeat in PowerShell: ${alternative}`]),
     ...paragraph(`Lesson: ${lesson.number}, "${lesson.title}" (${options.program} learn)`),
@@ -181,14 +209,26 @@ function newFindings({ findings }: Attempt, calm: readonly Finding[]): string[] 
   return [`${INDENT}Findings in this round:`, ...list]
 }
 
-function outputText({ outputWarnings }: ChaosSummary): string {
+function outputText({ outputWarnings, plan }: ResultsOptions): string {
   if (outputWarnings.length === 0) return ''
   const items = outputWarnings.map(({ round, message }) =>
     wrapped(printable(message), TERMINAL_COLUMNS - 14)
       .map((line, i) => `  ${(i === 0 ? round : '').padEnd(10)}  ${line}`)
       .join('\n'),
   )
-  return notice('Warning: hazards changed what the application wrote') + listText(items)
+  const isDeclared = matcher(plan?.output.mayRepeat)
+  const flags = outputWarnings
+    .filter(
+      ({ round, change, topic }) =>
+        REPEATING_HAZARDS.includes(round) && change === 'more' && !isDeclared(topic),
+    )
+    .map(({ topic }) => `  ${flagText('--may-repeat', topic)}`)
+  const hint = notice("If these are copies that the topic's consumers tolerate, add:")
+  return (
+    notice('Warning: hazards changed what the application wrote') +
+    listText(items) +
+    (flags.length === 0 ? '' : hint + listText([...new Set(flags)]))
+  )
 }
 
 function acceptanceText({ accepted: { file, added, stale } }: ChaosSummary): string {

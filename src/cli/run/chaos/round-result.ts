@@ -4,8 +4,10 @@ import type { Finding } from '../../../telemetry/finding.ts'
 import type { HazardEvent, HazardKind, HazardSkip } from '../../../testing/hazards/hazard.ts'
 import type { TestFailure } from '../../../testing/runners/test-run.ts'
 import type { ProbedResult } from '../with-probes.ts'
+import type { BrokerVerdict } from './broker-verdict.ts'
 import type { PlannedRound, RoundHazard } from './chaos-options.ts'
 import { HAZARD_TEXTS, type HazardText } from './hazard-texts.ts'
+import type { Suggestions } from './suggestions.ts'
 import {
   bySuspicion,
   eventsIn,
@@ -31,6 +33,7 @@ import {
  * - `'flaky'`: the first attempt failed, and the last passed although the hazard fired.
  * - `'not-tried'`: the last attempt passed without the hazard firing, or there was no attempt.
  * - `'accepted'`: tests failed, but only those in the accepted file.
+ * - `'undecided'`: the broker judges the round, and the requests prove neither harm nor safety.
  * - `'split'`: the combined round failed, and the rounds of its hazards tell why.
  */
 export type RoundOutcome =
@@ -40,6 +43,7 @@ export type RoundOutcome =
   | 'inconclusive'
   | 'flaky'
   | 'not-tried'
+  | 'undecided'
   | 'split'
   | 'interrupted'
 
@@ -76,7 +80,7 @@ export interface RoundResult {
   /** The injected hazard, or null for the calm round, which runs without a hazard. */
   readonly hazard: RoundHazard | null
   readonly outcome: RoundOutcome
-  /** Explains 'not-tried', 'inconclusive', 'flaky' and 'split', and is null otherwise. */
+  /** Explains 'not-tried', 'inconclusive', 'flaky', 'undecided' and 'split'. */
   readonly reason: string | null
   readonly attempts: readonly Attempt[]
   /** The tests that failed in any attempt, the broken ones first. */
@@ -85,6 +89,10 @@ export interface RoundResult {
   readonly problems?: readonly Problem[]
   /** Present if the round failed because of its hazard. */
   readonly failure?: Failure
+  /** Present together with `failure`. */
+  readonly suggestions?: Suggestions
+  /** Present in place of `failedTests` if the broker judges the round. */
+  readonly brokerVerdicts?: readonly BrokerVerdict[]
 }
 
 export interface FailedTest extends TestFailure, TestEvents {
@@ -241,7 +249,7 @@ function possibleCauses(hazard: RoundHazard, { fired }: Attempt): string {
 }
 
 /** `events` is not empty. */
-function failureOf(
+export function failureOf(
   events: readonly HazardEvent[],
   tests: readonly FailedTest[],
   repeat: string,

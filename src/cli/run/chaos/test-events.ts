@@ -69,7 +69,19 @@ export function eventsIn({ hazards }: ProbedResult): HazardEvent[] {
 export function bySuspicion(events: readonly HazardEvent[]): HazardEvent[] {
   const rank = ({ outcome }: HazardEvent): number =>
     SUSPECTS.includes(outcome) ? SUSPECTS.indexOf(outcome) : SUSPECTS.length
-  return events.toSorted((a, b) => rank(a) - rank(b))
+  const sorted = events.toSorted((a, b) => rank(a) - rank(b))
+  // The lists are cut short, so many similar events must not push out those of another client.
+  return [...new Set([...distinctEvents(sorted), ...sorted])]
+}
+
+/** Returns the first event for each outcome, consumer or producer, and topic. */
+export function distinctEvents(events: readonly HazardEvent[]): HazardEvent[] {
+  const first = new Map<string, HazardEvent>()
+  for (const event of events) {
+    const key = JSON.stringify([event.outcome, event.group ?? event.clientId, event.topic])
+    if (!first.has(key)) first.set(key, event)
+  }
+  return [...first.values()]
 }
 
 /** The events of a fixture from an older installation of Samsa have no time. */

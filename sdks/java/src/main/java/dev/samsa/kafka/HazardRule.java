@@ -46,6 +46,16 @@ public final class HazardRule {
     return of("duplicates").topic(topic);
   }
 
+  /** Rejects the first write to a topic while a group has uncommitted records. */
+  public static HazardRule failedSend() {
+    return of("failed-send");
+  }
+
+  /** Inserts truncated JSON before the first JSON record of a topic. */
+  public static HazardRule malformed(String topic) {
+    return of("malformed").topic(topic);
+  }
+
   /** Affects only the consumers of this group. Not available for {@link #lostAck}. */
   public HazardRule group(String group) {
     return with("group", group);
@@ -69,6 +79,16 @@ public final class HazardRule {
   /** Exempts topics, with patterns like those of {@link #spare}. */
   public HazardRule spareTopics(String... topicPatterns) {
     return with("spareTopics", List.of(topicPatterns));
+  }
+
+  /** Exempts the consumers of these topics, with patterns like those of {@link #spare}. */
+  public HazardRule spareReaders(String... topicPatterns) {
+    return with("spareReaders", List.of(topicPatterns));
+  }
+
+  /** Exempts groups, with patterns like those of {@link #spare}. */
+  public HazardRule spareGroups(String... groupPatterns) {
+    return with("spareGroups", List.of(groupPatterns));
   }
 
   /**

@@ -1,0 +1,35 @@
+// Formats the verdicts of a round that the broker judges.
+import { plural } from '../../../../base/number-text.ts'
+import { maskedTopic } from '../../../testing/output/masking.ts'
+import { type BrokerVerdict, isNewHarm } from './broker-verdict.ts'
+import { DETAIL_INDENT, paragraph } from './failed-test-text.ts'
+import type { RoundResult } from './round-result.ts'
+
+const MAX_VERDICTS_SHOWN = 5
+
+export function brokerVerdictLines(result: RoundResult, acceptedFile: string): string[] {
+  const { brokerVerdicts: all = [], hazard, outcome } = result
+  const rank = (one: BrokerVerdict): number => (isNewHarm(one) ? 0 : one.verdict === 'safe' ? 2 : 1)
+  const distinct = new Map(all.map((one) => [`${one.verdict} ${maskedTopic(one.topic)}`, one]))
+  const shown = [...distinct.values()]
+    .sort((a, b) => rank(a) - rank(b))
+    .slice(0, MAX_VERDICTS_SHOWN)
+  const lines = shown.flatMap((one) => {
+    const { verdict, topic, accepted, event } = one
+    const label = isNewHarm(one) ? verdict.toUpperCase() : accepted ? 'accepted' : verdict
+    const own = [`    ${label.padEnd(7)}  ${topic}`, ...paragraph(event.message, DETAIL_INDENT)]
+    if (outcome !== 'failed' || !isNewHarm(one)) return own
+    return [
+      ...own,
+      ...paragraph(
+        `If that is intended, add this to the array "accepted" in ${acceptedFile}:`,
+        DETAIL_INDENT,
+      ),
+      DETAIL_INDENT + JSON.stringify({ topic: maskedTopic(topic), hazard, reason: '' }),
+    ]
+  })
+  const hidden = all.length - shown.length
+  return hidden === 0
+    ? lines
+    : [...lines, ...paragraph(`${plural(hidden, 'more event')} (see --report).`)]
+}

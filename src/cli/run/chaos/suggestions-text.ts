@@ -1,0 +1,83 @@
+// Formats the options that Samsa suggests, and the notes at the end of a chaos run.
+import process from 'node:process'
+import { printable } from '../../../../base/printable.ts'
+import { quoted } from '../../../platform/shell.ts'
+import { notice } from '../../shared/notice.ts'
+import type { CalmNotes } from './calm-notes.ts'
+import { DETAIL_INDENT, paragraph } from './failed-test-text.ts'
+import type { RoundResult } from './round-result.ts'
+
+const MAX_SHOWN = 10
+
+export function suggestionLines({ suggestions, hazard }: RoundResult): string[] {
+  const { groups = [], repeatedTopics = [] } = suggestions ?? {}
+  const sections: string[][] = []
+  if (groups.length > 0) {
+    sections.push(
+      paragraph(
+        'The hazard hit these groups. If a group belongs to your tests and not to the application, add its option:',
+      ),
+    )
+  }
+  for (const { group, topics, flag } of groups.slice(0, MAX_SHOWN)) {
+    const option =
+      flag === null ? '--spare-group with a pattern for its random name' : flagText(...flag)
+    const reads = topics.length === 0 ? '' : ` reads ${listed(topics)}`
+    sections.push(paragraph(group + reads, DETAIL_INDENT), [`${DETAIL_INDENT}  ${option}`])
+  }
+  if (groups.length > MAX_SHOWN) {
+    sections.push([`${DETAIL_INDENT}... and ${groups.length - MAX_SHOWN} more (see --report)`])
+  }
+  if (repeatedTopics.length > 0) {
+    sections.push(
+      paragraph(
+        "Records were written more often than in the calm round. If a topic's consumers tolerate copies, spare the tests' readers of it, and add:",
+      ),
+      repeatedTopics
+        .slice(0, MAX_SHOWN)
+        .map((topic) => DETAIL_INDENT + flagText('--may-repeat', topic)),
+    )
+  }
+  if (hazard === 'lost-ack' || hazard === 'failed-send') {
+    sections.push(
+      paragraph(
+        'If the producer belongs to your tests, exempt it with --spare CLIENT_ID or --spare-topic TOPIC.',
+      ),
+    )
+  }
+  return sections.flat()
+}
+
+export function notesText({
+  sparedGroups = [],
+  unmatchedPatterns = [],
+  nonIdempotentProducers = [],
+}: CalmNotes): string {
+  const warnings = unmatchedPatterns.map(({ option, pattern }) =>
+    notice(
+      `Warning: ${flagText(option, pattern)} matched nothing that clients used in the calm round.`,
+    ),
+  )
+  // All are listed, because an application that reads its own output is spared too.
+  if (sparedGroups.length > 0)
+    warnings.unshift(notice(`Spared groups: ${printable(sparedGroups.join(', '))}`))
+  if (nonIdempotentProducers.length === 0) return warnings.join('')
+  const producers = nonIdempotentProducers.map(
+    ({ clientId, topics }) => `${printable(clientId) || 'no client ID'} (to ${listed(topics)})`,
+  )
+  return (
+    warnings.join('') +
+    notice(
+      `These producers are not idempotent, so a retry can write a record twice: ${listed(producers)}. To try that, use --chaos-only lost-ack.`,
+    )
+  )
+}
+
+export function flagText(option: string, value: string): string {
+  return printable(option + (value.startsWith('-') ? '=' : ' ') + quoted(process.platform, value))
+}
+
+function listed(items: readonly string[]): string {
+  const rest = items.length > MAX_SHOWN ? ` and ${items.length - MAX_SHOWN} more` : ''
+  return items.slice(0, MAX_SHOWN).join(', ') + rest
+}

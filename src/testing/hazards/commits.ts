@@ -1,0 +1,85 @@
+// Reports the offset commits that take effect. The offsets of a transaction take effect only when
+// that transaction commits.
+import { errors } from '../../../protocol/errors.ts'
+import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
+import { MAX_TRACKED, type ReplyChange } from './behavior.ts'
+import type { RecordPosition } from './hazard.ts'
+import type { OffsetsReply, TopicOffsets } from './start-offsets.ts'
+
+/** `offset` is that of the next record to read. */
+export interface Commit extends RecordPosition {
+  readonly group: string
+}
+
+interface CommitRequest {
+  readonly groupId: string
+  readonly transactionalId?: string
+  readonly topics: readonly TopicOffsets[]
+}
+
+export class Commits {
+  readonly #onCommit: (commit: Commit) => void
+  /** The offsets in the open transaction of each transactional ID, by group and partition. */
+  readonly #pending = new Map<string, Map<string, Commit>>()
+
+  constructor(onCommit: (commit: Commit) => void) {
+    this.#onCommit = onCommit
+  }
+
+  /** The returned change only observes the response. */
+  observe(arrived: ArrivedRequest): ReplyChange | undefined {
+    const { name } = arrived.api
+    if (name !== 'OffsetCommit' && name !== 'TxnOffsetCommit') {
+      return onTransactionEnd(arrived, (id, isCommitted) => {
+        if (isCommitted)
+          for (const one of this.#pending.get(id)?.values() ?? []) this.#onCommit(one)
+        this.#pending.delete(id)
+      })
+    }
+    const { groupId: group, transactionalId, topics } = arrived.request as CommitRequest
+    const asked = partitionsIn(arrived, topics)
+    return (reply) => {
+      const results = partitionsIn(arrived, (reply as OffsetsReply).topics ?? [])
+      for (const [key, { topic, partitionIndex: partition, committedOffset = -1 }] of asked) {
+        if (results.get(key)?.errorCode !== errors.NONE) continue
+        const commit = { group, topic, partition, offset: committedOffset }
+        if (transactionalId === undefined) this.#onCommit(commit)
+        else if (this.#pending.size < MAX_TRACKED) {
+          const pending = this.#pending.get(transactionalId) ?? new Map<string, Commit>()
+          this.#pending.set(transactionalId, pending.set(`${key}:${group}`, commit))
+        }
+      }
+      return reply
+    }
+  }
+}
+
+/** Calls `ended` if the request ends a transaction. InitProducerId aborts an open transaction. */
+export function onTransactionEnd(
+  { api, request }: ArrivedRequest,
+  ended: (transactionalId: string, isCommitted: boolean) => void,
+): ReplyChange | undefined {
+  if (api.name !== 'EndTxn' && api.name !== 'InitProducerId') return undefined
+  const { transactionalId, committed = false } = request as {
+    readonly transactionalId: string | null
+    readonly committed?: boolean
+  }
+  if (transactionalId === null) return undefined
+  return (reply) => {
+    if ((reply as { errorCode: number }).errorCode === errors.NONE)
+      ended(transactionalId, committed)
+    return reply
+  }
+}
+
+function partitionsIn(
+  { topicName }: ArrivedRequest,
+  topics: readonly TopicOffsets[],
+): Map<string, TopicOffsets['partitions'][number] & { readonly topic: string }> {
+  return new Map(
+    topics.flatMap(({ name, topicId = '', partitions }) => {
+      const topic = name || (topicName(topicId) ?? '')
+      return partitions.map((one) => [`${topic}-${one.partitionIndex}`, { ...one, topic }] as const)
+    }),
+  )
+}

@@ -1,0 +1,130 @@
+// Judges what an application does after 'failed-send' has rejected a batch. The data is lost if
+// every group commits all that it held, and no write in between can have saved the batch. A write
+// that may or may not have saved it leaves the outcome 'undecided'.
+import { isUtf8 } from 'node:buffer'
+import type { DecodedRecord } from '../../../protocol/records/index.ts'
+import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
+import { exactFingerprint, maskedFingerprint } from '../output/fingerprint.ts'
+import type { Commit } from './commits.ts'
+import type { OpenEvent } from './hazard-log.ts'
+import type { HazardOutcome } from './hazard.ts'
+import { type HeldRange, uncommitted } from './held-records.ts'
+import type { PartitionWrite } from './partition-write.ts'
+
+const DEAD_LETTER_WORDS = /dl[qt]|dead|retry|error|fail|parking/gi
+
+export class RejectedWrite {
+  readonly groups: readonly string[]
+  /** Whether the outcome can no longer change. */
+  isFinal = false
+  readonly #event: OpenEvent
+  readonly #request: ArrivedRequest
+  readonly #isInput: (topic: string) => boolean
+  /** The records that have not been written again byte for byte. */
+  readonly #missing: { readonly exact: string; readonly likeness: string }[]
+  readonly #present: Set<string>
+  #held: readonly HeldRange[]
+  /** The records that the groups held at the rejection or have received since. */
+  #inputs: number
+  /** The records that were written to the topic of the rejected batch since. */
+  #outputs = 0
+  #hasNewInput = false
+  #mayBeSaved = false
+
+  constructor(
+    event: OpenEvent,
+    write: PartitionWrite,
+    held: readonly HeldRange[],
+    isInput: (topic: string) => boolean,
+  ) {
+    this.#event = event
+    this.#request = write.source.arrived
+    this.#isInput = isInput
+    this.#held = held
+    this.#present = new Set(held.map(({ group }) => group))
+    this.groups = [...this.#present]
+    this.#inputs = held.reduce((sum, { offset, end }) => sum + end - offset, 0)
+    this.#missing = write
+      .records()
+      .map((record) => ({ exact: exactFingerprint(record), likeness: likenessOf(record) }))
+  }
+
+  delivered(group: string, count: number): void {
+    if (count === 0) return
+    // A later test may send the same input, so its output must not count as a late retry.
+    if (this.#held.length === 0) this.isFinal = true
+    if (!this.groups.includes(group)) return
+    this.#inputs += count
+    this.#hasNewInput = true
+  }
+
+  written(write: PartitionWrite): void {
+    const { topic, source } = write
+    if (topic === this.#event.rejected?.topic) return this.#writtenToSameTopic(write)
+    if (source.arrived === this.#request) return
+    if (isDeadLetterTopic(topic, this.#event.topic)) {
+      this.#event.deadLetterTopic = topic
+      return this.#decide('dead-lettered')
+    }
+    // The application may have put the input back, or have a dead letter topic with another name.
+    const isOwn = source.arrived.connection === this.#request.connection
+    if (this.#held.length > 0 && (isOwn || !this.#isInput(topic))) this.#mayBeSaved = true
+  }
+
+  committed(commit: Commit): void {
+    if (this.isFinal || this.#held.length === 0) return
+    this.#held = uncommitted(this.#held, commit)
+    if (this.#held.length > 0) return
+    this.#event.isCommitted = true
+    // The outcome is not final yet, because an outbox or a callback may retry after the commit.
+    if (!this.#mayBeSaved) this.#event.outcome = 'lost'
+  }
+
+  /** Called when the last member of a group has left. */
+  left(group: string): void {
+    if (this.#held.length === 0 && group === this.#event.group) this.isFinal = true
+    if (this.isFinal || !this.#held.some((range) => range.group === group)) return
+    // The group's next consumer may belong to another test.
+    this.#mayBeSaved = true
+    this.#present.delete(group)
+    if (this.#present.size === 0) this.#decide('stopped')
+  }
+
+  #writtenToSameTopic(write: PartitionWrite): void {
+    const records = write.records()
+    this.#outputs += records.length
+    if (write.source.arrived === this.#request) return
+    let isSimilar = false
+    for (const record of records) {
+      const [exact, likeness] = [exactFingerprint(record), likenessOf(record)]
+      const index = this.#missing.findIndex((one) => one.exact === exact)
+      if (index === -1) isSimilar ||= this.#missing.some((one) => one.likeness === likeness)
+      else this.#missing.splice(index, 1)
+    }
+    // An equal record may also be the output for another input, unless each input has an output.
+    const isComplete = this.#outputs >= this.#inputs
+    const isResent = this.#missing.length === 0
+    if (isComplete && (isResent || (isSimilar && !this.#hasNewInput))) this.#decide('resent')
+    else if (isResent || isSimilar || isComplete) {
+      this.#mayBeSaved = true
+      this.#event.outcome = 'undecided'
+    }
+  }
+
+  #decide(outcome: HazardOutcome): void {
+    this.#event.outcome = outcome
+    this.isFinal = true
+  }
+}
+
+/** Topics are often named after their test, so a word that the input has too proves nothing. */
+function isDeadLetterTopic(topic: string, input: string): boolean {
+  const wordsIn = (name: string): number => name.match(DEAD_LETTER_WORDS)?.length ?? 0
+  return wordsIn(topic) > wordsIn(input)
+}
+
+/** A retry may have a new ID or time. Masking cannot find those in a binary value. */
+function likenessOf({ key, value }: DecodedRecord): string {
+  const isText = value !== null && isUtf8(value) && !value.includes(0)
+  return maskedFingerprint({ key, value: isText ? value : null })
+}

@@ -1,0 +1,97 @@
+// Tests the hazards that the broker judges: 'failed-send' and 'malformed'.
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
+import { startKafka, type TestKafka } from '../../../src/testing/index.ts'
+import { closeAll, eventually, startConsumer, startSender, valuesIn } from './clients.ts'
+
+let kafka: TestKafka
+
+beforeAll(async () => {
+  kafka = await startKafka({ topics: { orders: 1, bills: 1, audit: 1, 'orders.DLT': 1 } })
+})
+beforeEach(() => kafka.reset())
+afterEach(closeAll)
+afterAll(() => kafka.stop())
+
+async function holdOrder() {
+  await kafka.produce('orders', 'a')
+  const app = await startConsumer(kafka, { commit: false })
+  await eventually(() => app.values.length === 1)
+  return app
+}
+
+describe('failed-send', () => {
+  test.each([
+    ['commit', 'lost'],
+    ['', 'undecided'],
+    ['bills commit', 'resent'],
+    ['commit bills', 'resent'],
+    ['commit input bills', 'lost'],
+    ['commit leave bills', 'lost'],
+    ['input bills commit', 'undecided'],
+    ['orders.DLT commit', 'dead-lettered'],
+    ['audit commit', 'undecided'],
+    ['leave', 'stopped'],
+  ])('after "%s", the outcome is %s', async (steps, outcome) => {
+    const hazard = kafka.hazards.add('failed-send')
+    const [app, send] = [await holdOrder(), await startSender(kafka)]
+    await expect(send('bills', 'bill')).rejects.toMatchObject({ type: 'INVALID_RECORD' })
+    expect(await valuesIn(kafka, 'bills')).toEqual([])
+    for (const step of steps.split(' ').filter(Boolean)) {
+      if (step === 'commit') await app.consumer.commit()
+      else if (step === 'leave') await app.stop()
+      else if (step === 'input') {
+        await kafka.produce('orders', 'a')
+        await eventually(() => app.values.length === 2)
+      } else await send(step, 'bill')
+    }
+    expect(hazard.events).toMatchObject([
+      { outcome, group: 'billing', topic: 'orders', offset: 0, rejected: { topic: 'bills' } },
+    ])
+  })
+
+  test.each([{ spareGroups: ['bill*'] }, { spareReaders: ['orders'] }, { spare: ['sender'] }])(
+    'does not fire with %j',
+    async (options) => {
+      const hazard = kafka.hazards.add('failed-send', options)
+      const send = await startSender(kafka)
+      await holdOrder()
+      await send('bills', 'bill')
+      expect(hazard.fired).toBe(0)
+    },
+  )
+
+  test("does not reject a test's input for a second group", async () => {
+    const hazard = kafka.hazards.add('failed-send')
+    const send = await startSender(kafka)
+    const app = await startConsumer(kafka, { commit: false })
+    const other = await startConsumer(kafka, { groupId: 'other', topics: ['bills', 'audit'] })
+    await kafka.produce('audit', 'joined')
+    await eventually(() => other.values.length === 1)
+    await kafka.waitForNoLag('other')
+    await send('orders', 'a')
+    await eventually(() => app.values.length === 1)
+    await send('bills', 'b')
+    expect(hazard).toMatchObject({ fired: 0, skipped: [{ reason: 'unknown-writer' }] })
+  })
+})
+
+describe('malformed', () => {
+  test('follows the commits of a group, and hides the record from a spared group', async () => {
+    const hazard = kafka.hazards.add('malformed', { topic: 'orders', spareGroups: ['test'] })
+    await kafka.produce('orders', '{"id":1}')
+    await kafka.produce('orders', '{"id":2}')
+    const app = await startConsumer(kafka, { commit: false })
+    const spared = await startConsumer(kafka, { groupId: 'test', clientId: 'test' })
+    await eventually(() => app.values.length === 3 && spared.values.length === 2)
+    expect([app.values[0], spared.values[0]]).toEqual(['{"id', '{"id":1}'])
+    expect(hazard.events).toMatchObject([{ group: 'billing', outcome: 'not-committed' }])
+    await app.consumer.commit()
+    expect(hazard.events[0].outcome).toBe('got-past')
+  })
+
+  test('skips values that may be valid after truncation', async () => {
+    const hazard = kafka.hazards.add('malformed', { topic: 'orders' })
+    await kafka.produce('orders', 'text', '1234', 'null')
+    expect(hazard.skipped).toMatchObject([{ reason: 'not-json' }])
+  })
+})
