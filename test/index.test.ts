@@ -95,8 +95,8 @@ test('API error messages suggest options instead of command-line flags', async (
       (name) => readSource(name).text.match(/^(?!\s*(\/?\*|\/\/)).*['`].*[ (]--[a-z].*$/gm) ?? [],
     )
   expect(flags.length).toBeGreaterThan(2)
-  // A complete `samsa` or `rpk` command is valid advice no matter how the broker was started.
-  const advice = flags.filter((line) => !/[' ](samsa|rpk) [a-z]+ /.test(line))
+  // A complete `samsa`, `rpk` or `kaf` command is valid advice no matter how the broker was started.
+  const advice = flags.filter((line) => !/[' ](samsa|rpk|kaf) [a-z]+ /.test(line))
   expect(advice.map(replaceFlagsWithOptions).filter((line) => /[ (]--[a-z]/.test(line))).toEqual([])
 })
 

@@ -40,6 +40,7 @@ export const WARNING_KINDS = [
   ...STRICT_WARNING_KINDS,
   'commit-never-advances',
   'key-in-several-partitions',
+  'removed-version',
 ] as const
 
 export type WarningKind = (typeof WARNING_KINDS)[number]

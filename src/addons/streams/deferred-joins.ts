@@ -121,7 +121,7 @@ export class DeferredJoins<RecordContext> {
     }
   }
 
-  /** Ends the innermost hold on these joins, and emits the rows that no further change can reach. */
+  /** Ends the innermost hold on these joins, and emits the rows that are now final. */
   #release(joins: Iterable<Join<RecordContext>>): void {
     for (const join of joins) {
       const { awaitsCalls, depth, rows } = join

@@ -160,6 +160,15 @@ export class FindingDetectors implements RequestObserver {
     }
   }
 
+  sentRemovedVersion(exchange: Exchange, { name }: Api, version: number): void {
+    const peer = this.#peerOf(exchange)
+    if (peer === null) return
+    const message =
+      `Client ${peer.name} sent version ${version} of ${name}, which Apache Kafka 4.0 removed, ` +
+      'so the broker closed its connection.'
+    this.#evidence.warn('removed-version', peer, { message })
+  }
+
   #listed<Found extends Finding | Warning>(found: readonly Found[]): Found[] {
     const shown = found.filter((one) => !this.#evidence.isIgnored(one))
     return distinctFindings(shown.sort((one, other) => one.timestamp - other.timestamp))

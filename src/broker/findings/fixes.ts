@@ -106,6 +106,9 @@ const FIXES: Readonly<Record<FindingKind | WarningKind, readonly [Advice, string
   ],
   'commit-one-behind': [COMMIT_NEXT, 'A committed offset names the next record to read.'],
   'commit-never-advances': [COMMIT_NEXT, 'Also check for a record whose processing never ends.'],
+  'removed-version': [
+    { unknown: 'Upgrade the client, or use samsa run --like 3.9 if your cluster runs Kafka 3.' },
+  ],
   'key-in-several-partitions': [
     {
       unknown:

@@ -186,6 +186,14 @@ export class RequestDispatcher {
     }
     if (header.apiKey !== API_VERSIONS_KEY || !mayRespond) {
       const isRemoved = isRemovedVersion(handler.api, header.apiVersion)
+      if (isRemoved) {
+        const exchange = {
+          node: this.#node,
+          clientId: header.clientId,
+          connection: slot.connection,
+        }
+        this.#node.observer?.sentRemovedVersion(exchange, handler.api, header.apiVersion)
+      }
       const min = cap?.servesRemovedVersions(handler.api) === true ? 0 : handler.min
       const hint = isRemoved ? '. Apache Kafka 4.0 removed it, and samsa.like=3.9 serves it' : ''
       return refuse(

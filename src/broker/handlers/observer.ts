@@ -42,6 +42,8 @@ export interface RequestObserver {
   answered(exchange: Exchange, api: Api, request: unknown, reply: unknown): void
   /** Called for each batch that a Produce request has appended. */
   appended(exchange: Exchange, batch: AppendedBatch): void
+  /** Called before a connection is closed for a version that Apache Kafka 4.0 removed. */
+  sentRemovedVersion(exchange: Exchange, api: Api, version: number): void
   /** Returns the current findings, oldest first. */
   findings(): readonly Finding[]
 }

@@ -109,7 +109,10 @@ export async function runAttempt(
     })
     const ofContainers = (await containers?.close()) ?? []
     const own = observationsOf(hazards, [...(await target.clusters.findings()), ...ofContainers])
-    return { ...ended, ...withoutIgnored(mergeObservations(own, folder.read()), settings) }
+    // A request of a removed version is rejected before it counts as a use of the broker.
+    const wasRejected = own.warnings?.some(({ kind }) => kind === 'removed-version') === true
+    const observed = withoutIgnored(mergeObservations(own, folder.read()), settings)
+    return { ...ended, isUnused: ended.isUnused && !wasRejected, ...observed }
   } finally {
     folder.remove()
     await containers?.close()

@@ -40,6 +40,8 @@ function lazyDetectors(clock: Clock): RequestObserver {
       return api.name === 'CreateTopics'
     },
     answered: (exchange, api, request, reply) => detectors?.answered(exchange, api, request, reply),
+    // The log line of the closed connection has the hint.
+    sentRemovedVersion: () => undefined,
     appended: (exchange, batch) => detectors?.appended(exchange, batch),
     findings: () => detectors?.findings() ?? [],
   }

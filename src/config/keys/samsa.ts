@@ -17,6 +17,7 @@ const FINDING_KINDS = [
   'commit-moved-back',
   'commit-never-advances',
   'key-in-several-partitions',
+  'removed-version',
 ]
 
 export const samsaKeys = {
