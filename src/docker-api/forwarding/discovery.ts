@@ -62,7 +62,8 @@ export async function findEngine(candidates: readonly string[], clock: Clock): P
     }
   }
   throw new StartFailure(
-    `--other-containers needs Docker or Podman, but none responded at ${tried.join(', ')}. ` +
+    '--other-containers needs Docker or Podman, but none responded at:\n' +
+      tried.map((line) => `  ${line}\n`).join('') +
       'Start the engine, or set DOCKER_HOST to a socket that you may use.',
   )
 }

@@ -46,6 +46,6 @@ test('fails within a second, with the reason for each candidate', async () => {
   const clock = new VirtualClock()
   const { address } = await fakeEngine({ 'GET /_ping': () => clock.advance(999) })
   await expect(findEngine([`${address}-missing`, address], clock)).rejects.toThrow(
-    /missing \(ENOENT\), .* \(no response\)/,
+    /missing \(ENOENT\)\n.* \(no response\)/,
   )
 })
