@@ -75,8 +75,8 @@ class ContainersTest {
       kafka.start();
       registry.start();
       var docker = kafka.getDockerClient();
-      var error = assertThrows(RuntimeException.class, () -> docker.pauseContainerCmd(kafka.getContainerId()).exec());
-      Checks.assertCause("Samsa cannot pause a container", error);
+      var error = assertThrows(RuntimeException.class, () -> docker.restartContainerCmd(kafka.getContainerId()).exec());
+      Checks.assertCause("Samsa cannot restart a container", error);
     }
   }
 
