@@ -68,6 +68,7 @@ export class HazardRunner implements Hazards {
   #repeated: RepeatedOutput | undefined
   #nextId = 1
   #isEnding = false
+  #wasReset = false
   #recent: OpenEvent[] = []
   /**
    * `totalMs` is the time for which hazards have delayed clients, as of `at`. `until` is the latest
@@ -91,7 +92,11 @@ export class HazardRunner implements Hazards {
       starts: new StartOffsets(seen.members, readerGroups, (topic, partition) =>
         this.#emptyEnd(topic, partition),
       ),
-      tests: () => this.standing?.tests?.read(),
+      tests: () => {
+        const tests = this.standing?.tests?.read()
+        // A reset marks the start of a test, so no hazard needs to wait for the runner.
+        return tests && this.#wasReset ? { ...tests, isLate: false } : tests
+      },
       now: () => clock.monotonic(),
       realTime: () => machineClock.now(),
       broker: (nodeId) => this.#brokers.get(nodeId)!,
@@ -165,6 +170,7 @@ export class HazardRunner implements Hazards {
    */
   async settle(): Promise<void> {
     this.#isEnding = true
+    this.#wasReset = true
     for (const behavior of this.#behaviors()) behavior.end?.()
     const isIdle = (): boolean => this.#runningUntil() <= this.#clock.monotonic()
     if (isIdle()) return

@@ -101,6 +101,8 @@ export interface HazardEvent extends RecordPosition {
   /** The consumer's group, if it has one and the broker can tell which. */
   readonly group?: string
   readonly outcome: HazardOutcome
+  /** For 'redeliver' in a chaos run: when the record first arrived. `time` is the removal. */
+  readonly deliveredAt?: number
   /** For 'redeliver': the Kafka error with which the removed member's commit was rejected. */
   readonly commitError?: string
   /** For 'redeliver': true if the group has sent no commit after the rejected one. */

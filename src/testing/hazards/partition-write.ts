@@ -57,6 +57,14 @@ export class PartitionWrite {
     return checkBatch(bytes, 0, bytes.length) === undefined ? new BatchView(bytes) : undefined
   }
 
+  /** Returns a text that is equal for the retries of an idempotent producer's batch. */
+  sequenceId(): string | undefined {
+    const batch = this.batch()
+    if (batch?.hasProducerId !== true) return undefined
+    const { producerId, producerEpoch, baseSequence } = batch
+    return [this.topic, this.partition, producerId, producerEpoch, baseSequence].join(':')
+  }
+
   /** Returns the records, or an empty list if the batch is corrupt. */
   records(): readonly DecodedRecord[] {
     const records = decodeRecords(this.source.bytes, this.#codecs, MAX_DECOMPRESSED_BYTES)

@@ -51,6 +51,8 @@ interface Trial {
   /** The events of the group's earlier trials whose records have not been redelivered yet. */
   readonly awaited: readonly OpenEvent[]
   readonly startedAt: number
+  /** The real time of the start, if a runner reports tests to which it can be matched. */
+  readonly deliveredAt: number | undefined
   readonly retractSkip: () => void
   state: 'holding' | 'removed' | 'rejoined' | 'over'
   /** The monotonic time at which the hazard stops waiting in the current state. */
@@ -209,6 +211,7 @@ export class Redeliver implements Behavior {
         reschedule: this.#schedule.begin(group, read, first.offset),
         awaited: earlier.filter(({ outcome }) => outcome === 'came-back'),
         startedAt: cluster.now(),
+        deliveredAt: cluster.tests() && cluster.realTime(),
         retractSkip: context.skip({ reason: 'no-heartbeat', group, clientId, message }),
         state: 'holding',
         deadline: cluster.now() + PATIENCE_MS,
@@ -301,6 +304,7 @@ export class Redeliver implements Behavior {
       this.#postponed.delete(group)
       trial.retractSkip()
       trial.event = this.#context.fire({ ...record, clientId, group, outcome: 'never-came-back' })
+      if (trial.deliveredAt !== undefined) trial.event.deliveredAt = trial.deliveredAt
     })
   }
 

@@ -9,7 +9,8 @@ import type { PartitionWrite } from './partition-write.ts'
 /** If no runner reports its tests, any later input may belong to a new test, up to this limit. */
 const MAX_TRIALS_WITHOUT_TESTS = 20
 /** How long new input is held back for a runner that reports the start of a test late. */
-const LATE_START_MS = 200
+const FIRST_WAIT_MS = 750
+const LATER_WAIT_MS = 200
 /** Limits how much this delays a test that sends its records one by one. */
 const MAX_WAITS_PER_TEST = 8
 const MAX_WRITES_PER_PARTITION = 1000
@@ -81,7 +82,9 @@ export class RedeliverySchedule {
     if (tried.writtenAt < tests.latestStart) {
       return writes.find(({ time }) => time >= tests.latestStart)
     }
-    if (!tests.isLate || later === undefined || now - later.time >= LATE_START_MS) return undefined
+    if (!tests.isLate || later === undefined) return undefined
+    const [first = later] = tried.waitedFor
+    if (now - later.time >= (later === first ? FIRST_WAIT_MS : LATER_WAIT_MS)) return undefined
     if (tried.waitedFor.size < MAX_WAITS_PER_TEST) tried.waitedFor.add(later)
     return tried.waitedFor.has(later) ? { offset: later.offset, isWaiting: true } : undefined
   }

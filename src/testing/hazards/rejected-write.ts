@@ -13,6 +13,11 @@ import type { PartitionWrite } from './partition-write.ts'
 
 const DEAD_LETTER_WORDS = /dl[qt]|dead|retry|error|fail|parking/gi
 
+interface Fingerprints {
+  readonly exact: string
+  readonly likeness: string
+}
+
 export class RejectedWrite {
   readonly groups: readonly string[]
   /** Whether the outcome can no longer change. */
@@ -21,7 +26,7 @@ export class RejectedWrite {
   readonly #request: ArrivedRequest
   readonly #isInput: (topic: string) => boolean
   /** The records that have not been written again byte for byte. */
-  readonly #missing: { readonly exact: string; readonly likeness: string }[]
+  readonly #missing: Fingerprints[]
   readonly #present: Set<string>
   #held: readonly HeldRange[]
   /** The records that the groups held at the rejection or have received since. */
@@ -44,9 +49,7 @@ export class RejectedWrite {
     this.#present = new Set(held.map(({ group }) => group))
     this.groups = [...this.#present]
     this.#inputs = held.reduce((sum, { offset, end }) => sum + end - offset, 0)
-    this.#missing = write
-      .records()
-      .map((record) => ({ exact: exactFingerprint(record), likeness: likenessOf(record) }))
+    this.#missing = write.records().map(fingerprintsOf)
   }
 
   delivered(group: string, count: number): void {
@@ -91,12 +94,18 @@ export class RejectedWrite {
   }
 
   #writtenToSameTopic(write: PartitionWrite): void {
-    const records = write.records()
+    const records = write.records().map(fingerprintsOf)
+    if (write.source.arrived === this.#request) this.#outputs += records.length
+    else if (write.source.acks === 0) this.#appended(records)
+    // The broker often rejects the first write after an aborted transaction too.
+    else write.onAcknowledged(() => this.#appended(records))
+  }
+
+  #appended(records: readonly Fingerprints[]): void {
+    if (this.#event.outcome !== 'undecided' && this.#event.outcome !== 'lost') return
     this.#outputs += records.length
-    if (write.source.arrived === this.#request) return
     let isSimilar = false
-    for (const record of records) {
-      const [exact, likeness] = [exactFingerprint(record), likenessOf(record)]
+    for (const { exact, likeness } of records) {
       const index = this.#missing.findIndex((one) => one.exact === exact)
       if (index === -1) isSimilar ||= this.#missing.some((one) => one.likeness === likeness)
       else this.#missing.splice(index, 1)
@@ -124,7 +133,8 @@ function isDeadLetterTopic(topic: string, input: string): boolean {
 }
 
 /** A retry may have a new ID or time. Masking cannot find those in a binary value. */
-function likenessOf({ key, value }: DecodedRecord): string {
+function fingerprintsOf({ key, value }: DecodedRecord): Fingerprints {
   const isText = value !== null && isUtf8(value) && !value.includes(0)
-  return maskedFingerprint({ key, value: isText ? value : null })
+  const likeness = maskedFingerprint({ key, value: isText ? value : null })
+  return { exact: exactFingerprint({ key, value }), likeness }
 }

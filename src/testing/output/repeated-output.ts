@@ -37,6 +37,7 @@ interface Output {
   readonly masked: string
   readonly moment: number
   readonly connection: object
+  readonly sequenceId: string | undefined
   readonly transactionalId: string | null
   state: 'written' | 'in-transaction' | 'aborted'
   /** Whether 'lost-ack' has dropped the response, and the producer has not written it again. */
@@ -164,6 +165,11 @@ export class RepeatedOutput implements Behavior {
     const isTransactional = write.batch()?.isTransactional === true
     if (!isTransactional && !write.willBeAppended()) return []
     const { connection, request } = source.arrived
+    const sequenceId = write.sequenceId()
+    // A retry, as after CONCURRENT_TRANSACTIONS, takes the place of its earlier attempt.
+    for (const earlier of isTransactional ? [...this.#originals, ...this.#copies.keys()] : []) {
+      if (earlier.sequenceId === sequenceId) earlier.state = 'aborted'
+    }
     return write.records().map((record, index) => ({
       topic,
       partition,
@@ -173,6 +179,7 @@ export class RepeatedOutput implements Behavior {
       masked: maskedFingerprint(record, this.#inputIds),
       moment: this.#cluster.readers.moment,
       connection,
+      sequenceId,
       transactionalId: (request as Pick<Output, 'transactionalId'>).transactionalId,
       state: isTransactional ? 'in-transaction' : 'written',
     }))

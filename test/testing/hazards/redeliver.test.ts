@@ -185,7 +185,7 @@ describe('with a group that has no committed offset', () => {
       return values
     }
     expect(await read('a', 'b')).toEqual(['a', 'a', 'b'])
-    expect(await read('c')).toEqual(isStanding ? ['c', 'c'] : ['c'])
+    expect(await read('c')).toEqual(['c'])
   })
 })
 
@@ -299,7 +299,7 @@ test.each([
   }
   expect(await read('orders', 'a')).toEqual(['a', 'a'])
   expect(await read('bills', 'b')).toEqual(expected)
-  expect(await read('orders', 'c')).toEqual(['c'])
+  expect(await read('orders', 'c')).toEqual(isStanding ? ['c', 'c'] : ['c'])
 })
 
 test('reports a consumer that rejoins and keeps its position', async () => {

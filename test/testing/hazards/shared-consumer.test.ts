@@ -124,6 +124,16 @@ test('tells outputs apart by the IDs of their inputs', async () => {
   expect(await valuesIn(kafka, 'bills')).toEqual(['10000001', '10000002'])
 })
 
+test('tries a group that has paused an empty partition', async () => {
+  const { kafka, hazard } = await startRound()
+  await listOffsets(await connect(kafka), 'bills', [0], LATEST)
+  await kafka.produce('orders', 'a')
+  const onAssigned = async () => app.consumer.pause({ topic: 'bills', partition: 0 })
+  const app = await startConsumer(kafka, { topics: ['orders', 'bills'], onAssigned })
+  await kafka.waitForNoLag('billing')
+  expect([app.values, hazard.skipped]).toEqual([['a', 'a'], []])
+})
+
 test('gaps reports a shifted end offset', async () => {
   const { kafka, hazard } = await startRound('gaps')
   await kafka.produce('orders', 'a')

@@ -31,7 +31,7 @@ export function brokerVerdicts(
     return {
       verdict,
       topic,
-      accepted: harm !== false && accepted.acceptsTopic(topic, event.kind),
+      accepted: Boolean(harm) && accepted.acceptsTopic(topic, event.kind),
       event,
     }
   })

@@ -56,7 +56,11 @@ export function reachOf(result: ProbedResult): Reach | null {
   const { tests } = result.tests
   const events = eventsIn(result)
   if (tests.some(({ span }) => span === undefined) || !events.every(hasTime)) return null
-  const running = events.map(({ time }) => testsAt(tests, time))
+  // A test can end before the consumer that received its record is removed.
+  const running = events.map(({ time, deliveredAt = time }) => {
+    const receivers = testsAt(tests, deliveredAt)
+    return receivers.length > 0 ? receivers : testsAt(tests, time)
+  })
   const isShared = running.some(({ length }) => length > 1)
   const bound = firedIn(result) > events.length ? 'at-least' : isShared ? 'at-most' : 'exact'
   return { tests: new Set(running.flat()).size, bound }

@@ -34,7 +34,8 @@ def in_transaction(record, invoice):
         output.commit_transaction()
     except KafkaException:
         output.abort_transaction()
-        if VARIANT == "transactional":
+        # After a rejected batch, librdkafka needs a second abort to reset its sequence numbers.
+        if VARIANT == "transactional" or record.offset() > 0:
             app.seek(TopicPartition("orders", 0, record.offset()))
             return False
     return True
