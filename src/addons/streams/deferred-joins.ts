@@ -22,7 +22,7 @@ interface Pending<RecordContext> {
 }
 
 interface Join<RecordContext> {
-  /** True if a shared table reaches the join through an asynchronous operator. */
+  /** True if one of its tables runs ahead of the join while asynchronous calls are pending. */
   readonly awaitsCalls: boolean
   readonly depth: number
   readonly sharedTables: readonly string[]
@@ -51,15 +51,17 @@ export class DeferredJoins<RecordContext> {
     this.#topology = topology
     this.#task = task
     for (const { name } of part.nodes) {
-      const shared = topology.deferredJoins.get(name)
-      if (shared === undefined) continue
+      const known = topology.tableJoins.get(name)
+      if (known === undefined) continue
+      const { tables, sharedTables } = known
       const depth = task.depths.get(name)!
-      const awaitsCalls = shared.some((table) => task.depths.get(table)! < depth)
+      const awaitsCalls = [...tables, ...sharedTables].some((one) => task.depths.get(one)! < depth)
+      if (sharedTables.length === 0 && !awaitsCalls) continue
       const upstream = topology.upstreamOf(name)
       const join: Join<RecordContext> = {
         awaitsCalls,
         depth,
-        sharedTables: shared,
+        sharedTables,
         upstream,
         downstream: [],
         rows: new Map(),
@@ -67,6 +69,10 @@ export class DeferredJoins<RecordContext> {
       this.#joins.set(name, join)
       for (const node of upstream) this.#joins.get(node)?.downstream.push(join)
     }
+  }
+
+  has(join: string): boolean {
+    return this.#joins.has(join)
   }
 
   get isEmpty(): boolean {

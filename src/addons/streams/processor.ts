@@ -121,6 +121,8 @@ export interface OperatorContext<KOut = unknown, VOut = unknown> extends Process
    * forwarded at once. The task calls `emit` when an update leaves the cache.
    */
   cacheFor(store: string, emit: (update: RowUpdate) => void): TableCache | null
+  /** Returns true if a table join has to pass its changes to `defer`. See deferred-joins.ts. */
+  isDeferred(join: string): boolean
   /** Collects a change of a row of a deferred join. The task emits the row that `update` returns. */
   defer<Row extends DeferredRow>(
     row: { readonly join: string; readonly id: string },

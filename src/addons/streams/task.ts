@@ -399,6 +399,7 @@ export class Task {
         return this.observedTimes.get(name)!
       },
       forward: this.#joins.forwarderOf(node.name, forward),
+      isDeferred: (join) => this.#joins.has(join),
       defer: (row, update) => this.#joins.add(row, this.#recordContext!, update),
       getStateStore: (store) => this.#storeFor(node.name, store),
       schedule: (intervalMs, type, punctuate) => this.#schedule(depth, intervalMs, type, punctuate),

@@ -70,6 +70,14 @@ export interface Copartition {
   readonly sources: ReadonlySet<string>
 }
 
+/** What deferred-joins.ts needs to know about a join. */
+export interface TableJoin {
+  /** The nodes that write the stores that the join reads. */
+  readonly tables: readonly string[]
+  /** The nodes of tables whose updates reach both sides, of this join or of one upstream. */
+  readonly sharedTables: readonly string[]
+}
+
 /** A built topology, for KafkaStreams or TopologyTestDriver. */
 export class Topology {
   readonly #nodes = new Map<string, TopologyNode>()
@@ -82,8 +90,8 @@ export class Topology {
   readonly copartitions: Copartition[] = []
   /** The repartition topics, each with the partition count that the user specified, or null. */
   readonly repartitionTopics = new Map<string, number | null>()
-  /** The table joins that deferred-joins.ts delays, each with the nodes of its shared tables. */
-  readonly deferredJoins = new Map<string, readonly string[]>()
+  /** The primary-key joins of tables, by the name of the node that merges their sides. */
+  readonly tableJoins = new Map<string, TableJoin>()
   /** Nodes that must not use the record cache. */
   readonly uncached = new Set<string>()
 

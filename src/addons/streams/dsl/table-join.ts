@@ -6,6 +6,7 @@ import type { OperatorContext, OperatorSupplier } from '../processor.ts'
 import type { Change, StreamRecord } from '../record.ts'
 import type { Serde } from '../serdes.ts'
 import type { StoreBuilder, ValueAndTimestamp } from '../state/state-store.ts'
+import type { TableJoin } from '../topology.ts'
 import { forwardAll, keySerde } from './stage.ts'
 import { type ChangeNeeds, computeRow, mapChange, tolerantGetter } from './table-changes.ts'
 import type { RowVersion, TableParts, TableView, ValueGetter } from './table-view.ts'
@@ -30,12 +31,8 @@ export function joinTables<K, V, VO, VR>(
   const { topology } = graph
   const table = new JoinedTable(left.view, right.view, how.joiner, how.kind)
   const [rightStores, leftStores] = [right.view.stores(), left.view.stores()]
-  const shared = sharedTables(left, right)
-  if (shared.length > 0) topology.deferredJoins.set(how.name, shared)
-  const sides =
-    shared.length === 0
-      ? table
-      : table.deferredSides(how.name, keySerde(left.stage, right.stage.key ?? undefined))
+  topology.tableJoins.set(how.name, tablesOf(left, right))
+  const sides = table.sides(how.name, () => keySerde(left.stage, right.stage.key ?? undefined))
   const fromLeft = graph.newName('KTABLE-JOINTHIS-')
   const fromRight = graph.newName('KTABLE-JOINOTHER-')
   graph.process(fromLeft, sides.fromLeft, [left.stage.name], rightStores)
@@ -48,19 +45,16 @@ export function joinTables<K, V, VO, VR>(
   return table
 }
 
-/**
- * Returns the nodes that write a store that the join reads, and whose updates reach both sides. A
- * lookup in a deferred join is also ahead of its changes, so the joins after it inherit its nodes.
- */
-function sharedTables<K, V, VO>(left: TableParts<K, V>, right: TableParts<K, VO>): string[] {
+function tablesOf<K, V, VO>(left: TableParts<K, V>, right: TableParts<K, VO>): TableJoin {
   const { topology } = left.stage.graph
   const [one, other] = [topology.upstreamOf(left.stage.name), topology.upstreamOf(right.stage.name)]
   const stores = [...left.view.stores(), ...right.view.stores()]
-  const own = [...one].filter(
-    (node) => other.has(node) && stores.some(({ name }) => topology.mayUse(node, name)),
-  )
-  const inherited = [...one, ...other].flatMap((node) => topology.deferredJoins.get(node) ?? [])
-  return [...new Set([...own, ...inherited])]
+  const upstream = [...new Set([...one, ...other])]
+  const tables = upstream.filter((node) => stores.some(({ name }) => topology.mayUse(node, name)))
+  const shared = tables.filter((node) => one.has(node) && other.has(node))
+  // A lookup in a deferred join is also ahead of its changes.
+  const inherited = upstream.flatMap((node) => topology.tableJoins.get(node)?.sharedTables ?? [])
+  return { tables, sharedTables: [...new Set([...shared, ...inherited])] }
 }
 
 class JoinedTable<K, V, VO, VR> implements TableView<K, VR> {
@@ -91,12 +85,12 @@ class JoinedTable<K, V, VO, VR> implements TableView<K, VR> {
     if (kind === 'outer') right.sendOldValues(true)
     left.retractFailedRows?.()
     right.retractFailedRows?.()
-    this.fromLeft = this.#side(right, this.#join, kind === 'inner')
-    this.fromRight = this.#side(left, (other, one) => this.#join(one, other), kind !== 'outer')
+    this.#fromLeft = this.#side(right, this.#join, kind === 'inner')
+    this.#fromRight = this.#side(left, (other, one) => this.#join(one, other), kind !== 'outer')
   }
 
-  readonly fromLeft: Side<K, V, VR>
-  readonly fromRight: Side<K, VO, VR>
+  readonly #fromLeft: Side<K, V, VR>
+  readonly #fromRight: Side<K, VO, VR>
 
   stores(): readonly StoreBuilder[] {
     return [...this.#left.stores(), ...this.#right.stores()]
@@ -129,16 +123,18 @@ class JoinedTable<K, V, VO, VR> implements TableView<K, VR> {
     }
   }
 
-  /** Returns processors that replace `fromLeft` and `fromRight`. See deferred-joins.ts. */
-  deferredSides(
+  /** Returns the processors, which collect their changes if the task defers the join. */
+  sides(
     join: string,
-    keys: Serde<K>,
+    keySerdeOf: () => Serde<K>,
   ): { fromLeft: Side<K, V, VR>; fromRight: Side<K, VO, VR> } {
     type Row = JoinedRow<K, V, VO>
     const deferred =
       <A>(side: 'left' | 'right', immediate: Side<K, A, VR>): Side<K, A, VR> =>
       (context) => {
         const emitOneSide = immediate(context)
+        if (!context.isDeferred(join)) return emitOneSide
+        const keys = keySerdeOf()
         return (record) => {
           const id = binaryString(keys.serialize(record.key))
           context.defer<Row>({ join, id }, (earlier) => {
@@ -152,8 +148,8 @@ class JoinedTable<K, V, VO, VR> implements TableView<K, VR> {
         }
       }
     return {
-      fromLeft: deferred('left', this.fromLeft),
-      fromRight: deferred('right', this.fromRight),
+      fromLeft: deferred('left', this.#fromLeft),
+      fromRight: deferred('right', this.#fromRight),
     }
   }
 

@@ -11,8 +11,8 @@ import { simulate } from './simulated-run.ts'
 /** No cache, one that holds two rows, and one that never evicts. */
 const CACHE_SIZES = [0, 1000, 10_000_000]
 
-/** These crash between the sliding windows of one record. */
-const RARE_SEEDS = [209, 257, 284]
+/** Three crash between the sliding windows of one record. One joins across an asynchronous call. */
+const RARE_SEEDS = [209, 257, 284, 1134]
 
 describe.each([...seedsOf(1, 60), ...RARE_SEEDS])('seed %i', (seed) => {
   test.each<[string, object]>([
