@@ -14,6 +14,7 @@ import { sleep, until } from '../../../support/until.ts'
 import {
   forgotten,
   type GroupMember,
+  hasResumed,
   idsOf,
   installLibraries,
   killMember,
@@ -165,6 +166,10 @@ async function killed(stage: Stage): Promise<void> {
     members.push(next)
     living = [...living.filter((member) => member !== victim), next]
     await stage.settled(living)
+    // After an assignment, Platformatic 2.12 sends ListOffsets. If a restart interrupts that, it
+    // retries for ever with the old leader epoch, and gets FENCED_LEADER_EPOCH.
+    const platformatic = living.find((member) => member.library === 'platformatic')!
+    await until('Platformatic to resume', PATIENCE_MS, () => hasResumed(platformatic))
     await stage.restartBroker()
     await sleep(3_000)
     await stage.settled(living)

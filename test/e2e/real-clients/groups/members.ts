@@ -90,6 +90,17 @@ export function partitionsOf({ child }: GroupMember): Set<number> {
   return owned
 }
 
+/** Returns true if the member has received a record of the partitions that it gained last. */
+export function hasResumed(member: GroupMember): boolean {
+  const { child } = member
+  const at = child.events.findLastIndex(({ event }) => event === 'assigned')
+  const gained = child.events[at]!['partitions'] as number[]
+  const received = child.events.slice(at).flatMap(({ records = [] }) => records as number[][])
+  const owned = partitionsOf(member)
+  if (!gained.some((partition) => owned.has(partition))) return true
+  return received.some(([, partition]) => gained.includes(partition!))
+}
+
 interface Tenure {
   readonly who: string
   readonly partition: number
@@ -157,7 +168,8 @@ export function forgotten(members: readonly GroupMember[]): string[] {
       if (event.event !== 'records') continue
       for (const [id, partition, offset] of event['records'] as [number, number, number][]) {
         const from = assigned.get(partition) ?? 0
-        if (offset < from) found.push(`${id} at ${partition} ${offset}, committed ${from}`)
+        if (offset < from)
+          found.push(`${child.name}: ${id} at ${partition} ${offset}, committed ${from}`)
       }
     }
     assigned = new Map()
