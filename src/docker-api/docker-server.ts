@@ -51,6 +51,8 @@ export interface DockerServerOptions {
   }
   /** Reports a failed request to the user, because a test may hide the response. */
   readonly notify: (message: string) => void
+  /** Called for each new connection. */
+  readonly connected?: () => void
 }
 
 const MAX_JSON_BYTES = 1024 * 1024
@@ -81,6 +83,7 @@ export async function listenForDocker(
   if (options.proxy !== undefined) server.requestTimeout = 0
   const sockets = new Set<Duplex>()
   server.on('connection', (socket) => {
+    options.connected?.()
     sockets.add(socket)
     socket.once('close', () => sockets.delete(socket))
   })

@@ -41,6 +41,27 @@ test.for([
   expect(notices).not.toMatch('DOCKER_HOST')
 })
 
+test.for([
+  [true, 0, /^$/],
+  [false, 1, /No Kafka container reached Samsa.*DOCKER_HOST/],
+] as const)(
+  "needs no container under --strict if a client uses the run's own broker: %s",
+  async ([connects, exitCode, notices]) => {
+    const result = await runWithDocker(
+      async ({ environment }) => {
+        if (!connects) return
+        const port = Number(environment['KAFKA_BOOTSTRAP_SERVERS']!.split(':').at(-1))
+        const socket = connect(port, '127.0.0.1')
+        socket.write(REQUEST)
+        await once(socket, 'data')
+        socket.destroy()
+      },
+      { flags: ['--strict', '--env', 'KAFKA_BOOTSTRAP_SERVERS'] },
+    )
+    expect(result).toEqual({ exitCode, notices: expect.stringMatching(notices) })
+  },
+)
+
 test('replaces the images of --kafka-image, whose tags select no release', async () => {
   const { notices } = await runWithDocker(
     async (docker) => {

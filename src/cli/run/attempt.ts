@@ -56,7 +56,8 @@ export interface AttemptResult extends Observations {
   readonly durationMs: number
   /**
    * Whether the command has certainly used no broker, registry, control port or fixture. With
-   * --testcontainers, whether it has created no container.
+   * --testcontainers, whether it has neither created a container nor used the run's own broker
+   * through --env or --port.
    */
   readonly isUnused: boolean
 }
@@ -104,7 +105,9 @@ export async function runAttempt(
       // Without the folder, fixtures in the command's own processes cannot report.
       const hasNoFixtures =
         folder.variables[ROUND_VARIABLE] !== undefined && folder.read().length === 0
-      const isUsed = containers?.wasUsed() ?? (!hasNoFixtures || wasUsed())
+      const isUsed = containers
+        ? containers.wasUsed() || (offersOwnBroker(settings) && wasUsed())
+        : !hasNoFixtures || wasUsed()
       return { exitCode, durationMs, isUnused: !isUsed }
     })
     const ofContainers = (await containers?.close()) ?? []
@@ -117,6 +120,11 @@ export async function runAttempt(
     folder.remove()
     await containers?.close()
   }
+}
+
+/** Whether --env or --port points the command at the run's own broker instead of a container. */
+function offersOwnBroker({ variables, kafkaOptions }: RunSettings): boolean {
+  return variables.length > 0 || Boolean(kafkaOptions.port)
 }
 
 /** Applies the run's `samsa.findings.ignore` to the fixtures that the command started. */

@@ -48,6 +48,7 @@ export class Testcontainers {
   #real: RealEngine | undefined
   #lastRejection: string | undefined
   #hasForwarded = false
+  #hasHadClient = false
 
   /** `overrides` has the configuration from --set and --like. */
   constructor(
@@ -62,14 +63,9 @@ export class Testcontainers {
 
   /** The warning for a command that has created no Kafka container. */
   get unusedText(): string {
-    const advice = this.#hasForwarded
-      ? 'All containers went to your engine. If one of them is Kafka, pass its image to ' +
-        '--kafka-image.'
-      : 'Check that the tests use Testcontainers, that they were not skipped or cached, and that ' +
-        'the build passes DOCKER_HOST on to them.'
     return this.#format(
       this.#lastRejection === undefined
-        ? `No Kafka container reached Samsa. ${advice}`
+        ? `No Kafka container reached Samsa. ${this.#unusedAdvice()}`
         : `No Kafka container was started. ${this.#lastRejection}`,
     )
   }
@@ -101,7 +97,13 @@ export class Testcontainers {
     try {
       directory = context.machine!.temporary()
       const { address, variables } = dockerHostIn(directory.path, process.platform)
-      const closeServer = await listenForDocker(address, { ...api, clock, pause, notify: rejected })
+      const closeServer = await listenForDocker(address, {
+        ...api,
+        clock,
+        pause,
+        notify: rejected,
+        connected: () => (this.#hasHadClient = true),
+      })
       const close = async (): Promise<readonly Finding[]> => {
         try {
           await closeServer()
@@ -140,6 +142,20 @@ export class Testcontainers {
     }
     const api = forwardingApi(settings, { real, relayImage, forwarded })
     return { api, ofEngine: mountVariables(real, host) }
+  }
+
+  #unusedAdvice(): string {
+    if (this.#hasForwarded) {
+      return (
+        'All containers went to your engine. If one of them is Kafka, pass its image to ' +
+        '--kafka-image.'
+      )
+    }
+    return this.#hasHadClient
+      ? "The command reached Samsa's Docker API, so check its output for an earlier error or " +
+          'for skipped tests.'
+      : 'Check that the tests use Testcontainers, that they were not skipped or cached, and that ' +
+          'the build passes DOCKER_HOST on to them.'
   }
 
   #notify(message: string): void {

@@ -95,6 +95,14 @@ test('removes only what the run has created, except reusable containers', async 
   expect(notices).toMatch('No Kafka container reached Samsa. All containers went to your engine.')
 })
 
+test('does not blame DOCKER_HOST when the engine lacks an image', async () => {
+  const { notices } = await forwardTo(await fakeEngine(), (docker) =>
+    docker.call('GET /images/postgres:17/json'),
+  )
+  expect(notices).toMatch("The command reached Samsa's Docker API")
+  expect(notices).not.toMatch('DOCKER_HOST')
+})
+
 test('removes a container whose creation finishes after the run', async () => {
   let respond: (() => void) | undefined
   const engine = await fakeEngine({
