@@ -21,9 +21,10 @@ export function parseFilters(query: URLSearchParams): Filters {
 export function matchesContainer(filters: Filters, engine: Engine, container: Container): boolean {
   const { id, name, spec, state, aliases } = container
   const networks = engine.networks.filter((network) => aliases.has(network.name))
-  const hasPort = (value: string): boolean => {
+  const hostPorts = container.network.hostPorts().map(([, hostPort]) => hostPort)
+  const hasPort = (ports: readonly number[], value: string): boolean => {
     const [, from, to = from] = /^(\d+)(?:-(\d+))?(?:\/tcp)?$/.exec(value) ?? []
-    return [...spec.ports.keys()].some((port) => port >= Number(from) && port <= Number(to))
+    return ports.some((port) => port >= Number(from) && port <= Number(to))
   }
   const tests: Tests = {
     status: (value) => value === state.status,
@@ -33,7 +34,8 @@ export function matchesContainer(filters: Filters, engine: Engine, container: Co
       fullName(value) === fullName(spec.image.name) ||
       spec.image.id.startsWith(value.replace(/^(sha256:)?/, 'sha256:')),
     network: (value) => networks.some((one) => one.name === value || one.id.startsWith(value)),
-    expose: hasPort,
+    expose: (value) => hasPort([...spec.ports.keys()], value),
+    publish: (value) => hasPort(hostPorts, value),
     volume: () => false,
   }
   return matches(filters, { id, name, labels: spec.labels }, tests)

@@ -83,7 +83,7 @@ export class Router {
     if (action === undefined) {
       const name = textIn(fields, 'Name')
       if (kind === 'networks') return this.#create(request, fields, { kind, name })
-      const volumes = name !== '' && belongsToSession(fields) ? [name] : []
+      const volumes = belongsToSession(fields) ? [name] : []
       return this.#create(request, fields, { kind: 'volumes', volumes })
     }
     if (!this.#isServed(textIn(fields, 'Container'))) return replyOf(await this.#send(request))

@@ -11,6 +11,7 @@ import { type EngineResponse, messageIn, type RealEngine } from './real-engine.t
 import {
   type Creation,
   ledgerOf,
+  removalChecks,
   type Order,
   watchdogMain,
   type WatchdogMessage,
@@ -31,7 +32,12 @@ export class Watchdog {
 
   constructor(engine: RealEngine, notify: (message: string) => void) {
     this.#engine = engine
-    const script = inlineProgram(watchdogMain, ['node:http', 'node:readline', ledgerOf])
+    const script = inlineProgram(watchdogMain, [
+      'node:http',
+      'node:readline',
+      ledgerOf,
+      removalChecks,
+    ])
     const child = spawn(process.execPath, ['-e', script, engine.socketPath], {
       ...IN_BACKGROUND,
       stdio: ['pipe', 'pipe', 'ignore'],

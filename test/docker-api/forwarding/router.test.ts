@@ -163,3 +163,60 @@ test("names --relay-image if the relay's image cannot be pulled", async () => {
     await expect(docker.start(json.Id)).rejects.toThrow(/no route\. .*--relay-image/)
   })
 })
+
+const SESSION = { 'org.testcontainers.sessionId': '1' }
+
+test("removes a session's volume whose name the engine has generated", async () => {
+  const engine = await fakeEngine({ 'POST /volumes/create': reply(201, { Name: 'generated' }) })
+  await forwardTo(engine, (docker) => docker.call('POST /volumes/create', { Labels: SESSION }))
+  expect(engine.removed()).toEqual(['/volumes/generated'])
+})
+
+test.for([
+  ['keeps a recreated volume', SESSION, { Labels: null }, []],
+  [
+    "keeps another session's volume",
+    SESSION,
+    { Labels: { 'org.testcontainers.sessionId': '2' } },
+    [],
+  ],
+  ['removes a volume with its original labels', SESSION, { CreatedAt: 'later' }, ['/volumes/data']],
+  ['removes a volume whose labels the engine has dropped', {}, {}, ['/volumes/data']],
+  ['keeps the successor of a volume without labels', {}, { CreatedAt: 'later' }, []],
+] as const)('%s', async ([, Labels, change, removed]) => {
+  const volume = { Name: 'data', CreatedAt: 'first', Labels }
+  const routes = {
+    'POST /volumes/create': (request, response) => {
+      routes['GET /volumes/data'] = reply(200, volume)
+      reply(201, volume)(request, response)
+    },
+  }
+  const engine = await fakeEngine(routes)
+  await forwardTo(engine, async (docker) => {
+    await docker.call('POST /volumes/create', { Name: 'data', Labels: SESSION })
+    Object.assign(volume, change)
+  })
+  expect(engine.removed()).toEqual(removed)
+})
+
+test('keeps a network that a remaining container uses', async () => {
+  const engine = await fakeEngine({
+    'GET /containers/json': (request, response) =>
+      reply(200, request.url!.includes('id1') ? [{ Names: ['/db'] }] : [])(request, response),
+  })
+  const { notices } = await forwardTo(engine, async (docker) => {
+    for (const Name of ['used', 'unused']) await docker.call('POST /networks/create', { Name })
+  })
+  expect(engine.removed()).toEqual(['/networks/id2'])
+  expect(notices).toMatch('Cannot remove the network id1: the container db still uses it.')
+})
+
+test('lists a real container by its published port while Kafka runs', async () => {
+  const engine = await fakeEngine({ 'GET /containers/json': reply(200, [{ Image: 'redis' }]) })
+  await forwardTo(engine, async (docker) => {
+    const { id, port } = await docker.kafka()
+    const list = (on: number) => docker.call(`GET /containers/json?filters={"publish":["${on}"]}`)
+    expect((await list(6379)).json).toEqual([{ Image: 'redis' }])
+    expect((await list(port)).json[0].Id).toBe(id)
+  })
+})
