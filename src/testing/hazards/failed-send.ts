@@ -6,10 +6,12 @@
 // subscribe to the topic holds uncommitted records. Looser rules blame the tests' own producers.
 import { errors } from '../../../protocol/errors.ts'
 import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
+import { maskedTopic } from '../output/masking.ts'
 import { INTERNAL_TOPIC, keyLabel } from '../output/output-log.ts'
 import { type Behavior, type HazardContext, MAX_TRACKED, type ReplyChange } from './behavior.ts'
 import { Commits } from './commits.ts'
 import { type HeldRange, HeldRecords } from './held-records.ts'
+import { InputKeys } from './input-keys.ts'
 import type { PartitionRead } from './partition-read.ts'
 import type { PartitionWrite } from './partition-write.ts'
 import { RejectedWrite } from './rejected-write.ts'
@@ -18,6 +20,7 @@ import { readerName } from './wording.ts'
 export class FailedSend implements Behavior {
   readonly #context: HazardContext
   readonly #held: HeldRecords
+  readonly #inputKeys = new InputKeys()
   /** The connections that have written to each topic. */
   readonly #writers = new Map<string, WeakSet<object>>()
   readonly #triedGroups = new Set<string>()
@@ -44,6 +47,7 @@ export class FailedSend implements Behavior {
     if (shareGroup !== undefined) return context.skipShareGroup(shareGroup, 'which has no commits')
     for (const group of context.cluster.readerGroups.groupsOf(read)) {
       if (!context.selectsGroup(group)) continue
+      for (const record of read.visibleRecords()) this.#inputKeys.add(record)
       const { fresh } = this.#held.deliver(group, read)
       for (const trial of this.#trials) trial.delivered(group, fresh)
     }
@@ -100,9 +104,11 @@ export class FailedSend implements Behavior {
           context.selectsGroup(group) && !context.sparesClient({ clientId, isInside: false }),
       )
     if (!wroteInput || reader === undefined) return this.#triedGroups.size < MAX_TRACKED
+    const pattern = maskedTopic(topic) === topic ? topic : `"${maskedTopic(topic)}"`
     const message =
       `${readerName(clientId)} wrote to both ${input.topic} and ${topic}, so ${topic} may be ` +
-      `another input from the tests. If group ${reader.group} belongs to the tests, spare it.`
+      `another input from the tests. If only the tests read it, add --spare-readers ${pattern} ` +
+      "(in a fixture's hazard, spareReaders)."
     context.skip({ reason: 'unknown-writer', clientId, topic, message })
     return false
   }
@@ -122,7 +128,7 @@ export class FailedSend implements Behavior {
     const event = this.#context.fire({ ...about, rejected, outcome: 'undecided' })
     this.#triedGroups.add(group)
     const isInput = (name: string): boolean => held.some((one) => this.#subscribes(one.group, name))
-    this.#trials.push(new RejectedWrite(event, write, held, isInput))
+    this.#trials.push(new RejectedWrite(event, write, held, { isInput, keys: this.#inputKeys }))
   }
 
   #isLive(group: string): boolean {

@@ -4,11 +4,12 @@
 import { isUtf8 } from 'node:buffer'
 import type { DecodedRecord } from '../../../protocol/records/index.ts'
 import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
-import { exactFingerprint, maskedFingerprint } from '../output/fingerprint.ts'
+import { exactFingerprint, latin1, maskedFingerprint } from '../output/fingerprint.ts'
 import type { Commit } from './commits.ts'
 import type { OpenEvent } from './hazard-log.ts'
 import type { HazardOutcome } from './hazard.ts'
 import { type HeldRange, uncommitted } from './held-records.ts'
+import type { InputKeys } from './input-keys.ts'
 import type { PartitionWrite } from './partition-write.ts'
 
 const DEAD_LETTER_WORDS = /dl[qt]|dead|retry|error|fail|parking/gi
@@ -18,6 +19,11 @@ interface Fingerprints {
   readonly likeness: string
 }
 
+interface Inputs {
+  readonly isInput: (topic: string) => boolean
+  readonly keys: InputKeys
+}
+
 export class RejectedWrite {
   readonly groups: readonly string[]
   /** Whether the outcome can no longer change. */
@@ -25,6 +31,10 @@ export class RejectedWrite {
   readonly #event: OpenEvent
   readonly #request: ArrivedRequest
   readonly #isInput: (topic: string) => boolean
+  readonly #inputKeys: InputKeys
+  readonly #rejected: readonly { readonly key: string; readonly value: string }[]
+  /** Whether every rejected record has the key of an input. */
+  readonly #keepsKeys: boolean
   /** The records that have not been written again byte for byte. */
   readonly #missing: Fingerprints[]
   readonly #present: Set<string>
@@ -33,6 +43,9 @@ export class RejectedWrite {
   #inputs: number
   /** The records that were written to the topic of the rejected batch since. */
   #outputs = 0
+  #deadLetters = 0
+  /** The topic of a dead letter that may belong to the rejected batch or to another input. */
+  #unclearTopic: string | undefined
   #hasNewInput = false
   #mayBeSaved = false
 
@@ -40,11 +53,14 @@ export class RejectedWrite {
     event: OpenEvent,
     write: PartitionWrite,
     held: readonly HeldRange[],
-    isInput: (topic: string) => boolean,
+    { isInput, keys }: Inputs,
   ) {
     this.#event = event
     this.#request = write.source.arrived
     this.#isInput = isInput
+    this.#inputKeys = keys
+    this.#rejected = write.records().map(contentOf)
+    this.#keepsKeys = write.records().every((record) => keys.has(record))
     this.#held = held
     this.#present = new Set(held.map(({ group }) => group))
     this.groups = [...this.#present]
@@ -65,10 +81,7 @@ export class RejectedWrite {
     const { topic, source } = write
     if (topic === this.#event.rejected?.topic) return this.#writtenToSameTopic(write)
     if (source.arrived === this.#request) return
-    if (isDeadLetterTopic(topic, this.#event.topic)) {
-      this.#event.deadLetterTopic = topic
-      return this.#decide('dead-lettered')
-    }
+    if (isDeadLetterTopic(topic, this.#event.topic)) return this.#writtenAsDeadLetter(write)
     // The application may have put the input back, or have a dead letter topic with another name.
     const isOwn = source.arrived.connection === this.#request.connection
     if (this.#held.length > 0 && (isOwn || !this.#isInput(topic))) this.#mayBeSaved = true
@@ -93,6 +106,40 @@ export class RejectedWrite {
     if (this.#present.size === 0) this.#decide('stopped')
   }
 
+  /** Tests often send a malformed input too, whose dead letter does not save the rejected batch. */
+  #writtenAsDeadLetter(write: PartitionWrite): void {
+    const records = write.records()
+    this.#deadLetters += records.length
+    const isMatch = records
+      .map(contentOf)
+      .some(({ key, value }) =>
+        this.#rejected.some((one) => one.value === value || (key !== '' && one.key === key)),
+      )
+    if (isMatch || this.#inputs <= this.#rejected.length || this.#hasWriteForEachInput()) {
+      return this.#decideDeadLettered(write.topic)
+    }
+    if (records.every((record) => this.#belongsToOtherInput(record))) return
+    this.#unclearTopic = write.topic
+    this.#mayBeSaved = true
+    this.#event.outcome = 'undecided'
+  }
+
+  #belongsToOtherInput(record: DecodedRecord): boolean {
+    if (!this.#keepsKeys || !this.#inputKeys.has(record)) return false
+    // One dead letter may hold a whole batch of inputs.
+    const text = record.value === null ? '' : latin1(record.value)
+    return !this.#rejected.some(({ key }) => text.includes(key))
+  }
+
+  #hasWriteForEachInput(): boolean {
+    return this.#outputs + this.#deadLetters >= this.#inputs
+  }
+
+  #decideDeadLettered(topic: string): void {
+    this.#event.deadLetterTopic = topic
+    this.#decide('dead-lettered')
+  }
+
   #writtenToSameTopic(write: PartitionWrite): void {
     const records = write.records().map(fingerprintsOf)
     if (write.source.arrived === this.#request) this.#outputs += records.length
@@ -111,9 +158,11 @@ export class RejectedWrite {
       else this.#missing.splice(index, 1)
     }
     // An equal record may also be the output for another input, unless each input has an output.
-    const isComplete = this.#outputs >= this.#inputs
+    const isComplete = this.#hasWriteForEachInput()
     const isResent = this.#missing.length === 0
     if (isComplete && (isResent || (isSimilar && !this.#hasNewInput))) this.#decide('resent')
+    else if (isComplete && this.#unclearTopic !== undefined)
+      this.#decideDeadLettered(this.#unclearTopic)
     else if (isResent || isSimilar || isComplete) {
       this.#mayBeSaved = true
       this.#event.outcome = 'undecided'
@@ -124,6 +173,10 @@ export class RejectedWrite {
     this.#event.outcome = outcome
     this.isFinal = true
   }
+}
+
+function contentOf({ key, value }: DecodedRecord): { key: string; value: string } {
+  return { key: key === null ? '' : latin1(key), value: exactFingerprint({ key: null, value }) }
 }
 
 /** Topics are often named after their test, so a word that the input has too proves nothing. */

@@ -143,7 +143,7 @@ function describeFailedSend(event: EventFacts): Wording {
   const { topic, partition, records, key } = event.rejected!
   const keyed = key === null ? '' : ` (${records === 1 ? '' : 'first '}key ${key})`
   const endings: Partial<Record<HazardOutcome, string>> = {
-    lost: 'The group committed that input, but the write was not repeated in full, and no dead letter was written.',
+    lost: 'The group committed that input, but the write was not repeated in full, and no dead letter was written for it.',
     resent: 'The write was repeated.',
     'dead-lettered': `A write to ${event.deadLetterTopic} followed, which Samsa counts as a dead letter.`,
     stopped: 'The consumer left its group without committing all of that input.',

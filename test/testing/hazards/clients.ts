@@ -128,8 +128,11 @@ export async function startSender({ bootstrapServers }: Pick<TestKafka, 'bootstr
   const producer = client.producer({ createPartitioner: Partitioners.DefaultPartitioner })
   await producer.connect()
   onClose(() => producer.disconnect())
-  return (topic: string, ...values: string[]) =>
-    producer.send({ topic, messages: values.map((value) => ({ value })) })
+  return (topic: string, ...values: (string | { key: string; value: string })[]) =>
+    producer.send({
+      topic,
+      messages: values.map((value) => (typeof value === 'string' ? { value } : value)),
+    })
 }
 
 /** Fetches one partition of `orders` from offset 0, and returns the batches as they arrive. */

@@ -49,6 +49,31 @@ describe('failed-send', () => {
     ])
   })
 
+  test.each([
+    ['k1', 'k2=unreadable', 'lost'],
+    ['k1', 'k1=error', 'dead-lettered'],
+    ['k1', 'k2=unreadable k1=error', 'dead-lettered'],
+    ['k1', 'new=bill', 'dead-lettered'],
+    ['k1', 'new=error', 'undecided'],
+    ['k1', 'new=error new=error', 'dead-lettered'],
+    ['k1', 'k2=k1,k2', 'undecided'],
+    ['new', 'k2=error', 'undecided'],
+  ])('with two inputs, output %s and dead letters %s is %s', async (key, letters, outcome) => {
+    const hazard = kafka.hazards.add('failed-send')
+    await kafka.produce('orders', { key: 'k1', value: 'a' }, { key: 'k2', value: 'b' })
+    const app = await startConsumer(kafka, { commit: false })
+    const send = await startSender(kafka)
+    await eventually(() => app.values.length === 2)
+    await expect(send('bills', { key, value: 'bill' })).rejects.toMatchObject({
+      type: 'INVALID_RECORD',
+    })
+    for (const letter of letters.split(' ').map((text) => text.split('='))) {
+      await send('orders.DLT', { key: letter[0], value: letter[1] })
+    }
+    await app.consumer.commit()
+    expect(hazard.events).toMatchObject([{ outcome }])
+  })
+
   test.each([{ spareGroups: ['bill*'] }, { spareReaders: ['orders'] }, { spare: ['sender'] }])(
     'does not fire with %j',
     async (options) => {
@@ -72,6 +97,7 @@ describe('failed-send', () => {
     await eventually(() => app.values.length === 1)
     await send('bills', 'b')
     expect(hazard).toMatchObject({ fired: 0, skipped: [{ reason: 'unknown-writer' }] })
+    expect(hazard.skipped[0].message).toContain('--spare-readers bills')
   })
 })
 
