@@ -61,7 +61,7 @@ export function brokerResult(
       'The repetition did not confirm this result, so it may depend on timing.',
     )
   }
-  if (first.length === 0) return result('not-tried', attempts[0]!.notTried.join(' '))
+  if (first.length === 0) return result('not-tried', [...new Set(attempts[0]!.notTried)].join(' '))
   if (first.some(({ verdict }) => verdict === 'undecided')) {
     return result('undecided', 'The requests prove neither a bug nor a correct reaction.')
   }

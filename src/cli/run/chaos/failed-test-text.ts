@@ -41,7 +41,7 @@ export function failedTestLines(result: RoundResult): string[] {
   if (outcome !== 'failed') {
     const lines = shown.flatMap(({ name, message }) => [
       `${INDENT}Failed: ${printable(name)}`,
-      ...messageLines(message).slice(0, 1),
+      ...messageLines(message.trimStart().split('\n', 1)[0]!),
     ])
     return [...lines, ...footer]
   }

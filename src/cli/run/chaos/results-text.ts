@@ -55,7 +55,7 @@ export function resultsText(results: readonly RoundResult[], options: ResultsOpt
     return (
       observed +
       notice(
-        `${problem} Make the command pass without --chaos first. If it already does, try ` +
+        `${problem} Make the command pass without chaos options first. If it already does, try ` +
           '--no-probes, with which Samsa loads nothing into its processes.',
       )
     )

@@ -19,14 +19,23 @@ export function suggestionLines({ suggestions, hazard }: RoundResult): string[] 
       ),
     )
   }
-  for (const { group, topics, flag } of groups.slice(0, MAX_SHOWN)) {
+  for (const { group, topics, flag, sparesOthers } of groups.slice(0, MAX_SHOWN)) {
     const option =
       flag === null ? '--spare-group with a pattern for its random name' : flagText(...flag)
     const reads = topics.length === 0 ? '' : ` reads ${listed(topics)}`
-    sections.push(paragraph(group + reads, DETAIL_INDENT), [`${DETAIL_INDENT}  ${option}`])
+    const name = group === '*' ? 'A group with a random name' : group
+    sections.push(paragraph(name + reads, DETAIL_INDENT), [`${DETAIL_INDENT}  ${option}`])
+    if (sparesOthers) sections.push([`${DETAIL_INDENT}  (This option also spares other groups.)`])
   }
   if (groups.length > MAX_SHOWN) {
     sections.push([`${DETAIL_INDENT}... and ${groups.length - MAX_SHOWN} more (see --report)`])
+  }
+  const shared = [...new Set(groups.flatMap(({ sharedTopic }) => sharedTopic ?? []))]
+  if (shared.length > 0) {
+    sections.push(
+      paragraph('If only your tests read a topic, one option spares all its groups:'),
+      shared.slice(0, MAX_SHOWN).map((topic) => DETAIL_INDENT + flagText('--spare-readers', topic)),
+    )
   }
   if (repeatedTopics.length > 0) {
     sections.push(
@@ -58,9 +67,10 @@ export function notesText({
       `Warning: ${flagText(option, pattern)} matched nothing that clients used in the calm round.`,
     ),
   )
+  const names = sparedGroups.map((name) => (name === '*' ? 'some with random names' : name))
   // All are listed, because an application that reads its own output is spared too.
   if (sparedGroups.length > 0)
-    warnings.unshift(notice(`Spared groups: ${printable(sparedGroups.join(', '))}`))
+    warnings.unshift(notice(`Spared groups: ${printable(names.join(', '))}`))
   if (nonIdempotentProducers.length === 0) return warnings.join('')
   const producers = nonIdempotentProducers.map(
     ({ clientId, topics }) => `${printable(clientId) || 'no client ID'} (to ${listed(topics)})`,

@@ -12,6 +12,10 @@ export interface HitGroup {
   readonly topics: readonly string[]
   /** The option and value that spare the group, or null if its names differ between runs. */
   readonly flag: readonly [option: string, value: string] | null
+  /** Present if the option would also have spared another kind of group in the calm round. */
+  readonly sparesOthers?: true
+  /** The group's only topic, if other kinds of groups read it too. One option can spare them all. */
+  readonly sharedTopic?: string
 }
 
 export interface Suggestions {
@@ -41,7 +45,22 @@ export function suggestionsFor(
     const own = now.filter((one) => one.name === name)
     const topics = [...new Set(own.map(({ topic }) => patternFor(topic, 'topic', before)))].sort()
     const group = patternFor(name, 'name', before)
-    return { group, topics, flag: flagFor(group, topics, before) }
+    const flag = flagFor(group, topics, before)
+    const sparesOthers =
+      flag?.[0] === '--spare-readers' && !isExclusive(flag[1], { group, topics }, before)
+    const [topic = '*', ...more] = topics
+    const isShared =
+      flag?.[0] === '--spare-group' &&
+      topic !== '*' &&
+      more.length === 0 &&
+      !isExclusive(topic, { group, topics }, before)
+    return {
+      group,
+      topics,
+      flag,
+      ...(sparesOthers && { sparesOthers }),
+      ...(isShared && { sharedTopic: topic }),
+    }
   })
   const canRepeat = events.some(({ kind }) => REPEATING_HAZARDS.includes(kind))
   const repeatedTopics = compareOutput(calm.output ?? [], failed.output ?? [])
@@ -64,6 +83,26 @@ function patternFor(text: string, field: 'name' | 'topic', calm: Subscriptions):
   return calm.some((one) => one[field] === text) ? text : maskedTopic(text)
 }
 
+/** Returns whether only such groups read a topic. Random names go by their subscriptions. */
+function isExclusive(
+  pattern: string,
+  { group, topics }: Pick<HitGroup, 'group' | 'topics'>,
+  calm: Subscriptions,
+): boolean {
+  const [isRead, isGroup, isTopic] = [matcher([pattern]), matcher([group]), matcher(topics)]
+  return calm
+    .filter(({ topic }) => isRead(topic))
+    .every(({ name }) => {
+      if (group !== '*') return isGroup(name)
+      const own = calm.filter((one) => one.name === name).map(({ topic }) => topic)
+      return (
+        maskedTopic(name) === '*' &&
+        own.every(isTopic) &&
+        topics.every((topic) => own.some(matcher([topic])))
+      )
+    })
+}
+
 /** Prefers an option that would have spared only this kind of group in the calm round. */
 function flagFor(group: string, topics: readonly string[], calm: Subscriptions): HitGroup['flag'] {
   if (topics.length === 0) return ['--spare-group', group]
@@ -73,7 +112,7 @@ function flagFor(group: string, topics: readonly string[], calm: Subscriptions):
     return calm.filter(({ topic }) => matches(topic))
   }
   const stable = topics.filter((topic) => topic !== '*' && readersOf(topic).length > 0)
-  const exclusive = stable.find((topic) => readersOf(topic).every(({ name }) => isGroup(name)))
+  const exclusive = stable.find((topic) => isExclusive(topic, { group, topics }, calm))
   if (exclusive !== undefined) return ['--spare-readers', exclusive]
   const named = group === '*' ? [] : calm.filter(({ name }) => isGroup(name))
   if (named.length > 0 && (stable.length === 0 || named.some(({ topic }) => isTopic(topic)))) {

@@ -1,0 +1,51 @@
+// Tests the options that a failed chaos round suggests, and the texts around them.
+import { expect, test } from 'vitest'
+import { failedTestLines } from '../../../src/cli/run/chaos/failed-test-text.ts'
+import { notesText, suggestionLines } from '../../../src/cli/run/chaos/suggestions-text.ts'
+import { suggestionsFor } from '../../../src/cli/run/chaos/suggestions.ts'
+
+/** Returns an execution in which 'redeliver' has hit groups with random names. */
+function execution(seed: string, ...subscriptions: string[][]) {
+  const names = subscriptions.map((_, index) => `${seed}${index}`.repeat(8))
+  return {
+    hazards: [{ events: names.map((group) => ({ kind: 'redeliver', group, time: 0 })) }],
+    topicUses: subscriptions.flatMap((topics, index) =>
+      topics.map((topic) => ({ use: 'subscribes', name: names[index], topic })),
+    ),
+  } as never
+}
+
+test('tells groups with random names apart by their topics', () => {
+  const groups = [['in', 'out'], ['in']]
+  const suggestions = suggestionsFor(execution('a', ...groups), execution('b', ...groups))
+  const lines = suggestionLines({ suggestions, hazard: 'redeliver' } as never)
+  expect(lines.slice(2).map((line) => line.trim())).toEqual([
+    'A group with a random name reads in, out',
+    '--spare-readers out',
+    'A group with a random name reads in',
+    '--spare-readers in',
+    '(This option also spares other groups.)',
+  ])
+})
+
+test('offers one option for all readers of a topic, including those that were not hit', () => {
+  const run = {
+    hazards: [{ events: [{ kind: 'redeliver', group: 'check', time: 0 }] }],
+    topicUses: ['check', 'verify'].map((name) => ({ use: 'subscribes', name, topic: 'out' })),
+  } as never
+  const text = suggestionLines({ suggestions: suggestionsFor(run, run) } as never).join('\n')
+  expect(text).toMatch(/--spare-group check\n.*only your tests.*\n +--spare-readers out/)
+})
+
+test('does not list spared groups with random names as *', () => {
+  expect(notesText({ sparedGroups: ['*'] })).toContain('Spared groups: some with random names')
+})
+
+test("shows the whole first line of a flaky test's error", () => {
+  const message = `Timeout: ${'x'.repeat(68)} expected 1\nsecond line`
+  const lines = failedTestLines({
+    outcome: 'flaky',
+    failedTests: [{ name: 'a', message }],
+  } as never)
+  expect(lines.slice(2).join(' ')).toMatch(/expected 1$/)
+})
