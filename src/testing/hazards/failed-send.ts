@@ -82,35 +82,51 @@ export class FailedSend implements Behavior {
     if (!isFirst || context.cluster.isEnding()) return
     if (!context.selectsClient(write) || !context.selectsTopic(topic)) return
     const held = this.#held.all().filter(({ group }) => this.#isLive(group))
-    if (held.some(({ group }) => busy.includes(group) || this.#subscribes(group, topic))) return
+    if (held.some(({ group }) => busy.includes(group))) return
+    const readers = held.filter(({ group }) => this.#subscribes(group, topic))
+    if (readers.length === held.length) return
+    if (readers.length > 0) {
+      return this.#skipPossibleInput(write, `A group with uncommitted records reads ${topic}`)
+    }
     // With auto-commit, a group still holds the records that it processed for an earlier test.
     const testStart = context.cluster.tests()?.latestStart ?? 0
     const input = held.find(({ group, time }) => time >= testStart && !this.#triedGroups.has(group))
     if (input !== undefined && this.#canReject(write, input)) this.#reject(write, input, held)
   }
 
-  #canReject({ clientId, topic, source }: PartitionWrite, input: HeldRange): boolean {
+  #canReject(write: PartitionWrite, input: HeldRange): boolean {
+    const { clientId, topic, source } = write
     const context = this.#context
     if (source.acks === 0) {
       const message = `${readerName(clientId)} produces with acks=0, so it never sees a send fail.`
       context.skip({ reason: 'no-acks', clientId, topic, message })
       return false
     }
-    const wroteInput = this.#writers.get(input.topic)?.has(source.arrived.connection) === true
     const reader = context.cluster.members
       .subscribersOf(topic)
       .find(
         ({ group, clientId }) =>
           context.selectsGroup(group) && !context.sparesClient({ clientId, isInside: false }),
       )
-    if (!wroteInput || reader === undefined) return this.#triedGroups.size < MAX_TRACKED
+    if (!this.#wroteInput(write, input) || reader === undefined)
+      return this.#triedGroups.size < MAX_TRACKED
+    this.#skipPossibleInput(
+      write,
+      `${readerName(clientId)} wrote to both ${input.topic} and ${topic}`,
+    )
+    return false
+  }
+
+  #wroteInput({ source }: PartitionWrite, input: HeldRange): boolean {
+    return this.#writers.get(input.topic)?.has(source.arrived.connection) === true
+  }
+
+  #skipPossibleInput({ clientId, topic }: PartitionWrite, evidence: string): void {
     const pattern = maskedTopic(topic) === topic ? topic : `"${maskedTopic(topic)}"`
     const message =
-      `${readerName(clientId)} wrote to both ${input.topic} and ${topic}, so ${topic} may be ` +
-      `another input from the tests. If only the tests read it, add --spare-readers ${pattern} ` +
-      "(in a fixture's hazard, spareReaders)."
-    context.skip({ reason: 'unknown-writer', clientId, topic, message })
-    return false
+      `${evidence}, so ${topic} may be another input from the tests. If only the tests read it, ` +
+      `add --spare-readers ${pattern} (in a fixture's hazard, spareReaders).`
+    this.#context.skip({ reason: 'unknown-writer', clientId, topic, message })
   }
 
   #reject(write: PartitionWrite, input: HeldRange, held: readonly HeldRange[]): void {
@@ -128,7 +144,13 @@ export class FailedSend implements Behavior {
     const event = this.#context.fire({ ...about, rejected, outcome: 'undecided' })
     this.#triedGroups.add(group)
     const isInput = (name: string): boolean => held.some((one) => this.#subscribes(one.group, name))
-    this.#trials.push(new RejectedWrite(event, write, held, { isInput, keys: this.#inputKeys }))
+    this.#trials.push(
+      new RejectedWrite(event, write, held, {
+        isInput,
+        keys: this.#inputKeys,
+        isProducerShared: this.#wroteInput(write, input),
+      }),
+    )
   }
 
   #isLive(group: string): boolean {

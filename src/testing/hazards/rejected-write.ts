@@ -16,12 +16,15 @@ const DEAD_LETTER_WORDS = /dl[qt]|dead|retry|error|fail|parking/gi
 
 interface Fingerprints {
   readonly exact: string
-  readonly likeness: string
+  /** Null for a record that cannot be a retry. */
+  readonly likeness: string | null
 }
 
 interface Inputs {
   readonly isInput: (topic: string) => boolean
   readonly keys: InputKeys
+  /** Whether the rejected producer has written input too, as when tests use its KafkaTemplate. */
+  readonly isProducerShared: boolean
 }
 
 export class RejectedWrite {
@@ -35,6 +38,7 @@ export class RejectedWrite {
   readonly #rejected: readonly { readonly key: string; readonly value: string }[]
   /** Whether every rejected record has the key of an input. */
   readonly #keepsKeys: boolean
+  readonly #isProducerShared: boolean
   /** The records that have not been written again byte for byte. */
   readonly #missing: Fingerprints[]
   readonly #present: Set<string>
@@ -53,12 +57,13 @@ export class RejectedWrite {
     event: OpenEvent,
     write: PartitionWrite,
     held: readonly HeldRange[],
-    { isInput, keys }: Inputs,
+    { isInput, keys, isProducerShared }: Inputs,
   ) {
     this.#event = event
     this.#request = write.source.arrived
     this.#isInput = isInput
     this.#inputKeys = keys
+    this.#isProducerShared = isProducerShared
     this.#rejected = write.records().map(contentOf)
     this.#keepsKeys = write.records().every((record) => keys.has(record))
     this.#held = held
@@ -82,6 +87,7 @@ export class RejectedWrite {
     if (topic === this.#event.rejected?.topic) return this.#writtenToSameTopic(write)
     if (source.arrived === this.#request) return
     if (isDeadLetterTopic(topic, this.#event.topic)) return this.#writtenAsDeadLetter(write)
+    if (this.#isFurtherTestInput(write)) return
     // The application may have put the input back, or have a dead letter topic with another name.
     const isOwn = source.arrived.connection === this.#request.connection
     if (this.#held.length > 0 && (isOwn || !this.#isInput(topic))) this.#mayBeSaved = true
@@ -125,10 +131,22 @@ export class RejectedWrite {
   }
 
   #belongsToOtherInput(record: DecodedRecord): boolean {
-    if (!this.#keepsKeys || !this.#inputKeys.has(record)) return false
-    // One dead letter may hold a whole batch of inputs.
+    return this.#keepsKeys && this.#inputKeys.has(record) && !this.#mentionsRejectedKey(record)
+  }
+
+  #isFurtherTestInput(write: PartitionWrite): boolean {
+    if (!this.#keepsKeys || !this.#isProducerShared || write.topic !== this.#event.topic)
+      return false
+    return write
+      .records()
+      .every((one) => this.#inputKeys.isNew(one) && !this.#mentionsRejectedKey(one))
+  }
+
+  /** The value counts too, because one record may wrap a whole batch of inputs. */
+  #mentionsRejectedKey(record: DecodedRecord): boolean {
+    const own = contentOf(record).key
     const text = record.value === null ? '' : latin1(record.value)
-    return !this.#rejected.some(({ key }) => text.includes(key))
+    return this.#rejected.some(({ key }) => key === own || text.includes(key))
   }
 
   #hasWriteForEachInput(): boolean {
@@ -141,7 +159,13 @@ export class RejectedWrite {
   }
 
   #writtenToSameTopic(write: PartitionWrite): void {
-    const records = write.records().map(fingerprintsOf)
+    // Masking would make the output for another input look like a retry if the keys are IDs.
+    const records = write
+      .records()
+      .map((record) => ({
+        ...fingerprintsOf(record),
+        ...(this.#belongsToOtherInput(record) && { likeness: null }),
+      }))
     if (write.source.arrived === this.#request) this.#outputs += records.length
     else if (write.source.acks === 0) this.#appended(records)
     // The broker often rejects the first write after an aborted transaction too.

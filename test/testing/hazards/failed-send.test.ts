@@ -74,6 +74,44 @@ describe('failed-send', () => {
     expect(hazard.events).toMatchObject([{ outcome }])
   })
 
+  test.each([
+    ['another input', 'bbbbbbbb', 'b', 'lost'],
+    ['the same key', 'aaaaaaaa', 'b', 'undecided'],
+    ['the same value', 'bbbbbbbb', 'a', 'undecided'],
+  ])(
+    'judges a producer that the tests share, and that sends %s',
+    async (_, key, value, outcome) => {
+      const hazard = kafka.hazards.add('failed-send')
+      const send = await startSender(kafka)
+      await send('orders', { key: 'aaaaaaaa', value: 'a' })
+      const app = await startConsumer(kafka, { commit: false })
+      await eventually(() => app.values.length === 1)
+      await expect(send('bills', { key: 'aaaaaaaa', value: 'bill' })).rejects.toMatchObject({
+        type: 'INVALID_RECORD',
+      })
+      await send('orders', { key, value })
+      await eventually(() => app.values.length === 2)
+      await send('bills', { key, value: 'bill' })
+      await app.consumer.commit()
+      expect(hazard.events).toMatchObject([{ outcome }])
+    },
+  )
+
+  test('suggests sparing a group that reads both the input and the output', async () => {
+    const hazard = kafka.hazards.add('failed-send')
+    const send = await startSender(kafka)
+    await holdOrder()
+    const monitor = await startConsumer(kafka, {
+      groupId: 'monitor',
+      clientId: 'monitor',
+      topics: ['orders', 'bills'],
+      commit: false,
+    })
+    await eventually(() => monitor.values.length === 1)
+    await send('bills', 'bill')
+    expect(hazard.notTried).toContain('--spare-readers bills')
+  })
+
   test.each([{ spareGroups: ['bill*'] }, { spareReaders: ['orders'] }, { spare: ['sender'] }])(
     'does not fire with %j',
     async (options) => {

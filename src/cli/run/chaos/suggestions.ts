@@ -14,7 +14,7 @@ export interface HitGroup {
   readonly flag: readonly [option: string, value: string] | null
   /** Present if the option would also have spared another kind of group in the calm round. */
   readonly sparesOthers?: true
-  /** The group's only topic, if other kinds of groups read it too. One option can spare them all. */
+  /** The group's only topic, if other kinds of groups read it too. One option spares them all. */
   readonly sharedTopic?: string
 }
 
