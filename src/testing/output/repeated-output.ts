@@ -50,6 +50,8 @@ interface Window {
   readonly since: number
   /** The moment at which the input was delivered again, if it has been. */
   repeatedAt?: number
+  readonly input: readonly HeldRange[]
+  /** The part of the input that the group has not committed. */
   held: readonly HeldRange[]
   /** The monotonic time at which the group had committed all of the input. */
   committedAt?: number
@@ -146,8 +148,11 @@ export class RepeatedOutput implements Behavior {
     const { moment } = this.#cluster.readers
     for (const group of this.#cluster.readerGroups.groupsOf(read)) {
       const { fresh, again } = this.#held.deliver(group, read)
+      this.#reopenIfRepeated(group, read)
       if (fresh > 0) {
-        this.#windows = this.#windows.filter((it) => it.group !== group || it.held.length > 0)
+        this.#windows = this.#windows.filter(
+          (it) => it.group !== group || it.held.length > 0 || it.repeatedAt === undefined,
+        )
       }
       for (const window of this.#windows) {
         if (window.group === group && again > 0) window.repeatedAt ??= moment
@@ -157,6 +162,21 @@ export class RepeatedOutput implements Behavior {
         const since = this.#copies.get(copy)!.moment
         this.#open({ group, since, repeatedAt: moment, held: this.#heldBy(group) })
       }
+    }
+  }
+
+  /** kafka-go retries its commit after it rejoins, and then fetches the committed record again. */
+  #reopenIfRepeated(group: string, read: PartitionRead): void {
+    for (const window of this.#windows) {
+      if (window.group !== group || window.repeatedAt !== undefined || window.held.length > 0)
+        continue
+      window.held = window.input.filter(
+        ({ topic, partition, end }) =>
+          topic === read.topic && partition === read.partition && read.source.fetchOffset < end,
+      )
+      if (window.held.length === 0) continue
+      window.repeatedAt = this.#cluster.readers.moment
+      delete window.committedAt
     }
   }
 
@@ -234,8 +254,9 @@ export class RepeatedOutput implements Behavior {
     }
   }
 
-  #open(window: Omit<Window, 'copies'>): void {
-    if (this.#windows.push({ ...window, copies: new Map() }) > MAX_WINDOWS) this.#windows.shift()
+  #open(window: Omit<Window, 'copies' | 'input'>): void {
+    if (this.#windows.push({ ...window, input: window.held, copies: new Map() }) > MAX_WINDOWS)
+      this.#windows.shift()
   }
 
   #heldBy(group: string): HeldRange[] {

@@ -39,10 +39,15 @@ async function startRound(kind: HazardKind = 'redeliver', topic = 'orders') {
 }
 
 /** Writes the bills that `billsFor` returns for each order, and then commits. */
-async function startRelay(kafka, billsFor: (order: string, count: number) => string[]) {
+async function startRelay(
+  kafka,
+  billsFor: (order: string, count: number) => string[],
+  options = {},
+) {
   const send = await startSender(kafka)
   let count = 0
   return startConsumer(kafka, {
+    ...options,
     async commit(consumer, polled) {
       const bills = polled
         .flatMap(({ records }) => records)
@@ -113,6 +118,18 @@ test.each<[string, (order: string, count: number) => string[], string[]]>([
     await kafka.waitForNoLag('billing')
   }
   expect(await valuesIn(kafka, 'bills')).toEqual(expected)
+})
+
+test('hides the copy if a retried commit succeeds before the record arrives again', async () => {
+  const { kafka, hazard } = await startRound()
+  await kafka.produce('orders', 'a', 'b')
+  const onAssigned = async () => {
+    if (hazard.fired > 0) await app.consumer.commit([{ topic: 'orders', partition: 0, offset: 1 }])
+  }
+  const app = await startRelay(kafka, (order) => [order], { onAssigned })
+  await kafka.waitForNoLag('billing')
+  expect(app.values).toEqual(['a', 'a', 'b'])
+  expect(await valuesIn(kafka, 'bills')).toEqual(['a', 'b'])
 })
 
 test('tells outputs apart by the IDs of their inputs', async () => {
