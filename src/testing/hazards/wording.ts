@@ -111,7 +111,9 @@ function describeRedelivery(event: EventFacts): Wording {
         commitError === undefined
           ? 'Make the consumer keep polling after it loses its partitions. It must also ' +
             'handle receiving the record again.'
-          : 'Catch the commit error, keep polling, and expect the record to be delivered again.',
+          : // The requests do not show whether the consumer began to close before the error.
+            'If the commit error stopped the consumer, catch it and keep polling. If the consumer ' +
+            "was already closing, expect the group's next consumer to receive the record again.",
     }
   }
   if (outcome === 'redelivered') {

@@ -462,11 +462,24 @@ test('reports a consumer that stops after its rejected commit', async () => {
   onClose(async () => resume())
   await eventually(() => hasFailed)
   expect(hazard.events).toMatchObject([
-    { outcome: 'never-came-back', advice: expect.stringContaining('Catch the commit error') },
+    { outcome: 'never-came-back', advice: expect.stringContaining('catch it and keep polling') },
   ])
   expect(await kafka.diagnostics()).toContain(
     'redeliver: To simulate a long pause, a member (client app) was removed',
   )
+})
+
+test('does not blame the commit error if the consumer may have been closing', async () => {
+  const hazard = kafka.hazards.add('redeliver')
+  await kafka.produce('orders', 'a')
+  let isClosed = false
+  const commit = async (consumer) => {
+    await consumer.commit().catch(() => undefined)
+    void app.stop().then(() => (isClosed = true))
+  }
+  const app = await startConsumer(kafka, { commit, heartbeatIntervalMs: 40_000 })
+  await eventually(() => isClosed)
+  expect(hazard.events[0].advice).toMatch(/^If the commit error .* already closing/)
 })
 
 describe('while records are held back', () => {
