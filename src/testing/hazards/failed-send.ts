@@ -9,7 +9,7 @@ import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
 import { maskedTopic } from '../output/masking.ts'
 import { INTERNAL_TOPIC, keyLabel } from '../output/output-log.ts'
 import { type Behavior, type HazardContext, MAX_TRACKED, type ReplyChange } from './behavior.ts'
-import { Commits } from './commits.ts'
+import { Commits, onTransactionEnd } from './commits.ts'
 import { type HeldRange, HeldRecords } from './held-records.ts'
 import { InputKeys } from './input-keys.ts'
 import type { PartitionRead } from './partition-read.ts'
@@ -49,7 +49,7 @@ export class FailedSend implements Behavior {
       if (!context.selectsGroup(group)) continue
       for (const record of read.visibleRecords()) this.#inputKeys.add(record)
       const { fresh } = this.#held.deliver(group, read)
-      for (const trial of this.#trials) trial.delivered(group, fresh)
+      for (const trial of this.#trials) trial.delivered(group, read.topic, fresh)
     }
   }
 
@@ -64,7 +64,11 @@ export class FailedSend implements Behavior {
       this.#held.release(groupId)
       for (const trial of this.#trials) trial.left(groupId)
     }
-    return this.#commits.observe(arrived)
+    const end = onTransactionEnd(arrived, (id, isCommitted) => {
+      for (const trial of this.#trials) trial.transactionEnded(id, isCommitted)
+    })
+    const commit = this.#commits.observe(arrived)
+    return end && commit ? (reply) => commit(end(reply)) : commit
   }
 
   write(write: PartitionWrite): void {

@@ -39,9 +39,13 @@ export class HeldRecords {
     const fresh = records.filter(({ offset }) => offset >= (ranges.at(-1)?.end ?? 0))
     if (fresh.length > 0 && (ranges.length > 0 || this.#ranges.size < MAX_TRACKED)) {
       const when = { moment: this.#cluster.readers.moment, time: this.#cluster.realTime() }
-      const start = { group, topic, partition, offset: fresh[0]!.offset, ...when }
-      const range = ranges.length < MAX_RANGES ? start : ranges.pop()!
-      this.#ranges.set(key, [...ranges, { ...range, end: fresh.at(-1)!.offset + 1 }])
+      for (const [index, { offset }] of fresh.entries()) {
+        // A gap, such as a transaction marker, ends a range, so that its length counts records.
+        const continues = fresh[index - 1]?.offset === offset - 1 || ranges.length >= MAX_RANGES
+        const range = continues ? ranges.pop()! : { group, topic, partition, offset, ...when }
+        ranges.push({ ...range, end: offset + 1 })
+      }
+      this.#ranges.set(key, ranges)
     }
     return { fresh: fresh.length, again: records.length - fresh.length }
   }

@@ -11,8 +11,13 @@ import type { PartitionRead } from './partition-read.ts'
 import type { PartitionWrite } from './partition-write.ts'
 
 interface Insertion {
+  /** The position of the latest malformed record. */
   readonly partition: number
   readonly offset: number
+  /** Whether a consumer has started after that record. */
+  isMissed: boolean
+  /** The offset of the first malformed record in each partition. */
+  readonly firstOffsets: Map<number, number>
   /** By group. The key is undefined for consumers without a group. */
   readonly events: Map<string | undefined, OpenEvent>
 }
@@ -30,7 +35,9 @@ export class Malformed implements Behavior {
   write(write: PartitionWrite): void {
     const context = this.#context
     const { topic, partition } = write
-    if (this.#insertions.has(topic) || !canInsertBefore(write, context, 'malformed')) return
+    const earlier = this.#insertions.get(topic)
+    if (earlier !== undefined && (!earlier.isMissed || earlier.events.size > 0)) return
+    if (!canInsertBefore(write, context, 'malformed')) return
     const record = write.records().find(hasJsonValue)
     if (record === undefined) {
       const message = `A batch for ${topic} had no JSON object or array that Samsa could truncate.`
@@ -40,28 +47,39 @@ export class Malformed implements Behavior {
     const offset = write.source.target.log.logEndOffset
     const whole = Buffer.from(Buffer.from(record.value!).toString().trim())
     insertBefore(write, { ...record, value: whole.subarray(0, whole.length >> 1) }, 'malformed')
-    this.#insertions.set(topic, { partition, offset, events: new Map() })
+    const firstOffsets = earlier?.firstOffsets ?? new Map<number, number>()
+    if (!firstOffsets.has(partition)) firstOffsets.set(partition, offset)
+    this.#insertions.set(topic, {
+      partition,
+      offset,
+      isMissed: false,
+      firstOffsets,
+      events: new Map(),
+    })
   }
 
   filter(read: PartitionRead): void {
     hideFromExempt(read, this.#context, 'malformed')
+    // The Java consumer auto-commits its whole last poll when it closes, even after a crash. The
+    // next record therefore proves progress only if it arrives in a later response.
+    const offset = read.source.shareGroup === undefined ? this.#offsetIn(read) : undefined
+    if (offset !== undefined) read.truncate(offset + 1)
   }
 
   served(read: PartitionRead): void {
     const context = this.#context
     const { topic, partition, clientId, source } = read
     const insertion = this.#insertions.get(topic)
-    if (insertion?.partition !== partition || !context.selectsReader(read)) return
+    if (insertion?.firstOffsets.has(partition) !== true || !context.selectsReader(read)) return
     if (source.shareGroup !== undefined) {
       return context.skipShareGroup(source.shareGroup, 'which has no commits')
     }
-    const { offset, events } = insertion
+    const { events } = insertion
     // A consumer that starts at the end has missed the record, so the next write gets another.
-    if (source.fetchOffset > offset && events.size === 0) this.#insertions.delete(topic)
-    const isDelivered = read
-      .batches()
-      .some((batch) => batch.producerId === PRODUCER_IDS.malformed && batch.baseOffset === offset)
-    if (!isDelivered) return
+    insertion.isMissed ||=
+      partition === insertion.partition && source.fetchOffset > insertion.offset
+    const offset = this.#offsetIn(read)
+    if (offset === undefined) return
     const groups = context.cluster.readerGroups.groupsOf(read)
     for (const group of groups.length > 0 ? groups : [undefined]) {
       if (events.has(group) || !context.hasRoom(events)) continue
@@ -75,6 +93,16 @@ export class Malformed implements Behavior {
 
   request(arrived: ArrivedRequest): ReplyChange | undefined {
     return this.#commits.observe(arrived)
+  }
+
+  /** Returns the offset of the response's first record that this hazard has inserted. */
+  #offsetIn(read: PartitionRead): number | undefined {
+    const first = this.#insertions.get(read.topic)?.firstOffsets.get(read.partition)
+    if (first === undefined) return undefined
+    const inserted = read
+      .batches()
+      .filter(({ producerId }) => producerId === PRODUCER_IDS.malformed)
+    return inserted.find(({ baseOffset }) => baseOffset >= first)?.baseOffset
   }
 
   #committed({ group, topic, partition, offset }: Commit): void {

@@ -5,6 +5,7 @@ import { isUtf8 } from 'node:buffer'
 import type { DecodedRecord } from '../../../protocol/records/index.ts'
 import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
 import { exactFingerprint, latin1, maskedFingerprint } from '../output/fingerprint.ts'
+import { MAX_TRACKED } from './behavior.ts'
 import type { Commit } from './commits.ts'
 import type { OpenEvent } from './hazard-log.ts'
 import type { HazardOutcome } from './hazard.ts'
@@ -52,6 +53,10 @@ export class RejectedWrite {
   #unclearTopic: string | undefined
   #hasNewInput = false
   #mayBeSaved = false
+  /** Whether a group has committed any of the records that it held at the rejection. */
+  #hasAdvanced = false
+  /** The writes in open transactions, which count only when their transaction commits. */
+  #pending: { readonly transactionalId: string; readonly count: () => void }[] = []
 
   constructor(
     event: OpenEvent,
@@ -69,12 +74,12 @@ export class RejectedWrite {
     this.#held = held
     this.#present = new Set(held.map(({ group }) => group))
     this.groups = [...this.#present]
-    this.#inputs = held.reduce((sum, { offset, end }) => sum + end - offset, 0)
+    this.#inputs = recordsIn(held)
     this.#missing = write.records().map(fingerprintsOf)
   }
 
-  delivered(group: string, count: number): void {
-    if (count === 0) return
+  delivered(group: string, topic: string, count: number): void {
+    if (count === 0 || topic === this.#event.rejected?.topic) return
     // A later test may send the same input, so its output must not count as a late retry.
     if (this.#held.length === 0) this.isFinal = true
     if (!this.groups.includes(group)) return
@@ -95,11 +100,19 @@ export class RejectedWrite {
 
   committed(commit: Commit): void {
     if (this.isFinal || this.#held.length === 0) return
+    const before = recordsIn(this.#held)
     this.#held = uncommitted(this.#held, commit)
+    this.#hasAdvanced ||= recordsIn(this.#held) < before
     if (this.#held.length > 0) return
     this.#event.isCommitted = true
-    // The outcome is not final yet, because an outbox or a callback may retry after the commit.
-    if (!this.#mayBeSaved) this.#event.outcome = 'lost'
+    this.#checkForLoss()
+  }
+
+  transactionEnded(id: string, isCommitted: boolean): void {
+    const ended = this.#pending.filter(({ transactionalId }) => transactionalId === id)
+    this.#pending = this.#pending.filter(({ transactionalId }) => transactionalId !== id)
+    for (const { count } of ended) if (isCommitted && !this.isFinal) count()
+    this.#checkForLoss()
   }
 
   /** Called when the last member of a group has left. */
@@ -109,25 +122,53 @@ export class RejectedWrite {
     // The group's next consumer may belong to another test.
     this.#mayBeSaved = true
     this.#present.delete(group)
-    if (this.#present.size === 0) this.#decide('stopped')
+    // A partial commit may include the input of the rejected batch.
+    if (this.#present.size === 0) this.#decide(this.#hasAdvanced ? 'undecided' : 'stopped')
+  }
+
+  #checkForLoss(): void {
+    if (this.isFinal || this.#mayBeSaved || this.#held.length > 0) return
+    // The outcome is not final yet, because an outbox or a callback may retry after the commit.
+    this.#event.outcome = this.#pending.length === 0 ? 'lost' : 'undecided'
+  }
+
+  /** Calls `count` when the write has taken effect. The broker may reject it, or a client abort it. */
+  #whenStored(write: PartitionWrite, count: () => void): void {
+    if (write.source.acks === 0) return count()
+    if (write.batch()?.isTransactional !== true) return write.onAcknowledged(count)
+    const { transactionalId } = write.source.arrived.request as { readonly transactionalId: string }
+    write.onAcknowledged(() => {
+      if (this.#pending.length < MAX_TRACKED) this.#pending.push({ transactionalId, count })
+      else this.#mayBeSaved = true
+      this.#checkForLoss()
+    })
   }
 
   /** Tests often send a malformed input too, whose dead letter does not save the rejected batch. */
   #writtenAsDeadLetter(write: PartitionWrite): void {
     const records = write.records()
-    this.#deadLetters += records.length
     const isMatch = records
       .map(contentOf)
       .some(({ key, value }) =>
         this.#rejected.some((one) => one.value === value || (key !== '' && one.key === key)),
       )
-    if (isMatch || this.#inputs <= this.#rejected.length || this.#hasWriteForEachInput()) {
-      return this.#decideDeadLettered(write.topic)
-    }
-    if (records.every((record) => this.#belongsToOtherInput(record))) return
-    this.#unclearTopic = write.topic
-    this.#mayBeSaved = true
-    this.#event.outcome = 'undecided'
+    const isForOthers = records.every((record) => this.#belongsToOtherInput(record))
+    const [{ topic }, { length }] = [write, records]
+    this.#whenStored(write, () => {
+      if (this.#isSafe()) return
+      this.#deadLetters += length
+      if (isMatch || this.#inputs <= this.#rejected.length || this.#hasWriteForEachInput()) {
+        return this.#decideDeadLettered(topic)
+      }
+      if (isForOthers) return
+      this.#unclearTopic = topic
+      this.#mayBeSaved = true
+      this.#event.outcome = 'undecided'
+    })
+  }
+
+  #isSafe(): boolean {
+    return this.#event.outcome !== 'undecided' && this.#event.outcome !== 'lost'
   }
 
   #belongsToOtherInput(record: DecodedRecord): boolean {
@@ -167,13 +208,11 @@ export class RejectedWrite {
         ...(this.#belongsToOtherInput(record) && { likeness: null }),
       }))
     if (write.source.arrived === this.#request) this.#outputs += records.length
-    else if (write.source.acks === 0) this.#appended(records)
-    // The broker often rejects the first write after an aborted transaction too.
-    else write.onAcknowledged(() => this.#appended(records))
+    else this.#whenStored(write, () => this.#appended(records))
   }
 
   #appended(records: readonly Fingerprints[]): void {
-    if (this.#event.outcome !== 'undecided' && this.#event.outcome !== 'lost') return
+    if (this.#isSafe()) return
     this.#outputs += records.length
     let isSimilar = false
     for (const { exact, likeness } of records) {
@@ -197,6 +236,10 @@ export class RejectedWrite {
     this.#event.outcome = outcome
     this.isFinal = true
   }
+}
+
+function recordsIn(ranges: readonly HeldRange[]): number {
+  return ranges.reduce((sum, { offset, end }) => sum + end - offset, 0)
 }
 
 function contentOf({ key, value }: DecodedRecord): { key: string; value: string } {

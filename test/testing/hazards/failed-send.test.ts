@@ -1,7 +1,8 @@
 // Tests the hazards that the broker judges: 'failed-send' and 'malformed'.
+import { Kafka, logLevel, Partitioners } from 'kafkajs'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { startKafka, type TestKafka } from '../../../src/testing/index.ts'
-import { closeAll, eventually, startConsumer, startSender, valuesIn } from './clients.ts'
+import { closeAll, eventually, onClose, startConsumer, startSender, valuesIn } from './clients.ts'
 
 let kafka: TestKafka
 
@@ -19,7 +20,82 @@ async function holdOrder() {
   return app
 }
 
+/** Returns a function that writes one record in a transaction of its own. */
+async function startTransactions() {
+  const retry = { initialRetryTime: 10 }
+  const client = new Kafka({ brokers: [kafka.bootstrapServers], logLevel: logLevel.NOTHING, retry })
+  const createPartitioner = Partitioners.DefaultPartitioner
+  const producer = client.producer({ transactionalId: 'billing', createPartitioner })
+  await producer.connect()
+  onClose(() => producer.disconnect())
+  return async (topic: string, value: string, end: 'commit' | 'abort') => {
+    const transaction = await producer.transaction()
+    await transaction.send({ topic, messages: [{ value }] })
+    await transaction[end]()
+  }
+}
+
+/** Rejects a bill while the application holds this many orders. */
+async function rejectBill(orders: number) {
+  const hazard = kafka.hazards.add('failed-send')
+  const send = await startSender(kafka)
+  const app = await startConsumer(kafka, { commit: false })
+  await eventually(() => app.values.length === orders)
+  await expect(send('bills', 'bill')).rejects.toMatchObject({ type: 'INVALID_RECORD' })
+  return { app, send, outcome: () => hazard.events[0].outcome }
+}
+
 describe('failed-send', () => {
+  test.each([
+    ['bills', 'abort', 'lost'],
+    ['orders.DLT', 'abort', 'lost'],
+    ['bills', 'commit', 'resent'],
+    ['orders.DLT', 'commit', 'dead-lettered'],
+  ] as const)(
+    'after a transaction for %s and its %s, the outcome is %s',
+    async (topic, end, expected) => {
+      await kafka.produce('orders', 'a')
+      const [{ app, outcome }, transact] = [await rejectBill(1), await startTransactions()]
+      await transact(topic, 'bill', end)
+      await app.consumer.commit()
+      expect(outcome()).toBe(expected)
+    },
+  )
+
+  test.each([
+    ['bill', 'resent'],
+    ['bill, second attempt', 'undecided'],
+  ])('does not count transaction markers as inputs: "%s" is %s', async (retry, expected) => {
+    const transact = await startTransactions()
+    for (const order of ['a', 'b']) await transact('orders', order, 'commit')
+    const { app, send, outcome } = await rejectBill(2)
+    await send('bills', retry, 'other')
+    await app.consumer.commit()
+    expect(outcome()).toBe(expected)
+  })
+
+  test.each([
+    [0, 'stopped'],
+    [1, 'undecided'],
+  ])('a consumer that commits %i of 2 inputs and leaves is %s', async (offset, expected) => {
+    await kafka.produce('orders', 'a', 'b')
+    const { app, outcome } = await rejectBill(2)
+    await app.consumer.commit([{ topic: 'orders', partition: 0, offset }])
+    await app.stop()
+    expect(outcome()).toBe(expected)
+  })
+
+  test('counts a late retry after another group has read the output', async () => {
+    await kafka.produce('orders', 'a', 'b')
+    const { app, send, outcome } = await rejectBill(2)
+    await app.consumer.commit()
+    await send('bills', 'other')
+    const ledger = await startConsumer(kafka, { groupId: 'ledger', topics: ['bills'] })
+    await eventually(() => ledger.values.length === 1)
+    await send('bills', 'bill')
+    expect(outcome()).toBe('resent')
+  })
+
   test.each([
     ['commit', 'lost'],
     ['', 'undecided'],
@@ -140,6 +216,31 @@ describe('failed-send', () => {
 })
 
 describe('malformed', () => {
+  test('does not pass a consumer that crashes and commits its whole poll', async () => {
+    const hazard = kafka.hazards.add('malformed', { topic: 'orders' })
+    await kafka.produce('orders', '{"id":1}')
+    let polls = 0
+    await startConsumer(kafka, { commit: async (consumer) => ++polls === 1 && consumer.commit() })
+    await eventually(() => hazard.events.some(({ outcome }) => outcome !== 'not-committed'))
+    expect(hazard.events).toMatchObject([{ outcome: 'undecided' }])
+  })
+
+  test('judges a group that reads the record after another consumer has missed it', async () => {
+    const hazard = kafka.hazards.add('malformed', { topic: 'orders' })
+    await kafka.produce('orders', '{"id":1}')
+    const partition = { topic: 'orders', partition: 0 }
+    const late = await startConsumer(kafka, {
+      clientId: 'late',
+      assign: [partition],
+      commit: false,
+    })
+    late.consumer.seek(partition, 1)
+    await eventually(() => late.values.length === 1)
+    const app = await startConsumer(kafka, { commit: false })
+    await eventually(() => app.values.length === 2)
+    expect(hazard.events).toMatchObject([{ group: 'billing', outcome: 'not-committed' }])
+  })
+
   test('follows the commits of a group, and hides the record from a spared group', async () => {
     const hazard = kafka.hazards.add('malformed', { topic: 'orders', spareGroups: ['test'] })
     await kafka.produce('orders', '{"id":1}')
