@@ -13,7 +13,7 @@ export interface OutputDifference {
 }
 
 export interface TopicComparison extends OutputDifference {
-  /** Whether the only change is copies of records that the calm round wrote exactly once. */
+  /** Whether the only change is copies of records, or of keys, that the calm round wrote once. */
   readonly isPlainDuplicate: boolean
   /** Whether any record of the calm round was written more often. */
   readonly hasCopies: boolean
@@ -127,7 +127,8 @@ function comparisonOf(topic: string, pairs: readonly Pair[]): TopicComparison {
       ? `${topic}: ${subject}, as without the hazard, but with other contents.`
       : `${topic}: ${subject}, but ${shown.calm} without the hazard.`) +
     (others === 0 ? '' : ` ${others} more ${others === 1 ? 'key differs' : 'keys differ'}.`)
-  const isPlainDuplicate = !hasFewer && changed.every(({ calm }) => calm === 1)
+  const isPlainDuplicate =
+    (!hasFewer && changed.every(({ calm }) => calm === 1)) || repeatsOnlyKeys(pairs)
   return {
     topic,
     change,
@@ -137,6 +138,22 @@ function comparisonOf(topic: string, pairs: readonly Pair[]): TopicComparison {
     isPlainDuplicate,
     hasCopies: changed.some(({ calm, hazard }) => calm > 0 && hazard > calm),
   }
+}
+
+/** Values may differ in each run, as with a measured duration. Fixed keys still show a copy. */
+function repeatsOnlyKeys(pairs: readonly Pair[]): boolean {
+  const byKey = new Map<string | null, Pair>()
+  for (const pair of pairs) {
+    const known = byKey.get(pair.key)
+    byKey.set(pair.key, known === undefined ? pair : { key: pair.key, ...sumOf([known, pair]) })
+  }
+  const changed = [...byKey.values()].filter((pair) => !isEqual(pair))
+  return (
+    changed.length > 0 &&
+    changed.every(
+      ({ key, calm, hazard }) => key?.includes('*') === false && calm === 1 && hazard > 1,
+    )
+  )
 }
 
 function sumOf(pairs: readonly Pair[]): Omit<Pair, 'key'> {

@@ -147,3 +147,22 @@ describe('on a broker', () => {
     expect(counts()).toEqual(['a 7: 1'])
   })
 })
+
+test.each([
+  ['order-1', ['b', 'c'], true],
+  ['order-1', ['a', 'b'], true],
+  ['order-1', ['b'], false],
+  ['order-*', ['b', 'c'], false],
+  [null, ['b', 'c'], false],
+])(
+  'with values that vary, key %s and values %j are a plain duplicate: %s',
+  (key, ids, expected) => {
+    const written = (values: string[]) => [
+      {
+        topic: 'bills',
+        records: Object.fromEntries(values.map((id) => [id, { key, count: 1, unconfirmed: 0 }])),
+      },
+    ]
+    expect(compareOutput(written(['a']), written(ids))[0].isPlainDuplicate).toBe(expected)
+  },
+)
