@@ -201,12 +201,10 @@ export class RejectedWrite {
 
   #writtenToSameTopic(write: PartitionWrite): void {
     // Masking would make the output for another input look like a retry if the keys are IDs.
-    const records = write
-      .records()
-      .map((record) => ({
-        ...fingerprintsOf(record),
-        ...(this.#belongsToOtherInput(record) && { likeness: null }),
-      }))
+    const records = write.records().map((record) => ({
+      ...fingerprintsOf(record),
+      ...(this.#belongsToOtherInput(record) && { likeness: null }),
+    }))
     if (write.source.arrived === this.#request) this.#outputs += records.length
     else this.#whenStored(write, () => this.#appended(records))
   }

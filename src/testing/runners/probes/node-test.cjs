@@ -3,7 +3,7 @@
 // test object, which is an async resource, and wraps the methods that start and finish a test.
 'use strict'
 const { readFileSync } = require('node:fs')
-const { resolve } = require('node:path')
+const path = require('node:path')
 const { hideFromChildren, log, relative, selectedNames } = require('./log.cjs')
 const { failureOf, install, nameOf } = require('./runner-hooks.cjs')
 
@@ -88,5 +88,5 @@ function watch(prototype) {
 
 function logExit(file, code) {
   const message = `The process of this test file exited with ${code}.`
-  log('error', { name: relative(resolve(file)), kind: 'crash', message })
+  log('error', { name: relative(path.resolve(file)), kind: 'crash', message })
 }
