@@ -129,7 +129,7 @@ export class FailedSend implements Behavior {
     const pattern = maskedTopic(topic) === topic ? topic : `"${maskedTopic(topic)}"`
     const message =
       `${evidence}, so ${topic} may be another input from the tests. If only the tests read it, ` +
-      `add --spare-readers ${pattern} (in a fixture's hazard, spareReaders).`
+      `use samsa run --spare-readers ${pattern} (in a fixture's hazard, spareReaders).`
     this.#context.skip({ reason: 'unknown-writer', clientId, topic, message })
   }
 
