@@ -76,7 +76,7 @@ export const samsaKeys = {
     doc:
       "IP address from which the host's connections reach this container, so that the broker " +
       "can advertise `localhost` to clients on the host and the container's address to all " +
-      'others. Separate several addresses with commas.',
+      'others (separate several addresses with commas).',
   }),
   'samsa.login.timeout.ms': int(30_000, {
     min: 1,
