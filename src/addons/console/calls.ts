@@ -21,6 +21,7 @@ import { search } from './search.ts'
 import { segmentsOf } from './segments.ts'
 import { changeSetting, keysOfTopics, settingsOf } from './settings.ts'
 import { describeSubject, describeVersion, findReferrers, summarizeSubjects } from './subjects.ts'
+import { timelineCalls } from './timeline.ts'
 import {
   addPartitions,
   createTopic,
@@ -98,6 +99,7 @@ export const calls: CallTable = {
   schema: describeSchema,
   schemaFile: describeSchemaFile,
   keepDecoders,
+  ...timelineCalls,
 }
 
 async function describeCluster(session: ClusterSession): Promise<ClusterInfo> {

@@ -6,6 +6,7 @@ import type { Content, RecordDraft } from '../record-files/content.ts'
 import type { ResetTarget } from '../../client/reset-target.ts'
 import type { Refusal as ClientRefusal, SegmentReport } from '../../telemetry/report.ts'
 import type { GroupLag, Overview } from './overview-contract.ts'
+import type { TimelineCalls } from './timeline-contract.ts'
 
 export type { ClientRefusal, ResetTarget }
 export type * from './overview-contract.ts'
@@ -14,7 +15,7 @@ export type * from './overview-contract.ts'
  * All API calls by name. `asked` is the request body and `answer` is the response. A streaming call
  * has `line` instead of `answer`, and sends one JSON value per line until either side stops.
  */
-export interface Calls {
+export interface Calls extends TimelineCalls {
   readonly clusters: { asked: EmptyBody; answer: readonly ClusterEntry[] }
   readonly cluster: { asked: EmptyBody; answer: ClusterInfo }
   readonly overview: { asked: EmptyBody; answer: Overview }

@@ -10,6 +10,7 @@ import { NodePage, NodesPage } from './nodes-page.tsx'
 import { OverviewPage } from './overview-page.tsx'
 import { SchemasPage } from './schemas-page.tsx'
 import { SubjectPage } from './subject-page.tsx'
+import { TimelinePage } from './timeline-page.tsx'
 import { TopicPage } from './topic-page.tsx'
 import { TopicsPage } from './topics-page.tsx'
 import { TransactionsPage } from './transactions-page.tsx'
@@ -25,6 +26,12 @@ export interface View {
 
 export const VIEWS: readonly View[] = [
   { path: 'overview', title: 'Overview', key: 'o', show: () => <OverviewPage /> },
+  {
+    path: 'timeline',
+    title: 'Timeline',
+    key: 'i',
+    show: ({ query }) => <TimelinePage query={query} />,
+  },
   {
     path: 'topics',
     title: 'Topics',

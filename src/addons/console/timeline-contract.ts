@@ -1,0 +1,3 @@
+// The API calls of the Timeline page.
+
+export interface TimelineCalls {}

@@ -1,0 +1,3 @@
+// The handlers of the calls in timeline-contract.ts.
+
+export const timelineCalls = {}
