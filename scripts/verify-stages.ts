@@ -579,6 +579,7 @@ export const STAGES: readonly Stage[] = [
     sources: [
       'src/addons/console/',
       'src/addons/ui/',
+      'src/broker/flow/',
       'src/cli/console/',
       'src/cli/process/console-',
       'scripts/pages.mjs',

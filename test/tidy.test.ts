@@ -51,6 +51,15 @@ const LAYERS: Record<string, readonly string[]> = {
     'src/broker/controller',
     'src/broker/handlers/observer.ts',
   ],
+  'src/broker/flow': [
+    'LOW',
+    'src/broker/controller',
+    'src/broker/coordinator',
+    'src/broker/partition',
+    'src/broker/share',
+    'src/broker/handlers',
+    'src/broker/findings',
+  ],
   'src/broker/assembly': [
     'LOW',
     'src/security',
@@ -216,6 +225,7 @@ const BROKER_ENTRY_POINTS = [
   'coordinator/partition-for.ts',
   'findings/detectors.ts',
   'findings/ignored.ts',
+  'flow/observer.ts',
   'handlers/ask-controller.ts',
   'handlers/interceptor.ts',
   'handlers/observer.ts',

@@ -1,8 +1,11 @@
 // The diagnostic queries and reports that a node offers outside the Kafka protocol. They are plain
 // JSON, because the console runs in another process.
 import type { Finding } from './finding.ts'
+import type { FlowReport, NotWatched, RecordPlace, RecordWayReport } from './flow.ts'
 
 export type Question =
+  | { readonly about: 'flow' }
+  | ({ readonly about: 'recordWay' } & RecordPlace)
   | { readonly about: 'refused' }
   | { readonly about: 'clients' }
   | { readonly about: 'metrics' }
@@ -12,6 +15,8 @@ export type Question =
 export type QuestionAbout<About extends keyof Reports> = Extract<Question, { about: About }>
 
 export interface Reports {
+  readonly flow: FlowReport | NotWatched
+  readonly recordWay: RecordWayReport | NotWatched
   readonly refused: RefusedReport
   readonly clients: ClientsReport
   readonly metrics: MetricsReport

@@ -32,6 +32,11 @@ export interface LogSlice {
    * True if the first batch is incomplete because it exceeds maxBytes. Never with minOneMessage.
    */
   readonly firstBatchCut: boolean
+  /**
+   * Returns the first offset after the whole batches, or -1 if it cannot be read. Only a slice of a
+   * file has this method. If maxBytes has ended the slice, it reads a few batch headers.
+   */
+  endOffsetInFile?(): number
   /** Frees the parts, which are invalid afterwards. Call it when the bytes were sent. */
   release(): void
 }
@@ -124,8 +129,12 @@ function regionSlice(segment: Segment, position: number, segmentEnd: number, spa
   const limit = span.end >= segmentEnd ? segment.writtenSize : segment.positionOf(span.end)
   const length = Math.min(limit - position, maxLength)
   if (length <= 0) return { ...EMPTY_SLICE, firstOffset: baseOffset, firstBatchCut: true }
-  const { file, region } = segment.region(position, length, span.isFinal)
-  return new RegionSlice(file, region, baseOffset, maxLength < bytes)
+  const opened = segment.region(position, length, span.isFinal)
+  return new RegionSlice(opened, baseOffset, maxLength < bytes, () =>
+    position + length === limit
+      ? Math.min(span.end, segmentEnd)
+      : segment.baseOffsetAround(position + length, position),
+  )
 }
 
 class ArenaSlice implements LogSlice {
@@ -161,9 +170,16 @@ class RegionSlice implements LogSlice {
   readonly byteLength: number
   readonly firstOffset: number
   readonly firstBatchCut: boolean
+  readonly endOffsetInFile: () => number
   #file: SharedFile | undefined
 
-  constructor(file: SharedFile, region: FileRegion, firstOffset: number, firstBatchCut: boolean) {
+  constructor(
+    { file, region }: ReturnType<Segment['region']>,
+    firstOffset: number,
+    firstBatchCut: boolean,
+    endOffset: () => number,
+  ) {
+    this.endOffsetInFile = endOffset
     this.#file = file
     this.parts = [region]
     this.byteLength = region.byteLength

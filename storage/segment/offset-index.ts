@@ -88,7 +88,7 @@ export class OffsetIndex {
   }
 
   /** Returns the first entry at or after `position`, or `count` if there is none. */
-  #firstFrom(position: number): number {
+  firstFrom(position: number): number {
     let low = 0
     let high = this.count
     while (low < high) {
@@ -101,7 +101,7 @@ export class OffsetIndex {
 
   /** Drops the entries of batches at or after `position`. */
   truncateToPosition(position: number): void {
-    const count = this.#firstFrom(position)
+    const count = this.firstFrom(position)
     this.changed ||= count < this.count
     this.count = count
   }

@@ -286,6 +286,23 @@ export class Segment implements IndexOwner {
     return found
   }
 
+  /**
+   * Returns the base offset of the batch that contains the byte at `position`, or -1 if it cannot
+   * be read. `from` is the position of any batch up to that one.
+   */
+  baseOffsetAround(position: number, from: number): number {
+    if (this.closed) return -1
+    const { offset: index } = this.indexes()
+    const entry = index.firstFrom(position + 1) - 1
+    const start = Math.max(from, entry < 0 ? 0 : index.positionAt(entry))
+    let found = -1
+    this.#file.scan(start, LOOKUP_WINDOW_BYTES, (batch, at) => {
+      if (at + batch.sizeInBytes > position) found = batch.baseOffset
+      return found < 0
+    })
+    return found
+  }
+
   /** Returns the offset after the last written batch, or baseOffset if the segment is empty. */
   lastBatchEnd(): number {
     const { offset } = this.indexes()

@@ -7,6 +7,7 @@ import * as listenerSecurity from '../../src/broker/assembly/listener-security.t
 import * as nodeReport from '../../src/broker/assembly/node-report.ts'
 import { type BrokerInternals, type RunningBroker, startBrokerOn } from '../../src/broker/broker.ts'
 import type { Interceptor } from '../../src/broker/handlers/interceptor.ts'
+import type { RequestObserver } from '../../src/broker/handlers/observer.ts'
 import { loadConfig } from '../../src/config/load.ts'
 import { memoryNetwork } from '../../src/net/memory-network.ts'
 import type { Network } from '../../src/net/network.ts'
@@ -37,6 +38,8 @@ export interface HarnessOptions {
   /** Enables telemetry, which records the clients' requests and errors. */
   readonly isWatched?: boolean
   readonly interceptor?: Interceptor
+  /** Creates the observer of each start. */
+  readonly observer?: (clock: VirtualClock) => RequestObserver
   /** DNS entries, from host name to addresses. */
   readonly names?: ReadonlyMap<string, readonly string[]>
 }
@@ -112,7 +115,15 @@ export class BrokerHarness {
     })
     const failed = (error: unknown): void => void this.failures.push(error)
     const telemetry = isWatched ? new Telemetry(this.clock) : undefined
-    const options = { config, log, failed, telemetry, ...(interceptor && { interceptor }) }
+    const observer = this.#options.observer?.(this.clock)
+    const options = {
+      config,
+      log,
+      failed,
+      telemetry,
+      observer,
+      ...(interceptor && { interceptor }),
+    }
     this.#broker = await this.settled(
       startBrokerOn(seams, options, (parts) => (this.parts = parts)),
     )

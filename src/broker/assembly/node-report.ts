@@ -6,6 +6,8 @@ import type { Segment } from '../../../storage/segment/segment.ts'
 import type { Connection } from '../../net/connection.ts'
 import type { ReplicationManager } from '../partition/replication-manager.ts'
 import { softwareOf, type Telemetry } from '../../telemetry/telemetry.ts'
+import { NOT_WATCHED_IN_CLUSTER, whyConfigForbidsWatching } from '../../config/watching.ts'
+import type { NotWatched } from '../../telemetry/flow.ts'
 import { isOwn } from '../../telemetry/own-clients.ts'
 import type {
   ClientsReport,
@@ -43,10 +45,21 @@ const REPORTS: ReportBuilders = {
   refused: ({ telemetry }) => {
     return { count: telemetry.refusals.list().filter(({ isUsual }) => !isUsual).length }
   },
+  flow: ({ node }) => observerOfAll(node)?.flow?.(node) ?? notWatched(node),
+  recordWay: ({ node }, place) => observerOfAll(node)?.recordWay?.(node, place) ?? notWatched(node),
   clients: clientsOf,
   metrics: async (of) => ({ nodeId: of.node.id, families: await nodeMetrics(of) }),
   programs: ({ node }) => ({ nodes: [{ id: node.id, program: 'Samsa' }] }),
   segments: segmentsOf,
+}
+
+/** Returns the node's observer, unless other brokers handle a part of the requests. */
+function observerOfAll({ observer, metadata }: Node): Node['observer'] {
+  return metadata.image().brokers.size > 1 ? undefined : observer
+}
+
+function notWatched({ config }: Node): NotWatched {
+  return { unavailable: whyConfigForbidsWatching(config) ?? NOT_WATCHED_IN_CLUSTER }
 }
 
 function clientsOf({ node, telemetry }: ReportSources): ClientsReport {

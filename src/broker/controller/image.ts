@@ -130,3 +130,8 @@ export interface ImageDelta {
   readonly quotasChanged: boolean
   readonly scramChanged: boolean
 }
+
+/** Finds a topic by name or, in the request versions that have no names, by ID. */
+export function topicByNameOrId(image: MetadataImage, name = '', id = ''): TopicImage | undefined {
+  return name === '' ? image.topicsById.get(id) : image.topicsByName.get(name)
+}

@@ -9,7 +9,7 @@ import { LENGTH_AT, LOG_OVERHEAD } from '../../../protocol/records/batch.ts'
 import { int32At } from '../../../protocol/records/int.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import type { Warning } from '../../telemetry/finding.ts'
-import type { MetadataImage, TopicImage } from '../controller/image.ts'
+import { type MetadataImage, topicByNameOrId } from '../controller/image.ts'
 import { BeganAtEnd } from './began-at-end.ts'
 import { type Commit, CommitBeyondFetched } from './commit-beyond-fetched.ts'
 import { CommitMovedBack } from './commit-moved-back.ts'
@@ -78,7 +78,7 @@ export class Consumers {
   fetches(peer: Peer, image: MetadataImage, request: RequestOf<typeof Fetch>): void {
     const now = this.#shared.evidence.clock.monotonic()
     for (const asked of request.topics) {
-      const topic = topicOf(image, asked.topic, asked.topicId)
+      const topic = topicByNameOrId(image, asked.topic, asked.topicId)
       if (topic === undefined) continue
       for (const { partition: index, fetchOffset } of asked.partitions) {
         const partition = this.#shared.partitions.get(image, topic, index)
@@ -100,7 +100,7 @@ export class Consumers {
     const now = this.#shared.evidence.clock.monotonic()
     let isFirst = true
     for (const answered of reply.responses) {
-      const topic = topicOf(image, answered.topic, answered.topicId)
+      const topic = topicByNameOrId(image, answered.topic, answered.topicId)
       if (topic === undefined) continue
       for (const fetched of answered.partitions) {
         if (fetched.errorCode !== errors.NONE) continue
@@ -241,7 +241,7 @@ export class Consumers {
     visit: (partition: TrackedPartition, entry: Entry) => void,
   ): void {
     for (const { name, topicId, partitions } of topics) {
-      const topic = topicOf(image, name, topicId)
+      const topic = topicByNameOrId(image, name, topicId)
       if (topic === undefined) continue
       for (const entry of partitions) {
         const partition = this.#shared.partitions.get(image, topic, entry.partitionIndex)
@@ -249,11 +249,6 @@ export class Consumers {
       }
     }
   }
-}
-
-/** Finds a topic by name or, in the request versions that have no names, by ID. */
-function topicOf(image: MetadataImage, name = '', id = ''): TopicImage | undefined {
-  return name === '' ? image.topicsById.get(id) : image.topicsByName.get(name)
 }
 
 /**

@@ -5,7 +5,6 @@ import { ZERO_UUID } from '../../../base/uuid.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
-import type { RecordParts } from '../../../protocol/wire/part.ts'
 import type { LogSlice } from '../../../storage/log/log-slice.ts'
 import type { AbortedTxn } from '../../../storage/segment/txn-index.ts'
 import { fetchKey, type FetchContext, type FetchPartition } from '../partition/fetch-session.ts'
@@ -16,6 +15,7 @@ import type { ReplicationQuotaManager } from '../quotas/replication-throttle.ts'
 import { type Mutable, handle, type DeferredResponse, type RequestContext } from './handler.ts'
 import { selectsByRack } from '../../config/load.ts'
 import { nodeEndpoint } from './endpoints.ts'
+import type { ServedRecords } from './observer.ts'
 import { nearestFollower } from './read-replica.ts'
 import { may, mayOnCluster } from './rights.ts'
 
@@ -324,7 +324,7 @@ class PendingFetch implements ReadWaiter {
       lastStableOffset,
       logStartOffset,
       abortedTransactions,
-      records: records === null ? EMPTY : partsOf(records),
+      records: records === null ? EMPTY : partsOf(records, asked.fetchOffset),
     }
     const hasLaterSegments = partition.continuesInLaterSegment(asked.fetchOffset, this.#isolation)
     return { asked, reply, records, hasLaterSegments }
@@ -468,8 +468,8 @@ function rankOf({ isUnknown, reply }: ReadPartition): number {
 
 const EMPTY = new Uint8Array(0)
 
-function partsOf({ byteLength, parts }: LogSlice): RecordParts {
-  return { kind: 'parts', byteLength, parts }
+function partsOf(slice: LogSlice, fetchOffset: number): ServedRecords {
+  return { kind: 'parts', byteLength: slice.byteLength, parts: slice.parts, slice, fetchOffset }
 }
 
 /**

@@ -1,10 +1,14 @@
 // A hook that watches requests without changing them. FindingDetectors implements it to detect
 // application bugs. Without an observer, the cost is a few null checks per request.
 import type { Api } from '../../../protocol/schema/message.ts'
+import type { RecordParts } from '../../../protocol/wire/part.ts'
+import type { LogSlice } from '../../../storage/log/log-slice.ts'
 import type { BrokerConfig } from '../../config/load.ts'
 import type { Connection } from '../../net/connection.ts'
 import type { Finding } from '../../telemetry/finding.ts'
+import type { FlowReport, RecordPlace, RecordWayReport } from '../../telemetry/flow.ts'
 import type { MetadataImage } from '../controller/image.ts'
+import type { Node } from './node.ts'
 
 /** The sender and the receiver of a request. */
 export interface Exchange {
@@ -29,6 +33,12 @@ export interface AppendedBatch {
   readonly bytes: Uint8Array
 }
 
+/** The `records` of a partition in a Fetch response, unless an interceptor has replaced them. */
+export interface ServedRecords extends RecordParts {
+  readonly slice: LogSlice
+  readonly fetchOffset: number
+}
+
 export interface RequestObserver {
   /**
    * Called before an interceptor or the handler sees the request. Returns whether `answered` should
@@ -46,4 +56,7 @@ export interface RequestObserver {
   sentRemovedVersion(exchange: Exchange, api: Api, version: number): void
   /** Returns the current findings, oldest first. */
   findings(): readonly Finding[]
+  /** The reports of an observer that tracks who writes and reads each partition. */
+  flow?(node: Node): Promise<FlowReport>
+  recordWay?(node: Node, place: RecordPlace): Promise<RecordWayReport>
 }

@@ -16,6 +16,7 @@ import type { AbortedTxn } from '../../../storage/segment/txn-index.ts'
 import type { LoggedBatch } from './acquisition.ts'
 
 export interface SentBatch extends LoggedBatch {
+  readonly isControl: boolean
   readonly part: number
   /** The byte position of the batch in `parts[part]` of the log slice. */
   readonly position: number
@@ -50,8 +51,16 @@ function* allBatches(
     for (let position = 0; ;) {
       const batch = headers.at(position)
       if (batch === undefined) break
-      const { baseOffset, lastOffset, sizeInBytes: bytes } = batch
-      yield { baseOffset, lastOffset, isAborted: isAborted(batch, aborted), part, position, bytes }
+      const { baseOffset, lastOffset, isControl, sizeInBytes: bytes } = batch
+      yield {
+        baseOffset,
+        lastOffset,
+        isControl,
+        isAborted: isAborted(batch, aborted),
+        part,
+        position,
+        bytes,
+      }
       position += bytes
     }
   }

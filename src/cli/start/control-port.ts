@@ -2,6 +2,7 @@
 import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
 import type { RunningBroker } from '../../broker/assembly/running.ts'
 import type { BrokerInternals } from '../../broker/broker.ts'
+import { FlowObserver } from '../../broker/flow/observer.ts'
 import type { Address } from '../../net/network.ts'
 import { Clusters } from '../../testing/control-port/clusters.ts'
 import {
@@ -34,7 +35,7 @@ export async function openControlled(
   token?: string,
   seeding?: Seeding,
 ): Promise<Controlled> {
-  const instruments = new TestEnvironment(seeding?.network())
+  const instruments = new TestEnvironment(seeding?.network(), undefined, FlowObserver)
   let broker: RunningBroker
   let parts: BrokerInternals | undefined
   let clusters: Clusters | undefined

@@ -1,23 +1,28 @@
 // Decides whether the broker of `samsa start` looks for findings, and loads the detectors when the
 // first client needs them.
 import type { Clock } from '../../../base/clock.ts'
+import type { FlowObserver } from '../../broker/flow/observer.ts'
 import type { RequestObserver } from '../../broker/handlers/observer.ts'
 import type { BrokerConfig } from '../../config/load.ts'
+import { NOT_WATCHED_IN_CLUSTER, whyConfigForbidsWatching } from '../../config/watching.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { CLUSTER_NODE_VARIABLE } from '../process/process-life.ts'
 
-/**
- * Returns undefined if findings are off. They are off with an authorizer, because the console would
- * show keys and topic names to users without permission, and on a node of `samsa cluster`, which
- * sees only a part of the requests.
- */
+/** Returns the reason why findings, the map and the timeline are off, if they are. */
+export function whyNotWatched(
+  config: BrokerConfig,
+  environment: CommandContext['environment'],
+): string | undefined {
+  const isOfCluster = environment[CLUSTER_NODE_VARIABLE] !== undefined
+  return isOfCluster ? NOT_WATCHED_IN_CLUSTER : whyConfigForbidsWatching(config)
+}
+
+/** Returns undefined if findings are off. */
 export function findingsObserver(
   { clock, environment }: Pick<CommandContext, 'clock' | 'environment'>,
   config: BrokerConfig,
 ): RequestObserver | undefined {
-  if (!config.get('samsa.findings.enable')) return undefined
-  if (config.get('authorizer.class.name') !== '') return undefined
-  return environment[CLUSTER_NODE_VARIABLE] === undefined ? lazyDetectors(clock) : undefined
+  return whyNotWatched(config, environment) === undefined ? lazyDetectors(clock) : undefined
 }
 
 /**
@@ -25,24 +30,26 @@ export function findingsObserver(
  * ask for metadata before they produce or fetch, which leaves time for loading.
  */
 function lazyDetectors(clock: Clock): RequestObserver {
-  let detectors: RequestObserver | undefined
-  let loading: Promise<void> | undefined
-  const load = async (): Promise<void> => {
-    const { FindingDetectors } = await import('../../broker/findings/detectors.ts')
-    detectors = new FindingDetectors(clock)
-  }
+  const since = clock.now()
+  let detectors: FlowObserver | undefined
+  let loading: Promise<FlowObserver> | undefined
+  const load = (): Promise<FlowObserver> =>
+    (loading ??= import('../../broker/flow/observer.ts').then(
+      (loaded) => (detectors = new loaded.FlowObserver(clock, since)),
+    ))
   return {
     arrived(exchange, api, request) {
       if (detectors !== undefined) return detectors.arrived(exchange, api, request)
-      if (api.name !== 'ApiVersions') loading ??= load().catch(exchange.node.unexpected)
-      // Ask for `answered` to be called for CreateTopics, because the detectors may be loaded by
-      // the time of the response.
-      return api.name === 'CreateTopics'
+      if (api.name !== 'ApiVersions') load().catch(exchange.node.unexpected)
+      // The detectors may be loaded by the time of the response.
+      return api.name === 'CreateTopics' || api.name === 'Fetch'
     },
     answered: (exchange, api, request, reply) => detectors?.answered(exchange, api, request, reply),
     // The log line of the closed connection has the hint.
     sentRemovedVersion: () => undefined,
     appended: (exchange, batch) => detectors?.appended(exchange, batch),
     findings: () => detectors?.findings() ?? [],
+    flow: async (node) => (await load()).flow(node),
+    recordWay: async (node, place) => (await load()).recordWay(node, place),
   }
 }

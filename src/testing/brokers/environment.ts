@@ -34,7 +34,7 @@ export class TestEnvironment {
   readonly machineClock = systemClock()
   readonly clock = new AdjustableClock(this.machineClock)
   readonly network: InsideNetwork
-  readonly detectors = new FindingDetectors(this.machineClock)
+  readonly detectors: FindingDetectors
   readonly traffic = new TestInterceptor(
     (socket) => this.network.isInside(socket),
     () => this.detectors.disturb(),
@@ -48,7 +48,9 @@ export class TestEnvironment {
   constructor(
     network: Network = tcpNetwork(),
     configSources: ConfigSources = { configFiles: nodeFileSystem(), fetchText },
+    Detectors = FindingDetectors,
   ) {
+    this.detectors = new Detectors(this.machineClock)
     this.#configSources = configSources
     this.network = new InsideNetwork(network, this.machineClock)
   }

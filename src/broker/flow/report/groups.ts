@@ -1,0 +1,143 @@
+// Asks the coordinator for the members and offsets of all groups, in one form for all protocols.
+import { assignedTopics, subscribedTopics } from '../../../../protocol/state/subscription.ts'
+import type { GroupExchange, ListedGroup } from '../../coordinator/group/messages.ts'
+import type { Node } from '../../handlers/node.ts'
+
+/** Past this limit, groups without members are omitted first. */
+export const MAX_GROUPS = 300
+
+export interface Member {
+  readonly memberId: string
+  readonly clientId: string
+  readonly subscribed: readonly string[]
+  readonly assigned: readonly { readonly topic: string; readonly partitions: readonly number[] }[]
+}
+
+export interface Position {
+  readonly topic: string
+  readonly partition: number
+  /** The committed offset, or the start offset of a share group. */
+  readonly offset: number
+  /** The number of later records that a share group has completed. */
+  readonly completed?: number
+}
+
+export interface Group {
+  readonly id: string
+  readonly isShare: boolean
+  readonly isStable: boolean
+  readonly members: readonly Member[]
+  readonly positions: readonly Position[]
+}
+
+export interface Groups {
+  readonly listed: readonly Group[]
+  /** Says why groups are missing, if any are. */
+  readonly note?: string
+}
+
+const caller = { apiVersion: 9, clientId: '', clientHost: '', connection: -1 }
+/** Other protocols, such as that of Kafka Connect, assign no partitions. */
+const READING_PROTOCOLS: readonly string[] = ['', 'consumer', 'share', 'streams']
+
+export async function describeGroups(node: Node): Promise<Groups> {
+  const request = { statesFilter: [], typesFilter: [] }
+  const all = await new Promise<readonly ListedGroup[] | null>((resolve) => {
+    node.groups.list({ caller, request }, ({ reply }) => resolve(reply))
+  })
+  if (all === null) return { listed: [], note: 'The coordinator is still loading the groups.' }
+  const rank = ({ groupState }: ListedGroup): number => Number(groupState === 'Empty')
+  const reading = all
+    .filter(({ protocolType }) => READING_PROTOCOLS.includes(protocolType))
+    .toSorted((one, other) => rank(one) - rank(other))
+  const listed = await Promise.all(reading.slice(0, MAX_GROUPS).map((one) => describe(node, one)))
+  if (reading.length <= MAX_GROUPS) return { listed }
+  return { listed, note: `Only ${MAX_GROUPS} of ${reading.length} groups are described.` }
+}
+
+async function describe(node: Node, listed: ListedGroup): Promise<Group> {
+  const { groupId: id, groupState } = listed
+  const type = listed.groupType.toLowerCase()
+  const isShare = type === 'share'
+  const [members, positions] = await Promise.all([
+    membersOf(node, id, type),
+    isShare ? startOffsets(node, id) : committedOffsets(node, id),
+  ])
+  return { id, isShare, isStable: groupState === 'Stable', members, positions }
+}
+
+async function membersOf(node: Node, groupId: string, type: string): Promise<Member[]> {
+  const request = { groups: [groupId] }
+  if (type === 'streams') return streamsMembers(node, groupId)
+  if (type === 'classic') {
+    const group = (await ask(node, 'describe', groupId, request))?.[0]
+    return (group?.members ?? []).map(({ memberId, clientId, ...member }) => {
+      const subscribed = subscribedTopics(member.memberMetadata)
+      return { memberId, clientId, subscribed, assigned: assignedTopics(member.memberAssignment) }
+    })
+  }
+  const group =
+    type === 'share'
+      ? await ask(node, 'share-describe', groupId, { groupId })
+      : (await ask(node, 'consumer-describe', groupId, request))?.[0]
+  return (group?.members ?? []).map(({ memberId, clientId, subscribedTopicNames, assignment }) => {
+    const assigned = assignment.topicPartitions.map(({ topicName: topic, partitions }) => {
+      return { topic, partitions }
+    })
+    return { memberId, clientId, subscribed: subscribedTopicNames, assigned }
+  })
+}
+
+async function streamsMembers(node: Node, groupId: string): Promise<Member[]> {
+  const group = (await ask(node, 'streams-describe', groupId, { groups: [groupId] }))?.[0]
+  const sources = new Map(
+    group?.topology?.subtopologies?.map((one) => [
+      one.subtopologyId,
+      [...one.sourceTopics, ...one.repartitionSourceTopics.map(({ name }) => name)],
+    ]),
+  )
+  const subscribed = [...sources.values()].flat()
+  return (group?.members ?? []).map(({ memberId, clientId, assignment }) => {
+    const assigned = assignment.activeTasks.flatMap(({ subtopologyId, partitions }) =>
+      (sources.get(subtopologyId) ?? []).map((topic) => ({ topic, partitions })),
+    )
+    return { memberId, clientId, subscribed, assigned }
+  })
+}
+
+async function committedOffsets(node: Node, groupId: string): Promise<Position[]> {
+  const request = { groupId, memberId: null, memberEpoch: -1, topics: null, requireStable: false }
+  const reply = await ask(node, 'offset-fetch', groupId, request)
+  return (reply?.topics ?? []).flatMap(({ name: topic, partitions }) =>
+    partitions
+      .filter(({ committedOffset }) => committedOffset >= 0)
+      .map((one) => ({ topic, partition: one.partitionIndex, offset: one.committedOffset })),
+  )
+}
+
+async function startOffsets(node: Node, groupId: string): Promise<Position[]> {
+  const topics = (await ask(node, 'share-partitions', groupId, { groupId })) ?? []
+  const summary = (topicId: string, partition: number): Promise<Position[]> =>
+    new Promise((resolve) => {
+      const topic = node.metadata.image().topicsById.get(topicId)?.name
+      const of = { groupId, topicId, partition }
+      node.sharePersister.call('summary', of, { partition, leaderEpoch: 0 }, (state) => {
+        const { errorCode, startOffset: offset, deliveryCompleteCount: completed } = state
+        const isKnown = topic !== undefined && errorCode === 0 && offset >= 0 && completed >= 0
+        resolve(isKnown ? [{ topic, partition, offset, completed }] : [])
+      })
+    })
+  const asked = topics.flatMap((one) => one.partitions.map((index) => summary(one.topicId, index)))
+  return (await Promise.all(asked)).flat()
+}
+
+function ask<Kind extends keyof GroupExchange>(
+  { groups }: Node,
+  kind: Kind,
+  groupId: string,
+  request: GroupExchange[Kind]['request'],
+): Promise<GroupExchange[Kind]['reply'] | null> {
+  return new Promise((resolve) => {
+    groups.submit(kind, groupId, { caller, request }, ({ reply }) => resolve(reply))
+  })
+}

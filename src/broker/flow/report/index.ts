@@ -1,0 +1,4 @@
+// The code that builds the reports. It is loaded on the first query.
+export { flowReport } from './flow.ts'
+export { recordWay } from './record-way.ts'
+export { takeSurvey } from './survey.ts'

@@ -1,0 +1,109 @@
+// Reports who wrote one record, and which groups have received and committed it.
+import type {
+  RecordPlace,
+  RecordReader,
+  RecordWayReport,
+  RecordWriter,
+} from '../../../telemetry/flow.ts'
+import type { Cursor } from '../attribution.ts'
+import type { PartitionTraffic } from '../traffic.ts'
+import { type Client, clientName, isOwnTopic, sumOver } from './clients.ts'
+import { batchesBetween } from './logs.ts'
+import type { Survey } from './survey.ts'
+
+const NOTES = {
+  internal: 'The writers and readers of internal topics are not tracked.',
+  missing: 'The partition has no record at this offset.',
+  marker: 'This offset is a transaction marker, which applications do not receive.',
+  earlier:
+    'The record was written before the broker was last started or reset, so its writer and ' +
+    'earlier deliveries are not known.',
+  untracked: 'The broker has more partitions or consumers than it tracks.',
+  forgottenWriter: 'The writer is no longer known, because many other writers have followed.',
+  forgottenReaders: 'Some consumers that have disconnected are no longer known.',
+  forgottenDeliveries: 'Some deliveries of this record are no longer known.',
+  aborted: 'The transaction was aborted, so read_committed consumers skip this record.',
+  unstable: 'An open transaction holds this record back from read_committed consumers.',
+  sharedId:
+    'Consumers of several groups share a client ID, so their deliveries cannot be told apart. ' +
+    'Give each application its own client.id.',
+} as const
+
+interface FoundRecord extends RecordPlace {
+  readonly tracked: PartitionTraffic | undefined
+  readonly isAborted: boolean
+  /** Whether the broker has watched all consumers since the record was written. */
+  readonly isWatched: boolean
+}
+
+export function recordWay(survey: Survey, place: RecordPlace): RecordWayReport {
+  const { node, traffic, clients, groups } = survey
+  const { offset } = place
+  const only = (note: string): RecordWayReport => ({ writer: null, readers: [], notes: [note] })
+  if (isOwnTopic(place.topic)) return only(NOTES.internal)
+  const topic = node.metadata.image().topicsByName.get(place.topic)
+  const partition = node.partitions.get(place.topic, place.partition)
+  if (!topic || !partition || !Number.isSafeInteger(offset)) return only(NOTES.missing)
+  const [batch] = batchesBetween(partition, offset, offset + 1)
+  if (batch === undefined || batch.baseOffset > offset) return only(NOTES.missing)
+  if (batch.isControl) return only(NOTES.marker)
+
+  const tracked = traffic.ofTopic(topic).get(place.partition)
+  const isEarlier = offset < (tracked?.run.firstOffset ?? Infinity)
+  const writer = tracked === undefined ? null : writerOf(survey, tracked, offset)
+  const notes = new Set<string>(groups.note === undefined ? [] : [groups.note])
+  if (traffic.isFull) notes.add(NOTES.untracked)
+  else if (isEarlier) notes.add(NOTES.earlier)
+  else if (writer === null) notes.add(NOTES.forgottenWriter)
+  const hasForgotten = offset < (tracked?.readers.forgottenBelow ?? 0)
+  if (hasForgotten) notes.add(NOTES.forgottenReaders)
+  if (batch.isAborted) notes.add(NOTES.aborted)
+  else if (offset >= partition.lastStableOffset) notes.add(NOTES.unstable)
+
+  const isWatched = !isEarlier && !hasForgotten && !traffic.isFull
+  const record = { ...place, tracked, isAborted: batch.isAborted, isWatched }
+  const readers = clients.all
+    .filter(({ reads }) => reads.has(place.topic))
+    .map((client) => readerOf(client, record, notes))
+  return { writer, readers, notes: [...notes] }
+}
+
+function writerOf(
+  { traffic, clients }: Survey,
+  { run }: PartitionTraffic,
+  offset: number,
+): RecordWriter | null {
+  const source = traffic.sources.byId.get(traffic.history.writerOf(run, offset) ?? -1)
+  if (source === undefined) return null
+  const { clientId, software, host } = source.identity
+  const { id = null, name = clientName(clientId) } = clients.ofSource(source) ?? {}
+  return { id, name, clientId, software, host }
+}
+
+function readerOf(client: Client, record: FoundRecord, notes: Set<string>): RecordReader {
+  const { id, name, groupId, group } = client
+  const { topic, partition, offset, tracked, isAborted } = record
+  const cursors = client.reads.get(topic)!.filter(({ readers }) => readers === tracked?.readers)
+  const countOf = ({ isReadCommitted, deliveries }: Cursor): number =>
+    isAborted && isReadCommitted ? 0 : deliveries.count(offset)
+  const { min, max } = sumOver(client, cursors, countOf)
+  const hasForgotten = cursors.some(({ deliveries }) => offset < deliveries.exactFrom)
+  if (min < max) notes.add(NOTES.sharedId)
+  if (hasForgotten) notes.add(NOTES.forgottenDeliveries)
+  const position = group?.positions.find(
+    (one) => one.topic === topic && one.partition === partition,
+  )
+  // A streams application reads its changelogs and global tables outside its group.
+  const isOutside = cursors.length > 0 && cursors.every(({ candidates }) => candidates.length === 0)
+  const commits = group?.isShare === false && (position !== undefined || !isOutside)
+  const committedOffset = commits ? (position?.offset ?? null) : null
+  return {
+    id,
+    name,
+    group: groupId,
+    deliveries: min,
+    isExact: record.isWatched && min === max && !hasForgotten,
+    isCommitted: commits ? (committedOffset ?? 0) > offset : null,
+    committedOffset,
+  }
+}

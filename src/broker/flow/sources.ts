@@ -1,0 +1,100 @@
+// Combines connections into the producers and the consumers without a group that the map shows.
+// All connections with the same chosen client ID are one client. With a library's default ID, each
+// connection is its own client, unless it continues a disconnected one that used the same topic.
+import { type Identity, isDefaultId, type Link, mayBeSameClient } from './link.ts'
+import { Meter } from './meter.ts'
+
+/** Past this limit, the clients that disconnected first are forgotten. */
+export const MAX_DISCONNECTED = 200
+/** The limit on pairs of a client and a topic that it writes to. */
+export const MAX_WRITE_EDGES = 5000
+
+export class Source {
+  readonly id: number
+  readonly identity: Identity
+  readonly isOwn: boolean
+  /** By topic ID. */
+  readonly writes = new Map<string, Meter>()
+  /** The ID of the topic that the client started with, if it started by reading. */
+  firstRead: string | undefined = undefined
+  connections = 0
+
+  constructor(id: number, link: Link) {
+    this.id = id
+    this.identity = link
+    this.isOwn = link.isOwn
+  }
+}
+
+export class Sources {
+  readonly byId = new Map<number, Source>()
+  forgotten = 0
+  isFull = false
+  readonly #named = new Map<string, Source>()
+  /** In the order in which they disconnected. */
+  readonly #disconnected = new Set<Source>()
+  #nextId = 1
+  #edges = 0
+
+  /** Returns the client of a connection that starts with this topic. Call it once for each. */
+  connect(link: Link, topicId: string, isWriting: boolean): Source {
+    const isNamed = !isDefaultId(link.clientId)
+    let source = isNamed
+      ? this.#named.get(keyOf(link))
+      : [...this.#disconnected].findLast(
+          ({ identity, writes, firstRead }) =>
+            mayBeSameClient(identity, link) &&
+            (isWriting ? writes.has(topicId) : firstRead === topicId),
+        )
+    if (source === undefined) {
+      source = new Source(this.#nextId++, link)
+      if (!isWriting) source.firstRead = topicId
+      this.byId.set(source.id, source)
+      if (isNamed) this.#named.set(keyOf(link), source)
+    }
+    this.#disconnected.delete(source)
+    source.connections++
+    return source
+  }
+
+  disconnect(source: Source): void {
+    if (--source.connections > 0) return
+    this.#disconnected.add(source)
+    if (this.#disconnected.size > MAX_DISCONNECTED) this.#forgetOldest()
+  }
+
+  /** Returns undefined if the limit is reached. */
+  meterOf(source: Source, topicId: string): Meter | undefined {
+    const known = source.writes.get(topicId)
+    if (known !== undefined) return known
+    while (this.#edges >= MAX_WRITE_EDGES && this.#disconnected.size > 0) this.#forgetOldest()
+    if (this.#edges >= MAX_WRITE_EDGES) {
+      this.isFull = true
+      return undefined
+    }
+    const meter = new Meter()
+    source.writes.set(topicId, meter)
+    this.#edges++
+    return meter
+  }
+
+  /** Forgets the writes to the topics that `isGone` selects by their ID. */
+  dropWrites(isGone: (topicId: string) => boolean): void {
+    for (const { writes } of this.byId.values()) {
+      for (const id of writes.keys()) if (isGone(id) && writes.delete(id)) this.#edges--
+    }
+  }
+
+  #forgetOldest(): void {
+    const source = this.#disconnected.values().next().value!
+    this.#disconnected.delete(source)
+    this.byId.delete(source.id)
+    this.#named.delete(keyOf(source.identity))
+    this.#edges -= source.writes.size
+    if (source.writes.size > 0) this.forgotten++
+  }
+}
+
+function keyOf({ clientId, software, host }: Identity): string {
+  return `${host}\n${software}\n${clientId}`
+}
