@@ -62,6 +62,7 @@ const LAYERS: Record<string, readonly string[]> = {
   ],
   'src/broker/assembly': [
     'LOW',
+    'src/broker/findings/problems.ts',
     'src/security',
     'src/broker/controller',
     'src/broker/coordinator',

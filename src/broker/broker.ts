@@ -238,6 +238,7 @@ function nodeWithCoordinators(
 ): Pick<Broker, 'node' | 'shareCalls'> {
   const groups = groupCoordinator({
     ...nodeEnv,
+    partitions: made.partitions,
     failed: coordinators.failedIn(GROUP_METADATA_TOPIC),
   })
   const shareStates = shareCoordinator({

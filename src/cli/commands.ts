@@ -130,6 +130,20 @@ export const COMMANDS: readonly Command[] = [
     declaration: async () => (await import('./transactions/command.ts')).transactionsDeclaration,
   },
   {
+    name: 'flow',
+    group: 'data',
+    summary: 'Show which clients write to and read from each topic',
+    run: async (context, words) => (await import('./flow/command.ts')).flow(context, words),
+    declaration: async () => (await import('./flow/command.ts')).flowDeclaration,
+  },
+  {
+    name: 'findings',
+    group: 'data',
+    summary: 'List probable bugs and errors of clients, with their fixes',
+    run: async (context, words) => (await import('./findings/command.ts')).findings(context, words),
+    declaration: async () => (await import('./findings/command.ts')).findingsDeclaration,
+  },
+  {
     name: 'schema-registry',
     group: 'services',
     summary: 'Run a schema registry for any Kafka cluster',

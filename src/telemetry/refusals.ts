@@ -23,7 +23,7 @@ export class Refusals {
       transactionalId,
       name,
     ]
-    const key = JSON.stringify([...what, client.id, client.host])
+    const key = JSON.stringify([...what, client.id, client.host, refused.isIntended])
     const before = this.#kept.get(key)
     this.#kept.delete(key)
     if (this.#kept.size >= MAX_REFUSALS) this.#makeRoom()

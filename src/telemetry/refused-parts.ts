@@ -46,13 +46,19 @@ export function refusedParts(
     for (const name of ERROR_CODES) {
       const errorCode = fields[name]
       if (typeof errorCode !== 'number' || errorCode === errors.NONE) continue
-      found.push({ errorCode, subject, message: textIn(fields, ['errorMessage']) ?? null })
+      found.push({ errorCode, subject, message: messageIn(fields) })
     }
     for (const each of Object.values(fields)) visit(each, subject)
   }
   const asked = request === undefined ? {} : subjectIn(request as Fields, topicName)
   visit(reply, asked)
   return found
+}
+
+/** Prefers the reason for the first rejected record to the summary for its batch. */
+function messageIn(fields: Fields): string | null {
+  const [first = {}] = (fields['recordErrors'] ?? []) as readonly Fields[]
+  return textIn(first, ['batchIndexErrorMessage']) ?? textIn(fields, ['errorMessage']) ?? null
 }
 
 function subjectIn(fields: Fields, topicName: (id: string) => string | undefined): Subject {

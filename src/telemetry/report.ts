@@ -2,11 +2,13 @@
 // JSON, because the console runs in another process.
 import type { Finding } from './finding.ts'
 import type { FlowReport, NotWatched, RecordPlace, RecordWayReport } from './flow.ts'
+import type { ProblemsReport } from './problem.ts'
 
 export type Question =
   | { readonly about: 'flow' }
   | ({ readonly about: 'recordWay' } & RecordPlace)
   | { readonly about: 'refused' }
+  | { readonly about: 'problems' }
   | { readonly about: 'clients' }
   | { readonly about: 'metrics' }
   | { readonly about: 'programs' }
@@ -18,6 +20,7 @@ export interface Reports {
   readonly flow: FlowReport | NotWatched
   readonly recordWay: RecordWayReport | NotWatched
   readonly refused: RefusedReport
+  readonly problems: ProblemsReport | NotWatched
   readonly clients: ClientsReport
   readonly metrics: MetricsReport
   readonly programs: ProgramsReport
@@ -67,6 +70,8 @@ export interface Refused {
   readonly client: RefusedClient
   /** True for routine errors that clients handle automatically as part of the Kafka protocol. */
   readonly isUsual: boolean
+  /** True if a test injected the error, or if the request only asked for validation. */
+  readonly isIntended?: boolean
 }
 
 interface RefusedClient {

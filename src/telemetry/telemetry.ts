@@ -13,6 +13,8 @@ import { isOfNode, isOwn } from './own-clients.ts'
 import { Rates } from './rates.ts'
 import { refusedParts } from './refused-parts.ts'
 import { Refusals } from './refusals.ts'
+import type { AutoCreation, LostMember } from './problem.ts'
+import { RecentEvents } from './recent-events.ts'
 
 export interface RefusedReply {
   readonly api: Api
@@ -21,6 +23,8 @@ export interface RefusedReply {
   readonly clientId: string | null
   readonly request: unknown
   readonly reply: unknown
+  /** Whether a fault injection rule caused the errors. */
+  readonly isInjected?: boolean
   readonly topicName: (id: string) => string | undefined
 }
 
@@ -72,10 +76,16 @@ export class Telemetry {
   readonly changes: ReplicaChanges = { isrShrinks: 0, isrExpands: 0, uncleanElections: 0 }
   readonly rates: Rates
   readonly startedAt: number
+  readonly autoCreations: RecentEvents<AutoCreation>
+  readonly lostMembers: RecentEvents<LostMember>
+  /** Called for a connection's first request, and after an error or event was recorded. */
+  onActivity: (() => void) | undefined = undefined
   readonly #clock: Clock
 
   constructor(clock: Clock) {
     this.#clock = clock
+    this.autoCreations = new RecentEvents(clock, () => this.onActivity?.())
+    this.lostMembers = new RecentEvents(clock, () => this.onActivity?.())
     this.startedAt = clock.now()
     this.rates = new Rates(clock.monotonic())
   }
@@ -99,20 +109,24 @@ export class Telemetry {
     const parts = refusedParts(rest.request, rest.reply, rest.topicName)
     const { errors: counts } = this.totalOf(api, clientId)
     const client = { id: clientId, host: connection.socket.remote.host, ...softwareOf(connection) }
+    const { validateOnly } = (rest.request ?? {}) as { readonly validateOnly?: boolean }
+    const isIntended = rest.isInjected === true || validateOnly === true
     for (const { errorCode, subject, message } of parts) {
       const error = errorName(errorCode)
       counts.set(error, (counts.get(error) ?? 0) + 1)
       const isUsual = ROUTINE_ERRORS.has(error as ErrorName) || isVersionNegotiation(api, error)
       if (isOwn(clientId)) continue
       const refused = { error, message, api: api.name, version, subject, client, isUsual }
-      this.refusals.add(refused, this.#clock.now())
+      this.refusals.add(isIntended ? { ...refused, isIntended } : refused, this.#clock.now())
     }
+    this.onActivity?.()
   }
 
   connectionRejected({ host, clientId, software, reason }: RejectedClient): void {
     const client = { id: clientId, host, software }
     const closed = { error: null, api: null, version: -1, subject: {}, isUsual: false }
     this.refusals.add({ ...closed, message: reason, client }, this.#clock.now())
+    this.onActivity?.()
   }
 
   /** Counts a produced batch for an existing topic, with the error code of its append. */
@@ -138,6 +152,7 @@ export class Telemetry {
   #watch(connection: Connection): void {
     const { listenerName } = connection
     this.connections.add(connection)
+    this.onActivity?.()
     this.opened.set(listenerName, (this.opened.get(listenerName) ?? 0) + 1)
     connection.whenClosed(() => {
       this.connections.delete(connection)

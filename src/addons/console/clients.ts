@@ -4,7 +4,7 @@
 import { isBytes } from '../../../base/built-in-types.ts'
 import { minOf } from '../../../base/arrays.ts'
 import type { ConnectionReport, PushedReport } from '../../telemetry/report.ts'
-import { adviceFor } from './advice.ts'
+import { adviceFor } from '../../telemetry/advice.ts'
 import type { ClusterSession } from './cluster-session.ts'
 import type { ApiUsage, ClientInfo, ClientMetric, ClientsInfo } from './contract.ts'
 import { metricsIn } from './otlp.ts'

@@ -2,7 +2,7 @@
 import type { DescribedTransaction } from '../../client/admin.ts'
 import type { TopicMetadata } from '../../client/index.ts'
 import type { ClientsReport, Refusal } from '../../telemetry/report.ts'
-import { adviceFor } from './advice.ts'
+import { adviceFor } from '../../telemetry/advice.ts'
 import type { Overview, Problem } from './contract.ts'
 
 /** Half of the default transaction.timeout.ms, so a transaction is listed before it times out. */

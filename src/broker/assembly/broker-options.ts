@@ -9,6 +9,7 @@ import type { RequestObserver } from '../handlers/observer.ts'
 import type { Network } from '../../net/network.ts'
 import type { Logger } from '../../../base/logger.ts'
 import type { Telemetry } from '../../telemetry/telemetry.ts'
+import type { Inquire } from '../../telemetry/inquiry.ts'
 
 export interface BrokerOptions {
   readonly config: BrokerConfig
@@ -32,6 +33,8 @@ export interface BrokerOptions {
   readonly observer?: RequestObserver | undefined
   /** Records client requests and errors for the console and for metrics. */
   readonly telemetry?: Telemetry | undefined
+  /** Provides the reports for `samsa findings` and `samsa flow`. */
+  readonly inquire?: Inquire | undefined
 }
 
 export interface HostInterfaces {

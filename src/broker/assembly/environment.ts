@@ -35,6 +35,7 @@ export interface BrokerEnvironment extends HostInterfaces {
   readonly telemetry: Telemetry | undefined
   /** Watches client requests for findings. Undefined if findings are disabled. */
   readonly observer: BrokerOptions['observer']
+  readonly inquire: BrokerOptions['inquire']
   /** Logs a message at the given level. */
   readonly note: LogLine
   /**
@@ -75,6 +76,7 @@ export function createEnvironment(host: HostInterfaces, options: BrokerOptions):
     peers: new PeerLog(clock, note, (client) => telemetry?.connectionRejected(client)),
     telemetry,
     observer: options.observer,
+    inquire: options.inquire,
     note,
     unexpected,
     abortable: (waited) => (ended === undefined ? waited : Promise.race([waited, ended])),

@@ -9,6 +9,9 @@ import type { MetadataImage } from '../controller/image.ts'
 import { GroupCoordinatorService } from '../coordinator/group-coordinator-service.ts'
 import { GROUP_METADATA_TOPIC } from '../handlers/internal-topics.ts'
 import { currentGroupSettings } from './group-settings.ts'
+import type { Telemetry } from '../../telemetry/telemetry.ts'
+import type { MemberLoss } from '../coordinator/group/shard-state.ts'
+import type { ReplicaManager } from '../partition/replica-manager.ts'
 
 export interface GroupDeps {
   readonly clock: Clock
@@ -16,6 +19,8 @@ export interface GroupDeps {
   readonly random: Random
   readonly codecs: Codecs
   readonly config: BrokerConfig
+  readonly telemetry: Telemetry | undefined
+  readonly partitions: Pick<ReplicaManager, 'get'>
   image(): MetadataImage
   layers(): ConfigLayers
   /** Called when a shard has failed and resigned. */
@@ -44,7 +49,26 @@ export function groupCoordinator(deps: GroupDeps): GroupCoordinatorService {
       config.get('offsets.topic.num.partitions'),
     maxOpenRequestsPerShard: MAX_REQUESTS_PER_SHARD,
     commitTimeoutMs: config.get('offsets.commit.timeout.ms'),
+    memberLost: (loss) => recordLoss(deps, loss),
     unexpected: (error) => deps.unexpected(error),
     failed: (partition, error) => deps.failed(partition, error),
   })
+}
+
+const MAX_RECORDED_POSITIONS = 3
+const MAX_RECORDED_ID_LENGTH = 500
+
+function recordLoss(
+  { telemetry, partitions }: GroupDeps,
+  { positions, ...loss }: MemberLoss,
+): void {
+  const idLength = Math.max(loss.group.length, loss.clientId.length)
+  if (telemetry === undefined || idLength > MAX_RECORDED_ID_LENGTH) return
+  const unfinished = positions
+    .map((one) => ({
+      ...one,
+      endOffset: partitions.get(one.topic, one.partition)?.highWatermark ?? 0,
+    }))
+    .filter(({ committedOffset, endOffset }) => (committedOffset ?? 0) < endOffset)
+  telemetry.lostMembers.add({ ...loss, unfinished: unfinished.slice(0, MAX_RECORDED_POSITIONS) })
 }

@@ -18,6 +18,7 @@ import type {
   SegmentsReport,
 } from '../../telemetry/report.ts'
 import { nodeMetrics } from './node-metrics.ts'
+import { listProblems } from '../findings/problems.ts'
 
 export interface ReportSources {
   readonly node: Node
@@ -47,6 +48,7 @@ const REPORTS: ReportBuilders = {
   },
   flow: ({ node }) => observerOfAll(node)?.flow?.(node) ?? notWatched(node),
   recordWay: ({ node }, place) => observerOfAll(node)?.recordWay?.(node, place) ?? notWatched(node),
+  problems: problemsOf,
   clients: clientsOf,
   metrics: async (of) => ({ nodeId: of.node.id, families: await nodeMetrics(of) }),
   programs: ({ node }) => ({ nodes: [{ id: node.id, program: 'Samsa' }] }),
@@ -75,6 +77,15 @@ function clientsOf({ node, telemetry }: ReportSources): ClientsReport {
       return { ...pushed, metrics: Buffer.from(metrics).toString('base64') }
     }),
   }
+}
+
+function problemsOf({ node, telemetry }: ReportSources): Reports['problems'] {
+  const findings = observerOfAll(node)?.findings()
+  if (findings === undefined) return notWatched(node)
+  const topics = node.metadata.image().topicsByName
+  const ignore = node.config.get('samsa.findings.ignore')
+  const problems = listProblems({ telemetry, findings, topics, ignore })
+  return { since: telemetry.startedAt, problems }
 }
 
 function connectionReport(connection: Connection): ConnectionReport {

@@ -69,6 +69,7 @@ export function nodeOf(
     notices: env.notices,
     telemetry: env.telemetry,
     observer: env.observer,
+    inquire: env.inquire,
     partitions,
     retention: maintenance.retention,
     groups,

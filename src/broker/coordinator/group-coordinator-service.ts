@@ -3,7 +3,12 @@
 import type { Caller, GroupExchange, GroupRequest } from './group/messages.ts'
 import { groupCodec } from './group/record-codec.ts'
 import type { GroupCoordinatorConfig } from './group/settings.ts'
-import { type ClusterView, type DeletedTopic, timerKey } from './group/shard-state.ts'
+import {
+  type ClusterView,
+  type DeletedTopic,
+  type MemberLoss,
+  timerKey,
+} from './group/shard-state.ts'
 import { type GroupInput, groupMachine, type GroupTypes } from './group/shard.ts'
 import { partitionFor } from './partition-for.ts'
 import type { ShardLog } from './shard-log.ts'
@@ -26,6 +31,7 @@ export interface GroupCoordinatorOptions extends ShardDependencies {
    * Returns the partition count of __consumer_offsets, or the count that it would be created with.
    */
   partitionCount(): number
+  memberLost?(loss: MemberLoss): void
 }
 
 interface CallerRequest<Kind extends keyof GroupExchange> {
@@ -47,6 +53,7 @@ export class GroupCoordinatorService {
       ...options,
       machine: groupMachine,
       codec: groupCodec,
+      send: (loss) => options.memberLost?.(loss),
       image: () => ({ settings: options.settings(), cluster: options.cluster() }),
     })
   }

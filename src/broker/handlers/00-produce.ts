@@ -457,8 +457,17 @@ class PendingProduce {
   #finish(): void {
     if (this.#timeout !== null) this.#context.node.deadlines.cancel(this.#timeout)
     if (this.#acks !== 0) this.#later?.answer(this.#reply())
-    else if (this.#hasFailed()) this.#later?.close('a Produce request with acks=0 failed')
+    else if (this.#hasFailed()) this.#failWithoutResponse()
     else this.#later?.skip()
+  }
+
+  /** Records the errors that a producer with acks=0 never sees, and closes its connection. */
+  #failWithoutResponse(): void {
+    const { node, version, connection, clientId } = this.#context
+    const topicName = (id: string) => node.metadata.image().topicsById.get(id)?.name
+    const asker = { api: Produce, version, connection, clientId }
+    node.telemetry?.refused({ ...asker, request: undefined, reply: this.#reply(), topicName })
+    this.#later?.close('a Produce request with acks=0 failed')
   }
 
   #reply(): Reply {

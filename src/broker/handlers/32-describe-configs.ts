@@ -24,6 +24,7 @@ import {
 } from '../controller/image.ts'
 import { handle, type RequestContext } from './handler.ts'
 import { may, mayOnCluster } from './rights.ts'
+import { serveInquiry } from './inquiry.ts'
 
 type Request = RequestOf<typeof DescribeConfigs>
 type Resource = Request['resources'][number]
@@ -39,7 +40,9 @@ type Described = Omit<DescribedConfig, 'source' | 'type'> & Record<'source' | 't
 export const describeConfigs = handle(
   DescribeConfigs,
   '1-4',
-  (context: Context, request: Request): Reply => {
+  (context: Context, request: Request) => {
+    const inquiry = serveInquiry(context, request)
+    if (inquiry !== undefined) return inquiry
     const described: Result[] = []
     const refused: Result[] = []
     for (const resource of request.resources) {

@@ -7,7 +7,7 @@ import type { ControllerCallback, Caller } from '../controller/active-controller
 import type { ReplyTo } from '../controller/calls.ts'
 import type { CreateTopicsRequest } from '../controller/messages.ts'
 import { creatorOf } from './ask-controller.ts'
-import { internalTopic } from './internal-topics.ts'
+import { internalTopic, isInternalTopic } from './internal-topics.ts'
 import type { RequestContext } from './handler.ts'
 import type { Node } from './node.ts'
 
@@ -33,7 +33,7 @@ export function autoCreate(
   const { node, clientId } = context
   for (const name of names) node.notices.warnIfRecreated(name, clientId)
   const topics = names.map((name) => newTopic(node, name))
-  create(node, topics, done, creatorOf(context))
+  create(node, topics, done, { by: creatorOf(context), clientId: clientId ?? '' })
 }
 
 /**
@@ -76,7 +76,7 @@ function create(
   node: Node,
   topics: readonly NewTopic[],
   done: (refusals: Refusals) => void,
-  by?: Caller,
+  client?: { readonly by: Caller; readonly clientId: string },
 ): void {
   const waits = node.config.get('samsa.auto.create.wait')
   const timeoutMs = node.config.get('request.timeout.ms')
@@ -84,6 +84,9 @@ function create(
     const results = 'refused' in reply ? [] : reply.topics
     const refusals = new Map<string, number>()
     for (const { name, errorCode, errorMessage } of results) {
+      if (errorCode === 0 && client !== undefined && !isInternalTopic(name)) {
+        node.telemetry?.autoCreations.add({ topic: name, clientId: client.clientId })
+      }
       // Another request may have created the topic first.
       if (errorCode === 0 || errorCode === errors.TOPIC_ALREADY_EXISTS) continue
       if (NON_RETRIABLE_ERRORS.has(errorCode)) refusals.set(name, errorCode)
@@ -93,6 +96,11 @@ function create(
     }
     if (waits) done(refusals)
   }
-  node.metadata.call('createTopics', { topics, timeoutMs, validateOnly: false }, answered, by)
+  node.metadata.call(
+    'createTopics',
+    { topics, timeoutMs, validateOnly: false },
+    answered,
+    client?.by,
+  )
   if (!waits) done(new Map())
 }

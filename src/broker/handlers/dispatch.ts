@@ -236,6 +236,7 @@ class PendingRequest implements RequestContext<unknown>, DeferredResponse<unknow
   /** Null for most requests, because only a sample is timed. */
   #timing: Timing | null = null
   #intervention: Intervention | null = null
+  #isReplyChanged = false
   #isOrderFixed: boolean
 
   constructor(node: Node, slot: ReplySlot<Connection>, handler: Handler, header: ReusedHead) {
@@ -341,6 +342,7 @@ class PendingRequest implements RequestContext<unknown>, DeferredResponse<unknow
     const intervention = this.#intervention
     if (intervention === null) return this.#send(reply)
     const changed = intervention.reply === undefined ? reply : intervention.reply(reply)
+    this.#isReplyChanged = changed !== reply
     const { loseReply, delayMs } = { ...intervention, ...intervention.delivery?.() }
     if (loseReply === true) {
       this.#whenSent?.()
@@ -426,7 +428,8 @@ class PendingRequest implements RequestContext<unknown>, DeferredResponse<unknow
     const { api } = this.#handler
     const topicName = (id: string): string | undefined =>
       node.metadata.image().topicsById.get(id)?.name
-    const asker = { api, version, clientId, connection }
+    const isInjected = this.#intervention?.refuse !== undefined || this.#isReplyChanged
+    const asker = { api, version, clientId, connection, isInjected }
     node.telemetry?.refused({ ...asker, request: this.#request, reply, topicName })
   }
 

@@ -46,6 +46,7 @@ import type { ProducerIds } from './producer-ids.ts'
 import type { Handler } from './handler.ts'
 import type { LinkPurpose, ReleaseCap } from './release-cap.ts'
 import type { Verifications } from './verifications.ts'
+import type { Inquire } from '../../telemetry/inquiry.ts'
 
 /** A waiting request that must be completed when the node shuts down. */
 export interface ParkedRequest {
@@ -206,6 +207,8 @@ export interface Node {
   readonly notices: Notices
   /** Undefined if telemetry is off. */
   readonly telemetry?: Telemetry | undefined
+  /** Provides the reports for `samsa findings` and `samsa flow`. */
+  readonly inquire?: Inquire | undefined
   /** Undefined if findings are off. */
   readonly observer?: RequestObserver | undefined
 }

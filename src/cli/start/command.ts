@@ -10,7 +10,7 @@ import { zooKeeperNotice } from '../../config/zookeeper.ts'
 import { NEWEST_RELEASED_LEVEL } from '../../broker/controller/releases.ts'
 import type { RequestObserver } from '../../broker/handlers/observer.ts'
 import type { Question, Reports } from '../../telemetry/report.ts'
-import type { Telemetry } from '../../telemetry/telemetry.ts'
+import { Telemetry } from '../../telemetry/telemetry.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import { CONFIGURATION_OPTIONS, CONTROLLED, loadConfiguration } from '../shared/configuration.ts'
 import type { Address } from '../../net/network.ts'
@@ -41,6 +41,8 @@ import { seededSettings } from './seeded-directory.ts'
 import { SERVER_LOG_VARIABLE, withServerLog } from './server-log.ts'
 import { secureSetup, type SecureOverrides } from './secure.ts'
 import { ROUTE_OPTIONS } from '../shared/servers/mqtt-options.ts'
+import type { Inquire } from '../../telemetry/inquiry.ts'
+import { Diagnostics } from './diagnostics.ts'
 
 export interface RunningBroker {
   readonly listeners: readonly {
@@ -67,6 +69,7 @@ export type StartBroker = (options: {
   readonly givenUp?: Promise<unknown>
   readonly telemetry?: Telemetry | undefined
   readonly observer?: RequestObserver | undefined
+  readonly inquire?: Inquire
 }) => Promise<RunningBroker>
 
 export const startDeclaration = {
@@ -206,10 +209,10 @@ async function runBroker(
   const givenUp = stopSignal.then((signal) => {
     given = signal
   })
-  const telemetry = telemetryOf(context, config, parsed.options)
-  const isWatched = telemetry !== undefined || ports.control !== undefined
-  const observer = isWatched ? findingsObserver(context, config) : undefined
-  const wishes = { config, memory, log, failed, givenUp, telemetry, observer }
+  const { telemetry, observer } = watchersOf(context, config, parsed.options, ports)
+  const diagnostics = new Diagnostics({ context, config, log, token }, observer && telemetry)
+  const { inquire } = diagnostics
+  const wishes = { config, memory, log, failed, givenUp, telemetry, observer, inquire }
   let broker: RunningBroker
   try {
     broker = await (ports.startBroker ?? startBroker)(wishes)
@@ -229,11 +232,15 @@ async function runBroker(
     throw error
   }
   announce(context, config, broker, { log, others: ports, console: console?.port, token })
-  context.reportDetails?.(detailsOf(config, broker, ports, console?.port))
+  const details = detailsOf(config, broker, ports, console?.port)
+  context.reportDetails?.(details)
   secure?.announce(broker.listeners, log)
   warnOfZooKeeper(config, log)
-  context.ready?.((question) => reportOf(broker, question))
+  const report = (question: Question) => reportOf(broker, question)
+  diagnostics.start({ ...details, report, at: bootstrapOption(config, broker.listeners) })
+  context.ready?.(report)
   const signal = await Promise.race([stopSignal, failure])
+  await diagnostics.stop()
   log.info('Stopping', { signal })
   console?.close()
   await ports.stop()
@@ -242,6 +249,19 @@ async function runBroker(
   // After a fatal failure, such as being unable to write the metadata log, exit with an error so
   // that a supervisor restarts the broker.
   return signal === 'failure' ? EXIT_FAILURE : 0
+}
+
+/** A broker watches its clients only if it has a console or a control port. */
+function watchersOf(
+  context: CommandContext,
+  config: BrokerConfig,
+  flags: ConsoleFlags,
+  { control }: OtherPorts,
+) {
+  const ofConsole = telemetryOf(context, config, flags)
+  const isWatched = ofConsole !== undefined || control !== undefined
+  const observer = isWatched ? findingsObserver(context, config) : undefined
+  return { observer, telemetry: ofConsole ?? (observer && new Telemetry(context.clock)) }
 }
 
 type StartArguments = Arguments<typeof startDeclaration>

@@ -5,7 +5,7 @@ import { LIKE_RULES } from '../like.ts'
 import { boolean, int, list, long, password, string } from './key.ts'
 
 const MEBIBYTE = 1_048_576
-/** The kinds in src/telemetry/finding.ts, which this layer cannot import. */
+/** The kinds in src/telemetry/finding.ts and problem.ts, which this layer cannot import. */
 const FINDING_KINDS = [
   'two-partitioners',
   'began-at-end',
@@ -18,6 +18,10 @@ const FINDING_KINDS = [
   'commit-never-advances',
   'key-in-several-partitions',
   'removed-version',
+  'client-error',
+  'missing-topic',
+  'topic-auto-created',
+  'member-lost',
 ]
 
 export const samsaKeys = {

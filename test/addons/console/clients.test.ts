@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { adviceFor } from '../../../src/addons/console/advice.ts'
+import { adviceFor } from '../../../src/telemetry/advice.ts'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { JoinGroup } from '../../../protocol/api/11-join-group.ts'
 import { ApiVersions } from '../../../protocol/api/18-api-versions.ts'

@@ -4,6 +4,7 @@ import { brokerKeys } from '../../../src/config/keys/index.ts'
 import { FINDING_KINDS, WARNING_KINDS } from '../../../src/telemetry/finding.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 import { Wire } from './wire.ts'
+import { PROBLEM_KINDS } from '../../../src/telemetry/problem.ts'
 
 const BEYOND = 'commit-beyond-fetched'
 
@@ -33,7 +34,9 @@ test('silences warnings', () => {
 
 test('the key accepts every kind', () => {
   const { pattern } = brokerKeys['samsa.findings.ignore']
-  expect([...FINDING_KINDS, ...WARNING_KINDS].filter((kind) => !pattern.test(kind))).toEqual([])
+  expect(
+    [...FINDING_KINDS, ...WARNING_KINDS, ...PROBLEM_KINDS].filter((kind) => !pattern.test(kind)),
+  ).toEqual([])
 })
 
 test.each(['began-at-start', 'too-slow:orders', 'too-slow:topic=', 'too-slow:topic=a:clientId=b'])(

@@ -78,7 +78,20 @@ export interface GroupContext {
   readonly records: GroupRecord[]
   /** An upper bound on the size of `records` in the log. */
   bytes: number
-  readonly effects: Effect<Token, GroupReply>[]
+  readonly effects: Effect<Token, GroupReply, MemberLoss>[]
+}
+
+/** The message about a consumer that was removed although it did not ask to leave. */
+export interface MemberLoss {
+  readonly group: string
+  readonly clientId: string
+  readonly cause: 'disconnected' | 'silent' | 'expired'
+  /** Its assigned partitions. */
+  readonly positions: readonly {
+    readonly topic: string
+    readonly partition: number
+    readonly committedOffset: number | null
+  }[]
 }
 
 export function createShardState(): ShardState {

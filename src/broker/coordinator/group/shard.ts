@@ -37,6 +37,7 @@ import type { GroupRecord } from './records.ts'
 import {
   type DeletedTopic,
   type ShardImage,
+  type MemberLoss,
   type ShardState,
   type GroupContext,
   allGroups,
@@ -65,7 +66,7 @@ export interface GroupTypes {
   token: Token
   reply: GroupReply
   image: ShardImage
-  message: never
+  message: MemberLoss
 }
 
 export const groupMachine: StateMachine<GroupTypes> = {

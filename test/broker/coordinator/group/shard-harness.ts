@@ -72,6 +72,7 @@ export class ShardHarness {
   readonly records: GroupRecord[] = []
   cluster: ClusterView = NO_TOPICS
   #settings: GroupCoordinatorConfig
+  readonly losses: GroupTypes['message'][] = []
   readonly #host: StateMachineHost<GroupTypes>
   readonly #waiting = new Map<number, (outcome: Outcome) => void>()
   #nextToken = 1
@@ -93,6 +94,7 @@ export class ShardHarness {
       },
     }
     this.#host = new StateMachineHost({
+      send: (loss) => this.losses.push(loss),
       machine: groupMachine,
       log,
       clock: this.clock,

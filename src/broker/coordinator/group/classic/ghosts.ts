@@ -26,6 +26,7 @@ import {
 import type { ClassicGroup } from './classic-group.ts'
 import { dropMember, dropPendingMember } from './rebalance.ts'
 import { endSession } from './session.ts'
+import { reportLostMember } from '../lost-member.ts'
 
 /**
  * Records that the caller's connection carried a request for the member, and cancels a pending
@@ -138,6 +139,7 @@ export function evictGhostsOf(context: GroupContext, group: ClassicGroup, caller
 
 function evict(context: GroupContext, key: string, present: MemberPresence): void {
   const { groupId, memberId } = parseTimerKey(key)
+  reportLostMember(context, groupId, memberId)
   context.state.soft.presence.members.delete(key)
   cancel(context, key)
   const modern = consumerGroupOf(context.state, groupId)

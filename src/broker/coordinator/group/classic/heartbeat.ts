@@ -7,6 +7,7 @@ import { trackMemberConnection } from './ghosts.ts'
 import { dropMember, dropPendingMember } from './rebalance.ts'
 import { classifyTimer, renewSession } from './session.ts'
 import { validateMember } from './validate-member.ts'
+import { reportLostMember } from '../lost-member.ts'
 
 /** Renews the member's session and returns the error code for the response. */
 export function heartbeat(
@@ -47,5 +48,6 @@ export function sessionTimerFired(
   // is limited.
   const isWaiting = member.join !== null || member.sync !== null
   if (isWaiting && !member.isNew) return
+  reportLostMember(context, group.groupId, memberId)
   dropMember(context, group, member)
 }

@@ -18,6 +18,7 @@ import { applyConsumerRecord, consumerGroupOf, writeDeletion } from './consumer-
 import { fenceMember } from './leave.ts'
 import { searchTopics } from './patterns.ts'
 import { renewSession, watchRevocation } from './sessions.ts'
+import { reportLostMember } from '../lost-member.ts'
 
 export const consumerProtocol: ModernProtocol = {
   type: 'consumer',
@@ -63,4 +64,5 @@ const SESSIONS: Sessions<ConsumerGroup, ConsumerMember> = {
   isOutdated: ({ kind }, { state }) =>
     kind === 'consumer-rebalance' && state !== UNREVOKED_PARTITIONS,
   expel: fenceMember,
+  onExpired: reportLostMember,
 }

@@ -21,6 +21,8 @@ export interface Sessions<Group, Member> {
    */
   isOutdated(timer: TimerName, member: Member): boolean
   expel(context: GroupContext, group: Group, memberId: string): void
+  /** Called before a member is expelled because its session has expired. */
+  onExpired?(context: GroupContext, groupId: string, memberId: string): void
 }
 
 /**
@@ -50,5 +52,9 @@ export function memberTimerFired<Group extends GroupOf<Member>, Member>(
     sessions.restart(context, group.groupId, member)
     const key = timerKey(sessions.timerKind, group.groupId, timer.memberId)
     context.state.soft.extendedTimers.add(key)
-  } else if (!sessions.isOutdated(timer, member)) sessions.expel(context, group, timer.memberId)
+  } else if (!sessions.isOutdated(timer, member)) {
+    if (timer.kind === sessions.timerKind)
+      sessions.onExpired?.(context, group.groupId, timer.memberId)
+    sessions.expel(context, group, timer.memberId)
+  }
 }

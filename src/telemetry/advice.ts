@@ -1,10 +1,13 @@
 // Maps each Kafka error to advice for the developer of the client that received it. The Clients
-// page shows this advice.
-import type { ErrorName } from '../../../protocol/errors.ts'
-import type { ClientRefusal } from './contract.ts'
+// page and the terminal show this advice.
+import type { ErrorName } from '../../protocol/errors.ts'
+import type { Refused } from './report.ts'
 
-export function adviceFor({ error, message, api, isUsual }: ClientRefusal): string {
+export function adviceFor({ error, message, api, isUsual }: Refused): string {
   if (error === null) return adviceForClosedConnection(message ?? '')
+  if (error === 'INVALID_RECORD' && /\bno key\b/.test(message ?? '')) {
+    return 'Every record in a compacted topic must have a key.'
+  }
   const known = BY_API[`${api} ${error}`] ?? ADVICE[error as ErrorName]
   if (known !== undefined) return known
   return isUsual ? NO_ACTION_NEEDED : 'Check the log of the client to see which operation failed.'
@@ -59,7 +62,7 @@ const MEMBER_REMOVED =
   'often, or raise max.poll.interval.ms.'
 const FENCED =
   'A newer producer uses the same transactional.id. Give each running instance its own ' +
-  'transactional.id.'
+  'transactional.id. If there is only one, its transaction exceeded transaction.timeout.ms.'
 const MISSING_ACL =
   'No ACL allows this operation. Add one on the Access page or with kafka-acls.sh --add.'
 
@@ -180,7 +183,7 @@ const ADVICE: Partial<Readonly<Record<ErrorName, string>>> = {
   UNSUPPORTED_ASSIGNOR:
     "Choose an assignor that is listed in the broker's group.consumer.assignors.",
   INVALID_REGULAR_EXPRESSION: 'The subscription pattern is not a valid RE2 regular expression.',
-  INVALID_RECORD: 'Every record in a compacted topic must have a key.',
+  INVALID_RECORD: 'The record batch is invalid. Check the error message, or update the library.',
   UNSUPPORTED_COMPRESSION_TYPE:
     'The client is too old to use zstd. Update it, or choose another compression.type.',
   THROTTLING_QUOTA_EXCEEDED: 'The client has exceeded a quota. Wait and retry, or raise the quota.',

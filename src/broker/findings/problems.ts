@@ -1,0 +1,163 @@
+// Lists the findings together with the permanent client errors, missing topics, auto-created topics
+// and lost group members. It only reads what was recorded, and watches no requests itself.
+import { adviceFor } from '../../telemetry/advice.ts'
+import type { Finding } from '../../telemetry/finding.ts'
+import { isPermanent } from '../../telemetry/permanent-errors.ts'
+import {
+  type AutoCreation,
+  type LostMember,
+  type Problem,
+  problemKey,
+} from '../../telemetry/problem.ts'
+import type { Timed } from '../../telemetry/recent-events.ts'
+import type { Refusal } from '../../telemetry/report.ts'
+import type { Telemetry } from '../../telemetry/telemetry.ts'
+import type { MetadataImage } from '../controller/image.ts'
+import { ignoredBy } from './ignored.ts'
+import { isTypo } from './mistyped-topic.ts'
+
+/** A client may wait this long for a topic that another service creates when it starts. */
+export const MISSING_TOPIC_PATIENCE_MS = 60_000
+
+/** Samsa's commands and add-ons report their errors themselves. */
+const OWN_TOOLS = /^samsa-(cli|console|mirror|registry|seed|testing)$/
+/** A client that sends one of these requests is more than an admin client. */
+const DATA_APIS = /^(Produce|Fetch|InitProducerId|FindCoordinator|JoinGroup|\w*Heartbeat)$/
+
+export interface ProblemSources {
+  readonly telemetry: Telemetry
+  readonly findings: readonly Finding[]
+  readonly topics: MetadataImage['topicsByName']
+  /** The value of `samsa.findings.ignore`. */
+  readonly ignore: readonly string[]
+}
+
+/** Returns the current problems, oldest first. */
+export function listProblems(sources: ProblemSources): Problem[] {
+  const { telemetry, findings, ignore } = sources
+  const refusals = telemetry.refusals.list().filter(({ client, isIntended }) => {
+    return isIntended !== true && !OWN_TOOLS.test(client.id ?? '')
+  })
+  const all = [
+    ...findings.map((finding): Problem => ({ ...finding, severity: 'warning' })),
+    ...refusals.flatMap((refusal) => problemOfError(refusal, sources) ?? []),
+    ...telemetry.autoCreations.list().map(autoCreated),
+    ...telemetry.lostMembers.list().map(memberLost),
+  ]
+  const isIgnored = ignoredBy(ignore)
+  const distinct = new Map(
+    all.filter((one) => !isIgnored(one)).map((one) => [problemKey(one), one]),
+  )
+  return [...distinct.values()].sort((one, other) => one.timestamp - other.timestamp)
+}
+
+function problemOfError(refusal: Refusal, sources: ProblemSources): Problem | undefined {
+  if (isPermanent(refusal)) return clientError(refusal)
+  const { error, api, subject } = refusal
+  if (error !== 'UNKNOWN_TOPIC_OR_PARTITION' || subject.topic === undefined) return undefined
+  const count = sources.topics.get(subject.topic)?.partitions.length
+  if (count === undefined) {
+    return api === 'Metadata' ? missingTopic(refusal, subject.topic, sources) : undefined
+  }
+  if (api !== 'Produce' || (subject.partition ?? 0) < count) return undefined
+  const fix = `Partition ${subject.partition} does not exist. Use a partition below ${count}.`
+  return { ...clientError(refusal), fix }
+}
+
+function clientError(refusal: Refusal): Problem {
+  const { error, api, message, client, firstAt: timestamp } = refusal
+  const { topic, group, transactionalId, name } = refusal.subject
+  const clientId = client.id ?? ''
+  const subjects = Object.entries({ topic, group, 'transactional ID': transactionalId })
+    .filter(([, value]) => value !== undefined)
+    .map(([label, value]) => `${label} ${value}`)
+  const subject = subjects.join(' and ') || name
+  return {
+    kind: 'client-error',
+    severity: 'warning',
+    message:
+      error === null
+        ? `The broker closed a connection of client ${nameOf(clientId)} from ${client.host}: ` +
+          `${message}.`
+        : `The broker rejected the ${api} request of client ${nameOf(clientId)}` +
+          `${subject === undefined ? '' : ` for ${subject}`} with ${error}.` +
+          (message === null ? '' : ` ${message}`),
+    fix: adviceFor(refusal),
+    clientId,
+    ...(error !== null && { error }),
+    ...(group !== undefined && { group }),
+    ...(topic !== undefined && { topic }),
+    timestamp,
+  }
+}
+
+/**
+ * A lookup of a missing topic is only a notice, because applications check whether a topic exists.
+ * It becomes a warning if a producer or consumer keeps asking, and either a similar topic exists or
+ * nobody creates the topic for a long time.
+ */
+function missingTopic(
+  { client, firstAt, lastAt, count }: Refusal,
+  topic: string,
+  { topics, telemetry }: ProblemSources,
+): Problem | undefined {
+  if (topic.startsWith('__')) return undefined
+  const clientId = client.id ?? ''
+  const similar = [...topics.keys()].find((name) => isTypo(name, topic))
+  const isWaiting =
+    count > 1 &&
+    (similar !== undefined || lastAt - firstAt >= MISSING_TOPIC_PATIENCE_MS) &&
+    [...telemetry.connections].some(
+      (one) => one.clientId === client.id && one.asked.some(({ api }) => DATA_APIS.test(api.name)),
+    )
+  return {
+    kind: 'missing-topic',
+    severity: isWaiting ? 'warning' : 'notice',
+    message:
+      `Client ${nameOf(clientId)} ${isWaiting ? 'keeps asking' : 'asked'} for topic ${topic}, ` +
+      `which does not exist.${similar === undefined ? '' : ` Did you mean ${similar}?`}`,
+    ...(isWaiting && { fix: 'Correct the topic name in the client, or create the topic.' }),
+    clientId,
+    topic,
+    timestamp: firstAt,
+  }
+}
+
+function autoCreated(event: Timed<AutoCreation>): Problem {
+  const message = `Client ${nameOf(event.clientId)} auto-created topic ${event.topic}.`
+  return { kind: 'topic-auto-created', severity: 'notice', message, ...event }
+}
+
+/** A crash and Ctrl-C look the same to the broker, so only a consumer that hangs is a warning. */
+function memberLost({ cause, unfinished, ...event }: Timed<LostMember>): Problem {
+  const { group, clientId } = event
+  const what =
+    cause === 'disconnected'
+      ? `disconnected without leaving group ${group}, as when a process crashes or is killed.`
+      : `was removed from group ${group}, because its session expired` +
+        `${cause === 'silent' ? ' while it was still connected' : ''}.`
+  const positions = unfinished.map(({ topic, partition, committedOffset, endOffset }) =>
+    committedOffset === null
+      ? ` The group has no committed offset for ${topic}-${partition} (end offset ${endOffset}).`
+      : ` The group resumes ${topic}-${partition} at offset ${committedOffset} ` +
+        `(end offset ${endOffset}).`,
+  )
+  const [first] = unfinished
+  return {
+    kind: 'member-lost',
+    severity: cause === 'silent' ? 'warning' : 'notice',
+    message: `Client ${nameOf(clientId)} ${what}${positions.join('')}`,
+    ...(cause === 'silent' && {
+      fix:
+        'The consumer stopped sending heartbeats. Check whether it hangs or is paused in a ' +
+        'debugger. If it is only slow, raise its session timeout.',
+    }),
+    ...event,
+    ...(first !== undefined && { topic: first.topic, partition: first.partition }),
+    ...(first?.committedOffset != null && { offset: first.committedOffset }),
+  }
+}
+
+function nameOf(clientId: string): string {
+  return clientId === '' ? '(no client ID)' : clientId
+}

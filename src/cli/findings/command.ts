@@ -1,0 +1,44 @@
+// `samsa findings` lists the problems that a running broker has seen in its clients' requests.
+import { isoTime } from '../../../base/clock.ts'
+import { printable } from '../../../base/printable.ts'
+import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
+import { CONNECTION_OPTIONS } from '../shared/connection.ts'
+import type { CommandContext } from '../shared/context.ts'
+import { inquire } from '../shared/inquiry.ts'
+import { problemDetails, withLink } from '../shared/problem-text.ts'
+
+export const findingsDeclaration = {
+  name: 'findings',
+  summary: "List probable bugs and permanent errors of a broker's clients, with their fixes",
+  operands: [],
+  options: {
+    ...CONNECTION_OPTIONS,
+    json: { type: 'boolean', doc: 'Print the warnings and notices as JSON' },
+  },
+  examples: ['samsa findings', 'samsa findings -b localhost:19092 --json'],
+} as const satisfies CommandDeclaration
+
+export async function findings(context: CommandContext, words: readonly string[]): Promise<number> {
+  const { options } = parseArguments(findingsDeclaration, words)
+  const { since, problems, consoleUrl } = await inquire(context, options, 'problems')
+  const linked = problems.map((problem) => withLink(problem, consoleUrl))
+  const warnings = linked.filter(({ severity }) => severity === 'warning')
+  const notices = linked.filter(({ severity }) => severity === 'notice')
+  if (options.json) {
+    context.out(`${printable(JSON.stringify({ since, warnings, notices }))}\n`)
+    return 0
+  }
+  // The warnings come last, where a long list leaves them on the screen.
+  if (notices.length > 0) context.out(`Notices\n${notices.map(problemDetails).join('')}\n`)
+  for (const warning of warnings) {
+    const heading = `${printable(warning.kind)} (${timeText(warning.timestamp)})`
+    context.out(`${heading}\n${problemDetails(warning)}\n`)
+  }
+  const count = `${warnings.length || 'No'} warning${warnings.length === 1 ? '' : 's'}`
+  context.out(`${count}. The broker has watched its clients since ${timeText(since)}.\n`)
+  return 0
+}
+
+function timeText(timestamp: number): string {
+  return `${isoTime(timestamp).slice(0, 19).replace('T', ' ')} UTC`
+}

@@ -1,0 +1,62 @@
+// `samsa flow` shows which clients write to and read from each topic of a running broker.
+import { printable } from '../../../base/printable.ts'
+import { nearest } from '../../config/nearest.ts'
+import { StartFailure, usageFailure } from '../../config/start-failure.ts'
+import type { FlowReport } from '../../telemetry/flow.ts'
+import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
+import { CONNECTION_OPTIONS } from '../shared/connection.ts'
+import type { CommandContext } from '../shared/context.ts'
+import { inquire } from '../shared/inquiry.ts'
+import { flowMermaid } from './mermaid.ts'
+import { flowText } from './text.ts'
+
+export const flowDeclaration = {
+  name: 'flow',
+  summary: 'Show which clients write to and read from all topics, or the named ones',
+  operands: ['[TOPIC...]'],
+  options: {
+    ...CONNECTION_OPTIONS,
+    json: { type: 'boolean', doc: 'Print the topics and clients as JSON' },
+    mermaid: { type: 'boolean', doc: 'Print a Mermaid flowchart' },
+  },
+  examples: ['samsa flow', 'samsa flow orders payments', 'samsa flow --mermaid'],
+} as const satisfies CommandDeclaration
+
+export async function flow(context: CommandContext, words: readonly string[]): Promise<number> {
+  const { options, operands } = parseArguments(flowDeclaration, words)
+  if (options.json && options.mermaid) {
+    throw usageFailure('--json and --mermaid cannot be used together.')
+  }
+  const whole = await inquire(context, options, 'flow')
+  const report = operands.length === 0 ? whole : onlyTopics(whole, operands)
+  if (options.json) context.out(`${printable(JSON.stringify(report))}\n`)
+  else context.out(options.mermaid ? flowMermaid(report) : flowText(report))
+  return 0
+}
+
+/** Keeps the named topics and their clients. Throws StartFailure for an unknown name. */
+export function onlyTopics(report: FlowReport, names: readonly string[]): FlowReport {
+  const known = report.topics.map(({ name }) => name)
+  const unknown = names.find((name) => !known.includes(name))
+  if (unknown !== undefined) {
+    const near = nearest(unknown, known)
+    const hint = near === undefined ? 'Omit the name to see all topics.' : `Did you mean ${near}?`
+    throw new StartFailure(`The flow has no topic ${unknown}. ${hint}`)
+  }
+  const isKept = ({ topic }: { readonly topic?: string | undefined }): boolean =>
+    topic === undefined || names.includes(topic)
+  const clients = report.clients.map((client) => ({
+    ...client,
+    writes: client.writes.filter(isKept),
+    reads: client.reads.filter(isKept),
+    problems: client.problems.filter(isKept),
+  }))
+  return {
+    ...report,
+    topics: report.topics.filter(({ name }) => names.includes(name)),
+    clients: clients.filter(
+      ({ writes, reads, problems }) =>
+        writes.length + reads.length > 0 || problems.some(({ topic }) => topic !== undefined),
+    ),
+  }
+}

@@ -1,0 +1,73 @@
+// Formats the flow for an 80-column terminal: each topic with its writers, readers and problems.
+import { printable } from '../../../base/printable.ts'
+import { TERMINAL_COLUMNS, wrapped } from '../../../base/wrap.ts'
+import { adviceFor } from '../../telemetry/advice.ts'
+import type {
+  FlowClient,
+  FlowProblem,
+  FlowReport,
+  FlowTopic,
+  FlowTraffic,
+} from '../../telemetry/flow.ts'
+
+const LABEL_WIDTH = 14
+
+export function flowText({ topics, clients, notes }: FlowReport): string {
+  const shown = new Set(topics.flatMap(({ problems }) => problems.map(({ message }) => message)))
+  const ofClients = clients.flatMap((client) => {
+    const problems = client.problems.filter(({ message }) => !shown.has(message))
+    const heading = `${client.group === null ? 'client ' : ''}${clientLabel(client)}`
+    return problems.length === 0 ? [] : [[printable(heading), ...problems.flatMap(problemLines)]]
+  })
+  const sections = [
+    ...(topics.length === 0 ? [['There are no topics yet.']] : []),
+    ...topics.map((topic) => topicLines(topic, clients)),
+    ...ofClients,
+    ...notes.map((note) => wrapped(printable(note))),
+  ]
+  return sections.map((lines) => `${lines.join('\n')}\n`).join('\n')
+}
+
+export function clientLabel({ name, group }: FlowClient): string {
+  return group === null ? name || '(no client ID)' : `group ${name}`
+}
+
+function topicLines({ name, partitions, problems }: FlowTopic, clients: readonly FlowClient[]) {
+  const isHere = ({ topic }: FlowTraffic): boolean => topic === name
+  const writers = clients.flatMap((client) =>
+    client.writes.filter(isHere).flatMap((one) => labelled('written by', trafficText(client, one))),
+  )
+  const readers = clients.flatMap((client) =>
+    client.reads.filter(isHere).flatMap((one) => {
+      const lag = one.lag === null ? '' : `, lag ${numberText(one.lag)}`
+      return labelled('read by', trafficText(client, one) + lag)
+    }),
+  )
+  const size = partitions === 0 ? 'does not exist' : counted(partitions, 'partition')
+  return [`${printable(name)} (${size})`, ...writers, ...readers, ...problems.flatMap(problemLines)]
+}
+
+function trafficText(client: FlowClient, { records, recordsPerSecond }: FlowTraffic): string {
+  const presence = client.isConnected ? '' : ' (disconnected)'
+  const state = client.group === null ? presence : ` (${counted(client.members.length, 'member')})`
+  const rate = recordsPerSecond < 0.05 ? '' : `, ${numberText(recordsPerSecond)}/s`
+  return `${clientLabel(client)}${state}: ${counted(records, 'record')}${rate}`
+}
+
+function problemLines({ severity, message, error, fix }: FlowProblem): string[] {
+  const advice = severity === 'warning' ? (fix ?? (error && adviceFor(error))) : undefined
+  return [...labelled(severity, message), ...(advice === undefined ? [] : labelled('fix', advice))]
+}
+
+function labelled(label: string, text: string): string[] {
+  const lines = wrapped(printable(text), TERMINAL_COLUMNS - LABEL_WIDTH)
+  return lines.map((line, i) => (i === 0 ? `  ${label}` : '').padEnd(LABEL_WIDTH) + line)
+}
+
+function counted(count: number, noun: string): string {
+  return `${numberText(count)} ${noun}${count === 1 ? '' : 's'}`
+}
+
+function numberText(value: number): string {
+  return value.toLocaleString('en-US', { maximumFractionDigits: value < 10 ? 1 : 0 })
+}

@@ -1,0 +1,64 @@
+// Asks the broker of `samsa start` for a report, over its Kafka port (src/telemetry/inquiry.ts).
+import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { type Client, KafkaError } from '../../client/index.ts'
+import { StartFailure } from '../../config/start-failure.ts'
+import type { FlowReport, NotWatched } from '../../telemetry/flow.ts'
+import {
+  INQUIRY_PREFIX,
+  INQUIRY_RESOURCE_TYPE,
+  type PasswordRequired,
+} from '../../telemetry/inquiry.ts'
+import type { ProblemsReport } from '../../telemetry/problem.ts'
+import { withCommandConfig } from './command-config.ts'
+import { type CONNECTION_OPTIONS, withClient } from './connection.ts'
+import type { CommandContext } from './context.ts'
+
+interface Inquiries {
+  readonly problems: ProblemsReport & { readonly consoleUrl?: string }
+  readonly flow: FlowReport
+}
+
+type Response = Inquiries[keyof Inquiries] | NotWatched | PasswordRequired
+
+/** Rejects with StartFailure if the broker has not watched its requests. */
+export function inquire<About extends keyof Inquiries>(
+  context: CommandContext,
+  options: Readonly<Record<keyof typeof CONNECTION_OPTIONS, string | undefined>>,
+  about: About,
+): Promise<Inquiries[About]> {
+  const secured = withCommandConfig(context, options['command-config'])
+  return withClient(secured, options['bootstrap-server'], async (client) => {
+    const password = context.environment['SAMSA_TOKEN']
+    let response = await send(client, about)
+    // The password is sent only to a broker that asks for it.
+    if ('isPasswordRequired' in response && password) response = await send(client, about, password)
+    if ('isPasswordRequired' in response) {
+      throw new StartFailure(
+        `${password ? 'The broker rejected the password' : 'The broker requires a password'}. ` +
+          "Set SAMSA_TOKEN to the console's password: the value of samsa.token, or the one that " +
+          'the broker printed at startup.',
+      )
+    }
+    if ('unavailable' in response) throw new StartFailure(response.unavailable)
+    return response as Inquiries[About]
+  })
+}
+
+async function send(client: Client, about: string, password?: string): Promise<Response> {
+  const resource = {
+    resourceType: INQUIRY_RESOURCE_TYPE,
+    resourceName: INQUIRY_PREFIX + about,
+    configurationKeys: password === undefined ? null : [password],
+  }
+  const { results } = await client.send(DescribeConfigs, { resources: [resource] })
+  const { errorCode = errors.NONE, configs = [] } = results[0] ?? {}
+  if (errorCode === errors.UNKNOWN_SERVER_ERROR) throw new KafkaError(errorCode, 'the report')
+  if (errorCode === errors.NONE && configs[0]?.name === '0') {
+    return JSON.parse(configs.map(({ value }) => value).join('')) as Response
+  }
+  throw new StartFailure(
+    "This broker does not report on its clients. Only a broker of 'samsa start' does, not " +
+      'Apache Kafka, a test broker or an earlier release of Samsa.',
+  )
+}

@@ -1,0 +1,42 @@
+// Formats problems for the log of `samsa start` and for `samsa findings`.
+import path from 'node:path'
+import { printable } from '../../../base/printable.ts'
+import { TERMINAL_COLUMNS, wrapped } from '../../../base/wrap.ts'
+import type { Problem } from '../../telemetry/problem.ts'
+import { builtFiles } from './built-files.ts'
+
+export interface LinkedProblem extends Problem {
+  readonly link: string
+}
+
+/** Adds the console page that shows the problem or, without a console, its place in the manual. */
+export function withLink(problem: Problem, consoleUrl: string | undefined): LinkedProblem {
+  const link =
+    consoleUrl === undefined
+      ? `${path.join(builtFiles(), '../docs/reference/findings.md')}#${problem.kind}`
+      : consoleUrl + pageOf(problem)
+  return { ...problem, link }
+}
+
+function pageOf({ kind, topic = '', group, partition, offset }: Problem): string {
+  if (kind === 'mistyped-topic' || kind === 'topic-auto-created') return '/flow'
+  if (kind === 'client-error' || kind === 'missing-topic') return '/clients'
+  if ((kind === 'stuck-on-record' || kind === 'member-lost') && offset !== undefined) {
+    return `/topics/${topic}?record=${partition}:${offset}`
+  }
+  return group === undefined ? '/clients' : `/groups?${new URLSearchParams({ group }).toString()}`
+}
+
+/** Whether the message says everything, so that the problem needs neither a heading nor a link. */
+export function isBrief({ severity, kind }: Problem): boolean {
+  return severity === 'notice' && kind !== 'member-lost'
+}
+
+/** Returns the indented lines below a problem's heading. The link is never broken. */
+export function problemDetails(problem: LinkedProblem): string {
+  const { message, fix, link } = problem
+  const texts = fix === undefined ? [message] : [message, `Fix: ${fix}`]
+  const lines = texts.flatMap((text) => wrapped(printable(text), TERMINAL_COLUMNS - 2))
+  if (!isBrief(problem)) lines.push(`See ${printable(link)}`)
+  return lines.map((line) => `  ${line}\n`).join('')
+}

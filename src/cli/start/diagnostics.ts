@@ -1,0 +1,87 @@
+// Connects the broker of `samsa start` to its problem log, and to `samsa findings` and `samsa flow`.
+// The code for both is loaded on first use, so that it does not delay the startup.
+import type { Inquire } from '../../telemetry/inquiry.ts'
+import type { Question, Reports } from '../../telemetry/report.ts'
+import type { Telemetry } from '../../telemetry/telemetry.ts'
+import type { PortEnvironment } from './other-ports.ts'
+import { whyNotWatched } from './findings.ts'
+
+interface ReadyBroker {
+  readonly report: (question: Question) => Promise<Reports[keyof Reports] | undefined>
+  readonly consoleUrl: string | undefined
+  /** The option with which a command reaches the broker. */
+  readonly at: string
+}
+
+export class Diagnostics {
+  readonly #environment: PortEnvironment
+  /** Undefined if findings are off. */
+  readonly #telemetry: Telemetry | undefined
+  #broker: ReadyBroker | undefined
+  #watching: Promise<() => Promise<void>> | undefined
+
+  constructor(environment: PortEnvironment, telemetry: Telemetry | undefined) {
+    this.#environment = environment
+    this.#telemetry = telemetry
+  }
+
+  readonly inquire: Inquire = async (about, password) => {
+    const { config, token } = this.#environment
+    const broker = this.#broker
+    if (this.#telemetry === undefined) return { unavailable: whyOff(this.#environment) }
+    const { isSameSecret } = await import('../../../base/same-secret.ts')
+    if (token !== undefined && !isSameSecret(password ?? '', token.text)) {
+      return { isPasswordRequired: true }
+    }
+    if (broker === undefined) return { unavailable: 'The broker is still starting. Try again.' }
+    const isKnown = about === 'problems' || about === 'flow'
+    const report = isKnown ? await broker.report({ about }) : undefined
+    if (report === undefined) return { unavailable: 'The broker does not have this report.' }
+    // In a container, the console's port may be published under another number.
+    const hasLinks = about === 'problems' && !config.get('samsa.container')
+    return hasLinks ? { ...report, consoleUrl: broker.consoleUrl } : report
+  }
+
+  /** Call this after the banner. In the development profile, it starts printing problems. */
+  start(broker: ReadyBroker): void {
+    this.#broker = broker
+    const telemetry = this.#telemetry
+    if (telemetry === undefined) return
+    if (this.#environment.config.get('samsa.profile') !== 'development') return
+    telemetry.onActivity = () => {
+      this.#watching ??= this.#watch(broker, telemetry)
+    }
+    if (telemetry.opened.size > 0) telemetry.onActivity()
+  }
+
+  async stop(): Promise<void> {
+    const stopWatching = await this.#watching
+    if (this.#telemetry !== undefined) this.#telemetry.onActivity = undefined
+    await stopWatching?.()
+  }
+
+  async #watch({ report, consoleUrl, at }: ReadyBroker, telemetry: Telemetry) {
+    const { context, config, log } = this.#environment
+    const { watchProblems } = await import('./problem-watch.ts')
+    return watchProblems({
+      clock: context.clock,
+      log,
+      write: config.get('samsa.log.format') === 'json' ? undefined : context.log,
+      consoleUrl,
+      listCommand: `${context.program} findings${at}`,
+      telemetry,
+      problems: async () => {
+        const found = await report({ about: 'problems' })
+        return found !== undefined && 'problems' in found ? found.problems : []
+      },
+    })
+  }
+}
+
+function whyOff({ config, context }: PortEnvironment): string {
+  return (
+    whyNotWatched(config, context.environment) ??
+    'This broker does not watch its clients, because it has no console. Restart it without ' +
+      '--no-console, or with --console-port.'
+  )
+}

@@ -1,0 +1,129 @@
+// Prints each problem once to the log of `samsa start`. A printed line cannot be withdrawn, so a
+// problem that later requests may disprove has to last for a while first.
+import type { Clock } from '../../../base/clock.ts'
+import { isLogged, type Logger } from '../../../base/logger.ts'
+import { type Problem, problemKey } from '../../telemetry/problem.ts'
+import { isBrief, problemDetails, withLink } from '../shared/problem-text.ts'
+
+const SETTLE_MS: Partial<Record<Problem['kind'], number>> = {
+  // The finding needs a record in the last 10 s, so a steady producer disproves it in this time.
+  'began-at-end': 12_000,
+  // Services start in any order, and an error handler may skip a record after some retries.
+  'mistyped-topic': 10_000,
+  'stuck-on-record': 10_000,
+  'missing-topic': 10_000,
+  'two-partitioners': 3000,
+}
+
+/** The limit applies to each kind and severity, so that a flood hides no other problem. */
+export const MAX_PRINTED_PER_WINDOW = 10
+export const FLOOD_WINDOW_MS = 60_000
+/** More than a report can list, so only problems that are no longer listed are forgotten. */
+const MAX_REMEMBERED = 2000
+
+export interface ProblemLogOptions {
+  readonly clock: Clock
+  readonly log: Logger
+  /** Writes the lines below a heading. Undefined for JSON, which has one line for each problem. */
+  readonly write: ((text: string) => void) | undefined
+  readonly consoleUrl: string | undefined
+  /** The command that lists this broker's problems. */
+  readonly listCommand: string
+}
+
+interface FloodWindow {
+  readonly first: Problem
+  readonly until: number
+  count: number
+}
+
+export class ProblemLog {
+  readonly #options: ProblemLogOptions
+  /** The keys of the problems that were printed or counted, least recently listed first. */
+  readonly #handled = new Set<string>()
+  /** The monotonic time at which each unsettled problem first appeared. */
+  #waiting = new Map<string, number>()
+  readonly #windows = new Map<string, FloodWindow>()
+
+  constructor(options: ProblemLogOptions) {
+    this.#options = options
+  }
+
+  /** Whether a later `update` may print something even if no request arrives. */
+  get hasPending(): boolean {
+    const windows = [...this.#windows.values()]
+    return this.#waiting.size > 0 || windows.some(({ count }) => count > MAX_PRINTED_PER_WINDOW)
+  }
+
+  /** Takes all current problems, and prints the new ones that have lasted long enough. */
+  update(problems: readonly Problem[]): void {
+    const now = this.#options.clock.monotonic()
+    this.#closeWindows(now)
+    const waiting = new Map<string, number>()
+    for (const problem of problems) {
+      const key = problemKey(problem)
+      if (!this.#handled.delete(key)) {
+        const since = this.#waiting.get(key) ?? now
+        if (now - since < (SETTLE_MS[problem.kind] ?? 0)) {
+          waiting.set(key, since)
+          continue
+        }
+        this.#report(problem, now)
+      }
+      this.#handled.add(key)
+      // A warning that turns into a notice, because its client has stopped, is no news.
+      this.#handled.add(problemKey({ ...problem, severity: 'notice' }))
+    }
+    this.#waiting = waiting
+    for (const key of this.#handled) {
+      if (this.#handled.size <= MAX_REMEMBERED) break
+      this.#handled.delete(key)
+    }
+  }
+
+  #report(problem: Problem, now: number): void {
+    const { kind, severity } = problem
+    const name = `${kind} ${severity}`
+    const window = this.#windows.get(name) ?? {
+      first: problem,
+      until: now + FLOOD_WINDOW_MS,
+      count: 0,
+    }
+    this.#windows.set(name, window)
+    if (++window.count <= MAX_PRINTED_PER_WINDOW) this.#print(problem)
+    else if (window.count === MAX_PRINTED_PER_WINDOW + 1) {
+      const { log, listCommand } = this.#options
+      log[levelOf(problem)](
+        `Hiding further ${name}s for up to a minute. To list them, run '${listCommand}'.`,
+      )
+    }
+  }
+
+  #closeWindows(now: number): void {
+    for (const [name, { first, until, count }] of this.#windows) {
+      if (now < until) continue
+      this.#windows.delete(name)
+      const hidden = count - MAX_PRINTED_PER_WINDOW
+      if (hidden <= 0) continue
+      // In a large flood, the broker drops some problems before they are counted here.
+      this.#options.log[levelOf(first)](`Hid at least ${hidden} ${name}${hidden > 1 ? 's' : ''}.`)
+    }
+  }
+
+  #print(problem: Problem): void {
+    const { log, write, consoleUrl } = this.#options
+    const level = levelOf(problem)
+    const linked = withLink(problem, consoleUrl)
+    const { message, ...facts } = linked
+    if (write === undefined) log[level](message, facts)
+    else if (isBrief(problem)) log[level](message)
+    else if (isLogged(level, log.level ?? 'info')) {
+      log[level](problem.kind)
+      write(problemDetails(linked))
+    }
+  }
+}
+
+function levelOf({ severity }: Problem): 'warn' | 'info' {
+  return severity === 'warning' ? 'warn' : 'info'
+}

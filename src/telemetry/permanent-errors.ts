@@ -1,0 +1,47 @@
+// Decides which errors need a change in the application. Kafka's retriable flag is not enough:
+// clients recover from many errors without it, and applications provoke others to find out whether
+// something exists.
+import { errorFacts, type ErrorName, errors } from '../../protocol/errors.ts'
+import type { Refused } from './report.ts'
+
+/** Clients rejoin, reset their position, bump their epoch or reconnect after these errors. */
+const RECOVERABLE: ReadonlySet<string> = new Set<ErrorName>([
+  'BROKER_NOT_AVAILABLE',
+  'DUPLICATE_SEQUENCE_NUMBER',
+  'FENCED_MEMBER_EPOCH',
+  'GROUP_ID_NOT_FOUND',
+  'ILLEGAL_GENERATION',
+  'INVALID_RECORD_STATE',
+  'OFFSET_OUT_OF_RANGE',
+  'OPERATION_NOT_ATTEMPTED',
+  'OUT_OF_ORDER_SEQUENCE_NUMBER',
+  'REBOOTSTRAP_REQUIRED',
+  'TRANSACTION_ABORTABLE',
+  'UNKNOWN_MEMBER_ID',
+  'UNKNOWN_PRODUCER_ID',
+])
+
+/** These errors only say that a step of an application's setup is not needed. */
+const NOT_NEEDED: ReadonlySet<string> = new Set<ErrorName>([
+  'NO_REASSIGNMENT_IN_PROGRESS',
+  'RESOURCE_NOT_FOUND',
+  'SECURITY_DISABLED',
+  'TOPIC_ALREADY_EXISTS',
+])
+
+/** The requests that look something up or clean up. Their callers expect them to fail at times. */
+const PROBES = /Describe|^List|Delete|Telemetry|^ApiVersions$|^LeaveGroup$/
+
+/** Health checks and port scanners cause most other reasons for closing a connection. */
+const MISCONFIGURED = /\bTLS client hello\b|unsupported \w+ version|max\.connections/
+
+export function isPermanent({ error, message, api, isUsual, isIntended }: Refused): boolean {
+  if (isUsual || isIntended === true) return false
+  if (error === null) return MISCONFIGURED.test(message ?? '')
+  if (RECOVERABLE.has(error) || NOT_NEEDED.has(error) || PROBES.test(api ?? '')) return false
+  // The topic already has enough partitions.
+  if (api === 'CreatePartitions' && error === 'INVALID_PARTITIONS') return false
+  // A retry sends the same bytes.
+  if (api === 'Produce' && error === 'CORRUPT_MESSAGE') return true
+  return errorFacts(errors[error as ErrorName])?.retriable === false
+}

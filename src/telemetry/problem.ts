@@ -1,0 +1,59 @@
+// The problems that `samsa start` prints and `samsa findings` lists: findings, permanent client
+// errors, and events that explain where a record went.
+import type { Finding, FindingKind } from './finding.ts'
+
+/** The kinds of problems that are not findings. */
+export const PROBLEM_KINDS = [
+  'client-error',
+  'missing-topic',
+  'topic-auto-created',
+  'member-lost',
+] as const
+
+export interface Problem extends Omit<Finding, 'kind' | 'fix'> {
+  readonly kind: FindingKind | (typeof PROBLEM_KINDS)[number]
+  /** A notice describes something that healthy applications also do. */
+  readonly severity: 'notice' | 'warning'
+  readonly fix?: string
+  /** Kafka's name for the error, if the client received one. */
+  readonly error?: string
+}
+
+export interface ProblemsReport {
+  /** The time since which requests have been watched, in milliseconds since the epoch. */
+  readonly since: number
+  /** Oldest first. */
+  readonly problems: readonly Problem[]
+}
+
+/** Returns a key that is the same for each repetition of a problem. */
+export function problemKey(problem: Problem): string {
+  const { kind, severity, error, clientId, group, topic, partition, offset, fix } = problem
+  const detail = kind === 'member-lost' ? [partition, offset] : kind === 'client-error' && fix
+  return JSON.stringify([kind, severity, error, clientId, group, topic, detail])
+}
+
+export interface AutoCreation {
+  readonly topic: string
+  readonly clientId: string
+}
+
+/** A consumer that the coordinator removed from its group although it did not ask to leave. */
+export interface LostMember {
+  readonly group: string
+  readonly clientId: string
+  /**
+   * - disconnected: its connections closed.
+   * - silent: its session expired while it was connected.
+   * - expired: its session expired, and its connections were not tracked.
+   */
+  readonly cause: 'disconnected' | 'silent' | 'expired'
+  /** The first few of its partitions that the group has not committed up to the end. */
+  readonly unfinished: readonly {
+    readonly topic: string
+    readonly partition: number
+    /** Null if the group has committed none. */
+    readonly committedOffset: number | null
+    readonly endOffset: number
+  }[]
+}

@@ -1,0 +1,81 @@
+// Tests which errors and events are warnings, which are notices, and which are left out.
+import { expect, test } from 'vitest'
+import { VirtualClock } from '../../../base/virtual-clock.ts'
+import { listProblems, MISSING_TOPIC_PATIENCE_MS } from '../../../src/broker/findings/problems.ts'
+import { Telemetry } from '../../../src/telemetry/telemetry.ts'
+
+function harness() {
+  const telemetry = new Telemetry(new VirtualClock())
+  const topics = new Map([['orders', { partitions: [{}] } as never]])
+  const client = { id: 'shop', host: '::1', software: null }
+  const list = (ignore = []) => listProblems({ telemetry, topics, findings: [], ignore })
+  return {
+    telemetry,
+    topics,
+    list,
+    severities: () => list().map(({ severity }) => severity),
+    connect: (name: string) =>
+      telemetry.connections.add({ clientId: 'shop', asked: [{ api: { name } }] } as never),
+    reject(api: string, error: string, more = {}, now = 0) {
+      const rest = { message: null, version: 0, subject: { topic: 'orders' }, isUsual: false }
+      telemetry.refusals.add({ api, error, client, ...rest, ...more }, now)
+    },
+  }
+}
+
+test.each([
+  ['Produce', 'MESSAGE_TOO_LARGE', {}],
+  ['Produce', 'CORRUPT_MESSAGE', {}],
+  ['Produce', 'UNKNOWN_TOPIC_OR_PARTITION', { subject: { topic: 'orders', partition: 1 } }],
+  ['JoinGroup', 'INCONSISTENT_GROUP_PROTOCOL', {}],
+  ['CreateTopics', 'INVALID_REPLICATION_FACTOR', {}],
+  [null, null, { message: 'the client sent a TLS client hello' }],
+])('warns of %s %s unless it is ignored', (api, error, more) => {
+  const { reject, list } = harness()
+  reject(api, error, more)
+  expect(list()).toMatchObject([{ kind: 'client-error', severity: 'warning' }])
+  expect(list(['client-error:client=sh*'])).toEqual([])
+})
+
+test.each([
+  ['CreateTopics', 'TOPIC_ALREADY_EXISTS', {}],
+  ['CreatePartitions', 'INVALID_PARTITIONS', {}],
+  ['DescribeConfigs', 'INVALID_REQUEST', {}],
+  ['DeleteTopics', 'UNKNOWN_TOPIC_OR_PARTITION', { subject: { topic: 'old' } }],
+  ['Heartbeat', 'UNKNOWN_MEMBER_ID', {}],
+  ['OffsetCommit', 'ILLEGAL_GENERATION', {}],
+  ['Fetch', 'OFFSET_OUT_OF_RANGE', {}],
+  ['Produce', 'REQUEST_TIMED_OUT', {}],
+  ['Produce', 'MESSAGE_TOO_LARGE', { isIntended: true }],
+  [null, null, { message: 'the client sent an HTTP request' }],
+])('leaves out %s %s', (api, error, more) => {
+  const { reject, list } = harness()
+  reject(api, error, more)
+  expect(list()).toEqual([])
+})
+
+test.each([
+  ['Metadata', 'ordres', MISSING_TOPIC_PATIENCE_MS, 'notice'],
+  ['FindCoordinator', 'ordres', 1000, 'warning'],
+  ['FindCoordinator', 'payments', 1000, 'notice'],
+  ['FindCoordinator', 'payments', MISSING_TOPIC_PATIENCE_MS, 'warning'],
+])('a client that sent %s and waits for %s for %d ms gets a %s', (api, topic, ms, severity) => {
+  const { reject, connect, severities, topics } = harness()
+  connect(api)
+  for (const now of [0, ms])
+    reject('Metadata', 'UNKNOWN_TOPIC_OR_PARTITION', { subject: { topic } }, now)
+  expect(severities()).toEqual([severity])
+  topics.set(topic, topics.get('orders'))
+  expect(severities()).toEqual([])
+})
+
+test.each([
+  ['disconnected', 'notice'],
+  ['expired', 'notice'],
+  ['silent', 'warning'],
+] as const)('a lost member that is %s is a %s', (cause, severity) => {
+  const { telemetry, list } = harness()
+  const unfinished = [{ topic: 'orders', partition: 0, committedOffset: 3, endOffset: 9 }]
+  telemetry.lostMembers.add({ group: 'billing', clientId: 'shop', cause, unfinished })
+  expect(list()).toMatchObject([{ severity, group: 'billing', topic: 'orders', offset: 3 }])
+})

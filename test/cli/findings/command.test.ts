@@ -1,0 +1,114 @@
+// Runs `samsa findings` and `samsa flow` against the broker of `samsa start`.
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { systemClock } from '../../../base/clock.ts'
+import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
+import { ConsumerGroupHeartbeat } from '../../../protocol/api/68-consumer-group-heartbeat.ts'
+import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
+import { Produce } from '../../../protocol/api/00-produce.ts'
+import { buildBatch } from '../../../protocol/records/index.ts'
+import { startBroker } from '../../../src/broker/local-broker.ts'
+import { runCommand } from '../../../src/cli/commands.ts'
+import { bootstrapOf } from '../../../src/cli/shared/connection.ts'
+import type { BrokerDetails } from '../../../src/cli/shared/context.ts'
+import { start, type StartBroker } from '../../../src/cli/start/command.ts'
+import { connectClient, produce } from '../../../src/client/index.ts'
+import { tcpNetwork } from '../../../src/net/tcp-network.ts'
+import { fakeContext } from '../fake-context.ts'
+
+const clock = systemClock()
+const RECORD = { key: null, value: Buffer.from('a'), timestamp: 0 }
+
+async function started(words: string[] = [], starter: StartBroker = startBroker) {
+  let reportDetails
+  const ready = new Promise<BrokerDetails>((resolve) => {
+    reportDetails = resolve
+  })
+  const context = fakeContext({ reportDetails })
+  const running = start(context, ['--memory', '--port', '0', ...words], starter)
+  const { bootstrapServers } = await ready
+  const bootstrap = bootstrapOf(bootstrapServers)
+  const client = await connectClient({ network: tcpNetwork(), clock, bootstrap, clientId: 'shop' })
+  /** Stops the broker and returns its log. */
+  const stop = async () => {
+    await client.close()
+    context.signal('SIGTERM')
+    await running
+    return context.printed.out
+  }
+  onTestFinished(async () => void (await stop()))
+  const run = async (line: string, environment = {}) => {
+    const own = fakeContext({ clock, environment, network: async () => tcpNetwork() })
+    const code = await runCommand(own, [...line.split(' '), '-b', bootstrapServers])
+    return { code, ...own.printed }
+  }
+  return { client, run, stop }
+}
+
+test.each([0, 1])('names a record without a key that was sent with acks=%d', async (acks) => {
+  const { client, run, stop } = await started()
+  const configs = [{ name: 'cleanup.policy', value: 'compact' }]
+  const topic = { name: 'users', numPartitions: 1, replicationFactor: 1, assignments: [], configs }
+  await client.send(CreateTopics, { topics: [topic], timeoutMs: 30_000 })
+  expect((await run('findings')).out).toMatch(/^No warnings/)
+  const topicData = [
+    { name: 'users', partitionData: [{ index: 0, records: buildBatch([RECORD]) }] },
+  ]
+  await client.send(Produce, { acks, timeoutMs: 30_000, topicData }, { version: 9 }).catch(String)
+  expect(JSON.parse((await run('findings --json')).out).warnings).toMatchObject([
+    { error: 'INVALID_RECORD', clientId: 'shop', topic: 'users' },
+  ])
+  expect(await stop()).toMatch(/Fix: Every record .* key\.\n {2}See .*findings\.md#client-error/)
+})
+
+test('names the client that auto-created topics, in a report of any size', async () => {
+  const { client, run, stop } = await started()
+  await client.metadata(
+    Array.from({ length: 80 }, (_, i) => `${'a'.repeat(200)}${i}`),
+    true,
+  )
+  expect(JSON.parse((await run('findings --json')).out).notices).toHaveLength(80)
+  expect(await stop()).toContain('INFO  Client shop auto-created topic aaa')
+})
+
+test('names a member that disconnects without leaving its group', async () => {
+  const { client, run } = await started()
+  await client.topic('orders', true)
+  await produce(client, 'orders', [RECORD])
+  await client.send(FindCoordinator, { coordinatorKeys: ['billing'] })
+  const member = { groupId: 'billing', memberId: 'm', memberEpoch: 0, rebalanceTimeoutMs: 60_000 }
+  const join = { ...member, subscribedTopicNames: ['orders'], topicPartitions: [] }
+  await vi.waitFor(async () => {
+    expect(
+      (await client.send(ConsumerGroupHeartbeat, join)).assignment.topicPartitions,
+    ).toHaveLength(1)
+  }, 20_000)
+  await client.close()
+  await vi.waitFor(async () => {
+    expect((await run('findings')).out).toMatch(/without leaving group billing.*orders-0/s)
+  }, 20_000)
+})
+
+test.each([
+  ['--no-console', 'no console'],
+  ['--set=samsa.profile=kafka', 'samsa.findings.enable'],
+  ['--set=samsa.findings.enable=false', 'samsa.findings.enable'],
+])('says why nothing is watched with %s', async (word, reason) => {
+  const { client, run, stop } = await started([word])
+  await client.topic('orders', true)
+  for (const line of ['findings --json', 'flow']) {
+    expect(await run(line)).toEqual({ code: 1, out: '', error: expect.stringContaining(reason) })
+  }
+  expect(await stop()).not.toContain('auto-created')
+})
+
+test("requires the console's password", async () => {
+  const { run } = await started(['--set=samsa.token=open'])
+  expect((await run('findings')).error).toContain('requires a password')
+  expect((await run('flow', { SAMSA_TOKEN: 'shut' })).error).toContain('rejected the password')
+  expect((await run('findings', { SAMSA_TOKEN: 'open' })).code).toBe(0)
+})
+
+test('fails for a broker that has no reports', async () => {
+  const { run } = await started([], (options) => startBroker({ ...options, inquire: undefined }))
+  expect((await run('findings')).error).toContain('does not report on its clients')
+})

@@ -1,0 +1,97 @@
+// Tests when and how `samsa start` prints problems.
+import { expect, test } from 'vitest'
+import { createLogger, type LogOptions } from '../../../base/logger.ts'
+import { VirtualClock } from '../../../base/virtual-clock.ts'
+import { watchProblems } from '../../../src/cli/start/problem-watch.ts'
+import type { Problem } from '../../../src/telemetry/problem.ts'
+
+const ERROR: Problem = {
+  kind: 'client-error',
+  severity: 'warning',
+  message: 'Too large.',
+  fix: 'Send less.',
+  clientId: 'shop',
+  timestamp: 0,
+}
+
+function watched(options: LogOptions = {}) {
+  const clock = new VirtualClock()
+  const state = { out: '', checks: 0, problems: [] as Problem[] }
+  const write = (text: string) => void (state.out += text)
+  const stats = { count: 1 }
+  const telemetry = { connections: new Set([{ asked: [stats] } as never]), onActivity: undefined }
+  const stop = watchProblems({
+    clock,
+    log: createLogger({ ...options, clock, write }),
+    write: options.format === 'json' ? undefined : write,
+    consoleUrl: 'http://localhost:1',
+    listCommand: 'samsa findings',
+    telemetry,
+    problems: async () => {
+      state.checks++
+      return state.problems
+    },
+  })
+  /** Lets time pass, after a request that leads to `problems` if they are given. */
+  const pass = async (seconds: number, problems?: Problem[]) => {
+    if (problems !== undefined) {
+      state.problems = problems
+      stats.count++
+    }
+    for (let i = 0; i < seconds; i++) {
+      clock.advance(1000)
+      await new Promise(setImmediate)
+    }
+    return state.out.replace(/^[\d:.]+ /gm, '')
+  }
+  return { state, telemetry, pass, stop }
+}
+
+test('prints a problem once, with its fix and a link', async () => {
+  const { pass } = watched()
+  await pass(1, [ERROR])
+  await pass(1, [])
+  expect(await pass(1, [{ ...ERROR, timestamp: 5 }])).toBe(
+    'WARN  client-error\n  Too large.\n  Fix: Send less.\n  See http://localhost:1/clients\n',
+  )
+})
+
+test('prints a finding only if it lasts', async () => {
+  const { pass } = watched()
+  const stuck: Problem = { ...ERROR, kind: 'stuck-on-record', topic: 'a', partition: 1, offset: 7 }
+  await pass(8, [stuck])
+  await pass(1, [])
+  expect(await pass(8, [stuck])).toBe('')
+  expect(await pass(3)).toContain('/topics/a?record=1:7')
+})
+
+test('summarizes a flood without hiding other kinds', async () => {
+  const { pass } = watched()
+  const flood = Array.from({ length: 50 }, (_, i) => ({ ...ERROR, clientId: `c${i}` }))
+  const out = await pass(62, [...flood, { ...ERROR, kind: 'too-slow' }])
+  expect(out.match(/WARN {2}client-error/g)).toHaveLength(10)
+  expect(out).toMatch(/run 'samsa findings'.*too-slow.*Hid at least 40 client-error warnings/s)
+})
+
+test('escapes control characters', async () => {
+  const out = await watched().pass(1, [{ ...ERROR, message: 'a\x1b[2J\nb' }])
+  expect(out).toContain('a\\u001b[2J\\u000ab')
+})
+
+test('follows the log format and level', async () => {
+  const line = await watched({ format: 'json' }).pass(1, [ERROR])
+  expect(JSON.parse(line)).toMatchObject({ ...ERROR, level: 'warn', link: expect.any(String) })
+  expect(await watched({ level: 'error' }).pass(1, [ERROR])).toBe('')
+})
+
+test('does not check an idle broker, and checks once more when it stops', async () => {
+  const { pass, state, telemetry, stop } = watched()
+  await pass(20)
+  expect(state.checks).toBe(1)
+  telemetry.connections.clear()
+  await pass(1)
+  expect(await pass(20, [ERROR])).toBe('')
+  telemetry.onActivity()
+  await stop()
+  expect(state.out).toContain('Too large.')
+})
