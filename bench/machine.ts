@@ -41,7 +41,15 @@ export interface Commit {
 export function currentCommit(cwd = '.'): Commit {
   const git = (...words: string[]): string => runProgram('git', words, { cwd })
   const hash = git('rev-parse', '--short=10', 'HEAD').trim()
-  const changed = git('status', '--porcelain', '--', '.', ':!bench/results', ':!docs')
+  const changed = git(
+    'status',
+    '--porcelain',
+    '--',
+    '.',
+    ':!bench/results',
+    ':!bench/*/results.json',
+    ':!docs',
+  )
   return { hash, isDirty: changed.trim() !== '' }
 }
 

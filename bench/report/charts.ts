@@ -65,8 +65,10 @@ function bars({ workload, figure, unit }: BarsOf, peers: readonly PeerName[]): B
 
 function startUp(workload: StoredWorkload | undefined): Picture | undefined {
   if (workload === undefined) return undefined
-  const peers: PeerName[] = ['samsa', 'samsa-node24', 'apache', 'kfake']
-  const shown = bars({ workload, figure: 'ms', unit: 'ms' }, peers)
+  const peers: PeerName[] = ['samsa-development', 'samsa', 'apache', 'kfake']
+  const shown = bars({ workload, figure: 'ms', unit: 'ms' }, peers).map((bar) =>
+    bar.name === NAMES.samsa ? { ...bar, name: 'Samsa, kafka profile' } : bar,
+  )
   const title = 'Time from process start to the first acknowledged record'
   const svg = barChart({ title, unit: SUBTITLE, groups: [{ name: '', bars: shown }] })
   return { name: 'start', says: title, svg }

@@ -50,23 +50,22 @@ function resultTables(comparisons: readonly StoredComparison[]): string[] {
 }
 
 function inputTable(comparisons: readonly StoredComparison[]): string {
-  const rows = comparisons.map(({ label, name, size, runs, commit }) => [
+  const rows = comparisons.map(({ label, name, size, runs }) => [
     label,
     `\`${name}\``,
     sizeText(size),
     String(runs.samsa!.length),
-    commitText(commit),
   ])
-  return markdownTable(['Workload', 'Name', 'One run', 'Runs', 'Commit'], rows)
+  return markdownTable(['Workload', 'Name', 'One run', 'Runs'], rows)
 }
 
-/** Returns one paragraph for each combination of commit, date and machine. */
+/** Returns one paragraph for each machine. */
 function origins(comparisons: readonly StoredComparison[]): string[] {
   const maxSteal = new Map<string, number>()
-  for (const { area, commit, date, machine, runs } of comparisons) {
+  for (const { area, machine, runs } of comparisons) {
     const kind = machine.isVirtual ? 'virtual' : 'physical'
     const java = area === 'streams' ? ` and Java ${machine.java}` : ''
-    const text = `Commit ${commitText(commit)} was measured on ${date.slice(0, 10)} with Node ${machine.node}${java}.
+    const text = `These workloads ran with Node ${machine.node}${java}.
 The machine was ${kind}: ${machine.cpu}, ${machine.cores} cores, ${machine.memoryGb} GB, ${machine.system}.`
     const steals = Object.values(runs).flatMap((all) => all.map(({ steal }) => steal))
     maxSteal.set(text, Math.max(maxSteal.get(text) ?? 0, ...steals))
@@ -141,8 +140,4 @@ function peersOf({ runs }: StoredComparison): Side[] {
 function sizeText({ records, keys, ms }: Size): string {
   if (records === undefined) return `${number(ms!, 0)} ms`
   return `${number(records, 0)} records${keys === undefined ? '' : `, ${number(keys, 0)} keys`}`
-}
-
-function commitText({ hash, isDirty }: StoredComparison['commit']): string {
-  return isDirty ? `${hash} with changes` : hash
 }

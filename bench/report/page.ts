@@ -3,6 +3,8 @@ import { FULL_WARM_UP } from '../method/run.ts'
 import { rowsOf, summaryOf, type Results, type StoredWorkload } from '../results.ts'
 import type { SpringResults } from '../spring/results.ts'
 import { springSection } from '../spring/section.ts'
+import type { TaskResults } from '../tasks/results.ts'
+import { taskSection, taskSummary } from '../tasks/section.ts'
 import type { PeerName, Row } from '../workload.ts'
 import type { Picture } from './charts.ts'
 import { librariesPart } from './libraries.ts'
@@ -16,7 +18,6 @@ const OTHERS: readonly PeerName[] = ['kfake', 'mock', 'sink']
 
 /** The rows of the summary table: workload, figure, and a label that is clear out of context. */
 const HEADLINES = [
-  ['start', 'ms', 'Startup time, until the first acknowledged record'],
   ['memory', 'idle', 'Resident memory when idle'],
   ['memory', 'after', 'Resident memory after producing and consuming 1 GB'],
   ['produce-1k', 'mbPerSecond', 'Produce throughput with 1 KB records'],
@@ -42,16 +43,19 @@ export function pageOf(
   results: Results,
   file: string,
   pictures: readonly Picture[],
-  spring?: SpringResults,
+  { spring, tasks = {} }: { spring?: SpringResults | undefined; tasks?: TaskResults } = {},
 ): string {
   const all = SECTIONS.flatMap((one) => measuredIn(one, results))
   const parts = [
-    introduction(results, all),
+    introduction(results),
+    ...taskSummary(results, spring, tasks),
+    underLoad(results, all),
     ...apacheAhead(results, all),
     ...SECTIONS.flatMap((one) => section(one, results, pictures)),
     ...otherServers(all),
     method(results, file),
     ...springSection(spring),
+    ...taskSection(tasks),
     ...librariesPart(results.libraries ?? []),
   ]
   return `${parts.join('\n\n')}\n`
@@ -63,7 +67,14 @@ function measuredIn({ workloads }: Section, results: Results): Measured[] {
     .flatMap((workload) => rowsOf(workload).map((row) => ({ workload, row })))
 }
 
-function introduction({ machine, libraries = [] }: Results, all: readonly Measured[]): string {
+function introduction({ machine }: Results): string {
+  return `# Performance
+
+These are the times that you wait for, as medians on ${machine.cores} ${machine.isVirtual ? 'virtual ' : ''}cores. Both sides of a row ran in turns on the same machine, and
+the ratio divides Samsa's time by the other one. To measure your own machine, [run the benchmark](../bench/README.md).`
+}
+
+function underLoad({ machine, libraries = [] }: Results, all: readonly Measured[]): string {
   const headlines = HEADLINES.flatMap(([name, figure, what]) => {
     const found = all.find(({ workload, row }) => workload.name === name && row.figure === figure)
     return found === undefined ? [] : [cellsOf({ ...found, row: { ...found.row, what } })]
@@ -72,10 +83,7 @@ function introduction({ machine, libraries = [] }: Results, all: readonly Measur
     libraries.length === 0
       ? ''
       : '\n[Libraries](#libraries) compares samsa/streams, the client and the schema serializers with other libraries.'
-  return `# Performance
-
-This page compares Samsa with Apache Kafka ${machine.apacheKafka}. Both ran the same workloads on one ${machine.isVirtual ? 'virtual ' : ''}machine with ${machine.cores} cores,
-which they shared with the clients. To measure your own machine, [run the benchmark](../bench/README.md).${pointer}
+  return `Under load, Samsa compares with Apache Kafka ${machine.apacheKafka} as follows. The brokers shared the cores with their clients.${pointer}
 
 ${markdownTable(COLUMNS, headlines)}
 
@@ -194,29 +202,23 @@ ${markdownTable(['Item', 'Value'], environment(results))}
   ${discarded} runs were discarded.
 
 \`npm run bench\` generates this page from [the results file](../${file}), which
-contains every counted run. The [profiles](../bench/README.md#profiles) show where Samsa spends its time.`
+contains every counted run with its commit and date. The [profiles](../bench/README.md#profiles) show where Samsa spends its time.`
 }
 
-function environment({ machine, commit, date, workloads }: Results): string[][] {
+function environment({ machine, workloads }: Results): string[][] {
   const kind = machine.isVirtual ? 'virtual' : 'physical'
   return [
     ['Machine', `${machine.cpu}, ${machine.cores} cores, ${machine.memoryGb} GB, ${kind}`],
     ['Operating system', `${machine.system}, Linux ${machine.kernel}`],
-    [
-      'Samsa',
-      `Commit ${commit.hash}${commit.isDirty ? ' with changes' : ''}, Node ${machine.node}`,
-    ],
+    ['Node.js', machine.node],
     [
       'Apache Kafka',
       `${machine.apacheKafka}, Java ${machine.java}, with the heap size and JVM options of its start script`,
     ],
     ['librdkafka', machine.librdkafka],
-    ['Date', date.slice(0, 10)],
     ...workloads.flatMap(({ name, later }) => {
-      if (later === undefined) return []
-      const when = `\`${name}\` on ${later.date.slice(0, 10)}`
-      const text = `${when}, with commit ${later.commit.hash} on ${later.machine.cpu}`
-      return [['Measured separately', `The workload ${text}`]]
+      if (later === undefined || later.machine.cpu === machine.cpu) return []
+      return [[`Machine for \`${name}\``, `${later.machine.cpu}, ${later.machine.cores} cores`]]
     }),
   ]
 }

@@ -4,6 +4,12 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync
 import path from 'node:path'
 import { readResults } from '../results.ts'
 import { readSpringResults } from '../spring/results.ts'
+import {
+  type Durations,
+  readTaskResults,
+  type TaskName,
+  writeTaskResult,
+} from '../tasks/results.ts'
 import { picturesOf } from './charts.ts'
 import { pageOf } from './page.ts'
 
@@ -18,7 +24,10 @@ export function reportOf(resultsFile: string): Map<string, string> {
   const pictures = picturesOf(results)
   // Normalize the path, so that the page does not depend on how it was written on the command line.
   const named = path.relative('', resultsFile)
-  const page = pageOf(results, named, pictures, readSpringResults())
+  const page = pageOf(results, named, pictures, {
+    spring: readSpringResults(),
+    tasks: readTaskResults(),
+  })
   const files = new Map([[PAGE, `${page}\n${readFileSync(ADD_ON_RESULTS, 'utf8')}`]])
   for (const { name, svg } of pictures) files.set(path.join(PICTURES, `${name}.svg`), svg)
   return files
@@ -30,6 +39,12 @@ export function writeReport(resultsFile: string): string[] {
   for (const name of readdirSync(PICTURES)) rmSync(path.join(PICTURES, name))
   for (const [name, content] of files) writeFileSync(name, content)
   return [...files.keys()]
+}
+
+/** Stores the durations of a task, and regenerates the page. */
+export function publishTask(name: TaskName, durations: Durations): void {
+  writeTaskResult(name, durations)
+  writeReport(reportedFile()!)
 }
 
 /**

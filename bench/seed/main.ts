@@ -1,6 +1,7 @@
 // Measures how loading a CSV table scales from 100,000 to 1,000,000 rows, in a seed and in `samsa
 // produce`, and how quickly input past the limits is rejected. Requires Linux and a build. Usage:
 // `npx tsx bench/seed/main.ts`. With `--cpu`, the bounds apply to CPU time, for a busy machine.
+// `--publish` also compares `samsa produce` with kcat, for docs/performance.md.
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -18,14 +19,19 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { parseArgs } from 'node:util'
 import { stablePort } from '../../test/support/port.ts'
+import { runProgram } from '../../test/support/program.ts'
+import { publishTask } from '../report/report.ts'
 
-const { values: options } = parseArgs({ options: { cpu: { type: 'boolean' } } })
+const { values: options } = parseArgs({
+  options: { cpu: { type: 'boolean' }, publish: { type: 'boolean' } },
+})
 const [SMALL, LARGE] = [100_000, 1_000_000]
 const MAX_SECONDS = 20
 const MAX_TIME_RATIO = 12
 /** Ten times the rows may grow the heap's young generation, but not hold on to the input. */
 const MAX_MEMORY_RATIO = 1.5
 const MAX_REJECTION_SECONDS = 1
+const PUBLISHED_ROUNDS = 5
 const TABLE = '--format table --key-field id --numbers price --booleans paid'.split(' ')
 
 interface Run {
@@ -48,6 +54,7 @@ try {
   await samsa(['ready', '--wait', '60'])
   await measureLoads()
   await measureRejections()
+  if (options.publish) await compareWithKcat(path.join(home, `table-${LARGE}`, 'data'))
 } finally {
   broker.kill()
   await once(broker, 'exit')
@@ -83,6 +90,20 @@ async function measureLoads(): Promise<void> {
     large! / small!,
     MAX_MEMORY_RATIO,
   )
+}
+
+async function compareWithKcat(file: string): Promise<void> {
+  const durations = { samsa: [] as number[], peer: [] as number[] }
+  for (let round = 0; round < PUBLISHED_ROUNDS; round++) {
+    const startedAt = performance.now()
+    const { output } = await samsa(['produce', `ours-${round}`, ...TABLE], file)
+    assert.match(output, new RegExp(`^${LARGE} records sent to`, 'm'))
+    const switchedAt = performance.now()
+    runProgram('kcat', ['-b', `127.0.0.1:${port}`, '-P', '-t', `theirs-${round}`, '-l', file])
+    durations.samsa.push(switchedAt - startedAt)
+    durations.peer.push(performance.now() - switchedAt)
+  }
+  publishTask('csv', durations)
 }
 
 async function measureRejections(): Promise<void> {

@@ -12,7 +12,7 @@ const METRICS: readonly (readonly [keyof Run, string])[] = [
 
 export function springSection(results: SpringResults | undefined): string[] {
   if (results === undefined) return []
-  const { runs, versions, machine, commit, date } = results
+  const { runs, versions, machine } = results
   return [
     '## Spring Boot tests',
     `One unchanged \`@EmbeddedKafka\` class with ten tests ran on Apache Kafka ${versions.apacheKafka}, and on Samsa through
@@ -21,8 +21,8 @@ ratio divides Samsa's median by Apache Kafka's. The last column has the same tes
 resets the broker before each test.`,
     springTable(runs),
     `The total time is that of a new JVM without Maven, and includes the start of Spring Boot ${versions.springBoot}. Memory is the sum for
-the JVM and Samsa's process. \`npx tsx bench/spring/main.ts\` measured [${runs.replaced.length} runs of each](../${SPRING_RESULTS}) on ${date.slice(0, 10)},
-with commit ${commit.hash}${commit.isDirty ? ' and changes' : ''}, Java ${machine.java} and ${machine.cores} cores (${machine.cpu}).`,
+the JVM and Samsa's process. \`npx tsx bench/spring/main.ts\` measured [${runs.replaced.length} runs of each](../${SPRING_RESULTS})
+with Java ${machine.java} and ${machine.cores} cores (${machine.cpu}).`,
   ]
 }
 

@@ -1,13 +1,20 @@
 // Measures how long Testcontainers waits for a Kafka container under `samsa run --testcontainers`,
 // and how long `samsa run` takes with and without the option. --baseline names another built
 // checkout, whose `samsa run` is measured in the same rounds. Needs Linux and a build.
-// Usage: npx tsx bench/testcontainers/main.ts [--runs N] [--baseline DIR] [--json]
+// Usage: npx tsx bench/testcontainers/main.ts [--runs N] [--baseline DIR] [--json] [--publish]
 import path from 'node:path'
 import { parseArgs } from 'node:util'
 import { runProgram } from '../../test/support/program.ts'
 import { nodeSuite, requireIsolation, runIsolated } from '../../test/e2e/testcontainers/suites.ts'
+import { ask } from '../../test/e2e/real-clients/ask.ts'
+import { untilDone } from '../method/raw.ts'
 import { median, summary } from '../method/statistics.ts'
+import { publishTask } from '../report/report.ts'
+import { apachePlace } from '../servers/apache.ts'
+import { START_MS } from '../servers/settings.ts'
 
+const FIRST = 'First container, with the reaper'
+const APACHE = 'Apache Kafka, without a container'
 const here = import.meta.dirname
 const root = path.resolve(here, '../..')
 const { values } = parseArgs({
@@ -15,6 +22,7 @@ const { values } = parseArgs({
     runs: { type: 'string', default: '15' },
     baseline: { type: 'string' },
     json: { type: 'boolean' },
+    publish: { type: 'boolean' },
   },
 })
 if (!/^[1-9]\d*$/.test(values.runs)) {
@@ -35,18 +43,31 @@ const samples: Record<string, number[]> = {}
 // Round 0 fills the page cache and V8's code cache, and does not count.
 for (let round = 0; round <= Number(values.runs); round++) {
   const times = { ...(await containerTimes()), ...commandTimes(round % 2 === 0) }
+  if (values.publish) times[APACHE] = await apacheTime()
   console.error(round === 0 ? 'warm-up' : `run ${round} of ${values.runs}`)
   if (round === 0) continue
   for (const [name, ms] of Object.entries(times)) (samples[name] ??= []).push(ms)
 }
 console.log(values.json ? JSON.stringify(samples) : table())
+if (values.publish) publishTask('container', { samsa: samples[FIRST], peer: samples[APACHE] })
+
+async function apacheTime(): Promise<number> {
+  const place = await apachePlace({})
+  const start = performance.now()
+  const starting = place.start()
+  const endpoint = { host: '127.0.0.1', port: place.port! }
+  const ms = await untilDone(start, START_MS, () => ask(endpoint, 'Metadata', 4, { topics: null }))
+  await (await starting).kill()
+  place.remove()
+  return ms
+}
 
 async function containerTimes(): Promise<Record<string, number>> {
   const { exitCode, output } = await runIsolated(suite)
   const times = /^ready-ms (.*)$/m.exec(output)?.[1]
   if (exitCode !== 0 || times === undefined) throw new Error(`The program failed:\n${output}`)
   const [first, second] = JSON.parse(times)
-  return { 'First container, with the reaper': first, 'Second container': second }
+  return { [FIRST]: first, 'Second container': second }
 }
 
 function commandTimes(isReversed: boolean): Record<string, number> {

@@ -11,29 +11,29 @@ export const start: Workload = {
   rows: [
     {
       figure: 'ms',
-      what: 'Startup time',
+      what: 'Startup time in the default profile',
+      unit: 'ms',
+      better: 'less',
+      side: 'samsa-development',
+    },
+    {
+      figure: 'ms',
+      what: 'Startup time with samsa.profile=kafka',
       unit: 'ms',
       better: 'less',
       goal: { ratioAtMost: 1 / 25 },
     },
     {
       figure: 'ms',
-      what: 'Startup time, with Samsa on Node 24',
+      what: 'Startup time with samsa.profile=kafka, on Node 24',
       unit: 'ms',
       better: 'less',
       side: 'samsa-node24',
       goal: { ratioAtMost: 1 / 40 },
     },
-    {
-      figure: 'ms',
-      what: 'Startup time, with Samsa in its development profile',
-      unit: 'ms',
-      better: 'less',
-      side: 'samsa-development',
-    },
   ],
   quick: { rounds: 2, otherRounds: 1, size: {}, seconds: 12 },
-  full: { rounds: 7, otherRounds: 5, size: {}, seconds: 45 },
+  full: { rounds: 15, otherRounds: 15, size: {}, seconds: 120 },
   async measure(target) {
     const place = await target.place()
     const from = performance.now()

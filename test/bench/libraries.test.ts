@@ -84,7 +84,7 @@ describe('the report', () => {
     expect(text.match(/^### .*/gm)).toEqual(['### Producer and consumer'])
   })
 
-  test('a later run replaces its own rows in place, with its commit and machine', () => {
+  test('a later run replaces its own rows in place, with its machine', () => {
     const join = { ...COUNT, name: 'streams-join', label: 'Join' }
     const again = {
       ...COUNT,
@@ -96,11 +96,11 @@ describe('the report', () => {
     const first = withLater(madeUpResults([]), resultsOf(COUNT, join))
     const text = page(withLater(withLater(first, resultsOf(again)), madeUpResults([])))
     expect(text).toContain(
-      '| --- |\n| Count | `streams-count` | 1,000 records, 10 keys | 3 | abcdef with changes |\n' +
-        '| Join | `streams-join` | 500,000 records, 10,000 keys | 3 | 0123456789 |\n\n',
+      '| --- |\n| Count | `streams-count` | 1,000 records, 10 keys | 3 |\n' +
+        '| Join | `streams-join` | 500,000 records, 10,000 keys | 3 |\n\n',
     )
-    expect(text).toMatch(/Commit abcdef with changes was measured on 2026-03-04.*\n.*Another Proc/)
-    expect(text).toMatch(/Commit 0123456789 was measured on 2026-01-02.*\n.*: A Processor/)
+    expect(text).toMatch(/The machine was virtual: Another Proc/)
+    expect(text).toMatch(/The machine was virtual: A Processor/)
   })
 
   test('the terminal shows ratios and ties within 80 columns', () => {

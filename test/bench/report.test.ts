@@ -57,30 +57,42 @@ test('the page compares one Spring suite on both brokers, if it has been measure
   const results = madeUpResults([])
   const runsOf = (...times: number[]) =>
     times.map((totalMs) => ({ totalMs, readyMs: 1, peakMb: 1 }))
-  const page = pageOf(results, 'bench/results/made-up.json', [], {
+  const spring = {
     ...results,
     versions: { springBoot: '4.0.0', apacheKafka: '4.1.0' },
     runs: { embedded: runsOf(9000, 8000, 7000), replaced: runsOf(2000), samsa: runsOf(3000) },
-  })
+  }
+  const page = pageOf(results, 'bench/results/made-up.json', [], { spring })
+  expect(page).toContain('(#spring-boot-tests) | 2,000 | `@EmbeddedKafka` | 8,000 | 0.25 |')
   expect(page).toContain('| Total time (ms) | 8,000 (7,000-9,000) | 2,000 | 0.25 | 3,000 |')
   expect(page).toContain('ran on Apache Kafka 4.1.0')
   expect(pageOf(results, 'bench/results/made-up.json', [])).not.toContain('Spring')
 })
 
-test('newer workload results replace older ones, and the page shows their date', () => {
+test('newer workload results replace older ones, and the page shows their machine', () => {
   const old = madeUpResults([
     madeUpWorkload('produce-1k', cpu, { samsa: [1] }),
     madeUpWorkload('start', start, { samsa: [100] }),
   ])
   const newer = madeUpWorkload('start', start, { samsa: [90] })
-  const part = { ...madeUpResults([newer]), date: '2026-02-03T00:00:00.000Z', isPart: true }
+  const part = {
+    ...madeUpResults([newer]),
+    machine: { ...old.machine, cpu: 'Other' },
+    isPart: true,
+  }
   const page = pageOf(withLater(old, part), 'x.json', [])
-  expect(page).toContain('| Date | 2026-01-02 |')
-  expect(page).toContain(
-    '| Measured separately | The workload `start` on 2026-02-03, with commit 0123456789',
-  )
+  expect(page).toContain('| Machine for `start` | Other, 2 cores |')
   expect(page).toContain('| start (ms) | 90.0')
   expect(page).not.toContain('| 100')
+})
+
+test('the page opens with the default profile and the published tasks', () => {
+  const values = { samsa: [100], 'samsa-development': [200], apache: [4000] }
+  const results = madeUpResults([madeUpWorkload('start', start, values)])
+  const tasks = { tracing: { ...results, samsa: [99, 102, 103], peer: [100] } }
+  const [opening] = pageOf(results, 'x.json', [], { tasks }).split('\n## ')
+  expect(opening).toContain('| 200 | Apache Kafka | 4,000 | 0.05 |')
+  expect(opening).toContain('| 102 | The same test without tracing | 100 | 1.02 (tie) |')
 })
 
 test('the page includes every workload', () => {

@@ -144,7 +144,7 @@ export class PartitionReaders {
       // The other connection may be the predecessor of this one.
       if (other.link.closedAt < cursor.link.openedAt) continue
       other.candidates = other.candidates.filter((one) => one !== claim)
-      const { group: left } = other as Cursor
+      const { group: left } = other
       if (left !== undefined) this.settle(other, left)
     }
   }
