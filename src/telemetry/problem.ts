@@ -57,3 +57,11 @@ export interface LostMember {
     readonly endOffset: number
   }[]
 }
+
+/** The topics that a connected group member has subscribed to by name. */
+export interface Subscription {
+  readonly clientId: string
+  readonly topics: readonly string[]
+  /** The time since the member joined. */
+  readonly ageMs: number
+}

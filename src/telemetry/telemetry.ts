@@ -90,6 +90,11 @@ export class Telemetry {
     this.rates = new Rates(clock.monotonic())
   }
 
+  /** Returns the time on the clock of the recorded events, which tests do not advance. */
+  now(): number {
+    return this.#clock.now()
+  }
+
   /** Returns the statistics for an API on a connection, creating them on first use. */
   asked(connection: Connection, api: Api): RequestStats {
     for (const asked of connection.asked) if (asked.api === api) return asked

@@ -84,7 +84,8 @@ function problemsOf({ node, telemetry }: ReportSources): Reports['problems'] {
   if (findings === undefined) return notWatched(node)
   const topics = node.metadata.image().topicsByName
   const ignore = node.config.get('samsa.findings.ignore')
-  const problems = listProblems({ telemetry, findings, topics, ignore })
+  const subscriptions = node.observer?.subscriptions?.() ?? []
+  const problems = listProblems({ telemetry, findings, subscriptions, topics, ignore })
   return { since: telemetry.startedAt, problems }
 }
 

@@ -26,6 +26,7 @@ import { MistypedTopic } from './mistyped-topic.ts'
 import { TrackedPartitions } from './partitions.ts'
 import { MAX_NAME_LENGTH, Peer } from './peer.ts'
 import { TwoPartitioners } from './two-partitioners.ts'
+import type { Subscription } from '../../telemetry/problem.ts'
 
 export class FindingDetectors implements RequestObserver {
   readonly #evidence: Evidence
@@ -67,6 +68,10 @@ export class FindingDetectors implements RequestObserver {
       ...this.#topics.findings(),
     ]
     return this.#listed(found)
+  }
+
+  subscriptions(): readonly Subscription[] {
+    return this.#members.subscriptions(this.#evidence.clock.monotonic())
   }
 
   /** Like `findings`, but includes those that existed at each reset. */

@@ -44,7 +44,10 @@ export class Groups {
   heartbeats(peer: Peer, request: RequestOf<typeof ConsumerGroupHeartbeat>): void {
     const { groupId: group, memberEpoch, subscribedTopicNames, rebalanceTimeoutMs } = request
     if (memberEpoch < 0) return this.#leave(peer, group, null)
-    if (memberEpoch > 0) return this.subscribes(peer, subscribedTopicNames)
+    if (memberEpoch > 0) {
+      if (subscribedTopicNames) this.#shared.members.resubscribe(peer, group, subscribedTopicNames)
+      return this.subscribes(peer, subscribedTopicNames)
+    }
     const topics = request.subscribedTopicRegex ? null : subscribedTopicNames
     this.#join(peer, { group, topics, sessionTimeoutMs: Infinity, rebalanceTimeoutMs })
   }

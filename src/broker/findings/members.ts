@@ -1,6 +1,7 @@
 // Tracks the members of consumer groups by the connection to their coordinator, which stays the
 // same when a consumer rejoins under a new member ID.
-import type { Peer } from './peer.ts'
+import { MAX_NAME_LENGTH, type Peer } from './peer.ts'
+import type { Subscription } from '../../telemetry/problem.ts'
 
 const MAX_MEMBERS = 1000
 /** A longer subscription is treated like a pattern, which may match any topic. */
@@ -69,6 +70,29 @@ export class Members {
       ({ peer, topics, left }) =>
         peer.clientId === clientId && left === undefined && topics?.includes(topic) !== false,
     )
+  }
+
+  /** Called when a member of the consumer protocol changes its subscription without rejoining. */
+  resubscribe(peer: Peer, group: string, topics: readonly string[]): void {
+    const member = this.of(peer, group)
+    if (member === undefined || member.topics === null) return
+    // The list is empty if the member has changed to a pattern.
+    const isKept =
+      topics.length > 0 &&
+      topics.length <= MAX_SUBSCRIBED_TOPICS &&
+      topics.every((name) => name.length <= MAX_NAME_LENGTH)
+    this.#members.set(peer, { ...member, topics: isKept ? topics : null })
+  }
+
+  /** Returns the subscriptions in the consumer protocol, for which clients need no metadata. */
+  subscriptions(now: number): Subscription[] {
+    return [...this.#members.values()]
+      .filter(
+        ({ left, heartbeatIntervalMs }) => left === undefined && heartbeatIntervalMs < Infinity,
+      )
+      .map(({ peer, topics, joinedAt }) => {
+        return { clientId: peer.clientId, topics: topics ?? [], ageMs: now - joinedAt }
+      })
   }
 
   closed(peer: Peer): void {

@@ -8,6 +8,7 @@ import {
   type LostMember,
   type Problem,
   problemKey,
+  type Subscription,
 } from '../../telemetry/problem.ts'
 import type { Timed } from '../../telemetry/recent-events.ts'
 import type { Refusal } from '../../telemetry/report.ts'
@@ -18,6 +19,10 @@ import { isTypo } from './mistyped-topic.ts'
 
 /** A client may wait this long for a topic that another service creates when it starts. */
 export const MISSING_TOPIC_PATIENCE_MS = 60_000
+/** A client that waits for a topic asks at least this many times, with shorter pauses than this. */
+const MIN_LOOKUPS = 3
+const MAX_LOOKUP_PAUSE_MS = 8000
+const MAX_MISSING_SUBSCRIPTIONS = 100
 
 /** Samsa's commands and add-ons report their errors themselves. */
 const OWN_TOOLS = /^samsa-(cli|console|mirror|registry|seed|testing)$/
@@ -27,6 +32,7 @@ const DATA_APIS = /^(Produce|Fetch|InitProducerId|FindCoordinator|JoinGroup|\w*H
 export interface ProblemSources {
   readonly telemetry: Telemetry
   readonly findings: readonly Finding[]
+  readonly subscriptions: readonly Subscription[]
   readonly topics: MetadataImage['topicsByName']
   /** The value of `samsa.findings.ignore`. */
   readonly ignore: readonly string[]
@@ -41,6 +47,7 @@ export function listProblems(sources: ProblemSources): Problem[] {
   const all = [
     ...findings.map((finding): Problem => ({ ...finding, severity: 'warning' })),
     ...refusals.flatMap((refusal) => problemOfError(refusal, sources) ?? []),
+    ...missingSubscriptions(sources),
     ...telemetry.autoCreations.list().map(autoCreated),
     ...telemetry.lostMembers.list().map(memberLost),
   ]
@@ -57,7 +64,7 @@ function problemOfError(refusal: Refusal, sources: ProblemSources): Problem | un
   if (error !== 'UNKNOWN_TOPIC_OR_PARTITION' || subject.topic === undefined) return undefined
   const count = sources.topics.get(subject.topic)?.partitions.length
   if (count === undefined) {
-    return api === 'Metadata' ? missingTopic(refusal, subject.topic, sources) : undefined
+    return api === 'Metadata' ? failedLookup(refusal, subject.topic, sources) : undefined
   }
   if (api !== 'Produce' || (subject.partition ?? 0) < count) return undefined
   const fix = `Partition ${subject.partition} does not exist. Use a partition below ${count}.`
@@ -91,30 +98,56 @@ function clientError(refusal: Refusal): Problem {
   }
 }
 
-/**
- * A lookup of a missing topic is only a notice, because applications check whether a topic exists.
- * It becomes a warning if a producer or consumer keeps asking, and either a similar topic exists or
- * nobody creates the topic for a long time.
- */
-function missingTopic(
+function failedLookup(
   { client, firstAt, lastAt, count }: Refusal,
   topic: string,
-  { topics, telemetry }: ProblemSources,
+  sources: ProblemSources,
 ): Problem | undefined {
   if (topic.startsWith('__')) return undefined
-  const clientId = client.id ?? ''
-  const similar = [...topics.keys()].find((name) => isTypo(name, topic))
-  const isWaiting =
-    count > 1 &&
-    (similar !== undefined || lastAt - firstAt >= MISSING_TOPIC_PATIENCE_MS) &&
+  const { telemetry } = sources
+  const isNeeded =
+    count >= MIN_LOOKUPS &&
+    telemetry.now() - lastAt < MAX_LOOKUP_PAUSE_MS &&
     [...telemetry.connections].some(
       (one) => one.clientId === client.id && one.asked.some(({ api }) => DATA_APIS.test(api.name)),
     )
+  return missingTopic({ clientId: client.id ?? '', topic, firstAt, isNeeded }, sources)
+}
+
+function missingSubscriptions(sources: ProblemSources): Problem[] {
+  const missing = sources.subscriptions.flatMap(({ clientId, topics, ageMs }) => {
+    const firstAt = Math.round(sources.telemetry.now() - ageMs)
+    return topics
+      .filter((topic) => !sources.topics.has(topic))
+      .map((topic) => ({ clientId, topic, firstAt, isNeeded: true }))
+  })
+  return missing.slice(0, MAX_MISSING_SUBSCRIPTIONS).map((one) => missingTopic(one, sources))
+}
+
+interface MissingTopic {
+  readonly clientId: string
+  readonly topic: string
+  readonly firstAt: number
+  /** Whether a producer or consumer still waits for the topic. */
+  readonly isNeeded: boolean
+}
+
+/**
+ * A missing topic is only a notice, because applications check whether a topic exists. It becomes a
+ * warning if it is needed, and either a similar topic exists or nobody creates it for a long time.
+ */
+function missingTopic(
+  { clientId, topic, firstAt, isNeeded }: MissingTopic,
+  { topics, telemetry }: ProblemSources,
+): Problem {
+  const similar = [...topics.keys()].find((name) => isTypo(name, topic))
+  const isOverdue = telemetry.now() - firstAt >= MISSING_TOPIC_PATIENCE_MS
+  const isWaiting = isNeeded && (similar !== undefined || isOverdue)
   return {
     kind: 'missing-topic',
     severity: isWaiting ? 'warning' : 'notice',
     message:
-      `Client ${nameOf(clientId)} ${isWaiting ? 'keeps asking' : 'asked'} for topic ${topic}, ` +
+      `Client ${nameOf(clientId)} ${isWaiting ? 'is waiting' : 'asked'} for topic ${topic}, ` +
       `which does not exist.${similar === undefined ? '' : ` Did you mean ${similar}?`}`,
     ...(isWaiting && { fix: 'Correct the topic name in the client, or create the topic.' }),
     clientId,

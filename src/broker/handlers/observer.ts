@@ -9,6 +9,7 @@ import type { Finding } from '../../telemetry/finding.ts'
 import type { FlowReport, RecordPlace, RecordWayReport } from '../../telemetry/flow.ts'
 import type { MetadataImage } from '../controller/image.ts'
 import type { Node } from './node.ts'
+import type { Subscription } from '../../telemetry/problem.ts'
 
 /** The sender and the receiver of a request. */
 export interface Exchange {
@@ -56,6 +57,7 @@ export interface RequestObserver {
   sentRemovedVersion(exchange: Exchange, api: Api, version: number): void
   /** Returns the current findings, oldest first. */
   findings(): readonly Finding[]
+  subscriptions?(): readonly Subscription[]
   /** The reports of an observer that tracks who writes and reads each partition. */
   flow?(node: Node): Promise<FlowReport>
   recordWay?(node: Node, place: RecordPlace): Promise<RecordWayReport>

@@ -48,6 +48,7 @@ function lazyDetectors(clock: Clock): RequestObserver {
     // The log line of the closed connection has the hint.
     sentRemovedVersion: () => undefined,
     appended: (exchange, batch) => detectors?.appended(exchange, batch),
+    subscriptions: () => detectors?.subscriptions() ?? [],
     findings: () => detectors?.findings() ?? [],
     flow: async (node) => (await load()).flow(node),
     recordWay: async (node, place) => (await load()).recordWay(node, place),

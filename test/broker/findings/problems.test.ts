@@ -3,22 +3,35 @@ import { expect, test } from 'vitest'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
 import { listProblems, MISSING_TOPIC_PATIENCE_MS } from '../../../src/broker/findings/problems.ts'
 import { Telemetry } from '../../../src/telemetry/telemetry.ts'
+import { Wire } from './wire.ts'
 
 function harness() {
-  const telemetry = new Telemetry(new VirtualClock())
+  const clock = new VirtualClock()
+  const wire = new Wire()
+  const telemetry = new Telemetry(clock)
   const topics = new Map([['orders', { partitions: [{}] } as never]])
   const client = { id: 'shop', host: '::1', software: null }
-  const list = (ignore = []) => listProblems({ telemetry, topics, findings: [], ignore })
+  const list = (ignore = []) =>
+    listProblems({
+      telemetry,
+      topics,
+      findings: [],
+      ignore,
+      subscriptions: wire.detectors.subscriptions(),
+    })
   return {
+    clock,
+    wire,
     telemetry,
     topics,
     list,
     severities: () => list().map(({ severity }) => severity),
     connect: (name: string) =>
       telemetry.connections.add({ clientId: 'shop', asked: [{ api: { name } }] } as never),
-    reject(api: string, error: string, more = {}, now = 0) {
+    reject(api: string, error: string, more = {}, afterMs = 0) {
+      clock.advance(afterMs)
       const rest = { message: null, version: 0, subject: { topic: 'orders' }, isUsual: false }
-      telemetry.refusals.add({ api, error, client, ...rest, ...more }, now)
+      telemetry.refusals.add({ api, error, client, ...rest, ...more }, clock.now())
     },
   }
 }
@@ -62,8 +75,8 @@ test.each([
 ])('a client that sent %s and waits for %s for %d ms gets a %s', (api, topic, ms, severity) => {
   const { reject, connect, severities, topics } = harness()
   connect(api)
-  for (const now of [0, ms])
-    reject('Metadata', 'UNKNOWN_TOPIC_OR_PARTITION', { subject: { topic } }, now)
+  for (const afterMs of [0, 0, ms])
+    reject('Metadata', 'UNKNOWN_TOPIC_OR_PARTITION', { subject: { topic } }, afterMs)
   expect(severities()).toEqual([severity])
   topics.set(topic, topics.get('orders'))
   expect(severities()).toEqual([])
@@ -78,4 +91,24 @@ test.each([
   const unfinished = [{ topic: 'orders', partition: 0, committedOffset: 3, endOffset: 9 }]
   telemetry.lostMembers.add({ group: 'billing', clientId: 'shop', cause, unfinished })
   expect(list()).toMatchObject([{ severity, group: 'billing', topic: 'orders', offset: 3 }])
+})
+
+test('does not warn of a topic that the client has stopped asking for', () => {
+  const { reject, connect, severities, clock } = harness()
+  connect('Fetch')
+  const subject = { topic: 'ordres' }
+  for (let i = 0; i < 5; i++) reject('Metadata', 'UNKNOWN_TOPIC_OR_PARTITION', { subject })
+  clock.advance(9000)
+  expect(severities()).toEqual(['notice'])
+})
+
+test('warns of a subscription for which the client asks for no metadata', () => {
+  const { wire, list } = harness()
+  const client = wire.connect().consumerHeartbeat(0)
+  expect(list()).toEqual([])
+  const change = { groupId: 'billing', memberEpoch: 1, subscribedTopicNames: ['ordres'] }
+  client.send('ConsumerGroupHeartbeat', change)
+  expect(list()).toMatchObject([{ kind: 'missing-topic', severity: 'warning', topic: 'ordres' }])
+  client.consumerHeartbeat(-1)
+  expect(list()).toEqual([])
 })

@@ -70,6 +70,14 @@ test('names the client that auto-created topics, in a report of any size', async
   expect(await stop()).toContain('INFO  Client shop auto-created topic aaa')
 })
 
+test('shows the writer of a topic', async () => {
+  const { client, run } = await started()
+  expect((await run('flow')).out).toBe('There are no topics yet.\n')
+  await client.topic('orders', true)
+  await produce(client, 'orders', [RECORD])
+  expect((await run('flow orders')).out).toContain('written by  shop: 1 record')
+})
+
 test('names a member that disconnects without leaving its group', async () => {
   const { client, run } = await started()
   await client.topic('orders', true)
