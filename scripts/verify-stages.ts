@@ -38,7 +38,6 @@ export const NPM_TEST_ONLY: readonly string[] = [
   'src/cli/seed/',
   'src/cli/transactions/',
   'scripts/install-packages.sh',
-  'scripts/release/',
   'scripts/verify',
   'test/e2e/apache-kafka/golden/',
   'test/e2e/apache-kafka/releases/',
@@ -237,6 +236,13 @@ export const STAGES: readonly Stage[] = [
       'examples/testing/spring/',
     ],
     needs: JAVA,
+  },
+  {
+    name: 'release',
+    covers: 'builds the tarball, wheels and jars, and runs a test with each outside the checkout',
+    command: tsx('test/e2e/release-files/main.ts'),
+    sources: ['package.json', 'scripts/release/', 'scripts/stage-runtime.mjs', 'sdks/'],
+    needs: [...JAVA, 'python3'],
   },
   {
     name: 'chaos',

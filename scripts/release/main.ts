@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import manifest from '../../package.json' with { type: 'json' }
 import { type Build, runTool } from './build.ts'
+import { writeChecksums } from './checksums.ts'
 import { ReleaseFailure } from './failure.ts'
 import { buildJars } from './jars.ts'
 import { checkNodeBinary, TARGETS } from './node-binary.ts'
@@ -78,7 +79,8 @@ function buildAll(build: Build): string[] {
   console.error(`[2/3] Building the Python package${withNode}`)
   const wheels = buildWheels(build)
   console.error(`[3/3] Building the Java package${withNode}`)
-  return [path.join(out, `samsa-${build.version}.tgz`), ...wheels, ...buildJars(build)]
+  const jars = buildJars(build)
+  return [path.join(out, `samsa-${build.version}.tgz`), ...wheels, ...jars, writeChecksums(build)]
 }
 
 function printFiles(paths: readonly string[], asJson: boolean): void {
