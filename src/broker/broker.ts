@@ -84,12 +84,13 @@ export async function startBrokerOn(
     const claimed = await claimNode(env, components)
     const broker = createBroker(env, claimed, components, options)
     addEndOfTickSteps(broker)
-    claimed.serveWith(serverOf(broker, options))
+    const dispatch = dispatcherOf(broker, options)
+    claimed.serveWith(serverOf(broker, dispatch))
     watch?.(broker.node)
     await components.start(brokerComponents(broker))
     broker.fatal.throwIfFailed()
     components.run()
-    return runningBroker(broker, components, {
+    return runningBroker(broker, components, dispatch, {
       dataDirectory: options.memory === true ? null : env.directory,
       startedInMs: host.clock.monotonic() - startedAt,
       firstLevel: claimed.identity.fresh
@@ -105,6 +106,7 @@ export async function startBrokerOn(
 function runningBroker(
   { env, node, listeners, replicas, maintenance }: Broker,
   components: Components,
+  dispatch: RequestDispatcher,
   facts: Pick<RunningBroker, 'dataDirectory' | 'startedInMs' | 'firstLevel'>,
 ): RunningBroker {
   const { partitions, groups, transactions, shareStates } = node
@@ -114,6 +116,7 @@ function runningBroker(
     isRunning: () => components.state === 'running',
     touched: (partition) => env.scheduler.dirty(partition),
     cleared: (topics) => {
+      dispatch.interceptor?.topicsCleared?.(topics.map(({ name }) => name))
       groups.topicsCleared(topics)
       shareStates.topicsCleared(topics.map(({ id }) => id))
     },
@@ -270,9 +273,15 @@ function replacedLine(id: number): string {
   return `node ${id} was unregistered, or another process has registered as node ${id}`
 }
 
-function serverOf({ env, node, metadata }: Broker, options: BrokerOptions): RequestServer {
-  const { groups } = node
+function dispatcherOf({ env, node }: Broker, options: BrokerOptions): RequestDispatcher {
   const dispatch = new RequestDispatcher(node, requestTrace(env.log), options.interceptor)
+  node.transactions.onTimedOut = (id, ms) => dispatch.interceptor?.transactionTimedOut?.(id, ms)
+  options.onInterceptorSlot?.(dispatch)
+  return dispatch
+}
+
+function serverOf({ node, metadata }: Broker, dispatch: RequestDispatcher): RequestServer {
+  const { groups } = node
   return {
     layers: () => node.configLayers(),
     image: () => metadata.image(),

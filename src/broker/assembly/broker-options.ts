@@ -4,7 +4,7 @@ import type { Clock } from '../../../base/clock.ts'
 import type { Random } from '../../../base/random.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import type { BrokerConfig } from '../../config/load.ts'
-import type { Interceptor } from '../handlers/interceptor.ts'
+import type { Interceptor, InterceptorSlot } from '../handlers/interceptor.ts'
 import type { RequestObserver } from '../handlers/observer.ts'
 import type { Network } from '../../net/network.ts'
 import type { Logger } from '../../../base/logger.ts'
@@ -29,6 +29,8 @@ export interface BrokerOptions {
   readonly givenUp?: Promise<unknown>
   /** Intercepts client requests before they reach their handlers. */
   readonly interceptor?: Interceptor
+  /** Called during startup. The live timeline uses the slot while it records. */
+  readonly onInterceptorSlot?: (slot: InterceptorSlot) => void
   /** Watches client requests for findings. */
   readonly observer?: RequestObserver | undefined
   /** Records client requests and errors for the console and for metrics. */

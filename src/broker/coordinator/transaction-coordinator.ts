@@ -46,6 +46,8 @@ export interface TransactionCoordinatorOptions extends ShardDependencies {
 }
 
 export class TransactionCoordinator {
+  /** Called when the abort of a transaction that has timed out is final. */
+  onTimedOut: ((transactionalId: string, timeoutMs: number) => void) | undefined
   readonly #options: TransactionCoordinatorOptions
   readonly #shards: CoordinatorShards<TxnTypes>
   /**
@@ -60,8 +62,11 @@ export class TransactionCoordinator {
       machine: txnMachine,
       codec: txnCodec,
       image: () => options.image(),
-      send: (ended, coordinator) =>
-        options.markers.send(ended, coordinator, () => this.#onMarkersWritten(ended)),
+      send: (ended, coordinator) => {
+        const { transactionalId, exceededTimeoutMs } = ended
+        if (exceededTimeoutMs !== undefined) this.onTimedOut?.(transactionalId, exceededTimeoutMs)
+        options.markers.send(ended, coordinator, () => this.#onMarkersWritten(ended))
+      },
     })
   }
 

@@ -208,6 +208,10 @@ class PendingFetch implements ReadWaiter {
     this.#tryComplete(true)
   }
 
+  get isFetch(): true {
+    return true
+  }
+
   #tryComplete(isLast: boolean): void {
     const later = this.#later
     if (later === null) return

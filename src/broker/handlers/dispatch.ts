@@ -29,7 +29,7 @@ import {
   rejectDuringAuthentication,
 } from './login.ts'
 import type { Handler, DeferredResponse, RequestContext } from './handler.ts'
-import type { Interceptor, Intervention } from './interceptor.ts'
+import type { Interceptor, InterceptorSlot, Intervention } from './interceptor.ts'
 import type { Node } from './node.ts'
 import type { RequestObserver } from './observer.ts'
 import { capOn, type ReleaseCap } from './release-cap.ts'
@@ -75,14 +75,14 @@ interface Timing {
 const FETCH_KEY = 1
 const API_VERSIONS_KEY = 18
 
-export class RequestDispatcher {
+export class RequestDispatcher implements InterceptorSlot {
+  interceptor: Interceptor | null
   readonly #node: Node
   /** Handlers by listener name, then by API key. */
   readonly #tables = new Map<string, readonly (Handler | undefined)[]>()
   /** The handlers of removed versions, by API key and then by version. */
   readonly #removed: (readonly Handler[] | undefined)[] = []
   readonly #trace: RequestTrace
-  readonly #interceptor: Interceptor | null
   /**
    * The header and the reader are reused for every request, so nothing may keep a reference to
    * them.
@@ -93,7 +93,11 @@ export class RequestDispatcher {
   constructor(node: Node, trace: RequestTrace, interceptor: Interceptor | null = null) {
     this.#node = node
     this.#trace = trace
-    this.#interceptor = interceptor
+    this.interceptor = interceptor
+  }
+
+  completeFetches(): void {
+    for (const request of Array.from(this.#node.parked)) if (request.isFetch) request.stop()
   }
 
   #tableOf(listener: string): readonly (Handler | undefined)[] {
@@ -157,7 +161,7 @@ export class RequestDispatcher {
     if (quotas.size > 0) pending.measure(end - start)
     if (this.#trace.isEnabled()) pending.trace(this.#trace, request)
     if (this.#node.observer !== undefined) pending.observe(this.#node.observer, request)
-    if (this.#interceptor !== null) return pending.intercept(this.#interceptor, request)
+    if (this.interceptor !== null) return pending.intercept(this.interceptor, request)
     return pending.serve(request)
   }
 

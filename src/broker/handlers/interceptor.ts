@@ -42,4 +42,15 @@ export type Delivery = Pick<Intervention, 'loseReply' | 'delayMs'>
 
 export interface Interceptor {
   arrived(request: ArrivedRequest): Intervention | null
+  /** Called when the broker aborts a transaction that has timed out. No request shows that. */
+  transactionTimedOut?(transactionalId: string, timeoutMs: number): void
+  /** Called when topics were emptied by a reset, so that their offsets start over. */
+  topicsCleared?(topics: readonly string[]): void
+}
+
+/** Lets the owner of a running broker replace its interceptor. */
+export interface InterceptorSlot {
+  interceptor: Interceptor | null
+  /** Responds to the fetches that are waiting, whose responses a new interceptor would miss. */
+  completeFetches(): void
 }

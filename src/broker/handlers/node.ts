@@ -50,6 +50,8 @@ import type { Inquire } from '../../telemetry/inquiry.ts'
 
 /** A waiting request that must be completed when the node shuts down. */
 export interface ParkedRequest {
+  /** A fetch can also be completed at any other time, because its client just fetches again. */
+  readonly isFetch?: true
   stop(): void
 }
 

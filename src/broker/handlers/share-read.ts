@@ -59,6 +59,7 @@ interface ReadAttempt {
 }
 
 export class DelayedShareFetch implements ShareWaiter, ParkedRequest {
+  readonly isFetch = true
   readonly #context: RequestContext<never>
   readonly #request: ShareReadRequest
   readonly #done: (read: readonly SharedPartition[]) => void

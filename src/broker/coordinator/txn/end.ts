@@ -132,6 +132,7 @@ export function abortAndFence(
   context: TxnContext,
   transactionalId: string,
   known: Transaction,
+  exceededTimeoutMs?: number,
 ): void {
   const { transactionVersion } = context.environment.image
   const raisesEpochs = transactionVersion >= 2
@@ -145,7 +146,7 @@ export function abortAndFence(
     },
     epochBefore: raisesEpochs ? known.producerEpoch : NO_EPOCH,
   })
-  sendMarkers(context, transactionalId, prepared)
+  sendMarkers(context, transactionalId, prepared, exceededTimeoutMs)
 }
 
 /** Completes a transaction after its marker has been written to every partition. */

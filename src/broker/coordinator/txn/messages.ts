@@ -84,4 +84,6 @@ export interface EndedTransaction extends ProducerIdAndEpoch {
   readonly isCommit: boolean
   readonly clientVersion: number
   readonly partitions: readonly TopicPartitions[]
+  /** The transaction's timeout, if it was aborted for that reason. */
+  readonly exceededTimeoutMs?: number
 }

@@ -130,6 +130,7 @@ export function sendMarkers(
   context: TxnContext,
   transactionalId: string,
   ending: Transaction,
+  exceededTimeoutMs?: number,
 ): void {
   if (!isEnding(ending)) return
   const { producerId, producerEpoch, partitions, clientVersion, state } = ending
@@ -141,6 +142,7 @@ export function sendMarkers(
     isCommit,
     clientVersion,
     partitions,
+    ...(exceededTimeoutMs !== undefined && { exceededTimeoutMs }),
   }
   context.effects.push({ kind: 'send', message })
 }

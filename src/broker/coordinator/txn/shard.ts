@@ -104,7 +104,7 @@ function abortTimedOut(context: TxnContext): void {
     if (transaction.startTimestamp + transaction.timeoutMs >= environment.now)
       scheduleTimeoutCheck(context)
     else if (fits(context, transactionalId, transaction.partitions)) {
-      abortAndFence(context, transactionalId, transaction)
+      abortAndFence(context, transactionalId, transaction, transaction.timeoutMs)
     } else if (context.records.length > 0) {
       state.soft.isTimeoutCheckScheduled = true
       return arm(context, 'timeouts', 0)
