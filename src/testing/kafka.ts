@@ -45,9 +45,10 @@ import { activityReport, findingsReport, recordsReport } from './waits/timeout-r
 import { isDisconnect, type Matches, TopicReader } from './records/topic-reader.ts'
 import { partitionCountToProduce } from './records/topic-to-produce.ts'
 import { topicsOf } from './reset/topics-of.ts'
-import { FixtureTrace } from './trace/fixture-trace.ts'
+import { FixtureTrace, type TracedWait } from './trace/fixture-trace.ts'
 import { recentRecords } from './trace/recent-records.ts'
 import type { Trace } from './trace/trace.ts'
+import { filterOfSource, type WaitFilter } from './trace/wait-filter.ts'
 import { type WaitLimits, type WaitOptions, WaitTimeout } from './waits/waits.ts'
 
 /** A topic's partition count, or an object with its partition count and Kafka configuration. */
@@ -62,6 +63,7 @@ export interface DeclareOptions {
 }
 
 const REQUEST_TIMEOUT_MS = 30_000
+const ANY_RECORD: Matches = () => true
 
 /**
  * A Kafka broker that runs in the test's process. Create one with `startKafka` or `createKafka`.
@@ -334,7 +336,14 @@ export class TestKafka {
    */
   async records(topic: string): Promise<KafkaRecord[]> {
     checkTopicName(topic)
-    return this.#request(`records('${topic}')`, () => this.#reader.records(topic))
+    const read = () => this.#trace.read(topic, () => this.#reader.records(topic))
+    return this.#request(`records('${topic}')`, read)
+  }
+
+  /** For internal use. Like `records`, for a step of a wait, which a trace does not show. */
+  static async untracedRecords(kafka: TestKafka, topic: string): Promise<KafkaRecord[]> {
+    checkTopicName(topic)
+    return kafka.#request(`records('${topic}')`, () => kafka.#reader.records(topic))
   }
 
   /**
@@ -344,8 +353,19 @@ export class TestKafka {
    */
   async waitFor(
     topic: string,
-    matches: Matches = () => true,
+    matches: Matches = ANY_RECORD,
     options: WaitOptions = {},
+  ): Promise<KafkaRecord> {
+    const filter = () => filterOfSource(matches === ANY_RECORD ? '' : String(matches))
+    return TestKafka.waitWithFilter(this, topic, { matches, filter }, options)
+  }
+
+  /** For internal use. Like `waitFor`. A trace shows `filter`, and omits a wait that has none. */
+  static async waitWithFilter(
+    kafka: TestKafka,
+    topic: string,
+    { matches, filter }: { matches: Matches; filter?: (() => WaitFilter) | undefined },
+    options: WaitOptions,
   ): Promise<KafkaRecord> {
     checkTopicName(topic)
     if (typeof matches !== 'function') {
@@ -356,13 +376,17 @@ export class TestKafka {
       )
     }
     checkWait(options)
-    const isWanted: Matches = (record, all) => checkMatch(matches(record, all))
-    return this.#wait(`waitFor('${topic}')`, { topic }, async () => {
-      const found = await this.#reader.waitFor(topic, isWanted, this.#withHazards(options))
+    let seen: readonly KafkaRecord[] = []
+    const isWanted: Matches = (record, all) => checkMatch(matches(record, (seen = all)))
+    const run = async (): Promise<KafkaRecord> => {
+      const found = await kafka.#reader.waitFor(topic, isWanted, kafka.#withHazards(options))
       if (typeof found !== 'string') return found
-      const { requests } = this.#running().instruments.traffic
-      throw this.#timeout(found + this.#kept.hint(topic, requests))
-    })
+      const { requests } = kafka.#running().instruments.traffic
+      throw kafka.#timeout(found + kafka.#kept.hint(topic, requests))
+    }
+    const call = `waitFor('${topic}')`
+    if (filter === undefined) return kafka.#call(call, run)
+    return kafka.#wait(call, { topic, filter, seen: () => seen }, run)
   }
 
   /**
@@ -426,11 +450,7 @@ export class TestKafka {
   }
 
   /** Like `#call`, for a wait, which a trace shows. */
-  #wait<Result>(
-    call: string,
-    about: { readonly topic?: string; readonly group?: string },
-    run: () => Promise<Result>,
-  ): Promise<Result> {
+  #wait<Result>(call: string, about: TracedWait, run: () => Promise<Result>): Promise<Result> {
     return this.#call(call, () => this.#trace.wait(call, about, run))
   }
 

@@ -17,6 +17,7 @@ import {
   type RecordWithHeaderList,
 } from './records/record.ts'
 import type { ApiName, SeenRequestOf } from './requests/request-log.ts'
+import { MAX_FILTER_LENGTH } from './trace/wait-filter.ts'
 import { type WaitOptions, WaitTimeout } from './waits/waits.ts'
 
 export type { ClientSettings, LoginChoice } from './brokers/access.ts'
@@ -190,7 +191,8 @@ export class RemoteKafka {
     const found = this.#first(topic, matches, either)
     // Also start a wait that never matches, so that the broker builds the timeout message.
     const body = { count: NEVER, ...(timeoutMs === undefined ? {} : { timeoutMs }) }
-    const late = this.#request('POST', `${pathOf(topic)}/wait`, body, either)
+    const query = new URLSearchParams({ filter: String(matches).slice(0, MAX_FILTER_LENGTH + 1) })
+    const late = this.#request('POST', `${pathOf(topic)}/wait?${query.toString()}`, body, either)
     try {
       return (await Promise.race([found, late])) as KafkaRecord
     } finally {

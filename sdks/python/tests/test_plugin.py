@@ -205,7 +205,8 @@ def test_the_trace_option_writes_a_file_for_each_failed_test(project: Project) -
 
         def test_fails(kafka):
             kafka.produce("orders", "of-the-failed-test")
-            kafka.wait_for("bookings", timeout=0)
+            kafka.records("orders")
+            kafka.wait_for("orders", lambda one: one.value == "OF-the-failed-test", timeout=0)
 
         def test_with_block():
             with pytest.raises(ValueError), start_kafka(trace="own"):
@@ -226,6 +227,9 @@ def test_the_trace_option_writes_a_file_for_each_failed_test(project: Project) -
     assert file.name.startswith("test_traced-py-test_fails-")
     html = file.read_text(encoding="utf-8")
     assert "of-the-failed-test" in html
+    assert html.count('"kind":"read"') == html.count('"kind":"wait"') == 1
+    assert "Record orders-0@0 almost matched the test's filter: its value is" in html
+    assert '"code":"kafka.wait_for(' in html
     assert "of-the-passed-test" not in html
     [own] = (project.directory / "own").iterdir()
     assert "ValueError: in the block" in own.read_text(encoding="utf-8")

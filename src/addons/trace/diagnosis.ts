@@ -2,13 +2,13 @@
 // strength of their evidence, and each sentence states only what the timeline shows.
 import { plural } from '../../../base/number-text.ts'
 import { nearest } from '../../config/nearest.ts'
-import { type Diagnosis, type ShownEvent, textOf, type Timeline } from './document.ts'
+import { type Diagnosis, recordText, type ShownEvent, type Timeline } from './document.ts'
 import { clipped, positionText } from './events.ts'
-import { covers, hasTakenEffect } from './record-path.ts'
+import { covers, hasTakenEffect, pathOf } from './record-path.ts'
+import { earlyRead, nearMiss, sharedGroup } from './test-causes.ts'
 
 type Rule = (timeline: Timeline, wait: ShownEvent | undefined) => Diagnosis | undefined
 
-const MAX_QUOTED_LENGTH = 60
 /** The outcomes of hazards that often fail a test, the most harmful first. */
 const HARMFUL = [
   'lost',
@@ -30,7 +30,8 @@ export function diagnose(timeline: Timeline, isComplete: boolean): Diagnosis | u
     abandonedRecord,
     otherHazard,
     lastingError,
-    ...(isComplete ? [silence, similarTopic] : []),
+    nearMiss,
+    ...(isComplete ? [earlyRead, sharedGroup, silence, similarTopic] : []),
   ]
   for (const rule of rules) {
     const found = rule(timeline, wait)
@@ -103,6 +104,16 @@ function unfinishedTransaction(timeline: Timeline, wait?: ShownEvent): Diagnosis
   const record = last && records[last.record!]!
   if (last === undefined || (record?.transaction ?? 'committed') === 'committed') return undefined
   const isAborted = record!.transaction === 'aborted'
+  const end = pathOf(timeline, last.record!).find((step) => events[step]!.cause !== undefined)
+  if (end !== undefined) {
+    return {
+      sentence:
+        `Client ${lanes[last.lane]} wrote ${recordText(timeline, last.record!)} in a transaction ` +
+        `that the broker aborted because ${events[end]!.cause}.`,
+      advice: 'Consumers with read_committed cannot see the record.',
+      event: events.indexOf(last),
+    }
+  }
   return {
     sentence:
       `Client ${lanes[last.lane]} wrote ${recordText(timeline, last.record!)} in a transaction ` +
@@ -270,10 +281,4 @@ function similarTopic({ events, records, lanes }: Timeline): Diagnosis | undefin
 function quoted({ events }: Timeline, event: ShownEvent): Diagnosis {
   const [sentence = '', ...rest] = (event.text ?? '').split(/(?<=\.) (?=[A-Z])/)
   return { sentence, advice: [...rest, event.advice].join(' '), event: events.indexOf(event) }
-}
-
-function recordText({ records }: Timeline, index: number, part: 'key' | 'value' = 'key'): string {
-  const record = records[index]!
-  const name = record[part] === null && part === 'key' ? 'value' : part
-  return `${positionText(record)} (${name} ${clipped(`${textOf(record[name])}`, MAX_QUOTED_LENGTH)})`
 }

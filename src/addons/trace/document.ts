@@ -1,15 +1,25 @@
 // The data that a trace's HTML file embeds and its page displays.
-import type { EventFields } from './events.ts'
+import { clipped, type EventFields, positionText } from './events.ts'
+
+const MAX_QUOTED_LENGTH = 60
 
 export interface TraceDocument {
   readonly title: string
   /** The test runner's failure message. */
   readonly failure?: string | undefined
+  readonly failedAt?: FailedLine | undefined
   readonly diagnosis?: Diagnosis | undefined
   /** One timeline, or those of the calm round and a hazard round. The diagnosis is of the last. */
   readonly timelines: readonly Timeline[]
   /** Notes on omitted events and values, and other caveats. */
   readonly notices: readonly string[]
+}
+
+/** The line of the test that has failed. */
+export interface FailedLine {
+  readonly file: string
+  readonly line: number
+  readonly code?: string
 }
 
 export interface Diagnosis {
@@ -65,4 +75,24 @@ export type ShownPayload = string | { readonly text: string; readonly note: stri
 export function textOf(payload: ShownPayload | null): string | null {
   if (payload === null) return null
   return typeof payload === 'string' ? payload : payload.text
+}
+
+/** Quotes a text key, so that spaces and quotation marks in it are visible. */
+export function keyText(key: ShownPayload | null, maxLength: number): string {
+  if (key === null) return 'null'
+  return clipped(typeof key === 'string' ? JSON.stringify(key) : key.text, maxLength)
+}
+
+/** Names a record in a sentence, by its position and its key or value. */
+export function recordText(
+  { records }: Timeline,
+  index: number,
+  part: 'key' | 'value' = 'key',
+): string {
+  const record = records[index]!
+  const content =
+    part === 'key' && record.key !== null
+      ? `key ${keyText(record.key, MAX_QUOTED_LENGTH)}`
+      : `value ${clipped(`${textOf(record.value)}`, MAX_QUOTED_LENGTH)}`
+  return `${positionText(record)} (${content})`
 }

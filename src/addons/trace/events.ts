@@ -32,6 +32,10 @@ export type EventKind =
   | 'finding'
   | 'clock'
   | 'reset'
+  /** The recording was paused. */
+  | 'gap'
+  /** The test read a topic without waiting. */
+  | 'read'
   | 'wait'
   | 'wait-end'
   | 'timeout'
@@ -65,6 +69,28 @@ export interface EventFields {
   readonly heartbeats?: number | undefined
   /** The time from the first repetition to the last, or the length of a wait that has ended. */
   readonly durationMs?: number | undefined
+  /** For a read: the offset of the last record that it returned, by partition. */
+  readonly lastOffsets?: Readonly<Record<number, number>> | undefined
+  /** For a read or a timeout: the connected consumers, which may have joined before the trace. */
+  readonly members?: readonly TracedMember[] | undefined
+  /** For a timeout: the record that almost matched. */
+  readonly nearMiss?: NearMiss | undefined
+  /** For a transaction that the broker aborted: the reason, such as "it timed out". */
+  readonly cause?: string | undefined
+}
+
+export interface TracedMember {
+  readonly client: string
+  readonly group: string
+  /** The subscription with which the member joined. */
+  readonly topics: readonly string[]
+}
+
+export interface NearMiss {
+  readonly partition: number
+  readonly offset: number
+  /** A clause such as `its key is "7 ", not "7"`. */
+  readonly difference: string
 }
 
 export interface TraceEvent extends EventFields {

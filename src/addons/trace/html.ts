@@ -6,7 +6,7 @@ import { plural } from '../../../base/number-text.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import { diagnose } from './diagnosis.ts'
-import type { Diagnosis, ShownPayload, Timeline, TraceDocument } from './document.ts'
+import type { Diagnosis, FailedLine, ShownPayload, Timeline, TraceDocument } from './document.ts'
 import {
   clipped,
   MAX_EVENTS,
@@ -21,6 +21,7 @@ import { buildTimeline, type TimelineSource } from './timeline.ts'
 export interface TraceSource {
   readonly title: string
   readonly failure?: string | undefined
+  readonly failedAt?: FailedLine | undefined
   /** Replaces the diagnosis. */
   readonly summary?: string | undefined
   /** The record to select when the page opens. */
@@ -36,11 +37,13 @@ const MAX_NAME_LENGTH = 60
 const COLOR_CODE = /\u001B\[[\d;]*m/g
 
 export function traceDocument(source: TraceSource): TraceDocument {
+  const { failedAt } = source
   const timelines = source.timelines.map(buildTimeline)
   const omitted = source.timelines.reduce((sum, one) => sum + one.omitted, 0)
   return {
     title: clipped(source.title),
     failure: source.failure && clipped(source.failure.replaceAll(COLOR_CODE, '').trim()),
+    failedAt: failedAt && { ...failedAt, code: clipped(failedAt.code ?? '') },
     diagnosis: diagnosisOf(source, timelines.at(-1)!),
     timelines,
     notices: [...(source.notices ?? []), ...limitNotices(omitted, timelines)],

@@ -150,9 +150,15 @@ class Linker {
   }
 
   /** A new producer with the same transactional ID aborts the open transaction. */
-  #endTransaction({ transaction = '', outcome }: ShownEvent): void {
+  #endTransaction(event: Draft<ShownEvent>): void {
+    const { transaction = '', outcome } = event
     const result: TransactionOutcome = outcome === 'committed' ? outcome : 'aborted'
     const { records, commits } = this.#transactionOf(transaction)
+    if (outcome === undefined && records.length + commits.length > 0) {
+      event.outcome = 'aborted'
+      event.cause = 'a producer initialized the same transactional ID'
+      event.text = `${event.text}, which aborted its open transaction`
+    }
     for (const record of records) record.transaction = result
     for (const commit of commits) commit.outcome = result
     this.#transactions.delete(transaction)

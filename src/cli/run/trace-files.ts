@@ -6,9 +6,11 @@ import { printable } from '../../../base/printable.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import { writeFile } from '../../../storage/fs/whole-file.ts'
+import type { FailedLine } from '../../addons/trace/document.ts'
 import { traceDocument, traceFileName, traceHtml } from '../../addons/trace/html.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import type { RoundSetup } from '../../testing/setup/enclosing-round.ts'
+import { withCode } from '../../testing/trace/failed-line.ts'
 import type { PasswordMask } from '../../testing/trace/password-mask.ts'
 import { unlessFileError } from '../../testing/runners/launch.ts'
 import { withoutDiagnostics } from '../../testing/waits/timeout-report.ts'
@@ -34,6 +36,7 @@ interface Page {
   /** Undefined for the whole command. */
   readonly test: string | undefined
   readonly failure: string | undefined
+  readonly failedAt?: FailedLine | undefined
 }
 
 export class TraceFiles {
@@ -148,9 +151,10 @@ export class TraceFiles {
           ]
     const title = this.#mask.text(titleOf(page))
     const notices = [...new Set(timelines.flatMap((one) => one.notices))]
+    const failedAt = page.failedAt && withCode(this.#context.fs, page.failedAt)
     const hasPassed = failure === undefined
     const document = this.#mask.data(
-      traceDocument({ title, failure, hasPassed, timelines, notices }),
+      traceDocument({ title, failure, failedAt, hasPassed, timelines, notices }),
     )
     const file = path.join(this.#folder, traceFileName(title, titleOf(page)))
     writeFile(this.#context.fs, file, Buffer.from(traceHtml(nodeFileSystem(), document)))
@@ -162,8 +166,8 @@ function failuresIn(attempt: TracedAttempt): Page[] {
   const { tests, exitCode } = attempt.result
   const failed = tests.tests.filter(({ status }) => status === 'failed')
   if (failed.length > 0) {
-    return failed.map(({ name, failure }) => {
-      return { attempt, test: name, failure: withoutDiagnostics(failure?.message ?? '') }
+    return failed.map(({ name, failure, failedAt }) => {
+      return { attempt, test: name, failedAt, failure: withoutDiagnostics(failure?.message ?? '') }
     })
   }
   const message = tests.errors[0]?.message ?? `The command exited with code ${exitCode}.`

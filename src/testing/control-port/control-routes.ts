@@ -21,8 +21,10 @@ import {
   type RecordToSend,
   type RecordWithHeaderList,
 } from '../records/record.ts'
+import { containsFields } from '../records/contains-fields.ts'
 import type { ApiName } from '../requests/request-log.ts'
 import { traceRoutes } from '../trace/trace-routes.ts'
+import { filterOfFields, filterOfSource } from '../trace/wait-filter.ts'
 
 export interface ControlRequest {
   /** The path parameters, such as {topic}, {group} and {id}. */
@@ -69,6 +71,7 @@ const duration = {
     "A duration: a number of milliseconds, or a string such as '500ms', '30s', '10m', '2h' or '7d'",
 }
 const timeoutMs = { ...count, description: 'Wait at most this many milliseconds (default: 4000)' }
+const trace = { type: 'boolean', description: 'Set to false to leave this call out of a trace' }
 const object = (
   properties: Readonly<Record<string, Schema>>,
   required: readonly string[] = [],
@@ -270,19 +273,27 @@ export const routes: readonly Route[] = [
     summary:
       'Get all records of a topic; with ?follow=true, also stream new records until you ' +
       'disconnect',
-    query: { follow: { type: 'boolean' } },
+    query: { follow: { type: 'boolean' }, trace },
     answer: record,
     isLines: true,
     run: async (kafka, { path, query, signal }) => {
       const topic = path['topic']!
       if (query.get('follow') === 'true') return new Lines(followed(kafka, topic, signal))
-      return new Lines(each((await kafka.records(topic)).map(recordOut)))
+      const isTraced = query.get('trace') !== 'false'
+      const records = await (isTraced
+        ? kafka.records(topic)
+        : TestKafka.untracedRecords(kafka, topic))
+      return new Lines(each(records.map(recordOut)))
     },
   },
   {
     method: 'POST',
     path: '/topics/{topic}/wait',
     summary: 'Wait for a record that matches all given fields, and return it',
+    query: {
+      trace,
+      filter: { ...text, description: 'For a trace: the predicate that the caller applies' },
+    },
     body: object({
       key: { type: ['string', 'null'] },
       value: { type: ['string', 'null'], description: 'null matches a tombstone' },
@@ -295,7 +306,7 @@ export const routes: readonly Route[] = [
       timeoutMs,
     }),
     answer: record,
-    run: async (kafka, { path, body, signal }) => {
+    run: async (kafka, { path, query, body, signal }) => {
       const wanted = fields(body, ['key', 'value', 'json', 'headers', 'count', 'timeoutMs'])
       const minMatches = (wanted['count'] as number | undefined) ?? 1
       let found = 0
@@ -304,7 +315,11 @@ export const routes: readonly Route[] = [
         if (all.length === 1) found = 0
         return matchesRecord(one, wanted) && ++found >= minMatches
       }
-      return recordOut(await kafka.waitFor(path['topic']!, matches, options))
+      const source = query.get('filter')
+      const filter = () =>
+        source === null ? filterOfFields(wanted) : { ...filterOfSource(source), isRemote: true }
+      const wait = { matches, filter: query.get('trace') === 'false' ? undefined : filter }
+      return recordOut(await TestKafka.waitWithFilter(kafka, path['topic']!, wait, options))
     },
   },
   {
@@ -527,7 +542,8 @@ async function* followed(kafka: TestKafka, topic: string, signal: AbortSignal): 
   let given = 0
   while (!signal.aborted) {
     const isNext = (_: KafkaRecord, all: readonly KafkaRecord[]): boolean => all.length > given
-    yield recordOut(await kafka.waitFor(topic, isNext, { signal, timeoutMs: 2 ** 31 - 1 }))
+    const options = { signal, timeoutMs: 2 ** 31 - 1 }
+    yield recordOut(await TestKafka.waitWithFilter(kafka, topic, { matches: isNext }, options))
     given++
   }
 }
@@ -601,18 +617,6 @@ function matchesRecord(one: KafkaRecord, wanted: Readonly<Record<string, unknown
     // A value that is not JSON does not match.
     return false
   }
-}
-
-/**
- * Returns whether `whole` contains every field of `part`, comparing nested objects in the same way.
- * Arrays must also have the same length.
- */
-function containsFields(whole: unknown, part: unknown): boolean {
-  if (typeof part !== 'object' || part === null) return whole === part
-  if (typeof whole !== 'object' || whole === null) return false
-  if (Array.isArray(part) && (!Array.isArray(whole) || whole.length !== part.length)) return false
-  const inside = whole as Readonly<Record<string, unknown>>
-  return Object.entries(part).every(([name, value]) => containsFields(inside[name], value))
 }
 
 function fields(body: unknown, names?: readonly string[]): Readonly<Record<string, unknown>> {

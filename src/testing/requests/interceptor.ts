@@ -73,6 +73,10 @@ export class TestInterceptor implements Interceptor {
     this.#late.markOutdated()
   }
 
+  transactionTimedOut(transactionalId: string, timeoutMs: number): void {
+    this.tracer?.transactionTimedOut(transactionalId, timeoutMs)
+  }
+
   arrived(request: ArrivedRequest): Intervention | null {
     if (CHANGE_TOPICS.has(request.api.name)) this.hasChangedTopics = true
     if (this.#isInside(request.connection.socket)) {

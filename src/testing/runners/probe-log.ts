@@ -10,6 +10,8 @@
 // An end with "isOwn":true is a failure that the test's subtests did not cause. A start without an
 // end is a crash. An end lists a test's further failures in "others", each with a kind and a
 // message, and may have "isSuite" (see TestResult). The Java package also writes this format.
+// It names its place in "file" and "line", or in a JavaScript "stack".
+import { lineInStack } from '../trace/failed-line.ts'
 import {
   type FailureKind,
   type SuiteError,
@@ -97,11 +99,14 @@ function resultsOf(all: readonly Started[], endedAt: number): TestResult[] {
       if (end === undefined) return { name, span, status: 'failed', failure: UNFINISHED }
       const { status } = end
       if (status === 'failed') {
+        const worst = worstFailureOf(end)
+        const failedAt = placeOf(worst, name)
         return {
           name,
           span,
           status,
-          failure: worstFailureOf(end),
+          failure: failureOf(worst),
+          ...(failedAt && { failedAt }),
           ...(end['isSuite'] === true && { isSuite: true }),
         }
       }
@@ -110,11 +115,16 @@ function resultsOf(all: readonly Started[], endedAt: number): TestResult[] {
 }
 
 /** An assertion or a timeout, which can be accepted, must not hide a later exception. */
-function worstFailureOf(end: Line): TestFailure {
+function worstFailureOf(end: Line): Line {
   const others = Array.isArray(end['others']) ? (end['others'] as Line[]) : []
-  return [end, ...others]
-    .map(failureOf)
-    .reduce((worst, one) => (KINDS.indexOf(one.kind) > KINDS.indexOf(worst.kind) ? one : worst))
+  const rank = (one: Line): number => KINDS.indexOf(failureOf(one).kind)
+  return [end, ...others].reduce((worst, one) => (rank(one) > rank(worst) ? one : worst))
+}
+
+/** The name of a JavaScript test starts with its file. */
+function placeOf({ file, line, stack }: Line, name: string): TestResult['failedAt'] {
+  if (typeof file === 'string' && typeof line === 'number' && line > 0) return { file, line }
+  return lineInStack(stack, name.split(' > ', 1)[0]!)
 }
 
 function failureOf({ kind, message }: Line): TestFailure {

@@ -15,6 +15,8 @@ export interface TestResult {
   /** Milliseconds since the epoch. Absent if the runner does not report times. */
   readonly span?: { readonly start: number; readonly end: number }
   readonly failure?: TestFailure
+  /** The line of the test's file at which it failed, if the runner reports that. */
+  readonly failedAt?: { readonly file: string; readonly line: number }
   /** Set if the test has run a whole suite whose tests Samsa cannot tell apart, as in Ginkgo. */
   readonly isSuite?: boolean
 }

@@ -1,11 +1,15 @@
 // Saves the trace of a failed test from a runner's afterEach hook, and names the file in the
 // test's failure message.
+import type { FailedLine } from '../../addons/trace/document.ts'
 import type { TestKafka } from '../kafka.ts'
+import { lineInStack } from './failed-line.ts'
 import type { FixtureTrace } from './fixture-trace.ts'
 
 export interface FailedTest {
+  /** The test's file and titles, separated by " > ". */
   readonly name: string
   readonly message: string
+  readonly line?: FailedLine | undefined
   /** Adds a line to the failure message that the runner will print. */
   append(line: string): void
 }
@@ -28,7 +32,7 @@ export function failureTracer(
   trace.isSavedByRunner = true
   return async (test) => {
     if (test === undefined) return
-    test.append(await trace.saveFailure(test.name, test.message))
+    test.append(await trace.saveFailure(test.name, test.message, test.line))
   }
 }
 
@@ -39,6 +43,7 @@ export function failedWith(name: string, error: object): FailedTest {
   return {
     name,
     message: text,
+    line: lineInStack(stack, name.split(' > ', 1)[0]!),
     append(line) {
       const longer = `${text}\n\n${line}`
       Reflect.set(error, 'message', longer)

@@ -2,23 +2,42 @@
 import path from 'node:path'
 import { isError } from '../../../base/built-in-types.ts'
 import { keepProcessAlive } from '../../../base/clock.ts'
+import { plural } from '../../../base/number-text.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import { writeFile } from '../../../storage/fs/whole-file.ts'
-import { clipped, durationText, type EventFields } from '../../addons/trace/events.ts'
+import { type FailedLine, keyText } from '../../addons/trace/document.ts'
+import { clipped, durationText, type EventFields, positionText } from '../../addons/trace/events.ts'
 import type { TraceEvent } from '../../addons/trace/events.ts'
+import { isTestStep } from '../../addons/trace/test-causes.ts'
 import { usageFailure } from '../../config/start-failure.ts'
-import { checkFields, checkText, rejectValue } from '../setup/arguments.ts'
+import { checkFields, checkInteger, checkText, rejectValue } from '../setup/arguments.ts'
 import { PasswordMask } from './password-mask.ts'
 import type { Started } from '../brokers/started.ts'
 import { withoutDiagnostics } from '../waits/timeout-report.ts'
-import { WaitTimeout } from '../waits/waits.ts'
+import { until, WaitTimeout } from '../waits/waits.ts'
+import { KafkaRecord } from '../records/record.ts'
+import { withCode } from './failed-line.ts'
+import { nearMissOf } from './near-miss.ts'
 import { TraceRecorder } from './recorder.ts'
 import { RequestTracer } from './request-tracer.ts'
 import { decodeWithSchemas } from './schema-decoding.ts'
 import { TraceSpool } from './spool.ts'
 import type { SaveTraceOptions, Trace } from './trace.ts'
+import type { WaitFilter } from './wait-filter.ts'
 
 export const DEFAULT_TRACE_FOLDER = 'samsa-traces'
+
+/** How long the trace of a failed test waits for a record that its last read has missed. */
+const LATE_WRITE_MS = 1000
+const MAX_LISTED_RECORDS = 20
+const MAX_KEY_LENGTH = 60
+
+export interface TracedWait extends Pick<EventFields, 'topic' | 'group'> {
+  /** Called only if tracing is on. */
+  readonly filter?: () => WaitFilter
+  /** Returns the records that the filter has rejected. */
+  readonly seen?: () => readonly KafkaRecord[]
+}
 
 export class FixtureTrace implements Trace {
   /** Whether a test runner's hook saves the trace of a failed test. Otherwise a timeout does. */
@@ -83,49 +102,76 @@ export class FixtureTrace implements Trace {
     return traffic.tracer?.duringReset(detectors.findings(), reset) ?? reset()
   }
 
+  /** Records a read of a whole topic. Repeated reads with the same result are folded. */
+  async read(topic: string, run: () => Promise<KafkaRecord[]>): Promise<KafkaRecord[]> {
+    const { tracer } = this.#running().instruments.traffic
+    if (tracer === undefined) return run()
+    const name = `records('${topic}')`
+    const time = tracer.recorder.now()
+    const about = { kind: 'read', name, topic, members: tracer.connectedMembers() } as const
+    const records = await run().catch((error: unknown) => {
+      tracer.recorder.fold({ ...about, text: `${name} failed` }, time)
+      throw error
+    })
+    const text = `${name} returned ${plural(records.length, 'record')}`
+    const lines = records.slice(-MAX_LISTED_RECORDS).map(resultText)
+    if (records.length > lines.length) lines.unshift(`The last ${lines.length}:`)
+    const lastOffsets = Object.fromEntries(records.map((one) => [one.partition, one.offset]))
+    tracer.recorder.fold({ ...about, text, detail: lines.join('\n'), lastOffsets }, time)
+    return records
+  }
+
   /** Records the start and the end of a wait. */
-  async wait<Result>(
-    name: string,
-    about: Pick<EventFields, 'topic' | 'group'>,
-    run: () => Promise<Result>,
-  ): Promise<Result> {
-    const recorder = this.#recorder()
-    if (recorder === undefined) return run()
+  async wait<Result>(call: string, wait: TracedWait, run: () => Promise<Result>): Promise<Result> {
+    const { tracer } = this.#running().instruments.traffic
+    if (tracer === undefined) return run()
+    const { recorder } = tracer
+    const about = { topic: wait.topic, group: wait.group }
+    const filter = wait.filter?.()
+    const name = filter?.text ? `${call.slice(0, -1)}, ${filter.text})` : call
     const startedAt = recorder.now()
     recorder.add({ kind: 'wait', name, text: name, ...about }, startedAt)
-    const end = (kind: 'wait-end' | 'timeout', verb: string, detail?: string): void => {
+    const end = (kind: 'wait-end' | 'timeout', verb: string, more?: Partial<EventFields>): void => {
       const durationMs = Math.round(recorder.now() - startedAt)
-      const text = `${name} ${verb} after ${durationText(durationMs)}`
-      recorder.add({ kind, name, text, detail, durationMs, ...about })
+      const text = `${call} ${verb} after ${durationText(durationMs)}`
+      recorder.add({ kind, name, text, durationMs, ...about, ...more })
     }
     try {
       const result = await run()
-      end('wait-end', 'returned')
+      const returned = `returned ${resultText(result)}`.trimEnd()
+      end('wait-end', filter?.isRemote ? 'got new records to check' : returned)
       return result
     } catch (error) {
       if (!(error instanceof WaitTimeout)) {
-        end('wait-end', 'was cancelled or failed')
+        // A caller that applies the filter itself cancels its request when a record matches.
+        end('wait-end', filter?.isRemote ? 'ended' : 'was cancelled or failed')
         throw error
       }
       const own = withoutDiagnostics(error.message)
-      end('timeout', 'timed out', clipped(own))
+      end('timeout', 'timed out', {
+        detail: clipped(own),
+        members: tracer.connectedMembers(),
+        nearMiss: filter && nearMissOf(wait.seen?.() ?? [], filter.conditions),
+      })
       if (this.isSavedByRunner || typeof this.#running().trace !== 'string') throw error
-      const title = `${name} timed out at ${Math.floor(startedAt)}`
+      const title = `${call} timed out at ${Math.floor(startedAt)}`
       throw new WaitTimeout(`${error.message}\n${await this.saveFailure(title, own)}`)
     }
   }
 
   /** Returns a line for the test's failure message. It never rejects, which would hide that. */
-  async saveFailure(title: string, failure: string): Promise<string> {
+  async saveFailure(title: string, failure: string, line?: FailedLine): Promise<string> {
     try {
-      return `Samsa trace: ${await this.save({ title, failure })}`
+      const place = line && { failedAt: withCode(nodeFileSystem(), line) }
+      return `Samsa trace: ${await this.save({ title, failure, ...place })}`
     } catch (error) {
       return `Samsa could not write the trace: ${isError(error) ? error.message : String(error)}`
     }
   }
 
   async save(options: SaveTraceOptions = {}): Promise<string> {
-    checkFields('trace options', options, ['title', 'summary', 'failure', 'record', 'file'])
+    const known = ['title', 'summary', 'failure', 'failedAt', 'record', 'file']
+    checkFields('trace options', options, known)
     if (options.file !== undefined) checkText('file', options.file)
     const { trace } = this.#running()
     const { html, fileName } = await this.page(options)
@@ -139,8 +185,13 @@ export class FixtureTrace implements Trace {
 
   /** Renders the trace. Rejects with StartFailure if tracing is off. */
   async page(options: SaveTraceOptions): Promise<{ html: string; fileName: string }> {
-    const { title = 'Trace', summary, failure, record } = options
-    for (const [name, text] of Object.entries({ title, summary, failure })) {
+    const { title = 'Trace', summary, failure, failedAt, record } = options
+    if (failedAt !== undefined) {
+      checkFields('failedAt', failedAt, ['file', 'line', 'code'])
+      checkText('file of failedAt', failedAt.file)
+      checkInteger('line of failedAt', failedAt.line)
+    }
+    for (const [name, text] of Object.entries({ title, summary, failure, code: failedAt?.code })) {
       if (text !== undefined && typeof text !== 'string') rejectValue(name, text, 'a string')
     }
     const { registry, instruments, access } = this.#running()
@@ -149,6 +200,7 @@ export class FixtureTrace implements Trace {
     if (recorder === undefined) {
       throw usageFailure('Tracing is off. Start the fixture with the trace option.')
     }
+    if (failure !== undefined && summary === undefined) await awaitLateWrite(recorder)
     const events = recorder.events()
     const timelines = [{ clusters: [events], omitted: recorder.buffer.omitted }]
     return keepProcessAlive(async () => {
@@ -158,6 +210,7 @@ export class FixtureTrace implements Trace {
         title,
         summary,
         failure: failure && mask.text(withoutDiagnostics(failure)),
+        failedAt,
         record,
         timelines,
       })
@@ -171,4 +224,24 @@ export class FixtureTrace implements Trace {
   #recorder(): TraceRecorder | undefined {
     return this.#running().instruments.traffic.tracer?.recorder
   }
+}
+
+/** A test that reads too early also fails before the record is written, which is the evidence. */
+async function awaitLateWrite(recorder: TraceRecorder): Promise<void> {
+  const events = recorder.events().sort((a, b) => a.time - b.time)
+  const read = events.findLast((event) => event.client === undefined && isTestStep(event))
+  if (read?.kind !== 'read' || events.every(({ client }) => client === undefined)) return
+  if (!events.some(({ kind, topic }) => kind === 'write' && topic !== read.topic)) return
+  const findLate = (): TraceEvent | undefined => {
+    const later = recorder.buffer.all().filter(({ time }) => time > read.time)
+    const write = later.find(({ kind, topic }) => kind === 'write' && topic === read.topic)
+    if (write?.transaction === undefined) return write
+    return later.find((one) => one.outcome !== undefined && one.transaction === write.transaction)
+  }
+  await until(() => Promise.resolve(findLate()), { timeoutMs: LATE_WRITE_MS })
+}
+
+function resultText(result: unknown): string {
+  if (!(result instanceof KafkaRecord)) return typeof result === 'number' ? String(result) : ''
+  return `${positionText(result)} (key ${keyText(result.key, MAX_KEY_LENGTH)})`
 }

@@ -1,7 +1,7 @@
 // Traces the members of groups: joins, assignments, leaves and evictions. The coordinator evicts a
 // member silently, so the trace shows an eviction when a response reveals it.
 import { subscribedTopics } from '../../../protocol/state/subscription.ts'
-import { type EventFields, positionText } from '../../addons/trace/events.ts'
+import { type EventFields, positionText, type TracedMember } from '../../addons/trace/events.ts'
 import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
 import type { Connection } from '../../net/connection.ts'
 import type { GroupMembers } from '../groups/group-members.ts'
@@ -9,6 +9,7 @@ import { type Answered, distinctTopics, errorOf, listText, nameOf } from './answ
 import type { TraceRecorder } from './recorder.ts'
 
 const MAX_MEMBERS = 10_000
+const MAX_LISTED_MEMBERS = 20
 const MEMBER_APIS = /^(JoinGroup|SyncGroup|LeaveGroup|(\w+Group)?Heartbeat)$/
 const EVICTED = new Set(['UNKNOWN_MEMBER_ID', 'FENCED_MEMBER_EPOCH', 'FENCED_INSTANCE_ID'])
 
@@ -32,9 +33,7 @@ interface MemberResponse {
   } | null
 }
 
-interface Member {
-  readonly client: string
-  readonly group: string
+interface Member extends TracedMember {
   connection: Connection
 }
 
@@ -56,7 +55,8 @@ export class MemberTracer {
     if (!MEMBER_APIS.test(api.name) || api.name === 'BrokerHeartbeat') return undefined
     const request = arrived.request as MemberRequest
     const { groupId: group, memberId, memberEpoch = 1, protocolType, protocols } = request
-    const member = { client: clientId ?? '', group, connection }
+    const subscribed = request.subscribedTopicNames ?? this.#members.get(memberId)?.topics ?? []
+    const member = { client: clientId ?? '', group, connection, topics: subscribed }
     const isLeaving = api.name === 'LeaveGroup' || memberEpoch < 0
     if (isLeaving) for (const one of [request, ...(request.members ?? [])]) this.#forget(one)
     else if (this.#members.has(memberId)) this.#track(memberId, member)
@@ -69,12 +69,24 @@ export class MemberTracer {
       if (isLeaving) return this.#add(member, { kind: 'leave', text: `Group ${group}` })
       if (api.name === 'JoinGroup' || memberEpoch === 0) {
         this.#evictAbsent(group, response.members ?? [])
-        this.#track(response.memberId ?? memberId, member)
+        this.#track(response.memberId ?? memberId, { ...member, topics })
         const subscription = topics.length > 0 ? `, subscribed to ${listText(topics)}` : ''
         this.#add(member, { kind: 'join', text: `Group ${group}${subscription}`, topics })
-      } else this.#recorder.heartbeat(member.client)
+      } else {
+        // The member may have joined before the recording started.
+        if (!this.#members.has(memberId)) this.#track(memberId, member)
+        this.#recorder.heartbeat(member.client)
+      }
       this.#assigned(arrived, member, response)
     }
+  }
+
+  /** Returns the first members that are connected. */
+  connected(): TracedMember[] {
+    return [...this.#members.values()]
+      .filter(({ connection }) => connection.isServing())
+      .slice(0, MAX_LISTED_MEMBERS)
+      .map(({ client, group, topics }) => ({ client, group, topics }))
   }
 
   #assigned(arrived: ArrivedRequest, member: Member, { assignment }: MemberResponse): void {

@@ -24,6 +24,8 @@ import { type Answered, distinctTopics, errorOf, listText } from './answered.ts'
 import { type NamedTopic, nameOf } from './answered.ts'
 import { laneOf, type TraceRecorder } from './recorder.ts'
 
+const MAX_TRANSACTIONS = 1000
+
 /** The fields that Fetch and ShareFetch share, and those that only one of them has. */
 interface FetchRequest {
   readonly groupId?: string | null
@@ -56,16 +58,25 @@ export class RecordTracer {
   readonly #recorder: TraceRecorder
   readonly #members: GroupMembers
   readonly #codecs = new Codecs()
+  /** The client that last wrote with each transactional ID. */
+  readonly #writers = new Map<string, string | undefined>()
 
   constructor(recorder: TraceRecorder, members: GroupMembers) {
     this.#recorder = recorder
     this.#members = members
   }
 
+  writerOf(transaction: string): string | undefined {
+    return this.#writers.get(transaction)
+  }
+
   produce(arrived: ArrivedRequest): Answered {
     const { topicData, acks, transactionalId } = arrived.request as RequestOf<typeof Produce>
     const client = laneOf(arrived.clientId)
     const transaction = transactionalId ?? undefined
+    if (transaction !== undefined) this.#writers.set(transaction, client)
+    if (this.#writers.size > MAX_TRANSACTIONS)
+      this.#writers.delete(this.#writers.keys().next().value!)
     // A write has the time of its request, because a consumer may get it before its response.
     const time = this.#recorder.now()
     const batches = topicData.flatMap((named) =>

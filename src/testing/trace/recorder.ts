@@ -49,9 +49,8 @@ export class TraceRecorder {
   }
 
   /** Counts the event as a repetition, unless its client has done something new since the last. */
-  fold(fields: EventFields): void {
+  fold(fields: EventFields, time = this.now()): void {
     const { client, text = '' } = fields
-    const time = this.now()
     const known = this.#folds.get(client)?.get(text)
     if (known !== undefined) {
       known.count = (known.count ?? 1) + 1

@@ -2,7 +2,7 @@
 // fields that it records. Of any other request, only the API, topics and error code are kept.
 import type { EndTxn } from '../../../protocol/api/26-end-txn.ts'
 import type { RequestOf } from '../../../protocol/schema/message.ts'
-import { durationText } from '../../addons/trace/events.ts'
+import { durationText, type TracedMember } from '../../addons/trace/events.ts'
 import type { ArrivedRequest, Intervention } from '../../broker/handlers/interceptor.ts'
 import type { Finding } from '../../telemetry/finding.ts'
 import { FIXTURE_CLIENT_ID } from '../../telemetry/own-clients.ts'
@@ -100,6 +100,17 @@ export class RequestTracer {
     }
     this.#members.clearDisconnected()
     this.recorder.reset(findings)
+  }
+
+  connectedMembers(): TracedMember[] {
+    return this.#members.connected()
+  }
+
+  transactionTimedOut(transaction: string, timeoutMs: number): void {
+    const cause = `it was open for more than ${durationText(timeoutMs)} (transaction.timeout.ms)`
+    const text = `The broker aborted transaction ${transaction}, because ${cause}`
+    const client = this.#records.writerOf(transaction)
+    this.recorder.add({ kind: 'transaction', client, text, transaction, outcome: 'aborted', cause })
   }
 
   faultInjected({ api, clientId }: ArrivedRequest, fault: Intervention): void {

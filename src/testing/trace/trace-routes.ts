@@ -30,6 +30,12 @@ export const traceRoutes: readonly Route[] = [
       properties: {
         title: { ...text, description: 'The name of the test' },
         failure: { ...text, description: 'The failure message of the test' },
+        failedAt: {
+          type: 'object',
+          description: 'The line of the test that has failed, with its source text in code',
+          properties: { file: text, line: { type: 'integer', minimum: 1 }, code: text },
+          required: ['file', 'line'],
+        },
         summary: { ...text, description: 'The first sentence (default: the most likely cause)' },
       },
     },
@@ -42,7 +48,7 @@ export const traceRoutes: readonly Route[] = [
     },
     run: (kafka, { body = {} }) => {
       const options = body as SaveTraceOptions
-      checkFields('request body', options, ['title', 'failure', 'summary'])
+      checkFields('request body', options, ['title', 'failure', 'failedAt', 'summary'])
       return traceOf(kafka).page(options)
     },
   },

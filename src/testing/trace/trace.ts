@@ -8,6 +8,8 @@ export interface SaveTraceOptions {
   readonly summary?: string
   /** The failure message of the test. */
   readonly failure?: string
+  /** The line of the test that has failed, with its source text in `code`. */
+  readonly failedAt?: { readonly file: string; readonly line: number; readonly code?: string }
   /** The record to select when the page opens. */
   readonly record?: { readonly topic: string; readonly partition: number; readonly offset: number }
   /** The path of the file. Default: a name made from the title, in the `trace` option's folder. */

@@ -116,9 +116,24 @@ const mistyped = { ...write, topic: 'ordres' }
 const inTransaction = { ...write, transaction: 't' }
 const stuck = { kind: 'finding', name: 'stuck-on-record', client: 'billing', ...at }
 const failure = { kind: 'error', client: 'shop', name: 'Metadata', error: 'X', topics: ['a'] }
+const read = { kind: 'read', topic: 'bookings', lastOffsets: {} }
+const booking = { ...write, client: 'billing', topic: 'bookings' }
+const second = { ...booking, offset: 1 }
+const restart = { kind: 'transaction', client: 'shop', transaction: 't', text: '' }
+const missed = { ...timeout, nearMiss: { ...at, difference: 'its key is "A", not "a"' } }
+/** An empty read while billing and another consumer are connected. */
+const readWith = (other: object) => {
+  const member = { client: 'billing', group: 'g', topics: ['orders'] }
+  return { ...read, members: [member, { ...member, client: 'mailer', ...other }] }
+}
+const processed = [write, delivery, commit]
 
 test.each([
   ['an open transaction', [inTransaction, timeout], /in a transaction that it did not commit/],
+  ['a restarted producer', [inTransaction, restart, timeout], /aborted because a producer init/],
+  ['an early read', [write, delivery, read, booking], /^The test read bookings before/],
+  ['a near miss', [write, missed], /almost matched/],
+  ['a shared group', [...processed, readWith({})], /^Clients billing and mailer share/],
   ['a rejected write', [{ ...write, offset: undefined, error: 'X' }], /to orders failed with X\.$/],
   ['a consumer that left', [write, delivery, leave, timeout], /left group g without committing/],
   ['a stuck consumer', [write, delivery, stuck], /keeps receiving orders-0@0 \(value a\) without/],
@@ -137,6 +152,27 @@ test.each([
   ['an error about a topic that the test deleted', [write, delivery, ...teardown]],
   ['an idle consumer of an unrelated topic', [{ ...write, topic: 'invoices' }, poll]],
   ['similar topics that both have records', [mistyped, write, poll]],
+  ['a read before the input', [read, write, delivery, booking]],
+  ['a read that was repeated', [write, delivery, read, booking, { ...read, lastOffsets: [0] }]],
+  [
+    'a read and then a wait',
+    [write, delivery, read, { kind: 'wait' }, booking, { kind: 'wait-end' }],
+  ],
+  ['a write without an input', [read, booking]],
+  ['a write after the input was committed', [...processed, read, booking]],
+  [
+    'a second result of one input',
+    [write, delivery, booking, { ...read, lastOffsets: [0] }, second],
+  ],
+  ['an expected timeout with a near miss', [write, missed, read]],
+  ['two instances of a service', [...processed, readWith({ client: 'billing-7f9c-xkpq' })]],
+  ['two members with one client ID', [...processed, readWith({ client: 'billing' })]],
+  ['a member with a random ID', [...processed, readWith({ client: 'deadbeef-12ab-cafe' })]],
+  ['services in different groups', [...processed, readWith({ group: 'other' })]],
+  ['members with different topics', [...processed, readWith({ topics: ['mails'] })]],
+  ['a member that is still processing', [write, delivery, readWith({})]],
+  ['a member that wrote the output', [...processed, booking, { ...readWith({}), kind: 'timeout' }]],
+  ['a restart after a commit', [inTransaction, ended('committed'), restart, timeout]],
   ['a committed record', [write, delivery, commit, leave, timeout]],
   ['a record that a share consumer accepted', [write, delivery, accepted, leave, timeout]],
   ['the exit of another member', [write, delivery, { ...leave, client: 'other' }, timeout]],

@@ -1,4 +1,4 @@
-// Opens traces from disk in Chromium: the five typical failures, two rounds side by side, and
+// Opens traces from disk in Chromium: the typical failures, two rounds side by side, and
 // records that are markup. Checks the keyboard, the filters and accessibility.
 // Usage: `npx tsx test/e2e/web-pages/trace.ts [FOLDER]` after a build. FOLDER receives files and pictures.
 import assert from 'node:assert/strict'
@@ -16,6 +16,7 @@ import { seriousFaults } from './checks.ts'
 import { startBrowser } from './visitor.ts'
 
 const MARKUP = '</script><img src=x onerror=alert(1)><script>alert(2)</script><!--'
+const FAILED_AT = { file: 'billing.test.ts', line: 24, code: 'expect(bookings).toHaveLength(1)' }
 const VIEWPORTS = { wide: { width: 1280, height: 800 }, narrow: { width: 390, height: 844 } }
 
 const [kept] = process.argv.slice(2)
@@ -25,7 +26,12 @@ const fileOf = (name: string) => path.resolve(folder, `${name.replaceAll(' ', '-
 
 async function record(name: string, run: (shop: Shop) => Promise<string>, title = name) {
   const shop = new Shop(await startKafka({ topics: TOPICS, trace: true }))
-  await shop.kafka.trace.save({ title, failure: await run(shop), file: fileOf(name) })
+  await shop.kafka.trace.save({
+    title,
+    failure: await run(shop),
+    failedAt: FAILED_AT,
+    file: fileOf(name),
+  })
   await shop.close()
   await shop.kafka.stop()
 }
@@ -95,6 +101,7 @@ async function checkKeyboardAndFilters(page: Page) {
     await page.getByText(new RegExp(`^${count} of \\d+ events`)).waitFor()
     assert.equal(await page.locator('.row').count(), count)
   }
+  await page.getByText(`Failed at billing.test.ts:24 ${FAILED_AT.code}`).waitFor()
   await selected(/Received.*orders-0@0.*delivery 2/)
   await page.getByText('Received 2 times. Covered by a commit of billing.').waitFor()
   await page.getByRole('listbox').focus()
@@ -113,7 +120,7 @@ async function checkKeyboardAndFilters(page: Page) {
   await page.getByRole('button', { name: 'Show event' }).click()
   await selected(/delivery 2/)
   await page.getByLabel('Topic', { exact: true }).selectOption('bookings')
-  await rows(2)
+  await rows(3)
   await page.getByRole('button', { name: 'Only problems' }).click()
   await rows(1)
 }

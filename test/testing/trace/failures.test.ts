@@ -61,7 +61,7 @@ test.concurrent('names a poison record and quotes its value', async () => {
 test.concurrent('names a double booking after a redelivery', async () => {
   const { sentence, steps, lines } = await traceOf('a double booking')
   expect(sentence).toBe(
-    'Group billing received orders-0@0 (key order-1) again after the redeliver hazard, and ' +
+    'Group billing received orders-0@0 (key "order-1") again after the redeliver hazard, and ' +
       'billing then wrote a duplicate to bookings.',
   )
   expect(steps.filter((step) => !step.includes(' hazard '))).toEqual([
@@ -77,7 +77,7 @@ test.concurrent('names a double booking after a redelivery', async () => {
 test.concurrent('names an aborted transaction', async () => {
   const { sentence, steps } = await traceOf('an aborted transaction')
   expect(sentence).toBe(
-    'Client shop wrote orders-0@0 (key order-1) in a transaction that was aborted, so ' +
+    'Client shop wrote orders-0@0 (key "order-1") in a transaction that was aborted, so ' +
       'read_committed consumers cannot see the record.',
   )
   expect(steps.slice(0, 2)).toEqual([
@@ -85,6 +85,34 @@ test.concurrent('names an aborted transaction', async () => {
     'shop transaction Aborted transaction checkout',
   ])
   expect(steps.filter((step) => step.includes(' delivery '))).toEqual([])
+})
+
+test.concurrent('names a read that came before the write', async () => {
+  const { sentence, lines } = await traceOf('a read that is too early')
+  expect(sentence).toBe(
+    'The test read bookings before client billing wrote bookings-0@0 (key "order-1"), and did ' +
+      'not read it again.',
+  )
+  expect(lines).toContain("Test read records('bookings') returned 0 records")
+})
+
+test.concurrent('names the field in which a record missed the filter', async () => {
+  const { sentence, lines } = await traceOf('a record that misses the filter')
+  expect(sentence).toBe(
+    `Record orders-0@1 almost matched the test's filter: its field "id" is 2, not "2".`,
+  )
+  expect(lines).toContainEqual(expect.stringMatching(/^Test wait waitFor\('orders', \(one\) => /))
+})
+
+test.concurrent('names two services in one group', async () => {
+  const { sentence } = await traceOf('two services in one group')
+  expect(sentence).toMatch(/^Clients (\w+) and \w+ share group billing, so .* went only to \1\.$/)
+})
+
+test.concurrent('shows a transaction that timed out as aborted', async () => {
+  const { sentence, steps } = await traceOf('a transaction that times out')
+  expect(sentence).toMatch(/that the broker aborted because it was open for more than 5 min /)
+  expect(steps[1]).toMatch(/^shop transaction The broker aborted transaction checkout/)
 })
 
 test("masks the passwords of the fixture's users", async ({ onTestFinished }) => {

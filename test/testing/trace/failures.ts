@@ -1,4 +1,4 @@
-// Five typical failing tests with kafkajs. Each runs on a fixture with the topics of TOPICS, and
+// Typical failing tests with kafkajs. Each runs on a fixture with the topics of TOPICS, and
 // resolves with its failure message.
 import { Kafka, logLevel, Partitioners } from 'kafkajs'
 import type { EachMessagePayload } from 'kafkajs'
@@ -38,8 +38,16 @@ export class Shop {
     return producer
   }
 
-  async consume(eachMessage: (each: EachMessagePayload) => unknown, fromBeginning = true) {
-    const consumer = this.client('billing').consumer({ groupId: 'billing', retry })
+  async consume(
+    eachMessage: (each: EachMessagePayload) => unknown,
+    fromBeginning = true,
+    clientId = 'billing',
+  ) {
+    const consumer = this.client(clientId).consumer({
+      groupId: 'billing',
+      heartbeatInterval: 500,
+      retry,
+    })
     this.#open.push(consumer)
     await consumer.connect()
     await consumer.subscribe({ topic: 'orders', fromBeginning })
@@ -104,6 +112,40 @@ export const FAILURES = {
     await (await shop.producer('shop')).send({ topic: 'orders', messages: [order(1)] })
     await shop.kafka.waitForNoLag('billing', PATIENT)
     return `expected 1 booking, but got ${(await shop.kafka.records('bookings')).length}`
+  },
+
+  async 'a read that is too early'(shop: Shop) {
+    await (await shop.producer('shop')).send({ topic: 'orders', messages: [order(1)] })
+    const { length } = await shop.kafka.records('bookings')
+    await shop.book()
+    const hasBooked = async () => shop.kafka.requests('OffsetCommit').length > 0
+    await until('the booking', PATIENT.timeoutMs, hasBooked)
+    return `expected 1 booking, but got ${length}`
+  },
+
+  async 'a record that misses the filter'(shop: Shop) {
+    await (await shop.producer('shop')).send({ topic: 'orders', messages: [order(1), order(2)] })
+    return messageOf(shop.kafka.waitFor('orders', (one) => one.json<{ id }>().id === '2', BRIEF))
+  },
+
+  async 'two services in one group'(shop: Shop) {
+    await Promise.all(
+      ['billing', 'mailer'].map((name) => shop.consume(() => undefined, true, name)),
+    )
+    await shop.kafka.waitForGroup('billing', PATIENT)
+    // The services started before the test, so the trace does not have their joins.
+    await shop.kafka.reset()
+    await shop.kafka.produce('orders', order(1))
+    await shop.kafka.waitForNoLag('billing', PATIENT)
+    return messageOf(shop.kafka.waitFor('bookings', undefined, BRIEF))
+  },
+
+  async 'a transaction that times out'(shop: Shop) {
+    const options = { transactionalId: 'checkout', transactionTimeout: 300_000, idempotent: true }
+    const transaction = await (await shop.producer('shop', options)).transaction()
+    await transaction.send({ topic: 'orders', messages: [order(1)] })
+    await shop.kafka.clock.advance('6m')
+    return messageOf(shop.kafka.waitFor('orders', undefined, BRIEF))
   },
 
   async 'an aborted transaction'(shop: Shop) {

@@ -15,10 +15,11 @@ from pathlib import Path
 from typing import Any, Literal
 
 from . import _worker_lock
-from ._control import ControlPort, Fields, PendingResponse
+from ._control import ControlPort, Fields, PendingResponse, without_none
 from ._errors import SamsaError, WaitTimeout
 from ._options import Options
 from ._process import BrokerProcess
+from ._source import failed_line
 
 __tracebackhide__ = True
 
@@ -134,21 +135,22 @@ class Lease:
         cluster.call("POST", "/reset", {"after": cluster.phase})
         cluster.phase = "test"
 
-    def save_trace(self, title: str, failure: str | None = None) -> Path:
+    def save_trace(self, title: str, failure: str | None = None, line: Fields | None = None) -> Path:
         if not self.trace_folder:
             raise SamsaError("Tracing is off. Start the fixture with the trace option.")
-        body = {"title": title} if failure is None else {"title": title, "failure": failure}
+        body = without_none({"title": title, "failure": failure, "failedAt": line})
         page = self.cluster.call("POST", "/trace/page", body)
         file = Path(self.trace_folder, page["fileName"])
         file.parent.mkdir(parents=True, exist_ok=True)
         file.write_text(page["html"], encoding="utf-8")
         return file
 
-    def trace_failure(self, title: str, error: BaseException | None) -> str:
+    def trace_failure(self, title: str, error: BaseException | None, test_file: Path) -> str:
         """Saves the trace, and returns a line that names its file or says why there is none."""
         failure = "" if error is None else f"{type(error).__name__}: {error}"[:MAX_FAILURE_LENGTH]
         try:
-            return f"Samsa trace: {self.save_trace(title, failure)}"
+            line = None if error is None else failed_line(error, test_file)
+            return f"Samsa trace: {self.save_trace(title, failure, line)}"
         except (SamsaError, OSError) as problem:
             return f"Samsa could not write the trace: {problem}"
 

@@ -283,8 +283,9 @@ class Kafka:
                 return
             parts = [self._lease.failure_report(error)]
             if self._lease.trace_folder and traceback is not None:
-                place = f"{Path(traceback.tb_frame.f_code.co_filename).name}:{traceback.tb_lineno}"
-                parts.append(self._lease.trace_failure(place, error))
+                file = Path(traceback.tb_frame.f_code.co_filename)
+                place = f"{file.name}:{traceback.tb_lineno}"
+                parts.append(self._lease.trace_failure(place, error, file))
             if report := "\n".join(filter(None, parts)):
                 note = f"Samsa diagnostics:\n{report}"
                 if sys.version_info >= (3, 11):

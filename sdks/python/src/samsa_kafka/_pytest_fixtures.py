@@ -76,7 +76,8 @@ class Fixtures:
             return
         error = None if call.excinfo is None else call.excinfo.value
         title = item.nodeid if call.when == "call" else f"{item.nodeid} ({call.when})"
-        text = "\n".join(filter(None, [self._describe(error), *self._save_traces(title, error)]))
+        traces = self._save_traces(title, error, item.path)
+        text = "\n".join(filter(None, [self._describe(error), *traces]))
         if not text:
             return
         if hasattr(report.longrepr, "addsection"):
@@ -85,11 +86,11 @@ class Fixtures:
         else:
             report.sections.append(("Samsa diagnostics", text))
 
-    def _save_traces(self, title: str, error: BaseException | None) -> Iterator[str]:
+    def _save_traces(self, title: str, error: BaseException | None, file: Path) -> Iterator[str]:
         """Yields a line for each traced broker."""
         traced = {one.cluster: (name, one) for name, one in self._used.items() if one.trace_folder}
         for name, lease in traced.values():
-            yield lease.trace_failure(title if len(traced) == 1 else f"{title} ({name})", error)
+            yield lease.trace_failure(title if len(traced) == 1 else f"{title} ({name})", error, file)
 
     def _describe(self, error: BaseException | None) -> str:
         by_cluster = {lease.cluster: (name, lease) for name, lease in self._used.items()}

@@ -12,6 +12,7 @@ from ._control import Fields, PendingResponse
 from ._duration import MAX_TIMEOUT_MS
 from ._errors import SamsaError, WaitTimeout
 from ._records import Record, header_pairs, record_from_json
+from ._source import predicate_text
 
 __tracebackhide__ = True
 
@@ -19,6 +20,8 @@ Predicate = Callable[[Record], object] | Callable[[Record, list[Record]], object
 
 # A record count that no topic reaches.
 _NEVER = 2**31
+# A trace shows a wait with a predicate once, without the calls that it consists of.
+_UNTRACED: Fields = {"trace": "false"}
 # The broker parses JSON numbers as doubles, which cannot represent all larger integers.
 MAX_EXACT_INTEGER = 2**53 - 1
 
@@ -78,19 +81,20 @@ def wait_for_match(
             "a field, use key=, value=, json= or headers=."
         )
 
-    def wait_for_count(count: int, wait_ms: int) -> contextlib.closing[PendingResponse]:
+    def wait_for_count(count: int, wait_ms: int, query: Fields) -> contextlib.closing[PendingResponse]:
         body = {"count": count, "timeoutMs": wait_ms}
-        return contextlib.closing(lease.send("POST", f"{topic_path}/wait", body, wait_ms=wait_ms))
+        return contextlib.closing(lease.send("POST", f"{topic_path}/wait", body, query=query, wait_ms=wait_ms))
 
     def read_records() -> list[Record]:
-        return [record_from_json(each) for each in lease.call("GET", f"{topic_path}/records")]
+        lines = lease.call("GET", f"{topic_path}/records", query=_UNTRACED)
+        return [record_from_json(each) for each in lines]
 
     # A wait that cannot succeed is the deadline. The broker extends it while a hazard holds records
     # back, and writes its error message. A test's frozen clock does not affect it.
-    with wait_for_count(_NEVER, timeout_ms) as deadline:
+    with wait_for_count(_NEVER, timeout_ms, {"filter": predicate_text(matches)}) as deadline:
         seen = 0
         while True:
-            with wait_for_count(seen + 1, MAX_TIMEOUT_MS) as arrival:
+            with wait_for_count(seen + 1, MAX_TIMEOUT_MS, _UNTRACED) as arrival:
                 if _is_first_to_respond(deadline, arrival):
                     break
                 arrival.read()

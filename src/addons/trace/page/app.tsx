@@ -87,7 +87,7 @@ function pathOfTwin(other: Timeline, own: Timeline | undefined, path: readonly n
 }
 
 function Summary(props: { trace: TraceDocument; showCause: (() => void) | undefined }) {
-  const { title, failure, diagnosis, notices } = props.trace
+  const { title, failure, failedAt, diagnosis, notices } = props.trace
   const sentence = diagnosis?.sentence
   return (
     <header>
@@ -114,6 +114,12 @@ function Summary(props: { trace: TraceDocument; showCause: (() => void) | undefi
         </section>
       ) : (
         failure !== undefined && <p class="notice">Samsa found no likely cause in the traffic.</p>
+      )}
+      {failedAt && (
+        <p class="failed-line">
+          Failed at <span class="mono">{`${failedAt.file}:${failedAt.line}`}</span>{' '}
+          {failedAt.code && <code>{failedAt.code}</code>}
+        </p>
       )}
       {failure && (
         <details class="failure" open={!sentence}>

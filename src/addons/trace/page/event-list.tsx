@@ -1,6 +1,6 @@
 // The list of a timeline's events. Rows have one height, and only those in view are rendered.
 import { useId, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
-import { type ShownEvent, type ShownRecord, textOf, type Timeline } from '../document.ts'
+import { keyText, type ShownEvent, type ShownRecord, textOf, type Timeline } from '../document.ts'
 import { clipped, positionText } from '../events.ts'
 import { badgesOf, elapsedText, isProblem, labelOf, laneColor, toneOf } from './wording.ts'
 
@@ -134,11 +134,11 @@ function Cells({ timeline, event }: { readonly timeline: Timeline; readonly even
 }
 
 function Preview({ record }: { readonly record: ShownRecord }) {
-  const [key, value] = [textOf(record.key), textOf(record.value)]
+  const [key, value] = [record.key, textOf(record.value)]
   return (
     <span class="mono">
       <b>{positionText(record)}</b>{' '}
-      {key !== null && <span class="key">{clipped(key, MAX_PREVIEW_LENGTH)} </span>}
+      {key !== null && <span class="key">{keyText(key, MAX_PREVIEW_LENGTH)} </span>}
       {value === null ? <i>tombstone</i> : clipped(value, MAX_PREVIEW_LENGTH)}
     </span>
   )

@@ -30,6 +30,8 @@ const KINDS: Readonly<Record<EventKind, readonly [label: string, tone: Tone]>> =
   finding: ['Finding', 'bad'],
   clock: ['Clock', 'warn'],
   reset: ['Reset', 'plain'],
+  gap: ['Paused', 'warn'],
+  read: ['Read', 'delivery'],
   wait: ['Waiting', 'plain'],
   'wait-end': ['Waited', 'plain'],
   timeout: ['Timed out', 'bad'],

@@ -5,6 +5,7 @@ const { hideFromChildren, log, now, relative } = require('./log.cjs')
 const {
   allOf,
   failureOf,
+  framesOf,
   loggingErrors,
   nameOf,
   onRequire,
@@ -83,7 +84,7 @@ module.exports = class {
       details?.matcherResult !== undefined ||
       details?.code === 'ERR_ASSERTION' ||
       /^\S*(expect|assert|AssertionError)\b/.test(message.replace(/\x1b\[[\d;]*m/g, ''))
-    return { kind: isAssertion ? 'assertion' : 'exception', message }
+    return { kind: isAssertion ? 'assertion' : 'exception', message, stack: framesOf(text) }
   }
 
   onTestResult(file, { testExecError }) {

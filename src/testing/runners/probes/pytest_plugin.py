@@ -95,7 +95,7 @@ class Probe:
         self.log("end", id=self.count, **result)
 
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
-    def pytest_runtest_makereport(self, call):
+    def pytest_runtest_makereport(self, item, call):
         outcome = yield
         if outcome.excinfo is not None:
             return
@@ -103,6 +103,10 @@ class Probe:
         kind, message, is_shared = "assertion", "", False
         if call.excinfo is not None:
             kind, message = describe(call.excinfo.value)
+            test_file = str(getattr(item, "path", None) or item.fspath)
+            for frame, line in traceback.walk_tb(call.excinfo.tb):
+                if frame.f_code.co_filename == test_file:
+                    report.samsa_line = {"file": test_file, "line": line}
             # pytest blames the last test for the teardown of a fixture that many tests share.
             is_shared = call.when == "teardown" and not any(
                 frame.f_code in self.function_fixtures
@@ -121,6 +125,7 @@ class Probe:
         if report.failed:
             kind, message, is_shared = getattr(report, "samsa_failure", ["crash", "", False])
             failure = {"kind": kind, "message": message or report.longreprtext[:2000]}
+            failure.update(getattr(report, "samsa_line", {}))
             if is_shared:
                 self.log("error", name="teardown after " + report.nodeid, **failure)
             elif self.result["status"] == "failed":

@@ -60,7 +60,25 @@ function failureOf(error) {
   const text = String(error?.message ?? error)
   const isAssertion = /Assertion/.test(name) || error?.matcherResult !== undefined
   const message = (isAssertion ? text : name + ': ' + text).slice(0, 2000)
-  return { status: 'failed', kind: isAssertion ? 'assertion' : 'exception', message }
+  const stack = framesOf(error?.stack)
+  return { status: 'failed', kind: isAssertion ? 'assertion' : 'exception', message, stack }
 }
 
-module.exports = { allOf, failureOf, install, loggingErrors, nameOf, onRequire, selectedTitles }
+/** Returns the first frames of a stack, in which a trace looks for the test's line. */
+function framesOf(stack) {
+  return String(stack)
+    .match(/^ +at .*/gm)
+    ?.slice(0, 30)
+    .join('\n')
+}
+
+module.exports = {
+  allOf,
+  failureOf,
+  framesOf,
+  install,
+  loggingErrors,
+  nameOf,
+  onRequire,
+  selectedTitles,
+}

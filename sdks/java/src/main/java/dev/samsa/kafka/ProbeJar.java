@@ -19,8 +19,8 @@ import java.util.jar.Manifest;
  */
 final class ProbeJar {
   private static final String PACKAGE = "dev.samsa.kafka.probe.";
-  private static final List<String> CLASSES =
-      List.of("Agent", "Failures", "RepeatFilter", "TestLog", "TestLogListener", "TestNames");
+  private static final List<String> CLASSES = List.of(
+      "Agent", "Failures", "RepeatFilter", "SourceLine", "TestLog", "TestLogListener", "TestNames");
   private static final Map<String, String> SERVICES =
       Map.of("TestExecutionListener", "TestLogListener", "PostDiscoveryFilter", "RepeatFilter");
 

@@ -11,15 +11,16 @@ final class RecordWait {
   /** A response that is this late shows that the broker extended the wait for a hazard. */
   private static final Duration EXTENSION_THRESHOLD = Duration.ofMillis(250);
 
-  private final TestKafka kafka;
   private final ControlPort control;
   private final String topic;
+  /** Describes the condition in a trace. */
+  private final String filter;
   private final Duration timeout;
 
-  RecordWait(TestKafka kafka, ControlPort control, String topic, Duration timeout) {
-    this.kafka = kafka;
+  RecordWait(ControlPort control, String topic, String filter, Duration timeout) {
     this.control = control;
     this.topic = topic;
+    this.filter = filter;
     this.timeout = timeout;
   }
 
@@ -33,7 +34,7 @@ final class RecordWait {
     int seen = 0;
     while (awaitCount(seen + 1, Duration.ofNanos(Math.max(0, deadline - System.nanoTime())))) {
       long now = System.nanoTime();
-      List<KafkaRecord> records = kafka.records(topic);
+      List<KafkaRecord> records = read();
       Optional<T> found = result.apply(records);
       if (found.isPresent()) {
         return found.get();
@@ -51,11 +52,27 @@ final class RecordWait {
             + control.get("/diagnostics?topic=" + ControlPort.encode(topic)).string("text")));
   }
 
+  /** Names a predicate by the place of the wait, because a lambda has no text at run time. */
+  static String predicateOfCaller() {
+    List<String> own = List.of(RecordWait.class.getName(), TestKafka.class.getName());
+    return StackWalker.getInstance()
+        .walk(frames -> frames.filter(one -> !own.contains(one.getClassName())).findFirst())
+        .filter(caller -> caller.getFileName() != null)
+        .map(caller -> "the predicate at " + caller.getFileName() + ":" + caller.getLineNumber())
+        .orElse("a predicate");
+  }
+
+  private List<KafkaRecord> read() {
+    String path = TestKafka.topicPath(topic) + "/records?trace=false";
+    return control.getLines(path).stream().map(KafkaRecord::new).toList();
+  }
+
   /** Returns whether the topic reached this number of records in time. */
   private boolean awaitCount(int count, Duration remaining) {
     Map<String, Object> body = Map.of("count", count, "timeoutMs", remaining.toMillis());
+    String path = TestKafka.topicPath(topic) + "/wait?filter=" + ControlPort.encode(filter);
     try {
-      control.await("POST", TestKafka.topicPath(topic) + "/wait", body, remaining);
+      control.await("POST", path, body, remaining);
       return true;
     } catch (WaitTimeoutException timedOut) {
       return false;
@@ -66,7 +83,7 @@ final class RecordWait {
   private <T> Optional<T> lastAttempt(Function<List<KafkaRecord>, Optional<T>> result) {
     List<KafkaRecord> records;
     try {
-      records = kafka.records(topic);
+      records = read();
     } catch (SamsaException unreadable) {
       // The topic does not exist or the broker is stopped. The diagnostics explain that.
       return Optional.empty();

@@ -1,7 +1,9 @@
 package dev.samsa.kafka;
 
+import dev.samsa.kafka.probe.SourceLine;
 import java.lang.reflect.Method;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
@@ -178,9 +180,11 @@ final class SamsaExtension
       }
       if (kafka.isTraced()) {
         String text = failure.toString();
-        Map<String, Object> page = Map.of(
+        Map<String, Object> page = new HashMap<>(Map.of(
             "title", titleOf(context),
-            "failure", text.substring(0, Math.min(text.length(), MAX_FAILURE_LENGTH)));
+            "failure", text.substring(0, Math.min(text.length(), MAX_FAILURE_LENGTH))));
+        SourceLine.of(failure, context.getRequiredTestClass().getName()).ifPresent(at -> page.put(
+            "failedAt", Map.of("file", at.file().getPath(), "line", at.line(), "code", at.code())));
         failure.addSuppressed(new BrokerDiagnostics("Samsa trace: " + kafka.saveTrace(page)));
       }
     } catch (SamsaException unreachable) {

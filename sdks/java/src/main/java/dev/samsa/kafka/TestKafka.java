@@ -166,7 +166,7 @@ public final class TestKafka implements AutoCloseable {
   /** Like {@link #waitFor(String, Predicate)}, with a timeout. */
   public KafkaRecord waitFor(
       String topic, Predicate<? super KafkaRecord> matches, Duration timeout) {
-    return new RecordWait(this, control, topic, checked(timeout)).until(
+    return new RecordWait(control, topic, RecordWait.predicateOfCaller(), checked(timeout)).until(
         records -> records.stream().filter(matches).findFirst(),
         "No record in topic " + topic + " matched");
   }
@@ -181,7 +181,7 @@ public final class TestKafka implements AutoCloseable {
     if (count < 1) {
       throw new IllegalArgumentException("Invalid count " + count + ": expected at least 1.");
     }
-    return new RecordWait(this, control, topic, checked(timeout)).until(
+    return new RecordWait(control, topic, "count " + count, checked(timeout)).until(
         records -> records.size() >= count ? Optional.of(records) : Optional.empty(),
         "Topic " + topic + " did not have " + count + (count == 1 ? " record" : " records"));
   }

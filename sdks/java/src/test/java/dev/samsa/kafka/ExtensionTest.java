@@ -116,6 +116,7 @@ class ExtensionTest {
     Path file = Path.of(line.replace("Samsa trace: ", ""));
     assertEquals(Path.of("target/traces").toAbsolutePath(), file.getParent());
     Checks.assertContains("the traced value", Files.readString(file));
+    Checks.assertContains("\"code\":\"kafka.wait", Files.readString(file));
     Checks.assertContains("Traced > timesOut(TestKafka)", Files.readString(file));
     try (TestKafka next = TestKafka.builder().start()) {
       next.produce("orders", "a");

@@ -1,7 +1,9 @@
 package dev.samsa.kafka.probe;
 
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.platform.engine.TestExecutionResult;
+import org.junit.platform.engine.support.descriptor.MethodSource;
 import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestIdentifier;
 import org.junit.platform.launcher.TestPlan;
@@ -70,9 +72,15 @@ public final class TestLogListener implements TestExecutionListener {
     String kind = Failures.kindOf(failure);
     String message = Failures.messageOf(failure);
     if (test.isTest()) {
+      Optional<SourceLine> at = test.getSource()
+          .filter(MethodSource.class::isInstance)
+          .flatMap(source -> SourceLine.of(failure, ((MethodSource) source).getClassName()));
+      String file = at.map(SourceLine::file)
+          .map(one -> one.isFile() ? one.getAbsolutePath() : one.getPath())
+          .orElse("");
       LOG.write(
           "end", "id", test.getUniqueId(), "time", now(), "status", "failed", "kind", kind,
-          "message", message);
+          "message", message, "file", file, "line", at.map(SourceLine::line).orElse(0));
     } else {
       String name = TestNames.of(plan, test);
       LOG.write("error", "name", name, "time", now(), "kind", kind, "message", message);
