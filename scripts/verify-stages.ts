@@ -595,9 +595,16 @@ export const STAGES: readonly Stage[] = [
   },
   {
     name: 'trace',
-    covers: 'opens the traces of five failing tests in Chromium',
+    covers: 'opens the traces of typical failing tests in Chromium',
     command: tsx('test/e2e/web-pages/trace.ts'),
     sources: ['src/addons/trace/', 'src/testing/trace/', 'src/addons/ui/', 'scripts/pages.mjs'],
+    needs: ['chromium'],
+  },
+  {
+    name: 'timeline',
+    covers: "records, pauses and saves the console's live timeline in Chromium",
+    command: tsx('test/e2e/web-pages/timeline.ts'),
+    sources: ['src/addons/trace/', 'src/testing/trace/', 'src/addons/console/', 'src/cli/start/'],
     needs: ['chromium'],
   },
   {

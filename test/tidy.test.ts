@@ -139,6 +139,7 @@ const LAYERS: Record<string, readonly string[]> = {
     'src/addons/registry/serde',
     'src/security',
     'src/telemetry',
+    'src/addons/trace',
   ],
   'src/addons/record-files': ['base'],
   'src/addons/seed': [
@@ -162,6 +163,8 @@ const LAYERS: Record<string, readonly string[]> = {
     'src/addons/record-files',
     'src/addons/ui',
     'src/addons/console',
+    'src/addons/trace',
+    'src/addons/trace/page',
   ],
   'src/simulation': [
     'LOW',

@@ -2,11 +2,13 @@
 // JSON, because the console runs in another process.
 import type { Finding } from './finding.ts'
 import type { FlowReport, NotWatched, RecordPlace, RecordWayReport } from './flow.ts'
+import type { TimelineQuestion, TimelineReport } from './timeline.ts'
 import type { ProblemsReport } from './problem.ts'
 
 export type Question =
   | { readonly about: 'flow' }
   | ({ readonly about: 'recordWay' } & RecordPlace)
+  | ({ readonly about: 'timeline' } & TimelineQuestion)
   | { readonly about: 'refused' }
   | { readonly about: 'problems' }
   | { readonly about: 'clients' }
@@ -19,6 +21,7 @@ export type QuestionAbout<About extends keyof Reports> = Extract<Question, { abo
 export interface Reports {
   readonly flow: FlowReport | NotWatched
   readonly recordWay: RecordWayReport | NotWatched
+  readonly timeline: TimelineReport | NotWatched
   readonly refused: RefusedReport
   readonly problems: ProblemsReport | NotWatched
   readonly clients: ClientsReport

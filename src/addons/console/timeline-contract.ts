@@ -1,3 +1,18 @@
 // The API calls of the Timeline page.
+import type { TimelineQuestion, TimelineReport } from '../../telemetry/timeline.ts'
+import type { Timeline } from '../trace/document.ts'
 
-export interface TimelineCalls {}
+export interface TimelineCalls {
+  timeline: { asked: object; answer: TimelineInfo | { readonly unavailable: string } }
+  controlTimeline: { asked: { readonly action: TimelineAction }; answer: object }
+  saveTimeline: { asked: object; answer: { readonly html: string; readonly fileName: string } }
+}
+
+export type TimelineAction = Exclude<TimelineQuestion['action'], 'read'>
+
+export interface TimelineInfo {
+  readonly state: TimelineReport['state']
+  readonly timeline: Timeline
+  /** Notes on omitted events and values. */
+  readonly notices: readonly string[]
+}

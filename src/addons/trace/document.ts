@@ -33,9 +33,11 @@ export interface Diagnosis {
 
 export interface Timeline {
   readonly label?: string | undefined
+  /** Whether the console has recorded it. Events may then be missing at any point. */
+  readonly isLive?: boolean | undefined
   /** Milliseconds since the epoch. */
   readonly startedAt: number
-  /** The names of the lanes. The first is the test's own. */
+  /** The names of the lanes. The first is that of the test or, if live, of the broker. */
   readonly lanes: readonly string[]
   readonly events: readonly ShownEvent[]
   readonly records: readonly ShownRecord[]

@@ -6,16 +6,21 @@ export class EventBuffer {
   #events: (TraceEvent | undefined)[] = []
   #first = 0
   #bytes = 0
+  readonly #max: { readonly events: number; readonly bytes: number }
+
+  constructor(max = { events: MAX_EVENTS, bytes: MAX_TRACE_BYTES }) {
+    this.#max = max
+  }
 
   add(event: TraceEvent): void {
     this.#events.push(event)
     this.#bytes += sizeOf(event)
-    while (this.#events.length - this.#first > MAX_EVENTS || this.#bytes > MAX_TRACE_BYTES) {
+    while (this.#events.length - this.#first > this.#max.events || this.#bytes > this.#max.bytes) {
       this.#bytes -= sizeOf(this.#events[this.#first]!)
       this.#events[this.#first++] = undefined
       this.omitted++
     }
-    if (this.#first < MAX_EVENTS) return
+    if (this.#first < this.#max.events) return
     this.#events = this.all()
     this.#first = 0
   }

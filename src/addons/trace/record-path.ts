@@ -11,6 +11,7 @@ export function pathOf({ events, records }: Timeline, index: number): number[] {
   const settled = new Set<string | undefined>()
   let transaction: string | undefined
   for (const [i, event] of events.entries()) {
+    if (event.kind === 'gap') transaction = undefined
     if (event.record === index) {
       path.push(i)
       if (event.kind === 'write' && event.error === undefined) transaction = event.transaction
@@ -34,5 +35,5 @@ export function covers(event: ShownEvent, { log, offset }: ShownRecord): boolean
 }
 
 export function hasTakenEffect({ error, outcome }: ShownEvent): boolean {
-  return error === undefined && outcome !== 'aborted' && outcome !== 'open'
+  return error === undefined && (outcome === undefined || outcome === 'committed')
 }

@@ -6,6 +6,7 @@ import { shownPayload } from './payload.ts'
 
 export interface TimelineSource {
   readonly label?: string | undefined
+  readonly isLive?: boolean | undefined
   /** The events of each cluster, in any order. */
   readonly clusters: readonly (readonly TraceEvent[])[]
   /** The number of events that were dropped because of the limits. */
@@ -30,13 +31,13 @@ interface OpenTransaction {
   readonly commits: Draft<ShownEvent>[]
 }
 
-export function buildTimeline({ label, clusters }: TimelineSource): Timeline {
+export function buildTimeline({ label, isLive, clusters }: TimelineSource): Timeline {
   const ordered = clusters
     .flatMap((events, cluster) => events.map((event) => ({ event, cluster })))
     .sort((a, b) => a.event.time - b.event.time)
   const startedAt = Math.floor(ordered[0]?.event.time ?? 0)
   const lanes = new Map([['', 0]])
-  const names = ['Test']
+  const names = [isLive ? 'Broker' : 'Test']
   const shared = { records: [], logCount: 0 }
   const linkers = clusters.map(() => new Linker(shared))
   const events = ordered.map(({ event, cluster }) => {
@@ -50,7 +51,7 @@ export function buildTimeline({ label, clusters }: TimelineSource): Timeline {
     linkers[cluster]!.link(shown, content)
     return shown
   })
-  return { label, startedAt, lanes: names, events, records: shared.records }
+  return { label, isLive, startedAt, lanes: names, events, records: shared.records }
 }
 
 /** Follows the partitions and transactions of one cluster through its events. */
@@ -68,6 +69,7 @@ class Linker {
     const { kind, topic, partition, offset, transaction, outcome } = event
     if (kind === 'reset') this.#logs.clear()
     if (outcome === 'deleted') for (const name of event.topics ?? []) this.#logs.delete(name)
+    if (kind === 'gap') this.#forgetTransactions()
     if (kind === 'transaction') this.#endTransaction(event)
     if (topic === undefined || partition === undefined) return
     const log = this.#logOf(topic, partition)
@@ -162,6 +164,15 @@ class Linker {
     for (const record of records) record.transaction = result
     for (const commit of commits) commit.outcome = result
     this.#transactions.delete(transaction)
+  }
+
+  /** The open transactions may end during a pause, so their outcome stays unknown. */
+  #forgetTransactions(): void {
+    for (const { records, commits } of this.#transactions.values()) {
+      for (const record of records) record.transaction = undefined
+      for (const commit of commits) commit.outcome = 'outcome unknown'
+    }
+    this.#transactions.clear()
   }
 
   #transactionOf(id: string): OpenTransaction {

@@ -49,6 +49,9 @@ const REPORTS: ReportBuilders = {
   flow: ({ node }) => observerOfAll(node)?.flow?.(node) ?? notWatched(node),
   recordWay: ({ node }, place) => observerOfAll(node)?.recordWay?.(node, place) ?? notWatched(node),
   problems: problemsOf,
+  // `samsa start` replaces this report once a user has started the timeline.
+  timeline: ({ node }) =>
+    observerOfAll(node) ? { state: 'off', events: [], omitted: 0, skipped: 0 } : notWatched(node),
   clients: clientsOf,
   metrics: async (of) => ({ nodeId: of.node.id, families: await nodeMetrics(of) }),
   programs: ({ node }) => ({ nodes: [{ id: node.id, program: 'Samsa' }] }),

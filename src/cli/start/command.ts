@@ -40,6 +40,7 @@ import {
 import { seededSettings } from './seeded-directory.ts'
 import { SERVER_LOG_VARIABLE, withServerLog } from './server-log.ts'
 import { secureSetup, type SecureOverrides } from './secure.ts'
+import { startWithTimeline } from './timeline.ts'
 import { ROUTE_OPTIONS } from '../shared/servers/mqtt-options.ts'
 import type { Inquire } from '../../telemetry/inquiry.ts'
 import { Diagnostics } from './diagnostics.ts'
@@ -215,7 +216,7 @@ async function runBroker(
   const wishes = { config, memory, log, failed, givenUp, telemetry, observer, inquire }
   let broker: RunningBroker
   try {
-    broker = await (ports.startBroker ?? startBroker)(wishes)
+    broker = await startWithTimeline(context.clock, ports.startBroker ?? startBroker, wishes)
   } catch (error) {
     await ports.stop()
     if (given === undefined) throw secure?.explained(error) ?? error

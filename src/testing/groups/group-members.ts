@@ -116,6 +116,16 @@ export class GroupMembers {
     this.#members.set(member.memberId, { ...member, clientId, since: this.#readers.moment })
   }
 
+  /** Forgets the members and groups without a connection, if there are more than `max`. */
+  forgetDisconnected(max: number): void {
+    if (this.#members.size <= max && this.#subscribed.size <= max) return
+    for (const [id, { connection }] of this.#members)
+      if (!connection.isServing()) this.#members.delete(id)
+    const groups = new Set(Array.from(this.#members.values(), ({ group }) => group))
+    for (const group of this.#subscribed.keys())
+      if (!groups.has(group)) this.#subscribed.delete(group)
+  }
+
   /** Forgets groups that were deleted. */
   forget(groups: readonly string[]): void {
     for (const group of groups) this.#subscribed.delete(group)

@@ -12,6 +12,18 @@ export interface NamedTopic {
   readonly topicId?: string
 }
 
+/** The connected members of groups, with their partitions. */
+export interface Assignments {
+  inGroup(group: string): readonly Assignment[]
+  withClientId(clientId: string): readonly Assignment[]
+}
+
+interface Assignment {
+  readonly group: string
+  readonly memberId: string
+  readonly partitions: readonly { readonly topic: string; readonly partition: number }[] | null
+}
+
 const MAX_LISTED = 12
 
 export function nameOf({ topicName }: ArrivedRequest, named: NamedTopic): string {

@@ -4,8 +4,14 @@ import { subscribedTopics } from '../../../protocol/state/subscription.ts'
 import { type EventFields, positionText, type TracedMember } from '../../addons/trace/events.ts'
 import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
 import type { Connection } from '../../net/connection.ts'
-import type { GroupMembers } from '../groups/group-members.ts'
-import { type Answered, distinctTopics, errorOf, listText, nameOf } from './answered.ts'
+import {
+  type Answered,
+  type Assignments,
+  distinctTopics,
+  errorOf,
+  listText,
+  nameOf,
+} from './answered.ts'
 import type { TraceRecorder } from './recorder.ts'
 
 const MAX_MEMBERS = 10_000
@@ -39,12 +45,12 @@ interface Member extends TracedMember {
 
 export class MemberTracer {
   readonly #recorder: TraceRecorder
-  readonly #assignments: GroupMembers
+  readonly #assignments: Assignments
   /** By member ID. */
   readonly #members = new Map<string, Member>()
   readonly #watched = new WeakSet<Connection>()
 
-  constructor(recorder: TraceRecorder, assignments: GroupMembers) {
+  constructor(recorder: TraceRecorder, assignments: Assignments) {
     this.#recorder = recorder
     this.#assignments = assignments
   }

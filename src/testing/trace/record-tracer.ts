@@ -18,9 +18,8 @@ import {
 } from '../../addons/trace/events.ts'
 import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
 import { type AbortedTransaction, createAbortedFilter } from '../../client/aborted.ts'
-import type { GroupMembers } from '../groups/group-members.ts'
 import { joinedBytes, MAX_DECOMPRESSED_BYTES } from '../hazards/partition-read.ts'
-import { type Answered, distinctTopics, errorOf, listText } from './answered.ts'
+import { type Answered, type Assignments, distinctTopics, errorOf, listText } from './answered.ts'
 import { type NamedTopic, nameOf } from './answered.ts'
 import { laneOf, type TraceRecorder } from './recorder.ts'
 
@@ -56,12 +55,12 @@ interface FetchResponse {
 
 export class RecordTracer {
   readonly #recorder: TraceRecorder
-  readonly #members: GroupMembers
+  readonly #members: Assignments
   readonly #codecs = new Codecs()
   /** The client that last wrote with each transactional ID. */
   readonly #writers = new Map<string, string | undefined>()
 
-  constructor(recorder: TraceRecorder, members: GroupMembers) {
+  constructor(recorder: TraceRecorder, members: Assignments) {
     this.#recorder = recorder
     this.#members = members
   }

@@ -30,10 +30,11 @@ export class TraceRecorder {
   /** The repetitions that each client is in the middle of, by their text. */
   readonly #folds = new Map<string | undefined, Map<string, Fold>>()
   #hazards: { readonly time: number; readonly facts: EventFacts }[] = []
-  #lastTime = 0
+  #lastTime: number
 
   /** `clock` must be the real clock, because test runners report real times. */
-  constructor(clock: Clock, findings: () => readonly Finding[]) {
+  constructor(clock: Clock, findings: () => readonly Finding[], after = 0) {
+    this.#lastTime = after
     this.#clock = clock
     this.#findings = findings
   }
@@ -92,11 +93,16 @@ export class TraceRecorder {
   /** Starts over. `findings` are those from before the reset changed anything. */
   reset(findings: readonly Finding[]): void {
     const pending = this.pending().filter(({ kind }) => kind !== 'finding')
+    for (const event of [...pending, ...findings.map(findingEvent)]) this.#keep(event)
+    this.restart(new EventBuffer())
+    this.add({ kind: 'reset', text: 'Reset the broker' })
+  }
+
+  /** Discards the events that are not final, and continues in another buffer. */
+  restart(buffer: EventBuffer): void {
     this.#folds.clear()
     this.#hazards = []
-    for (const event of [...pending, ...findings.map(findingEvent)]) this.#keep(event)
-    this.buffer = new EventBuffer()
-    this.add({ kind: 'reset', text: 'Reset the broker' })
+    this.buffer = buffer
   }
 
   #endFolds(client: string | undefined): void {

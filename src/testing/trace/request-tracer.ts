@@ -6,10 +6,9 @@ import { durationText, type TracedMember } from '../../addons/trace/events.ts'
 import type { ArrivedRequest, Intervention } from '../../broker/handlers/interceptor.ts'
 import type { Finding } from '../../telemetry/finding.ts'
 import { FIXTURE_CLIENT_ID } from '../../telemetry/own-clients.ts'
-import type { GroupMembers } from '../groups/group-members.ts'
 import { errorIn } from '../requests/request-log.ts'
 import { topicsIn } from '../faults/topic-fields.ts'
-import { type Answered, listText } from './answered.ts'
+import { type Answered, type Assignments, listText } from './answered.ts'
 import { MemberTracer } from './member-tracer.ts'
 import { traceAcknowledgements, traceCommit, traceLookup } from './offset-events.ts'
 import { RecordTracer } from './record-tracer.ts'
@@ -38,7 +37,7 @@ export class RequestTracer {
   readonly #records: RecordTracer
   readonly #members: MemberTracer
 
-  constructor(recorder: TraceRecorder, members: GroupMembers) {
+  constructor(recorder: TraceRecorder, members: Assignments) {
     this.recorder = recorder
     this.#records = new RecordTracer(recorder, members)
     this.#members = new MemberTracer(recorder, members)

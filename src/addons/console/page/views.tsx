@@ -30,7 +30,7 @@ export const VIEWS: readonly View[] = [
     path: 'timeline',
     title: 'Timeline',
     key: 'i',
-    show: ({ query }) => <TimelinePage query={query} />,
+    show: () => <TimelinePage />,
   },
   {
     path: 'topics',

@@ -133,7 +133,11 @@ function Steps({ timeline, index, path, select }: DetailsProps & { readonly time
   )
 }
 
-function pathSummary({ events }: Timeline, record: ShownRecord, path: readonly number[]): string {
+function pathSummary(
+  { events, isLive }: Timeline,
+  record: ShownRecord,
+  path: readonly number[],
+): string {
   const steps = path.map((index) => events[index]!)
   const write = steps.find(({ kind }) => kind === 'write')
   if (write?.error !== undefined) return 'The broker responded to this write with an error.'
@@ -143,14 +147,17 @@ function pathSummary({ events }: Timeline, record: ShownRecord, path: readonly n
       .filter((step) => step.kind === 'commit' && hasTakenEffect(step))
       .map(({ group }) => group),
   )
+  const when = isLive ? ' in this recording' : ''
   const isShared = steps.some(({ kind }) => kind === 'acknowledge')
   return [
     write === undefined && 'Its write is not in this trace.',
     record.transaction === 'aborted' && 'Its transaction was aborted.',
-    record.transaction === 'open' && 'Its transaction was not committed.',
-    count === 0 ? 'No client received it.' : `Received ${count === 1 ? 'once' : `${count} times`}.`,
+    record.transaction === 'open' && `Its transaction was not committed${when}.`,
+    count === 0
+      ? `No client received it${when}.`
+      : `Received ${count === 1 ? 'once' : `${count} times`}.`,
     groups.size > 0 && `Covered by a commit of ${[...groups].join(', ')}.`,
-    groups.size === 0 && count > 0 && !isShared && 'No commit covers it.',
+    groups.size === 0 && count > 0 && !isShared && `No commit covers it${when}.`,
   ]
     .filter(Boolean)
     .join(' ')

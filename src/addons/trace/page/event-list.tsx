@@ -19,33 +19,17 @@ interface ListProps {
   /** Each new object scrolls its event into view. */
   readonly selection: { readonly event: number } | undefined
   readonly path: readonly number[]
+  /** Whether new rows scroll into view, unless the user has scrolled up. */
+  readonly isGrowing: boolean
   readonly select: (event: number | undefined) => void
 }
 
 export function EventList(props: ListProps) {
   const { timeline, rows, selection, path, select } = props
   const id = useId()
-  const list = useRef<HTMLDivElement>(null)
-  const [view, setView] = useState({ top: 0, height: innerHeight, width: innerWidth })
-  const rowHeight = view.width < MIN_WIDE_WIDTH ? NARROW_ROW_HEIGHT : WIDE_ROW_HEIGHT
   const onPath = useMemo(() => new Set(path), [path])
   const current = useMemo(() => rows.indexOf(selection?.event ?? -1), [rows, selection])
-  const measure = (): void => {
-    const { scrollTop: top, clientHeight: height, offsetWidth: width } = list.current!
-    setView({ top, height, width })
-  }
-  useLayoutEffect(() => new ResizeObserver(measure).observe(list.current!), [])
-  useLayoutEffect(() => {
-    const element = list.current!
-    const row = selection === undefined ? rows.indexOf(path[0] ?? -1) : current
-    const [top, free] = [row * rowHeight, element.clientHeight - rowHeight]
-    const margin = Math.min(CONTEXT_ROWS * rowHeight, free / 2)
-    const nearest = Math.min(top - margin, Math.max(element.scrollTop, top - free + margin))
-    const isFar = Math.abs(nearest - element.scrollTop) > margin + 2 * rowHeight
-    if (row !== -1) element.scrollTop = isFar ? top - free / 2 : nearest
-    measure()
-  }, [selection, path, rows, rowHeight])
-
+  const { list, view, rowHeight, measure } = useScrolling(props, current)
   const onKeyDown = (event: KeyboardEvent): void => {
     if (event.ctrlKey || event.metaKey || event.altKey) return
     if (event.key === 'Escape') return select(undefined)
@@ -88,6 +72,37 @@ export function EventList(props: ListProps) {
       </div>
     </div>
   )
+}
+
+/** Tracks the visible part of the list, and keeps the row `current` or the latest row in it. */
+function useScrolling({ rows, selection, path, isGrowing }: ListProps, current: number) {
+  const list = useRef<HTMLDivElement>(null)
+  const isAtEnd = useRef(true)
+  const [view, setView] = useState({ top: 0, height: innerHeight, width: innerWidth })
+  const rowHeight = view.width < MIN_WIDE_WIDTH ? NARROW_ROW_HEIGHT : WIDE_ROW_HEIGHT
+  const measure = (): void => {
+    const { scrollTop: top, clientHeight: height, offsetWidth: width, scrollHeight } = list.current!
+    isAtEnd.current = scrollHeight - top - height < WIDE_ROW_HEIGHT
+    setView({ top, height, width })
+  }
+  useLayoutEffect(() => {
+    const observer = new ResizeObserver(measure)
+    observer.observe(list.current!)
+    return () => observer.disconnect()
+  }, [])
+  useLayoutEffect(() => void (isAtEnd.current = true), [selection])
+  useLayoutEffect(() => {
+    const element = list.current!
+    const row = selection === undefined ? rows.indexOf(path[0] ?? -1) : current
+    const [top, free] = [row * rowHeight, element.clientHeight - rowHeight]
+    const margin = Math.min(CONTEXT_ROWS * rowHeight, free / 2)
+    const nearest = Math.min(top - margin, Math.max(element.scrollTop, top - free + margin))
+    const isFar = Math.abs(nearest - element.scrollTop) > margin + 2 * rowHeight
+    if (row !== -1) element.scrollTop = isFar ? top - free / 2 : nearest
+    else if (isGrowing && isAtEnd.current) element.scrollTop = element.scrollHeight
+    measure()
+  }, [selection, path, rows, rowHeight])
+  return { list, view, rowHeight, measure }
 }
 
 /** Returns the event that a key selects. `current` is a row, or -1. */

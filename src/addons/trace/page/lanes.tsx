@@ -25,7 +25,7 @@ interface LanesProps {
 export function Lanes({ timeline, rows, selected, path, select }: LanesProps) {
   const { events } = timeline
   const lanes = timeline.lanes.slice(0, MAX_LANES)
-  const xs = useMemo(() => positionsOf(timeline), [])
+  const xs = useMemo(() => positionsOf(timeline), [timeline])
   const marks = useMemo(() => marksOf(timeline, rows, xs), [rows])
   const x = (index: number): string => `${xs[index]}%`
   const y = (index: number): number => (events[index]!.lane + 0.5) * LANE_HEIGHT

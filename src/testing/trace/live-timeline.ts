@@ -1,0 +1,171 @@
+// Records the console's live timeline. It puts a RequestTracer in front of a running broker's
+// interceptor, and removes it on a pause, so that requests cost nothing at other times.
+import type { Alarm, Clock } from '../../../base/clock.ts'
+import type { Logger } from '../../../base/logger.ts'
+import { EventBuffer } from '../../addons/trace/event-buffer.ts'
+import type {
+  ArrivedRequest,
+  Interceptor,
+  InterceptorSlot,
+  Intervention,
+} from '../../broker/handlers/interceptor.ts'
+import type { Finding } from '../../telemetry/finding.ts'
+import { FIXTURE_CLIENT_ID, isOwn } from '../../telemetry/own-clients.ts'
+import {
+  type EarlierMember,
+  MAX_EVENTS_PER_SECOND,
+  MAX_UNWATCHED_MS,
+  TIMELINE_LIMITS,
+  type TimelineQuestion,
+  type TimelineReport,
+} from '../../telemetry/timeline.ts'
+import { type Answered, listText } from './answered.ts'
+import { LiveMembers } from './live-members.ts'
+import { TraceRecorder } from './recorder.ts'
+import { RequestTracer } from './request-tracer.ts'
+
+const CARRY_RECORDS: ReadonlySet<string> = new Set(['Produce', 'Fetch', 'ShareFetch'])
+const TICK_MS = 1000
+
+/** The time from a start to the next pause. */
+interface Recording {
+  readonly tracer: RequestTracer
+  readonly members: LiveMembers
+  /** The broker's own interceptor, which it has if it serves a control port. */
+  readonly inner: Interceptor | null
+  readonly startedAt: number
+}
+
+export class LiveTimeline {
+  readonly #slot: InterceptorSlot
+  readonly #clock: Clock
+  readonly #log: Logger
+  #state: TimelineReport['state'] = 'off'
+  #recording: Recording | undefined
+  #buffer = new EventBuffer(TIMELINE_LIMITS)
+  #findings: readonly Finding[] = []
+  /** The wall-clock time of the last start or clear. Earlier findings are not shown. */
+  #since = 0
+  #skipped = 0
+  #eventsThisSecond = 0
+  #askedAt = 0
+  #alarm: Alarm | undefined
+
+  constructor(slot: InterceptorSlot, clock: Clock, log: Logger) {
+    this.#slot = slot
+    this.#clock = clock
+    this.#log = log
+  }
+
+  handle({ action, members = [] }: TimelineQuestion, findings: readonly Finding[]): TimelineReport {
+    this.#askedAt = this.#clock.monotonic()
+    this.#findings = findings
+    if (action === 'start') this.#start(members)
+    if (action === 'pause') this.#pause('paused')
+    if (action === 'clear') this.#clear()
+    const events =
+      action === 'read' ? (this.#recording?.tracer.recorder.events() ?? this.#buffer.all()) : []
+    return { state: this.#state, events, omitted: this.#buffer.omitted, skipped: this.#skipped }
+  }
+
+  #start(earlier: readonly EarlierMember[]): void {
+    if (this.#recording !== undefined) return
+    this.#since = this.#clock.now()
+    const findings = () => this.#findings.filter(({ timestamp }) => timestamp >= this.#since)
+    const recorder = new TraceRecorder(this.#clock, findings, this.#buffer.all().at(-1)?.time)
+    recorder.buffer = this.#buffer
+    recorder.onEvent = () => void this.#eventsThisSecond++
+    const members = new LiveMembers(earlier)
+    const tracer = new RequestTracer(recorder, members)
+    const inner = this.#slot.interceptor
+    const recording = { tracer, members, inner, startedAt: this.#clock.monotonic() }
+    this.#recording = recording
+    this.#state = 'recording'
+    this.#slot.interceptor = {
+      arrived: (arrived) => this.#arrived(recording, arrived),
+      transactionTimedOut(id, timeoutMs) {
+        inner?.transactionTimedOut?.(id, timeoutMs)
+        tracer.transactionTimedOut(id, timeoutMs)
+      },
+      topicsCleared(topics) {
+        inner?.topicsCleared?.(topics)
+        if (topics.length === 0) return
+        const text = `Emptied ${listText(topics)}`
+        recorder.add({ kind: 'admin', text, topics, outcome: 'deleted' })
+      },
+    }
+    this.#slot.completeFetches()
+    this.#tick(recording)
+  }
+
+  #pause(state: 'paused' | 'unwatched', text = 'Recording paused'): void {
+    if (this.#recording === undefined) return
+    const { recorder } = this.#recording.tracer
+    this.#slot.interceptor = this.#recording.inner
+    this.#recording = undefined
+    this.#state = state
+    this.#alarm?.cancel()
+    for (const event of recorder.pending()) this.#buffer.add(event)
+    this.#buffer.add({ kind: 'gap', text, time: recorder.now() })
+    // Open connections still report to this recorder when they close.
+    recorder.restart(new EventBuffer({ events: 0, bytes: 0 }))
+  }
+
+  #clear(): void {
+    this.#buffer = new EventBuffer(TIMELINE_LIMITS)
+    this.#skipped = 0
+    this.#since = this.#clock.now()
+    if (this.#recording === undefined) this.#state = 'off'
+    else this.#recording.tracer.recorder.restart(this.#buffer)
+  }
+
+  #tick(recording: Recording): void {
+    const now = this.#clock.monotonic()
+    if (now - this.#askedAt >= MAX_UNWATCHED_MS) return this.#pause('unwatched')
+    this.#eventsThisSecond = 0
+    recording.members.prune(now - recording.startedAt)
+    this.#alarm = this.#clock.at(now + TICK_MS, () => this.#tick(recording))
+  }
+
+  #arrived(recording: Recording, arrived: ArrivedRequest): Intervention | null {
+    const traced = this.#guarded(() => this.#trace(recording, arrived))
+    const effect = recording.inner?.arrived(arrived) ?? null
+    if (traced === undefined) return effect
+    const reply = (given: unknown): unknown => {
+      const sent = effect?.reply === undefined ? given : effect.reply(given)
+      if (this.#recording === recording)
+        this.#guarded(() => traced(sent, effect?.loseReply === true))
+      return sent
+    }
+    return { ...effect, reply }
+  }
+
+  #trace({ tracer, members }: Recording, arrived: ArrivedRequest): Answered | undefined {
+    const { api, clientId } = arrived
+    if (isOwn(clientId) || clientId === FIXTURE_CLIENT_ID) {
+      // Offsets start over after a deletion, so it is shown in the broker's own lane.
+      if (api.name !== 'DeleteTopics') return undefined
+      return tracer.arrived({ ...arrived, clientId: FIXTURE_CLIENT_ID })
+    }
+    if (this.#eventsThisSecond >= MAX_EVENTS_PER_SECOND && CARRY_RECORDS.has(api.name)) {
+      this.#skipped++
+      return undefined
+    }
+    const [traced, seen] = [tracer.arrived(arrived), members.observe(arrived)]
+    return (reply, isLost) => {
+      seen?.(reply)
+      traced(reply, isLost)
+    }
+  }
+
+  /** A bug in the tracer must not fail a client's request. */
+  #guarded<Result>(run: () => Result): Result | undefined {
+    try {
+      return run()
+    } catch (error) {
+      this.#log.error('The timeline could not record a request', { error: String(error) })
+      this.#pause('paused', "Recording paused after an error. See the broker's log.")
+      return undefined
+    }
+  }
+}
