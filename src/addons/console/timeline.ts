@@ -48,9 +48,11 @@ async function controlTimeline(
 async function saveTimeline(session: ClusterSession) {
   const { fs, clock } = session.options
   const report = available(await askBroker(session, { action: 'read' }))
-  const time = new Date(clock.now()).toISOString().slice(0, 19)
+  // The Swedish format is that of ISO 8601.
+  const style = { dateStyle: 'short', timeStyle: 'medium', timeZone: 'UTC' } as const
+  const time = new Intl.DateTimeFormat('sv-SE', style).format(clock.now())
   return {
-    html: traceHtml(fs, documentOf(report, `Timeline saved on ${time.replace('T', ' at ')} UTC`)),
+    html: traceHtml(fs, documentOf(report, `Timeline saved at ${time} UTC`)),
     fileName: `samsa-timeline-${time.replaceAll(/\D/g, '-')}.html`,
   }
 }

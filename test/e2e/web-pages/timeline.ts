@@ -95,7 +95,7 @@ async function checkControls(visitor: Visitor, shop: Shop) {
   const send = (values: string[]) =>
     producer.send({ topic: 'bulk', messages: values.map((value) => ({ value })) })
   const row = (text: string) => page.locator('.row', { hasText: text })
-  await visitor.button('Show new events')
+  await visitor.button('Show latest events')
   await visitor.button('Pause')
   await row('Recording paused').waitFor()
   await send(['unrecorded'])

@@ -135,7 +135,9 @@ class Lease:
         cluster.call("POST", "/reset", {"after": cluster.phase})
         cluster.phase = "test"
 
-    def save_trace(self, title: str, failure: str | None = None, line: Fields | None = None) -> Path:
+    def save_trace(
+        self, title: str, failure: str | None = None, line: Fields | None = None
+    ) -> Path:
         if not self.trace_folder:
             raise SamsaError("Tracing is off. Start the fixture with the trace option.")
         body = without_none({"title": title, "failure": failure, "failedAt": line})

@@ -90,7 +90,9 @@ class Fixtures:
         """Yields a line for each traced broker."""
         traced = {one.cluster: (name, one) for name, one in self._used.items() if one.trace_folder}
         for name, lease in traced.values():
-            yield lease.trace_failure(title if len(traced) == 1 else f"{title} ({name})", error, file)
+            yield lease.trace_failure(
+                title if len(traced) == 1 else f"{title} ({name})", error, file
+            )
 
     def _describe(self, error: BaseException | None) -> str:
         by_cluster = {lease.cluster: (name, lease) for name, lease in self._used.items()}

@@ -81,9 +81,13 @@ def wait_for_match(
             "a field, use key=, value=, json= or headers=."
         )
 
-    def wait_for_count(count: int, wait_ms: int, query: Fields) -> contextlib.closing[PendingResponse]:
+    def wait_for_count(
+        count: int, wait_ms: int, query: Fields
+    ) -> contextlib.closing[PendingResponse]:
         body = {"count": count, "timeoutMs": wait_ms}
-        return contextlib.closing(lease.send("POST", f"{topic_path}/wait", body, query=query, wait_ms=wait_ms))
+        return contextlib.closing(
+            lease.send("POST", f"{topic_path}/wait", body, query=query, wait_ms=wait_ms)
+        )
 
     def read_records() -> list[Record]:
         lines = lease.call("GET", f"{topic_path}/records", query=_UNTRACED)

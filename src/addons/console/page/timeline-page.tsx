@@ -39,9 +39,9 @@ export function TimelinePage() {
             <span class="badge">Paused</span>
           )}
         </span>
-        {held && info?.state === 'recording' && (
+        {held && (
           <button class="button" onClick={() => setHeld(undefined)}>
-            Show new events
+            Show latest events
           </button>
         )}
         {info && <Controls info={info} control={control} save={() => run(download())} />}

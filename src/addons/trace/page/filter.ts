@@ -1,5 +1,5 @@
 // Selects the events that match the toolbar's filters.
-import { type ShownEvent, textOf, type Timeline } from '../document.ts'
+import { keyText, type ShownEvent, textOf, type Timeline } from '../document.ts'
 import { positionText } from '../events.ts'
 import { isProblem, labelOf } from './wording.ts'
 
@@ -41,7 +41,8 @@ function searchTextsOf(timeline: Timeline): readonly string[] {
   if (known !== undefined) return known
   const records = timeline.records.map((record) => {
     const headers = (record.headers ?? []).flatMap(([name, value]) => [name, textOf(value)])
-    return [positionText(record), textOf(record.key), textOf(record.value), headers.join('\n')]
+    const key = record.key === null ? '' : `${textOf(record.key)}\n${keyText(record.key, Infinity)}`
+    return [positionText(record), key, textOf(record.value), headers.join('\n')]
   })
   const texts = timeline.events.map((event) => {
     const { lane, text, group, error, name, record } = event

@@ -71,8 +71,9 @@ export function badgesOf(event: ShownEvent, { records }: Timeline): Badge[] {
   return badges
 }
 
+/** Long times have fewer decimals, so that they fit their column. */
 export function elapsedText(ms: number): string {
-  return `${(ms / 1000).toFixed(3)} s`
+  return `${(ms / 1000).toFixed(ms < 100_000 ? 3 : ms < 10_000_000 ? 1 : 0)} s`
 }
 
 export function laneColor(lane: number): string {
