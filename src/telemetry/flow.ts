@@ -74,8 +74,7 @@ export interface FlowRead extends FlowTraffic {
 
 export interface FlowProblem {
   /**
-   * `no-reader`, `no-writer`, `missing-topic`, `idle-member`, `no-members`, `error`, or the kind of
-   * a finding.
+   * `no-reader`, `no-writer`, `idle-member`, `no-members`, or the kind of a `Problem`.
    */
   readonly kind: string
   /** A notice describes a state that may be intended, such as an output topic without readers. */

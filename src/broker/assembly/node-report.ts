@@ -18,7 +18,7 @@ import type {
   SegmentsReport,
 } from '../../telemetry/report.ts'
 import { nodeMetrics } from './node-metrics.ts'
-import { listProblems } from '../findings/problems.ts'
+import { problemsOfNode } from '../findings/problems.ts'
 
 export interface ReportSources {
   readonly node: Node
@@ -83,13 +83,8 @@ function clientsOf({ node, telemetry }: ReportSources): ClientsReport {
 }
 
 function problemsOf({ node, telemetry }: ReportSources): Reports['problems'] {
-  const findings = observerOfAll(node)?.findings()
-  if (findings === undefined) return notWatched(node)
-  const topics = node.metadata.image().topicsByName
-  const ignore = node.config.get('samsa.findings.ignore')
-  const subscriptions = node.observer?.subscriptions?.() ?? []
-  const problems = listProblems({ telemetry, findings, subscriptions, topics, ignore })
-  return { since: telemetry.startedAt, problems }
+  if (observerOfAll(node) === undefined) return notWatched(node)
+  return { since: telemetry.startedAt, problems: problemsOfNode(node) }
 }
 
 function connectionReport(connection: Connection): ConnectionReport {

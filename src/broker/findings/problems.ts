@@ -14,6 +14,7 @@ import type { Timed } from '../../telemetry/recent-events.ts'
 import type { Refusal } from '../../telemetry/report.ts'
 import type { Telemetry } from '../../telemetry/telemetry.ts'
 import type { MetadataImage } from '../controller/image.ts'
+import type { Exchange, RequestObserver } from '../handlers/observer.ts'
 import { ignoredBy } from './ignored.ts'
 import { isTypo } from './mistyped-topic.ts'
 
@@ -36,6 +37,23 @@ export interface ProblemSources {
   readonly topics: MetadataImage['topicsByName']
   /** The value of `samsa.findings.ignore`. */
   readonly ignore: readonly string[]
+}
+
+/** Returns the current problems of a broker, or none if it does not watch its clients. */
+export function problemsOfNode({ telemetry, observer, metadata, config }: WatchedNode): Problem[] {
+  if (telemetry === undefined || observer === undefined) return []
+  return listProblems({
+    telemetry,
+    findings: observer.findings(),
+    subscriptions: observer.subscriptions?.() ?? [],
+    topics: metadata.image().topicsByName,
+    ignore: config.get('samsa.findings.ignore'),
+  })
+}
+
+type WatchedNode = Exchange['node'] & {
+  readonly telemetry?: Telemetry | undefined
+  readonly observer?: RequestObserver | undefined
 }
 
 /** Returns the current problems, oldest first. */

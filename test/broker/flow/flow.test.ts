@@ -1,6 +1,7 @@
 // Tests the report on who writes and reads each topic.
 import { beforeEach, expect, test } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
+import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { batchOf } from '../../support/batches.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
 import { append, createTopic, produceDraft, read } from '../../support/requests.ts'
@@ -116,8 +117,16 @@ test('shows a rejected record on its topic', async () => {
   createTopic(broker.link(), 'small', { configs: { 'max.message.bytes': '100' } })
   broker.link('shop').ask(Produce, 9, produceDraft('small', batchOf(['x'.repeat(200)])))
   expect((await broker.flow()).topics.at(-1).problems).toMatchObject([
-    { kind: 'error', title: 'MESSAGE_TOO_LARGE', message: expect.stringContaining('shop') },
+    { kind: 'client-error', title: 'MESSAGE_TOO_LARGE', message: expect.stringContaining('shop') },
   ])
+})
+
+test('shows a missing topic that a connected client only asks for', async () => {
+  const link = broker.link()
+  link.ask(Metadata, 9, { topics: [{ name: 'ordres' }], allowAutoTopicCreation: false })
+  expect(await broker.problems()).toEqual(['ordres: missing-topic'])
+  broker.close(link)
+  expect(await broker.problems()).toEqual([])
 })
 
 test.each([

@@ -1,11 +1,14 @@
 // Builds the report on who writes and reads each topic.
 import type { FlowClient, FlowProblem, FlowRead, FlowReport } from '../../../telemetry/flow.ts'
 import type { FlowTraffic } from '../../../telemetry/flow.ts'
+import type { Problem } from '../../../telemetry/problem.ts'
+import { problemsOfNode } from '../../findings/problems.ts'
 import type { Cursor } from '../attribution.ts'
+import { isDefaultId } from '../link.ts'
 import type { Meter } from '../meter.ts'
 import { byNames, type Client, listIn, sumOver } from './clients.ts'
 import { lagAt } from './logs.ts'
-import { errorProblem, findingProblem, groupProblems, useProblem } from './problems.ts'
+import { groupProblems, shownProblem, useProblem } from './problems.ts'
 import type { TopicUse } from './problems.ts'
 import type { Survey } from './survey.ts'
 
@@ -17,7 +20,7 @@ export function flowReport(survey: Survey): FlowReport {
   const { node, traffic, groups, now } = survey
   const clients = survey.clients.all.map((client) => describeClient(survey, client))
   const uses = topicUses(survey, clients)
-  const ofTopics = new Map<string | undefined, FlowProblem[]>()
+  const ofTopics = new Map<string, FlowProblem[]>()
   // If clients are missing from the report, their topics would wrongly look unused.
   const isComplete = !traffic.isFull && groups.note === undefined
   for (const use of uses) {
@@ -31,17 +34,25 @@ export function flowReport(survey: Survey): FlowReport {
     const ofInputs = client.isConnected ? topics.flatMap((name) => ofTopics.get(name) ?? []) : []
     client.problems = [...groupProblems(client, partitions), ...ofInputs]
   }
-  for (const { problem, ...about } of reportedProblems(survey)) {
-    const client = culpritOf(clients, about, problem.topic)
-    client?.problems.unshift(problem)
-    if (client === undefined || about.group === undefined) {
-      listIn(ofTopics, problem.topic).unshift(problem)
+  const topics = new Map(
+    uses.map(({ name, partitions, offsets }) => [name, { partitions, offsets }]),
+  )
+  for (const problem of currentProblems(survey)) {
+    const { kind, topic = '', group } = problem
+    if (kind === 'missing-topic') {
+      if (topics.has(topic)) continue
+      // Producers and librdkafka's consumers only ask for the metadata of a missing topic.
+      topics.set(topic, { partitions: 0, offsets: 0 })
     }
+    const client = culpritOf(clients, problem)
+    const shown = shownProblem(problem)
+    client?.problems.unshift(shown)
+    if (client === undefined || group === undefined) listIn(ofTopics, topic).unshift(shown)
   }
-  const topics = uses.map(({ name, partitions, offsets }) => {
-    return { name, partitions, offsets, problems: ofTopics.get(name) ?? [] }
-  })
-  return { since: traffic.since, at: now, topics, clients, notes: notesOf(survey) }
+  const listed = Array.from(topics, ([name, sizes]) => {
+    return { name, ...sizes, problems: ofTopics.get(name) ?? [] }
+  }).sort(byNames)
+  return { since: traffic.since, at: now, topics: listed, clients, notes: notesOf(survey) }
 }
 
 function describeClient(survey: Survey, client: Client): Draft {
@@ -110,7 +121,7 @@ function topicUses({ node, traffic, clients }: Survey, drafts: readonly Draft[])
   }
   const { topicsByName } = node.metadata.image()
   const names = new Set([...clients.topics.map(({ name }) => name), ...readers.keys()])
-  const uses = Array.from(names, (name): TopicUse => {
+  return Array.from(names, (name): TopicUse => {
     const topic = topicsByName.get(name)
     const tracked = topic === undefined ? [] : [...traffic.ofTopic(topic).values()]
     const logs = [...node.partitions.ofTopic(name)].filter(({ state }) => state !== 'deleted')
@@ -124,38 +135,30 @@ function topicUses({ node, traffic, clients }: Survey, drafts: readonly Draft[])
       wasRead: read.has(name),
     }
   })
-  return uses.sort(byNames)
 }
 
-interface Culprit {
-  readonly clientId: string
-  readonly group: string | undefined
-}
-
-function reportedProblems({ node }: Survey): (Culprit & { readonly problem: FlowProblem })[] {
-  const errors = (node.telemetry?.refusals.list() ?? []).filter(
-    ({ api, isUsual }) => api === 'Produce' && !isUsual,
+/** Returns the warnings, and the missing topics of clients that are still connected. */
+function currentProblems({ node }: Survey): Problem[] {
+  const connected = new Set(Array.from(node.telemetry?.connections ?? [], (one) => one.clientId))
+  return problemsOfNode(node).filter(
+    ({ kind, severity, clientId }) =>
+      severity === 'warning' || (kind === 'missing-topic' && connected.has(clientId)),
   )
-  return [
-    ...errors.map((one) => {
-      return { clientId: one.client.id ?? '', group: one.subject.group, problem: errorProblem(one) }
-    }),
-    ...(node.observer?.findings() ?? []).map((one) => {
-      return { clientId: one.clientId, group: one.group, problem: findingProblem(one) }
-    }),
-  ]
 }
 
 /** Returns undefined if no client fits, or if several do. */
 function culpritOf(
   clients: readonly Draft[],
-  { clientId, group }: Culprit,
-  topic: string | undefined,
+  { kind, clientId, group, topic }: Problem,
 ): Draft | undefined {
   if (group !== undefined) return clients.find((one) => one.group === group)
+  const isDefault = isDefaultId(clientId)
+  // A client whose requests have all failed is not listed, but another with its ID may be.
+  if (isDefault && kind === 'client-error') return undefined
   const fitting = clients.filter(
     ({ clientIds, reads, writes }) =>
-      clientIds.includes(clientId) && [...reads, ...writes].some((one) => one.topic === topic),
+      clientIds.includes(clientId) &&
+      (!isDefault || [...reads, ...writes].some((one) => one.topic === topic)),
   )
   return fitting.length === 1 ? fitting[0] : undefined
 }

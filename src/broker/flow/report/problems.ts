@@ -1,14 +1,17 @@
 // Finds the problems that the map shows on topics and clients.
 import { plural } from '../../../../base/number-text.ts'
 import { nearest } from '../../../config/nearest.ts'
-import type { Finding, FindingKind } from '../../../telemetry/finding.ts'
 import type { FlowClient, FlowProblem, FlowTopic } from '../../../telemetry/flow.ts'
-import type { Refusal } from '../../../telemetry/report.ts'
+import type { Problem } from '../../../telemetry/problem.ts'
 import { clientName } from './clients.ts'
 
 const MAX_LISTED_NAMES = 3
 
-const FINDING_TITLES: Readonly<Record<FindingKind, string>> = {
+const TITLES: Readonly<Record<Problem['kind'], string>> = {
+  'client-error': 'Connection closed',
+  'missing-topic': 'Topic does not exist',
+  'topic-auto-created': 'Auto-created',
+  'member-lost': 'Member lost',
   'two-partitioners': 'Two partitioners',
   'began-at-end': 'Began at the end',
   'mistyped-topic': 'Probable typo',
@@ -33,7 +36,7 @@ export function useProblem(use: TopicUse, all: readonly TopicUse[]): FlowProblem
     return {
       kind: 'missing-topic',
       severity: 'warning',
-      title: 'Topic does not exist',
+      title: TITLES['missing-topic'],
       message: `Topic ${topic} does not exist. It is requested by ${listed(readers)}.`,
       fix: `Check the name, or create the topic.${similar(topic, all, 'existing')}`,
       topic,
@@ -119,25 +122,9 @@ export function groupProblems(
   ]
 }
 
-export function findingProblem(finding: Finding): FlowProblem {
-  const { kind, message, fix, topic, partition, offset } = finding
-  const title = FINDING_TITLES[kind]
-  return { kind, severity: 'warning', title, message, fix, topic, partition, offset }
-}
-
-export function errorProblem(error: Refusal): FlowProblem {
-  const { api, client, subject, count } = error
-  const about = subject.topic === undefined ? '' : ` for ${subject.topic}`
-  return {
-    kind: 'error',
-    severity: 'warning',
-    title: error.error ?? 'Connection closed',
-    message:
-      `${plural(count, `${api} request`)} of ${clientName(client.id ?? '')}${about} ` +
-      `failed with ${error.error}.`,
-    topic: subject.topic,
-    error,
-  }
+export function shownProblem(problem: Problem): FlowProblem {
+  const { kind, severity, error, message, fix, topic, partition, offset } = problem
+  return { kind, severity, title: error ?? TITLES[kind], message, fix, topic, partition, offset }
 }
 
 function listed(names: readonly string[]): string {
