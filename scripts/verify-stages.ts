@@ -580,7 +580,8 @@ export const STAGES: readonly Stage[] = [
       'test/e2e/web-pages/cost.ts',
     ),
     short: tsx(
-      "test/e2e/web-pages/main.ts samsa 'a newcomer' 'schemas: records' 'text of records stays'",
+      "test/e2e/web-pages/main.ts samsa 'a newcomer' 'schemas: records' 'text of records stays' " +
+        "'map: follows'",
     ),
     sources: [
       'src/addons/console/',

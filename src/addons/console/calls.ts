@@ -5,6 +5,7 @@ import type { ResponseOf, Calls, ClusterInfo, LineOf } from './contract.ts'
 import { describeClients } from './clients.ts'
 import { describeSchema, describeSchemaFile, listSubjects } from './encoding.ts'
 import { keepDecoders } from './export.ts'
+import { describeFlow, describeRecordWay } from './flow.ts'
 import {
   describeGroup,
   getGroupStats,
@@ -17,6 +18,7 @@ import { describeOverview } from './overview.ts'
 import { copyRecords, produceRecords, writeRecords } from './produce.ts'
 import { live, outcomes, recordsPage, wholeRecord } from './records.ts'
 import { deleteIdleGroup, planReset, previewReset, reset } from './reset.ts'
+import { searchAll } from './search-all.ts'
 import { search } from './search.ts'
 import { segmentsOf } from './segments.ts'
 import { changeSetting, keysOfTopics, settingsOf } from './settings.ts'
@@ -65,6 +67,9 @@ export const calls: CallTable = {
   outcomes,
   live,
   search,
+  searchAll,
+  flow: describeFlow,
+  recordWay: describeRecordWay,
   produce: produceRecords,
   write: writeRecords,
   missingCoordinators,

@@ -11,13 +11,13 @@ import { CONSOLE_CLIENT_ID } from '../../telemetry/own-clients.ts'
 import type { Question, QuestionAbout, Reports } from '../../telemetry/report.ts'
 import type { ClusterEntry, SearchLine } from './contract.ts'
 import { Schemas } from './schemas.ts'
-import type { SearchJob } from './search.ts'
+import type { SearchTask } from './search.ts'
 
 /**
  * Runs a search without blocking other requests, and yields its progress until it finishes or the
  * signal is aborted.
  */
-export type StartSearch = (job: SearchJob, signal: AbortSignal) => AsyncIterable<SearchLine>
+export type StartSearch = (job: SearchTask, signal: AbortSignal) => AsyncIterable<SearchLine>
 
 export interface ConsoleOptions {
   /** All clusters of a multi-cluster console, including this one. */

@@ -5,6 +5,7 @@ import type { Finding } from '../../telemetry/finding.ts'
 import type { Content, RecordDraft } from '../record-files/content.ts'
 import type { ResetTarget } from '../../client/reset-target.ts'
 import type { Refusal as ClientRefusal, SegmentReport } from '../../telemetry/report.ts'
+import type { FlowCalls } from './flow-contract.ts'
 import type { GroupLag, Overview } from './overview-contract.ts'
 import type { TimelineCalls } from './timeline-contract.ts'
 
@@ -15,7 +16,7 @@ export type * from './overview-contract.ts'
  * All API calls by name. `asked` is the request body and `answer` is the response. A streaming call
  * has `line` instead of `answer`, and sends one JSON value per line until either side stops.
  */
-export interface Calls extends TimelineCalls {
+export interface Calls extends FlowCalls, TimelineCalls {
   readonly clusters: { asked: EmptyBody; answer: readonly ClusterEntry[] }
   readonly cluster: { asked: EmptyBody; answer: ClusterInfo }
   readonly overview: { asked: EmptyBody; answer: Overview }
@@ -31,6 +32,7 @@ export interface Calls extends TimelineCalls {
   readonly outcomes: { asked: OutcomesRequest; answer: readonly TransactionOutcome[] }
   readonly live: { asked: LiveRequest; line: LiveLine }
   readonly search: { asked: SearchRequest; line: SearchLine }
+  readonly searchAll: { asked: SearchAllRequest; line: SearchAllLine }
   readonly produce: { asked: ProduceRequest; answer: readonly ProducedTo[] }
   readonly write: { asked: ProduceRequest; answer: WriteResult }
   readonly missingCoordinators: { asked: { of: 'groups' | 'transactions' }; answer: number }
@@ -395,6 +397,8 @@ export interface SearchRequest extends WithDecoders {
   readonly topic: string
   readonly partitions: readonly number[] | null
   readonly text?: string
+  /** Matches the records whose whole key, after decoding, is this text. */
+  readonly key?: string
   readonly expression?: string
   /** The time zone for `time` in the expression, such as America/New_York (default: UTC). */
   readonly zone?: string
@@ -418,6 +422,27 @@ export interface SearchLine {
   readonly unknown: readonly string[]
   /** Partitions that were not searched because they have no leader. */
   readonly leaderless: readonly number[]
+  /** In a search of several topics, the error that ended the search of this topic. */
+  readonly failure?: string
+}
+
+export interface SearchAllRequest extends Pick<
+  SearchRequest,
+  'text' | 'key' | 'expression' | 'zone'
+> {
+  /** Topics that are not listed are decoded through the schema registry. */
+  readonly decoders?: readonly (readonly [topic: string, decoders: Decoders])[]
+}
+
+export interface TopicRow extends RecordRow {
+  readonly topic: string
+}
+
+/** `rows` and `failures` contain only the entries since the previous line. */
+export interface SearchAllLine extends Pick<SearchLine, 'found' | 'done' | 'total' | 'isDone'> {
+  readonly rows: readonly TopicRow[]
+  readonly topics: number
+  readonly failures: readonly { readonly topic: string; readonly reason: string }[]
 }
 
 export interface ProduceRequest {

@@ -23,14 +23,29 @@ export interface Matcher {
 
 export interface SearchCriteria {
   readonly text?: string
+  readonly key?: string
   readonly expression?: string
   readonly zone?: string
 }
 
 /** Throws ConsoleError if the expression is invalid. */
-export function matcherFor({ text, expression, zone = 'UTC' }: SearchCriteria): Matcher {
+export function matcherFor({ text, key, expression, zone = 'UTC' }: SearchCriteria): Matcher {
+  if (key !== undefined) return keyMatcher(key)
   if (expression === undefined) return new TextMatcher(text ?? '')
   return new ExpressionMatcher(compileExpression(expression), timesIn(zone))
+}
+
+function keyMatcher(key: string): Matcher {
+  const wanted = Buffer.from(key)
+  return {
+    mayHave: (records) => bufferOf(records).includes(wanted),
+    matches({ bytes, keyStart, keyLength }, _batch, _partition, decodedAt) {
+      const decoded = decodedAt?.('key')
+      if (decoded !== undefined && 'text' in decoded && decoded.text === key) return true
+      return keyLength === wanted.length && wanted.equals(bufferOf(bytes, keyStart, keyLength))
+    },
+    unknown: () => [],
+  }
 }
 
 type TimeOf = (timestamp: number) => string

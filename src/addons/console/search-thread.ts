@@ -9,7 +9,7 @@ import { tcpNetwork } from '../../net/tcp-network.ts'
 import { CONSOLE_CLIENT_ID } from '../../telemetry/own-clients.ts'
 import type { SearchLine } from './contract.ts'
 import { Schemas } from './schemas.ts'
-import { runSearch, type SearchJob } from './search.ts'
+import { runSearch, type SearchTask } from './search.ts'
 import { errorMessageOf } from './errors.ts'
 
 export interface ThreadData {
@@ -35,13 +35,13 @@ export function runSearchThread(): void {
   })
   // A connection error is reported later, when a search awaits this promise.
   connecting.catch(() => undefined)
-  parentPort?.once('message', (job: SearchJob) => void search(connecting, job, schemas))
+  parentPort?.once('message', (job: SearchTask) => void search(connecting, job, schemas))
 }
 
 /** Runs the search and posts its progress or its error to the parent thread. Never rejects. */
 async function search(
   connecting: Promise<Client>,
-  job: SearchJob,
+  job: SearchTask,
   schemas: Schemas,
 ): Promise<void> {
   const post = (message: ThreadMessage): void => parentPort?.postMessage(message)

@@ -9,10 +9,18 @@ import {
   recordBytes,
   RecordCursor,
 } from '../../../protocol/records/index.ts'
-import { type Client, ClientError, EARLIEST, LATEST, listOffsets } from '../../client/index.ts'
+import {
+  type Client,
+  ClientError,
+  EARLIEST,
+  KafkaError,
+  LATEST,
+  listOffsets,
+} from '../../client/index.ts'
 import type { ClusterSession } from './cluster-session.ts'
 import type { RecordRow, SearchLine, SearchRequest } from './contract.ts'
 import { RecordDecoder } from './decoding.ts'
+import { errorMessageOf } from './errors.ts'
 import { readablePartitions } from './leaders.ts'
 import { type Matcher, matcherFor, timestampOf } from './matcher.ts'
 import { type BatchChunk, type Range, readNewestFirst } from './newest-first.ts'
@@ -25,6 +33,9 @@ export interface SearchJob extends Omit<SearchRequest, 'partitions'> {
   readonly ranges: readonly Range[]
   readonly leaderless: readonly number[]
 }
+
+/** The search of one topic, or of several topics one after the other in the same thread. */
+export type SearchTask = SearchJob | { readonly jobs: readonly SearchJob[] }
 
 /**
  * Starts a search and yields its progress. Can reject with ConsoleError or KafkaError, among
@@ -55,15 +66,33 @@ const PROGRESS_INTERVAL_MS = 100
 const MAX_DECOMPRESSED_BYTES = 256 * 1024 * 1024
 
 /**
- * Scans the job's ranges and yields progress lines. Rejects with KafkaError, PeerError or
- * ClientError.
+ * Scans the ranges of each job and yields progress lines. The last line of each job has `isDone`.
+ * Rejects with KafkaError, PeerError or ClientError.
  */
 export async function* runSearch(
   client: Client,
-  job: SearchJob,
+  task: SearchTask,
   schemas = new Schemas(undefined),
 ): AsyncGenerator<SearchLine> {
-  const finder = new SearchScanner(job, new RecordDecoder(schemas, job.topic, job.decoders))
+  for (const job of 'jobs' in task ? task.jobs : [task]) {
+    const finder = new SearchScanner(job, new RecordDecoder(schemas, job.topic, job.decoders))
+    try {
+      yield* scanTopic(client, job, finder)
+    } catch (error) {
+      // A topic that is deleted, forbidden or corrupt must not hide the matches in the others.
+      const isOfTopic =
+        error instanceof KafkaError || (error instanceof ClientError && error.code === 'BAD_BATCH')
+      if (!('jobs' in task) || !isOfTopic) throw error
+      yield { ...finder.line(false), isDone: true, failure: errorMessageOf(error) }
+    }
+  }
+}
+
+async function* scanTopic(
+  client: Client,
+  job: SearchJob,
+  finder: SearchScanner,
+): AsyncGenerator<SearchLine> {
   // Load the current leaders first, so that the client does not wait for leaderless partitions.
   await client.metadata([job.topic])
   let reportedAt = client.clock.monotonic()

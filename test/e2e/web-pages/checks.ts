@@ -571,6 +571,8 @@ interface AxeResult {
 
 const VIEWS = [
   '/overview',
+  '/flow',
+  '/search',
   '/schemas',
   '/topics',
   '/topics/seen',

@@ -9,6 +9,7 @@ import type { Cluster } from '../apache-kafka/cluster.ts'
 import { startSamsa } from '../apache-kafka/samsa.ts'
 import { ADMIN_CHECKS } from './admin-checks.ts'
 import { CHECKS } from './checks.ts'
+import { FLOW_CHECKS } from './flow-checks.ts'
 import { GROUP_CHECKS } from './group-checks.ts'
 import { OVERVIEW_CHECKS } from './overview-checks.ts'
 import type { OwnConsole } from './scene.ts'
@@ -38,6 +39,7 @@ const ALL = {
   ...TYPING_CHECKS,
   ...WRITING_CHECKS,
   ...GROUP_CHECKS,
+  ...FLOW_CHECKS,
   ...SEARCH_CHECKS,
   ...ADMIN_CHECKS,
   ...SCHEMA_CHECKS,

@@ -28,8 +28,25 @@ const CHOICES = [
 /** The size limit for a schema file. localStorage holds only about 5 MB for all topics together. */
 const MAX_FILE_BYTES = 1024 * 1024
 
+const STORAGE_PREFIX = `decoders ${CLUSTER ?? ''} `
+
 export function useDecoders(topic: string): readonly [Decoders, (decoders: Decoders) => void] {
-  return useLocalState<Decoders>(`decoders ${CLUSTER ?? ''} ${topic}`, {})
+  return useLocalState<Decoders>(STORAGE_PREFIX + topic, {})
+}
+
+/** Returns the decoders of all topics for which the user has chosen any. */
+export function storedDecoders(): (readonly [topic: string, decoders: Decoders])[] {
+  try {
+    return Object.keys(localStorage)
+      .filter((name) => name.startsWith(STORAGE_PREFIX))
+      .map((name) => [
+        name.slice(STORAGE_PREFIX.length),
+        JSON.parse(localStorage.getItem(name)!) as Decoders,
+      ])
+  } catch {
+    // The browser blocks storage.
+    return []
+  }
 }
 
 interface ButtonProps {

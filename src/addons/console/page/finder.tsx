@@ -1,9 +1,11 @@
-// The quick search dialog (Ctrl+K), which jumps to a topic, group or page by part of its name.
+// The quick search dialog (Ctrl+K), which jumps to a topic, group or page by part of its name,
+// or searches the records of all topics.
 import { useMemo, useState } from 'preact/hooks'
-import { navigate, pathTo, pathToGroup } from './routing.ts'
+import { navigate, pathTo, pathToGroup, pathToSearch } from './routing.ts'
 import { ask } from './ask.ts'
 import { Dialog } from './dialog.tsx'
 import { usePolled } from './hooks.ts'
+import { traceIdOf } from './trace-id.ts'
 
 interface Target {
   readonly kind: string
@@ -37,7 +39,7 @@ export function Finder({ places, onClose }: FinderProps) {
     ],
     [topics.answer, groups.answer],
   )
-  const found = useMemo(() => best(targets, text.trim().toLowerCase()), [targets, text])
+  const found = useMemo(() => resultsFor(targets, text.trim()), [targets, text])
   const open = (target: Target | undefined): void => {
     if (target === undefined) return
     onClose()
@@ -59,8 +61,8 @@ export function Finder({ places, onClose }: FinderProps) {
         aria-expanded="true"
         aria-controls="found"
         aria-activedescendant={`found-${at}`}
-        aria-label="Search topics, groups and pages"
-        placeholder="Search topics, groups and pages"
+        aria-label="Search topics, groups, pages and records"
+        placeholder="Search topics, groups, pages and records"
         spellcheck={false}
         value={text}
         onInput={(event) => {
@@ -84,9 +86,15 @@ export function Finder({ places, onClose }: FinderProps) {
           </li>
         ))}
       </ul>
-      {found.length === 0 ? <p class="empty">No matches.</p> : null}
     </Dialog>
   )
+}
+
+function resultsFor(targets: readonly Target[], text: string): readonly Target[] {
+  const named = best(targets, text.toLowerCase())
+  if (text === '') return named
+  const name = `Search all topics for “${text}”`
+  return [...named, { kind: 'records', name, to: pathToSearch(traceIdOf(text) ?? text) }]
 }
 
 /**

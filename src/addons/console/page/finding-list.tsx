@@ -1,7 +1,8 @@
 // The findings on the Clients page: probable bugs in applications, each with its fix.
 import type { Finding } from '../contract.ts'
+import type { FlowProblem } from '../flow-contract.ts'
 import { age, fullTime } from './format.ts'
-import { pathTo, pathToGroup } from './routing.ts'
+import { pathTo, pathToGroup, pathToOffset } from './routing.ts'
 
 export const FINDING_TITLES: Readonly<Record<Finding['kind'], string>> = {
   'two-partitioners': 'Two partitioners',
@@ -50,6 +51,21 @@ function Item({ of }: { readonly of: Finding }) {
       <p>
         <b>Fix:</b> {fix}
       </p>
+      <RecordLink of={of} />
     </li>
+  )
+}
+
+/** Links to the record that a group is stuck on. Other findings' offsets may have no record. */
+export function RecordLink({ of }: { readonly of: Finding | FlowProblem }) {
+  const { kind, topic, partition, offset } = of
+  if (kind !== 'stuck-on-record') return null
+  if (topic === undefined || partition === undefined || offset === undefined) return null
+  return (
+    <p>
+      <a href={pathToOffset(topic, partition, offset)}>
+        Open the record at offset {offset} of {topic}-{partition}
+      </a>
+    </p>
   )
 }

@@ -2,10 +2,11 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { Term } from '../../ui/term.tsx'
 import type { GroupInfo, GroupMemberInfo, GroupOffset } from '../contract.ts'
-import { navigate, pathTo } from './routing.ts'
+import { navigate, pathTo, pathToOffset } from './routing.ts'
 import { ask } from './ask.ts'
 import { useCanChange } from './cluster.ts'
 import { Confirm, Failure } from './dialog.tsx'
+import { GroupProblems } from './flow/details.tsx'
 import { age, count, plural } from './format.ts'
 import { GroupState } from './group-state.tsx'
 import { usePolled } from './hooks.ts'
@@ -63,6 +64,7 @@ export function GroupPage({ group }: { readonly group: string }) {
                 <Epochs facts={answer} />
               </p>
             </div>
+            <GroupProblems group={group} />
             <Holds facts={answer} />
             <Offsets facts={answer} />
             <Members facts={answer} />
@@ -193,7 +195,7 @@ function Offsets({ facts: { offsets, type } }: { readonly facts: GroupInfo }) {
               </td>
               <td class="number">{partition}</td>
               <td class="number">
-                {committed === null ? '–' : count(committed)}
+                <Committed {...{ topic, partition, committed, lag }} />
                 <Unread {...{ committed, start }} />
               </td>
               <td class="number">
@@ -216,6 +218,19 @@ function Offsets({ facts: { offsets, type } }: { readonly facts: GroupInfo }) {
         )}
       </tbody>
     </table>
+  )
+}
+
+function Committed(props: Pick<GroupOffset, 'topic' | 'partition' | 'committed' | 'lag'>) {
+  const { topic, partition, committed, lag } = props
+  if (committed === null || !lag) return <>{committed === null ? '–' : count(committed)}</>
+  return (
+    <a
+      href={pathToOffset(topic, partition, committed, false)}
+      title="Show the records from this offset on"
+    >
+      {count(committed)}
+    </a>
   )
 }
 

@@ -7,6 +7,7 @@ import { ThemeButton } from '../../ui/theme-button.tsx'
 import { chosenTheme, showTheme } from '../../ui/theme.ts'
 import '../../ui/theme.css'
 import './console.css'
+import './flow/flow.css'
 import './overview.css'
 import './schemas.css'
 import type { ClusterInfo } from '../contract.ts'
@@ -165,7 +166,7 @@ function isApple(): boolean {
 }
 
 const KEYS: readonly (readonly [keys: string, what: string])[] = [
-  [isApple() ? '⌘ K' : 'Ctrl K', 'Find a topic or a group'],
+  [isApple() ? '⌘ K' : 'Ctrl K', 'Find a topic, a group or a record'],
   ['/', 'Search or filter the current page'],
   ['↑ ↓', 'Open the previous or next record'],
   ['Enter', 'Open the selected item'],

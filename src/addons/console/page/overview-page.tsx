@@ -22,6 +22,11 @@ export function OverviewPage() {
       <header class="bar">
         <h1>Overview</h1>
         {answer === undefined ? null : <Counts of={answer} />}
+        {answer?.checksClients === true && answer.brokers === 1 ? (
+          <a class="button" href={pathTo('flow')}>
+            See who writes and reads
+          </a>
+        ) : null}
       </header>
       <Failure error={error} />
       {answer !== undefined ? (

@@ -1,6 +1,6 @@
 // The problems on the Overview page. Each one links to the page that has its details.
 import type { Overview, Problem } from '../contract.ts'
-import { FINDING_TITLES } from './finding-list.tsx'
+import { FINDING_TITLES, RecordLink } from './finding-list.tsx'
 import { age, count, plural } from './format.ts'
 import { pathTo, pathToGroup } from './routing.ts'
 
@@ -75,6 +75,7 @@ function Item({ problem, more }: { readonly problem: Problem; readonly more: num
           </a>{' '}
           <span class="faint">{text}</span>
         </p>
+        {problem.kind === 'finding' ? <RecordLink of={problem.finding} /> : null}
         {more === 0 ? null : (
           <p>
             <a href={pathTo(page)}>and {plural(more, `more ${noun}`)}</a>

@@ -1,11 +1,22 @@
 // The side panel that shows one complete record.
-import type { Content, Decoders, RecordRow, ContentPreview, FullRecord } from '../contract.ts'
+import { looksBinary } from '../binary-content.ts'
+import type {
+  Content,
+  Decoded,
+  Decoders,
+  RecordRow,
+  ContentPreview,
+  FullRecord,
+} from '../contract.ts'
 import { ask } from './ask.ts'
 import { useCanChange } from './cluster.ts'
 import { ContentView, CopyButton } from './content.tsx'
 import { Failure } from './dialog.tsx'
+import { RecordWay } from './flow/record-way.tsx'
 import { fullTime, time } from './format.ts'
 import { usePolled } from './hooks.ts'
+import { pathToOffset, pathToSearch } from './routing.ts'
+import { traceIdOf } from './trace-id.ts'
 
 interface PanelProps {
   readonly topic: string
@@ -16,7 +27,9 @@ interface PanelProps {
   readonly decoders: Decoders
   readonly onClose: () => void
   readonly onFind: (path: string, json: string) => void
-  readonly onSendAgain: (record: FullRecord) => void
+  /** Set outside the topic's own page, to link to the record there. */
+  readonly showsTopic?: boolean
+  readonly onSendAgain?: (record: FullRecord) => void
 }
 
 export function RecordPanel(props: PanelProps) {
@@ -33,7 +46,10 @@ export function RecordPanel(props: PanelProps) {
   return (
     <aside class="panel" aria-label="Record">
       <header>
-        <h2 class="mono">
+        <h2 class="mono clipped">
+          {props.showsTopic === true ? (
+            <a href={pathToOffset(topic, partition, offset)}>{topic} </a>
+          ) : null}
           {partition}:{offset}
         </h2>
         <span class="faint" title={record === undefined ? '' : fullTime(record.timestamp)}>
@@ -41,7 +57,7 @@ export function RecordPanel(props: PanelProps) {
         </span>
         <span class="grow" />
         <CopyButton label="Copy link" text={() => location.href} />
-        {canChange && record !== undefined ? (
+        {canChange && record !== undefined && onSendAgain !== undefined ? (
           <button class="button plain small" onClick={() => onSendAgain(record)}>
             Resend
           </button>
@@ -61,26 +77,67 @@ export function RecordPanel(props: PanelProps) {
           ) : null
         ) : (
           <>
-            <ContentView
-              title="Value"
-              path="value"
-              content={record.value}
-              decoded={record.decoded?.value}
-              onFind={onFind}
-            />
-            <ContentView
-              title="Key"
-              path="key"
-              content={record.key}
-              decoded={record.decoded?.key}
-              onFind={onFind}
-            />
-            <Headers headers={record.headers} onFind={onFind} />
+            <Contents record={record} onFind={onFind} />
+            <RelatedSearches record={record} />
+            <RecordWay topic={topic} partition={partition} offset={offset} />
           </>
         )}
       </div>
     </aside>
   )
+}
+
+function Contents({
+  record,
+  onFind,
+}: { readonly record: FullRecord } & Pick<PanelProps, 'onFind'>) {
+  return (
+    <>
+      <ContentView
+        title="Value"
+        path="value"
+        content={record.value}
+        decoded={record.decoded?.value}
+        onFind={onFind}
+      />
+      <ContentView
+        title="Key"
+        path="key"
+        content={record.key}
+        decoded={record.decoded?.key}
+        onFind={onFind}
+      />
+      <Headers headers={record.headers} onFind={onFind} />
+    </>
+  )
+}
+
+/** A longer key may not fit into a URL. */
+const MAX_SEARCHED_KEY_LENGTH = 1000
+
+function RelatedSearches({ record }: { readonly record: FullRecord }) {
+  const key = textOf(record.decoded?.key) || textOf(record.key)
+  const canFindKey = key !== '' && key.length <= MAX_SEARCHED_KEY_LENGTH && !looksBinary(key)
+  const header = record.headers.findLast(([name]) => name.toLowerCase() === 'traceparent')
+  const traceId = traceIdOf(textOf(header?.[1]))
+  return (
+    <div class="related">
+      {canFindKey ? (
+        <a class="button small" href={pathToSearch(key, 'key')}>
+          Find this key in all topics
+        </a>
+      ) : null}
+      {traceId === undefined ? null : (
+        <a class="button small" href={pathToSearch(traceId)}>
+          Find this trace in all topics
+        </a>
+      )}
+    </div>
+  )
+}
+
+function textOf(content: Content | Decoded | undefined): string {
+  return content && 'text' in content ? content.text : ''
 }
 
 interface HeadersProps {

@@ -173,7 +173,7 @@ function List({ records, params, at, scroller, show, produce }: ListProps) {
   )
 }
 
-function scrollTo(scroller: HTMLDivElement, index: number): void {
+export function scrollTo(scroller: HTMLDivElement, index: number): void {
   const top = index * ROW_HEIGHT
   const below = top + 2 * ROW_HEIGHT - scroller.clientHeight
   if (scroller.scrollTop > top) scroller.scrollTo({ top })
@@ -229,7 +229,13 @@ function Row({ row, isOpen, show }: RowProps) {
   )
 }
 
-function Brief({ shown, none }: { readonly shown: ContentPreview | null; readonly none: string }) {
+export function Brief({
+  shown,
+  none,
+}: {
+  readonly shown: ContentPreview | null
+  readonly none: string
+}) {
   if (shown === null) return <span class="brief none">{none}</span>
   const { text, bytes, isBinary, isCut, format, problem } = shown
   if (bytes === 0 && (format === undefined || text === ''))

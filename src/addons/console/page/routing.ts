@@ -82,6 +82,27 @@ export function pathToSubject(subject: string, version?: number): string {
   return version === undefined ? path : `${path}&version=${version}`
 }
 
+/** Returns the path of a topic's records from an offset on. With `isOpen`, that record is open. */
+export function pathToOffset(
+  topic: string,
+  partition: number,
+  offset: number,
+  isOpen = true,
+): string {
+  const path = `${pathTo('topics', topic)}?partition=${partition}&from=offset:${offset}`
+  return isOpen ? `${path}&record=${partition}:${offset}` : path
+}
+
+/** Returns the path of a search in all topics. */
+export function pathToSearch(text: string, kind = 'text'): string {
+  return withQuery({ q: text, as: kind === 'text' ? null : kind, record: null }, pathTo('search'))
+}
+
+/** Returns the path of the map with this node selected. */
+export function pathToNode(node: string): string {
+  return withQuery({ node }, pathTo('flow'))
+}
+
 /** Returns the URL of `path` (default: the current page) with the given query changes. */
 export function withQuery(changes: Changes, path = location.pathname): string {
   const query = new URLSearchParams(path === location.pathname ? location.search : '')

@@ -13,7 +13,7 @@ interface RowsProps {
   readonly count: number
   readonly row: (index: number) => ComponentChildren
   /** Selects the column layout in console.css, which depends on the window width. */
-  readonly kind: 'topics' | 'records' | 'groups' | 'subjects'
+  readonly kind: 'topics' | 'records' | 'groups' | 'subjects' | 'matches'
   readonly head: ComponentChildren
   readonly label: string
   /** Called when the last row is rendered, so that more rows can be loaded. */

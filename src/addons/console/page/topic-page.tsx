@@ -1,5 +1,5 @@
-// The page of one topic, with tabs for its records, log, groups and settings, and a menu of
-// actions.
+// The page of one topic, with tabs for its records, log, groups, clients and settings, and a menu
+// of actions.
 import { useState } from 'preact/hooks'
 import type { Decoders, TopicInfo, FullRecord } from '../contract.ts'
 import { navigate, pathTo } from './routing.ts'
@@ -8,6 +8,7 @@ import { useCanChange } from './cluster.ts'
 import { useDecoders } from './decoder-dialog.tsx'
 import { Confirm, Failure } from './dialog.tsx'
 import { ExportDialog } from './export-dialog.tsx'
+import { TopicClients } from './flow/details.tsx'
 import { briefCount, count, plural, size } from './format.ts'
 import { usePolled } from './hooks.ts'
 import { ImportDialog } from './import-dialog.tsx'
@@ -21,7 +22,13 @@ import { SettingsView } from './settings-view.tsx'
 import { TopicGroups } from './topic-groups.tsx'
 
 const POLL_INTERVAL_MS = 2000
-const TABS = { records: 'Records', log: 'Log', groups: 'Groups', settings: 'Settings' } as const
+const TABS = {
+  records: 'Records',
+  log: 'Log',
+  groups: 'Groups',
+  clients: 'Clients',
+  settings: 'Settings',
+} as const
 
 type OpenDialog =
   | { readonly what: 'produce'; readonly like?: FullRecord }
@@ -77,22 +84,14 @@ export function TopicPage({ topic, tab, query }: TopicPageProps) {
           ]}
         />
       </header>
-      <div class="tabs" role="navigation" aria-label="Topic">
-        {Object.entries(TABS).map(([name, title]) => (
-          <a
-            key={name}
-            href={pathTo('topics', topic, ...(name === 'records' ? [] : [name]))}
-            aria-current={name === tab ? 'page' : undefined}
-          >
-            {title}
-          </a>
-        ))}
-      </div>
+      <Tabs topic={topic} tab={tab} />
       {tab === 'records' ? null : <Failure error={error} />}
       {tab === 'log' ? (
         <LogView topic={topic} facts={facts} />
       ) : tab === 'groups' ? (
         <TopicGroups topic={topic} />
+      ) : tab === 'clients' ? (
+        <TopicClients topic={topic} />
       ) : tab === 'settings' ? (
         <SettingsView of={{ topic }} query={query} />
       ) : (
@@ -100,6 +99,22 @@ export function TopicPage({ topic, tab, query }: TopicPageProps) {
       )}
       <TopicDialogs {...{ topic, facts, query, decoders, doing: dialog, done }} />
     </section>
+  )
+}
+
+function Tabs({ topic, tab }: Pick<TopicPageProps, 'topic' | 'tab'>) {
+  return (
+    <div class="tabs" role="navigation" aria-label="Topic">
+      {Object.entries(TABS).map(([name, title]) => (
+        <a
+          key={name}
+          href={pathTo('topics', topic, ...(name === 'records' ? [] : [name]))}
+          aria-current={name === tab ? 'page' : undefined}
+        >
+          {title}
+        </a>
+      ))}
+    </div>
   )
 }
 

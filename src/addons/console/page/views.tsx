@@ -4,11 +4,13 @@ import type { ComponentChildren } from 'preact'
 import { AccessPage } from './access-page.tsx'
 import type { Route } from './routing.ts'
 import { ClientsPage } from './clients-page.tsx'
+import { FlowPage } from './flow/flow-page.tsx'
 import { GroupPage } from './group-page.tsx'
 import { GroupsPage } from './groups-page.tsx'
 import { NodePage, NodesPage } from './nodes-page.tsx'
 import { OverviewPage } from './overview-page.tsx'
 import { SchemasPage } from './schemas-page.tsx'
+import { SearchPage } from './search-page.tsx'
 import { SubjectPage } from './subject-page.tsx'
 import { TimelinePage } from './timeline-page.tsx'
 import { TopicPage } from './topic-page.tsx'
@@ -26,6 +28,7 @@ export interface View {
 
 export const VIEWS: readonly View[] = [
   { path: 'overview', title: 'Overview', key: 'o', show: () => <OverviewPage /> },
+  { path: 'flow', title: 'Map', key: 'm', show: ({ query }) => <FlowPage query={query} /> },
   {
     path: 'timeline',
     title: 'Timeline',
@@ -43,6 +46,7 @@ export const VIEWS: readonly View[] = [
         <TopicPage key={words[1]} topic={words[1]} tab={words[2] ?? 'records'} query={query} />
       ),
   },
+  { path: 'search', title: 'Search', key: 'f', show: ({ query }) => <SearchPage query={query} /> },
   {
     path: 'groups',
     title: 'Groups',

@@ -1,0 +1,9 @@
+// The part of the console's HTTP API (contract.ts) that reports who writes and reads records.
+import type { FlowReport, NotWatched, RecordPlace, RecordWayReport } from '../../telemetry/flow.ts'
+
+export type * from '../../telemetry/flow.ts'
+
+export interface FlowCalls {
+  readonly flow: { asked: Readonly<Record<string, never>>; answer: FlowReport | NotWatched }
+  readonly recordWay: { asked: RecordPlace; answer: RecordWayReport | NotWatched }
+}

@@ -1,0 +1,53 @@
+// Relays the broker's reports on traffic and on a single record, or says why there are none.
+import { adviceFor } from '../../telemetry/advice.ts'
+import type { ClusterSession } from './cluster-session.ts'
+import { ConsoleError } from './errors.ts'
+import type {
+  FlowProblem,
+  FlowReport,
+  NotWatched,
+  RecordPlace,
+  RecordWayReport,
+} from './flow-contract.ts'
+
+export async function describeFlow(session: ClusterSession): Promise<FlowReport | NotWatched> {
+  const report = singleReport(await session.reports({ about: 'flow' }))
+  if ('unavailable' in report) return report
+  return { ...report, topics: report.topics.map(withFixes), clients: report.clients.map(withFixes) }
+}
+
+export async function describeRecordWay(
+  session: ClusterSession,
+  { topic, partition, offset }: RecordPlace,
+): Promise<RecordWayReport | NotWatched> {
+  const isValid = [partition, offset].every((each) => Number.isSafeInteger(each) && each >= 0)
+  if (typeof topic !== 'string' || !isValid) {
+    throw new ConsoleError(
+      'Invalid record: expected a topic name, and a partition and an offset of 0 or more.',
+      400,
+    )
+  }
+  return singleReport(await session.reports({ about: 'recordWay', topic, partition, offset }))
+}
+
+function singleReport<Report>(reports: readonly Report[] | undefined): Report | NotWatched {
+  if (reports?.length === 1) return reports[0]!
+  if (reports?.length === 0) return { unavailable: 'No Samsa broker has reported its traffic.' }
+  const reason =
+    reports === undefined
+      ? 'The Kafka protocol does not report who writes and reads records.'
+      : 'Each broker of a cluster sees only a part of the traffic.'
+  return { unavailable: `${reason} To see writers and readers, use the console of "samsa start".` }
+}
+
+function withFixes<Owner extends { readonly problems: readonly FlowProblem[] }>(
+  owner: Owner,
+): Owner {
+  const problems = owner.problems.map((problem) => {
+    const { fix, error } = problem
+    return fix === undefined && error !== undefined
+      ? { ...problem, fix: adviceFor(error) }
+      : problem
+  })
+  return { ...owner, problems }
+}

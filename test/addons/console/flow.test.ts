@@ -1,0 +1,40 @@
+import { expect, test } from 'vitest'
+import { ClusterSession } from '../../../src/addons/console/cluster-session.ts'
+import { describeFlow } from '../../../src/addons/console/flow.ts'
+import type { Refusal } from '../../../src/telemetry/report.ts'
+import { flowReport, NO_READER } from '../../support/flow-reports.ts'
+import { ConsoleHarness } from './console-harness.ts'
+
+async function flowFrom(...reports) {
+  const { around } = await ConsoleHarness.start()
+  return describeFlow(new ClusterSession({ ...around.options, askNodes: async () => reports }))
+}
+
+test('a standalone console says why it knows no writers and readers', async () => {
+  const harness = await ConsoleHarness.start()
+  const expected = { unavailable: expect.stringContaining('Kafka protocol') }
+  expect(await harness.ask('flow', {})).toEqual(expected)
+  expect(await harness.ask('recordWay', { topic: 't', partition: 0, offset: 0 })).toEqual(expected)
+})
+
+test('rejects an invalid offset', async () => {
+  const harness = await ConsoleHarness.start()
+  await expect(
+    harness.ask('recordWay', { topic: 't', partition: 0, offset: -1 }),
+  ).rejects.toMatchObject({ status: 400 })
+})
+
+test("relays the broker's reason, and shows no partial map of a cluster", async () => {
+  expect(await flowFrom({ unavailable: 'Off.' })).toEqual({ unavailable: 'Off.' })
+  expect(await flowFrom(flowReport([]), flowReport([]))).toHaveProperty('unavailable')
+  expect(await flowFrom()).toHaveProperty('unavailable')
+})
+
+test('adds a fix to client errors', async () => {
+  const error = { error: 'MESSAGE_TOO_LARGE', api: 'Produce' } as Refusal
+  const report = await flowFrom(flowReport([], { t: [{ ...NO_READER, kind: 'error', error }] }))
+  expect(report).toHaveProperty(
+    'topics.0.problems.0.fix',
+    expect.stringContaining('max.message.bytes'),
+  )
+})
