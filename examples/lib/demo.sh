@@ -68,10 +68,13 @@ work=$(mktemp -d)
 chmod 711 "$work"
 pids=()
 finish() {
-  local pid
+  local pid warnings=
   for pid in ${pids[@]+"${pids[@]}"}; do kill "$pid" 2>/dev/null || true; done
   wait 2>/dev/null || true
+  # The examples are healthy applications, so a warning about one of them fails the verification.
+  [ -z "$verify" ] || warnings=$(grep -hsE -A 4 '^[0-9:.]+ WARN  [a-z-]+$' "$work"/broker.{earlier,log} || true)
   rm -rf "$work"
+  [ -z "$warnings" ] || { printf 'FAILED: the broker warned about the example:\n%s\n' "$warnings" >&3; exit 1; }
 }
 trap finish EXIT
 trap 'exit 130' INT TERM
@@ -150,7 +153,8 @@ log_contains() { # PROGRAM PATTERN: succeeds if the program's log matches; exits
   grep -qs -- "$2" "$work/$1.log"
 }
 start_broker() {
-  start broker node "$root/bin/samsa" start --port "$KAFKA_PORT" --data-dir "$work/data" ${verify:+--no-console} "$@"
+  [ ! -e "$work/broker.log" ] || cat "$work/broker.log" >>"$work/broker.earlier"
+  start broker node "$root/bin/samsa" start --port "$KAFKA_PORT" --data-dir "$work/data" ${verify:+--console-port=0} "$@"
   wait_for 'the broker' 20 log_contains broker 'KafkaServer id=[0-9]*\] started'
 }
 samsa() { # COMMAND...: runs a bin/samsa command against this example's broker
