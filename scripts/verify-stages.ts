@@ -31,6 +31,8 @@ export interface Stage {
 
 /** The code that only `npm test` and the rest of .ci/run exercise, besides the `*.test.ts` files. */
 export const NPM_TEST_ONLY: readonly string[] = [
+  'src/cli/findings/',
+  'src/cli/flow/',
   'src/cli/completion/',
   'src/cli/config/',
   'src/cli/protocol/',

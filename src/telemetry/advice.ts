@@ -64,7 +64,7 @@ const FENCED =
   'A newer producer uses the same transactional.id. Give each running instance its own ' +
   'transactional.id. If there is only one, its transaction exceeded transaction.timeout.ms.'
 const MISSING_ACL =
-  'No ACL allows this operation. Add one on the Access page or with kafka-acls.sh --add.'
+  'No ACL allows this operation. Add one on the Access page or with kafka-acls.sh.'
 
 /** Advice for errors that have a special meaning in one API, keyed by API name and error name. */
 const BY_API: Readonly<Record<string, string>> = {
