@@ -18,7 +18,7 @@ export class Deliveries {
 
   add(from: number, to: number, times = 1): void {
     if (to <= from) return
-    const last = this.#ranges[this.#ranges.length - 1]
+    const last = this.#ranges.at(-1)
     if (last?.to === from && last.times === times) last.to = to
     else if (last?.from === from && last.to === to) last.times += times
     else {
