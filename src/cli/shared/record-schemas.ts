@@ -38,9 +38,7 @@ export const READING_OPTIONS = {
   ...MESSAGES,
   'avro-length-prefix': {
     type: 'boolean',
-    doc:
-      'Read records that earlier versions of Samsa wrote with the Avro schema "bytes". Those ' +
-      'versions put a length prefix before the data',
+    doc: 'Expect a length prefix before the data of records with the Avro schema "bytes"',
   },
 } as const
 
