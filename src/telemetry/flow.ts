@@ -1,6 +1,5 @@
 // The reports on who writes and reads each topic, and on the way of one record. src/broker/flow
 // builds them, and the console and `samsa flow` show them. Times are milliseconds since the epoch.
-import type { Refusal } from './report.ts'
 
 /** The report of a broker that does not watch requests. */
 export interface NotWatched {
@@ -86,8 +85,6 @@ export interface FlowProblem {
   readonly topic?: string | undefined
   readonly partition?: number | undefined
   readonly offset?: number | undefined
-  /** Set if `kind` is `error`. */
-  readonly error?: Refusal | undefined
 }
 
 export interface RecordPlace {

@@ -1,19 +1,10 @@
 // Relays the broker's reports on traffic and on a single record, or says why there are none.
-import { adviceFor } from '../../telemetry/advice.ts'
 import type { ClusterSession } from './cluster-session.ts'
 import { ConsoleError } from './errors.ts'
-import type {
-  FlowProblem,
-  FlowReport,
-  NotWatched,
-  RecordPlace,
-  RecordWayReport,
-} from './flow-contract.ts'
+import type { FlowReport, NotWatched, RecordPlace, RecordWayReport } from './flow-contract.ts'
 
 export async function describeFlow(session: ClusterSession): Promise<FlowReport | NotWatched> {
-  const report = singleReport(await session.reports({ about: 'flow' }))
-  if ('unavailable' in report) return report
-  return { ...report, topics: report.topics.map(withFixes), clients: report.clients.map(withFixes) }
+  return singleReport(await session.reports({ about: 'flow' }))
 }
 
 export async function describeRecordWay(
@@ -38,16 +29,4 @@ function singleReport<Report>(reports: readonly Report[] | undefined): Report | 
       ? 'The Kafka protocol does not report who writes and reads records.'
       : 'Each broker of a cluster sees only a part of the traffic.'
   return { unavailable: `${reason} To see writers and readers, use the console of "samsa start".` }
-}
-
-function withFixes<Owner extends { readonly problems: readonly FlowProblem[] }>(
-  owner: Owner,
-): Owner {
-  const problems = owner.problems.map((problem) => {
-    const { fix, error } = problem
-    return fix === undefined && error !== undefined
-      ? { ...problem, fix: adviceFor(error) }
-      : problem
-  })
-  return { ...owner, problems }
 }

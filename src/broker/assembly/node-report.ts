@@ -14,6 +14,7 @@ import type {
   ConnectionReport,
   PartitionSegments,
   QuestionAbout,
+  Refusal,
   Reports,
   SegmentsReport,
 } from '../../telemetry/report.ts'
@@ -43,9 +44,7 @@ type ReportBuilders = {
 }
 
 const REPORTS: ReportBuilders = {
-  refused: ({ telemetry }) => {
-    return { count: telemetry.refusals.list().filter(({ isUsual }) => !isUsual).length }
-  },
+  refused: (of) => ({ count: errorsOf(of).filter(({ isUsual }) => !isUsual).length }),
   flow: ({ node }) => observerOfAll(node)?.flow?.(node) ?? notWatched(node),
   recordWay: ({ node }, place) => observerOfAll(node)?.recordWay?.(node, place) ?? notWatched(node),
   problems: problemsOf,
@@ -67,6 +66,17 @@ function notWatched({ config }: Node): NotWatched {
   return { unavailable: whyConfigForbidsWatching(config) ?? NOT_WATCHED_IN_CLUSTER }
 }
 
+/** Applications look a topic up before they create it, so that error is routine once it exists. */
+function errorsOf({ node, telemetry }: Pick<ReportSources, 'node' | 'telemetry'>): Refusal[] {
+  const { topicsByName } = node.metadata.image()
+  return telemetry.refusals.list().map((refusal) => {
+    const { api, error, subject } = refusal
+    const isLookup = api === 'Metadata' && error === 'UNKNOWN_TOPIC_OR_PARTITION'
+    const isResolved = isLookup && topicsByName.has(subject.topic ?? '')
+    return isResolved ? { ...refusal, isUsual: true } : refusal
+  })
+}
+
 function clientsOf({ node, telemetry }: ReportSources): ClientsReport {
   const clients = [...telemetry.connections].filter(({ clientId }) => !isOwn(clientId))
   return {
@@ -74,7 +84,7 @@ function clientsOf({ node, telemetry }: ReportSources): ClientsReport {
     startedAt: telemetry.startedAt,
     at: node.clock.monotonic(),
     connections: clients.map(connectionReport),
-    refusals: telemetry.refusals.list(),
+    refusals: errorsOf({ node, telemetry }),
     findings: node.observer?.findings() ?? [],
     pushed: telemetry.clientMetrics.list().map(({ metrics, ...pushed }) => {
       return { ...pushed, metrics: Buffer.from(metrics).toString('base64') }

@@ -1,8 +1,7 @@
 import { expect, test } from 'vitest'
 import { ClusterSession } from '../../../src/addons/console/cluster-session.ts'
 import { describeFlow } from '../../../src/addons/console/flow.ts'
-import type { Refusal } from '../../../src/telemetry/report.ts'
-import { flowReport, NO_READER } from '../../support/flow-reports.ts'
+import { flowReport } from '../../support/flow-reports.ts'
 import { ConsoleHarness } from './console-harness.ts'
 
 async function flowFrom(...reports) {
@@ -28,13 +27,4 @@ test("relays the broker's reason, and shows no partial map of a cluster", async 
   expect(await flowFrom({ unavailable: 'Off.' })).toEqual({ unavailable: 'Off.' })
   expect(await flowFrom(flowReport([]), flowReport([]))).toHaveProperty('unavailable')
   expect(await flowFrom()).toHaveProperty('unavailable')
-})
-
-test('adds a fix to client errors', async () => {
-  const error = { error: 'MESSAGE_TOO_LARGE', api: 'Produce' } as Refusal
-  const report = await flowFrom(flowReport([], { t: [{ ...NO_READER, kind: 'error', error }] }))
-  expect(report).toHaveProperty(
-    'topics.0.problems.0.fix',
-    expect.stringContaining('max.message.bytes'),
-  )
 })

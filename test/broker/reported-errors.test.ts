@@ -1,0 +1,16 @@
+// Tests which client errors count for the console's badge.
+import { expect, test } from 'vitest'
+import { Metadata } from '../../protocol/api/03-metadata.ts'
+import { BrokerHarness } from '../support/broker-harness.ts'
+import { createTopic } from '../support/requests.ts'
+
+test('a failed lookup becomes routine when its topic is created', async () => {
+  const harness = await BrokerHarness.start({ isWatched: true })
+  const link = harness.link()
+  link.ask(Metadata, 9, { topics: [{ name: 'orders' }], allowAutoTopicCreation: false })
+  expect(await harness.broker().report({ about: 'refused' })).toEqual({ count: 1 })
+  createTopic(link, 'orders')
+  expect(await harness.broker().report({ about: 'refused' })).toEqual({ count: 0 })
+  const { refusals } = await harness.broker().report({ about: 'clients' })
+  expect(refusals).toMatchObject([{ error: 'UNKNOWN_TOPIC_OR_PARTITION', isUsual: true }])
+})
