@@ -143,14 +143,13 @@ export class FindingDetectors implements RequestObserver {
     }
   }
 
-  appended(exchange: Exchange, batch: AppendedBatch): void {
+  appended(exchange: Exchange, batch: AppendedBatch, now = this.#evidence.clock.monotonic()): void {
     try {
       const peer = this.#peerOf(exchange)
       const image = exchange.node.metadata.image()
       const topic = image.topicsByName.get(batch.topic)
       if (peer === null || topic === undefined) return
       this.#topics.written(peer, topic.name)
-      const now = this.#evidence.clock.monotonic()
       this.#partitioners.appended(peer, topic, batch, now)
       const partition = this.#partitions.get(image, topic, batch.partition)
       if (partition === undefined) return

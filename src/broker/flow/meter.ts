@@ -38,7 +38,7 @@ export class Meter {
 
   #advance(now: number): void {
     const elapsedMs = now - this.#windowStart
-    if (elapsedMs >= 0 && elapsedMs < WINDOW_MS) return
+    if (elapsedMs > -WINDOW_MS && elapsedMs < WINDOW_MS) return
     this.#previous = elapsedMs > 0 && elapsedMs < 2 * WINDOW_MS ? this.#current : 0
     this.#current = 0
     this.#windowStart = now - (now % WINDOW_MS)

@@ -40,9 +40,10 @@ export class FlowObserver extends FindingDetectors {
   }
 
   override appended(exchange: Exchange, batch: AppendedBatch): void {
-    super.appended(exchange, batch)
+    const monotonic = this.#tracker.clock.monotonic()
+    super.appended(exchange, batch, monotonic)
     try {
-      this.#tracker.appended(exchange, batch)
+      this.#tracker.appended(exchange, batch, monotonic)
     } catch (error) {
       exchange.node.unexpected(error)
     }

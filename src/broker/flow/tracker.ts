@@ -11,7 +11,7 @@ import { errors } from '../../../protocol/errors.ts'
 import type { Api, RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import { assignedTopics } from '../../../protocol/state/subscription.ts'
 import type { Connection } from '../../net/connection.ts'
-import { type MetadataImage, topicByNameOrId } from '../controller/image.ts'
+import { type MetadataImage, type TopicImage, topicByNameOrId } from '../controller/image.ts'
 import type { AppendedBatch, Exchange } from '../handlers/observer.ts'
 import type { Claimant, PartitionReaders } from './attribution.ts'
 import { isDefaultId, Link, MAX_NAME_LENGTH } from './link.ts'
@@ -37,6 +37,7 @@ const MEMBER_APIS: ReadonlySet<string> = new Set([
 ])
 /** A member ID is a client ID with a UUID. */
 const MAX_MEMBER_ID_LENGTH = 2 * MAX_NAME_LENGTH
+const WRITE_TIME_PRECISION_MS = 1
 
 interface TopicEntry<Partition> {
   readonly name?: string | undefined
@@ -49,6 +50,10 @@ export class FlowTracker {
   readonly traffic: Traffic
   readonly clock: Clock
   readonly #sessions = new WeakMap<Connection, Session>()
+  #lastImage: MetadataImage | undefined
+  #lastTopic: TopicImage | undefined
+  #clockReadAt = -Infinity
+  #writeTime = 0
 
   /** `clock` must be the real clock, even if a test advances the broker's. */
   constructor(clock: Clock, since: number) {
@@ -115,12 +120,21 @@ export class FlowTracker {
     }
   }
 
-  appended(exchange: Exchange, batch: AppendedBatch): void {
+  /** This runs for every batch, so it reuses the last lookup and the last reading of the clock. */
+  appended(exchange: Exchange, batch: AppendedBatch, monotonic: number): void {
     const image = exchange.node.metadata.image()
-    const topic = image.topicsByName.get(batch.topic)
+    if (image !== this.#lastImage || batch.topic !== this.#lastTopic?.name) {
+      this.#lastImage = image
+      this.#lastTopic = image.topicsByName.get(batch.topic)
+    }
+    if (monotonic - this.#clockReadAt >= WRITE_TIME_PRECISION_MS) {
+      this.#clockReadAt = monotonic
+      this.#writeTime = this.clock.now()
+    }
+    const topic = this.#lastTopic
     const partition = topic && this.traffic.partition(image, topic, batch.partition)
     if (topic === undefined || partition === undefined) return
-    this.#sessionOf(exchange).wrote(topic, partition, batch, this.clock.now())
+    this.#sessionOf(exchange).wrote(topic, partition, batch, this.#writeTime)
   }
 
   #sessionOf(exchange: Exchange): Session {
@@ -130,7 +144,10 @@ export class FlowTracker {
   #connect(exchange: Exchange): Session {
     const session = new Session(new Link(exchange, this.clock.now()), this.traffic)
     this.#sessions.set(exchange.connection, session)
-    exchange.connection.whenClosed(() => session.close(this.clock.now()))
+    exchange.connection.whenClosed((connection) => {
+      this.#sessions.delete(connection)
+      session.close(this.clock.now())
+    })
     return session
   }
 

@@ -11,7 +11,7 @@ import { WriteHistory, type WriteRun } from './write-history.ts'
 export const MAX_PARTITIONS = 10_000
 /** The limits on pairs of a connection and a partition that it reads. */
 export const MAX_OPEN_CURSORS = 20_000
-export const MAX_CLOSED_CURSORS = 2000
+export const MAX_CLOSED_CURSORS = 1000
 export const MAX_CLOSED_CURSORS_PER_PARTITION = 32
 const MAX_TRANSACTIONAL_CLIENTS = 1000
 

@@ -410,15 +410,17 @@ class PendingProduce {
       prevalidated,
     })
     reply.take(result)
-    node.telemetry?.produced(topic, result.errorCode)
+    // Maps find the partition's own string by identity, but must compare the one from the request.
+    const { topic: name } = partition
+    node.telemetry?.produced(name, result.errorCode)
     if (result.errorCode !== errors.NONE) return
     if (node.telemetry !== undefined) {
-      const traffic = node.telemetry.trafficOf(partition.topic)
+      const traffic = node.telemetry.trafficOf(name)
       traffic.bytesIn += bytes.length
       traffic.recordsIn += result.lastOffset - result.baseOffset + 1
     }
     const { baseOffset } = result
-    node.observer?.appended(this.#context, { topic, partition: index, baseOffset, bytes })
+    node.observer?.appended(this.#context, { topic: name, partition: index, baseOffset, bytes })
     if (verification !== undefined) node.verifications.end(partition, verification.producerId)
     node.scheduler.dirty(partition)
     this.#pendingAppends++
