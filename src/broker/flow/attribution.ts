@@ -39,7 +39,7 @@ export class Cursor {
   candidates: readonly Claim[] = []
   /** Set if no group had claimed the partition at the first fetch. */
   source: Source | undefined = undefined
-  /** Whether another connection fits the candidates as well, so that this one may have no group. */
+  /** Whether it may have no group, as when another connection fits the candidates as well. */
   hasRivals = false
   isReadCommitted = false
   /** The highest offset that the consumer can commit. */
@@ -86,8 +86,18 @@ export class PartitionReaders {
     const own = this.#openOf(by.group)
     if (own.length === 0) return this.adopt(by, offset, now)
     if (own.some(({ group }) => group !== undefined)) return
-    const [only, ...others] = own.filter(({ reached }) => reached >= offset)
-    if (only !== undefined && others.length === 0) this.settle(only, by.group)
+    const claim = own
+      .flatMap(({ candidates }) => candidates)
+      .find((one) => one.by.group === by.group && !one.isRevoked)
+    if (claim === undefined) return
+    const pool = own.filter(({ candidates }) => candidates.includes(claim))
+    // A consumer may commit its position before its own connection has fetched.
+    if (pool.some(({ candidates }) => candidates.filter(isLive).length > pool.length)) return
+    const [first, ...others] = pool.filter(({ reached }) => reached >= offset)
+    if (first === undefined) return
+    if (!claim.by.link.isOpen) claim.by = by
+    if (others.length === 0) return this.settle(first, by.group)
+    for (const cursor of pool) if (cursor.reached < offset) this.#ruleOut(cursor, claim)
   }
 
   /**
@@ -95,17 +105,24 @@ export class PartitionReaders {
    * its members do after the broker has restarted.
    */
   adopt(by: Claimant, offset: number, now: number): void {
-    const isKnown = this.#claims.some(
+    if (this.#openOf(by.group).length > 0) return
+    const owner = this.#claims.find(
       (one) => one.by.group === by.group && one.isAssigned && isLive(one),
     )
-    if (isKnown || this.#openOf(by.group).length > 0) return
+    const fits = ({ reached, deliveries, meter }: Cursor): boolean => {
+      if (owner === undefined && by.memberId !== '') return reached >= offset
+      // An admin client or a member that has not fetched yet may commit too, so the connection
+      // must have received the committed record.
+      const isProgress = owner === undefined || (offset > owner.offset && meter.lastAt > owner.at)
+      return isProgress && deliveries.count(offset - 1) > 0
+    }
     const unclaimed = this.cursors.filter(
-      ({ link, source, group, reached }) =>
-        link.isOpen &&
-        source !== undefined &&
-        group === undefined &&
-        reached >= offset &&
-        mayBeSameClient(link, by.link),
+      (cursor) =>
+        cursor.link.isOpen &&
+        cursor.source !== undefined &&
+        cursor.group === undefined &&
+        mayBeSameClient(cursor.link, by.link) &&
+        fits(cursor),
     )
     if (unclaimed.length === 0) return
     const claim = this.#claimOf(by, now)
@@ -124,9 +141,11 @@ export class PartitionReaders {
         mayBeSameClient(claim.by.link, link) &&
         (claim.by.group === knownGroup || this.#isFree(claim, now)),
     )
+    // If no group has committed this offset, any of them may have moved there with a seek.
+    const isResuming = claims.some((claim) => claim.offset === offset)
     const preferences: readonly ((claim: Claim) => boolean)[] = [
       ({ by }) => by.link === link || by.group === knownGroup,
-      (claim) => claim.offset === offset || claim.offset < 0,
+      (claim) => !isResuming || claim.offset === offset || claim.offset < 0,
       ({ isAssigned }) => isAssigned,
     ]
     for (const fits of preferences) if (claims.some(fits)) claims = claims.filter(fits)
@@ -143,21 +162,29 @@ export class PartitionReaders {
       if (other.group !== undefined || !other.candidates.includes(claim)) continue
       // The other connection may be the predecessor of this one.
       if (other.link.closedAt < cursor.link.openedAt) continue
-      other.candidates = other.candidates.filter((one) => one !== claim)
-      const { group: left } = other
-      if (left !== undefined) this.settle(other, left)
+      this.#ruleOut(other, claim)
     }
   }
 
   /** Settles the cursors that kept fetching after all of their other candidates had exited. */
   settleSurvivors(): void {
     for (const cursor of this.cursors) {
-      if (cursor.candidates.length < 2 || cursor.hasRivals) continue
+      if (cursor.candidates.length === 0 || cursor.hasRivals) continue
       const [only, ...others] = cursor.candidates.filter(
         ({ by }) => by.link.closedAt + EXIT_MS > cursor.fetchedAt,
       )
-      if (only !== undefined && others.length === 0) this.settle(cursor, only.by.group)
+      if (cursor.candidates.length === 1) {
+        // A claimant that was no member, and has left, may have been an admin client.
+        cursor.hasRivals = only === undefined && cursor.candidates[0]!.by.memberId === ''
+      } else if (only !== undefined && others.length === 0) this.settle(cursor, only.by.group)
     }
+  }
+
+  #ruleOut(cursor: Cursor, claim: Claim): void {
+    if (cursor.group !== undefined) return
+    cursor.candidates = cursor.candidates.filter((one) => one !== claim)
+    const { group } = cursor
+    if (group !== undefined) this.settle(cursor, group)
   }
 
   #openOf(group: string): Cursor[] {

@@ -39,9 +39,11 @@ export class Sources {
   /** Returns the client of a connection that starts with this topic. Call it once for each. */
   connect(link: Link, topicId: string, isWriting: boolean): Source {
     const isNamed = !isDefaultId(link.clientId)
+    // The Writer of kafka-go sends no client ID, and has a pool of connections.
+    const isPooled = isWriting && link.clientId === ''
     let source = isNamed
       ? this.#named.get(keyOf(link))
-      : [...this.#disconnected].findLast(
+      : [...(isPooled ? this.byId.values() : this.#disconnected)].findLast(
           ({ identity, writes, firstRead }) =>
             mayBeSameClient(identity, link) &&
             (isWriting ? writes.has(topicId) : firstRead === topicId),

@@ -111,8 +111,12 @@ export class FlowTracker {
         const { assignment } = reply as ResponseDraft<typeof ConsumerGroupHeartbeat>
         return this.#assigned(by, image, assignment?.topicPartitions ?? [])
       }
-      case 'OffsetFetch':
+      case 'OffsetFetch': {
+        const { topics, groups } = request as RequestOf<typeof OffsetFetch>
+        // Only admin clients ask for all offsets of a group.
+        if (topics === null || groups[0]?.topics === null) return
         return this.#lookedUp(by, image, reply as never)
+      }
       case 'OffsetCommit':
         return this.#committed(by, image, request as never)
       default:

@@ -22,6 +22,10 @@ export interface Client {
   readonly reads: Map<string, Cursor[]>
 }
 
+export const SHARED_ID_NOTE =
+  'Several consumers share a client ID, so some counts of received records are lower bounds. ' +
+  'Give each application its own client.id.'
+
 /** The topics of the broker and its add-ons. */
 export function isOwnTopic(name: string): boolean {
   return isInternalTopic(name) || /^(__mqtt_sessions|_schemas|_samsa-seeding)$/.test(name)
@@ -179,7 +183,7 @@ export function sumOver(
     const groups = new Set(pool.flatMap(({ candidates }) => candidates)).size
     // With fewer connections than groups, this group may not have fetched at all. With more, it
     // may have reconnected.
-    if (pool.length >= groups) sum.min += values[0]!
+    if (pool.length >= groups + Number(pool[0]!.hasRivals)) sum.min += values[0]!
     const own = pool[0]!.hasRivals ? 1 : Math.max(1, pool.length - groups + 1)
     for (const value of values.slice(-own)) sum.max += value
   }

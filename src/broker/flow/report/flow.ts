@@ -6,7 +6,7 @@ import { problemsOfNode } from '../../findings/problems.ts'
 import type { Cursor } from '../attribution.ts'
 import { isDefaultId } from '../link.ts'
 import type { Meter } from '../meter.ts'
-import { byNames, type Client, listIn, sumOver } from './clients.ts'
+import { byNames, type Client, listIn, SHARED_ID_NOTE, sumOver } from './clients.ts'
 import { lagAt } from './logs.ts'
 import { groupProblems, shownProblem, useProblem } from './problems.ts'
 import type { TopicUse } from './problems.ts'
@@ -163,7 +163,7 @@ function culpritOf(
   return fitting.length === 1 ? fitting[0] : undefined
 }
 
-function notesOf({ traffic, groups }: Survey): string[] {
+function notesOf({ traffic, groups, clients }: Survey): string[] {
   const { sources, isFull, hasForgottenReaders } = traffic
   const notes = groups.note === undefined ? [] : [groups.note]
   if (isFull || sources.isFull) {
@@ -172,7 +172,14 @@ function notesOf({ traffic, groups }: Survey): string[] {
   if (hasForgottenReaders || sources.forgotten > 0) {
     notes.push('The clients that disconnected first are no longer known, nor are their counts.')
   }
+  if (clients.all.some(hasUndecidedReads)) notes.push(SHARED_ID_NOTE)
   return notes
+}
+
+function hasUndecidedReads(client: Client): boolean {
+  const cursors = [...client.reads.values()].flat()
+  const { min, max } = sumOver(client, cursors, ({ meter }) => meter.records)
+  return min < max
 }
 
 function lastOf(meters: readonly Meter[]): number | null {

@@ -6,8 +6,9 @@ import type {
   RecordWriter,
 } from '../../../telemetry/flow.ts'
 import type { Cursor } from '../attribution.ts'
+import { mayBeSameClient } from '../link.ts'
 import type { PartitionTraffic } from '../traffic.ts'
-import { type Client, clientName, isOwnTopic, sumOver } from './clients.ts'
+import { type Client, clientName, isOwnTopic, SHARED_ID_NOTE, sumOver } from './clients.ts'
 import { batchesBetween } from './logs.ts'
 import type { Survey } from './survey.ts'
 
@@ -24,9 +25,6 @@ const NOTES = {
   forgottenDeliveries: 'Some deliveries of this record are no longer known.',
   aborted: 'The transaction was aborted, so read_committed consumers skip this record.',
   unstable: 'An open transaction holds this record back from read_committed consumers.',
-  sharedId:
-    'Consumers of several groups share a client ID, so their deliveries cannot be told apart. ' +
-    'Give each application its own client.id.',
 } as const
 
 interface FoundRecord extends RecordPlace {
@@ -88,7 +86,15 @@ function readerOf(client: Client, record: FoundRecord, notes: Set<string>): Reco
     isAborted && isReadCommitted ? 0 : deliveries.count(offset)
   const { min, max } = sumOver(client, cursors, countOf)
   const hasForgotten = cursors.some(({ deliveries }) => offset < deliveries.exactFrom)
-  if (min < max) notes.add(NOTES.sharedId)
+  // A member that was fetching before it rejoined looks like a reader without a group.
+  const mayBeOwn = (cursor: Cursor): boolean =>
+    cursor.candidates.length === 0 &&
+    countOf(cursor) > 0 &&
+    [...client.identities].some((one) => mayBeSameClient(one, cursor.link))
+  const isUndecided =
+    min < max ||
+    (group?.isShare === false && cursors.length === 0 && !!tracked?.readers.cursors.some(mayBeOwn))
+  if (isUndecided) notes.add(SHARED_ID_NOTE)
   if (hasForgotten) notes.add(NOTES.forgottenDeliveries)
   const position = group?.positions.find(
     (one) => one.topic === topic && one.partition === partition,
@@ -102,7 +108,7 @@ function readerOf(client: Client, record: FoundRecord, notes: Set<string>): Reco
     name,
     group: groupId,
     deliveries: min,
-    isExact: record.isWatched && min === max && !hasForgotten,
+    isExact: record.isWatched && !isUndecided && !hasForgotten,
     isCommitted: commits ? (committedOffset ?? 0) > offset : null,
     committedOffset,
   }
