@@ -1,12 +1,16 @@
 // Maps each Kafka error to advice for the developer of the client that received it. The Clients
 // page and the terminal show this advice.
 import type { ErrorName } from '../../protocol/errors.ts'
+import { isOtherGroupType } from './permanent-errors.ts'
 import type { Refused } from './report.ts'
 
 export function adviceFor({ error, message, api, isUsual }: Refused): string {
   if (error === null) return adviceForClosedConnection(message ?? '')
   if (error === 'INVALID_RECORD' && /\bno key\b/.test(message ?? '')) {
     return 'Every record in a compacted topic must have a key.'
+  }
+  if (isOtherGroupType({ error, api, message })) {
+    return 'A group of another type has this ID. Choose another group.id, or delete that group.'
   }
   const known = BY_API[`${api} ${error}`] ?? ADVICE[error as ErrorName]
   if (known !== undefined) return known

@@ -35,9 +35,28 @@ const PROBES = /Describe|^List|Delete|Telemetry|^ApiVersions$|^LeaveGroup$/
 /** Health checks and port scanners cause most other reasons for closing a connection. */
 const MISCONFIGURED = /\bTLS client hello\b|unsupported \w+ version|max\.connections/
 
+/** Java 3.9 splits only down to batch.size, so it may resend the same batch until it times out. */
+const SPLITTING_CLIENTS = /^(apache-kafka-java (4\.([3-9]|\d\d)|[5-9])|kafka-python [3-9])\./
+
+/** Whether the client splits a batch that was too large, and sends the parts again. */
+export function isSplitAndRetried(software: string | null, records: number): boolean {
+  return records > 1 && SPLITTING_CLIENTS.test(software ?? '')
+}
+
+/** Whether a member cannot join because its group ID is in use with another protocol. */
+export function isOtherGroupType({
+  error,
+  api,
+  message,
+}: Pick<Refused, 'error' | 'api' | 'message'>): boolean {
+  if (error !== 'GROUP_ID_NOT_FOUND' || !api?.endsWith('GroupHeartbeat')) return false
+  return /^Cannot upgrade | is not a \w+ group\.$/.test(message ?? '')
+}
+
 export function isPermanent({ error, message, api, isUsual, isIntended }: Refused): boolean {
   if (isUsual || isIntended === true) return false
   if (error === null) return MISCONFIGURED.test(message ?? '')
+  if (isOtherGroupType({ error, api, message })) return true
   if (RECOVERABLE.has(error) || NOT_NEEDED.has(error) || PROBES.test(api ?? '')) return false
   // The topic already has enough partitions.
   if (api === 'CreatePartitions' && error === 'INVALID_PARTITIONS') return false

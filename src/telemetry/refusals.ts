@@ -23,7 +23,13 @@ export class Refusals {
       transactionalId,
       name,
     ]
-    const key = JSON.stringify([...what, client.id, client.host, refused.isIntended])
+    const key = JSON.stringify([
+      ...what,
+      client.id,
+      client.host,
+      refused.isIntended,
+      refused.isUsual,
+    ])
     const before = this.#kept.get(key)
     this.#kept.delete(key)
     if (this.#kept.size >= MAX_REFUSALS) this.#makeRoom()

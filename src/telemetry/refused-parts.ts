@@ -8,6 +8,8 @@ export interface RefusedPart {
   readonly errorCode: number
   readonly subject: Subject
   readonly message: string | null
+  /** The number of records in a batch that was too large. */
+  readonly oversizedRecords?: number | undefined
 }
 
 /**
@@ -46,7 +48,8 @@ export function refusedParts(
     for (const name of ERROR_CODES) {
       const errorCode = fields[name]
       if (typeof errorCode !== 'number' || errorCode === errors.NONE) continue
-      found.push({ errorCode, subject, message: messageIn(fields) })
+      const oversizedRecords = numberIn(fields, ['oversizedRecords'])
+      found.push({ errorCode, subject, message: messageIn(fields), oversizedRecords })
     }
     for (const each of Object.values(fields)) visit(each, subject)
   }

@@ -10,6 +10,7 @@ import type { RejectedClient } from '../net/peer-log.ts'
 import { ClientMetrics } from './client-metrics.ts'
 import { Latencies } from './latencies.ts'
 import { isOfNode, isOwn } from './own-clients.ts'
+import { isSplitAndRetried } from './permanent-errors.ts'
 import { Rates } from './rates.ts'
 import { refusedParts } from './refused-parts.ts'
 import { Refusals } from './refusals.ts'
@@ -116,10 +117,13 @@ export class Telemetry {
     const client = { id: clientId, host: connection.socket.remote.host, ...softwareOf(connection) }
     const { validateOnly } = (rest.request ?? {}) as { readonly validateOnly?: boolean }
     const isIntended = rest.isInjected === true || validateOnly === true
-    for (const { errorCode, subject, message } of parts) {
+    for (const { errorCode, subject, message, oversizedRecords = 0 } of parts) {
       const error = errorName(errorCode)
       counts.set(error, (counts.get(error) ?? 0) + 1)
-      const isUsual = ROUTINE_ERRORS.has(error as ErrorName) || isVersionNegotiation(api, error)
+      const isUsual =
+        ROUTINE_ERRORS.has(error as ErrorName) ||
+        isVersionNegotiation(api, error) ||
+        isSplitAndRetried(client.software, oversizedRecords)
       if (isOwn(clientId)) continue
       const refused = { error, message, api: api.name, version, subject, client, isUsual }
       this.refusals.add(isIntended ? { ...refused, isIntended } : refused, this.#clock.now())

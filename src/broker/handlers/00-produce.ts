@@ -413,7 +413,12 @@ class PendingProduce {
     // Maps find the partition's own string by identity, but must compare the one from the request.
     const { topic: name } = partition
     node.telemetry?.produced(name, result.errorCode)
-    if (result.errorCode !== errors.NONE) return
+    if (result.errorCode !== errors.NONE) {
+      if (result.errorCode === errors.MESSAGE_TOO_LARGE && this.#acks !== 0) {
+        reply.oversizedRecords = new BatchView(bytes).recordCount
+      }
+      return
+    }
     if (node.telemetry !== undefined) {
       const traffic = node.telemetry.trafficOf(name)
       traffic.bytesIn += bytes.length
@@ -511,6 +516,8 @@ class PartitionReply implements AppendWaiter {
   errorMessage: string | null = null
   currentLeader: { leaderId: number; leaderEpoch: number } = NO_LEADER
   requiredOffset = -1
+  /** Not sent. Telemetry reads it to decide whether the producer can split a rejected batch. */
+  declare oversizedRecords?: number
   readonly #request: PendingProduce
   #isOpen = false
 

@@ -55,6 +55,7 @@ test.each([
   ['CreatePartitions', 'INVALID_PARTITIONS', {}],
   ['DescribeConfigs', 'INVALID_REQUEST', {}],
   ['DeleteTopics', 'UNKNOWN_TOPIC_OR_PARTITION', { subject: { topic: 'old' } }],
+  ['ConsumerGroupHeartbeat', 'GROUP_ID_NOT_FOUND', { message: 'Consumer group g not found.' }],
   ['Heartbeat', 'UNKNOWN_MEMBER_ID', {}],
   ['OffsetCommit', 'ILLEGAL_GENERATION', {}],
   ['Fetch', 'OFFSET_OUT_OF_RANGE', {}],
@@ -111,4 +112,13 @@ test('warns of a subscription for which the client asks for no metadata', () => 
   expect(list()).toMatchObject([{ kind: 'missing-topic', severity: 'warning', topic: 'ordres' }])
   client.consumerHeartbeat(-1)
   expect(list()).toEqual([])
+})
+
+test.each([
+  ['ShareGroupHeartbeat', 'Group g is not a share group.'],
+  ['ConsumerGroupHeartbeat', 'Cannot upgrade classic group g to a consumer group because …'],
+])('warns of a %s request for a group of another type', (api, message) => {
+  const { reject, list } = harness()
+  reject(api, 'GROUP_ID_NOT_FOUND', { message })
+  expect(list()).toMatchObject([{ severity: 'warning', fix: expect.stringContaining('group.id') }])
 })

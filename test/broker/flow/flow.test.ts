@@ -2,6 +2,7 @@
 import { beforeEach, expect, test } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
+import { ApiVersions } from '../../../protocol/api/18-api-versions.ts'
 import { batchOf } from '../../support/batches.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
 import { append, createTopic, produceDraft, read } from '../../support/requests.ts'
@@ -119,6 +120,24 @@ test('shows a rejected record on its topic', async () => {
   expect((await broker.flow()).topics.at(-1).problems).toMatchObject([
     { kind: 'client-error', title: 'MESSAGE_TOO_LARGE', message: expect.stringContaining('shop') },
   ])
+})
+
+test.each([
+  ['apache-kafka-java', '4.3.1', [2], false],
+  ['kafka-python', '3.0.13', [2], false],
+  ['apache-kafka-java', '4.3.1', [2, 1, 2], true],
+  ['apache-kafka-java', '3.9.2', [2], true],
+  ['librdkafka', '2.16.0', [2], true],
+])('%s %s with oversized batches of %j records is warned: %s', async (...row) => {
+  const [clientSoftwareName, clientSoftwareVersion, counts, isWarned] = row
+  const link = broker.link('shop')
+  link.ask(ApiVersions, 3, { clientSoftwareName, clientSoftwareVersion })
+  createTopic(link, 'small', { configs: { 'max.message.bytes': '100' } })
+  for (const length of counts) {
+    const values = Array.from({ length }, () => 'x'.repeat(200))
+    link.ask(Produce, 9, produceDraft('small', batchOf(values)))
+  }
+  expect(await broker.problems()).toEqual(isWarned ? ['small: client-error'] : [])
 })
 
 test('shows a missing topic that a connected client only asks for', async () => {
