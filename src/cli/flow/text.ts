@@ -1,7 +1,7 @@
 // Formats the flow for an 80-column terminal: each topic with its writers, readers and problems.
+import { plural } from '../../../base/number-text.ts'
 import { printable } from '../../../base/printable.ts'
 import { TERMINAL_COLUMNS, wrapped } from '../../../base/wrap.ts'
-import { adviceFor } from '../../telemetry/advice.ts'
 import type {
   FlowClient,
   FlowProblem,
@@ -43,29 +43,25 @@ function topicLines({ name, partitions, problems }: FlowTopic, clients: readonly
       return labelled('read by', trafficText(client, one) + lag)
     }),
   )
-  const size = partitions === 0 ? 'does not exist' : counted(partitions, 'partition')
+  const size = partitions === 0 ? 'does not exist' : plural(partitions, 'partition')
   return [`${printable(name)} (${size})`, ...writers, ...readers, ...problems.flatMap(problemLines)]
 }
 
 function trafficText(client: FlowClient, { records, recordsPerSecond }: FlowTraffic): string {
   const presence = client.isConnected ? '' : ' (disconnected)'
-  const state = client.group === null ? presence : ` (${counted(client.members.length, 'member')})`
+  const state = client.group === null ? presence : ` (${plural(client.members.length, 'member')})`
   const rate = recordsPerSecond < 0.05 ? '' : `, ${numberText(recordsPerSecond)}/s`
-  return `${clientLabel(client)}${state}: ${counted(records, 'record')}${rate}`
+  return `${clientLabel(client)}${state}: ${plural(records, 'record')}${rate}`
 }
 
-function problemLines({ severity, message, error, fix }: FlowProblem): string[] {
-  const advice = severity === 'warning' ? (fix ?? (error && adviceFor(error))) : undefined
+function problemLines({ severity, message, fix }: FlowProblem): string[] {
+  const advice = severity === 'warning' ? fix : undefined
   return [...labelled(severity, message), ...(advice === undefined ? [] : labelled('fix', advice))]
 }
 
 function labelled(label: string, text: string): string[] {
   const lines = wrapped(printable(text), TERMINAL_COLUMNS - LABEL_WIDTH)
   return lines.map((line, i) => (i === 0 ? `  ${label}` : '').padEnd(LABEL_WIDTH) + line)
-}
-
-function counted(count: number, noun: string): string {
-  return `${numberText(count)} ${noun}${count === 1 ? '' : 's'}`
 }
 
 function numberText(value: number): string {
