@@ -38,6 +38,8 @@ export class ProducerTopics {
   readonly #topics = new Map<string, TopicState>()
   readonly #failing = new Set<TopicState>()
   #isClosed = false
+  /** The clock is read once per tick, because that costs a tenth as much as sending a record. */
+  #tickTime: number | undefined
 
   constructor(options: TopicLookupOptions, events: LookupEvents) {
     this.#client = options.client
@@ -64,9 +66,15 @@ export class ProducerTopics {
     const { found, foundAt } = topic
     if (found === null) return null
     const { metadataMaxAgeMs = METADATA_MAX_AGE_MS } = this.#options
-    const isOld = this.#client.clock.monotonic() - foundAt >= metadataMaxAgeMs
+    const isOld = (this.#tickTime ?? this.#readClock()) - foundAt >= metadataMaxAgeMs
     if (isOld || partition >= found.partitions.length) this.forget(topic)
     return topic.found
+  }
+
+  #readClock(): number {
+    const { clock } = this.#client
+    clock.endOfTurn(() => (this.#tickTime = undefined))
+    return (this.#tickTime = clock.monotonic())
   }
 
   forget(topic: TopicState): void {

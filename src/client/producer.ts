@@ -22,7 +22,7 @@ import { assertInSequence, nextBatch, queueOf, recordsOf, unbatch } from './prod
 import type { ProducerIdAndEpoch, PartitionQueue, TopicState } from './producer-queues.ts'
 import { needsRepartitioning, ProducerTopics, type TopicLookupOptions } from './producer-topics.ts'
 import { RecordBuffer } from './record-buffer.ts'
-import { splitIntoRequests } from './request-size.ts'
+import { recordsField, splitIntoRequests } from './request-size.ts'
 import type { TopicPartition } from './topic-partition.ts'
 
 export type { Delivered, ProducerIdAndEpoch, ProducerRecord }
@@ -403,7 +403,7 @@ export class Producer {
       topicId: placedBy!.topicId,
       partitionData: group.map(({ partition, batch }) => ({
         index: partition,
-        records: batch!.bytes,
+        records: recordsField(batch!.bytes),
       })),
     }))
     const { transactionalId = null, produceVersion = Infinity } = this.#transactions ?? {}

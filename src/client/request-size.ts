@@ -1,5 +1,6 @@
 // Keeps Produce requests small enough for brokers, which close the connection without an error code
 // when a request exceeds socket.request.max.bytes.
+import type { RecordParts } from '../../protocol/wire/part.ts'
 
 /** The default of max.request.size. */
 const MAX_REQUEST_BYTES = 1024 * 1024
@@ -7,6 +8,14 @@ const MAX_REQUEST_BYTES = 1024 * 1024
 const HEADER_BYTES = 1024
 /** An upper bound for the fields around one batch, without the topic's name. */
 const PARTITION_BYTES = 32
+/** A smaller batch is cheaper to copy into the request than to write as a separate buffer. */
+const MIN_UNCOPIED_BYTES = 16 * 1024
+
+/** Returns the `records` of a partition in a request. The batch must not change afterwards. */
+export function recordsField(batch: Uint8Array): Uint8Array | RecordParts {
+  if (batch.length < MIN_UNCOPIED_BYTES) return batch
+  return { kind: 'parts', byteLength: batch.length, parts: [batch] }
+}
 
 /**
  * Splits `batches` into requests of at most MAX_REQUEST_BYTES. A larger batch gets its own request.
