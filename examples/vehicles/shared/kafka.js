@@ -34,7 +34,8 @@ export async function clientToken(client = security) {
 export function kafkaWith(getToken) {
   const sasl = { mechanism: 'oauthbearer', oauthBearerProvider: async () => ({ value: await getToken() }) }
   const timeouts = { connectionTimeout: 10_000, authenticationTimeout: 10_000 }
-  return new kafkajs.Kafka({ brokers: [process.env.KAFKA], sasl, ...timeouts, logLevel: kafkajs.logLevel.NOTHING })
+  const connection = { brokers: [process.env.KAFKA], clientId: security[CLIENT_ID], sasl }
+  return new kafkajs.Kafka({ ...connection, ...timeouts, logLevel: kafkajs.logLevel.NOTHING })
 }
 export const kafka = kafkaWith(clientToken)
 
