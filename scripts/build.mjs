@@ -2,7 +2,7 @@
 // and older projects need), the type declarations, the web pages, and the native module if there is
 // a C compiler. `npm run build` runs this script. `npm ci`, `npm install` and `npm pack` run it with
 // --if-changed. Progress goes to standard error, because `npm pack --json` shares standard output.
-import { cpSync, existsSync, readFileSync, rmSync } from 'node:fs'
+import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import path from 'node:path'
 import { isUpToDate, startRecord } from './build-record.mjs'
@@ -153,9 +153,17 @@ const { metafile: ofCli } = await esbuild.build({
   entryPoints: { cli: 'src/cli/main.ts' },
   outdir: 'dist',
 })
+// esbuild wraps each lazy module in an object whose only key is the module's path. V8 creates a
+// hidden class for each different key, which takes 3% of the startup time.
+const cli = readFileSync('dist/cli.cjs', 'latin1')
+writeFileSync(
+  'dist/cli.cjs',
+  cli.replaceAll(/__esm\(\s*\{\s*"[^"]+"\(\)/g, '__esm({load()'),
+  'latin1',
+)
 // A single non-ASCII character makes V8 store the whole source with two bytes per character, which
 // costs 8 MB. esbuild escapes such characters everywhere except in regular expressions.
-const nonAscii = /^.*[^\0-\x7f].*/m.exec(readFileSync('dist/cli.cjs', 'latin1'))
+const nonAscii = /^.*[^\0-\x7f].*/m.exec(cli)
 if (nonAscii !== null)
   throw new Error(
     `Replace the non-ASCII characters in this line with \\u escapes: ${nonAscii[0].trim()}`,

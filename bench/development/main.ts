@@ -2,6 +2,9 @@
 // startup time, CPU time, and memory after many records and clients. Needs Linux, gcc and a build.
 // Usage: BENCH_BEFORE=DIR npx tsx bench/development/main.ts [start] [cpu] [memory] [--rounds N]
 import assert from 'node:assert/strict'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
 import { parseArgs } from 'node:util'
 import type { Cluster } from '../../test/e2e/apache-kafka/cluster.ts'
 import { batch } from '../../test/e2e/kafka-responses/batch.ts'
@@ -40,6 +43,10 @@ const parts = { start: compareStartup, cpu: compareCpu, memory: compareMemory }
 if (!(rounds > 0) || positionals.some((name) => !(name in parts))) {
   throw new Error(`Expected --rounds N, and any of ${Object.keys(parts).join(', ')}.`)
 }
+// Startup time depends on how much code earlier commands have left in the cache.
+const codeCache = mkdtempSync(path.join(tmpdir(), 'samsa-bench-cache-'))
+process.env['XDG_CACHE_HOME'] = codeCache
+process.on('exit', () => rmSync(codeCache, { recursive: true, force: true }))
 for (const [name, compare] of Object.entries(parts)) {
   if (positionals.length === 0 || positionals.includes(name)) await compare()
 }
@@ -55,7 +62,7 @@ async function compareStartup(): Promise<void> {
   // The first rounds fill the code caches.
   for (let round = -2; round < 3 * rounds; round++) {
     for (let turn = 0; turn < sides.length; turn++) {
-      const i = (round + turn + sides.length) % sides.length
+      const i = (round + 2 + turn) % sides.length
       const place = await placeOf(sides[i][0], sides[i][1])
       const from = performance.now()
       const starting = place.start()

@@ -4,6 +4,7 @@ import { lookup } from 'node:dns'
 import { createConnection, createServer } from 'node:net'
 import type { Server, Socket as NodeSocket } from 'node:net'
 import { hostname } from 'node:os'
+import process from 'node:process'
 import type { TLSSocket } from 'node:tls'
 import { isError } from '../../base/built-in-types.ts'
 import { type Clock, systemClock } from '../../base/clock.ts'
@@ -238,13 +239,28 @@ function listenOn(host: string, port: number, take: (socket: NodeSocket) => void
   const server = createServer(ACCEPTING, take)
   return new Promise((resolve, reject) => {
     server.once('error', reject)
-    server.listen({ port, ...(host === '' ? {} : { host }) }, () => {
+    server.once('listening', () => {
       server.off('error', reject)
       // A later error affects a single accept (too many open files), so the listener keeps running.
       server.on('error', () => undefined)
       resolve(server)
     })
+    if (host === '::1' && canSkipLookup(server)) server['_listen2'](host, port, 6)
+    else server.listen({ port, ...(host === '' ? {} : { host }) })
   })
+}
+
+/**
+ * `listen` compiles a large regular expression to recognize an IPv6 address, which takes 2% of the
+ * startup time. It then calls `_listen2`, which Node keeps for compatibility, except in a cluster
+ * worker. Bun and Deno have their own implementations.
+ */
+function canSkipLookup(
+  server: Server,
+): server is Server & { _listen2(address: string, port: number, family: 6): void } {
+  const { versions } = process
+  if ('bun' in versions || 'deno' in versions || process.send !== undefined) return false
+  return '_listen2' in server && typeof server['_listen2'] === 'function'
 }
 
 function portOf(server: Server): number {
