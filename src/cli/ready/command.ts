@@ -6,7 +6,7 @@ import { StartFailure, usageFailure } from '../../config/start-failure.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
 import { CONFIGURATION_OPTIONS, loadConfiguration } from '../shared/configuration.ts'
-import { CONNECTION_OPTIONS, withClient } from '../shared/connection.ts'
+import { bootstrapOf, CONNECTION_OPTIONS, withClient } from '../shared/connection.ts'
 import { warnOfOtherAddress } from '../shared/background-nearby.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { DEFAULT_ADDRESS, localAddress } from '../shared/hints.ts'
@@ -65,6 +65,8 @@ export async function ready(context: CommandContext, words: readonly string[]): 
           isGuest: false,
         }
   const { servers, isGuest } = asked
+  // Reject an invalid address now, because the loop below would retry it.
+  bootstrapOf(servers)
   const isDefault = (options['bootstrap-server'] ?? operands[0]) === undefined
   if (isDefault && servers === DEFAULT_ADDRESS) await warnOfOtherAddress(context)
   const backoff = new Backoff(context.clock, { timeoutMs: seconds * 1000, maxMs: 200 })

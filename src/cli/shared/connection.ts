@@ -73,10 +73,17 @@ export function parseAddress(text: string): Address {
 function addressOf(text: string, option: string): Address {
   const match = /^\s*(?:\[([^\]]+)\]|([^:[\]\s]+))(?::(\d{1,5}))?\s*$/.exec(text)
   const port = Number(match?.[3] ?? DEFAULT_PORT)
-  if (match === null || port < 1 || port > 65_535) {
-    throw usageFailure(`Invalid value '${text}' for ${option}: expected HOST:PORT.`)
+  // The resolver would read a bare number as an IPv4 address.
+  const bare = Number(/^\s*:?(\d+)\s*$/.exec(text)?.[1])
+  if (match === null || !isPort(port) || !Number.isNaN(bare)) {
+    const hint = isPort(bare) ? ` Did you mean localhost:${bare}?` : ''
+    throw usageFailure(`Invalid value '${text}' for ${option}: expected HOST:PORT.${hint}`)
   }
   return { host: match[1] ?? match[2]!, port }
+}
+
+function isPort(number: number): boolean {
+  return number >= 1 && number <= 65_535
 }
 
 /**
@@ -99,9 +106,9 @@ export function toStartFailure(
     const advice =
       error.cause === undefined
         ? adviceIfNotConnected
-        : 'The server accepted the connection and then closed it. If it is a broker, check ' +
-          'its log, and check that the TLS settings and certificate in --command-config match ' +
-          "the broker's listener"
+        : 'The server accepted the connection and then closed it. Check that this is the ' +
+          "broker's Kafka port, not an HTTP port such as the console's. If the port is right, " +
+          "check the broker's log, and that the TLS settings in --command-config match its listener"
     return new StartFailure(`No broker is responding at ${tried}. ${advice}.`, EXIT_FAILURE, error)
   }
   if (error instanceof ClientError && REFUSALS.includes(error.code)) {
