@@ -34,15 +34,9 @@ export async function flow(context: CommandContext, words: readonly string[]): P
   return 0
 }
 
-/** Keeps the named topics and their clients. Throws StartFailure for an unknown name. */
-export function onlyTopics(report: FlowReport, names: readonly string[]): FlowReport {
-  const known = report.topics.map(({ name }) => name)
-  const unknown = names.find((name) => !known.includes(name))
-  if (unknown !== undefined) {
-    const near = nearest(unknown, known)
-    const hint = near === undefined ? 'Omit the name to see all topics.' : `Did you mean ${near}?`
-    throw new StartFailure(`The flow has no topic ${unknown}. ${hint}`)
-  }
+/** Keeps the named topics, the topics of the named groups, and their clients. */
+export function onlyTopics(report: FlowReport, operands: readonly string[]): FlowReport {
+  const names = operands.flatMap((name) => topicsFor(report, name))
   const isKept = ({ topic }: { readonly topic?: string | undefined }): boolean =>
     topic === undefined || names.includes(topic)
   const clients = report.clients.map((client) => ({
@@ -59,4 +53,22 @@ export function onlyTopics(report: FlowReport, names: readonly string[]): FlowRe
         writes.length + reads.length > 0 || problems.some(({ topic }) => topic !== undefined),
     ),
   }
+}
+
+/** Returns the topic with this name, or else the topics of that group. Throws StartFailure. */
+function topicsFor({ topics, clients }: FlowReport, name: string): string[] {
+  const known = topics.map((topic) => topic.name)
+  if (known.includes(name)) return [name]
+  const used = clients
+    .filter(({ group }) => group === name)
+    .flatMap(({ reads, writes }) => [...reads, ...writes].map(({ topic }) => topic))
+  if (used.length > 0) return used
+  const groups = clients.flatMap(({ group }) => group ?? [])
+  const seeAll = 'Omit the name to see all topics.'
+  if (groups.includes(name)) {
+    throw new StartFailure(`The flow has no topics for group ${name}. ${seeAll}`)
+  }
+  const near = nearest(name, [...known, ...groups])
+  const hint = near === undefined ? seeAll : `Did you mean ${printable(near)}?`
+  throw new StartFailure(`The flow has no topic or group ${name}. ${hint}`)
 }

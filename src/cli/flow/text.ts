@@ -14,14 +14,18 @@ const LABEL_WIDTH = 14
 
 export function flowText({ topics, clients, notes }: FlowReport): string {
   const shown = new Set(topics.flatMap(({ problems }) => problems.map(({ message }) => message)))
+  const fixes = new Set<string>()
+  const ofTopics = topics.map((topic) =>
+    topicLines(topic, clients).concat(problemLines(topic.problems, fixes)),
+  )
   const ofClients = clients.flatMap((client) => {
     const problems = client.problems.filter(({ message }) => !shown.has(message))
     const heading = `${client.group === null ? 'client ' : ''}${clientLabel(client)}`
-    return problems.length === 0 ? [] : [[printable(heading), ...problems.flatMap(problemLines)]]
+    return problems.length === 0 ? [] : [[printable(heading), ...problemLines(problems, fixes)]]
   })
   const sections = [
     ...(topics.length === 0 ? [['There are no topics yet.']] : []),
-    ...topics.map((topic) => topicLines(topic, clients)),
+    ...ofTopics,
     ...ofClients,
     ...notes.map((note) => wrapped(printable(note))),
   ]
@@ -32,7 +36,7 @@ export function clientLabel({ name, group }: FlowClient): string {
   return group === null ? name || '(no client ID)' : `group ${name}`
 }
 
-function topicLines({ name, partitions, problems }: FlowTopic, clients: readonly FlowClient[]) {
+function topicLines({ name, partitions }: FlowTopic, clients: readonly FlowClient[]) {
   const isHere = ({ topic }: FlowTraffic): boolean => topic === name
   const writers = clients.flatMap((client) =>
     client.writes.filter(isHere).flatMap((one) => labelled('written by', trafficText(client, one))),
@@ -44,7 +48,7 @@ function topicLines({ name, partitions, problems }: FlowTopic, clients: readonly
     }),
   )
   const size = partitions === 0 ? 'does not exist' : plural(partitions, 'partition')
-  return [`${printable(name)} (${size})`, ...writers, ...readers, ...problems.flatMap(problemLines)]
+  return [`${printable(name)} (${size})`, ...writers, ...readers]
 }
 
 function trafficText(client: FlowClient, { records, recordsPerSecond }: FlowTraffic): string {
@@ -54,9 +58,14 @@ function trafficText(client: FlowClient, { records, recordsPerSecond }: FlowTraf
   return `${clientLabel(client)}${state}: ${plural(records, 'record')}${rate}`
 }
 
-function problemLines({ severity, message, fix }: FlowProblem): string[] {
-  const advice = severity === 'warning' ? fix : undefined
-  return [...labelled(severity, message), ...(advice === undefined ? [] : labelled('fix', advice))]
+/** Many notices share a fix, so a notice omits a fix that is already in `printedFixes`. */
+function problemLines(problems: readonly FlowProblem[], printedFixes: Set<string>): string[] {
+  return problems.flatMap(({ severity, message, fix }) => {
+    const lines = labelled(severity, message)
+    if (fix === undefined || (severity === 'notice' && printedFixes.has(fix))) return lines
+    printedFixes.add(fix)
+    return lines.concat(labelled('fix', fix))
+  })
 }
 
 function labelled(label: string, text: string): string[] {

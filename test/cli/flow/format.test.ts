@@ -49,3 +49,19 @@ test('keeps only the named topics and their clients', () => {
   expect(onlyTopics(report, ['paid'])).toMatchObject({ topics: [{ name: 'paid' }], clients: [] })
   expect(() => onlyTopics(report, ['order'])).toThrow('Did you mean orders?')
 })
+
+test('shows the topics of a named group', () => {
+  const report = reportWith('shop')
+  expect(onlyTopics(report, ['b'])).toEqual(onlyTopics(report, ['orders']))
+  const idle = { ...report, clients: [{ ...report.clients[1]!, reads: [] }] }
+  expect(() => onlyTopics(idle, ['b'])).toThrow('The flow has no topics for group b.')
+})
+
+test('prints each distinct fix of the notices once', () => {
+  const notice = { kind: 'no-reader', severity: 'notice', title: '', message: 'Unread.' } as const
+  const topics = ['Check it.', 'Check it.', 'Check it. Try b.'].map((fix, i) => {
+    return { name: `t${i}`, partitions: 1, offsets: 0, problems: [{ ...notice, fix }] }
+  })
+  const text = flowText({ ...reportWith('shop'), topics })
+  expect(text.match(/Check.*/g)).toEqual(['Check it.', 'Check it. Try b.'])
+})
