@@ -22,7 +22,7 @@ const RECOVERABLE: ReadonlySet<string> = new Set<ErrorName>([
 ])
 
 /** These errors only say that a step of an application's setup is not needed. */
-const NOT_NEEDED: ReadonlySet<string> = new Set<ErrorName>([
+export const NOT_NEEDED: ReadonlySet<string> = new Set<ErrorName>([
   'NO_REASSIGNMENT_IN_PROGRESS',
   'RESOURCE_NOT_FOUND',
   'SECURITY_DISABLED',

@@ -3,6 +3,7 @@ import type { DescribedTransaction } from '../../client/admin.ts'
 import type { TopicMetadata } from '../../client/index.ts'
 import type { ClientsReport, Refusal } from '../../telemetry/report.ts'
 import { adviceFor } from '../../telemetry/advice.ts'
+import { NOT_NEEDED } from '../../telemetry/permanent-errors.ts'
 import type { Overview, Problem } from './contract.ts'
 
 /** Half of the default transaction.timeout.ms, so a transaction is listed before it times out. */
@@ -68,7 +69,7 @@ export function clientProblems(
   return reports
     .flatMap(({ refusals }) => refusals)
     .filter(({ isUsual, lastAt }) => !isUsual && now - lastAt < RECENT_ERROR_MS)
-    .filter((refusal) => !isResolved(refusal))
+    .filter((refusal) => !isResolved(refusal) && !isRepeatedSetup(refusal))
     .toSorted((one, other) => other.lastAt - one.lastAt)
     .map((refusal) => ({
       kind: 'clientError',
@@ -79,6 +80,13 @@ export function clientProblems(
       advice: adviceFor(refusal),
       ageMs: now - refusal.lastAt,
     }))
+}
+
+/** Whether the error only says that a setup step, such as creating a topic, was not needed. */
+function isRepeatedSetup({ error, api }: Refusal): boolean {
+  return (
+    NOT_NEEDED.has(error ?? '') || (api === 'CreatePartitions' && error === 'INVALID_PARTITIONS')
+  )
 }
 
 /** Returns the recent findings, newest first. */

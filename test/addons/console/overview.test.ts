@@ -116,6 +116,14 @@ test('lists a client error for 15 minutes', async () => {
   expect((await after(15 * 60_000)).problems).toEqual([])
 })
 
+test('does not list an application that creates an existing topic at startup', async () => {
+  const { harness, after } = await start()
+  const topic = { name: 't', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }
+  const draft = { topics: [topic], timeoutMs: 1000, validateOnly: false }
+  harness.broker.link({ clientId: 'app' }).ask(CreateTopics, 7, draft)
+  expect((await after(0)).problems).toEqual([])
+})
+
 test('lists the lookup of an unknown topic only until the topic exists', async () => {
   const { harness, after } = await start()
   const lookup = { topics: [{ name: 'orders' }], allowAutoTopicCreation: false }
