@@ -153,9 +153,10 @@ class Compiler {
     if (name === 'undefined') return () => undefined
     const known = NAMES.find((each) => each === name)
     if (known !== undefined) return ({ subject }) => subject[known]
+    const meant = NAMES.find((each) => isTypoOf(name, each)) ?? `value.${name}`
     return this.#fail(
       start,
-      `unknown name ${name}; try value.${name} (available names: ${NAMES.join(', ')})`,
+      `unknown name ${name}; try ${meant} (available names: ${NAMES.join(', ')})`,
     )
   }
 
@@ -331,3 +332,17 @@ const OPERATORS: Readonly<Record<string, (one: number, other: number) => unknown
 }
 
 const CALCULATIONS: ReadonlySet<string> = new Set(['+', '-', '*', '/', '%'])
+
+/**
+ * Whether one character was added, dropped, replaced or moved. A looser match would take fields such
+ * as `type` and `name` for `time`.
+ */
+function isTypoOf(typed: string, name: string): boolean {
+  if (Math.abs(typed.length - name.length) > 1) return false
+  return shortenings(typed).some((one) => shortenings(name).includes(one))
+}
+
+/** Returns the word without each of its characters in turn, and then the whole word. */
+function shortenings(word: string): string[] {
+  return Array.from({ length: word.length + 1 }, (_, i) => word.slice(0, i) + word.slice(i + 1))
+}

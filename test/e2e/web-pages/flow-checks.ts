@@ -72,6 +72,11 @@ export const FLOW_CHECKS: Readonly<Record<string, Check>> = {
     await visitor.page.getByText('The Kafka protocol does not report who writes').waitFor()
   },
 
+  'map: opens at /map too': async (visitor) => {
+    await visitor.open('/map')
+    await visitor.page.getByRole('heading', { name: 'Map', exact: true }).waitFor()
+  },
+
   'map: 100 topics stay in place, and work with filters and the keyboard': async (visitor) => {
     const { page } = visitor
     let rate = 1

@@ -24,6 +24,27 @@ export const SEARCH_CHECKS: Readonly<Record<string, Check>> = {
     await page.getByText('1 record found, 2 scanned').waitFor()
   },
 
+  'searching: the Search page recognizes an expression': async (visitor, scene) => {
+    await create(scene.kafka, 'guessed', 1)
+    await send(scene.kafka, 'guessed', [{ value: '{"guess":29}' }, { value: 'time > 7 h' }])
+    const { page } = visitor
+    const search = async (text: string) => {
+      await page.getByRole('searchbox').fill(text)
+      await page.keyboard.press('Enter')
+    }
+    await visitor.open('/search')
+    await search('value.guess > 28')
+    await page.getByText('1 record found').waitFor()
+    assert.equal(await page.getByLabel('Search for').inputValue(), 'expression')
+    await search('vaule.guess > 28')
+    await visitor.button('Search as an expression')
+    await page.getByText('try value (').waitFor()
+    await search('time > 7 h')
+    await page.getByText('syntax error').waitFor()
+    await visitor.button('Search as text')
+    await page.getByText('1 record found').waitFor()
+  },
+
   'searching: the panel shows the stored digits, and finds records by them': async (
     visitor,
     scene,

@@ -36,6 +36,7 @@ try {
       await standalone.stop()
     }
   })
+  await checkRestart()
   console.log('The timeline passed all checks.')
 } finally {
   await browser.close()
@@ -96,6 +97,10 @@ async function checkControls(visitor: Visitor, shop: Shop) {
     producer.send({ topic: 'bulk', messages: values.map((value) => ({ value })) })
   const row = (text: string) => page.locator('.row', { hasText: text })
   await visitor.button('Show latest events')
+  const javaId = 'consumer-shipping-1'
+  await (await shop.producer(javaId)).send({ topic: 'bookings', messages: [order(3)] })
+  const cell = page.locator('.row .client', { hasText: javaId }).first()
+  assert.equal(await cell.evaluate((one) => one.scrollWidth - one.clientWidth), 0)
   await visitor.button('Pause')
   await row('Recording paused').waitFor()
   await send(['unrecorded'])
@@ -117,4 +122,30 @@ async function checkControls(visitor: Visitor, shop: Shop) {
   await page.goto(pathToFileURL('logs/timeline.html').href)
   await row(`bulk-0@1 ${MARKUP}`).waitFor()
   assert.equal(await page.locator('img').count(), 0)
+}
+
+async function checkRestart() {
+  let broker = await startWithConsole()
+  try {
+    const visitor = await Visitor.arrive(browser, broker.url)
+    const { page } = visitor
+    const lost = page.getByText('The recording is gone')
+    await visitor.open('/timeline')
+    for (const name of ['Start recording', 'Pause', 'Clear']) await visitor.button(name)
+    await page.getByText('Start recording to see').waitFor()
+    assert.equal(await lost.count(), 0)
+    await visitor.button('Start recording')
+    await page.getByText('Recording', { exact: true }).waitFor()
+    await broker.stop()
+    await page.getByText('Disconnected', { exact: true }).waitFor()
+    await page.locator('.notice.across').waitFor()
+    await page.getByRole('alert').waitFor({ state: 'hidden' })
+    broker = await startWithConsole([], new URL(broker.url).port)
+    await lost.waitFor()
+    await visitor.button('Start recording')
+    await lost.waitFor({ state: 'detached' })
+    await visitor.leave()
+  } finally {
+    await broker.stop()
+  }
 }

@@ -33,8 +33,8 @@ export async function startConsole(
 }
 
 /** Runs `samsa start` with its built-in console, as a user would. */
-export async function startWithConsole(more: readonly string[] = []) {
-  const words = ['start', '--memory', '--port', '0', '--console-port', '0', ...more]
+export async function startWithConsole(more: readonly string[] = [], consolePort = '0') {
+  const words = ['start', '--memory', '--port', '0', '--console-port', consolePort, ...more]
   const program = startProgram(process.execPath, ['bin/samsa', ...words], {
     logFile: 'logs/console-own.log',
   })

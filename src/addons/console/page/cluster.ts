@@ -6,6 +6,9 @@ import type { ClusterInfo } from '../contract.ts'
 
 export const ClusterContext = createContext<ClusterInfo | undefined>(undefined)
 
+/** The error in the banner above every page, while the cluster's details cannot be loaded. */
+export const BannerContext = createContext<string | undefined>(undefined)
+
 /**
  * Returns whether the console may change the cluster. Components hide their edit buttons if it may
  * not.

@@ -1,8 +1,9 @@
 // Modal dialogs and forms. Escape or a click outside closes a dialog, and errors are shown inside
 // it.
 import type { ComponentChildren } from 'preact'
-import { useEffect, useRef, useState } from 'preact/hooks'
+import { useContext, useEffect, useRef, useState } from 'preact/hooks'
 import { errorMessageOf } from './ask.ts'
+import { BannerContext } from './cluster.ts'
 
 interface DialogProps {
   readonly title: string
@@ -124,9 +125,10 @@ export function Form({ action, title, isReady, onClose, children }: FormProps) {
 }
 
 export function Failure({ error }: { readonly error: string | undefined }) {
+  const banner = useContext(BannerContext)
   if (error === undefined) return null
   return (
-    <p class="notice bad" role="alert">
+    <p class={error === banner ? 'notice bad in-banner' : 'notice bad'} role="alert">
       {error}
     </p>
   )

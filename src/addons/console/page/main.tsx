@@ -13,17 +13,17 @@ import './schemas.css'
 import type { ClusterInfo } from '../contract.ts'
 import { CLUSTER, followLinks, navigate, pathTo, useRoute } from './routing.ts'
 import { ask } from './ask.ts'
-import { ClusterContext } from './cluster.ts'
+import { BannerContext, ClusterContext } from './cluster.ts'
 import { Dialog } from './dialog.tsx'
 import { useKeys, usePolled } from './hooks.ts'
 import { Finder } from './finder.tsx'
-import { DEFAULT_VIEW, VIEWS } from './views.tsx'
+import { viewAt, VIEWS } from './views.tsx'
 
 const POLL_INTERVAL_MS = 5000
 
 function Console() {
   const current = useRoute()
-  const view = VIEWS.find(({ path }) => path === current.words[0]) ?? DEFAULT_VIEW
+  const view = viewAt(current.words[0])
   const cluster = usePolled('cluster', POLL_INTERVAL_MS, (signal) => ask('cluster', {}, signal))
   const [isFinding, setIsFinding] = useState(false)
   const [isHelping, setIsHelping] = useState(false)
@@ -76,7 +76,9 @@ function Console() {
               {cluster.error}
             </p>
           )}
-          {view.show(current)}
+          <BannerContext.Provider value={cluster.error}>
+            {view.show(current)}
+          </BannerContext.Provider>
         </main>
         {isFinding ? <Finder places={VIEWS} onClose={() => setIsFinding(false)} /> : null}
         {isHelping ? <Keys onClose={() => setIsHelping(false)} /> : null}

@@ -1,6 +1,7 @@
 // Client-side routing. The URL holds the state of the view, so that links can be shared and the
 // back button works.
 import { useEffect, useState } from 'preact/hooks'
+import { kindOf } from './search-kind.ts'
 
 export interface Route {
   /** The decoded path segments. For example, /topics/orders is ['topics', 'orders']. */
@@ -94,8 +95,11 @@ export function pathToOffset(
 }
 
 /** Returns the path of a search in all topics. */
-export function pathToSearch(text: string, kind = 'text'): string {
-  return withQuery({ q: text, as: kind === 'text' ? null : kind, record: null }, pathTo('search'))
+export function pathToSearch(text: string, kind: string = kindOf(text)): string {
+  return withQuery(
+    { q: text, as: kind === kindOf(text) ? null : kind, record: null },
+    pathTo('search'),
+  )
 }
 
 /** Returns the path of the map with this node selected. */

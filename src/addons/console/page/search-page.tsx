@@ -12,6 +12,7 @@ import { MARKS, RecordPanel } from './record-panel.tsx'
 import { Brief, scrollTo } from './records-view.tsx'
 import { navigate, pathToSearch, updateQuery, withQuery } from './routing.ts'
 import { Rows } from './rows.tsx'
+import { kindOf, mayBeExpression } from './search-kind.ts'
 import { traceIdOf } from './trace-id.ts'
 
 const KINDS = { text: 'Text or trace ID', key: 'Exact key', expression: 'Expression' } as const
@@ -21,8 +22,10 @@ const MAX_LISTED_FAILURES = 3
 
 export function SearchPage({ query }: { readonly query: URLSearchParams }) {
   const [text, chosen] = [query.get('q') ?? '', query.get('as')]
-  const kind = chosen === 'key' || chosen === 'expression' ? chosen : 'text'
+  const lasting = chosen === 'key' || chosen === 'expression' ? chosen : undefined
+  const kind = lasting ?? (chosen === 'text' ? chosen : kindOf(text))
   const [typed, setTyped] = useTyped(text)
+  const typedKind = typed === text ? kind : (lasting ?? kindOf(typed))
   const [repeats, setRepeats] = useState(0)
   const [search, stop] = useSearch(text, kind, repeats)
   const field = useRef<HTMLInputElement>(null)
@@ -33,9 +36,9 @@ export function SearchPage({ query }: { readonly query: URLSearchParams }) {
   const submit = (event: Event): void => {
     event.preventDefault()
     // Each service writes its own span ID into a traceparent, so search for the trace ID alone.
-    const wanted = (kind === 'text' ? traceIdOf(typed) : undefined) ?? typed
+    const wanted = (typedKind === 'text' ? traceIdOf(typed) : undefined) ?? typed
     if (wanted === text) setRepeats(repeats + 1)
-    else navigate(pathToSearch(wanted, kind))
+    else navigate(pathToSearch(wanted, typedKind))
   }
   return (
     <section class="page">
@@ -54,7 +57,7 @@ export function SearchPage({ query }: { readonly query: URLSearchParams }) {
         <select
           class="field"
           aria-label="Search for"
-          value={kind}
+          value={typedKind}
           onChange={(event) => navigate(pathToSearch(typed, event.currentTarget.value))}
         >
           {Object.entries(KINDS).map(([value, title]) => (
@@ -73,6 +76,7 @@ export function SearchPage({ query }: { readonly query: URLSearchParams }) {
       ) : (
         <>
           <Progress search={search} stop={stop} />
+          <OtherKind search={search} text={text} kind={kind} />
           <Results search={search} open={query.get('record')} />
         </>
       )}
@@ -159,6 +163,27 @@ function Progress({ search, stop }: { readonly search: Search; readonly stop: ()
         </div>
       )}
     </>
+  )
+}
+
+interface OtherKindProps {
+  readonly search: Search
+  readonly text: string
+  readonly kind: Kind
+}
+
+/** Offers the other interpretation of a search that was invalid or found nothing. */
+function OtherKind({ search: { isDone, found, error }, text, kind }: OtherKindProps) {
+  const isInvalid = kind === 'expression' && error?.startsWith('Invalid expression') === true
+  const mayBeMisread = kind !== 'expression' && isDone && found === 0 && mayBeExpression(text)
+  if (!isInvalid && !mayBeMisread) return null
+  const other = pathToSearch(text, isInvalid ? 'text' : 'expression')
+  return (
+    <div class="progress">
+      <button class="button small" onClick={() => navigate(other)}>
+        {isInvalid ? 'Search as text' : 'Search as an expression'}
+      </button>
+    </div>
   )
 }
 

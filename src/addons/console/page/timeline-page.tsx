@@ -21,12 +21,18 @@ export function TimelinePage() {
   const [held, setHeld] = useState<{ timeline: Timeline; selection: Selection }>()
   const timeline = held?.timeline ?? info?.timeline
   const timelines = useMemo(() => (timeline === undefined ? [] : [timeline]), [timeline])
+  const [hasRecorded, setHasRecorded] = useState(false)
+  useEffect(() => {
+    if (info === undefined || info.state === 'off') setHeld(undefined)
+    else setHasRecorded(true)
+  }, [info?.state])
   const run = (work: Promise<unknown>): void => {
     setFailure(undefined)
     work.then(reload, (cause: unknown) => setFailure(errorMessageOf(cause)))
   }
   const control = (action: TimelineAction): void => {
     if (action !== 'pause') setHeld(undefined)
+    if (action === 'clear' && info?.state !== 'recording') setHasRecorded(false)
     run(ask('controlTimeline', { action }))
   }
   return (
@@ -34,10 +40,7 @@ export function TimelinePage() {
       <header class="bar">
         <h1>Timeline</h1>
         <span class="grow" role="status">
-          {info?.state === 'recording' && <span class="badge good">Recording</span>}
-          {(info?.state === 'paused' || info?.state === 'unwatched') && (
-            <span class="badge">Paused</span>
-          )}
+          {info && <StateBadge state={info.state} isStale={error !== undefined} />}
         </span>
         {held && (
           <button class="button" onClick={() => setHeld(undefined)}>
@@ -58,12 +61,7 @@ export function TimelinePage() {
           </p>
         </div>
       )}
-      {info?.state === 'off' && (
-        <div class="empty">
-          <p>Start recording to see what each client writes, receives and commits.</p>
-          <p>The timeline includes the keys and values of records.</p>
-        </div>
-      )}
+      {info?.state === 'off' && <NotRecording isLost={hasRecorded} />}
       {timeline && info && info.state !== 'off' && (
         <Viewer
           timelines={timelines}
@@ -73,6 +71,35 @@ export function TimelinePage() {
         />
       )}
     </section>
+  )
+}
+
+interface StateProps {
+  readonly state: TimelineInfo['state']
+  /** Whether the latest request for the state failed. */
+  readonly isStale: boolean
+}
+
+function StateBadge({ state, isStale }: StateProps) {
+  if (state === 'off') return null
+  if (isStale) return <span class="badge bad">Disconnected</span>
+  if (state === 'recording') return <span class="badge good">Recording</span>
+  return <span class="badge">Paused</span>
+}
+
+function NotRecording({ isLost }: { readonly isLost: boolean }) {
+  return (
+    <>
+      {isLost && (
+        <p class="notice warn" role="status">
+          The recording is gone, because the broker restarted or another tab cleared it.
+        </p>
+      )}
+      <div class="empty">
+        <p>Start recording to see what each client writes, receives and commits.</p>
+        <p>The timeline includes the keys and values of records.</p>
+      </div>
+    </>
   )
 }
 

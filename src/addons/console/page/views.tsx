@@ -93,4 +93,11 @@ export const VIEWS: readonly View[] = [
 ]
 
 /** The page for `/` and for unknown paths. */
-export const DEFAULT_VIEW = VIEWS.find(({ path }) => path === 'topics')!
+const DEFAULT_VIEW = VIEWS.find(({ path }) => path === 'topics')!
+
+/** Returns the page for the first segment of a path. A title works too, as in /map. */
+export function viewAt(segment: string | undefined): View {
+  const isNamed = ({ path, title }: View): boolean =>
+    segment === path || segment === title.toLowerCase()
+  return VIEWS.find(isNamed) ?? DEFAULT_VIEW
+}

@@ -40,6 +40,7 @@ export function EventList(props: ListProps) {
   }
   const first = Math.max(0, Math.floor(view.top / rowHeight) - EXTRA_ROWS)
   const shown = rows.slice(first, first + Math.ceil(view.height / rowHeight) + 2 * EXTRA_ROWS)
+  const longestName = timeline.lanes.reduce((max, { length }) => Math.max(max, length), 0)
   const isCurrentShown = current >= first && current < first + shown.length
   return (
     <div
@@ -53,7 +54,7 @@ export function EventList(props: ListProps) {
       onKeyDown={onKeyDown}
     >
       {rows.length === 0 && <p class="empty faint">No events to show.</p>}
-      <div style={{ height: `${rows.length * rowHeight}px` }}>
+      <div style={{ height: `${rows.length * rowHeight}px`, '--longest-name': `${longestName}ch` }}>
         {shown.map((index, i) => (
           <div
             key={index}
@@ -131,7 +132,7 @@ function Cells({ timeline, event }: { readonly timeline: Timeline; readonly even
   return (
     <>
       <span class="time mono">{elapsedText(at)}</span>
-      <span class="client">
+      <span class="client" title={timeline.lanes[lane]}>
         <i class="dot" style={{ background: laneColor(lane) }} />
         {timeline.lanes[lane]}
       </span>
