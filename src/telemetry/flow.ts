@@ -15,7 +15,7 @@ export interface FlowReport {
   readonly topics: readonly FlowTopic[]
   /** Sorted by name, without Samsa's own clients. */
   readonly clients: readonly FlowClient[]
-  /** Sentences on what the report omits because a limit was reached. */
+  /** Sentences on what the report omits or cannot tell apart. */
   readonly notes: readonly string[]
 }
 
@@ -73,7 +73,7 @@ export interface FlowRead extends FlowTraffic {
 
 export interface FlowProblem {
   /**
-   * `no-reader`, `no-writer`, `idle-member`, `no-members`, or the kind of a `Problem`.
+   * `no-reader`, `no-writer`, `no-members`, or the kind of a `Problem`.
    */
   readonly kind: string
   /** A notice describes a state that may be intended, such as an output topic without readers. */

@@ -8,6 +8,12 @@ export const PROBLEM_KINDS = [
   'missing-topic',
   'topic-auto-created',
   'member-lost',
+  'repeated-record',
+  'skipped-records',
+  'similar-topics',
+  'shared-group',
+  'unassigned-topic',
+  'idle-member',
 ] as const
 
 export interface Problem extends Omit<Finding, 'kind' | 'fix'> {
@@ -26,11 +32,24 @@ export interface ProblemsReport {
   readonly problems: readonly Problem[]
 }
 
+const GROUP_KINDS: ReadonlySet<Problem['kind']> = new Set([
+  'repeated-record',
+  'skipped-records',
+  'shared-group',
+  'unassigned-topic',
+  'idle-member',
+])
+
 /** Returns a key that is the same for each repetition of a problem. */
 export function problemKey(problem: Problem): string {
   const { kind, severity, error, clientId, group, topic, partition, offset, fix } = problem
-  const detail = kind === 'member-lost' ? [partition, offset] : kind === 'client-error' && fix
-  return JSON.stringify([kind, severity, error, clientId, group, topic, detail])
+  // The problems of a whole group stay the same when its members get new client IDs.
+  const client = GROUP_KINDS.has(kind) ? '' : clientId
+  const detail =
+    kind === 'member-lost' || kind === 'repeated-record'
+      ? [partition, offset]
+      : kind === 'client-error' && fix
+  return JSON.stringify([kind, severity, error, client, group, topic, detail])
 }
 
 export interface AutoCreation {

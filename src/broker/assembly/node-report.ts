@@ -92,9 +92,10 @@ function clientsOf({ node, telemetry }: ReportSources): ClientsReport {
   }
 }
 
-function problemsOf({ node, telemetry }: ReportSources): Reports['problems'] {
+async function problemsOf({ node, telemetry }: ReportSources): Promise<Reports['problems']> {
   if (observerOfAll(node) === undefined) return notWatched(node)
-  return { since: telemetry.startedAt, problems: problemsOfNode(node) }
+  const problems = (await node.observer?.problems?.(node)) ?? problemsOfNode(node)
+  return { since: telemetry.startedAt, problems }
 }
 
 function connectionReport(connection: Connection): ConnectionReport {

@@ -70,6 +70,9 @@ export class FindingDetectors implements RequestObserver {
     return this.#listed(found)
   }
 
+  /** Whether a client has created the topic explicitly since the broker started. */
+  readonly wasCreated = (topic: string): boolean => this.#topics.wasCreated(topic)
+
   subscriptions(): readonly Subscription[] {
     return this.#members.subscriptions(this.#evidence.clock.monotonic())
   }

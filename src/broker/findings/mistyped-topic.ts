@@ -42,6 +42,10 @@ export class MistypedTopic {
     this.#created.add(topic)
   }
 
+  wasCreated(topic: string): boolean {
+    return this.#created.has(topic)
+  }
+
   deleted(topic: string): void {
     this.#created.delete(topic)
     this.#uses.delete(topic)
@@ -128,4 +132,12 @@ export function isTypo(one: string, other: string): boolean {
     ({ 0: word, index }) =>
       index < longEnd && start < index + word.length && word.length >= MIN_WORD_LENGTH,
   )
+}
+
+/** Returns the name in lower case and without separators, except for those between digits. */
+export function plainName(name: string): string {
+  return name
+    .toLowerCase()
+    .replaceAll(/[._-]+/g, '-')
+    .replaceAll(/(?<!\d)-|-(?!\d)/g, '')
 }

@@ -13,10 +13,10 @@ import {
 import type { Timed } from '../../telemetry/recent-events.ts'
 import type { Refusal } from '../../telemetry/report.ts'
 import type { Telemetry } from '../../telemetry/telemetry.ts'
-import type { MetadataImage } from '../controller/image.ts'
+import type { MetadataImage, TopicImage } from '../controller/image.ts'
 import type { Exchange, RequestObserver } from '../handlers/observer.ts'
 import { ignoredBy } from './ignored.ts'
-import { isTypo } from './mistyped-topic.ts'
+import { isTypo, plainName } from './mistyped-topic.ts'
 
 /** A client may wait this long for a topic that another service creates when it starts. */
 export const MISSING_TOPIC_PATIENCE_MS = 60_000
@@ -30,7 +30,21 @@ const OWN_TOOLS = /^samsa-(cli|console|mirror|registry|seed|testing)$/
 /** A client that sends one of these requests is more than an admin client. */
 const DATA_APIS = /^(Produce|Fetch|InitProducerId|FindCoordinator|JoinGroup|\w*Heartbeat)$/
 
-export interface ProblemSources {
+/** The evidence of a broker that tracks who writes and reads each topic. */
+interface TrafficEvidence {
+  readonly derived?: readonly Problem[]
+  /** A topic is intended if it was created explicitly, or has both records and a consumer. */
+  readonly useOf?: (topic: string) => { writer: string | undefined; isIntended: boolean }
+}
+
+/** These problems add nothing to the related finding, and are silenced together with it. */
+const RELATED_FINDINGS: Partial<Record<Problem['kind'], Finding['kind']>> = {
+  'skipped-records': 'began-at-end',
+  'repeated-record': 'stuck-on-record',
+  'similar-topics': 'mistyped-topic',
+}
+
+export interface ProblemSources extends TrafficEvidence {
   readonly telemetry: Telemetry
   readonly findings: readonly Finding[]
   readonly subscriptions: readonly Subscription[]
@@ -40,9 +54,13 @@ export interface ProblemSources {
 }
 
 /** Returns the current problems of a broker, or none if it does not watch its clients. */
-export function problemsOfNode({ telemetry, observer, metadata, config }: WatchedNode): Problem[] {
+export function problemsOfNode(
+  { telemetry, observer, metadata, config }: WatchedNode,
+  evidence: TrafficEvidence = {},
+): Problem[] {
   if (telemetry === undefined || observer === undefined) return []
   return listProblems({
+    ...evidence,
     telemetry,
     findings: observer.findings(),
     subscriptions: observer.subscriptions?.() ?? [],
@@ -62,14 +80,22 @@ export function listProblems(sources: ProblemSources): Problem[] {
   const refusals = telemetry.refusals.list().filter(({ client, isIntended }) => {
     return isIntended !== true && !OWN_TOOLS.test(client.id ?? '')
   })
+  const isIgnored = ignoredBy(ignore)
+  const derived = (sources.derived ?? []).filter((problem) => {
+    const { group, topic } = problem
+    const kind = RELATED_FINDINGS[problem.kind]
+    if (kind === undefined) return true
+    if (isIgnored({ ...problem, kind })) return false
+    return !findings.some((one) => one.kind === kind && one.group === group && one.topic === topic)
+  })
   const all = [
     ...findings.map((finding): Problem => ({ ...finding, severity: 'warning' })),
     ...refusals.flatMap((refusal) => problemOfError(refusal, sources) ?? []),
     ...missingSubscriptions(sources),
     ...telemetry.autoCreations.list().map(autoCreated),
     ...telemetry.lostMembers.list().map(memberLost),
+    ...derived,
   ]
-  const isIgnored = ignoredBy(ignore)
   const distinct = new Map(
     all.filter((one) => !isIgnored(one)).map((one) => [problemKey(one), one]),
   )
@@ -156,9 +182,13 @@ interface MissingTopic {
  */
 function missingTopic(
   { clientId, topic, firstAt, isNeeded }: MissingTopic,
-  { topics, telemetry }: ProblemSources,
+  { topics, telemetry, useOf }: ProblemSources,
 ): Problem {
-  const similar = [...topics.keys()].find((name) => isTypo(name, topic))
+  const plain = plainName(topic)
+  const similar = [...topics.values()].find(
+    (one) => isTypo(one.name, topic) || plainNameOf(one) === plain,
+  )?.name
+  const { hint, fix } = hintAt(similar, useOf)
   const isOverdue = telemetry.now() - firstAt >= MISSING_TOPIC_PATIENCE_MS
   const isWaiting = isNeeded && (similar !== undefined || isOverdue)
   return {
@@ -166,11 +196,37 @@ function missingTopic(
     severity: isWaiting ? 'warning' : 'notice',
     message:
       `Client ${nameOf(clientId)} ${isWaiting ? 'is waiting' : 'asked'} for topic ${topic}, ` +
-      `which does not exist.${similar === undefined ? '' : ` Did you mean ${similar}?`}`,
-    ...(isWaiting && { fix: 'Correct the topic name in the client, or create the topic.' }),
+      `which does not exist.${hint}`,
+    ...(isWaiting && { fix }),
     clientId,
     topic,
     timestamp: firstAt,
+  }
+}
+
+/** Each check compares every missing topic with all existing ones. */
+const plainNames = new WeakMap<TopicImage, string>()
+
+function plainNameOf(topic: TopicImage): string {
+  if (!plainNames.has(topic)) plainNames.set(topic, plainName(topic.name))
+  return plainNames.get(topic)!
+}
+
+/** The existing topic may be the misspelled one, because producers auto-create topics. */
+function hintAt(
+  similar: string | undefined,
+  useOf: TrafficEvidence['useOf'],
+): { hint: string; fix: string } {
+  const fix = 'Correct the topic name in the client, or create the topic.'
+  if (similar === undefined) return { hint: '', fix }
+  const { writer, isIntended } = useOf?.(similar) ?? {}
+  if (isIntended === true) return { hint: ` Did you mean ${similar}?`, fix }
+  return {
+    hint:
+      writer === undefined
+        ? ` The similar topic ${similar} exists.`
+        : ` Client ${nameOf(writer)} writes to the similar topic ${similar}.`,
+    fix: 'Either name may be a typo. Use the same name in all clients, or create the topic.',
   }
 }
 

@@ -29,6 +29,8 @@ export interface Claim {
   isRevoked: boolean
   /** The committed offset that the consumer was given, or -1. */
   offset: number
+  /** Whether a lookup has found that the group has no committed offset. */
+  hasNoOffset?: boolean
 }
 
 /** One connection's reads of one partition. */
@@ -45,12 +47,40 @@ export class Cursor {
   /** The highest offset that the consumer can commit. */
   reached = 0
   fetchedAt = 0
+  /** The offset of the connection's first fetch, or -1 if it is unknown. */
+  startOffset = -1
+  /** The lowest `startOffset`, including those of the consumer's earlier connections. */
+  lowestStart = -1
+  /** Whether the group had no committed offset when it started at `lowestStart`. */
+  hadNoOffset = false
+  /** Whether the group has committed an offset after `startOffset`. */
+  hasAdvanced = false
+  /** The consecutive consumers that received `startOffset`, and exited without committing it. */
+  failedRuns = 0
   deliveries = new Deliveries()
   meter = new Meter()
 
   constructor(link: Link, readers: PartitionReaders) {
     this.link = link
     this.readers = readers
+  }
+
+  /** Records the end of the connection. `earlier` is the consumer's previous, closed cursor. */
+  finish(earlier: Cursor | undefined, now: number): void {
+    const hasFailed = !this.hasAdvanced && this.deliveries.count(this.startOffset) > 0
+    this.failedRuns = Number(hasFailed)
+    if (earlier === undefined) return
+    if (!this.hasAdvanced && earlier.startOffset === this.startOffset) {
+      const isReconnect = earlier.candidates[0] === this.candidates[0]
+      this.failedRuns = earlier.failedRuns + Number(hasFailed && !isReconnect)
+    }
+    if (earlier.lowestStart <= this.lowestStart) {
+      this.lowestStart = earlier.lowestStart
+      this.hadNoOffset = earlier.hadNoOffset
+    }
+    earlier.deliveries.absorb(this.deliveries)
+    this.deliveries = earlier.deliveries
+    this.meter.absorb(earlier.meter, now)
   }
 
   /** The group, if there is one and it is certain. */
@@ -80,11 +110,13 @@ export class PartitionReaders {
     )
     const claim = owner ?? this.#claimOf(by, now)
     claim.offset = offset
+    claim.hasNoOffset = offset < 0
   }
 
   committed(by: Claimant, offset: number, now: number): void {
     const own = this.#openOf(by.group)
     if (own.length === 0) return this.adopt(by, offset, now)
+    for (const cursor of own) cursor.hasAdvanced ||= offset > cursor.startOffset
     if (own.some(({ group }) => group !== undefined)) return
     const claim = own
       .flatMap(({ candidates }) => candidates)

@@ -2,6 +2,7 @@
 import type { Api } from '../../../protocol/schema/message.ts'
 import type { Clock } from '../../../base/clock.ts'
 import type { FlowReport, RecordPlace, RecordWayReport } from '../../telemetry/flow.ts'
+import type { Problem } from '../../telemetry/problem.ts'
 import { FindingDetectors } from '../findings/detectors.ts'
 import type { Node } from '../handlers/node.ts'
 import type { AppendedBatch, Exchange } from '../handlers/observer.ts'
@@ -56,11 +57,16 @@ export class FlowObserver extends FindingDetectors {
 
   async flow(node: Node): Promise<FlowReport> {
     const { flowReport, takeSurvey } = await import('./report/index.ts')
-    return flowReport(await takeSurvey(node, this.#tracker))
+    return flowReport(await takeSurvey(node, this.#tracker, this.wasCreated))
+  }
+
+  async problems(node: Node): Promise<Problem[]> {
+    const { diagnose, takeSurvey } = await import('./report/index.ts')
+    return diagnose(await takeSurvey(node, this.#tracker, this.wasCreated))
   }
 
   async recordWay(node: Node, place: RecordPlace): Promise<RecordWayReport> {
     const { recordWay, takeSurvey } = await import('./report/index.ts')
-    return recordWay(await takeSurvey(node, this.#tracker), place)
+    return recordWay(await takeSurvey(node, this.#tracker, this.wasCreated), place)
   }
 }

@@ -127,6 +127,9 @@ export class Session {
     const cursor = this.#open(readers)
     if (cursor === undefined) return undefined
     cursor.candidates = readers.candidatesFor(this.link, offset, this.#group, now)
+    cursor.startOffset = cursor.lowestStart = offset
+    cursor.hadNoOffset =
+      cursor.candidates.length > 0 && cursor.candidates.every((one) => one.hasNoOffset === true)
     if (cursor.candidates.length === 0) {
       cursor.source = this.#source ??= this.#traffic.sources.connect(this.link, topic.id, false)
     }

@@ -81,12 +81,9 @@ export class Traffic {
     readers.settleSurvivors()
     const closed = readers.cursors.filter((one) => this.#closed.has(one))
     const earlier = closed.find((one) => isSameReader(one, cursor))
-    if (earlier !== undefined) {
-      earlier.deliveries.absorb(cursor.deliveries)
-      cursor.deliveries = earlier.deliveries
-      cursor.meter.absorb(earlier.meter, now)
-      this.#remove(earlier)
-    } else if (closed.length >= MAX_CLOSED_CURSORS_PER_PARTITION) this.#forget(closed[0]!)
+    cursor.finish(earlier, now)
+    if (earlier !== undefined) this.#remove(earlier)
+    else if (closed.length >= MAX_CLOSED_CURSORS_PER_PARTITION) this.#forget(closed[0]!)
     this.#closed.add(cursor)
     if (this.#closed.size > MAX_CLOSED_CURSORS) this.#forget(this.#closed.values().next().value!)
   }
@@ -104,6 +101,7 @@ export class Traffic {
       for (const cursor of partition.readers.cursors) {
         cursor.deliveries = new Deliveries()
         cursor.meter = new Meter()
+        cursor.startOffset = cursor.lowestStart = -1
       }
     }
   }

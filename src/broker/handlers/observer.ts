@@ -9,7 +9,7 @@ import type { Finding } from '../../telemetry/finding.ts'
 import type { FlowReport, RecordPlace, RecordWayReport } from '../../telemetry/flow.ts'
 import type { MetadataImage } from '../controller/image.ts'
 import type { Node } from './node.ts'
-import type { Subscription } from '../../telemetry/problem.ts'
+import type { Problem, Subscription } from '../../telemetry/problem.ts'
 
 /** The sender and the receiver of a request. */
 export interface Exchange {
@@ -60,5 +60,6 @@ export interface RequestObserver {
   subscriptions?(): readonly Subscription[]
   /** The reports of an observer that tracks who writes and reads each partition. */
   flow?(node: Node): Promise<FlowReport>
+  problems?(node: Node): Promise<Problem[]>
   recordWay?(node: Node, place: RecordPlace): Promise<RecordWayReport>
 }

@@ -19,17 +19,20 @@ export function withLink(problem: Problem, consoleUrl: string | undefined): Link
 }
 
 function pageOf({ kind, topic = '', group, partition, offset }: Problem): string {
-  if (kind === 'mistyped-topic' || kind === 'topic-auto-created') return '/flow'
+  if (['mistyped-topic', 'similar-topics', 'topic-auto-created'].includes(kind)) return '/flow'
   if (kind === 'client-error' || kind === 'missing-topic') return '/clients'
-  if ((kind === 'stuck-on-record' || kind === 'member-lost') && offset !== undefined) {
+  if (
+    ['stuck-on-record', 'repeated-record', 'member-lost'].includes(kind) &&
+    offset !== undefined
+  ) {
     return `/topics/${topic}?record=${partition}:${offset}`
   }
   return group === undefined ? '/clients' : `/groups?${new URLSearchParams({ group }).toString()}`
 }
 
 /** Whether the message says everything, so that the problem needs neither a heading nor a link. */
-export function isBrief({ severity, kind }: Problem): boolean {
-  return severity === 'notice' && kind !== 'member-lost'
+export function isBrief({ severity, kind, fix }: Problem): boolean {
+  return severity === 'notice' && kind !== 'member-lost' && fix === undefined
 }
 
 /** Returns the indented lines below a problem's heading. The link is never broken. */

@@ -51,6 +51,7 @@ function lazyDetectors(clock: Clock): RequestObserver {
     subscriptions: () => detectors?.subscriptions() ?? [],
     findings: () => detectors?.findings() ?? [],
     flow: async (node) => (await load()).flow(node),
+    problems: async (node) => (await load()).problems(node),
     recordWay: async (node, place) => (await load()).recordWay(node, place),
   }
 }

@@ -13,6 +13,13 @@ const SETTLE_MS: Partial<Record<Problem['kind'], number>> = {
   'stuck-on-record': 10_000,
   'missing-topic': 10_000,
   'two-partitioners': 3000,
+  'similar-topics': 10_000,
+  'repeated-record': 10_000,
+  'skipped-records': 10_000,
+  // The old and the new version of a service may overlap in its group.
+  'shared-group': 10_000,
+  'unassigned-topic': 10_000,
+  'idle-member': 10_000,
 }
 
 /** The limit applies to each kind and severity, so that a flood hides no other problem. */

@@ -9,6 +9,8 @@ const CHECK_INTERVAL_MS = 1000
 const MAX_CHECK_INTERVAL_MS = 10_000
 /** After a slow check, the pause is this many times its duration, which bounds the CPU share. */
 const PAUSE_FACTOR = 200
+/** A check asks the group coordinator, which must not delay the shutdown of a failed broker. */
+const LAST_CHECK_TIMEOUT_MS = 1000
 
 export interface ProblemWatchOptions extends ProblemLogOptions {
   readonly telemetry: Pick<Telemetry, 'connections' | 'onActivity'>
@@ -56,7 +58,13 @@ export function watchProblems(options: ProblemWatchOptions): () => Promise<void>
   return () => {
     isStopped = true
     alarm?.cancel()
-    return check()
+    return new Promise((resolve) => {
+      const timeout = clock.at(clock.monotonic() + LAST_CHECK_TIMEOUT_MS, () => resolve())
+      void check().finally(() => {
+        timeout.cancel()
+        resolve()
+      })
+    })
   }
 }
 

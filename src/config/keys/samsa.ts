@@ -22,6 +22,12 @@ const FINDING_KINDS = [
   'missing-topic',
   'topic-auto-created',
   'member-lost',
+  'repeated-record',
+  'skipped-records',
+  'similar-topics',
+  'shared-group',
+  'unassigned-topic',
+  'idle-member',
 ]
 
 export const samsaKeys = {

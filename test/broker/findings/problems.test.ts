@@ -9,7 +9,7 @@ function harness() {
   const clock = new VirtualClock()
   const wire = new Wire()
   const telemetry = new Telemetry(clock)
-  const topics = new Map([['orders', { partitions: [{}] } as never]])
+  const topics = new Map([['orders', { name: 'orders', partitions: [{}] } as never]])
   const client = { id: 'shop', host: '::1', software: null }
   const list = (ignore = []) =>
     listProblems({

@@ -89,7 +89,7 @@ test('marks unread, unwritten and missing topics, and names a similar one', asyn
     'billing: no-writer',
   ])
   broker.consumer('audit', { topics: ['order'] })
-  expect((await broker.flow()).topics[0].problems.at(-1).fix).toContain('similar topic orders')
+  expect((await broker.flow()).topics[0].problems.at(-1).message).toContain('Did you mean orders?')
 })
 
 test('marks a member without partitions only when the group is stable', async () => {

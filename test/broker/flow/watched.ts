@@ -13,10 +13,11 @@ import { createTopic, read } from '../../support/requests.ts'
 export class Watched {
   harness: BrokerHarness
   ordersId: string
+  observer: FlowObserver
 
   static async start(set: string[] = []) {
     const watched = new Watched()
-    const observer = (clock) => new FlowObserver(clock)
+    const observer = (clock) => (watched.observer = new FlowObserver(clock))
     watched.harness = await BrokerHarness.start({ isWatched: true, observer, set })
     const admin = watched.link('admin')
     watched.ordersId = createTopic(admin, 'orders')

@@ -59,7 +59,7 @@ function Item({ of }: { readonly of: Finding }) {
 /** Links to the record that a group is stuck on. Other findings' offsets may have no record. */
 export function RecordLink({ of }: { readonly of: Finding | FlowProblem }) {
   const { kind, topic, partition, offset } = of
-  if (kind !== 'stuck-on-record') return null
+  if (kind !== 'stuck-on-record' && kind !== 'repeated-record') return null
   if (topic === undefined || partition === undefined || offset === undefined) return null
   return (
     <p>

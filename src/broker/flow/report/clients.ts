@@ -22,6 +22,8 @@ export interface Client {
   readonly reads: Map<string, Cursor[]>
 }
 
+const MAX_LISTED_NAMES = 3
+
 export const SHARED_ID_NOTE =
   'Several consumers share a client ID, so some counts of received records are lower bounds. ' +
   'Give each application its own client.id.'
@@ -155,6 +157,15 @@ export class Clients {
 
 export function clientName(clientId: string): string {
   return clientId === '' ? '(no client ID)' : clientId
+}
+
+export function listed(names: readonly string[]): string {
+  const more = names.length - MAX_LISTED_NAMES
+  return names.slice(0, MAX_LISTED_NAMES).join(', ') + (more > 0 ? ` and ${more} more` : '')
+}
+
+export function namesOf(clients: readonly Client[]): string {
+  return listed(clients.map(({ name }) => name))
 }
 
 export function byNames(one: { readonly name: string }, other: { readonly name: string }): number {

@@ -2,42 +2,43 @@
 import type { FlowClient, FlowProblem, FlowRead, FlowReport } from '../../../telemetry/flow.ts'
 import type { FlowTraffic } from '../../../telemetry/flow.ts'
 import type { Problem } from '../../../telemetry/problem.ts'
-import { problemsOfNode } from '../../findings/problems.ts'
 import type { Cursor } from '../attribution.ts'
-import { isDefaultId } from '../link.ts'
+import { type Identity, isDefaultId } from '../link.ts'
 import type { Meter } from '../meter.ts'
 import { byNames, type Client, listIn, SHARED_ID_NOTE, sumOver } from './clients.ts'
+import { diagnose } from './diagnosis.ts'
 import { lagAt } from './logs.ts'
 import { groupProblems, shownProblem, useProblem } from './problems.ts'
-import type { TopicUse } from './problems.ts'
 import type { Survey } from './survey.ts'
+import { isComplete, type TopicUse, topicUses } from './topic-uses.ts'
 
 interface Draft extends FlowClient {
   problems: FlowProblem[]
 }
 
 export function flowReport(survey: Survey): FlowReport {
-  const { node, traffic, groups, now } = survey
+  const { traffic, now } = survey
   const clients = survey.clients.all.map((client) => describeClient(survey, client))
-  const uses = topicUses(survey, clients)
+  const uses = topicUses(survey)
+  const problems = currentProblems(survey, uses)
   const ofTopics = new Map<string, FlowProblem[]>()
-  // If clients are missing from the report, their topics would wrongly look unused.
-  const isComplete = !traffic.isFull && groups.note === undefined
   for (const use of uses) {
-    const problem = isComplete || use.partitions === 0 ? useProblem(use, uses) : undefined
+    const own = problems.filter(({ topic }) => topic === use.name)
+    const missing = own.filter((one) => one.kind === 'missing-topic' && one.severity === 'warning')
+    ofTopics.set(use.name, missing.map(shownProblem))
+    if (missing.length > 0 || own.some(({ kind }) => kind === 'unassigned-topic')) continue
+    const problem = isComplete(survey) || use.partitions === 0 ? useProblem(use, uses) : undefined
     if (problem !== undefined) listIn(ofTopics, use.name).push(problem)
   }
-  const { topicsByName } = node.metadata.image()
   for (const client of clients) {
     const topics = client.reads.map(({ topic }) => topic)
-    const partitions = sum(topics.map((name) => topicsByName.get(name)?.partitions.length ?? 0))
     const ofInputs = client.isConnected ? topics.flatMap((name) => ofTopics.get(name) ?? []) : []
-    client.problems = [...groupProblems(client, partitions), ...ofInputs]
+    client.problems = [...groupProblems(client), ...ofInputs]
   }
   const topics = new Map(
     uses.map(({ name, partitions, offsets }) => [name, { partitions, offsets }]),
   )
-  for (const problem of currentProblems(survey)) {
+  for (const problem of problems) {
     const { kind, topic = '', group } = problem
     if (kind === 'missing-topic') {
       if (topics.has(topic)) continue
@@ -47,7 +48,9 @@ export function flowReport(survey: Survey): FlowReport {
     const client = culpritOf(clients, problem)
     const shown = shownProblem(problem)
     client?.problems.unshift(shown)
-    if (client === undefined || group === undefined) listIn(ofTopics, topic).unshift(shown)
+    if (client === undefined || group === undefined || kind === 'unassigned-topic') {
+      listIn(ofTopics, topic).unshift(shown)
+    }
   }
   const listed = Array.from(topics, ([name, sizes]) => {
     return { name, ...sizes, problems: ofTopics.get(name) ?? [] }
@@ -107,43 +110,15 @@ function readOf(
   }
 }
 
-function topicUses({ node, traffic, clients }: Survey, drafts: readonly Draft[]): TopicUse[] {
-  const writers = new Map<string, string[]>()
-  const readers = new Map<string, string[]>()
-  const read = new Set<string>()
-  for (const { name, writes, reads, isConnected, group } of drafts) {
-    for (const { topic, records } of writes) if (records > 0) listIn(writers, topic).push(name)
-    for (const { topic } of reads) {
-      if (isConnected) listIn(readers, topic).push(name)
-      // A past look at the topic with a command does not make up for a missing consumer.
-      if (isConnected || group !== null) read.add(topic)
-    }
-  }
-  const { topicsByName } = node.metadata.image()
-  const names = new Set([...clients.topics.map(({ name }) => name), ...readers.keys()])
-  return Array.from(names, (name): TopicUse => {
-    const topic = topicsByName.get(name)
-    const tracked = topic === undefined ? [] : [...traffic.ofTopic(topic).values()]
-    const logs = [...node.partitions.ofTopic(name)].filter(({ state }) => state !== 'deleted')
-    return {
-      name,
-      partitions: topic?.partitions.length ?? 0,
-      offsets: sum(logs.map(({ highWatermark, log }) => highWatermark - log.logStartOffset)),
-      writers: writers.get(name) ?? [],
-      readers: readers.get(name) ?? [],
-      wasWritten: tracked.some(({ run }) => run.to > 0),
-      wasRead: read.has(name),
-    }
-  })
-}
-
-/** Returns the warnings, and the missing topics of clients that are still connected. */
-function currentProblems({ node }: Survey): Problem[] {
+/** Omits the notices about past events, and about missing topics of clients that have left. */
+function currentProblems(survey: Survey, uses: TopicUse[]): Problem[] {
+  const { node } = survey
   const connected = new Set(Array.from(node.telemetry?.connections ?? [], (one) => one.clientId))
-  return problemsOfNode(node).filter(
-    ({ kind, severity, clientId }) =>
-      severity === 'warning' || (kind === 'missing-topic' && connected.has(clientId)),
-  )
+  return diagnose(survey, uses).filter(({ kind, severity, clientId }) => {
+    if (severity === 'warning') return true
+    if (kind === 'missing-topic') return connected.has(clientId)
+    return kind !== 'topic-auto-created' && kind !== 'member-lost'
+  })
 }
 
 /** Returns undefined if no client fits, or if several do. */
@@ -173,7 +148,25 @@ function notesOf({ traffic, groups, clients }: Survey): string[] {
     notes.push('The clients that disconnected first are no longer known, nor are their counts.')
   }
   if (clients.all.some(hasUndecidedReads)) notes.push(SHARED_ID_NOTE)
+  else if (hasDetachedProducer(clients.all)) {
+    notes.push(
+      'Producers with a default client ID are shown apart from their service. To combine them, ' +
+        "give the service's producer and consumer the same client.id.",
+    )
+  }
   return notes
+}
+
+/** Whether a running producer with a default ID has the library and host of a running group. */
+function hasDetachedProducer(clients: readonly Client[]): boolean {
+  const originOf = ({ host, software }: Identity): string => `${host} ${software}`
+  const running = clients.filter(({ isConnected }) => isConnected)
+  const groups = running.filter(({ groupId, writes }) => groupId !== null && writes.size === 0)
+  const origins = new Set(groups.flatMap(({ identities }) => Array.from(identities, originOf)))
+  return running
+    .filter(({ groupId, writes }) => groupId === null && writes.size > 0)
+    .flatMap(({ identities }) => [...identities])
+    .some((one) => isDefaultId(one.clientId) && origins.has(originOf(one)))
 }
 
 function hasUndecidedReads(client: Client): boolean {

@@ -103,13 +103,28 @@ function readerOf(client: Client, record: FoundRecord, notes: Set<string>): Reco
   const isOutside = cursors.length > 0 && cursors.every(({ candidates }) => candidates.length === 0)
   const commits = group?.isShare === false && (position !== undefined || !isOutside)
   const committedOffset = commits ? (position?.offset ?? null) : null
+  const isExact = record.isWatched && !isUndecided && !hasForgotten
+  const isCommitted = commits ? (committedOffset ?? 0) > offset : null
+  const [first] = cursors.toSorted((one, other) => one.lowestStart - other.lowestStart)
+  if (
+    max === 0 &&
+    first !== undefined &&
+    first.lowestStart > offset &&
+    (isExact || first.hadNoOffset)
+  ) {
+    notes.add(
+      `Reader ${name} started this partition at offset ${first.lowestStart}, after this record.` +
+        (first.hadNoOffset ? ' Its group had no committed offset (see auto.offset.reset).' : '') +
+        (isCommitted === true ? ' A commit covers all earlier offsets, even skipped ones.' : ''),
+    )
+  }
   return {
     id,
     name,
     group: groupId,
     deliveries: min,
-    isExact: record.isWatched && !isUndecided && !hasForgotten,
-    isCommitted: commits ? (committedOffset ?? 0) > offset : null,
+    isExact,
+    isCommitted,
     committedOffset,
   }
 }

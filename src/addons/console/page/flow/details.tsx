@@ -120,7 +120,9 @@ function Traffic({ node, graph, isInput }: Props & { readonly isInput: boolean }
 function ClientDetails({ of }: { readonly of: FlowClient }) {
   const { members, clientIds, software, problems } = of
   // A streams application that has only global tables needs no partitions.
-  const hasIdleMember = problems.some(({ kind }) => kind === 'idle-member')
+  const hasIdleMember = problems.some(
+    ({ kind }) => kind === 'idle-member' || kind === 'shared-group',
+  )
   return (
     <>
       {members.length === 0 ? null : (
