@@ -334,8 +334,8 @@ const OPERATORS: Readonly<Record<string, (one: number, other: number) => unknown
 const CALCULATIONS: ReadonlySet<string> = new Set(['+', '-', '*', '/', '%'])
 
 /**
- * Whether one character was added, dropped, replaced or moved. A looser match would take fields such
- * as `type` and `name` for `time`.
+ * Whether one character was added, dropped, replaced or moved. A looser match would take fields
+ * such as `type` and `name` for `time`.
  */
 function isTypoOf(typed: string, name: string): boolean {
   if (Math.abs(typed.length - name.length) > 1) return false
