@@ -1,8 +1,9 @@
 // Tests which client errors count for the console's badge.
 import { expect, test } from 'vitest'
 import { Metadata } from '../../protocol/api/03-metadata.ts'
+import { CreateTopics } from '../../protocol/api/19-create-topics.ts'
 import { BrokerHarness } from '../support/broker-harness.ts'
-import { createTopic } from '../support/requests.ts'
+import { createTopic, newTopic } from '../support/requests.ts'
 
 test('a failed lookup becomes routine when its topic is created', async () => {
   const harness = await BrokerHarness.start({ isWatched: true })
@@ -13,4 +14,14 @@ test('a failed lookup becomes routine when its topic is created', async () => {
   expect(await harness.broker().report({ about: 'refused' })).toEqual({ count: 0 })
   const { refusals } = await harness.broker().report({ about: 'clients' })
   expect(refusals).toMatchObject([{ error: 'UNKNOWN_TOPIC_OR_PARTITION', isUsual: true }])
+})
+
+test('creating a topic that exists is listed, but not counted', async () => {
+  const harness = await BrokerHarness.start({ isWatched: true })
+  const link = harness.link()
+  createTopic(link, 'orders')
+  link.ask(CreateTopics, 7, { topics: [newTopic('orders', 1)], timeoutMs: 1000 })
+  expect(await harness.broker().report({ about: 'refused' })).toEqual({ count: 0 })
+  const { refusals } = await harness.broker().report({ about: 'clients' })
+  expect(refusals).toMatchObject([{ error: 'TOPIC_ALREADY_EXISTS' }])
 })

@@ -8,6 +8,7 @@ import type { ReplicationManager } from '../partition/replication-manager.ts'
 import { softwareOf, type Telemetry } from '../../telemetry/telemetry.ts'
 import { NOT_WATCHED_IN_CLUSTER, whyConfigForbidsWatching } from '../../config/watching.ts'
 import type { NotWatched } from '../../telemetry/flow.ts'
+import { NOT_NEEDED } from '../../telemetry/permanent-errors.ts'
 import { isOwn } from '../../telemetry/own-clients.ts'
 import type {
   ClientsReport,
@@ -44,7 +45,7 @@ type ReportBuilders = {
 }
 
 const REPORTS: ReportBuilders = {
-  refused: (of) => ({ count: errorsOf(of).filter(({ isUsual }) => !isUsual).length }),
+  refused: (of) => ({ count: errorsOf(of).filter(needsAttention).length }),
   flow: ({ node }) => observerOfAll(node)?.flow?.(node) ?? notWatched(node),
   recordWay: ({ node }, place) => observerOfAll(node)?.recordWay?.(node, place) ?? notWatched(node),
   problems: problemsOf,
@@ -75,6 +76,10 @@ function errorsOf({ node, telemetry }: Pick<ReportSources, 'node' | 'telemetry'>
     const isResolved = isLookup && topicsByName.has(subject.topic ?? '')
     return isResolved ? { ...refusal, isUsual: true } : refusal
   })
+}
+
+function needsAttention({ isUsual, error }: Refusal): boolean {
+  return !isUsual && !NOT_NEEDED.has(error ?? '')
 }
 
 function clientsOf({ node, telemetry }: ReportSources): ClientsReport {

@@ -12,7 +12,7 @@ import { flowText } from './text.ts'
 
 export const flowDeclaration = {
   name: 'flow',
-  summary: 'Show which clients write to and read from all topics, or the named ones',
+  summary: 'Show which clients write to and read from topics. A group ID selects its topics',
   operands: ['[TOPIC...]'],
   options: {
     ...CONNECTION_OPTIONS,
