@@ -53,7 +53,9 @@ function topicLines({ name, partitions }: FlowTopic, clients: readonly FlowClien
 
 function trafficText(client: FlowClient, { records, recordsPerSecond }: FlowTraffic): string {
   const presence = client.isConnected ? '' : ' (disconnected)'
-  const state = client.group === null ? presence : ` (${plural(client.members.length, 'member')})`
+  const count = client.members.length
+  const members = client.isConnected && count === 0 ? 'manual assignment' : plural(count, 'member')
+  const state = client.group === null ? presence : ` (${members})`
   const rate = recordsPerSecond < 0.05 ? '' : `, ${numberText(recordsPerSecond)}/s`
   return `${clientLabel(client)}${state}: ${plural(records, 'record')}${rate}`
 }

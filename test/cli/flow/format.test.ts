@@ -27,7 +27,7 @@ function reportWith(name: string): FlowReport {
 test('lists the writers, readers and problems of each topic', () => {
   expect(flowText(reportWith('shop\n'))).toBe(`orders (3 partitions)
   written by  shop\\u000a: 1,200 records, 2.5/s
-  read by     group b (0 members): 1,200 records, 2.5/s, lag 4
+  read by     group b (manual assignment): 1,200 records, 2.5/s, lag 4
 
 paid (does not exist)
   warning     Gone.
