@@ -548,7 +548,7 @@ export const STAGES: readonly Stage[] = [
     covers: 'runs the example applications and checks their results',
     command: 'bash examples/verify.sh',
     short: 'bash examples/verify.sh taxi commit-log',
-    sources: ['src/addons/streams/', 'src/broker/findings/', 'examples/'],
+    sources: ['src/addons/streams/', 'src/broker/findings/', 'src/broker/flow/', 'examples/'],
   },
   {
     name: 'registry',

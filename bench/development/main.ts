@@ -12,8 +12,9 @@ import { RawClient } from '../../test/e2e/kafka-responses/raw-client.ts'
 import { list } from '../../test/e2e/real-clients/ask.ts'
 import { countLoad, type Load, runLoad } from '../method/load.ts'
 import { createTopics, removeTopics, untilProduced } from '../method/raw.ts'
-import { median, percentile } from '../method/statistics.ts'
+import { median, percentile, summary } from '../method/statistics.ts'
 import { residentMegabytes } from '../method/usage.ts'
+import { range } from '../report/numbers.ts'
 import { samsaPlace } from '../servers/samsa.ts'
 import { TOPIC_SETTINGS } from '../servers/settings.ts'
 
@@ -24,6 +25,10 @@ const RECORDS = 10_000_000
 const CLIENTS = 10_000
 /** V8 optimizes each process differently, so the rounds are spread over several pairs of them. */
 const ROUNDS_PER_PROCESS = 5
+/** Resident memory depends on how long ago the last full garbage collection was. */
+const MEMORY_ROUNDS = 5
+/** Reading a topic takes so little time that it is repeated. */
+const READS_PER_ROUND = 4
 
 const SMALL = { connections: 50, 'in-flight': 5, bytes: 100, requests: 100_000 }
 const LARGE = { bytes: 1000, records: 200_000, acks: 1 }
@@ -99,7 +104,9 @@ async function compareCpu(): Promise<void> {
         for (const [name, load] of Object.entries(LOADS)) {
           const options = { ...load.options, topic: load.program }
           const bytes = load.mode === 'produce' && load.options === LARGE ? 2e8 : 0
-          for (const i of (done + round) % 2 === 0 ? [0, 1] : [1, 0]) {
+          const order = (done + round) % 2 === 0 ? [0, 1] : [1, 0]
+          const length = load.mode === 'consume' ? READS_PER_ROUND : 1
+          for (const i of Array.from({ length }, () => order).flat()) {
             const { serverCpuSeconds } = await countLoad(brokers[i], { ...load, options }, bytes)
             if (round >= 0) times.get(name)![i].push(serverCpuSeconds * 1000)
           }
@@ -117,14 +124,20 @@ async function compareMemory(): Promise<void> {
     [`after ${RECORDS} records`]: manyRecords,
     [`and ${CLIENTS} clients`]: manyClients,
   }
-  await withBrokers(async (brokers) => {
-    for (const [name, step] of Object.entries(steps)) {
-      await Promise.all(brokers.map(step))
-      const [now, before] = brokers.map(({ pid }) => residentMegabytes(pid))
-      const text = `${now.toFixed(1)} MB, before ${before.toFixed(1)} MB`
-      print(`Memory ${name}: ${text}`, now - before > MAX_MORE_MB)
-    }
-  })
+  const sizes = new Map(Object.keys(steps).map((name) => [name, [[], []] as number[][]]))
+  for (let round = 0; round < MEMORY_ROUNDS; round++) {
+    console.error(`Measuring memory: ${round} of ${MEMORY_ROUNDS} rounds`)
+    await withBrokers(async (brokers) => {
+      for (const [name, step] of Object.entries(steps)) {
+        await Promise.all(brokers.map(step))
+        brokers.forEach(({ pid }, i) => sizes.get(name)![i].push(residentMegabytes(pid)))
+      }
+    })
+  }
+  for (const [name, [now, before]] of sizes) {
+    const text = [now, before].map((all) => range(summary(all)!, 0)).join(' / ')
+    print(`Memory ${name}: ${text} MB`, median(now) - median(before) > MAX_MORE_MB)
+  }
 }
 
 /** A tenth of the records arrive one at a time, from connections that take turns. */

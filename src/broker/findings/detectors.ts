@@ -204,6 +204,7 @@ export class FindingDetectors implements RequestObserver {
     connection.whenClosed(() => {
       peer.closedAt = this.#evidence.clock.monotonic()
       this.#members.closed(peer)
+      this.#partitioners.closed(peer)
     })
   }
 

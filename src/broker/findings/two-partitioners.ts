@@ -102,6 +102,15 @@ export class TwoPartitioners {
     this.#sample(writer, batch)
   }
 
+  /** Drops the writers of a closed connection if they have no keys, and so prove nothing. */
+  closed(peer: Peer): void {
+    const writers = this.#writers.get(peer)
+    if (writers === undefined) return
+    for (const { keys } of writers.values()) if (keys.size > 0) return
+    this.#count -= writers.size
+    this.#writers.delete(peer)
+  }
+
   *findings(): Generator<Finding> {
     const writers = [...this.#seed, ...this.#all()].flatMap((writer) => {
       const hash = hashOf(writer)

@@ -50,6 +50,8 @@ export class FlowTracker {
   readonly traffic: Traffic
   readonly clock: Clock
   readonly #sessions = new WeakMap<Connection, Session>()
+  #lastConnection: Connection | undefined
+  #lastSession: Session | undefined
   #lastImage: MetadataImage | undefined
   #lastTopic: TopicImage | undefined
   #clockReadAt = -Infinity
@@ -142,7 +144,13 @@ export class FlowTracker {
   }
 
   #sessionOf(exchange: Exchange): Session {
-    return this.#sessions.get(exchange.connection) ?? this.#connect(exchange)
+    const { connection } = exchange
+    // A connection's requests often arrive together.
+    if (connection !== this.#lastConnection) {
+      this.#lastSession = this.#sessions.get(connection) ?? this.#connect(exchange)
+      this.#lastConnection = connection
+    }
+    return this.#lastSession!
   }
 
   #connect(exchange: Exchange): Session {
