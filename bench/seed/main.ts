@@ -18,6 +18,7 @@ import {
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { parseArgs } from 'node:util'
+import { grouped } from '../../base/number-text.ts'
 import { stablePort } from '../../test/support/port.ts'
 import { runProgram } from '../../test/support/program.ts'
 import { publishTask } from '../report/report.ts'
@@ -72,7 +73,7 @@ async function measureLoads(): Promise<void> {
       appendFileSync(file, Array.from({ length: SMALL }, (_, i) => row(from + i)).join(''))
     }
     runs.seed.push(await samsa(['seed', path.dirname(file)]))
-    assert.match(runs.seed.at(-1)!.output, new RegExp(`wrote ${rows} records`))
+    assert.match(runs.seed.at(-1)!.output, new RegExp(`wrote ${grouped(rows)} records`))
     runs.produce.push(await samsa(['produce', `produced-${rows}`, ...TABLE], file))
     assert.match(runs.produce.at(-1)!.output, new RegExp(`^${rows} records sent to`, 'm'))
   }
