@@ -17,6 +17,7 @@ import type { LoggedBatch } from './acquisition.ts'
 
 export interface SentBatch extends LoggedBatch {
   readonly isControl: boolean
+  readonly recordCount: number
   readonly part: number
   /** The byte position of the batch in `parts[part]` of the log slice. */
   readonly position: number
@@ -51,11 +52,12 @@ function* allBatches(
     for (let position = 0; ;) {
       const batch = headers.at(position)
       if (batch === undefined) break
-      const { baseOffset, lastOffset, isControl, sizeInBytes: bytes } = batch
+      const { baseOffset, lastOffset, isControl, recordCount, sizeInBytes: bytes } = batch
       yield {
         baseOffset,
         lastOffset,
         isControl,
+        recordCount,
         isAborted: isAborted(batch, aborted),
         part,
         position,

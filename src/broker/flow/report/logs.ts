@@ -4,25 +4,31 @@ import type { Partition } from '../../partition/partition.ts'
 import { batchesIn, type SentBatch } from '../../share/log-batches.ts'
 import type { Position } from './groups.ts'
 
-/** In a lag up to this size, transaction markers and aborted records do not count. */
+/** In a lag up to this size, transaction markers, aborted records and gaps do not count. */
 const MAX_COUNTED_LAG = 100
 const MAX_COUNTED_BYTES = 64 * 1024
 
 export function lagAt(
-  node: Node,
+  { partitions }: Pick<Node, 'partitions'>,
   { topic, partition: index, offset, completed }: Position,
 ): number {
-  const partition = node.partitions.get(topic, index)
+  const partition = partitions.get(topic, index)
   if (partition === undefined) return 0
-  const from = Math.max(offset, partition.log.logStartOffset)
-  let lag = Math.max(0, partition.highWatermark - from - (completed ?? 0))
-  if (lag === 0 || lag > MAX_COUNTED_LAG || completed) return lag
-  for (const batch of batchesBetween(partition, from, partition.highWatermark)) {
-    if (batch.isControl || batch.isAborted) {
-      lag -= batch.lastOffset + 1 - Math.max(from, batch.baseOffset)
+  const end = partition.highWatermark
+  let next = Math.max(offset, partition.log.logStartOffset)
+  const lag = Math.max(0, end - next - (completed ?? 0))
+  if (lag === 0 || end - next > MAX_COUNTED_LAG) return lag
+  // Share groups read aborted records by default.
+  const readsAborted = completed !== undefined
+  let records = 0
+  for (const batch of batchesBetween(partition, next, end)) {
+    if (!batch.isControl && (readsAborted || !batch.isAborted)) {
+      // This is an upper bound if the position is inside a compacted batch.
+      records += Math.min(batch.recordCount, batch.lastOffset + 1 - next)
     }
+    next = batch.lastOffset + 1
   }
-  return lag
+  return Math.min(lag, records + Math.max(0, end - next))
 }
 
 /** Returns the first batches with offsets from `from` up to `to`, or none if the read fails. */
