@@ -201,10 +201,9 @@ interface RowProps {
 }
 
 function Row({ row, isOpen, show }: RowProps) {
-  const mark = row.transaction === undefined ? '' : MARKS[row.transaction].sign
   return (
     <div
-      class={`row mono ${isOpen ? 'selected' : ''} ${mark === '' ? '' : 'undone'}`}
+      class={`row mono ${isOpen ? 'selected' : ''} ${markOf(row) === '' ? '' : 'undone'}`}
       role="row"
       aria-selected={isOpen}
       onClick={show}
@@ -218,6 +217,19 @@ function Row({ row, isOpen, show }: RowProps) {
       <span role="cell" class="faint">
         {row.offset}
       </span>
+      <KeyAndValueCells row={row} />
+    </div>
+  )
+}
+
+function markOf({ transaction }: RecordRow): string {
+  return transaction === undefined ? '' : MARKS[transaction].sign
+}
+
+export function KeyAndValueCells({ row }: { readonly row: RecordRow }) {
+  const mark = markOf(row)
+  return (
+    <>
       <span role="cell" class="key">
         <Brief shown={row.key} none="null" />
       </span>
@@ -225,17 +237,11 @@ function Row({ row, isOpen, show }: RowProps) {
         {mark === '' ? null : <span class={`badge ${mark}`}>{mark}</span>}
         <Brief shown={row.value} none="tombstone" />
       </span>
-    </div>
+    </>
   )
 }
 
-export function Brief({
-  shown,
-  none,
-}: {
-  readonly shown: ContentPreview | null
-  readonly none: string
-}) {
+function Brief({ shown, none }: { readonly shown: ContentPreview | null; readonly none: string }) {
   if (shown === null) return <span class="brief none">{none}</span>
   const { text, bytes, isBinary, isCut, format, problem } = shown
   if (bytes === 0 && (format === undefined || text === ''))

@@ -8,8 +8,8 @@ import { Failure } from './dialog.tsx'
 import { flowOrder, graphOf, topicNodeId } from './flow/graph.ts'
 import { count, fullTime, plural, time, ZONE, ZONE_NAME } from './format.ts'
 import { useKeys, usePolled, useTyped } from './hooks.ts'
-import { MARKS, RecordPanel } from './record-panel.tsx'
-import { Brief, scrollTo } from './records-view.tsx'
+import { RecordPanel } from './record-panel.tsx'
+import { KeyAndValueCells, scrollTo } from './records-view.tsx'
 import { navigate, pathToSearch, updateQuery, withQuery } from './routing.ts'
 import { Rows } from './rows.tsx'
 import { kindOf, mayBeExpression } from './search-kind.ts'
@@ -241,7 +241,6 @@ function Results({ search, open }: { readonly search: Search; readonly open: str
 }
 
 function Row({ row, isOpen }: { readonly row: TopicRow; readonly isOpen: boolean }) {
-  const mark = row.transaction === undefined ? '' : MARKS[row.transaction].sign
   return (
     <div class={`row mono ${isOpen ? 'selected' : ''}`} role="row" aria-selected={isOpen}>
       <span role="cell" class="faint clipped" title={fullTime(row.timestamp)}>
@@ -255,13 +254,7 @@ function Row({ row, isOpen }: { readonly row: TopicRow; readonly isOpen: boolean
       <span role="cell" class="faint">
         {row.partition}:{row.offset}
       </span>
-      <span role="cell">
-        <Brief shown={row.key} none="null" />
-      </span>
-      <span role="cell" class="value">
-        {mark === '' ? null : <span class={`badge ${mark}`}>{mark}</span>}
-        <Brief shown={row.value} none="tombstone" />
-      </span>
+      <KeyAndValueCells row={row} />
     </div>
   )
 }
