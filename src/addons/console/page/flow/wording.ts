@@ -11,7 +11,7 @@ export function summaryOf(node: MapNode): string {
 }
 
 function roleOf({ group, members, reads, writes, isConnected }: FlowClient): string {
-  if (group !== null && isConnected && members.length === 0) return 'Group · manual assignment'
+  if (group !== null && isConnected && members.length === 0) return 'Manual assignment'
   if (group !== null) return `Group · ${plural(members.length, 'member')}`
   const [isReader, isWriter] = [reads.length > 0, writes.length > 0]
   const role = isReader === isWriter ? 'Client' : isReader ? 'Consumer' : 'Producer'
