@@ -155,7 +155,7 @@ describe('deliveries', () => {
 describe('consumers that share a client ID', () => {
   beforeEach(() => void write('a'))
 
-  test('are told apart by the order of their requests', async () => {
+  test('are matched to their groups by the order of their requests', async () => {
     broker.consumer('billing').fetch(0).fetch(0)
     broker.consumer('audit').fetch(1)
     read(broker.link(), 'orders')
@@ -176,14 +176,14 @@ describe('consumers that share a client ID', () => {
     expect(await broker.deliveries(1)).toEqual({ billing: 1, audit: 0 })
   })
 
-  test('are told apart by another topic', async () => {
+  test('are matched to their groups by a topic that only one group reads', async () => {
     const billing = broker.consumer('billing', { topics: ['orders', 'payments'] })
     broker.consumer('audit').fetch(1)
     billing.fetch(0).fetch(0, 'payments')
     expect(await broker.deliveries(0)).toEqual({ billing: 1, audit: 0 })
   })
 
-  test('are told apart when one exits', async () => {
+  test('are matched to their groups when one consumer exits', async () => {
     const [billing, audit] = [broker.consumer('billing'), broker.consumer('audit')]
     audit.fetch(1)
     billing.fetch(0).exit()
