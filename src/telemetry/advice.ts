@@ -82,6 +82,22 @@ const BY_API: Readonly<Record<string, string>> = {
   'FindCoordinator INVALID_REQUEST':
     'The client did not send the group.id or transactional.id that this request requires. ' +
     "Set it in the client's configuration.",
+  'ConsumerGroupHeartbeat GROUP_MAX_SIZE_REACHED':
+    "Start fewer consumers, or raise the broker's group.consumer.max.size.",
+  'ShareGroupHeartbeat GROUP_MAX_SIZE_REACHED':
+    "Start fewer consumers, or raise the broker's group.share.max.size.",
+  'StreamsGroupHeartbeat GROUP_MAX_SIZE_REACHED':
+    "Start fewer stream threads, or raise the broker's group.streams.max.size.",
+  'OffsetCommit UNKNOWN_MEMBER_ID':
+    'Only members can commit while a group is active. To reset its offsets, stop its consumers ' +
+    'first. If the client was a member, poll more often, or raise max.poll.interval.ms.',
+  'TxnOffsetCommit ILLEGAL_GENERATION':
+    'The group has rebalanced, or a topic was deleted. Abort the transaction, and retry with the ' +
+    "consumer's current group metadata.",
+  // With transaction version 2, the commit of a transaction that has timed out is not fenced.
+  'EndTxn INVALID_TXN_STATE':
+    'No transaction is open. If the broker aborted it after transaction.timeout.ms, commit ' +
+    'sooner or raise that timeout. Otherwise, commit or abort each transaction only once.',
 }
 
 const ADVICE: Partial<Readonly<Record<ErrorName, string>>> = {
@@ -178,12 +194,16 @@ const ADVICE: Partial<Readonly<Record<ErrorName, string>>> = {
   GROUP_ID_NOT_FOUND:
     'The group does not exist, because it has no members and no committed offsets.',
   GROUP_SUBSCRIBED_TO_TOPIC: 'Stop the consumers that read the topic first.',
-  GROUP_MAX_SIZE_REACHED: 'Start fewer consumers, or raise group.max.size.',
+  GROUP_MAX_SIZE_REACHED:
+    "Start fewer consumers, or raise the broker's group.max.size. If a member uses " +
+    'group.protocol=consumer, raise group.consumer.max.size instead.',
   FENCED_INSTANCE_ID: 'Two consumers use the same group.instance.id. Give each consumer its own.',
   UNRELEASED_INSTANCE_ID:
     'Another member still uses this group.instance.id. Stop that member, or wait for its ' +
     'session to time out.',
-  FENCED_MEMBER_EPOCH: MEMBER_REMOVED,
+  FENCED_MEMBER_EPOCH:
+    'The member sent an outdated epoch, for example after a lost heartbeat response. It gives up ' +
+    'its partitions and rejoins automatically.',
   UNSUPPORTED_ASSIGNOR:
     "Choose an assignor that is listed in the broker's group.consumer.assignors.",
   INVALID_REGULAR_EXPRESSION: 'The subscription pattern is not a valid RE2 regular expression.',

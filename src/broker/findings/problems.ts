@@ -257,7 +257,9 @@ function memberLost({ cause, unfinished, ...event }: Timed<LostMember>): Problem
     ...(cause === 'silent' && {
       fix:
         'The consumer stopped sending heartbeats. Check whether it hangs or is paused in a ' +
-        'debugger. If it is only slow, raise its session timeout.',
+        'debugger. If it is only slow, raise its session timeout. With group.protocol=consumer, ' +
+        "that is the broker's group.consumer.session.timeout.ms, up to " +
+        'group.consumer.max.session.timeout.ms.',
     }),
     ...event,
     ...(first !== undefined && { topic: first.topic, partition: first.partition }),

@@ -49,6 +49,8 @@ export class Cursor {
   fetchedAt = 0
   /** The offset of the connection's first fetch, or -1 if it is unknown. */
   startOffset = -1
+  /** Whether the first fetch was out of range, so that the next one sets `startOffset`. */
+  isResetting = false
   /** The lowest `startOffset`, including those of the consumer's earlier connections. */
   lowestStart = -1
   /** Whether the group had no committed offset when it started at `lowestStart`. */
@@ -130,6 +132,17 @@ export class PartitionReaders {
     if (!claim.by.link.isOpen) claim.by = by
     if (others.length === 0) return this.settle(first, by.group)
     for (const cursor of pool) if (cursor.reached < offset) this.#ruleOut(cursor, claim)
+  }
+
+  /**
+   * Records progress even if the transaction aborts later, because the application processed the
+   * records. The producer's connection says nothing about which cursor belongs to the group.
+   */
+  committedInTransaction(group: string, offset: number): void {
+    for (const cursor of this.cursors) {
+      if (cursor.hasAdvanced || !cursor.link.isOpen || offset <= cursor.startOffset) continue
+      cursor.hasAdvanced = cursor.candidates.some(({ by }) => by.group === group)
+    }
   }
 
   /**

@@ -46,9 +46,21 @@ export class Session {
   ): Cursor | undefined {
     const cursor = this.#cursors.get(readers) ?? this.#startFetching(topic, readers, offset, now)
     if (cursor === undefined) return undefined
+    if (cursor.isResetting) {
+      cursor.isResetting = false
+      cursor.startOffset = cursor.lowestStart = offset
+    }
     if (offset > cursor.reached) cursor.reached = offset
     cursor.fetchedAt = now
     return cursor
+  }
+
+  /** Discards a start offset that does not exist, as after the topic was recreated. */
+  outOfRange(readers: PartitionReaders): void {
+    const cursor = this.#cursors.get(readers)
+    if (cursor === undefined || cursor.startOffset < 0 || cursor.deliveries.end() > 0) return
+    cursor.startOffset = cursor.lowestStart = -1
+    cursor.isResetting = true
   }
 
   received(

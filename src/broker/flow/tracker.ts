@@ -5,6 +5,7 @@ import type { Fetch } from '../../../protocol/api/01-fetch.ts'
 import type { OffsetCommit } from '../../../protocol/api/08-offset-commit.ts'
 import type { OffsetFetch } from '../../../protocol/api/09-offset-fetch.ts'
 import type { SyncGroup } from '../../../protocol/api/14-sync-group.ts'
+import type { TxnOffsetCommit } from '../../../protocol/api/28-txn-offset-commit.ts'
 import type { ConsumerGroupHeartbeat } from '../../../protocol/api/68-consumer-group-heartbeat.ts'
 import type { ShareFetch } from '../../../protocol/api/78-share-fetch.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -122,7 +123,7 @@ export class FlowTracker {
       case 'OffsetCommit':
         return this.#committed(by, image, request as never)
       default:
-        if (!isDefaultId(link.clientId)) this.traffic.commitsInTransaction(link.clientId, by.group)
+        return this.#committedInTransaction(by, image, request as never)
     }
   }
 
@@ -168,6 +169,10 @@ export class FlowTracker {
       const topic = topicByNameOrId(image, answered.topic, answered.topicId)
       if (topic === undefined) continue
       for (const fetched of answered.partitions) {
+        if (fetched.errorCode === errors.OFFSET_OUT_OF_RANGE) {
+          const readers = this.traffic.ofTopic(topic).get(fetched.partitionIndex)?.readers
+          if (readers !== undefined) session.outOfRange(readers)
+        }
         if (fetched.errorCode !== errors.NONE || !fetched.records?.byteLength) continue
         const readers = this.traffic.partition(image, topic, fetched.partitionIndex)?.readers
         if (readers !== undefined) session.received(topic, readers, fetched, this.clock.now())
@@ -208,6 +213,17 @@ export class FlowTracker {
   #committed(by: Claimant, image: MetadataImage, { topics }: RequestOf<typeof OffsetCommit>): void {
     this.#each(image, topics, (readers, now, { committedOffset }) => {
       readers.committed(by, committedOffset, now)
+    })
+  }
+
+  #committedInTransaction(
+    { group, link }: Claimant,
+    image: MetadataImage,
+    { topics }: RequestOf<typeof TxnOffsetCommit>,
+  ): void {
+    if (!isDefaultId(link.clientId)) this.traffic.commitsInTransaction(link.clientId, group)
+    this.#each(image, topics, (readers, _now, { committedOffset }) => {
+      readers.committedInTransaction(group, committedOffset)
     })
   }
 

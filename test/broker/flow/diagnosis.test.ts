@@ -118,7 +118,15 @@ test('warns if the leader assigns only the topics that it subscribes to', () => 
     const assigned = [{ topic: 'orders', partitions: [i] }]
     return { memberId: topic, clientId: 'kafkajs', subscribed: [topic], assigned }
   })
-  const group = { id: 'app', isShare: false, isStable: true, members, positions: [] }
+  const group = {
+    id: 'app',
+    isShare: false,
+    isClassic: true,
+    isStreams: false,
+    isStable: true,
+    members,
+    positions: [],
+  }
   expect(
     membershipProblems(group, { links: new Map(), exists: () => true, since: 0 }),
   ).toMatchObject([{ kind: 'unassigned-topic', severity: 'warning', topic: 'payments' }])

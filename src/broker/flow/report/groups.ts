@@ -10,6 +10,8 @@ export interface Member {
   readonly memberId: string
   readonly clientId: string
   readonly subscribed: readonly string[]
+  /** The regular expression that the coordinator resolves for the member. */
+  readonly pattern?: string | null
   readonly assigned: readonly { readonly topic: string; readonly partitions: readonly number[] }[]
 }
 
@@ -25,6 +27,9 @@ export interface Position {
 export interface Group {
   readonly id: string
   readonly isShare: boolean
+  readonly isClassic: boolean
+  /** Whether the group uses the streams protocol. */
+  readonly isStreams: boolean
   readonly isStable: boolean
   readonly members: readonly Member[]
   readonly positions: readonly Position[]
@@ -63,7 +68,8 @@ async function describe(node: Node, listed: ListedGroup): Promise<Group> {
     membersOf(node, id, type),
     isShare ? startOffsets(node, id) : committedOffsets(node, id),
   ])
-  return { id, isShare, isStable: groupState === 'Stable', members, positions }
+  const protocol = { isShare, isClassic: type === 'classic', isStreams: type === 'streams' }
+  return { id, ...protocol, isStable: groupState === 'Stable', members, positions }
 }
 
 async function membersOf(node: Node, groupId: string, type: string): Promise<Member[]> {
@@ -80,11 +86,14 @@ async function membersOf(node: Node, groupId: string, type: string): Promise<Mem
     type === 'share'
       ? await ask(node, 'share-describe', groupId, { groupId })
       : (await ask(node, 'consumer-describe', groupId, request))?.[0]
-  return (group?.members ?? []).map(({ memberId, clientId, subscribedTopicNames, assignment }) => {
+  return (group?.members ?? []).map((member) => {
+    const { memberId, clientId, subscribedTopicNames, assignment } = member
+    const regex = 'subscribedTopicRegex' in member ? member.subscribedTopicRegex : null
+    const pattern = typeof regex === 'string' ? regex : null
     const assigned = assignment.topicPartitions.map(({ topicName: topic, partitions }) => {
       return { topic, partitions }
     })
-    return { memberId, clientId, subscribed: subscribedTopicNames, assigned }
+    return { memberId, clientId, subscribed: subscribedTopicNames, pattern, assigned }
   })
 }
 

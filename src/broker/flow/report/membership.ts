@@ -5,6 +5,10 @@ import { clientName, listed } from './clients.ts'
 import type { Group, Member } from './groups.ts'
 
 const OWN_GROUP_FIX = 'If these are different services, give each its own group.id.'
+const IDLE_STREAMS_FIX =
+  'No action is needed for a standby or a spare thread. If these are different applications, ' +
+  'give each its own application.id.'
+const STREAM_THREAD = /-StreamThread-\d+-consumer$/
 
 interface Context {
   /** By member ID. */
@@ -17,13 +21,17 @@ type Detail = Omit<Problem, 'group' | 'timestamp'>
 
 /** Returns only the most specific problems, because they share one cause. */
 export function membershipProblems(group: Group, { links, exists, since }: Context): Problem[] {
+  // The members of a share group need not be alike, and can share a partition. The group is also
+  // Stable while its assignment is pending.
+  if (group.isShare) return []
   // If all members are idle, the problem is that their topics do not exist.
   if (!group.isStable || group.members.length < 2 || group.members.every(isIdle)) return []
   const members = group.members
     .map((one) => ({ ...one, subscribed: one.subscribed.filter(exists).sort() }))
     .sort((one, other) => (one.clientId < other.clientId ? -1 : 1))
   const sorted = { ...group, members }
-  const unassigned = unassignedTopics(sorted)
+  // In the other protocols, the coordinator assigns every topic that has a subscriber.
+  const unassigned = group.isClassic ? unassignedTopics(sorted) : []
   const found =
     unassigned.length > 0 ? unassigned : [sharedGroup(sorted, links) ?? idleMembers(sorted)]
   const timestamp = members.reduce(
@@ -54,9 +62,7 @@ function unassignedTopics({ id, members }: Group): Detail[] {
     }))
 }
 
-function sharedGroup({ id, members, isShare }: Group, links: Context['links']): Detail | undefined {
-  // The workers of a queue need not be alike.
-  if (isShare) return undefined
+function sharedGroup({ id, members }: Group, links: Context['links']): Detail | undefined {
   const libraryOf = ({ memberId, clientId }: Member): string =>
     links.get(memberId)?.software?.split(' ')[0] ?? (clientId === 'kafkajs' ? clientId : '')
   const byLibrary = variants(members, libraryOf)
@@ -90,14 +96,19 @@ function variants(members: readonly Member[], valueOf: (member: Member) => strin
   return [...byValue.values()]
 }
 
-function idleMembers({ id, members }: Group): Detail | undefined {
-  const idle = members.find(isIdle)
+function idleMembers({ id, members, isStreams }: Group): Detail | undefined {
+  // More partitions do not help a member whose subscription matches no topic.
+  const matching = new Set(members.filter((one) => !isIdle(one)).map(({ pattern }) => pattern))
+  const idle = members
+    .filter(isIdle)
+    .find(({ subscribed, pattern }) => subscribed.length > 0 || (pattern && matching.has(pattern)))
   if (idle === undefined) return undefined
+  const fix = isStreams || STREAM_THREAD.test(idle.clientId) ? IDLE_STREAMS_FIX : OWN_GROUP_FIX
   return {
     kind: 'idle-member',
     severity: 'notice',
     message: `Group ${id} has ${members.length} members.${idleText(members)}`,
-    fix: `${OWN_GROUP_FIX} To share the work of one service, add partitions.`,
+    fix: `${fix} To share the work of one service, add partitions.`,
     clientId: idle.clientId,
   }
 }
