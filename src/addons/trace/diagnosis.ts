@@ -19,9 +19,20 @@ const HARMFUL = [
   'overtaken',
 ]
 
-/** `isComplete` is false if earlier events were left out, so that an absence proves nothing. */
-export function diagnose(timeline: Timeline, isComplete: boolean): Diagnosis | undefined {
-  const wait = failedWait(timeline.events)
+/** The times and durations of events are rounded. */
+const ROUNDING_MS = 2
+
+/**
+ * `isComplete` is false if earlier events were left out, so that an absence proves nothing.
+ * `thrown` is the message of the error that the test's code threw, if that is known.
+ */
+export function diagnose(
+  timeline: Timeline,
+  isComplete: boolean,
+  thrown?: string,
+): Diagnosis | undefined {
+  const last = failedWait(timeline.events, isComplete)
+  const wait = last && (thrown === undefined || canCause(last, thrown)) ? last : undefined
   const rules: readonly Rule[] = [
     harmfulHazard,
     finding,
@@ -41,9 +52,19 @@ export function diagnose(timeline: Timeline, isComplete: boolean): Diagnosis | u
 }
 
 /** Returns the last wait, if it timed out or was still running. A test may expect earlier ones. */
-function failedWait(events: readonly ShownEvent[]): ShownEvent | undefined {
-  const last = events.findLast(({ kind }) => ['wait', 'wait-end', 'timeout'].includes(kind))
+function failedWait(events: readonly ShownEvent[], isComplete: boolean): ShownEvent | undefined {
+  // If the runner times a test out, its wait keeps running and ends during a later test.
+  const isOwn = ({ at, durationMs = 0 }: ShownEvent): boolean =>
+    !isComplete || durationMs <= at + ROUNDING_MS
+  const last = events.findLast(
+    (event) => ['wait', 'wait-end', 'timeout'].includes(event.kind) && isOwn(event),
+  )
   return last?.kind === 'wait-end' ? undefined : last
+}
+
+/** An unrelated error shows that the test caught the timeout, or that another test was waiting. */
+function canCause({ topic, group }: ShownEvent, thrown: string): boolean {
+  return thrown.includes(topic ?? group ?? '') || /timeout|timed out|within \d/i.test(thrown)
 }
 
 function harmfulHazard(timeline: Timeline): Diagnosis | undefined {

@@ -88,7 +88,10 @@ export function traceFileName(title: string, original = title): string {
 
 function diagnosisOf(source: TraceSource, timeline: Timeline): Diagnosis | undefined {
   const { summary, record, hasPassed = false } = source
-  const own = hasPassed ? undefined : diagnose(timeline, source.timelines.at(-1)!.omitted === 0)
+  const isComplete = source.timelines.at(-1)!.omitted === 0
+  // A failure without a line may be only an exit code, or a caller's own description.
+  const thrown = source.failedAt && source.failure
+  const own = hasPassed ? undefined : diagnose(timeline, isComplete, thrown)
   const diagnosis =
     summary === undefined ? own && { ...own, isInferred: true } : { sentence: clipped(summary) }
   if (record === undefined) return diagnosis

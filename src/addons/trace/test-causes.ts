@@ -60,11 +60,12 @@ export function earlyRead(timeline: Timeline): Diagnosis | undefined {
 }
 
 /** Finds a record that went to one service, while the test expected output from another. */
-export function sharedGroup(timeline: Timeline): Diagnosis | undefined {
+export function sharedGroup(timeline: Timeline, wait?: ShownEvent): Diagnosis | undefined {
   const { events, records, lanes } = timeline
   const step = lastStep(timeline)
   const isEmptyRead = step?.kind === 'read' && Object.keys(step.lastOffsets ?? {}).length === 0
-  if (step?.topic === undefined || (step.kind !== 'timeout' && !isEmptyRead)) return undefined
+  const isFailedWait = step?.kind === 'timeout' && step === wait
+  if (step?.topic === undefined || (!isFailedWait && !isEmptyRead)) return undefined
   const writers = [...new Set(writesTo(timeline, step.topic).map(({ lane }) => lanes[lane]))]
   for (const [taker, other] of unrelatedPairs(step.members ?? [])) {
     if (writers.some((writer) => writer !== other.client)) continue

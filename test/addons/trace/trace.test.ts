@@ -25,9 +25,9 @@ const ended = (outcome: string) => ({
   outcome,
 })
 
-function traced(events: object[], omitted = 0, title = 'Test') {
+function traced(events: object[], omitted = 0, title = 'Test', result = {}) {
   const clusters = [events.map((event, time) => ({ ...event, time }))] as never
-  return traceDocument({ title, timelines: [{ clusters, omitted }] })
+  return traceDocument({ title, timelines: [{ clusters, omitted }], ...result })
 }
 
 test('keeps the latest events, and says how many it has left out', () => {
@@ -165,6 +165,7 @@ test.each([
     [write, delivery, booking, { ...read, lastOffsets: [0] }, second],
   ],
   ['an expected timeout with a near miss', [write, missed, read]],
+  ['the timeout of a wait from an earlier test', [write, { ...missed, durationMs: 4000 }]],
   ['two instances of a service', [...processed, readWith({ client: 'billing-7f9c-xkpq' })]],
   ['two members with one client ID', [...processed, readWith({ client: 'billing' })]],
   ['a member with a random ID', [...processed, readWith({ client: 'deadbeef-12ab-cafe' })]],
@@ -187,4 +188,16 @@ test.each([
   ],
 ])('finds no cause in %s', (_, events) => {
   expect(traced(events).diagnosis).toBeUndefined()
+})
+
+test.each([
+  ['a near miss', [write, missed]],
+  ['a running wait', [{ ...timeout, kind: 'wait' }]],
+  ['a shared group', [...processed, { ...readWith({}), kind: 'timeout' }]],
+])('names %s only if the failure can come from the wait', (_, events) => {
+  const failedAt = { file: 'a.test.js', line: 1 }
+  const causeOf = (text: string) => traced(events, 0, 'Test', { failure: text, failedAt }).diagnosis
+  expect(causeOf('expected 2 to be 3')).toBeUndefined()
+  expect(causeOf('No record in orders or bookings')).toBeDefined()
+  expect(causeOf('Test timed out in 5000ms')).toBeDefined()
 })
