@@ -13,6 +13,7 @@ const FIXED_FIELDS = new Set(['kind', 'outcome', 'verdict', 'hazard'])
 
 export class PasswordMask {
   readonly #pattern: RegExp | undefined
+  readonly #spellings: readonly string[]
 
   /** `settings` has configuration keys or environment variables, which may contain passwords. */
   constructor(
@@ -23,7 +24,8 @@ export class PasswordMask {
     const passwords = [...Object.values(users), ...Object.entries(settings).flatMap(passwordsIn)]
     const basicAuth = logins.map((login) => Buffer.from(login.join(':')).toString('base64'))
     const labels = [PASSWORD_LABEL, ...logins.map(([name]) => `\\b${escaped(name)}:`)].join('|')
-    const patterns = [...new Set([...passwords.flatMap(spellingsOf), ...basicAuth])]
+    this.#spellings = [...passwords.flatMap(spellingsOf), ...basicAuth]
+    const patterns = [...new Set(this.#spellings)]
       .filter((text) => text !== '')
       // One password may start with another.
       .sort((one, other) => other.length - one.length)
@@ -34,7 +36,21 @@ export class PasswordMask {
   }
 
   text(text: string): string {
-    return this.#pattern === undefined ? text : text.replaceAll(this.#pattern, PASSWORD_PLACEHOLDER)
+    if (this.#pattern === undefined) return text
+    const parts = text.replaceAll(this.#pattern, PASSWORD_PLACEHOLDER).split('...')
+    return parts.map((part, i) => (i < parts.length - 1 ? this.#maskEnd(part) : part)).join('...')
+  }
+
+  /** Masks the start of a password at the end of a truncated text. */
+  #maskEnd(text: string): string {
+    let longest = 0
+    for (const spelling of this.#spellings) {
+      for (let length = Math.min(spelling.length, text.length); length > longest; length--) {
+        if (text.endsWith(spelling.slice(0, length))) longest = length
+      }
+    }
+    if (longest === 0 || ORDINARY.test(text.slice(-longest))) return text
+    return text.slice(0, -longest) + PASSWORD_PLACEHOLDER
   }
 
   /** Masks the strings in JSON data. */

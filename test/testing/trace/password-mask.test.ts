@@ -17,6 +17,8 @@ test.each([
   ['http://alice:p%40ss%22(1@host', 'http://alice:PASSWORD@host'],
   ['Basic Ym9iOnRlc3Q=', 'Basic PASSWORD'],
   ["npm test: password: 'test', bob:test", "npm test: password: 'PASSWORD', bob:PASSWORD"],
+  ['"a emil-p..., not "b p@ss"(...', '"a PASSWORD..., not "b PASSWORD...'],
+  ['inter... key-...', 'inter... key-...'],
   ['password testing', 'password testing'],
   ['key-pw emil-pw x-1', 'PASSWORD PASSWORD x-1'],
 ])('turns %s into %s', (text, masked) => {
