@@ -5,10 +5,7 @@
 import type { StreamsGroupHeartbeat } from '../../../protocol/api/88-streams-group-heartbeat.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../../../protocol/schema/message.ts'
-import { ConsumerProtocolAssignment } from '../../../protocol/state/blobs.ts'
-import { decodeForward } from '../../../protocol/state/prefixed.ts'
-import { subscribedTopics } from '../../../protocol/state/subscription.ts'
-import { MalformedFrame } from '../../../protocol/wire/reader.ts'
+import { assignedTopics, subscribedTopics } from '../../../protocol/state/subscription.ts'
 import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
 import type { DescribedMember } from '../../client/describe-groups.ts'
 import type { Connection } from '../../net/connection.ts'
@@ -182,7 +179,7 @@ export class GroupMembers {
     return (reply) => {
       const { errorCode, assignment } = reply as SyncReply
       if (errorCode !== errors.NONE) return
-      const partitions = withReaders(clientId, assigned(assignment))
+      const partitions = withReaders(clientId, partitionsIn(assignedTopics(assignment)))
       this.#assign({ group: groupId, memberId, protocol: 'classic', connection, partitions })
     }
   }
@@ -263,19 +260,6 @@ export class GroupMembers {
   }
 }
 
-/**
- * Returns an empty list for malformed bytes. Assignments are opaque to the
- * broker, so clients may send anything.
- */
-function readable<Part>(read: () => readonly Part[]): readonly Part[] {
-  try {
-    return read()
-  } catch (error) {
-    if (error instanceof MalformedFrame) return []
-    throw error
-  }
-}
-
 function withReaders(
   clientId: string | null,
   partitions: readonly Omit<AssignedPartition, 'reader'>[],
@@ -283,16 +267,6 @@ function withReaders(
   return partitions.map((one) => {
     return { ...one, reader: readerKey(clientId, one.topic, one.partition) }
   })
-}
-
-/** Returns the partitions in an assignment of the classic protocol. */
-function assigned(
-  bytes: Uint8Array,
-): readonly { readonly topic: string; readonly partition: number }[] {
-  if (bytes.length === 0) return []
-  return partitionsIn(
-    readable(() => decodeForward(ConsumerProtocolAssignment, bytes).assignedPartitions),
-  )
 }
 
 function partitionsIn(

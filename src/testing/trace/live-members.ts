@@ -1,5 +1,5 @@
-// The assignments of consumers for a recording that starts while they are running. It combines
-// those that were described at the start with those that requests have shown since.
+// Tracks partition assignments for the live timeline. Consumers may join before recording starts,
+// so this combines a snapshot of the group members with the assignments in later responses.
 import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
 import type { Connection } from '../../net/connection.ts'
 import type { EarlierMember } from '../../telemetry/timeline.ts'
