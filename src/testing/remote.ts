@@ -51,6 +51,7 @@ export interface RemoteHazard extends HazardReport {
 
 /** A record count that no topic reaches, so that the wait ends only by timing out. */
 const NEVER = 2 ** 31
+const ANY_RECORD = (): boolean => true
 
 /**
  * Connects to the broker that `samsa run -- COMMAND` started for these tests. Throws if neither the
@@ -183,7 +184,7 @@ export class RemoteKafka {
    */
   async waitFor(
     topic: string,
-    matches: (record: KafkaRecord, all: readonly KafkaRecord[]) => boolean = () => true,
+    matches: (record: KafkaRecord, all: readonly KafkaRecord[]) => boolean = ANY_RECORD,
     { timeoutMs, signal }: WaitOptions = {},
   ): Promise<KafkaRecord> {
     const over = new AbortController()
@@ -191,7 +192,8 @@ export class RemoteKafka {
     const found = this.#first(topic, matches, either)
     // Also start a wait that never matches, so that the broker builds the timeout message.
     const body = { count: NEVER, ...(timeoutMs === undefined ? {} : { timeoutMs }) }
-    const query = new URLSearchParams({ filter: String(matches).slice(0, MAX_FILTER_LENGTH + 1) })
+    const filter = matches === ANY_RECORD ? '' : String(matches).slice(0, MAX_FILTER_LENGTH + 1)
+    const query = new URLSearchParams({ filter })
     const late = this.#request('POST', `${pathOf(topic)}/wait?${query.toString()}`, body, either)
     try {
       return (await Promise.race([found, late])) as KafkaRecord

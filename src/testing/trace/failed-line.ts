@@ -14,6 +14,8 @@ export function lineInStack(stack: unknown, testFile: string): FailedLine | unde
   const end = slashed(testFile).replace(/^(\/\.\.)+/, '')
   for (const frame of stack.matchAll(FRAME)) {
     const file = pathOf(frame[1] ?? frame[3]!)
+    // A library may have a file of the same name, such as test.js.
+    if (slashed(file).includes('/node_modules/') && !end.includes('/node_modules/')) continue
     if (slashed(file).endsWith(end)) return { file, line: Number(frame[2] ?? frame[4]) }
   }
   return undefined

@@ -25,7 +25,12 @@ export function nearMissOf(
     if (failed.length > 1) continue
     const actual = valueAt(fields, condition.path)
     const twin = actual === undefined ? misspelledName(fields, condition) : undefined
-    const miss = () => ({ partition, offset, difference: differenceOf(condition, actual, twin) })
+    const lacksJson = condition.path[0] === 'json' && fields.json === undefined
+    const miss = () => ({
+      partition,
+      offset,
+      difference: lacksJson ? 'its value is not JSON' : differenceOf(condition, actual, twin),
+    })
     if (twin !== undefined || looksAlike(actual, condition.value)) misspelled = miss()
     else if (!identifies(condition) && conditions.some(identifies)) identified = miss()
   }
@@ -64,6 +69,8 @@ function differenceOf({ path, value }: Condition, actual: unknown, twin?: string
   const name = rest.length === 0 ? whole : `${kind} ${quoted(rest.join('.'))}`
   if (twin !== undefined) return `its ${name} is spelled ${quoted(twin)}`
   if (actual === undefined) return `it has no ${name}`
+  // Long values may differ only after the part that is quoted.
+  if (quoted(actual) === quoted(value)) return `only its ${name} differs`
   return `its ${name} is ${quoted(actual)}, not ${quoted(value)}`
 }
 

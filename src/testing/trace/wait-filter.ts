@@ -23,6 +23,8 @@ export const MAX_FILTER_LENGTH = 500
 const STRING = String.raw`"[^"\\]*"|'[^'\\]*'`
 const STEP = String.raw`\s*\??\.\w+(?:\s*\(\))?|\[(?:${STRING}|\d+)\]`
 const LITERAL = String.raw`${STRING}|-?\d+(?:\.\d+)?(?:e\d+)?|[Tt]rue|[Ff]alse|null|None`
+/** Istanbul adds these to the functions of a file whose coverage it measures. */
+const COVERAGE_CODE = /(?:\/\* istanbul ignore next \*\/|\bcov_\w+\(\)\.\w(?:\[\d+\])+\+\+[;,])\s*/g
 const LANGUAGES = [
   { head: /^\(?\s*(\w+|\{[\w\s,]+\})\s*\)?\s*=>\s*/, equals: '===', and: '&&' },
   { head: /^lambda (\w+):\s*/, equals: '==', and: 'and ' },
@@ -47,7 +49,8 @@ function conditionsIn(value: unknown, path: readonly string[]): Condition[] {
 
 /** Understands JavaScript and Python predicates that only compare fields with literals. */
 export function filterOfSource(source: string): WaitFilter {
-  const text = clipped(source.replaceAll(/\n\s*/g, ' '), MAX_FILTER_LENGTH)
+  const code = source.replaceAll(COVERAGE_CODE, '')
+  const text = clipped(code.replaceAll(/\n\s*/g, ' '), MAX_FILTER_LENGTH)
   return { text, conditions: source.length > MAX_FILTER_LENGTH ? [] : comparisonsIn(text) }
 }
 
@@ -66,7 +69,8 @@ function comparisonsIn(source: string): Condition[] {
     const [, variable = '', steps = '', literal = ''] = comparison.exec(source) ?? []
     if (!names.includes(variable)) return []
     const path = pathOf(parameter.startsWith('{') ? `.${variable}${steps}` : steps)
-    if (path === undefined) return []
+    // Python compares long integers exactly, whereas a number would round them.
+    if (path === undefined || Math.abs(Number(literal)) > Number.MAX_SAFE_INTEGER) return []
     conditions.push({ path, value: valueOf(literal) })
   }
   return conditions

@@ -16,7 +16,7 @@ let home: string
 beforeEach(() => void (home = mkdtempSync(path.join(tmpdir(), 'samsa-run-trace-'))))
 afterEach(() => rmSync(home, { recursive: true }))
 
-function contextOf(exitCode: number, during = (_environment): void => undefined) {
+function contextOf(exitCode: number, during = (_environment, _kafka): unknown => undefined) {
   const temporary = () => {
     const folder = mkdtempSync(path.join(home, 'tmp-'))
     return { path: folder, remove: () => rmSync(folder, { recursive: true }) }
@@ -34,7 +34,7 @@ function contextOf(exitCode: number, during = (_environment): void => undefined)
       await kafka.produce('orders', { key: 'before', value: 'a' })
       await kafka.reset()
       await kafka.produce('orders', { key: 'after', value: 'b' })
-      during(environment)
+      await during(environment, kafka)
       return exitCode
     },
   })
@@ -57,6 +57,15 @@ test.each([0, 3])(
     ])
   },
 )
+
+test('shows no filter for a remote wait without a predicate', async () => {
+  const context = contextOf(1, (_, kafka) =>
+    kafka.waitFor('empty', undefined, { timeoutMs: 1 }).catch(() => undefined),
+  )
+  await runCommand(context, ['run', '--trace', 'out', '--', 'script'])
+  const file = path.join(home, 'out', readdirSync(path.join(home, 'out'))[0]!)
+  expect(linesOf(documentOf(file).timelines[0]!)).toContain("Test wait waitFor('empty')")
+})
 
 test('rejects a folder that cannot be created before it runs the command', async () => {
   writeFileSync(path.join(home, 'file'), '')

@@ -1,5 +1,6 @@
 // Tests Mocha's probe with a scripted Runner. test/e2e/chaos-runs/runners.ts runs it in the real Mocha.
 import { EventEmitter } from 'node:events'
+import path from 'node:path'
 import { runInNewContext } from 'node:vm'
 import { expect, test } from 'vitest'
 import { probeSource } from '../../../src/testing/runners/probe-files.ts'
@@ -31,4 +32,11 @@ test("counts the before hooks of a test's own suite toward the first test", () =
 
 test('does not count a suite that has ended without a test', () => {
   expect(startTimes(['suite', 'hook', 'suite end', 'test'])).toEqual([3])
+})
+
+test("resolves the paths in a stack against Mocha's working directory", () => {
+  const others = '\n  at /app (v2)/b.js:1:2\n  at c (node:fs:1:2)\n  at d (C:\\d.js:1:2)'
+  const globals = { stack: `  at a (test/a.js:1:2)${others}`, module: {}, require: () => path }
+  const frames = runInNewContext(`${probeSource('runner-hooks.cjs')}\nframesOf(stack)`, globals)
+  expect(frames).toBe(`  at a (${path.resolve('test/a.js')}:1:2)${others}`)
 })

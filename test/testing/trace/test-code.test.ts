@@ -1,4 +1,4 @@
-// What a trace learns from the code of a test: the filter of a wait, and the line that failed.
+// Tests how a trace parses the filter of a wait, finds near misses and locates the failing line.
 import { expect, test } from 'vitest'
 import { lineInStack, withCode } from '../../../src/testing/trace/failed-line.ts'
 import { nearMissOf } from '../../../src/testing/trace/near-miss.ts'
@@ -10,6 +10,8 @@ const records = [
   { key: 'a-1', value, headers: { source: 'web' }, partition: 0, offset: 0 },
   { key: '"b"', value: 'text', headers: {}, partition: 0, offset: 1 },
   { key: '9007199254740993', value: null, headers: {}, partition: 0, offset: 2 },
+  { key: 'long', value: `${'x'.repeat(90)}a`, headers: {}, partition: 0, offset: 3 },
+  { key: 'big', value: '{"id":9007199254740992}', headers: {}, partition: 0, offset: 4 },
 ]
 
 function differenceTo(filter: string | Record<string, unknown>) {
@@ -23,6 +25,8 @@ test.each([
   [{ key: 'b' }, String.raw`its key is "\"b\"", not "b"`],
   [{ json: { orderId: 7 } }, 'its field "orderId" is spelled "order_id"'],
   [{ json: { order_id: 7, state: 'paid' } }, 'its field "state" is "open", not "paid"'],
+  [{ key: 'long', json: { state: 'paid' } }, 'its value is not JSON'],
+  [{ key: 'long', value: `${'x'.repeat(90)}b` }, 'only its value differs'],
   [{ key: 'a-1', headers: { tenant: 'x' } }, 'it has no header "tenant"'],
   [
     `r => r.key === 'a-1' &&\n r.json().buyer?.name === "Bo"`,
@@ -49,6 +53,7 @@ test.each([
   `(r) => r.key === 'A-1' || r.key === 'c'`,
   `(r) => r.key === 'A-1' + suffix`,
   `(r) => r.key === 'A-1' && isPaid(r)`,
+  `lambda r: r.json()['id'] == 9007199254740993 and r.json()['state'] == 'paid'`,
   `(r) => other.key === 'A-1'`,
   `(r) => r.key.toUpperCase() === 'A-1'`,
   `(r) => r.key === 'a-1' && r.json().state.length === 3`,
@@ -68,4 +73,14 @@ test('skips the frames of libraries, and understands Windows paths', () => {
   const file = String.raw`C:\Code (old)\test\a.test.js`
   const stack = `Error\n    at wait (C:\\lib.js:1:2)\n    at async Object.<anonymous> (${file}:12:3)`
   expect(lineInStack(stack, 'test/a.test.js')).toEqual({ file, line: 12 })
+})
+
+test('skips a library file that has the name of the test file', () => {
+  const stack = 'Error\n    at a (/app/node_modules/lib/test.js:1:2)\n    at b (/app/test.js:7:3)'
+  expect(lineInStack(stack, 'test.js')).toEqual({ file: '/app/test.js', line: 7 })
+})
+
+test('shows a predicate without the counters of code coverage', () => {
+  const source = 'r => {\n/* istanbul ignore next */\ncov_2w().f[2]++;\nreturn r.key;\n}'
+  expect(filterOfSource(source).text).toBe('r => { return r.key; }')
 })

@@ -3,6 +3,7 @@
 const { escapeRegExp, log, LOG_FOLDER, relative, selectedNames } = require('./log.cjs')
 
 const Module = require('node:module')
+const path = require('node:path')
 
 function install(probe) {
   try {
@@ -64,11 +65,15 @@ function failureOf(error) {
   return { status: 'failed', kind: isAssertion ? 'assertion' : 'exception', message, stack }
 }
 
+/** Mocha makes paths relative to its working directory, which may differ from Samsa's. */
+const RELATIVE_FRAME = /^( +at [^(]* \()(?!\w+:|[\\/])(.+)(?=:\d+:\d+\)$)/
+
 /** Returns the first frames of a stack, in which a trace looks for the test's line. */
 function framesOf(stack) {
   return String(stack)
     .match(/^ +at .*/gm)
     ?.slice(0, 30)
+    .map((frame) => frame.replace(RELATIVE_FRAME, (_, start, file) => start + path.resolve(file)))
     .join('\n')
 }
 
