@@ -1,14 +1,16 @@
 // Records the writes, fetches and claims of one connection.
 import type { Fetch } from '../../../protocol/api/01-fetch.ts'
+import type { ShareFetch } from '../../../protocol/api/78-share-fetch.ts'
 import { BatchView, nextBatch } from '../../../protocol/records/index.ts'
 import type { ResponseDraft } from '../../../protocol/schema/message.ts'
 import type { TopicImage } from '../controller/image.ts'
-import type { AppendedBatch, ServedRecords } from '../handlers/observer.ts'
+import type { AppendedBatch, ServedRecords, SharedRecords } from '../handlers/observer.ts'
 import type { Cursor, PartitionReaders } from './attribution.ts'
 import type { Link } from './link.ts'
 import type { Source } from './sources.ts'
 import type { PartitionTraffic, Traffic } from './traffic.ts'
 
+type SharedPartition = ResponseDraft<typeof ShareFetch>['responses'][number]['partitions'][number]
 type FetchedPartition = ResponseDraft<typeof Fetch>['responses'][number]['partitions'][number]
 
 export class Session {
@@ -94,8 +96,27 @@ export class Session {
     if (end > cursor.reached) cursor.reached = end
   }
 
+  acquired(readers: PartitionReaders, group: string, shared: SharedPartition, now: number): void {
+    const cursor = this.#shares(readers, group, now)
+    if (cursor === undefined) return
+    const { batches = [] } = shared.records as Partial<SharedRecords>
+    let next = 0
+    // The acquired ranges also cover transaction markers and the gaps that compaction leaves.
+    for (const { firstOffset, lastOffset } of shared.acquiredRecords) {
+      cursor.deliveries.add(firstOffset, lastOffset + 1)
+      for (; next < batches.length; next++) {
+        const batch = batches[next]!
+        const overlap =
+          Math.min(lastOffset, batch.lastOffset) + 1 - Math.max(firstOffset, batch.baseOffset)
+        const count = batch.isControl ? 0 : Math.min(batch.recordCount, overlap)
+        if (count > 0) cursor.meter.add(count, now)
+        if (batch.lastOffset > lastOffset) break
+      }
+    }
+  }
+
   /** Returns the cursor for a ShareFetch request, which names its group. */
-  shares(readers: PartitionReaders, group: string, now: number): Cursor | undefined {
+  #shares(readers: PartitionReaders, group: string, now: number): Cursor | undefined {
     const known = this.#cursors.get(readers)
     if (known?.group === group) return known
     if (known !== undefined) this.#traffic.closeCursor(known, now)

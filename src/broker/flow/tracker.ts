@@ -186,12 +186,8 @@ export class FlowTracker {
     image: MetadataImage,
     { responses }: ResponseDraft<typeof ShareFetch>,
   ): void {
-    this.#each(image, responses, (readers, now, { acquiredRecords }) => {
-      for (const { firstOffset, lastOffset } of acquiredRecords) {
-        const cursor = session.shares(readers, group, now)
-        cursor?.deliveries.add(firstOffset, lastOffset + 1)
-        cursor?.meter.add(lastOffset + 1 - firstOffset, now)
-      }
+    this.#each(image, responses, (readers, now, shared) => {
+      if (shared.acquiredRecords.length > 0) session.acquired(readers, group, shared, now)
     })
   }
 

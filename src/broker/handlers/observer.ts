@@ -8,6 +8,7 @@ import type { Connection } from '../../net/connection.ts'
 import type { Finding } from '../../telemetry/finding.ts'
 import type { FlowReport, RecordPlace, RecordWayReport } from '../../telemetry/flow.ts'
 import type { MetadataImage } from '../controller/image.ts'
+import type { SentBatch } from '../share/log-batches.ts'
 import type { Node } from './node.ts'
 import type { Problem, Subscription } from '../../telemetry/problem.ts'
 
@@ -38,6 +39,11 @@ export interface AppendedBatch {
 export interface ServedRecords extends RecordParts {
   readonly slice: LogSlice
   readonly fetchOffset: number
+}
+
+/** The same for a ShareFetch response. */
+export interface SharedRecords extends RecordParts {
+  readonly batches: readonly SentBatch[]
 }
 
 export interface RequestObserver {

@@ -2,7 +2,6 @@
 // them, and acquires them just before the response is sent.
 import type { Uuid } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
-import type { RecordParts } from '../../../protocol/wire/part.ts'
 import type { LogSlice } from '../../../storage/log/log-slice.ts'
 import type { Isolation, Partition } from '../partition/partition.ts'
 import type { AcquiredRecords } from '../share/acquisition.ts'
@@ -12,6 +11,7 @@ import type { SessionPartition } from '../share/share-sessions.ts'
 import type { ParkedRequest } from './node.ts'
 import type { RequestContext } from './handler.ts'
 import { may } from './rights.ts'
+import type { SharedRecords } from './observer.ts'
 
 export interface ShareReadRequest {
   readonly groupId: string
@@ -31,7 +31,7 @@ export interface SharedPartition {
   readonly topicId: Uuid
   readonly partitionIndex: number
   readonly errorCode: number
-  readonly records: Uint8Array | RecordParts
+  readonly records: Uint8Array | SharedRecords
   readonly acquiredRecords: readonly AcquiredRecords[]
   /** Frees the buffers after the records were sent. */
   release(): void
@@ -297,7 +297,7 @@ export class DelayedShareFetch implements ShareWaiter, ParkedRequest {
     }
     return {
       ...withoutRecords(session, errors.NONE),
-      records: parts,
+      records: { ...parts, batches: sent },
       acquiredRecords,
       release: () => records.release(),
       takeBack() {

@@ -119,6 +119,23 @@ describe('deliveries', () => {
     expect([await broker.deliveries(0), await broker.deliveries(1)]).toEqual([{ g: 1 }, { g: 2 }])
   })
 
+  test('to a share group do not include transaction markers', async () => {
+    const producer = new TxnProducer(broker.link('shop'), 'txn')
+    producer.findCoordinator()
+    producer.init()
+    producer.run('orders', ['a', 'b'], true)
+    producer.run('orders', ['c'], true)
+    const link = broker.link()
+    findShareCoordinator(link, 'g', broker.ordersId)
+    initializeGroup(link, 'g', broker.ordersId)
+    const member = new ShareMember(link, broker.ordersId)
+    member.fetch()
+    expect(await broker.edges()).toContain('orders > g: 3')
+    member.acknowledge(1, 1, [ACKNOWLEDGE.release])
+    member.fetch()
+    expect(await broker.edges()).toContain('orders > g: 4')
+  })
+
   test('are a lower bound once consumers were forgotten', async () => {
     write('a')
     for (let i = 0; i <= MAX_CLOSED_CURSORS_PER_PARTITION; i++) {
