@@ -275,7 +275,11 @@ function replacedLine(id: number): string {
 
 function dispatcherOf({ env, node }: Broker, options: BrokerOptions): RequestDispatcher {
   const dispatch = new RequestDispatcher(node, requestTrace(env.log), options.interceptor)
-  node.transactions.onTimedOut = (id, ms) => dispatch.interceptor?.transactionTimedOut?.(id, ms)
+  node.transactions.onTimedOut = ({ transactionalId, partitions }, timeoutMs) => {
+    dispatch.interceptor?.transactionTimedOut?.(transactionalId, timeoutMs)
+    const topic = partitions.find((one) => one.topic !== GROUP_METADATA_TOPIC)?.topic
+    node.telemetry?.timedOutTransactions.add({ transactionalId, timeoutMs, topic })
+  }
   options.onInterceptorSlot?.(dispatch)
   return dispatch
 }

@@ -69,6 +69,8 @@ export interface FlowTraffic {
 export interface FlowRead extends FlowTraffic {
   /** The offsets after the group's committed ones, or null if it has committed none. */
   readonly lag: number | null
+  /** Set if `lag` leaves out partitions that have records, but no committed offset. */
+  readonly isLagPartial?: true
 }
 
 export interface FlowProblem {

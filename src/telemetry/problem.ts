@@ -14,6 +14,7 @@ export const PROBLEM_KINDS = [
   'shared-group',
   'unassigned-topic',
   'idle-member',
+  'transaction-timeout',
 ] as const
 
 export interface Problem extends Omit<Finding, 'kind' | 'fix'> {
@@ -48,7 +49,9 @@ export function problemKey(problem: Problem): string {
   const detail =
     kind === 'member-lost' || kind === 'repeated-record'
       ? [partition, offset]
-      : kind === 'client-error' && fix
+      : kind === 'transaction-timeout'
+        ? problem.message
+        : kind === 'client-error' && fix
   return JSON.stringify([kind, severity, error, client, group, topic, detail])
 }
 
@@ -75,6 +78,13 @@ export interface LostMember {
     readonly committedOffset: number | null
     readonly endOffset: number
   }[]
+}
+
+export interface TimedOutTransaction {
+  readonly transactionalId: string
+  readonly timeoutMs: number
+  /** One of its topics, unless it only committed offsets. */
+  readonly topic: string | undefined
 }
 
 /** The topics that a connected group member has subscribed to by name. */

@@ -14,7 +14,7 @@ import { isSplitAndRetried } from './permanent-errors.ts'
 import { Rates } from './rates.ts'
 import { refusedParts } from './refused-parts.ts'
 import { Refusals } from './refusals.ts'
-import type { AutoCreation, LostMember } from './problem.ts'
+import type { AutoCreation, LostMember, TimedOutTransaction } from './problem.ts'
 import { RecentEvents } from './recent-events.ts'
 
 export interface RefusedReply {
@@ -79,6 +79,7 @@ export class Telemetry {
   readonly startedAt: number
   readonly autoCreations: RecentEvents<AutoCreation>
   readonly lostMembers: RecentEvents<LostMember>
+  readonly timedOutTransactions: RecentEvents<TimedOutTransaction>
   /** Called for a connection's first request, and after an error or event was recorded. */
   onActivity: (() => void) | undefined = undefined
   readonly #clock: Clock
@@ -87,6 +88,7 @@ export class Telemetry {
     this.#clock = clock
     this.autoCreations = new RecentEvents(clock, () => this.onActivity?.())
     this.lostMembers = new RecentEvents(clock, () => this.onActivity?.())
+    this.timedOutTransactions = new RecentEvents(clock, () => this.onActivity?.())
     this.startedAt = clock.now()
     this.rates = new Rates(clock.monotonic())
   }

@@ -1,5 +1,6 @@
 // The part of the console's HTTP API (contract.ts) that describes throughput, lag and problems.
 import type { Finding } from '../../telemetry/finding.ts'
+import type { Problem as BrokerProblem } from '../../telemetry/problem.ts'
 
 export interface Overview {
   /** The time until the next sample. It grows with the time that a sample takes. */
@@ -79,6 +80,7 @@ export type Problem =
     }
   | { readonly kind: 'oldTransaction'; readonly transactionalId: string; readonly ageMs: number }
   | { readonly kind: 'finding'; readonly finding: Finding }
+  | { readonly kind: 'warning'; readonly warning: BrokerProblem }
   | {
       readonly kind: 'clientError'
       /** Kafka's name for the error, or null if the broker closed the connection. */

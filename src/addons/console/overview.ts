@@ -10,6 +10,7 @@ import {
   clientProblems,
   findingProblems,
   limited,
+  otherWarnings,
   partitionProblems,
   transactionProblems,
 } from './problems.ts'
@@ -79,13 +80,16 @@ class ClusterMonitor {
       failures.push(`Could not check ${what}. ${errorMessageOf(error)}`)
       return undefined
     }
-    const [rates, lags, transactions, reports] = await Promise.all([
+    const [rates, lags, transactions, reports, watched] = await Promise.all([
       topicOffsets(client, topics, LATEST).then((ends) => this.#rates(ends), failed('throughput')),
       this.#lags.sample().catch(failed('consumer groups')),
       listTransactions(client, 'open', 'partial').catch(failed('transactions')),
       session.reports({ about: 'clients' }).catch(failed('client errors')),
+      session.reports({ about: 'problems' }).catch(failed('warnings')),
     ])
     const at = clock.now()
+    const clientErrors = clientProblems(reports ?? [], metadata, at)
+    const diagnosed = watched?.flatMap((one) => ('problems' in one ? one.problems : [])) ?? []
     const rate = rates?.reduce((sum, each) => sum + each.rate, 0) ?? null
     const recent = at - (this.#history.at(-1)?.at ?? at) > MAX_GAP_MS ? [] : this.#history
     this.#history = [...recent, { at, rate, lag: lags?.total.lag ?? null }].slice(-MAX_HISTORY)
@@ -108,7 +112,8 @@ class ClusterMonitor {
         ...(lags?.stalled ?? []),
         ...transactionProblems(transactions ?? [], at),
         ...findingProblems(reports ?? [], at),
-        ...clientProblems(reports ?? [], metadata, at),
+        ...otherWarnings(diagnosed, clientErrors, at),
+        ...clientErrors,
       ]),
       checksClients: session.options.askNodes !== undefined,
       failures,

@@ -4,6 +4,7 @@ import type { TopicMetadata } from '../../client/index.ts'
 import type { ClientsReport, Refusal } from '../../telemetry/report.ts'
 import { adviceFor } from '../../telemetry/advice.ts'
 import { NOT_NEEDED } from '../../telemetry/permanent-errors.ts'
+import { type Problem as BrokerProblem, PROBLEM_KINDS } from '../../telemetry/problem.ts'
 import type { Overview, Problem } from './contract.ts'
 
 /** Half of the default transaction.timeout.ms, so a transaction is listed before it times out. */
@@ -96,6 +97,25 @@ export function findingProblems(reports: readonly ClientsReport[], now: number):
     .filter(({ timestamp }) => now - timestamp < RECENT_ERROR_MS)
     .toReversed()
     .map((finding) => ({ kind: 'finding', finding }))
+}
+
+/** Returns the warnings of `samsa findings` that are not listed as findings or client errors. */
+export function otherWarnings(
+  all: readonly BrokerProblem[],
+  clientErrors: readonly Problem[],
+  now: number,
+): Problem[] {
+  const isListed = ({ kind, topic }: BrokerProblem): boolean =>
+    kind === 'missing-topic'
+      ? clientErrors.some((one) => one.kind === 'clientError' && one.topic === topic)
+      : kind === 'client-error' || !PROBLEM_KINDS.some((other) => other === kind)
+  // The other kinds describe the current state, however long ago it began.
+  const isOld = ({ kind, timestamp }: BrokerProblem): boolean =>
+    kind === 'member-lost' && now - timestamp >= RECENT_ERROR_MS
+  return all
+    .filter((one) => one.severity === 'warning' && !isListed(one) && !isOld(one))
+    .toReversed()
+    .map((warning) => ({ kind: 'warning', warning }))
 }
 
 /** Keeps the first few problems of each kind, and counts all of them. */

@@ -47,7 +47,7 @@ export interface TransactionCoordinatorOptions extends ShardDependencies {
 
 export class TransactionCoordinator {
   /** Called when the abort of a transaction that has timed out is final. */
-  onTimedOut: ((transactionalId: string, timeoutMs: number) => void) | undefined
+  onTimedOut: ((transaction: EndedTransaction, timeoutMs: number) => void) | undefined
   readonly #options: TransactionCoordinatorOptions
   readonly #shards: CoordinatorShards<TxnTypes>
   /**
@@ -63,8 +63,8 @@ export class TransactionCoordinator {
       codec: txnCodec,
       image: () => options.image(),
       send: (ended, coordinator) => {
-        const { transactionalId, exceededTimeoutMs } = ended
-        if (exceededTimeoutMs !== undefined) this.onTimedOut?.(transactionalId, exceededTimeoutMs)
+        const { exceededTimeoutMs } = ended
+        if (exceededTimeoutMs !== undefined) this.onTimedOut?.(ended, exceededTimeoutMs)
         options.markers.send(ended, coordinator, () => this.#onMarkersWritten(ended))
       },
     })

@@ -9,6 +9,7 @@ import {
   type Problem,
   problemKey,
   type Subscription,
+  type TimedOutTransaction,
 } from '../../telemetry/problem.ts'
 import type { Timed } from '../../telemetry/recent-events.ts'
 import type { Refusal } from '../../telemetry/report.ts'
@@ -94,6 +95,7 @@ export function listProblems(sources: ProblemSources): Problem[] {
     ...missingSubscriptions(sources),
     ...telemetry.autoCreations.list().map(autoCreated),
     ...telemetry.lostMembers.list().map(memberLost),
+    ...telemetry.timedOutTransactions.list().map(transactionTimeout),
     ...derived,
   ]
   const distinct = new Map(
@@ -264,6 +266,24 @@ function memberLost({ cause, unfinished, ...event }: Timed<LostMember>): Problem
     ...event,
     ...(first !== undefined && { topic: first.topic, partition: first.partition }),
     ...(first?.committedOffset != null && { offset: first.committedOffset }),
+  }
+}
+
+/** This is a notice, because a producer that was stopped with Ctrl-C leaves the same trace. */
+function transactionTimeout(event: Timed<TimedOutTransaction>): Problem {
+  const { transactionalId, timeoutMs, topic, timestamp } = event
+  return {
+    kind: 'transaction-timeout',
+    severity: 'notice',
+    message:
+      `The broker aborted a transaction of ${transactionalId}, because it was not committed ` +
+      `within ${timeoutMs} ms. Consumers with read_committed skip its records.`,
+    fix:
+      'If the producer is still running, check that it commits each transaction, or raise ' +
+      'transaction.timeout.ms.',
+    clientId: '',
+    ...(topic !== undefined && { topic }),
+    timestamp,
   }
 }
 

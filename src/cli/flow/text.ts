@@ -43,7 +43,8 @@ function topicLines({ name, partitions }: FlowTopic, clients: readonly FlowClien
   )
   const readers = clients.flatMap((client) =>
     client.reads.filter(isHere).flatMap((one) => {
-      const lag = one.lag === null ? '' : `, lag ${numberText(one.lag)}`
+      const bound = one.isLagPartial ? 'at least ' : ''
+      const lag = one.lag === null ? '' : `, lag ${bound}${numberText(one.lag)}`
       return labelled('read by', trafficText(client, one) + lag)
     }),
   )

@@ -20,6 +20,10 @@ export function withLink(problem: Problem, consoleUrl: string | undefined): Link
 
 function pageOf({ kind, topic = '', group, partition, offset }: Problem): string {
   if (['mistyped-topic', 'similar-topics', 'topic-auto-created'].includes(kind)) return '/flow'
+  if (kind === 'skipped-records') {
+    return `/flow?${new URLSearchParams({ q: group ?? '' }).toString()}`
+  }
+  if (kind === 'transaction-timeout') return topic === '' ? '/transactions' : `/topics/${topic}`
   if (kind === 'client-error' || kind === 'missing-topic') return '/clients'
   if (
     ['stuck-on-record', 'repeated-record', 'member-lost'].includes(kind) &&

@@ -28,6 +28,7 @@ const FINDING_KINDS = [
   'shared-group',
   'unassigned-topic',
   'idle-member',
+  'transaction-timeout',
 ]
 
 export const samsaKeys = {

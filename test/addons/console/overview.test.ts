@@ -160,7 +160,10 @@ test('reports a failed check, and still shows the results of the others', async 
   vi.spyOn(harness.around, 'reports').mockRejectedValue(new Error('no report'))
   expect(await after(0)).toMatchObject({
     groups: 0,
-    failures: [expect.stringContaining('Could not check client errors.')],
+    failures: [
+      expect.stringContaining('Could not check client errors.'),
+      expect.stringContaining('Could not check warnings.'),
+    ],
   })
 })
 

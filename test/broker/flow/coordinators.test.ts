@@ -182,7 +182,8 @@ test.each([3, 5])('names the timeout if EndTxn v%d commits too late', async (ver
   broker.harness.advance(80_000)
   link.ask(EndTxn, version, { ...ids, committed: true })
   expect(await problems()).toMatchObject([
-    { fix: expect.stringContaining('transaction.timeout.ms') },
+    { kind: 'transaction-timeout' },
+    { kind: 'client-error', fix: expect.stringContaining('transaction.timeout.ms') },
   ])
 })
 

@@ -1,10 +1,12 @@
 // Tests the problems that the terminal, `samsa findings` and the map derive from the traffic.
 import { beforeEach, expect, test } from 'vitest'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
+import { OffsetFetch } from '../../../protocol/api/09-offset-fetch.ts'
 import { ApiVersions } from '../../../protocol/api/18-api-versions.ts'
+import { otherWarnings } from '../../../src/addons/console/problems.ts'
 import { membershipProblems } from '../../../src/broker/flow/report/membership.ts'
 import type { ProblemsReport } from '../../../src/telemetry/problem.ts'
-import { append, createTopic } from '../../support/requests.ts'
+import { append, createTopic, deleteTopic } from '../../support/requests.ts'
 import { TxnProducer } from '../../support/txn-producer.ts'
 import { Consumer, Watched } from './watched.ts'
 
@@ -169,4 +171,50 @@ test('suggests client.id if a producer may belong to a group', async () => {
   expect((await broker.flow()).notes).toEqual([])
   append(broker.link(), 'payments', ['a'])
   expect((await broker.flow()).notes.join()).toContain('client.id')
+})
+
+test('reports a transaction that timed out, and marks its topic until the next write', async () => {
+  const producer = new TxnProducer(broker.link('shop'), 'txn')
+  producer.findCoordinator()
+  producer.init()
+  producer.run('orders', ['aborted on purpose'], false)
+  producer.add('orders')
+  producer.produce('orders', ['a'])
+  expect(await listed()).toEqual([])
+  broker.harness.advance(80_000)
+  expect(await listed()).toMatchObject([
+    { kind: 'transaction-timeout', severity: 'notice', topic: 'orders' },
+  ])
+  expect(await broker.problems()).toContain('orders: transaction-timeout')
+  write('orders')
+  expect(await broker.problems()).not.toContain('orders: transaction-timeout')
+})
+
+test.each([
+  [0, /any of these records/],
+  [1, /started orders-0 at offset 1, orders-1 at offset 1, so/],
+])('names each partition of a group that keeps starting at offset %d', async (offset, text) => {
+  const link = broker.link('shop')
+  deleteTopic(link, 'orders')
+  createTopic(link, 'orders', { partitions: 2 })
+  for (const partition of [0, 1]) append(link, 'orders', ['a'], partition)
+  const topics = [{ name: 'orders', partitionIndexes: [0, 1] }]
+  for (let run = 0; run < 4; run++) {
+    const consumer = broker.consumer('app')
+    consumer.coordinator.ask(OffsetFetch, 7, { groupId: 'app', topics })
+    consumer.fetch(offset).fetch(offset, 'orders', { partition: 1 })
+    if (run < 3) consumer.exit()
+  }
+  const [{ message, fix }] = await listed()
+  expect(`${message} ${fix}`).toMatch(text)
+})
+
+test('lists warnings on the Overview page, but no notices', async () => {
+  write('orders')
+  for (let i = 0; i < 3; i++) broker.consumer('app').fetch(0).exit()
+  const onOverview = async () => otherWarnings(await listed(), [], broker.harness.clock.now())
+  expect(await onOverview()).toEqual([])
+  broker.consumer('app').fetch(0).commit(2).exit()
+  for (let i = 0; i < 2; i++) broker.consumer('app').fetch(2).exit()
+  expect(await onOverview()).toMatchObject([{ warning: { kind: 'repeated-record' } }])
 })

@@ -3,7 +3,8 @@ import { beforeEach, expect, test } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { buildBatch } from '../../../protocol/records/builder.ts'
 import { lagAt } from '../../../src/broker/flow/report/logs.ts'
-import { append, createTopic, produceDraft, readAll } from '../../support/requests.ts'
+import { flowText } from '../../../src/cli/flow/text.ts'
+import { append, createTopic, deleteTopic, produceDraft, readAll } from '../../support/requests.ts'
 import { TxnProducer } from '../../support/txn-producer.ts'
 import { Watched } from './watched.ts'
 
@@ -46,4 +47,15 @@ test('counts aborted records only for a share group', () => {
 test('counts each offset after the bytes that it reads as one record', () => {
   for (let i = 0; i < 5; i++) append(broker.link(), 'orders', ['x'.repeat(40_000), 'y'])
   expect(lag('orders', 1)).toBe(9)
+})
+
+test('is a lower bound if a partition has records but no committed offset', async () => {
+  const link = broker.link('shop')
+  deleteTopic(link, 'orders')
+  createTopic(link, 'orders', { partitions: 2 })
+  append(link, 'orders', ['a', 'b'])
+  broker.consumer('billing').fetch(0).commit(1).exit()
+  expect(flowText(await broker.flow())).toMatch(/, lag 1\n.*a lag of 1 record/s)
+  append(link, 'orders', ['c'], 1)
+  expect(flowText(await broker.flow())).toMatch(/, lag at least 1\n.*a lag of at least 1 record/s)
 })

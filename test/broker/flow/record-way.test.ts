@@ -235,3 +235,12 @@ describe('consumers that share a client ID', () => {
     expect((await broker.way(0)).notes.join()).toContain('before the broker was last started')
   })
 })
+
+test('names the member that has the partition, if its group has several', async () => {
+  write('a')
+  const audit = broker.consumer('billing', { clientId: 'audit' }).fetch(0)
+  expect((await broker.way(0)).notes).toEqual([])
+  broker.consumer('billing', { clientId: 'biller' })
+  audit.heartbeat()
+  expect((await broker.way(0)).notes.join()).toMatch(/has 2 members.* assigned to client audit\./)
+})

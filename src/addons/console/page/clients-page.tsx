@@ -70,7 +70,10 @@ function ClientErrors({ facts: { refusals, since }, withUsual }: ClientErrorsPro
         )}
       </header>
       {shown.length === 0 ? (
-        <p class="faint">No errors since the broker started at {time(since)}.</p>
+        <p class="faint">
+          {usual === 0 ? 'No errors' : 'Only retriable errors'} since the broker started at{' '}
+          {time(since)}.
+        </p>
       ) : (
         <ul>
           {shown.map((refusal) => (

@@ -57,7 +57,11 @@ function Item({ of }: { readonly of: Finding }) {
 }
 
 /** Links to the record that a group is stuck on. Other findings' offsets may have no record. */
-export function RecordLink({ of }: { readonly of: Finding | FlowProblem }) {
+export function RecordLink({
+  of,
+}: {
+  readonly of: Pick<FlowProblem, 'kind' | 'topic' | 'partition' | 'offset'>
+}) {
   const { kind, topic, partition, offset } = of
   if (kind !== 'stuck-on-record' && kind !== 'repeated-record') return null
   if (topic === undefined || partition === undefined || offset === undefined) return null

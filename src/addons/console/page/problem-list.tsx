@@ -27,6 +27,7 @@ const KINDS: Readonly<Record<Problem['kind'], Kind>> = {
     noun: 'transaction',
   },
   finding: { label: 'Finding', severity: 'warn', page: 'clients', noun: 'finding' },
+  warning: { label: 'Warning', severity: 'warn', page: 'flow', noun: 'warning' },
   clientError: { label: 'Client error', severity: 'bad', page: 'clients', noun: 'error' },
 }
 
@@ -76,6 +77,7 @@ function Item({ problem, more }: { readonly problem: Problem; readonly more: num
           <span class="faint">{text}</span>
         </p>
         {problem.kind === 'finding' ? <RecordLink of={problem.finding} /> : null}
+        {problem.kind === 'warning' ? <RecordLink of={problem.warning} /> : null}
         {more === 0 ? null : (
           <p>
             <a href={pathTo(page)}>and {plural(more, `more ${noun}`)}</a>
@@ -110,6 +112,10 @@ function describe(problem: Problem): { name: string; to?: string; text: string }
     }
     case 'finding':
       return { name: FINDING_TITLES[problem.finding.kind], text: problem.finding.message }
+    case 'warning': {
+      const { group, topic, clientId, message } = problem.warning
+      return { name: group ?? topic ?? clientId, text: message }
+    }
     case 'clientError': {
       const { error, clientId, topic, group, ageMs, advice } = problem
       const where =

@@ -2,6 +2,7 @@
 import type { FlowClient, FlowProblem, FlowRead, FlowReport } from '../../../telemetry/flow.ts'
 import type { FlowTraffic } from '../../../telemetry/flow.ts'
 import type { Problem } from '../../../telemetry/problem.ts'
+import type { Partition } from '../../partition/partition.ts'
 import type { Cursor } from '../attribution.ts'
 import { type Identity, isDefaultId } from '../link.ts'
 import type { Meter } from '../meter.ts'
@@ -101,12 +102,17 @@ function readOf(
 ): FlowRead {
   const positions = client.group?.positions.filter((one) => one.topic === topic) ?? []
   const records = sumOver(client, cursors, ({ meter }) => meter.records).min
+  const counted = new Set(positions.map(({ partition }) => partition))
+  const isLeftOut = ({ index, state, highWatermark, log }: Partition): boolean =>
+    state !== 'deleted' && !counted.has(index) && highWatermark > log.logStartOffset
+  const isLagPartial = counted.size > 0 && [...node.partitions.ofTopic(topic)].some(isLeftOut)
   return {
     topic,
     records,
     recordsPerSecond: rounded(sumOver(client, cursors, ({ meter }) => meter.perSecond(now)).min),
     lastAt: records === 0 ? null : lastOf(cursors.map(({ meter }) => meter)),
     lag: positions.length === 0 ? null : sum(positions.map((one) => lagAt(node, one))),
+    ...(isLagPartial && { isLagPartial }),
   }
 }
 
@@ -114,8 +120,12 @@ function readOf(
 function currentProblems(survey: Survey, uses: TopicUse[]): Problem[] {
   const { node } = survey
   const connected = new Set(Array.from(node.telemetry?.connections ?? [], (one) => one.clientId))
-  return diagnose(survey, uses).filter(({ kind, severity, clientId }) => {
+  return diagnose(survey, uses).filter(({ kind, severity, clientId, topic = '', timestamp }) => {
     if (severity === 'warning') return true
+    if (kind === 'transaction-timeout') {
+      const lastWrite = lastOf(survey.clients.all.flatMap(({ writes }) => writes.get(topic) ?? []))
+      return lastWrite !== null && lastWrite <= timestamp
+    }
     if (kind === 'missing-topic') return connected.has(clientId)
     return kind !== 'topic-auto-created' && kind !== 'member-lost'
   })
@@ -127,6 +137,8 @@ function culpritOf(
   { kind, clientId, group, topic }: Problem,
 ): Draft | undefined {
   if (group !== undefined) return clients.find((one) => one.group === group)
+  // The transaction coordinator does not know client IDs.
+  if (kind === 'transaction-timeout') return undefined
   const isDefault = isDefaultId(clientId)
   // A client whose requests have all failed is not listed, but another with its ID may be.
   if (isDefault && kind === 'client-error') return undefined

@@ -19,6 +19,7 @@ const TITLES: Readonly<Record<Problem['kind'], string>> = {
   'shared-group': 'Mixed group',
   'unassigned-topic': 'Topic not assigned',
   'idle-member': 'Idle member',
+  'transaction-timeout': 'Transaction timeout',
   'two-partitioners': 'Two partitioners',
   'began-at-end': 'Began at the end',
   'mistyped-topic': 'Probable typo',
@@ -59,7 +60,9 @@ export function useProblem(use: TopicUse, all: readonly TopicUse[]): FlowProblem
     severity: 'notice',
     title: 'No writer',
     message: `No client has written to ${topic}${since}. It is read by ${namesOf(readers)}.`,
-    fix: `If it should have a producer, check its topic name.${similar(topic, all, 'unread')}`,
+    fix:
+      'If it should have a producer, check that it sends records, uses this topic name, and ' +
+      `flushes before it exits.${similar(topic, all, 'unread')}`,
     topic,
   }
 }
@@ -90,7 +93,8 @@ function hasUnreadTwin(topic: string, all: readonly TopicUse[]): boolean {
 export function groupProblems({ group, reads, isConnected }: FlowClient): FlowProblem[] {
   const lag = reads.reduce((sum, read) => sum + (read.lag ?? 0), 0)
   if (!isConnected && lag > 0) {
-    const message = `Group ${group} has no members, and a lag of ${plural(lag, 'record')}.`
+    const bound = reads.some((read) => read.lag === null || read.isLagPartial) ? 'at least ' : ''
+    const message = `Group ${group} has no members, and a lag of ${bound}${plural(lag, 'record')}.`
     const fix = 'Start its consumer. If the consumer has exited by itself, look at its log.'
     return [{ kind: 'no-members', severity: 'notice', title: 'No members', message, fix }]
   }

@@ -66,16 +66,17 @@ function repeatedRecord({ name, group }: Client, reads: readonly Read[]): Proble
   const others = stalled
     .filter((one) => one !== first)
     .map((one) => `offset ${one.offset} of ${one.topic}-${one.index}`)
+  const suspects = others.length === 0 ? 'this record' : 'any of these records'
   return [
     {
       kind: 'repeated-record',
       severity: isResuming && !isAdvancing ? 'warning' : 'notice',
       message:
-        `Group ${name} has received the record at offset ${offset} of ${topic}-${index} ${times} ` +
-        'times, and its consumers keep exiting without committing it.' +
+        `Group ${name} has received the record in ${topic}-${index} at offset ${offset} ` +
+        `(${times} times), and its consumers keep exiting without committing it.` +
         (others.length === 0 ? '' : ` The same applies to ${listed(others)}.`),
       fix:
-        "Check the consumer's log. If it fails on this record or a later one, handle the error, " +
+        `Check the consumer's log. If it fails on ${suspects} or a later one, handle the error, ` +
         'then skip that record or send it to a dead-letter topic.',
       clientId: cursor.link.clientId,
       group: name,
@@ -107,27 +108,31 @@ function hasSkipped({ hadNoOffset, lowestStart, meter }: Cursor): boolean {
 /** A group that has received a record of the topic probably wanted only new ones. */
 function skippedRecords(group: string, reads: readonly Read[]): Problem[] {
   if (reads.some(({ cursors }) => cursors.some(({ meter }) => meter.records > 0))) return []
-  for (const { partition, topic, cursors } of reads) {
+  const skipping = reads.flatMap(({ partition, topic, cursors }) => {
     const cursor = cursors.find(
       (one) => hasSkipped(one) && one.lowestStart > partition.log.logStartOffset,
     )
-    if (cursor === undefined) continue
-    return [
-      {
-        kind: 'skipped-records',
-        severity: 'notice',
-        message:
-          `Group ${group} had no committed offset and started ${topic}-${partition.index} at ` +
-          `offset ${cursor.lowestStart}, so it skipped the earlier records.`,
-        fix:
-          'To read them, use a new group.id with auto.offset.reset=earliest (fromBeginning: true ' +
-          "in kafkajs), or reset the group's offsets.",
-        clientId: cursor.link.clientId,
-        group,
-        topic,
-        timestamp: cursor.link.openedAt,
-      },
-    ]
-  }
-  return []
+    return cursor === undefined ? [] : { topic, index: partition.index, cursor }
+  })
+  const [first] = skipping.sort((one, other) => one.index - other.index)
+  if (first === undefined) return []
+  const starts = skipping.map(
+    ({ topic, index, cursor }) => `${topic}-${index} at offset ${cursor.lowestStart}`,
+  )
+  return [
+    {
+      kind: 'skipped-records',
+      severity: 'notice',
+      message:
+        `Group ${group} had no committed offset and started ${listed(starts)}, so it skipped the ` +
+        'earlier records.',
+      fix:
+        'To read them, use a new group.id with auto.offset.reset=earliest (fromBeginning: true ' +
+        "in kafkajs), or reset the group's offsets.",
+      clientId: first.cursor.link.clientId,
+      group,
+      topic: first.topic,
+      timestamp: first.cursor.link.openedAt,
+    },
+  ]
 }

@@ -60,10 +60,23 @@ export function recordWay(survey: Survey, place: RecordPlace): RecordWayReport {
 
   const isWatched = !isEarlier && !hasForgotten && !traffic.isFull
   const record = { ...place, tracked, isAborted: batch.isAborted, isWatched }
-  const readers = clients.all
-    .filter(({ reads }) => reads.has(place.topic))
-    .map((client) => readerOf(client, record, notes))
-  return { writer, readers, notes: [...notes] }
+  const reading = clients.all.filter(({ reads }) => reads.has(place.topic))
+  const readers = reading.map((client) => readerOf(client, record, notes))
+  return { writer, readers, notes: [...notes, ...reading.flatMap((one) => ownerNote(one, place))] }
+}
+
+/** Two services in one group can look like two instances, so the user has to tell them apart. */
+function ownerNote({ group }: Client, place: RecordPlace): string[] {
+  if (group === undefined || group.isShare || group.members.length < 2) return []
+  const owner = group.members.find(({ assigned }) =>
+    assigned.some((one) => one.topic === place.topic && one.partitions.includes(place.partition)),
+  )
+  if (owner === undefined) return []
+  return [
+    `Group ${group.id} has ${group.members.length} members, and each record goes to only one of ` +
+      `them. This partition is now assigned to client ${clientName(owner.clientId)}. Different ` +
+      'services need different groups.',
+  ]
 }
 
 function writerOf(

@@ -9,6 +9,7 @@ import { usePolled } from '../hooks.ts'
 import { pathTo, pathToNode, withQuery } from '../routing.ts'
 import { type Graph, graphOf, isWarning, type MapNode, topicNodeId } from './graph.ts'
 import { ProblemBadge, Problems } from './problems.tsx'
+import { lagOf } from './wording.ts'
 
 const POLL_INTERVAL_MS = 2000
 
@@ -96,7 +97,8 @@ function Traffic({ node, graph, isInput }: Props & { readonly isInput: boolean }
         </tr>
       </thead>
       <tbody>
-        {edges.map(({ from, to, records, recordsPerSecond, lag }) => {
+        {edges.map((edge) => {
+          const { from, to, records, recordsPerSecond } = edge
           const { id, name, problems } = nodes.get(isInput ? from : to)!
           return (
             <tr key={id}>
@@ -106,7 +108,7 @@ function Traffic({ node, graph, isInput }: Props & { readonly isInput: boolean }
                 </a>{' '}
                 {problems[0] === undefined ? null : <ProblemBadge of={problems[0]} />}
               </td>
-              {isRead ? <td class="number">{lag === null ? '–' : briefCount(lag)}</td> : null}
+              {isRead ? <td class="number">{lagOf(edge)}</td> : null}
               <td class="number">{briefCount(records)}</td>
               <td class="number">{rate(recordsPerSecond)}</td>
             </tr>

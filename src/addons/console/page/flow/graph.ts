@@ -19,6 +19,7 @@ export interface MapEdge {
   readonly records: number
   readonly recordsPerSecond: number
   readonly lag: number | null
+  readonly isLagPartial?: true
 }
 
 export interface Graph {
@@ -187,6 +188,9 @@ export function stacked(graph: Graph): Graph {
     if (before !== undefined) {
       edge.records += before.records
       edge.recordsPerSecond += before.recordsPerSecond
+      if (before.isLagPartial || (before.lag === null) !== (edge.lag === null)) {
+        edge.isLagPartial = true
+      }
       if (before.lag !== null) edge.lag = before.lag + (edge.lag ?? 0)
     }
     edges.set(edgeId(edge), edge)

@@ -1,7 +1,7 @@
 // Draws the map. Nodes are links on top of an SVG with the edges, so they work with the keyboard
 // and with screen readers.
 import { useMemo } from 'preact/hooks'
-import { briefCount, count, plural } from '../format.ts'
+import { count, plural } from '../format.ts'
 import { withQuery } from '../routing.ts'
 import {
   componentsOf,
@@ -14,7 +14,7 @@ import {
 } from './graph.ts'
 import { layoutsOf, shapeOf, sizeOf } from './layout.ts'
 import { ProblemBadge } from './problems.tsx'
-import { summaryOf, trafficOf } from './wording.ts'
+import { lagOf, summaryOf, trafficOf } from './wording.ts'
 
 /** A larger component would block the page during its layout, and its edges could not be read. */
 const MAX_COMPONENT_EDGES = 200
@@ -135,7 +135,7 @@ function Component({ graph, selected, width, zoom }: MapProps) {
             style={placed(layout.edges.get(edgeId(edge))!)}
           >
             {trafficOf(edge)}
-            {edge.lag ? <b>lag {briefCount(edge.lag)}</b> : null}
+            {edge.lag ? <b>lag {lagOf(edge)}</b> : null}
           </span>
         ))}
         {Array.from(layout.nodes, ([id, corner]) => (

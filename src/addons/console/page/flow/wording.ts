@@ -23,6 +23,10 @@ export function trafficOf({ records, recordsPerSecond }: MapEdge): string {
   return recordsPerSecond > 0 ? rate(recordsPerSecond) : `${briefCount(records)} total`
 }
 
+export function lagOf({ lag, isLagPartial }: MapEdge): string {
+  return lag === null ? '–' : `${isLagPartial ? '≥ ' : ''}${briefCount(lag)}`
+}
+
 export function deliveriesOf({ deliveries, isExact }: RecordReader): string {
   if (deliveries === 0) return isExact ? 'No' : 'Unknown'
   if (deliveries === 1) return isExact ? 'Once' : 'At least once'
