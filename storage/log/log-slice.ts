@@ -106,16 +106,19 @@ function continues(block: TailBlock, next: TailBlock): boolean {
 function fromFile(segments: SegmentList, span: Span): LogSlice {
   for (let i = segments.floor(span.offset); i < segments.length; i++) {
     const segment = segments.at(i)!
-    const position = segment.positionOf(span.offset)
-    if (position >= segment.writtenSize) continue
     const segmentEnd = segments.at(i + 1)?.baseOffset ?? span.writtenEndOffset
-    return regionSlice(segment, position, segmentEnd, span)
+    const slice = regionSlice(segment, segmentEnd, span)
+    if (slice !== undefined) return slice
   }
   return EMPTY_SLICE
 }
 
-function regionSlice(segment: Segment, position: number, segmentEnd: number, span: Span): LogSlice {
-  const { baseOffset, bytes, lastOffset } = segment.batchAt(position)
+/** Returns undefined if the segment has no batch at or after the offset. */
+function regionSlice(segment: Segment, segmentEnd: number, span: Span): LogSlice | undefined {
+  const first = { baseOffset: -1, lastOffset: -1, bytes: 0 }
+  const position = segment.positionOf(span.offset, first)
+  if (position >= segment.writtenSize) return undefined
+  const { baseOffset, bytes, lastOffset } = first
   // The checksum does not cover the base offset. A damaged one would make the reader skip records.
   // Compaction leaves gaps too, but then the next batch starts above this one.
   const next = position + bytes

@@ -31,6 +31,12 @@ const SCAN_WINDOW_BYTES = 64 * 1024
 /** How many bytes after the last time index entry are checked for a larger timestamp. */
 const TIME_CHECK_BYTES = 1024 * 1024
 
+export interface BatchExtent {
+  baseOffset: number
+  lastOffset: number
+  bytes: number
+}
+
 interface SegmentOrigin {
   /** Default: a new random value. */
   readonly rollJitterMs?: number
@@ -247,10 +253,13 @@ export class Segment implements IndexOwner {
 
   /**
    * Returns the position of the first batch with a record at or after `offset`, or writtenSize.
-   * Throws LogDamage if it finds invalid bytes.
+   * Throws LogDamage if it finds invalid bytes. If there is such a batch, it fills `found`.
    */
-  positionOf(offset: number): number {
-    if (offset <= this.baseOffset) return 0
+  positionOf(offset: number, found?: BatchExtent): number {
+    if (offset <= this.baseOffset) {
+      if (found !== undefined && this.writtenSize > 0) Object.assign(found, this.batchAt(0))
+      return 0
+    }
     for (let isRebuilt = false; ; isRebuilt = true) {
       const index = this.indexes().offset
       const entry = index.lookup(offset)
@@ -265,6 +274,7 @@ export class Segment implements IndexOwner {
         trusted ||= batch.lastOffset === index.offsetAt(entry)
         isInOrder = batch.baseOffset >= end
         end = batch.nextOffset
+        if (found !== undefined && end > offset) copyExtent(batch, found)
         return trusted && isInOrder && end <= offset
       })
       if (trusted && isInOrder && !damaged) return position
@@ -274,12 +284,10 @@ export class Segment implements IndexOwner {
   }
 
   /** The batch that begins at `position`. */
-  batchAt(position: number): { baseOffset: number; lastOffset: number; bytes: number } {
+  batchAt(position: number): BatchExtent {
     const found = { baseOffset: -1, lastOffset: -1, bytes: 0 }
     this.scan(position, RECORD_BATCH_OVERHEAD, (batch) => {
-      found.baseOffset = batch.baseOffset
-      found.lastOffset = batch.lastOffset
-      found.bytes = batch.sizeInBytes
+      copyExtent(batch, found)
       return false
     })
     assert(found.bytes > 0, `a batch begins at byte ${position} of ${this.path}`)
@@ -659,4 +667,10 @@ export class Segment implements IndexOwner {
     this.#file.close()
     if (this.#indexes !== undefined) this.#context.indexes.remove(this.#indexes)
   }
+}
+
+function copyExtent(batch: BatchView, to: BatchExtent): void {
+  to.baseOffset = batch.baseOffset
+  to.lastOffset = batch.lastOffset
+  to.bytes = batch.sizeInBytes
 }
