@@ -6,9 +6,10 @@ import { expect, test } from 'vitest'
 import { listFiles, root } from './support/source-tree.ts'
 
 const GENERATED = /^docs\/(performance|reference\/(commands|compatibility|configuration))\.md$/
+/** The limits for one page. Code blocks do not count, so an example never displaces its text. */
 const MAX_GUIDE_LINES = 300
-/** The limit for the manual, without its generated pages and the design decisions. */
-const MAX_WORDS = 67_000
+const MAX_GUIDE_WORDS = 2500
+const MAX_PAGE_WORDS = 3500
 
 const files = listFiles()
 const read = (name: string) => readFileSync(path.join(root, name), 'utf8')
@@ -72,15 +73,16 @@ test('the index lists every page', () => {
   expect(pages.filter((name) => !listed.includes(name))).toEqual([])
 })
 
-test(`a guide has at most ${MAX_GUIDE_LINES} lines`, () => {
+test(`a guide has at most ${MAX_GUIDE_LINES} lines of text`, () => {
   const guides = pages.filter((name) => /^docs\/(guides|add-ons)\//.test(name))
-  const linesOf = (name: string) => read(name).trimEnd().split('\n').length
+  const linesOf = (name: string) => withoutCode(read(name)).trimEnd().split('\n').length
   expect(guides.filter((name) => linesOf(name) > MAX_GUIDE_LINES)).toEqual([])
 })
 
-test(`the manual has at most ${MAX_WORDS} words`, () => {
-  const words = files
-    .filter((name) => /^docs\/(?!decisions\/).*\.md$/.test(name) && !GENERATED.test(name))
-    .flatMap((name) => read(name).match(/\S+/g))
-  expect(words.length).toBeLessThanOrEqual(MAX_WORDS)
+test(`a guide has at most ${MAX_GUIDE_WORDS} words of text, and another page ${MAX_PAGE_WORDS}`, () => {
+  const limitOf = (name) => (name.startsWith('docs/guides/') ? MAX_GUIDE_WORDS : MAX_PAGE_WORDS)
+  const counts = files
+    .filter((name) => /^docs\/.*\.md$/.test(name) && !GENERATED.test(name))
+    .map((name) => ({ name, words: withoutCode(read(name)).match(/\S+/g).length }))
+  expect(counts.filter(({ name, words }) => words > limitOf(name))).toEqual([])
 })
