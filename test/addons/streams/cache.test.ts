@@ -259,7 +259,8 @@ test.each([
   // Only processing moves this clock.
   let now = 0
   builder.stream('in', text).foreach(() => (now += ms / 5000))
-  await run(builder, { ...CACHED, clock: { ...systemClock(), monotonic: () => now } })
+  const clock = systemClock({ now: Date.now, monotonic: () => now, setImmediate })
+  await run(builder, { ...CACHED, clock })
   await kafka.waitForNoLag('app', PATIENT)
   const counts = await results(1)
   expect([counts.length, counts.at(-1)]).toEqual([commits, 'a=5000'])
