@@ -1,9 +1,7 @@
-// Finds the files that a stage of `npm run verify` depends on, and hashes them.
-import { execFileSync } from 'node:child_process'
-import { createHash } from 'node:crypto'
-import { existsSync, readFileSync } from 'node:fs'
+// Finds the files that a stage of `npm run verify` depends on.
+import { readFileSync } from 'node:fs'
 import { posix } from 'node:path'
-import { RECORD } from './verify-record.ts'
+import { workingFiles } from './changed-files.ts'
 import { NPM_TEST_ONLY, type Stage } from './verify-stages.ts'
 
 const HARNESS = /^(test|bench)\/.*\//
@@ -18,18 +16,14 @@ const QUOTED_PATH = /['"`]([\w./-]+\.\w+)['"`]/g
 const INTEROP_MAIN = 'test/e2e/real-clients/main.ts'
 const CHECK_NAME = /: Check = \{\s+name: '([\w-]+)'/g
 
-export function git(words: readonly string[], input = ''): string {
-  return execFileSync('git', words, { encoding: 'utf8', stdio: 'pipe', input, maxBuffer: 1 << 26 })
-}
-
 export function isNpmTestOnly(file: string): boolean {
   return file.endsWith('.test.ts') || matchesAny(file, NPM_TEST_ONLY)
 }
 
 /** The inputs of the stages in the current working tree, including uncommitted changes. */
 export class Inputs {
-  readonly #blobs = readBlobIds()
-  readonly files: readonly string[] = [...this.#blobs.keys()].toSorted()
+  readonly files: readonly string[] = workingFiles()
+  readonly #existing = new Set(this.files)
   readonly #references = new Map<string, readonly string[]>()
   readonly #checks = new Map<string, string>()
   readonly #npmScripts: Readonly<Record<string, string>>
@@ -39,7 +33,9 @@ export class Inputs {
   readonly #unnamed = new Map<string, string[]>()
 
   constructor(stages: readonly Stage[]) {
-    const manifest = this.#blobs.has('package.json') ? readFileSync('package.json', 'utf8') : '{}'
+    const manifest = this.#existing.has('package.json')
+      ? readFileSync('package.json', 'utf8')
+      : '{}'
     this.#npmScripts = (JSON.parse(manifest) as { scripts?: Record<string, string> }).scripts ?? {}
     for (const file of this.files.filter((one) => /^test\/e2e\/real-clients\/.*\.ts$/.test(one))) {
       const text = readFileSync(file, 'utf8')
@@ -65,13 +61,6 @@ export class Inputs {
     return changed.some((file) => inputs.has(file) || matchesAny(file, stage.sources))
   }
 
-  /** Returns a hash of the stage's commands and input files. */
-  hash(stage: Stage): string {
-    const files = this.of(stage).map((file) => `${this.#blobs.get(file)} ${file}`)
-    const text = [stage.command, stage.short ?? '', ...files].join('\n')
-    return createHash('sha256').update(text).digest('hex').slice(0, 16)
-  }
-
   #reach({ command, short = '', sources }: Stage): Set<string> {
     const addons = this.files.filter((file) => matchesAny(file, sources) && file.startsWith('src/'))
     const reached = new Set([...this.#namedIn(`${command} ${short}`), ...addons])
@@ -91,7 +80,7 @@ export class Inputs {
       .replaceAll(/npm run ([\w:-]+)/g, (_, name: string) => this.#npmScripts[name] ?? '')
       .split(/\s+/)
     const checks = words.includes(INTEROP_MAIN) ? words.map((word) => this.#checks.get(word)) : []
-    return [...words, ...checks].filter((file): file is string => this.#blobs.has(file ?? ''))
+    return [...words, ...checks].filter((file): file is string => this.#existing.has(file ?? ''))
   }
 
   /** Returns the files whose paths appear in quotes in `file`, such as its imports. */
@@ -101,7 +90,7 @@ export class Inputs {
     if (found === undefined) {
       found = Array.from(readFileSync(file, 'utf8').matchAll(QUOTED_PATH), ([, name]) =>
         name!.startsWith('.') ? posix.join(file, '..', name!) : name!,
-      ).filter((one) => REFERABLE.test(one) && this.#blobs.has(one))
+      ).filter((one) => REFERABLE.test(one) && this.#existing.has(one))
       // Product code mentions documentation pages in messages, but does not read them.
       if (file.startsWith('src/')) found = found.filter((one) => one.startsWith('src/'))
       this.#references.set(file, found)
@@ -126,29 +115,6 @@ export class Inputs {
       if (folder !== '.') this.#unnamed.set(folder, [...(this.#unnamed.get(folder) ?? []), file])
     }
   }
-}
-
-/**
- * Returns the Git object ID of each file that is not ignored. Git normalizes line endings before it
- * hashes a file, so the IDs are the same on every machine, before and after a commit.
- */
-function readBlobIds(): Map<string, string> {
-  const list = (...words: string[]): string[] =>
-    git(['ls-files', '-z', ...words])
-      .split('\0')
-      .slice(0, -1)
-  const blobs = new Map<string, string>()
-  for (const entry of list('--stage')) {
-    blobs.set(entry.slice(entry.indexOf('\t') + 1), entry.split(' ')[1]!)
-  }
-  const changed = list('--modified', '--others', '--exclude-standard')
-  for (const file of changed) blobs.delete(file)
-  // Git lists a nested repository as one entry that ends with a slash.
-  const present = changed.filter((file) => !file.endsWith('/') && existsSync(file))
-  const ids = git(['hash-object', '--stdin-paths'], present.join('\n')).split('\n')
-  for (const [i, file] of present.entries()) blobs.set(file, ids[i]!)
-  blobs.delete(RECORD)
-  return blobs
 }
 
 function modulesOf(files: ReadonlySet<string>): string[] {

@@ -3,15 +3,16 @@ import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import path from 'node:path'
 import { parseArgs } from 'node:util'
+import { changedFiles } from './changed-files.ts'
 import { clock, isAvailable, type Outcome, runCommand, say, stop } from './verify-command.ts'
-import { git, Inputs } from './verify-inputs.ts'
-import { type Form, type Pass, readRecord, recordPass } from './verify-record.ts'
+import { Inputs } from './verify-inputs.ts'
 import type { Stage } from './verify-stages.ts'
 
-/** A stage in the form that was asked for. The hash is taken before any stage runs. */
-interface Job extends Pass {
+/** A stage in the form that was asked for. */
+interface Job {
   readonly name: string
   readonly covers: string
+  readonly form: 'full' | 'short'
   readonly command: string
   readonly needs: readonly string[]
   readonly usesBuild: boolean
@@ -25,7 +26,7 @@ const TIMES = path.join(
   process.env['TEST_CACHE_DIR'] ?? path.join(homedir(), '.cache', 'samsa'),
   'verify-seconds.json',
 )
-const USAGE = 'npm run verify [-- NAME... --due --changed[=COMMIT] --short --list --seed N --json]'
+const USAGE = 'npm run verify [-- NAME... --changed[=COMMIT] --short --list --seed N --json]'
 const BUILD_INPUT = /^(base|native|protocol|src|storage)\/|^scripts\/[\w-]+\.mjs$|^package.*\.json$/
 
 /** Resolves with the exit code. */
@@ -37,8 +38,8 @@ export async function verify(stages: readonly Stage[], args: readonly string[]):
     say(`${USAGE}\n${(error as Error).message}`)
     return 2
   }
-  const { jobs, files, seed, isJson, isList, ifNone } = asked
-  if (jobs.length === 0) say(ifNone)
+  const { jobs, files, seed, isJson, isList } = asked
+  if (jobs.length === 0) say('No stage covers these files.')
   if (isList) {
     const times = lastTimes()
     const listed = jobs.map((job) => ({ ...job, seconds: times[timeKey(job)] ?? null }))
@@ -59,8 +60,8 @@ function read(stages: readonly Stage[], args: readonly string[]) {
   const flag = { type: 'boolean', default: false } as const
   const text = { type: 'string' } as const
   const { values, positionals: names } = parseArgs({
-    args: args.map((word) => (word === '--changed' ? '--changed=' : word)),
-    options: { seed: text, changed: text, due: flag, short: flag, json: flag, list: flag },
+    args: args.map((word) => word.replace(/^--(changed|due)(=|$)/, '--changed=')),
+    options: { seed: text, changed: text, short: flag, json: flag, list: flag },
     allowPositionals: true,
   })
   const all = stages.map(({ name }) => name)
@@ -72,59 +73,32 @@ function read(stages: readonly Stage[], args: readonly string[]) {
   if (!Number.isSafeInteger(seed))
     throw new Error(`Invalid --seed ${values.seed}: expected an integer`)
   const inputs = new Inputs(stages)
-  const record = readRecord()
   const changed = values.changed === undefined ? undefined : changedFiles(values.changed)
-  const isEverything = names.length === 0 && changed === undefined && !values.due
+  const isEverything = names.length === 0 && changed === undefined
   const isChosen = (stage: Stage): boolean =>
     isEverything ||
     names.includes(stage.name) ||
-    (values.due && record.get(stage.name)?.hash !== inputs.hash(stage)) ||
     (changed !== undefined && inputs.dependsOnAny(stage, changed))
   return {
-    jobs: stages.filter(isChosen).map((stage) => jobOf(stage, values.short, inputs.hash(stage))),
+    jobs: stages.filter(isChosen).map((stage) => jobOf(stage, values.short)),
     files: inputs.files,
     seed,
     isJson: values.json,
     isList: values.list,
-    ifNone: values.due ? 'No stage is due.' : 'No stage covers these files.',
   }
 }
 
-function jobOf(stage: Stage, isShort: boolean, hash: string): Job {
+function jobOf(stage: Stage, isShort: boolean): Job {
   const { name, covers, needs = [], fullNeeds = [] } = stage
   const short = isShort ? stage.short : undefined
-  const form: Form = short === undefined ? 'full' : 'short'
   return {
     name,
     covers,
-    form,
-    hash,
+    form: short === undefined ? 'full' : 'short',
     command: short ?? stage.command,
     needs: short === undefined ? [...needs, ...fullNeeds] : needs,
     usesBuild: stage.skipsBuild !== true,
   }
-}
-
-/**
- * Returns the changed and new files of the working tree, compared with `commit`. The default is the
- * commit at which the branch diverged from its upstream or from main.
- */
-function changedFiles(commit: string): string[] {
-  const bases = commit === '' ? ['@{upstream}', 'main', 'HEAD'] : [commit]
-  for (const name of bases) {
-    let base
-    try {
-      base = git(['merge-base', '--end-of-options', name, 'HEAD']).trim()
-    } catch {
-      continue
-    }
-    const differing = git(['diff', '--name-only', '--no-renames', '-z', base])
-    const added = git(['ls-files', '--others', '--exclude-standard', '-z'])
-    const files = `${differing}\0${added}`.split('\0').filter((file) => file !== '')
-    say(`files that differ from ${name} (${base.slice(0, 7)}): ${files.length}`)
-    return files
-  }
-  throw new Error(`Invalid --changed: this repository has no commit ${bases.at(-1)}`)
 }
 
 async function runAll(
@@ -132,7 +106,6 @@ async function runAll(
   files: readonly string[],
   seed: number,
 ): Promise<Outcome[]> {
-  // A stage that tested an old build must not be recorded as a pass of the current source.
   if (jobs.some(({ usesBuild }) => usesBuild) && isBuildOutdated(files)) {
     const build = await runCommand('build', 'npm run build', seed)
     report(build)
@@ -140,7 +113,7 @@ async function runAll(
   }
   const outcomes: Outcome[] = []
   for (const job of jobs) {
-    const { name, command, form, hash } = job
+    const { name, command } = job
     const reasons = job.needs.filter((need) => !isAvailable(need)).map((need) => `needs ${need}`)
     const outcome: Outcome =
       reasons.length > 0
@@ -148,9 +121,7 @@ async function runAll(
         : await runCommand(name, command, seed)
     outcomes.push(outcome)
     report(outcome)
-    if (outcome.result !== 'passed') continue
-    keepTime(job, outcome.seconds)
-    recordPass(name, { form, hash })
+    if (outcome.result === 'passed') keepTime(job, outcome.seconds)
   }
   return outcomes
 }

@@ -39,6 +39,7 @@ export const NPM_TEST_ONLY: readonly string[] = [
   'src/cli/export/',
   'src/cli/seed/',
   'src/cli/transactions/',
+  'scripts/changed-',
   'scripts/install-packages.sh',
   'scripts/verify',
   'test/e2e/apache-kafka/golden/',

@@ -3,8 +3,8 @@
 // prints a line that begins with `slow`. The stages are defined in verify-stages.ts.
 //
 //   NAME...             Run these stages (default: all)
-//   --due               Run the stages whose inputs have changed since they last passed
 //   --changed[=COMMIT]  Run the stages whose inputs differ from COMMIT (default: the branch point)
+//   --due               Another name for --changed
 //   --short             Run the short form of each stage
 //   --list              Only list the stages
 //   --seed N            Repeat the run that printed this seed

@@ -12,6 +12,9 @@ defaults:
     shell: bash
 
 jobs:
+  verify:
+    uses: ./.github/workflows/weekly.yml # npm run verify -- --short
+
   build:
     runs-on: ubuntu-latest
     timeout-minutes: 90
@@ -28,17 +31,11 @@ jobs:
           distribution: temurin
           java-version: 17
       - run: npm ci
-      - name: Check the tag, and that no slow check is due
+      - name: Check the tag
         run: |
           version=$(node -p "require('./package.json').version")
           if [ "$GITHUB_REF_NAME" != "v$version" ]; then
             echo "::error::The tag is $GITHUB_REF_NAME, but package.json has version $version."
-            exit 1
-          fi
-          due=$(npm run -s verify -- --due --list)
-          if [ -n "$due" ]; then
-            echo "$due"
-            echo "::error::Run 'npm run verify -- --due --short', commit its record, and tag again."
             exit 1
           fi
       - run: .ci/run
@@ -75,7 +72,7 @@ jobs:
 
   attach:
     # Only this job can write to the repository, and it runs none of the repository's code.
-    needs: build
+    needs: [verify, build]
     runs-on: ubuntu-latest
     timeout-minutes: 20
     permissions:

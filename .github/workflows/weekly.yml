@@ -4,6 +4,7 @@ on:
   schedule:
     - cron: '17 3 * * 1'
   workflow_dispatch:
+  workflow_call: # from release.yml
 
 permissions:
   contents: read
@@ -33,7 +34,13 @@ jobs:
           bash scripts/install-packages.sh
           bash scripts/install-packages.sh default-jdk-headless maven
           npm ci --fetch-retries=5
-      - run: npm run verify -- --short
+      - name: Run the short form of every stage
+        run: |
+          npm run verify -- --short | tee "$RUNNER_TEMP/results"
+          if grep -w skipped "$RUNNER_TEMP/results"; then
+            echo "::error::These stages did not run. The output above says what each one needs."
+            exit 1
+          fi
       - uses: actions/upload-artifact@v4
         if: failure()
         with:

@@ -15,7 +15,6 @@ import path from 'node:path'
 import { buildSync } from 'esbuild'
 import { afterAll, beforeEach, describe, expect, test } from 'vitest'
 import { Inputs, isNpmTestOnly, matchesAny } from '../../scripts/verify-inputs.ts'
-import { RECORD } from '../../scripts/verify-record.ts'
 import { NPM_TEST_ONLY, STAGES } from '../../scripts/verify-stages.ts'
 import { skipWithout } from '../support/platform.ts'
 
@@ -87,7 +86,6 @@ describe('the runner', () => {
     git('init', '-q')
     const scripts = { three: 'tsx test/three/main.ts', build: 'echo built >> dist/cli.cjs' }
     write('package.json', JSON.stringify({ scripts }))
-    write('.gitattributes', '* text=auto eol=lf\n')
     write('.gitignore', 'dist/\nlogs/\n')
     for (const name of ['one', 'two']) {
       write(`src/${name}/a.ts`, 'first\nsecond\n')
@@ -95,13 +93,12 @@ describe('the runner', () => {
     }
     write('test/three/main.ts', "import '../support/used.ts'\n")
     write('test/support/used.ts')
-    write('scripts/verify.ts')
     write('dist/cli.cjs')
     commit()
   })
 
-  function verify(words, variables = {}) {
-    const env = { ...process.env, CI: '', TEST_CACHE_DIR: path.join(tree, 'logs'), ...variables }
+  function verify(words) {
+    const env = { ...process.env, TEST_CACHE_DIR: path.join(tree, 'logs') }
     const args = [program, ...words.split(' ')]
     return spawnSync(process.execPath, args, { cwd: tree, env, encoding: 'utf8' })
   }
@@ -132,51 +129,45 @@ describe('the runner', () => {
     expect([status, stderr]).toEqual([2, expect.stringContaining('no commit nowhere')])
   })
 
-  test('a hash depends on content and names, but not on line endings or commits', () => {
-    const hashes = () => listed('one three').map(({ hash }) => hash)
-    const [one, three] = hashes()
-    write('src/one/a.ts', 'first\r\nsecond\r\n')
+  test('--changed sees deleted sources and client programs, but not unit tests', () => {
     write('test/three/unit.test.ts')
-    expect(hashes()).toEqual([one, three])
+    expect(names('--changed')).toEqual([])
     rmSync(path.join(tree, 'src/one/a.ts'))
-    write('src/one/b.ts', 'first\nsecond\n')
     write('test/three/programs/client.py')
-    const changed = hashes()
-    expect(new Set([one, three, ...changed]).size).toBe(4)
-    commit()
-    expect(hashes()).toEqual(changed)
+    expect(names('--changed')).toEqual(['one', 'three'])
   })
 
-  test('--due continues with the stages that have not passed with their inputs', (context) => {
+  test('--due is another name for --changed', () => {
+    write('src/two/a.ts', 'changed')
+    expect(names('--due')).toEqual(['two'])
+  })
+
+  test('continues after a failed stage, and exits with 1', (context) => {
     skipWithout(context, 'shell')
-    write('test/two/run.sh', 'exit 1\n')
-    expect(verify('--short one two').status).toBe(1)
-    expect(names('--due')).toEqual(['two', 'three'])
-    write('src/one/a.ts', 'changed')
-    expect(names('--due')).toEqual(['one', 'two', 'three'])
+    write('test/one/run.sh', 'exit 1\n')
+    const { status, stdout } = verify('--short one two')
+    expect([status, stdout]).toEqual([1, expect.stringMatching(/one +FAILED.*\ntwo +passed/)])
   })
 
-  test('records the form, and keeps a full pass of the same inputs', (context) => {
+  test('runs the short form, and keeps its duration outside the tracked files', (context) => {
     skipWithout(context, 'shell')
     write('test/one/run.sh', 'echo form $1\n')
+    commit()
     expect(verify('one --short').stderr).toMatch(/^one +\? /)
     expect(read('logs/verify/one.log')).toBe('form short\n')
-    expect(read(RECORD)).toMatch(/^one +short /m)
-    verify('one')
     expect(verify('one --short').stderr).toMatch(/^one +\d+:\d\d /)
-    expect(read(RECORD)).toMatch(/^one +full /m)
+    expect(String(git('status', '--porcelain'))).toBe('')
   })
 
-  test('does not record a skipped stage, or any stage in CI', (context) => {
+  test('says why a stage was skipped', (context) => {
     skipWithout(context, 'shell')
-    expect(verify('one', { CI: 'true' }).stderr).toMatch(/^one +passed/m)
     write('test/one/run.sh', 'echo no network; exit 77\n')
     const { status, stdout } = verify('one two --json')
     expect(JSON.parse(stdout).stages).toMatchObject([
       { result: 'skipped', reasons: expect.arrayContaining(['no network']) },
       { result: 'skipped', reasons: ['needs no-such-program'] },
     ])
-    expect([status, existsSync(path.join(tree, RECORD))]).toEqual([0, false])
+    expect(status).toBe(0)
   })
 
   test('rebuilds an outdated dist/ before a stage uses it', (context) => {
