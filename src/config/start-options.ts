@@ -42,7 +42,8 @@ export function checkStartOptions(options: StartBrokerOptions): StartBrokerOptio
 
 /**
  * Validates `options` and returns those that are not null or undefined. `types` maps each option to
- * its expected `typeof`, and `caller` is the function name for error messages. Throws StartFailure.
+ * its expected `typeof` or to 'string[]', and `caller` is the function name for error messages.
+ * Throws StartFailure.
  */
 export function checkedOptions<Options extends object>(
   caller: string,
@@ -79,10 +80,13 @@ export function checkedOptions<Options extends object>(
 function allowedFor(name: string, type: string | undefined): string {
   if (name === 'port') return 'an integer from 0 to 65535'
   if (name === 'log') return 'a logger, such as the result of createLogger()'
+  if (type === 'string[]') return 'an array of strings'
   return type === 'object' ? 'an object' : `a ${type}`
 }
 
 function isOfType(value: unknown, type: string | undefined): boolean {
+  if (type === 'string[]')
+    return Array.isArray(value) && value.every((one) => isOfType(one, 'string'))
   return type === 'object' ? isObject(value) : typeof value === type
 }
 

@@ -39,7 +39,7 @@ import {
 import type { ApiName, SeenRequest, SeenRequestOf } from './requests/request-log.ts'
 import { createTopics, restoreCluster, unseededTopics } from './reset/restore-cluster.ts'
 import type { SingleBroker } from './brokers/single-broker.ts'
-import { runningBrokers, type Started, stopBrokers } from './brokers/started.ts'
+import { runningBrokers, type Started, stopBrokers, withMqttReset } from './brokers/started.ts'
 import { TestClock } from './brokers/test-clock.ts'
 import { activityReport, findingsReport, recordsReport } from './waits/timeout-report.ts'
 import { isDisconnect, type Matches, TopicReader } from './records/topic-reader.ts'
@@ -113,13 +113,14 @@ export class TestKafka {
   async start(): Promise<void> {
     if (this.#started !== undefined) return
     await keepProcessAlive(async () => {
-      this.#started = await this.#start()
-      this.#client = this.#connect()
-      await this.#started.access?.addUsers(this.#client)
-      await createTopics(this.#client, unseededTopics(this.#started, this.#topics))
-      const { seed, isSeeded = false } = this.#started
-      if (!isSeeded) await seed?.apply(this.#client, this.#started)
-      await this.#started.nodes?.syncMetadata()
+      const started = (this.#started = await this.#start())
+      const client = (this.#client = this.#connect())
+      await started.access?.addUsers(client)
+      await createTopics(client, unseededTopics(started, this.#topics))
+      if (started.isSeeded !== true) {
+        await withMqttReset(started, async () => started.seed?.apply(client, started))
+      }
+      await started.nodes?.syncMetadata()
       this.#detectors = this.#started.instruments.detectors
       this.#detectors.clear()
       this.#started.instruments.traffic.hazards.restart()
@@ -153,6 +154,21 @@ export class TestKafka {
     throw usageFailure(
       'No schema registry is running. Start one with startKafka({ schemaRegistry: true }).',
     )
+  }
+
+  /** Whether the fixture has an MQTT port. */
+  get hasMqtt(): boolean {
+    return this.#running().mqtt !== undefined
+  }
+
+  /**
+   * The MQTT port's URL, such as 'mqtt://127.0.0.1:54321'. Throws unless the fixture was started
+   * with `mqtt`, `mqttRoutes` or `mqttPort`.
+   */
+  get mqttUrl(): string {
+    const { mqtt } = this.#running()
+    if (mqtt !== undefined) return mqtt.url
+    throw usageFailure('No MQTT port is open. Open one with startKafka({ mqtt: true }).')
   }
 
   /**
@@ -467,7 +483,7 @@ export class TestKafka {
    * offsets. Running hazards get up to six seconds to finish first.
    *
    * Clients stay connected, consumers restart according to their `auto.offset.reset`, and schema
-   * IDs stay valid.
+   * IDs stay valid. The MQTT port discards its retained and queued messages.
    */
   async reset(): Promise<void> {
     await TestKafka.resetAfter(this, undefined)
@@ -487,11 +503,8 @@ export class TestKafka {
     traffic.faults.clear()
     await this.#restartStopped()
     await traffic.hazards.settle()
-    this.#survivors = await restoreCluster(
-      this.#running(),
-      this.#ownClient(),
-      this.#topics,
-      this.#kept,
+    this.#survivors = await withMqttReset(this.#running(), () =>
+      restoreCluster(this.#running(), this.#ownClient(), this.#topics, this.#kept),
     )
     this.#kept.noteReset(traffic.requests, after)
     traffic.requests.clear()
@@ -516,6 +529,7 @@ export class TestKafka {
       await this.#client?.close()
       this.#client = undefined
       await this.#trace.fixtureStops()
+      await started.mqtt?.server.stop()
       await started.registry?.stop()
       await stopBrokers(started)
       started.instruments.clock.stop()

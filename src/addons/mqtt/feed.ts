@@ -3,7 +3,7 @@
 // partition.
 import { pushAll, replaceRange } from '../../../base/arrays.ts'
 import type { Alarm, Clock } from '../../../base/clock.ts'
-import type { Backoff } from '../../../base/retry.ts'
+import { Backoff } from '../../../base/retry.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { Codecs, type DecodedRecord } from '../../../protocol/records/index.ts'
 import { type Client, TopicFollower, LAST_STABLE, listOffsets } from '../../client/index.ts'
@@ -46,6 +46,8 @@ interface TopicState {
 }
 
 const REFRESH_INTERVAL_MS = 1000
+/** How `resume` waits for the retained messages of outbound routes. */
+const RETAIN_WAIT = { initialMs: 1, maxMs: 20, timeoutMs: 5000 }
 
 export class Feed {
   readonly #options: FeedOptions
@@ -74,6 +76,7 @@ export class Feed {
   readonly #full = new Set<Subscriber>()
   #whenFree: (() => void)[] = []
   #isClosed = false
+  #isSuspended = false
 
   constructor(options: FeedOptions) {
     this.#options = options
@@ -159,6 +162,25 @@ export class Feed {
     if (this.#full.size === 0) for (const run of this.#whenFree.splice(0)) run()
   }
 
+  /** Stops reading and forgets all positions, because a reset restarts the offsets at 0. */
+  async suspend(): Promise<void> {
+    this.#isSuspended = true
+    await this.subscribed([])
+  }
+
+  /**
+   * Continues at the end of each topic. Resolves when the routes with `retain` have read the
+   * existing records, such as those of a seed.
+   */
+  async resume(): Promise<void> {
+    this.#isSuspended = false
+    await this.subscribed([])
+    const sources = [...this.#topics.values()].flatMap((topic) => [...topic.sources.values()])
+    const isBehind = ({ next, liveFrom, isGone }: FeedPartition) => next < liveFrom && !isGone
+    const backoff = new Backoff(this.#options.clock, RETAIN_WAIT)
+    while (sources.some(isBehind) && !this.#isClosed && (await backoff.wait()));
+  }
+
   close(): void {
     this.#isClosed = true
     this.#alarm?.cancel()
@@ -167,6 +189,7 @@ export class Feed {
   }
 
   #isIdle(): boolean {
+    if (this.#isSuspended) return true
     return this.#options.subscriptions.isEmpty() && this.#retainedTopics.size === 0
   }
 

@@ -31,7 +31,7 @@ export interface MqttMessage {
 
 export interface ForwarderOptions {
   readonly clock: Clock
-  readonly producer: Producer
+  readonly producer: Pick<Producer, 'send'>
   readonly routes: readonly Route[]
   readonly deadLetterTopic: string
   /**
@@ -87,6 +87,10 @@ export class Forwarder {
   #waitingBytes = 0
   /** Callbacks of paused connections, which resume reading when buffer space is free. */
   #whenRoom: (() => void)[] = []
+  /** The writes that wait for the end of a reset. They count toward MAX_WAITING_BYTES. */
+  #held: (() => void)[] | null = null
+  /** Ends the wait of each dead letter that is between two attempts. */
+  readonly #retrying = new Set<() => void>()
 
   constructor(options: ForwarderOptions) {
     this.#options = options
@@ -135,6 +139,21 @@ export class Forwarder {
   }
 
   /**
+   * Holds back new messages during a reset. Earlier messages that cannot be written are discarded,
+   * because the reset would delete them.
+   */
+  hold(): void {
+    this.#held ??= []
+    for (const endWait of this.#retrying) endWait()
+  }
+
+  release(): void {
+    const held = this.#held ?? []
+    this.#held = null
+    for (const write of held) write()
+  }
+
+  /**
    * Writes a message to Kafka. `done` is called once each of its records is in its topic or in the
    * dead-letter topic.
    */
@@ -145,7 +164,6 @@ export class Forwarder {
     const topicBytes = HEADER_WEIGHT + 2 * Buffer.byteLength(message.topic)
     const bytes = destinations.length * (payload.length + weightOf(message.headers) + topicBytes)
     this.#waitingBytes += bytes
-    const finishRetain = message.retain ? this.#options.retain?.(message.topic) : undefined
     let left = destinations.length
     let isDeadLetter = false
     const finish = (): void => {
@@ -156,15 +174,20 @@ export class Forwarder {
         for (const run of this.#whenRoom.splice(0)) run()
       }
     }
-    for (const destination of destinations) {
-      this.#write(message, payload, destination, (record) => {
-        isDeadLetter ||= record === null
-        // Retain the record of the first route, because that is the record that live subscribers
-        // get.
-        if (finishRetain === undefined || destination !== destinations[0]) finish()
-        else finishRetain(this.#retainedOf(message, payload, record), finish)
-      })
+    const write = (): void => {
+      const finishRetain = message.retain ? this.#options.retain?.(message.topic) : undefined
+      for (const destination of destinations) {
+        this.#write(message, payload, destination, (record) => {
+          isDeadLetter ||= record === null
+          // Retain the record of the first route, because that is the record that live subscribers
+          // get.
+          if (finishRetain === undefined || destination !== destinations[0]) finish()
+          else finishRetain(this.#retainedOf(message, payload, record), finish)
+        })
+      }
     }
+    if (this.#held === null) write()
+    else this.#held.push(write)
   }
 
   /**
@@ -220,6 +243,9 @@ export class Forwarder {
         this.#delivered++
         this.#options.written?.(topic)
         finish({ topic, partition, offset, value: record.value, timestamp })
+      } else if (this.#held !== null) {
+        this.#refused++
+        finish(null)
       } else if (!isClosed(error)) {
         this.#sendToDeadLetterTopic({ topic: mqttTopic, payload, headers }, error.message, () =>
           finish(null),
@@ -259,7 +285,7 @@ export class Forwarder {
       const keptKey = value === payload ? key : (key?.subarray(0, KEPT_OF_LARGE_BYTES) ?? null)
       const record = { timestamp: clock.now(), key: keptKey, value, headers: [...headers, error] }
       producer.send(deadLetterTopic, record, (error) => {
-        if (error === null) {
+        if (error === null || this.#held !== null) {
           this.#refused++
           finish()
         } else if (isTooLarge(error) && value === payload) {
@@ -273,7 +299,11 @@ export class Forwarder {
             topic,
             `the write to ${deadLetterTopic} also failed and will be retried: ${error.message}`,
           )
-          clock.at(clock.monotonic() + DEAD_LETTER_RETRY_MS, () => send(value, why))
+          const endWait = (): void => {
+            if (this.#retrying.delete(endWait)) send(value, why)
+          }
+          this.#retrying.add(endWait)
+          clock.at(clock.monotonic() + DEAD_LETTER_RETRY_MS, endWait)
         }
       })
     }

@@ -1,7 +1,7 @@
 // The Kafka side that the bridge and the MQTT port have in common: the client, the producer, the
 // forwarder and the periodic traffic log.
 import type { Alarm, Clock } from '../../../base/clock.ts'
-import { retry } from '../../../base/retry.ts'
+import { Backoff, retry } from '../../../base/retry.ts'
 import { Client, Producer } from '../../client/index.ts'
 import type { Address, Network } from '../../net/network.ts'
 import { PeerLog } from '../../net/peer-log.ts'
@@ -36,12 +36,17 @@ export interface KafkaSideOptions {
 }
 
 const REPORT_MS = 10_000
+/** How long a reset waits for pending writes. Their topics are about to be emptied anyway. */
+const DRAIN = { initialMs: 1, timeoutMs: 1000 }
 
 export class KafkaSide {
   readonly client: Client
   readonly forwarder: Forwarder
   readonly #options: KafkaSideOptions
-  readonly producer: Producer
+  readonly producer: Pick<Producer, 'send'> = {
+    send: (topic, record, delivered) => this.#producer.send(topic, record, delivered),
+  }
+  #producer: Producer
   #reported: Traffic = { received: 0, delivered: 0, refused: 0, waiting: 0 }
   #reportedSent = 0
   #alarm: Alarm | null = null
@@ -55,12 +60,7 @@ export class KafkaSide {
     const clientId = 'samsa-mqtt'
     const { prefersBootstrap } = options
     this.client = new Client({ network, clock, bootstrap, prefersBootstrap, clientId })
-    this.producer = new Producer({
-      client: this.client,
-      // The forwarder applies backpressure. A rejected message would become a dead letter.
-      maxPendingBytes: Infinity,
-      trouble: (error) => this.#troubled(error),
-    })
+    this.#producer = this.#createProducer()
     const letters = new PeerLog(clock, (_level, line) => say('warn', line))
     this.forwarder = new Forwarder({
       clock,
@@ -97,10 +97,34 @@ export class KafkaSide {
     return true
   }
 
+  /**
+   * Ends all writes before a reset, and holds back new messages until `forwarder.release`. Rejects
+   * with PeerError or ClientError.
+   */
+  async suspend(): Promise<void> {
+    const { client, forwarder } = this
+    forwarder.hold()
+    const backoff = new Backoff(client.clock, DRAIN)
+    while (forwarder.traffic().waiting > 0 && (await backoff.wait()));
+    // The producer's topic IDs and sequence numbers are not valid after the reset.
+    this.#producer.close()
+    this.#producer = this.#createProducer()
+    for (const { name } of (await client.metadata(null)).topics) client.forget(name!)
+  }
+
+  #createProducer(): Producer {
+    return new Producer({
+      client: this.client,
+      // The forwarder applies backpressure. A rejected message would become a dead letter.
+      maxPendingBytes: Infinity,
+      trouble: (error) => this.#troubled(error),
+    })
+  }
+
   async close(): Promise<void> {
     this.#closing.abort()
     this.#alarm?.cancel()
-    this.producer.close()
+    this.#producer.close()
     await this.client.close()
     this.#report()
   }

@@ -20,7 +20,7 @@ import { MAX_CONNECTIONS } from './limits.ts'
 import { loadPacketFormat } from './packets.ts'
 import type { ReplayRequest, RetainedReplay } from './replay.ts'
 import { RetainedMessages } from './retained.ts'
-import { RETAINED_TOPIC, SESSIONS_TOPIC } from './routes.ts'
+import { RETAINED_TOPIC, SESSIONS_TOPIC } from './own-topics.ts'
 import { type Opened, Sessions, type SessionRequest } from './sessions.ts'
 import { type ClientCounts, Statistics } from './statistics.ts'
 import { SubscriptionTree } from './subscription-tree.ts'
@@ -50,10 +50,18 @@ export interface RunningMqttPort {
   readonly address: Address
   traffic(): Traffic
   connections(): number
+  /**
+   * Runs `restore`, which empties or deletes the Kafka topics, and discards the retained messages,
+   * the queued messages and the disconnected sessions. Connected clients keep their subscriptions,
+   * and the messages that they publish in the meantime are written afterwards.
+   */
+  reset<Result>(restore: () => Promise<Result>): Promise<Result>
   stop(): Promise<void>
 }
 
 const STOP_TIMEOUT_MS = 5000
+/** The ticks in which a client in this process sends, and the port sees the data and the close. */
+const READ_TICKS = 4
 
 /**
  * Opens the MQTT port and resolves when devices can connect. Rejects if the stored state cannot be
@@ -86,6 +94,7 @@ class MqttPort implements RunningMqttPort {
   readonly #byClientId = new Map<string, Device>()
   #listening: Listening | null = null
   #gate: Gate | undefined
+  #lastReset: Promise<unknown> = Promise.resolve()
 
   constructor(options: MqttPortOptions) {
     const format = loadPacketFormat()
@@ -254,6 +263,30 @@ class MqttPort implements RunningMqttPort {
 
   connections(): number {
     return this.#devices.size
+  }
+
+  reset<Result>(restore: () => Promise<Result>): Promise<Result> {
+    const reset = this.#lastReset.then(() => this.#reset(restore))
+    this.#lastReset = reset.catch(() => undefined)
+    return reset
+  }
+
+  async #reset<Result>(restore: () => Promise<Result>): Promise<Result> {
+    try {
+      await this.#feed.suspend()
+      // Read the sockets first, because a test does not wait for a QoS 0 message or a disconnect.
+      for (let tick = 0; tick < READ_TICKS; tick++) await this.#kafka.client.pause()
+      await this.#sessions.suspend([...this.#devices].flatMap(({ session }) => session ?? []))
+      await this.#kafka.suspend()
+      this.#retained.clear()
+      const result = await restore()
+      await this.#retained.load()
+      return result
+    } finally {
+      await this.#feed.resume()
+      this.#sessions.resume()
+      this.#kafka.forwarder.release()
+    }
   }
 
   async stop(): Promise<void> {

@@ -10,13 +10,13 @@ import { hasExpiry, qosOf, SOURCE_HEADER, weightOf, withQos } from './headers.ts
 import type { FeedPartition } from './inbox.ts'
 import { MAX_RETAINED_BYTES, MAX_RETAINED_MESSAGES } from './limits.ts'
 import { Replay, type ReplayRequest, type ReplayStore } from './replay.ts'
-import { RETAINED_TOPIC } from './routes.ts'
+import { RETAINED_TOPIC } from './own-topics.ts'
 import { textOf } from './topic-filter.ts'
 
 export interface RetainedOptions {
   readonly clock: Clock
   readonly client: Client
-  readonly producer: Producer
+  readonly producer: Pick<Producer, 'send'>
   readonly warn: (line: string) => void
   /**
    * Returns the `kafkaTopic` and `isForged` fields for a message that a device has published to an
@@ -124,6 +124,13 @@ export class RetainedMessages {
         kafkaTopic: headerText(headers, SOURCE_HEADER),
       })
     })
+  }
+
+  /** Forgets all messages, without writing to Kafka. */
+  clear(): void {
+    this.#messages.clear()
+    this.#bytes = 0
+    this.#hasWarned = false
   }
 
   count(): number {

@@ -6,6 +6,7 @@
 // TOPIC and KEY may contain {1}, {2}, ... for the text that the filter's wildcards match, and
 // {topic} for the whole MQTT topic. KEY may also be $.FIELD.
 import { type Fail, type OutwardRoute, parseOutwardRoute, wordsOf } from './outward-routes.ts'
+import { RETAINED_TOPIC } from './own-topics.ts'
 import { invalidSubscription, matchTopic, wildcardsOf, withoutShare } from './topic-filter.ts'
 
 /**
@@ -55,18 +56,6 @@ export function outward(routes: readonly AnyRoute[]): OutwardRoute[] {
 export class BadRoute extends Error {
   override readonly name = 'BadRoute'
 }
-
-/**
- * The topic that stores retained messages. Any client that can write to it can set retained
- * messages.
- */
-export const RETAINED_TOPIC = 'mqtt-retained'
-
-/**
- * The topic that stores persistent sessions. Routes cannot use topics that start with two
- * underscores.
- */
-export const SESSIONS_TOPIC = '__mqtt_sessions'
 
 /**
  * Without configured routes, all messages go to one topic, so that a new user can find their first

@@ -73,6 +73,8 @@ export class Session implements Subscriber {
   readonly #options: SessionOptions
   #link: PacketLink | null = null
   readonly #window = new SendWindow<Delivery>()
+  /** The messages that were in flight during a reset. They are never sent again. */
+  #discarded: WeakSet<Delivery> | undefined
   readonly #qos2: Qos2Sender
   #hasWarnedOfQos1 = false
   /** Retained messages that new subscriptions still have to get, by filter. */
@@ -146,7 +148,8 @@ export class Session implements Subscriber {
     const shared = [...this.#window.items].filter(([, { share, qos }]) => share && qos === 1)
     for (const [messageId, delivery] of shared.toReversed()) {
       this.#window.remove(messageId)
-      delivery.share!.giveBack(delivery)
+      if (this.#discarded?.has(delivery) === true) delivery.share!.settled(delivery)
+      else delivery.share!.giveBack(delivery)
     }
     for (const share of new Set(shared.map(([, delivery]) => delivery.share!))) share.progress()
     this.inbox.spill()
@@ -161,6 +164,20 @@ export class Session implements Subscriber {
     this.disconnect()
     for (const messageId of this.#window.items.keys()) this.#settle(messageId)
     this.inbox.clear()
+  }
+
+  /**
+   * Discards the messages of a session that stays connected. In-flight messages keep their packet
+   * identifiers, because the client may still acknowledge them.
+   */
+  discardMessages(): void {
+    this.#discarded = new WeakSet(this.#window.items.values())
+    this.inbox.clear()
+    this.#queuedAtMostOnce = 0
+    this.#replays.clear()
+    for (const { replayed } of this.subscriptions.values()) replayed.clear()
+    this.stored = undefined
+    this.#updateFullness()
   }
 
   /** Adds a subscription, or replaces the one with the same filter. */
@@ -300,7 +317,8 @@ export class Session implements Subscriber {
     if (this.#link === null) return
     this.#qos2.flush(this.#link)
     this.#window.resend((delivery, messageId) => {
-      if (this.mayGet(delivery.message)) this.#send(delivery, messageId, true)
+      const isDiscarded = this.#discarded?.has(delivery) === true
+      if (!isDiscarded && this.mayGet(delivery.message)) this.#send(delivery, messageId, true)
       else this.#abandon(messageId, delivery.qos)
     })
     const { waiting } = this.inbox

@@ -166,6 +166,25 @@ export class Sessions {
     return this.#state.close()
   }
 
+  /**
+   * Prepares for a reset: discards all queued messages, and the disconnected sessions with their
+   * delayed wills. Nothing is saved until `resume`.
+   */
+  suspend(connected: readonly Session[]): Promise<void> {
+    for (const share of this.#shares.values()) share.inbox.clear()
+    for (const session of connected) session.discardMessages()
+    for (const session of this.#persistent.values()) {
+      if (session.isConnected()) continue
+      this.#stopWaiting(session)
+      this.#end(session)
+    }
+    return this.#state.suspend()
+  }
+
+  resume(): void {
+    this.#state.resume()
+  }
+
   census(): Omit<ClientCounts, 'connected' | 'retained'> {
     let disconnected = 0
     for (const session of this.#persistent.values()) if (!session.isConnected()) disconnected++

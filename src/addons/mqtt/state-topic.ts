@@ -5,12 +5,12 @@ import { errors } from '../../../protocol/errors.ts'
 import { asError } from '../../client/errors.ts'
 import { type Client, hasCode, isRecordError, type Producer } from '../../client/index.ts'
 import { createCompacted, readCompacted, untilKnown } from './compacted-topic.ts'
-import { SESSIONS_TOPIC } from './routes.ts'
+import { SESSIONS_TOPIC } from './own-topics.ts'
 import { textOf } from './topic-filter.ts'
 
 export interface StateTopicOptions {
   readonly client: Client
-  readonly producer: Producer
+  readonly producer: Pick<Producer, 'send'>
   /** The broker's ID. It prefixes every key, because all brokers share the topic. */
   readonly nodeId: number
   /**
@@ -55,6 +55,7 @@ export class StateTopic {
   #alarm: Alarm | null = null
   #trouble: string | null = null
   #isClosed = false
+  #isSuspended = false
 
   constructor(options: StateTopicOptions) {
     this.#options = options
@@ -119,12 +120,26 @@ export class StateTopic {
     this.#alarm?.cancel()
   }
 
+  /** Stops writing, so that the topic can be deleted. Resolves when no save is in progress. */
+  suspend(): Promise<void> {
+    this.#isSuspended = true
+    return this.save()
+  }
+
+  /** Lets the next save recreate the topic with the whole state. */
+  resume(): void {
+    this.#isSuspended = false
+    this.#isThere = false
+    this.#saved.clear()
+  }
+
   async #saveOnce(): Promise<void> {
     const { client, snapshot, warn } = this.#options
     if (this.#isClosed) return
     this.#alarm?.cancel()
     const { clock } = client
     this.#alarm = clock.at(clock.monotonic() + SAVE_MS, () => void this.save())
+    if (this.#isSuspended) return
     const now = snapshot()
     const changed = [...now.keys()].filter((key) => now.get(key) !== this.#saved.get(key))
     for (const key of this.#saved.keys()) if (!now.has(key)) changed.push(key)

@@ -6,14 +6,8 @@ import type { DecodedRecord } from '../../../protocol/records/index.ts'
 import { COPY, headerText, qosOf, TOPIC_HEADER } from './headers.ts'
 import { type OutwardRoute, topicOfRecord } from './outward-routes.ts'
 import type { Qos } from './publish.ts'
-import {
-  type AnyRoute,
-  inward,
-  outward,
-  RETAINED_TOPIC,
-  type Route,
-  SESSIONS_TOPIC,
-} from './routes.ts'
+import { type AnyRoute, inward, outward, type Route } from './routes.ts'
+import { RETAINED_TOPIC, SESSIONS_TOPIC } from './own-topics.ts'
 import { invalidTopicName, matchTopic, MAX_TEXT_BYTES, overlap } from './topic-filter.ts'
 
 export interface TopicMapperOptions {

@@ -32,6 +32,7 @@ export async function embed(context: CommandContext, words: readonly string[]): 
       bootstrapServers: kafka.bootstrapServers,
       controlUrl: `http://127.0.0.1:${control.address.port}`,
       ...(kafka.hasSchemaRegistry && { schemaRegistryUrl: kafka.schemaRegistryUrl }),
+      ...(kafka.hasMqtt && { mqttUrl: kafka.mqttUrl }),
     }
     context.out(`${JSON.stringify({ ...addresses, version: version(), pid: context.pid })}\n`)
     if (context.isInteractive === true) context.error('samsa: Press Ctrl-C to stop the broker.\n')

@@ -194,7 +194,7 @@ async function withBrokers<Result>(
   }
 }
 
-/** Returns the variables for the schema registry and for application frameworks. */
+/** Returns the variables for the schema registry, the MQTT port and application frameworks. */
 function clientVariables(kafka: TestKafka): Record<string, string> {
   const { java, librdkafka } = kafka.clientSettings()
   const { 'sasl.username': user, 'sasl.password': password } = librdkafka
@@ -205,6 +205,7 @@ function clientVariables(kafka: TestKafka): Record<string, string> {
     ...(registry?.userInfo !== undefined && {
       SCHEMA_REGISTRY_BASIC_AUTH_USER_INFO: registry.userInfo,
     }),
+    ...(kafka.hasMqtt && { MQTT_URL: kafka.mqttUrl }),
     ...frameworkVariables(java, registry),
   }
 }

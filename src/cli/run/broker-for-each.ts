@@ -40,12 +40,14 @@ export function brokerForEach(
       const isDeclared = (name: string): boolean =>
         Object.hasOwn(declared, name) || started!.seed?.declares(name) === true
       const all = Object.entries(await topicsOf(started!))
+      const hasMessages = (started!.mqtt?.server.traffic().received ?? 0) > 0
       return {
         topics: Object.fromEntries(all.filter(([name]) => !isDeclared(name))),
-        hasRecords: requests.isWhole && requests.all('Produce').length > 0,
+        hasRecords: requests.isWhole && (hasMessages || requests.all('Produce').length > 0),
       }
     },
     registryPort: () => started?.registry?.port,
+    mqttPort: () => started?.mqtt?.server.address.port,
     say,
   })
   return { clusters, kafkaOf: (connection) => workers.kafkaOf(connection) }

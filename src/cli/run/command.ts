@@ -23,7 +23,7 @@ import {
 } from './chaos/repeat-command.ts'
 import { hasFired, resultsText } from './chaos/results-text.ts'
 import { attemptOf, calmResult, type RoundResult } from './chaos/round-result.ts'
-import { needsRegistry, parseProjectVariable } from './project-variables.ts'
+import { needsMqtt, needsRegistry, parseProjectVariable } from './project-variables.ts'
 import { type RunReport, writeReport } from './report-file.ts'
 import { findingsText, warningsText } from './summary.ts'
 import { containerOptions, TESTCONTAINERS_OPTIONS } from './testcontainers-options.ts'
@@ -53,13 +53,15 @@ export const runDeclaration = {
       type: 'boolean',
       doc: 'Also start a schema registry. The command gets its URL in SCHEMA_REGISTRY_URL',
     },
+    mqtt: { type: 'boolean', doc: 'Also open an MQTT port. The command gets its URL in MQTT_URL' },
     env: {
       type: 'string',
       multiple: true,
       value: 'NAME[=TEMPLATE]',
       doc:
         "Set the variable NAME to the broker's address, or to TEMPLATE with {servers}, {host}, " +
-        "{port}, {registry} (the schema registry's URL) and {registry-port} replaced (repeatable)",
+        "{port}, {registry} (the schema registry's URL), {registry-port}, {mqtt} (the MQTT " +
+        "port's URL) and {mqtt-port} replaced (repeatable)",
     },
     shared: {
       type: 'boolean',
@@ -189,6 +191,7 @@ async function parseRun(context: CommandContext, words: readonly string[]): Prom
   const kafkaOptions = testBrokerOptions(context, {
     ...options,
     'schema-registry': options['schema-registry'] || variables.some(needsRegistry),
+    mqtt: options.mqtt || variables.some(needsMqtt),
   })
   const hasNoFindings = /^\s*false\s*$/i.test(kafkaOptions.config?.['samsa.findings.enable'] ?? '')
   if (options['fail-on-findings'] && hasNoFindings) {

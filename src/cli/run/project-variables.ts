@@ -10,7 +10,7 @@ export interface ProjectVariable {
   readonly template: string
 }
 
-type Addresses = Pick<TestKafka, 'bootstrapServers' | 'schemaRegistryUrl'>
+type Addresses = Pick<TestKafka, 'bootstrapServers' | 'schemaRegistryUrl' | 'mqttUrl'>
 
 const PLACEHOLDERS: Readonly<Record<string, (kafka: Addresses) => string>> = {
   servers: (kafka) => kafka.bootstrapServers,
@@ -18,6 +18,8 @@ const PLACEHOLDERS: Readonly<Record<string, (kafka: Addresses) => string>> = {
   port: (kafka) => kafka.bootstrapServers.split(/[:,]/)[1]!,
   registry: (kafka) => kafka.schemaRegistryUrl,
   'registry-port': (kafka) => new URL(kafka.schemaRegistryUrl).port,
+  mqtt: (kafka) => kafka.mqttUrl,
+  'mqtt-port': (kafka) => new URL(kafka.mqttUrl).port,
 }
 
 /** Other braces are literal text, as in JSON or in `${NAME}`. */
@@ -52,6 +54,10 @@ export function parseProjectVariable(text: string): ProjectVariable {
 
 export function needsRegistry({ template }: ProjectVariable): boolean {
   return placeholdersIn(template).some((name) => name.startsWith('registry'))
+}
+
+export function needsMqtt({ template }: ProjectVariable): boolean {
+  return placeholdersIn(template).some((name) => name.startsWith('mqtt'))
 }
 
 export function projectVariables(

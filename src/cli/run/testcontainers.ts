@@ -26,8 +26,18 @@ import type { ContainerOptions } from './testcontainers-options.ts'
 
 const MAX_NOTICES = 100
 const MAX_NOTICE_LENGTH = 1000
-const OWN_BROKER_OPTIONS = ['topic', 'seed', 'brokers', 'user', 'tls', 'schema-registry']
-const ADDRESS_OPTIONS = ['env', 'port', 'schema-registry-port']
+const OWN_BROKER_OPTIONS = [
+  'topic',
+  'seed',
+  'brokers',
+  'user',
+  'tls',
+  'schema-registry',
+  'mqtt',
+  'route',
+  'routes',
+]
+const ADDRESS_OPTIONS = ['env', 'port', 'schema-registry-port', 'mqtt-port']
 
 /** The Docker API for one run of the command. */
 export interface ServedContainers {

@@ -75,6 +75,8 @@ export interface WorkersOptions {
    * worker.
    */
   readonly registryPort?: () => number | undefined
+  /** Like `registryPort`, for the first broker's MQTT port. */
+  readonly mqttPort?: () => number | undefined
   /** Prints a message for the user. */
   readonly say: (sentence: string) => void
 }
@@ -116,6 +118,8 @@ export class Workers implements ConnectionRouter {
     const home = await this.#homeOf(programs)
     if (home === undefined) this.#warnOf(programs)
     if (home === undefined) return undefined
+    if (connection.to === this.#options.mqttPort?.())
+      return (accepted) => home.acceptAtMqtt(accepted)
     const isForSchemas = connection.to === this.#options.registryPort?.()
     return (accepted) => (isForSchemas ? home.acceptAtRegistry(accepted) : home.accept(accepted))
   }

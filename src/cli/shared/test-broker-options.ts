@@ -7,6 +7,8 @@ import type { CommandContext } from './context.ts'
 import { CONFIGURATION_OPTIONS } from './configuration.ts'
 import { LIKE_OPTION, likeSettings } from './like-option.ts'
 import { integerOption } from './option-values.ts'
+import { ROUTE_OPTIONS } from './servers/mqtt-options.ts'
+import { routesOf } from './servers/mqtt-routes.ts'
 import { parseTopicOption } from '../../addons/seed/topic-option.ts'
 
 export const TEST_BROKER_OPTIONS = {
@@ -49,6 +51,22 @@ export const TEST_BROKER_OPTIONS = {
     value: 'PORT',
     doc: 'Start a schema registry on this port of localhost, such as 8081',
   },
+  mqtt: { type: 'boolean', doc: 'Also open an MQTT port' },
+  'mqtt-port': {
+    type: 'string',
+    value: 'PORT',
+    doc: 'Accept MQTT clients on this port of localhost, such as 1883',
+  },
+  route: {
+    ...ROUTE_OPTIONS.route,
+    doc:
+      "Open an MQTT port with this route, such as 'sensors/# => readings' (repeatable, " +
+      "default: send all MQTT messages to the Kafka topic 'mqtt')",
+  },
+  routes: {
+    ...ROUTE_OPTIONS.routes,
+    doc: 'Open an MQTT port with the routes in FILE, one per line',
+  },
 } as const satisfies CommandDeclaration['options']
 
 /** The parsed values of TEST_BROKER_OPTIONS. */
@@ -63,6 +81,10 @@ interface TestBrokerFlags {
   readonly tls: boolean
   readonly 'schema-registry': boolean
   readonly 'schema-registry-port': string | undefined
+  readonly mqtt: boolean
+  readonly 'mqtt-port': string | undefined
+  readonly route: readonly string[]
+  readonly routes: string | undefined
 }
 
 /** Converts the flags to the fixture's options. Throws StartFailure. */
@@ -72,6 +94,8 @@ export function testBrokerOptions(
 ): SeededKafkaOptions {
   const port = integerOption('--port', flags.port)
   const schemaRegistryPort = integerOption('--schema-registry-port', flags['schema-registry-port'])
+  const mqttPort = integerOption('--mqtt-port', flags['mqtt-port'])
+  const hasRoutes = flags.route.length > 0 || flags.routes !== undefined
   return {
     topics: Object.fromEntries(
       flags.topic.map(parseTopicOption).map(({ name, partitions }) => [name, partitions]),
@@ -84,6 +108,9 @@ export function testBrokerOptions(
     ...(flags['schema-registry'] && { schemaRegistry: true }),
     ...(port !== undefined && { port }),
     ...(schemaRegistryPort !== undefined && { schemaRegistryPort }),
+    ...(flags.mqtt && { mqtt: true }),
+    ...(mqttPort !== undefined && { mqttPort }),
+    ...(hasRoutes && { mqttRoutes: routesOf(context, flags).map(({ text }) => text) }),
     // Log only errors, because the terminal belongs to the tests.
     log: createLogger({ level: 'error', clock: context.clock, write: context.error }),
   }

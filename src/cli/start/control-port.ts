@@ -11,6 +11,7 @@ import {
   openControlPort,
 } from '../../testing/control-port/control-port.ts'
 import { TestEnvironment } from '../../testing/brokers/environment.ts'
+import type { StartedMqtt } from '../../testing/brokers/started.ts'
 import { TestKafka } from '../../testing/kafka.ts'
 import type { StartedRegistry } from '../../addons/registry/started-registry.ts'
 import type { OwnBroker } from './own-broker.ts'
@@ -23,7 +24,7 @@ export interface Controlled extends ControlPort, OwnBroker {
    * Starts serving requests, including queued ones, once the broker is running. `port` is the
    * broker's client port.
    */
-  serve(port: number, registry?: StartedRegistry): Promise<void>
+  serve(port: number, registry?: StartedRegistry, mqtt?: StartedMqtt): Promise<void>
 }
 
 /**
@@ -68,10 +69,10 @@ export async function openControlled(
     network: instruments.network.inner,
     accept: (socket, port) => instruments.network.accept(socket, port),
     parts: () => parts,
-    serve: async (port, registry) => {
+    serve: async (port, registry, mqtt) => {
       const seed = seeding && new FixtureSeed(seeding.seed)
       const kafka = new TestKafka({}, () =>
-        Promise.resolve({ broker, instruments, port, registry, seed, isSeeded: true }),
+        Promise.resolve({ broker, instruments, port, registry, mqtt, seed, isSeeded: true }),
       )
       await kafka.start()
       // Topics from an earlier run may differ from the seed, so the first reset recreates them.

@@ -2,7 +2,7 @@
 // rules of one listener, and the broker's ACLs, quotas and connection limits.
 import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { ALL_PERMISSIONS, type Guard } from '../../addons/mqtt/guard.ts'
+import type { Guard } from '../../addons/mqtt/guard.ts'
 import type { BrokerInternals } from '../../broker/broker.ts'
 import { KafkaError } from '../../client/index.ts'
 import { staticLayers } from '../../config/layers.ts'
@@ -10,12 +10,12 @@ import type { Listener } from '../../config/listeners.ts'
 import { listenerValues } from '../../config/listener-values.ts'
 import type { BrokerConfig } from '../../config/load.ts'
 import type { ControllerCallback } from '../../broker/controller/active-controller.ts'
-import { CLUSTER_NAME } from '../../broker/controller/authorizer.ts'
 import type { ReplyTo } from '../../broker/controller/calls.ts'
 import type { Client } from '../../broker/controller/envelope.ts'
 import { askerOf } from '../../broker/handlers/ask-controller.ts'
 import { javaAddress } from '../../net/java-address.ts'
 import { SCRAM_TYPES } from '../../security/scram.ts'
+import { permissionsFrom } from '../../testing/brokers/mqtt-settings.ts'
 import { listenerAuthentication, type GuardEnvironment } from './entrance.ts'
 
 /** The listener name in the log and in keys such as listener.name.mqtt.max.connections. */
@@ -31,7 +31,7 @@ export function mqttGuard(listener: Listener, environment: GuardEnvironment): Gu
   return {
     ...listenerAuthentication(listener, environment, { option: '--mqtt-port', who: 'devices' }),
     ...loginTime(listener, environment.config),
-    rightsOf: rightsBy(environment),
+    rightsOf: permissionsFrom(environment.parts),
     creatorOf: (principal, host, clientId) => (topic) =>
       controllerLetsCreate(broker(), { principal, host: javaAddress(host), clientId }, topic),
     meterOf: ({ name }, clientId) => broker().quotas.meterMessages({ user: name, clientId }),
@@ -55,21 +55,6 @@ function loginTime({ name, protocol }: Listener, config: BrokerConfig): Pick<Gua
     .map((mechanism) => value('connections.max.reauth.ms', mechanism))
     .filter((ms) => ms > 0)
   return times.length === 0 ? {} : { loginMs: Math.min(...times) }
-}
-
-/** Derives a device's permissions from the broker's ACLs. */
-function rightsBy({ parts }: GuardEnvironment): Guard['rightsOf'] {
-  return (principal, host) => {
-    const rights = parts()?.authorizer?.permissionsOf(principal, javaAddress(host))
-    if (rights === undefined) return ALL_PERMISSIONS
-    return {
-      mayWrite: (topic) => rights.may('WRITE', 'TOPIC', topic),
-      mayRead: (topic) => rights.may('READ', 'TOPIC', topic),
-      maySeeStatistics: () => rights.may('DESCRIBE', 'CLUSTER', CLUSTER_NAME),
-      mayCreate: (topic) =>
-        rights.has('CREATE', 'CLUSTER', CLUSTER_NAME) || rights.may('CREATE', 'TOPIC', topic),
-    }
-  }
 }
 
 /** The controller's responses that mean the client is authorized. */

@@ -9,11 +9,13 @@ import { PeerLog } from '../../net/peer-log.ts'
 import type { TlsListening } from '../../net/tls-server.ts'
 import type { Logger } from '../../../base/logger.ts'
 import { type Accept, type ConnectionRouter, sharedPorts } from '../../net/shared-port.ts'
+import type { StartedMqtt } from '../../testing/brokers/started.ts'
 import type { CommandContext } from '../shared/context.ts'
+import { bracketed } from '../shared/hints.ts'
 import { guardingListener } from './entrance.ts'
 import { mqttGuard } from './mqtt-guard.ts'
 import { deadLetterTopicOf, type RouteOptions, routesOf } from '../shared/servers/mqtt-routes.ts'
-import { type OwnBroker, toOwnCluster } from './own-broker.ts'
+import { type OwnBroker, toOwnCluster, WILDCARDS } from './own-broker.ts'
 import { nameAndVersion } from '../shared/version.ts'
 
 export interface MqttEndpoint {
@@ -22,7 +24,7 @@ export interface MqttEndpoint {
    * Starts serving devices, including those that are already waiting. `listener` is the broker's
    * client listener.
    */
-  serve(listener: Address): Promise<void>
+  serve(listener: Address): Promise<StartedMqtt>
   stop(): Promise<void>
 }
 
@@ -92,6 +94,8 @@ export async function takeMqttPort(
         deadLetterTopic,
         say: (level, message, facts) => log[level](message, facts),
       })
+      const url = urlOf(listening.address, tls !== undefined)
+      return { url, server: running, accept: await accepting.promise }
     },
     async stop() {
       // Disconnect the devices that are still waiting for the broker to start.
@@ -99,6 +103,10 @@ export async function takeMqttPort(
       await (running ?? { stop: () => listening.close() }).stop()
     },
   }
+}
+
+function urlOf({ host, port }: Address, hasTls: boolean): string {
+  return `${hasTls ? 'mqtts' : 'mqtt'}://${WILDCARDS.includes(host) ? 'localhost' : bracketed(host)}:${port}`
 }
 
 /**

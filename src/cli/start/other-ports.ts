@@ -110,9 +110,9 @@ export class OtherPorts {
     if ((await this.#seeding?.run(listener, registry?.serve)) === false) {
       throw new StartFailure('Seeding was interrupted. Start again with the same seed to resume.')
     }
-    await this.#mqtt?.serve(listener)
+    const mqtt = await this.#mqtt?.serve(listener)
     this.#proxy?.serve(listener, registry)
-    await this.#control?.serve(listener.port, registry)
+    await this.#control?.serve(listener.port, registry, mqtt)
   }
 
   async stop(): Promise<void> {

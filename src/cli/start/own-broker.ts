@@ -41,7 +41,7 @@ export function ownBroker(
   }
 }
 
-const WILDCARDS: readonly string[] = ['', '0.0.0.0', '::']
+export const WILDCARDS: readonly string[] = ['', '0.0.0.0', '::']
 
 /**
  * Returns a bootstrap address and a connect function with which a client in this process reaches

@@ -42,6 +42,8 @@ export class TestEnvironment {
   )
   /** The broker's most recent log lines since the last reset. */
   readonly lines = new FoldedLines()
+  /** The components of each broker from its latest start, by broker ID. */
+  readonly internals = new Map<number, BrokerInternals>()
   readonly #configSources: ConfigSources
 
   /** `network` carries the connections from other processes. */
@@ -82,10 +84,11 @@ export class TestEnvironment {
         security: () => import('../../broker/assembly/listener-security.ts'),
         reports: () => import('../../broker/assembly/node-report.ts'),
       },
-      { observer, ...options, interceptor: traffic, log: this.#recordingLogger(options.log) },
+      { observer, ...options, interceptor: traffic, log: this.recordingLogger(options.log) },
       (parts) => {
         traffic.shares.brokerStarts(parts)
         traffic.hazards.brokerStarts(parts)
+        this.internals.set(parts.id, parts)
         watch?.(parts)
       },
     )
@@ -99,7 +102,8 @@ export class TestEnvironment {
     }
   }
 
-  #recordingLogger(log: Logger): Logger {
+  /** Returns a logger that also writes to `lines`. */
+  recordingLogger(log: Logger): Logger {
     const own = createLogger({
       clock: this.clock,
       write: (line) => {

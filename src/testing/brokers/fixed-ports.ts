@@ -1,5 +1,5 @@
-// The fixed ports of a fixture, which come from `port`, `schemaRegistryPort` and the `listeners`
-// key. Only one cluster can have them.
+// The fixed ports of a fixture, which come from `port`, `schemaRegistryPort`, `mqttPort` and the
+// `listeners` key. Only one cluster can have them.
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
 import { FIRST_OUTSIDE_PORT } from '../../net/inside-network.ts'
@@ -12,10 +12,14 @@ const MAX_PORT = 65_535
 /** Matches the port of each entry in `listeners` or `advertised.listeners`. */
 const LISTENER_PORT = /(?<=:)\d+(?=\s*(?:,|$))/g
 
-/** Throws StartFailure if the registry's port is invalid, or if the options conflict. */
+/** Throws StartFailure if an add-on's port is invalid, or if the options conflict. */
 export function checkPorts(options: SeededKafkaOptions): void {
   const { port = 0, brokers = 1, schemaRegistry, schemaRegistryPort = 0, config } = options
   checkPort('schema registry port', schemaRegistryPort)
+  checkPort('MQTT port', options.mqttPort ?? 0)
+  if (options.mqtt === false && options.mqttPort !== undefined) {
+    throw usageFailure('Cannot set mqttPort if mqtt is false. Remove one.')
+  }
   if (schemaRegistry === false && options.schemaRegistryPort !== undefined) {
     throw usageFailure('Cannot set schemaRegistryPort if schemaRegistry is false. Remove one.')
   }
@@ -127,12 +131,17 @@ export function portFailure(server: string, port: number, cause: unknown): Start
 
 /** Returns the same options with free ports, for a cluster that runs next to the first one. */
 export function withFreePorts(options: SeededKafkaOptions): SeededKafkaOptions {
-  const { port, schemaRegistryPort, ...rest } = options
+  const { port, schemaRegistryPort, mqttPort, ...rest } = options
   const config = { ...options.config }
   const fixed = new Set([String(port), ...(config['listeners']?.match(LISTENER_PORT) ?? [])])
   for (const key of ['listeners', 'advertised.listeners']) {
     const value = config[key]?.replaceAll(LISTENER_PORT, (one) => (fixed.has(one) ? '0' : one))
     if (value !== undefined) config[key] = value
   }
-  return { ...rest, config, ...(schemaRegistryPort !== undefined && { schemaRegistry: true }) }
+  return {
+    ...rest,
+    config,
+    ...(schemaRegistryPort !== undefined && { schemaRegistry: true }),
+    ...(mqttPort !== undefined && { mqtt: true }),
+  }
 }

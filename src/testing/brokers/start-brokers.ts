@@ -35,7 +35,7 @@ const DEFAULTS = [
 ]
 
 /**
- * Starts the brokers, and the schema registry if requested. Clients connect through `network`
+ * Starts the brokers, and the add-ons that are requested. Clients connect through `network`
  * (default: TCP). If `network` is given, stopping a single broker leaves its ports open, because
  * other brokers may share them. Rejects with StartFailure.
  */
@@ -43,10 +43,10 @@ export async function startBrokers(
   options: SeededKafkaOptions & BrokerLayout,
   network?: Network,
 ): Promise<Started> {
-  if (options.seed === undefined) return startWithRegistry(options, network)
+  if (options.seed === undefined) return startWithAddOns(options, network)
   const { FixtureSeed } = await import('../reset/seed.ts')
   const seed = await FixtureSeed.load(options.seed, options)
-  return { ...(await startWithRegistry(seed.extend(options), network)), seed }
+  return { ...(await startWithAddOns(seed.extend(options), network)), seed }
 }
 
 /** Like `startBrokers`, but rejects if the `port` option cannot be used. */
@@ -57,17 +57,28 @@ export function startOnGivenPort(
   return startBrokers({ ...options, isPortRequired: true }, network)
 }
 
-async function startWithRegistry(
+async function startWithAddOns(
   options: SeededKafkaOptions & BrokerLayout,
   network?: Network,
 ): Promise<Started> {
   const warn = warningsTo(options.log)
-  const started = await withPortFallback(options, warn, (one) => startCluster(one, warn, network))
-  if (options.schemaRegistry !== true && options.schemaRegistryPort === undefined) return started
+  let started = await withPortFallback(options, warn, (one) => startCluster(one, warn, network))
   try {
-    const { startRegistry } = await import('./start-registry.ts')
-    return { ...started, registry: await startRegistry(started, options, network) }
+    if (options.schemaRegistry === true || options.schemaRegistryPort !== undefined) {
+      const { startRegistry } = await import('./start-registry.ts')
+      started = { ...started, registry: await startRegistry(started, options, network) }
+    }
+    const {
+      mqttPort,
+      mqttRoutes,
+      mqtt = mqttPort !== undefined || mqttRoutes !== undefined,
+    } = options
+    if (!mqtt) return started
+    const { startMqtt } = await import('./start-mqtt.ts')
+    const show = (warning: string): void => showWarning(options.log, warning)
+    return { ...started, mqtt: await startMqtt(started, options, show, network) }
   } catch (error) {
+    await started.registry?.stop()
     await stopBrokers(started)
     throw error
   }
@@ -143,10 +154,14 @@ function warningsTo(log: Logger | undefined): (warning: string) => void {
   return (warning) => {
     if (reported.has(warning)) return
     reported.add(warning)
-    if (!warning.startsWith('Ignoring ')) log?.warn(warning)
-    else if (log === undefined) process.emitWarning(warning, 'SamsaWarning')
-    else log.error(warning)
+    if (warning.startsWith('Ignoring ')) showWarning(log, warning)
+    else log?.warn(warning)
   }
+}
+
+function showWarning(log: Logger | undefined, warning: string): void {
+  if (log === undefined) process.emitWarning(warning, 'SamsaWarning')
+  else log.error(warning)
 }
 
 /** Returns the value of `listeners` with the ports that were bound, in place of port 0. */

@@ -1,17 +1,14 @@
 // Starts an in-memory schema registry for a test, with the same users and certificate as its
 // brokers.
 import type { StartedRegistry } from '../../addons/registry/started-registry.ts'
-import { isSameSecret } from '../../../base/same-secret.ts'
 import { tcpNetwork } from '../../net/tcp-network.ts'
 import type { Network } from '../../net/network.ts'
 import { examine } from '../../addons/registry/bundled-formats.ts'
 import { memoryStore, openRegistryPort, Registry } from '../../addons/registry/index.ts'
-import type { RestGuard } from '../../net/rest/port.ts'
-import { clientTls } from '../../security/configured-stores.ts'
-import { serverTls } from '../../security/listener-tls.ts'
 import { silentLogger } from '../../../base/logger.ts'
 import { isTestRunner } from '../../../base/test-runner.ts'
 import { portFailure } from './fixed-ports.ts'
+import { acceptsLogin, tlsWith } from './port-access.ts'
 import type { SeededKafkaOptions } from '../setup/start-kafka.ts'
 import type { Started } from './started.ts'
 
@@ -28,8 +25,9 @@ export async function startRegistry(
     log,
     address: { host: 'localhost', port: schemaRegistryPort },
     guard: {
-      identify: identifying(new Map(Object.entries(users))),
-      tls: keyStore === undefined ? undefined : tlsWith(keyStore),
+      identify: ({ username, password }) =>
+        acceptsLogin(users, username, password) ? { mayWrite: () => true } : undefined,
+      tls: tlsWith(keyStore),
     },
   }).catch((error: unknown) => {
     throw portFailure('the schema registry', schemaRegistryPort, error)
@@ -55,20 +53,4 @@ export async function startRegistry(
       await registry.close()
     },
   }
-}
-
-function identifying(users: ReadonlyMap<string, string>): RestGuard['identify'] {
-  return ({ username = '', password = '' }) => {
-    const expected = users.get(username)
-    const isRight = expected !== undefined && isSameSecret(password, expected)
-    return users.size === 0 || isRight ? { mayWrite: () => true } : undefined
-  }
-}
-
-function tlsWith(keyStore: string): RestGuard['tls'] {
-  const stores = clientTls(
-    (name) => (name === 'ssl.keystore.key' ? keyStore : null),
-    () => undefined,
-  )
-  return { tls: serverTls({ ...stores, clientCertificate: 'none' }), refused: () => undefined }
 }

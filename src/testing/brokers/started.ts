@@ -1,7 +1,9 @@
 // The fixture's handle on its running brokers. No public declaration may name this type, because
 // that would pull half of the broker into the package's type declarations.
+import type { RunningMqttPort } from '../../addons/mqtt/port.ts'
 import type { StartedRegistry } from '../../addons/registry/started-registry.ts'
 import type { RunningBroker } from '../../broker/assembly/running.ts'
+import type { Accept } from '../../net/shared-port.ts'
 import type { Access } from './access.ts'
 import type { TestEnvironment } from './environment.ts'
 import type { Nodes } from './nodes.ts'
@@ -21,6 +23,7 @@ export interface Started {
   /** The port for clients. */
   readonly port: number
   readonly registry?: StartedRegistry | undefined
+  readonly mqtt?: StartedMqtt | undefined
   readonly seed?: FixtureSeed | undefined
   /** Whether the seed has been applied already, so that only a reset needs to apply it. */
   readonly isSeeded?: boolean
@@ -28,6 +31,27 @@ export interface Started {
   readonly trace?: string | boolean
   /** Called once the fixture has stopped its brokers. */
   readonly onStopped?: () => void
+}
+
+export interface StartedMqtt {
+  readonly url: string
+  readonly server: RunningMqttPort
+  /** Takes over a connection that arrived at another cluster's MQTT port. */
+  readonly accept: Accept
+}
+
+/** Runs `restore`, which replaces the topics' records, and resets the MQTT port if there is one. */
+export function withMqttReset<Result>(
+  { mqtt, nodes }: Started,
+  restore: () => Promise<Result>,
+): Promise<Result> {
+  if (mqtt === undefined) return restore()
+  return mqtt.server.reset(async () => {
+    await nodes?.syncMetadata()
+    const result = await restore()
+    await nodes?.syncMetadata()
+    return result
+  })
 }
 
 export function runningBrokers({ broker, nodes, single }: Started): readonly RunningBroker[] {

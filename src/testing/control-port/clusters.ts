@@ -19,6 +19,8 @@ export interface Cluster {
   accept(socket: Socket): SocketEvents | undefined
   /** Takes over a connection that arrived at another cluster's schema registry. */
   acceptAtRegistry(socket: Socket): SocketEvents | undefined
+  /** Takes over a connection that arrived at another cluster's MQTT port. */
+  acceptAtMqtt(socket: Socket): SocketEvents | undefined
 }
 
 export class Clusters {
@@ -124,5 +126,6 @@ async function started(options: SeededKafkaOptions, layout: BrokerLayout): Promi
     kafka,
     accept: (socket) => brokers!.instruments.network.accept(socket),
     acceptAtRegistry: (socket) => brokers!.registry?.accept(socket),
+    acceptAtMqtt: (socket) => brokers!.mqtt?.accept(socket),
   }
 }

@@ -136,7 +136,14 @@ const schemaRegistryUrl = {
   ...text,
   description: 'The URL of the schema registry, present only if one is running',
 }
-const cluster = object({ name: text, bootstrapServers: text, controlUrl: text, schemaRegistryUrl })
+const mqttUrl = { ...text, description: 'The URL of the MQTT port, present only if one is open' }
+const cluster = object({
+  name: text,
+  bootstrapServers: text,
+  controlUrl: text,
+  schemaRegistryUrl,
+  mqttUrl,
+})
 const fault = object({ id: count, fired: count, rule: { $ref: '#/components/schemas/Rule' } })
 const finding = object(
   {
@@ -192,7 +199,7 @@ export const routes: readonly Route[] = [
     method: 'GET',
     path: '/status',
     summary: "Get the bootstrap servers and the broker's current time",
-    answer: object({ bootstrapServers: text, schemaRegistryUrl, now: count }),
+    answer: object({ bootstrapServers: text, schemaRegistryUrl, mqttUrl, now: count }),
     run: (kafka) => ({ ...addressesOf(kafka), now: kafka.clock.now() }),
   },
   {
@@ -487,6 +494,9 @@ export const routes: readonly Route[] = [
         schemaRegistry: { type: 'boolean' },
         port: { ...count, description: 'The port of the first broker. Default: a free port' },
         schemaRegistryPort: count,
+        mqtt: { type: 'boolean' },
+        mqttRoutes: { type: 'array', items: text },
+        mqttPort: count,
         ...EMBEDDED_FIELDS,
       },
       ['name'],
@@ -498,6 +508,7 @@ export const routes: readonly Route[] = [
     run: async (_, { body, clusters, origin }) => {
       const known = ['topics', 'seed', 'brokers', 'config', 'users', 'tls', 'schemaRegistry']
       known.push('port', 'schemaRegistryPort', ...Object.keys(EMBEDDED_FIELDS))
+      known.push('mqtt', 'mqttRoutes', 'mqttPort')
       const { name, ...given } = fields(body, ['name', ...known])
       const { options, layout, ignoredConfig } = splitEmbeddedFields(given)
       const { kafka } = await clusters.start(textIn(name, 'name'), options, layout)
@@ -531,7 +542,8 @@ function clusterOut(
 
 function addressesOf(kafka: TestKafka): Readonly<Record<string, string>> {
   const registry = kafka.hasSchemaRegistry && { schemaRegistryUrl: kafka.schemaRegistryUrl }
-  return { bootstrapServers: kafka.bootstrapServers, ...registry }
+  const mqtt = kafka.hasMqtt && { mqttUrl: kafka.mqttUrl }
+  return { bootstrapServers: kafka.bootstrapServers, ...registry, ...mqtt }
 }
 
 async function* each(values: readonly unknown[]): AsyncGenerator {

@@ -1,6 +1,7 @@
 // Describes the topics of running brokers as declarations, so that another fixture can create the
 // same topics.
 import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
+import { RETAINED_TOPIC, SESSIONS_TOPIC } from '../../addons/mqtt/own-topics.ts'
 import { connectClient } from '../../client/client.ts'
 import type { TopicDeclaration } from '../kafka.ts'
 import type { Started } from '../brokers/started.ts'
@@ -11,6 +12,7 @@ const DYNAMIC_TOPIC_CONFIG = 1
 
 export async function topicsOf({
   instruments,
+  mqtt,
   nodes,
   port,
 }: Started): Promise<Readonly<Record<string, TopicDeclaration>>> {
@@ -22,7 +24,8 @@ export async function topicsOf({
   })
   try {
     const { topics } = await client.metadata(null)
-    const own = topics.filter(({ isInternal }) => !isInternal)
+    const ofMqtt = mqtt === undefined ? [] : [RETAINED_TOPIC, SESSIONS_TOPIC]
+    const own = topics.filter(({ name, isInternal }) => !isInternal && !ofMqtt.includes(name!))
     const resources = own.map(({ name }) => {
       return { resourceType: TOPIC, resourceName: name!, configurationKeys: null }
     })

@@ -49,6 +49,15 @@ export interface SeededKafkaOptions extends StartKafkaOptions {
   readonly seed?: string
   /** Starts a schema registry on this port of localhost. Default: a free port. */
   readonly schemaRegistryPort?: number
+  /** Also opens an MQTT port, at `mqttUrl`. Default: only with `mqttRoutes` or `mqttPort`. */
+  readonly mqtt?: boolean
+  /**
+   * Opens an MQTT port with these routes, such as ['meters/+/power => readings key={1}']. Default:
+   * all messages go to the topic 'mqtt'.
+   */
+  readonly mqttRoutes?: readonly string[]
+  /** Accepts MQTT clients on this port of localhost. Default: a free port. */
+  readonly mqttPort?: number
   /**
    * Records a timeline, including the keys and values of records. Give the folder for its HTML
    * files, or true for 'samsa-traces'. `useKafka` writes a file for each failed test. Without
@@ -67,6 +76,9 @@ const OPTIONS = {
   tls: 'boolean',
   schemaRegistry: 'boolean',
   schemaRegistryPort: 'number',
+  mqtt: 'boolean',
+  mqttRoutes: 'string[]',
+  mqttPort: 'number',
   trace: 'string',
   log: 'object',
 } as const satisfies Record<keyof SeededKafkaOptions, string>

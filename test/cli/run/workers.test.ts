@@ -7,6 +7,7 @@ import { runCommand } from '../../../src/cli/commands.ts'
 import '../../../src/cli/run/command.ts'
 import { workerAmong } from '../../../src/cli/run/workers.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
+import { connectMqtt } from '../../support/mqtt-client.ts'
 import { fakeContext } from '../fake-context.ts'
 
 const XDIST = 'python3 -u -c import sys;exec(eval(sys.stdin.readline()))'
@@ -197,6 +198,28 @@ test('each worker has its own registry at SCHEMA_REGISTRY_URL, which its reset c
       expect(await as(gw(11), () => registry('/subjects'))).toEqual(['of-11'])
     },
     ['--schema-registry'],
+  )
+  expect([code, error]).toEqual([0, ''])
+})
+
+test('each worker has its own MQTT port at MQTT_URL, which its reset clears', async () => {
+  const { code, error } = await inRun(
+    async ({ ask, as, environment }) => {
+      expect(environment.DEVICES).toBe(new URL(environment.MQTT_URL).port)
+      const connect = () => connectMqtt(environment.MQTT_URL, { clientId: 'same' })
+      const [first, second] = [await as(gw(11), connect), await as(gw(12), connect)]
+      await first.publish('a', 'first', true)
+      await second.publish('a', 'second', true)
+      await as(gw(12), () => ask('POST', '/reset'))
+      for (const device of [first, second]) {
+        await device.subscribe('a')
+        await device.publish('a', 'end')
+      }
+      expect(await first.until('a end')).toEqual(['a first', 'a end'])
+      expect(await second.until('a end')).toEqual(['a end'])
+      expect(await ask('GET', '/topics/orders/records')).toMatchObject({ value: 'end' })
+    },
+    ['--route', 'a => orders', '--env', 'DEVICES={mqtt-port}'],
   )
   expect([code, error]).toEqual([0, ''])
 })

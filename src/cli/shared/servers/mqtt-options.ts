@@ -1,7 +1,6 @@
 // Declares the MQTT routing options of `samsa mqtt` and `samsa start`. They are parsed in
 // routes.ts, so that a broker without MQTT does not load the parser.
-
-export const DEFAULT_DEAD_LETTER_TOPIC = 'mqtt-dead-letters'
+import { DEFAULT_DEAD_LETTER_TOPIC } from '../../../addons/mqtt/own-topics.ts'
 
 export const ROUTE_OPTIONS = {
   route: {

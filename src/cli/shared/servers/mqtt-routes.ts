@@ -11,7 +11,7 @@ import {
 } from '../../../addons/mqtt/routes.ts'
 import { usageFailure } from '../../../config/start-failure.ts'
 import { type CommandContext, readText } from '../context.ts'
-import { DEFAULT_DEAD_LETTER_TOPIC } from './mqtt-options.ts'
+import { DEFAULT_DEAD_LETTER_TOPIC } from '../../../addons/mqtt/own-topics.ts'
 
 export interface RouteOptions {
   readonly route: readonly string[]
@@ -23,7 +23,10 @@ export interface RouteOptions {
  * Returns the routes from --route, followed by those from --routes, or the default route if neither
  * is given. Throws StartFailure.
  */
-export function routesOf(context: CommandContext, options: RouteOptions): AnyRoute[] {
+export function routesOf(
+  context: CommandContext,
+  options: Pick<RouteOptions, 'route' | 'routes'>,
+): AnyRoute[] {
   try {
     const routes = options.route.map((text) => parseAnyRoute(text, '--route'))
     if (options.routes !== undefined) {

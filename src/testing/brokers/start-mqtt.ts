@@ -1,0 +1,86 @@
+// Opens the MQTT port for a test, with the same users, ACLs and certificate as its brokers.
+import { silentLogger } from '../../../base/logger.ts'
+import { systemRandom } from '../../../base/random.ts'
+import { isTestRunner } from '../../../base/test-runner.ts'
+import type { Guard } from '../../addons/mqtt/guard.ts'
+import { DEFAULT_DEAD_LETTER_TOPIC } from '../../addons/mqtt/own-topics.ts'
+import { openMqttPort } from '../../addons/mqtt/port.ts'
+import { routeWarnings } from '../../addons/mqtt/route-warnings.ts'
+import { type AnyRoute, BadRoute, DEFAULT_ROUTE, parseAnyRoute } from '../../addons/mqtt/routes.ts'
+import type { BrokerInternals } from '../../broker/broker.ts'
+import { usageFailure } from '../../config/start-failure.ts'
+import type { Network } from '../../net/network.ts'
+import { ANONYMOUS } from '../../net/session.ts'
+import type { Accept } from '../../net/shared-port.ts'
+import { tcpNetwork } from '../../net/tcp-network.ts'
+import type { SeededKafkaOptions } from '../setup/start-kafka.ts'
+import { portFailure } from './fixed-ports.ts'
+import { permissionsFrom } from './mqtt-settings.ts'
+import { acceptsLogin, tlsWith } from './port-access.ts'
+import { runningBrokers, type Started, type StartedMqtt } from './started.ts'
+
+/** Calls `warn` for routes that are probably wrong. Rejects with StartFailure. */
+export async function startMqtt(
+  started: Started,
+  { mqttPort = 0, mqttRoutes = [], log = silentLogger }: SeededKafkaOptions,
+  warn: (warning: string) => void,
+  network: Network = tcpNetwork(),
+): Promise<StartedMqtt> {
+  const { instruments, nodes } = started
+  const routes = parseRoutes(mqttRoutes)
+  for (const warning of routeWarnings(routes)) warn(warning)
+  const guard = guardOf(started)
+  const recorded = instruments.recordingLogger(log)
+  let accept!: Accept
+  const listen: Network['listen'] = async (address, serve, tls) => {
+    accept = (socket) => {
+      instruments.traffic.hasHadClients = true
+      return serve(socket)
+    }
+    const listening = await network.listen(address, accept, tls).catch((error: unknown) => {
+      throw portFailure('the MQTT server', mqttPort, error)
+    })
+    if (isTestRunner()) listening.unref()
+    return listening
+  }
+  const server = await openMqttPort({
+    network: { ...instruments.network.inner, listen },
+    // On the broker's clock, advancing the time would expire every client's keep-alive.
+    clock: instruments.machineClock,
+    random: systemRandom(),
+    address: { host: 'localhost', port: mqttPort },
+    bootstrap: (nodes?.ports() ?? [started.port]).map((port) => ({ host: '127.0.0.1', port })),
+    guard,
+    routes,
+    deadLetterTopic: DEFAULT_DEAD_LETTER_TOPIC,
+    say: (level, message, facts) => recorded[level](message, facts),
+  })
+  const origin = guard.tls === undefined ? 'mqtt://127.0.0.1' : 'mqtts://localhost'
+  return { url: `${origin}:${server.address.port}`, server, accept }
+}
+
+function parseRoutes(texts: readonly string[]): AnyRoute[] {
+  try {
+    const all = texts.length === 0 ? [DEFAULT_ROUTE] : texts
+    return all.map((text) => parseAnyRoute(text, 'Invalid MQTT route'))
+  } catch (error) {
+    throw error instanceof BadRoute ? usageFailure(error.message) : error
+  }
+}
+
+function guardOf(started: Started): Guard {
+  const users = started.access?.users ?? {}
+  return {
+    tls: tlsWith(started.access?.keyStore),
+    identify({ username = '', password }) {
+      if (!acceptsLogin(users, username, password)) return undefined
+      return Object.hasOwn(users, username) ? { type: 'User', name: username } : ANONYMOUS
+    },
+    rightsOf: permissionsFrom(() => internalsOf(started)),
+  }
+}
+
+function internalsOf(started: Started): BrokerInternals {
+  const { nodeId } = runningBrokers(started)[0] ?? started.broker
+  return started.instruments.internals.get(nodeId)!
+}
