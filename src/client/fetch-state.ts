@@ -44,7 +44,7 @@ export interface PartitionState extends TopicPartition {
   /** False if the leader needs to be looked up. */
   hasLeader: boolean
   isPaused: boolean
-  /** Whether the position was reset or moved back and no poll has reported that yet. */
+  /** Whether a poll has yet to report that the position jumped, or that the end is known again. */
   hasJumped: boolean
   /** The fetched records, oldest first. */
   buffered: CompletedFetch[]
@@ -52,6 +52,8 @@ export interface PartitionState extends TopicPartition {
   hasDeferredError: boolean
   /** The offset up to which the leader could return records at the time of the last Fetch. */
   readableEnd: number
+  /** True before the first Fetch, and after missing one while paused. See `mergesPartitions`. */
+  isEndUnknown: boolean
   /** Set from a failure until a Fetch succeeds. Partitions that fail together share it. */
   backoff: Backoff | undefined
   /** True during the delay before a retry. */
@@ -120,9 +122,10 @@ export function hasBuffered({ buffered }: PartitionState): boolean {
   return buffered.length > 0
 }
 
-/** Whether the leader is known to have records after the buffered ones. */
-export function hasUnfetched({ hasLeader, next, readableEnd }: PartitionState): boolean {
-  return hasLeader && next !== undefined && next.offset < readableEnd
+/** Whether the leader has records after the buffered ones, or has to be asked for them. */
+export function hasUnfetched(state: PartitionState): boolean {
+  const { hasLeader, next, readableEnd, isEndUnknown } = state
+  return hasLeader && next !== undefined && (isEndUnknown || next.offset < readableEnd)
 }
 
 export function isAtEnd({ place, end }: PartitionState): boolean {

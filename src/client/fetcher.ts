@@ -37,6 +37,12 @@ export interface FetcherOptions extends LookupOptions {
   readonly partitionMaxBytes?: number
   /** How often metadata is refreshed even though nothing fails (metadata.max.age.ms). */
   readonly metadataMaxAgeMs?: number
+  /**
+   * For an owner that merges partitions by timestamp, and pauses those that are ahead. It must not
+   * mistake a partition that was not fetched for an empty one. `readableEnd` is then Infinity until
+   * the next response, which a poll reports even if it has no records. Default: false.
+   */
+  readonly mergesPartitions?: boolean
 }
 
 /** The result of a poll for one partition. */
@@ -74,6 +80,8 @@ export interface FetcherOwner extends LookupOwner {
 type PartitionResponse = ResponseOf<typeof Fetch>['responses'][number]['partitions'][number]
 
 const FETCH_WAIT_MS = 500
+/** The wait of a Fetch that would otherwise delay a merge. */
+const MERGE_WAIT_MS = 5
 const FETCH_BYTES = 50 * 1024 * 1024
 const PARTITION_BYTES = 1024 * 1024
 /**
@@ -146,6 +154,7 @@ export class Fetcher {
       buffered: [],
       hasDeferredError: false,
       readableEnd: 0,
+      isEndUnknown: this.#options.mergesPartitions === true,
       backoff: undefined,
       isWaiting: false,
     })
@@ -243,7 +252,8 @@ export class Fetcher {
 
   /** Returns the `readableEnd` of the partition's latest Fetch response, or 0 if there is none. */
   readableEnd(partition: TopicPartition): number {
-    return this.#states.get(nameOf(partition))?.readableEnd ?? 0
+    const state = this.#states.get(nameOf(partition))
+    return state?.isEndUnknown === true ? Infinity : (state?.readableEnd ?? 0)
   }
 
   /** Returns true if a partition has failed since its last successful Fetch. */
@@ -355,9 +365,13 @@ export class Fetcher {
   #fetch(scope: 'all' | 'backlog'): void {
     const byLeader = new Map<number, PartitionState[]>()
     for (const state of this.#states.values()) {
-      if (state.leader === undefined || state.isPaused) continue
+      if (state.leader === undefined) continue
       const { nodeId } = state.leader
       if (this.#jobs.has(nodeId)) continue
+      if (state.isPaused) {
+        state.isEndUnknown = this.#options.mergesPartitions === true
+        continue
+      }
       const others = byLeader.get(nodeId)
       if (others === undefined) byLeader.set(nodeId, [state])
       else others.push(state)
@@ -449,7 +463,12 @@ export class Fetcher {
   }
 
   async #send(to: number, states: readonly PartitionState[]): Promise<ResponseOf<typeof Fetch>> {
-    const { fetchMaxWaitMs: maxWaitMs = FETCH_WAIT_MS, onlyCommitted = false } = this.#options
+    const { fetchMaxWaitMs = FETCH_WAIT_MS, onlyCommitted = false } = this.#options
+    // A paused partition counts too, because it cannot be fetched until this request returns.
+    const isUrgent = this.#some(
+      (one) => one.isEndUnknown && one.hasLeader && one.leader!.nodeId === to,
+    )
+    const maxWaitMs = isUrgent ? MERGE_WAIT_MS : fetchMaxWaitMs
     const { fetchMinBytes: minBytes = 1, fetchMaxBytes: maxBytes = FETCH_BYTES } = this.#options
     const { partitionMaxBytes = PARTITION_BYTES } = this.#options
     // The broker fills its response in the order of the request, so the order must be kept.
@@ -511,6 +530,8 @@ export class Fetcher {
     const { highWatermark } = answer
     const bytes = answer.records ?? new Uint8Array(0)
     state.readableEnd = this.#options.onlyCommitted ? answer.lastStableOffset : highWatermark
+    state.hasJumped ||= state.isEndUnknown
+    state.isEndUnknown = false
     if (bytes.length === 0) {
       if (highWatermark < end && end < Infinity) return false
       state.backoff = undefined

@@ -18,6 +18,8 @@ export class RecordBuffer {
   readonly queues = new Map<number, ProducerBatch[]>()
   readonly #metadata: TopicMetadata | null
   readonly #partitioning: Partitioning
+  /** The offset of the last acknowledged record, indexed by partition. */
+  readonly #lastOffsets: (number | undefined)[] = []
   #highestPartition = 0
   #pending = 0
   #failure: Error | null = null
@@ -84,7 +86,14 @@ export class RecordBuffer {
     this.#failed = failed
   }
 
-  readonly #delivered: Delivered = (error, offset) => {
+  /** Returns the offset after a partition's last acknowledged record, or NaN if it is unknown. */
+  endOffset(partition: number): number {
+    const offset = this.#lastOffsets[partition] ?? -1
+    return offset < 0 ? NaN : offset + 1
+  }
+
+  readonly #delivered: Delivered = (error, offset, partition) => {
+    if (partition !== undefined) this.#lastOffsets[partition] = offset
     if (error !== null && this.#failure === null) this.#failed((this.#failure = error))
     if (--this.#pending === 0) this.#done(this.#failure, offset)
   }

@@ -1,14 +1,16 @@
 // Keeps a task's records in order while asynchronous functions process some of them. Each processor
 // has a depth, which is the number of asynchronous operators upstream of it. Between two depths is
 // a queue in which records wait for earlier records. Each processor therefore sees its records in
-// the same order as if all functions were synchronous.
+// the same order as if all functions were synchronous. Tasks that share their queues also keep
+// the order between each other.
 import { maxOf } from '../../../base/arrays.ts'
 import { StreamsError } from './errors.ts'
 import type { SubTopology, Topology } from './topology.ts'
 
-/** A queued item. `recordContext` identifies the input record or punctuation that it comes from. */
-interface Waiting<RecordContext> {
-  readonly recordContext: RecordContext
+/** A queued item. */
+interface Waiting {
+  /** Runs `go` in the item's task, in the context of its input record or punctuation. */
+  readonly resume: (go: () => void) => void
   readonly isCall: boolean
   /** Continues processing the item. Null until the asynchronous function has finished. */
   go: (() => void) | null
@@ -16,8 +18,8 @@ interface Waiting<RecordContext> {
   readonly passed?: () => void
 }
 
-interface Queue<RecordContext> {
-  readonly waiting: Waiting<RecordContext>[]
+interface Queue {
+  readonly waiting: Waiting[]
   calls: number
   /** The `isFull` callback of the most recent call. */
   isFull: (calls: number) => boolean
@@ -29,19 +31,36 @@ interface Queue<RecordContext> {
  */
 const MAX_WAITING_RECORDS = 10_000
 
-export class AsyncQueues<RecordContext> {
+export class SharedQueues {
   /** The queues, indexed by the depth that their records come from. */
-  readonly #queues: Queue<RecordContext>[] = []
+  readonly queues: Queue[] = []
+  wake: (() => void) | null = null
+}
+
+type Run<RecordContext> = (recordContext: RecordContext, go: () => void) => void
+
+export class AsyncQueues<RecordContext> {
+  readonly #shared: SharedQueues
+  readonly #queues: Queue[]
+  readonly #run: Run<RecordContext>
+  /** The number of this task's items in each queue. */
+  readonly #counts: number[] = []
   readonly #closed = new AbortController()
-  #wake: (() => void) | null = null
+
+  /** `run` continues the processing of a record of this task. */
+  constructor(run: Run<RecordContext>, shared = new SharedQueues()) {
+    this.#run = run
+    this.#shared = shared
+    this.#queues = shared.queues
+  }
 
   get closed(): AbortSignal {
     return this.#closed.signal
   }
 
-  /** Returns true if records are waiting, by default at any depth. */
+  /** Returns true if records of this task are waiting, by default at any depth. */
   isWaiting(beforeDepth = Infinity): boolean {
-    return this.#queues.some(({ waiting }, depth) => depth < beforeDepth && waiting.length > 0)
+    return this.#counts.some((count, depth) => depth < beforeDepth && count > 0)
   }
 
   /** Returns true if the task should not take another record now. */
@@ -59,7 +78,7 @@ export class AsyncQueues<RecordContext> {
       const waiting = this.#queues[depth]?.waiting ?? []
       if (waiting.length === 0) continue
       waiting.push({
-        recordContext,
+        resume: this.#suspend(depth, recordContext),
         isCall: false,
         go: () => this.pass(depth + 1, to, recordContext, go),
       })
@@ -84,38 +103,48 @@ export class AsyncQueues<RecordContext> {
     line.calls++
     line.isFull = isFull
     return new Promise((passed) => {
-      const held: Waiting<RecordContext> = { recordContext, isCall: true, go: null, passed }
+      const resume = this.#suspend(depth, recordContext)
+      const held: Waiting = { resume, isCall: true, go: null, passed }
       line.waiting.push(held)
       void answer.then((go) => {
         held.go = go
-        if (line.waiting[0] === held) this.#wake?.()
+        if (line.waiting[0] === held) this.#shared.wake?.()
       })
     })
   }
 
+  #suspend(depth: number, recordContext: RecordContext): Waiting['resume'] {
+    this.#counts[depth] = (this.#counts[depth] ?? 0) + 1
+    return (go) => {
+      this.#counts[depth]!--
+      this.#run(recordContext, go)
+    }
+  }
+
   /**
-   * Waits until a record can continue, then passes every record that can to `run`. Rejects if `run`
-   * throws, and after `close`. Calls must not overlap.
+   * Waits until a record of any sharing task can continue, then runs every record that can. Rejects
+   * if that throws, and after `close`. Calls must not overlap.
    */
-  async release(run: (recordContext: RecordContext, go: () => void) => void): Promise<void> {
-    const canGo = ({ waiting }: Queue<RecordContext>) => (waiting[0]?.go ?? null) !== null
+  async release(): Promise<void> {
+    const canGo = ({ waiting }: Queue) => (waiting[0]?.go ?? null) !== null
     if (!this.closed.aborted && this.isWaiting() && !this.#queues.some(canGo)) {
-      await new Promise<void>((resolve) => (this.#wake = resolve))
+      await new Promise<void>((resolve) => (this.#shared.wake = resolve))
     }
     this.closed.throwIfAborted()
     for (const line of this.#queues) {
       while (canGo(line)) {
-        const { recordContext, isCall, go, passed } = line.waiting.shift()!
+        const { resume, isCall, go, passed } = line.waiting.shift()!
         if (isCall) line.calls--
-        run(recordContext, go!)
+        resume(go!)
         passed?.()
       }
     }
   }
 
+  /** While records are waiting, all tasks that share the queues must be closed together. */
   close(): void {
     this.#closed.abort(new StreamsError('CLOSED', 'the task was closed'))
-    this.#wake?.()
+    this.#shared.wake?.()
   }
 }
 

@@ -29,6 +29,7 @@ import {
 } from './runtime/delayed-warnings.ts'
 import { needsAssignment, retryOnRetriableError } from './runtime/failures.ts'
 import { removeCrashedMember, type Group, groupOf } from './runtime/group.ts'
+import { LateWarnings } from './runtime/late-warnings.ts'
 import { addAuthenticationHint, secureNetwork } from './runtime/login.ts'
 import { atLeastOnce, exactlyOnce } from './runtime/output-writers.ts'
 import { Names } from './runtime/plan.ts'
@@ -112,6 +113,7 @@ export class KafkaStreams {
   readonly #stopped = new AbortController()
   readonly #globalStores = new Map<string, StateStore>()
   readonly #delayedWarnings: DelayedWarnings
+  readonly #lateWarnings: LateWarnings
   #state: KafkaStreamsState = 'CREATED'
   /** True once the state has been RUNNING. */
   #hasRun = false
@@ -139,6 +141,7 @@ export class KafkaStreams {
     this.#options = options
     this.#clock = options.clock ?? systemClock()
     this.#delayedWarnings = new DelayedWarnings(this.#clock, (message) => this.#warn(message, null))
+    this.#lateWarnings = new LateWarnings(this.#clock, options.warn)
     for (const warning of optionWarnings(topology, options)) this.#warn(warning, null)
   }
 
@@ -196,6 +199,7 @@ export class KafkaStreams {
       this.#running = null
       this.#state = hasFailed ? 'ERROR' : 'NOT_RUNNING'
       this.#started?.()
+      this.#lateWarnings.report({ hasBacklog: false })
     }
   }
 
@@ -420,6 +424,7 @@ export class KafkaStreams {
       maxPollIntervalMs: Infinity,
       metadataMaxAgeMs,
       onlyCommitted: true,
+      mergesPartitions: true,
       ...fetchLimitOf(topology),
       // A source's `reset` applies only if there is no committed offset. Applying it to an
       // out-of-range offset could skip existing records.
@@ -438,6 +443,7 @@ export class KafkaStreams {
       replicas,
       standbys,
       watch,
+      lateWarnings: this.#lateWarnings,
       standbyTasks: group.standbyTasks,
       clock: this.#clock,
       globalStores: this.#globalStores,

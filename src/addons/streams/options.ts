@@ -74,7 +74,7 @@ export interface KafkaStreamsOptions {
   /**
    * Receives warnings, such as a message for each failure that is retried. Errors from topics and
    * coordinators that are still being created are reported only if they last for ten seconds.
-   * Default: warnings are discarded.
+   * Default: warnings about late records go to `process.emitWarning`, and the others are discarded.
    */
   readonly warn?: (message: string) => void
   readonly clock?: Clock

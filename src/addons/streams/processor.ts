@@ -99,6 +99,8 @@ export interface OperatorContext<KOut = unknown, VOut = unknown> extends Process
     record: Promise<StreamRecord<KOut, VOut>>,
     isFull: (calls: number) => boolean,
   ): Promise<void>
+  /** Reports, once for each record, that it missed windows of a store because they had closed. */
+  readonly reportLate: (store: string, behindMs: number) => void
   /** Calls `run` once after `ms`, outside the processing of any record. */
   after(ms: number, run: () => void): Cancellable
   /**

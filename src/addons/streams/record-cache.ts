@@ -89,6 +89,11 @@ export class RecordCache {
     return this.#oldest === null
   }
 
+  /** The input timestamp of the entry that `take` returns next. */
+  get oldestTimestamp(): number | undefined {
+    return this.#oldest?.sourceTimestamp
+  }
+
   /** True if the budget is exceeded and this cache has entries to evict. */
   get mustEvict(): boolean {
     return !this.isEmpty && this.#budget.usedBytes > this.#budget.maxBytes

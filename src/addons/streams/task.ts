@@ -36,7 +36,7 @@ import {
   type StoreContext,
 } from './state/state-store.ts'
 import type { ProcessorNode, SinkNode, SubTopology, Topology } from './topology.ts'
-import { depthsOf, AsyncQueues } from './async-queues.ts'
+import { AsyncQueues, depthsOf, type SharedQueues } from './async-queues.ts'
 
 export interface OutgoingRecord {
   readonly topic: string
@@ -61,6 +61,9 @@ export interface TaskOptions {
   readonly changelog?: StoreContext['changelog']
   /** The memory for the record cache. Default: no cache. */
   readonly cache?: CacheBudget | undefined
+  /** Default: the task has its own queues. */
+  readonly asyncQueues?: SharedQueues
+  readonly late?: OperatorContext['reportLate']
   /** Default: false. */
   readonly isExactlyOnce?: boolean
   readonly globalStores: ReadonlyMap<string, StateStore>
@@ -113,7 +116,7 @@ export class Task {
   readonly #streamPunctuations = new Map<number, Punctuation>()
   readonly #wallPunctuation = new Punctuation()
   readonly #depths: ReadonlyMap<string, number>
-  readonly #asyncQueues = new AsyncQueues<RecordContext>()
+  readonly #asyncQueues: AsyncQueues<RecordContext>
   readonly #joins: DeferredJoins<RecordContext>
   #recordContext: RecordContext | null = null
   #streamTime = -1
@@ -123,6 +126,11 @@ export class Task {
     this.id = `${part.id}_${partition}`
     this.#options = options
     this.#depths = depthsOf(options.topology, part)
+    this.#asyncQueues = new AsyncQueues((recordContext, go) => {
+      this.#run(recordContext, go)
+      this.#run(recordContext, () => this.#joins.resume())
+      this.#evict()
+    }, options.asyncQueues)
     this.#joins = new DeferredJoins(options.topology, part, {
       depths: this.#depths,
       isWaitingBefore: (depth) => this.#asyncQueues.isWaiting(depth),
@@ -247,6 +255,11 @@ export class Task {
     return true
   }
 
+  /** Returns the input timestamp of the update that `emitCached` forwards next, or Infinity. */
+  nextCachedTimestamp(): number {
+    return this.#cache?.oldestTimestamp ?? Infinity
+  }
+
   #evict(): void {
     while (this.#cache?.mustEvict === true) {
       this.emitCached()
@@ -281,11 +294,7 @@ export class Task {
    * `process` throws, and after `close`.
    */
   release(): Promise<void> {
-    return this.#asyncQueues.release((recordContext, go) => {
-      this.#run(recordContext, go)
-      this.#run(recordContext, () => this.#joins.resume())
-      this.#evict()
-    })
+    return this.#asyncQueues.release()
   }
 
   /** Aborts pending asynchronous calls, and discards the record cache. */
@@ -409,6 +418,7 @@ export class Task {
       drop: (reason) => {
         this.dropped[reason]++
       },
+      reportLate: (store, behindMs) => this.#options.late?.(store, behindMs),
       reportFailure: (error) => this.#reportFailure(error),
       ignoreFailure: (error) => this.#throwUnlessTolerated(error),
       emitHeldResult: (held, emit) => this.#runNested({ ...this.#recordContext!, held }, emit),

@@ -112,6 +112,8 @@ export function aggregateWindows<K, V, VR>(
       const containing = windows.windowsFor(record.timestamp)
       time.ms = Math.max(time.ms, record.timestamp)
       const attempt = windowUpdater(context)
+      const isLate = (containing[0]?.end ?? Infinity) <= time.ms - windows.graceMs
+      if (isLate) context.reportLate(store.name, time.ms - record.timestamp)
       for (const window of containing) {
         if (window.end <= time.ms - windows.graceMs || window.start < expired) context.drop('late')
         else attempt(() => update(record, window))
@@ -144,7 +146,9 @@ export function aggregateSessions<K, V, VR>(
         aggregate = merge(key, aggregate, sum)
         window = spanning(window, session.window)
       }
-      if (window.end < Math.max(expired, time.ms - graceMs - gapMs)) return context.drop('late')
+      const isLate = window.end < time.ms - graceMs - gapMs
+      if (isLate) context.reportLate(store.name, time.ms - timestamp)
+      if (isLate || window.end < expired) return context.drop('late')
       const id = codec.idOf(key)
       const update = (of: Window, after: Stored | null, change: Change<VR>) => {
         const before = cache !== null || flags.sendsOldValues ? kept.read(id, of) : null

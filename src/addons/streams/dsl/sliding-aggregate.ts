@@ -103,6 +103,10 @@ export function aggregateSliding<K, V, VR>(
     return (record) => {
       if (record.key === null || record.value === null) return context.drop('null-key-or-value')
       time.ms = Math.max(time.ms, record.timestamp)
+      const behindMs = time.ms - record.timestamp
+      // The window that ends at the record is the first to close.
+      if (Math.max(record.timestamp, sizeMs) < time.ms - graceMs)
+        context.reportLate(store.name, behindMs)
       if (record.timestamp + sizeMs < time.ms - graceMs) return context.drop('late')
       const moves = movesOf(record)
       if (record.timestamp < sizeMs) slideFromZero(moves)

@@ -146,6 +146,8 @@ function sideOf<K>(parts: Parts<K>, side: 'left' | 'right'): OperatorSupplier<K,
       time.ms = Math.max(time.ms, timestamp)
       if (key === null && value !== null && !needsPartner) return send(record, null, timestamp)
       if (key === null || value === null) return context.drop('null-key-or-value')
+      const behindMs = time.ms - timestamp
+      if (behindMs > aheadMs + windows.graceMs) context.reportLate(stores.left.name, behindMs)
       // Store the record first, so that later records still find it if a downstream operator fails.
       const id = mine.codec.idOf(key)
       mine.write(id, timestamp, mine.codec.storedOf(value, timestamp), timestamp)

@@ -12,6 +12,7 @@ import {
   LAST_STABLE,
   listOffsets,
   type Polled,
+  type RecordBuffer,
   type TopicPartitionOffset,
 } from '../../../client/index.ts'
 import type { RecordQueue } from '../record-queue.ts'
@@ -33,10 +34,18 @@ interface InputPosition {
    * commit.
    */
   committed: number
-  /** The last known last stable offset of the partition. */
+  /**
+   * The last stable offset of the partition according to the consumer, which may have records that
+   * it has not returned yet. It is Infinity while it is unknown.
+   */
   end: number
-  /** The same according to the consumer, which may have records that it has not returned yet. */
-  fetchedEnd: number
+  /** The offset after the records that this instance has written to the partition, or 0. */
+  writtenEnd: number
+  writtenAt: number
+  /** The offset at which the records of the latest poll start. */
+  polledFrom: number
+  /** Records before this offset no longer wait for upstream tasks. */
+  releasedEnd: number
 }
 
 export interface ActiveTaskOptions {
@@ -55,6 +64,15 @@ export interface ActiveTaskOptions {
  * Brokers reject offset metadata larger than offset.metadata.max.bytes, which defaults to 4,096.
  */
 const MAX_METADATA_BYTES = 4096
+/**
+ * How long a task waits for records that this instance has written. Another instance's open
+ * transaction can hide them, and an unclean leader election can lose them.
+ */
+const MAX_WRITTEN_WAIT_MS = 30_000
+const UNREAD = { end: Infinity, writtenEnd: 0, writtenAt: 0, polledFrom: 0, releasedEnd: 0 }
+
+/** Stands for the timestamp of a record that is still on the broker. It sorts before all others. */
+export const NOT_FETCHED = -1
 
 export class ActiveTask {
   readonly task: Task
@@ -98,11 +116,10 @@ export class ActiveTask {
         committed.get(topic)?.offset ??
         (await listOffsets(client, topic, [partition], edge)).get(partition) ??
         0
-      const end = planned.topics.length === 1 ? start : await endOf(client, { topic, partition })
       // With reset 'latest', commit the start offset immediately. Otherwise a restarted task would
       // start at a later end offset.
       const known = edge === EARLIEST || committed.has(topic) ? start : -1
-      const offsets = { next: start, committed: known, end, fetchedEnd: 0 }
+      const offsets = { next: start, committed: known, ...UNREAD }
       const position = { queue, topicId: ids.get(topic)!, ...offsets }
       this.positions.set(topic, position)
       this.#inputs.push(position)
@@ -121,7 +138,7 @@ export class ActiveTask {
       const position = this.positions.get(topic)!
       if (topicId === position.topicId) continue
       if (position.queue.length > 0) return false
-      Object.assign(position, { topicId, next: 0, committed: 0, end: 0, fetchedEnd: 0 })
+      Object.assign(position, { topicId, next: 0, committed: 0, ...UNREAD })
     }
     try {
       for (const [topic, { offset }] of await this.#committedOffsets()) {
@@ -162,7 +179,7 @@ export class ActiveTask {
    * Returns the observed stream times of the task's operators, encoded as offset commit metadata.
    * Returns an empty string if there are none or they exceed MAX_METADATA_BYTES.
    */
-  observedTimes(): string {
+  #observedTimes(): string {
     const times = Array.from(this.task.observedTimes, ([name, { ms }]) => [name, ms])
     const text = times.length === 0 ? '' : JSON.stringify({ times })
     return Buffer.byteLength(text) > MAX_METADATA_BYTES ? '' : text
@@ -180,9 +197,11 @@ export class ActiveTask {
     }
   }
 
-  /** Records the end offset of a changelog after this instance has written to it. */
-  wrote(topic: string, end: number): void {
-    if (this.#changelogEnds.has(topic)) this.#changelogEnds.set(topic, end)
+  /** Records the new end offsets of changelogs. `markers` offsets follow the written records. */
+  wrote(changes: readonly RecordBuffer[], markers: number): void {
+    for (const buffer of changes) {
+      this.#changelogEnds.set(buffer.topic, buffer.endOffset(this.partition) + markers)
+    }
   }
 
   /**
@@ -217,7 +236,7 @@ export class ActiveTask {
   }
 
   /** Queues the next polled records of a topic. */
-  add({ topic, topicId, records, fromOffset, nextOffset, readableEnd }: Polled): void {
+  add({ topic, topicId, records, fromOffset, nextOffset }: Polled): void {
     const position = this.positions.get(topic)!
     assert(
       records.length === 0 ||
@@ -226,48 +245,81 @@ export class ActiveTask {
     )
     if (fromOffset < position.next) {
       // The partition was truncated or recreated, so lower offsets now count as progress.
-      position.committed = -1
+      Object.assign(position, { committed: -1, ...UNREAD })
     }
     position.queue.add(records)
     position.topicId = topicId
     position.next = nextOffset
-    position.end = Math.max(readableEnd, nextOffset)
+    if (records.length > 0) position.polledFrom = fromOffset
   }
 
   /** Called after each poll, because a poll may return the records of only some inputs. */
   updateEnds(): void {
-    if (this.#inputs.length === 1) return
+    const { client, consumer } = this.#options
     const { partition } = this
+    const now = client.clock.monotonic()
     for (const [topic, position] of this.positions) {
-      position.fetchedEnd = this.#options.consumer.readableEnd({ topic, partition })
+      position.end = consumer.readableEnd({ topic, partition })
+      if (now - position.writtenAt > MAX_WRITTEN_WAIT_MS) position.writtenEnd = 0
     }
   }
 
-  /** Processes one record. Returns false if no record can be processed now. */
-  process(): boolean {
-    for (const { queue, next, end, fetchedEnd } of this.#inputs) {
+  /** Notes that this instance has written a topic up to `end`, if the task reads that topic. */
+  expect(topic: string, end: number): void {
+    const position = this.positions.get(topic)
+    if (position === undefined) return
+    position.writtenEnd = end
+    position.writtenAt = this.#options.client.clock.monotonic()
+  }
+
+  /** Returns the timestamp of the next record, NOT_FETCHED, or Infinity if there is none. */
+  nextTimestamp(): number {
+    let lowest = Infinity
+    for (const position of this.#inputs) {
       // A queue that holds only unreadable records counts as empty.
-      if ((next < end || next < fetchedEnd) && queue.peek() === null) return false
+      const head = position.queue.peek()
+      if (head === null && hasUnfetched(position)) return NOT_FETCHED
+      if (head !== null && head.timestamp < lowest) lowest = head.timestamp
     }
-    return this.task.process()
+    return lowest
+  }
+
+  hasInput(): boolean {
+    return this.#inputs.some((position) => position.queue.length > 0 || hasUnfetched(position))
+  }
+
+  /** Exempts the records that are queued now from waiting for upstream tasks. */
+  releaseQueued(): void {
+    for (const position of this.#inputs) position.releasedEnd = position.next
+  }
+
+  /** Returns true if such a record is queued. The next record is not later than that one. */
+  isNextReleased(): boolean {
+    return this.#inputs.some((position) => nextToProcess(position) < position.releasedEnd)
   }
 
   waiting(topic: string): number {
     return this.positions.get(topic)!.queue.length
   }
 
-  /** Returns the offsets that need to be committed, by topic. */
-  progress(): Map<string, number> {
-    const moved = new Map<string, number>()
-    for (const [topic, position] of this.positions) {
-      const offset = nextToProcess(position)
-      if (offset > position.committed) moved.set(topic, offset)
-    }
-    return moved
+  /** Returns true if records of two polls are queued. A poll is limited in records and in bytes. */
+  isQueueFull(topic: string): boolean {
+    const position = this.positions.get(topic)!
+    return nextToProcess(position) < position.polledFrom
   }
 
-  committed(topic: string, offset: number): void {
-    this.positions.get(topic)!.committed = offset
+  /** Returns the offsets that have advanced, or with `evenIfUnchanged` all of them if none has. */
+  offsetsToCommit({ evenIfUnchanged }: { evenIfUnchanged: boolean }): TopicPartitionOffset[] {
+    const all = [...this.positions]
+    const moved = all.filter(([, position]) => nextToProcess(position) > position.committed)
+    const { partition } = this
+    return (evenIfUnchanged && moved.length === 0 ? all : moved).map(([topic, position]) => {
+      return { topic, partition, offset: nextToProcess(position), metadata: this.#observedTimes() }
+    })
+  }
+
+  committed(offsets: readonly TopicPartitionOffset[]): void {
+    for (const { topic, offset } of offsets) this.positions.get(topic)!.committed = offset
   }
 
   #changelog(store: string): Changelog {
@@ -277,4 +329,8 @@ export class ActiveTask {
 
 function nextToProcess({ queue, next }: InputPosition): number {
   return queue.firstOffset ?? next
+}
+
+function hasUnfetched({ next, end, writtenEnd }: InputPosition): boolean {
+  return next < end || next < writtenEnd
 }

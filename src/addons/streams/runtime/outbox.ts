@@ -17,6 +17,8 @@ export interface OutboxOptions {
   readonly partition: number
   /** The task's stores, in the order in which `take` returns their changes. */
   readonly stores: readonly string[]
+  /** Default: the task shares nothing. */
+  readonly shared?: SharedOutput
   readonly createBuffer: (topic: string) => RecordBuffer
   /** Called before a store is changed for the first time since the last `take`. */
   readonly changing: (store: string) => void
@@ -35,26 +37,34 @@ const RECORD_BYTES = 12
  */
 const UNPARTITIONED_WEIGHT = 16
 
+/** The outboxes of a task group fill the same buffers, so that their results stay in order. */
+export class SharedOutput {
+  /** The sum of the `bytes` of the outboxes. */
+  bytes = 0
+  /** The buffers of the sink topics, by their names in the topology. */
+  readonly targets = new Map<string, Target>()
+}
+
 export class Outbox {
   /** The estimated memory that the buffered records take. It is 0 only if there are none. */
   bytes = 0
   isClosed = false
   readonly options: OutboxOptions
-  /** The buffers of the sink topics, by their names in the topology. */
-  readonly #targets = new Map<string, Target>()
+  readonly #shared: SharedOutput
   readonly #changelogs = new Map<string, ChangelogBuffer>()
 
   constructor(options: OutboxOptions) {
     this.options = options
+    this.#shared = options.shared ?? new SharedOutput()
     for (const store of options.stores) this.changelog(store)
   }
 
   /** Buffers an output record. Throws StreamsError. */
   add(record: OutgoingRecord): void {
-    let target = this.#targets.get(record.topic)
+    let target = this.#shared.targets.get(record.topic)
     if (target === undefined) {
       target = this.targetFor(this.options.names.topic(record.topic))
-      this.#targets.set(record.topic, target)
+      this.#shared.targets.set(record.topic, target)
     }
     this.addTo(target, record)
   }
@@ -67,12 +77,12 @@ export class Outbox {
     return changelog
   }
 
-  /** Removes and returns the buffers that have records. */
+  /** Removes and returns the buffers that have records, including all shared results. */
   take(): { results: RecordBuffer[]; changes: RecordBuffer[] } {
-    const results = Array.from(this.#targets.values(), ({ buffer }) => buffer)
+    const results = Array.from(this.#shared.targets.values(), ({ buffer }) => buffer)
     const changes = [...this.#changelogs.values()].flatMap((changelog) => changelog.take() ?? [])
-    this.#targets.clear()
-    this.bytes = 0
+    this.#shared.targets.clear()
+    this.#count(-this.bytes)
     return { results: results.filter(hasRecords), changes: changes.filter(hasRecords) }
   }
 
@@ -94,7 +104,17 @@ export class Outbox {
     if (headers.length !== 0) checkHeaders(buffer.topic, headers)
     buffer.add({ partition, key, value, timestamp, headers, mayCreate })
     const bytes = (key?.length ?? 0) + (value?.length ?? 0) + RECORD_BYTES
-    this.bytes += buffer.isPartitioned ? bytes : UNPARTITIONED_WEIGHT * bytes
+    this.#count(buffer.isPartitioned ? bytes : UNPARTITIONED_WEIGHT * bytes)
+  }
+
+  close(): void {
+    this.isClosed = true
+    this.#count(-this.bytes)
+  }
+
+  #count(bytes: number): void {
+    this.bytes += bytes
+    this.#shared.bytes += bytes
   }
 }
 

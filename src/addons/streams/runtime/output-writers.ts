@@ -1,4 +1,4 @@
-// Writes the output of a task and commits its input offsets. With at-least-once processing, the
+// Writes the output of tasks and commits their input offsets. With at-least-once processing, the
 // records are written before the offsets, so a crash in between repeats records. With exactly-once
 // processing, both are in one transaction. The transactional ID is derived from the task ID, so the
 // task's next owner ends any transaction left open.
@@ -14,15 +14,15 @@ import {
 
 interface Delivery {
   readonly results: readonly RecordBuffer[]
-  /** The changelog records, with each store before the stores that are upstream of it. */
-  readonly changes: readonly RecordBuffer[]
+  /** Each task's changelog records, with each store before the stores that are upstream of it. */
+  readonly changes: readonly (readonly RecordBuffer[])[]
   readonly offsets: readonly TopicPartitionOffset[]
   /**
-   * Called once when all records are written and, if transactional, committed. For each
-   * changelog topic, `ends` has the offset after the last record, or NaN if unknown.
-   * After a failure before this call, the task's state is ahead of its output.
+   * Called once when all records are written and, if transactional, committed. `markers` is the
+   * number of transaction markers that follow them in each partition. After a failure before this
+   * call, the state of the tasks is ahead of their output.
    */
-  readonly wrote: (ends: ReadonlyMap<string, number>) => void
+  readonly wrote: (markers: number) => void
 }
 
 export interface OutputWriter {
@@ -43,11 +43,11 @@ export function atLeastOnce(producer: Producer, consumer: Consumer): OpenOutputW
       // Write from downstream to upstream, so that a store does not forget a buffered record or an
       // expired window before everything that was derived from it is written.
       await sendAll(producer, results)
-      const ends = new Map<string, number>()
-      for (const buffer of changes) {
-        for (const [topic, end] of await sendAll(producer, [buffer])) ends.set(topic, end)
+      for (let i = 0; changes.some((stores) => i < stores.length); i++) {
+        const buffers = changes.flatMap((stores) => stores[i] ?? [])
+        await sendAll(producer, buffers)
       }
-      wrote(ends)
+      wrote(0)
       await consumer.commit(offsets)
     },
     close: () => Promise.resolve(),
@@ -68,11 +68,10 @@ export function exactlyOnce(
       createBuffer: (topic) => producer.createBuffer(topic),
       async deliver({ results, changes, offsets, wrote }) {
         try {
-          const ends = await sendAll(producer, results.concat(changes))
+          await sendAll(producer, results.concat(changes.flat()))
           if (offsets.length > 0) await producer.sendOffsets(group, offsets, consumer.committer())
           await producer.commit()
-          // The commit marker also takes an offset.
-          wrote(new Map(Array.from(ends, ([topic, end]) => [topic, end + 1])))
+          wrote(1)
         } catch (error) {
           // Abort, because read_committed consumers are blocked until the transaction ends. If the
           // cluster is unreachable or rejects the abort, the task's next producer ends it.
@@ -85,26 +84,20 @@ export function exactlyOnce(
   }
 }
 
-/**
- * Sends the buffers and settles when all records have a response. Resolves with the offset after
- * the last acknowledged record of each topic, or NaN if that is unknown. Rejects with the first
- * error.
- */
+/** Sends the buffers and settles when all records have a response. Rejects with the first error. */
 function sendAll(
   producer: Producer | TransactionalProducer,
   buffers: readonly RecordBuffer[],
-): Promise<Map<string, number>> {
+): Promise<void> {
   return new Promise((resolve, reject) => {
-    const ends = new Map<string, number>()
     let left = buffers.length
     let failure: Error | null = null
-    if (left === 0) resolve(ends)
+    if (left === 0) resolve()
     for (const buffer of buffers) {
-      producer.sendAll(buffer, (error, offset = -1) => {
-        ends.set(buffer.topic, offset < 0 ? NaN : offset + 1)
+      producer.sendAll(buffer, (error) => {
         failure ??= error
         if (--left > 0) return
-        if (failure === null) resolve(ends)
+        if (failure === null) resolve()
         else reject(failure)
       })
     }

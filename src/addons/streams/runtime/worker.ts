@@ -1,6 +1,6 @@
 // Runs the tasks of one instance. Opens and closes them according to the group's assignment, passes
-// them their records, and writes their output together with their input offsets. The caller must
-// not overlap the three steps: `open`, polling the consumer, and `work`.
+// them their records, and decides when they commit. The caller must not overlap the three steps:
+// `open`, polling the consumer, and `work`.
 import { minOf } from '../../../../base/arrays.ts'
 import type { Clock } from '../../../../base/clock.ts'
 import { binaryString } from '../../../../protocol/records/binary.ts'
@@ -10,9 +10,9 @@ import {
   type Consumer,
   isRetriableError,
   type Polled,
+  type RecordBuffer,
   type TopicPartition,
 } from '../../../client/index.ts'
-import { StreamsError } from '../errors.ts'
 import type { ErrorPolicy } from '../failure-policy.ts'
 import type { CacheBudget } from '../cache-budget.ts'
 import { MemoryEntries } from '../state/entries.ts'
@@ -20,15 +20,18 @@ import type { StateStore } from '../state/state-store.ts'
 import { Task } from '../task.ts'
 import type { Topology } from '../topology.ts'
 import { ActiveTask } from './active-task.ts'
+import { type Dependencies, dependenciesOf } from './dependencies.ts'
 import { needsAssignment } from './failures.ts'
+import type { LateWarnings } from './late-warnings.ts'
+import { requireNoOpenTransaction } from './open-transactions.ts'
 import { Outbox } from './outbox.ts'
-import type { OpenOutputWriter, OutputWriter } from './output-writers.ts'
+import type { OpenOutputWriter } from './output-writers.ts'
 import type { Names, PlannedTask } from './plan.ts'
 import type { Planner } from './planner.ts'
 import type { Prepare } from './preparation.ts'
 import { fetchTopicOffsets, type Replica, type Replicas } from './replicas.ts'
 import type { Standbys } from './standbys.ts'
-import { TimeSlice } from './time-slice.ts'
+import { FLUSH_BYTES, type OpenTask, TaskGroup } from './task-group.ts'
 import type { TopicWatch } from './topic-watch.ts'
 import { purge } from './topics.ts'
 
@@ -51,6 +54,7 @@ export interface WorkerOptions {
   readonly replicas: Replicas
   readonly standbys: Standbys
   readonly watch: TopicWatch
+  readonly lateWarnings: LateWarnings
   /** Returns the standby tasks that the group has assigned to this instance. */
   readonly standbyTasks: () => readonly string[]
   /** Retries an operation on retriable errors. */
@@ -58,34 +62,6 @@ export interface WorkerOptions {
   readonly warn: (message: string, error: unknown) => void
 }
 
-/** An open task with its output buffer and output writer. */
-interface Running {
-  readonly active: ActiveTask
-  readonly outbox: Outbox
-  readonly writer: OutputWriter
-  /**
-   * False after a rebalance, until the task has verified that no other instance ran it in the
-   * meantime.
-   */
-  isVerified: boolean
-  /**
-   * True if uncommitted offsets or queued records remain, after a failed commit or slow processing.
-   */
-  isBehind: boolean
-}
-
-/** Output is flushed when it reaches this size, even in the middle of a poll's records. */
-const FLUSH_BYTES = 4 * 1024 * 1024
-/**
- * Fetching from a partition pauses while more than this many of its records wait for another topic.
- */
-const MAX_WAITING_RECORDS = 10_000
-/**
- * How long a task processes records before it commits and lets the group rebalance. Synchronous
- * processing blocks heartbeats, so each task may process synchronously only for an equal share of
- * this time.
- */
-const BATCH_MS = 1000
 /** While more input is waiting, the work of several polls is committed together, for this long. */
 const COMMIT_MS = 100
 /** Replaces COMMIT_MS if the record cache is on, because each commit empties the cache. */
@@ -94,7 +70,10 @@ const PURGE_MS = 30_000
 
 export class Worker {
   readonly #options: WorkerOptions
-  readonly #tasks = new Map<string, Running>()
+  readonly #tasks = new Map<string, OpenTask>()
+  /** By sub-topology ID if its tasks run together, and otherwise by task ID. */
+  readonly #groups = new Map<number | string, TaskGroup>()
+  readonly #dependencies: readonly Dependencies[]
   /**
    * The tasks assigned to this instance, some of which may need to be reopened. Undefined from the
    * start of a rebalance until `open` has read its result.
@@ -106,6 +85,7 @@ export class Worker {
 
   constructor(options: WorkerOptions) {
     this.#options = options
+    this.#dependencies = dependenciesOf(options.topology)
     this.#purgedAt = options.clock.monotonic()
   }
 
@@ -134,8 +114,7 @@ export class Worker {
   async open(): Promise<boolean> {
     const { consumer, watch } = this.#options
     if (!consumer.isSettled()) return false
-    const isOpen = ({ id }: PlannedTask) => this.#tasks.get(id)?.isVerified === true
-    if (this.#assigned?.every(isOpen) === true) return true
+    if (this.#isOpen()) return true
     await watch.check()
     this.#assigned ??= await this.#takeAssignment()
     for (const planned of this.#assigned) {
@@ -151,10 +130,20 @@ export class Worker {
       const { partition, positions } = task.active
       for (const [topic, { next }] of positions) consumer.seek({ topic, partition }, next)
       task.isVerified = true
-      this.#throttle(task)
-      await this.#flush(task)
+      if (!task.group.isReady) continue
+      task.group.throttle()
+      await task.group.flush()
     }
     return true
+  }
+
+  #isOpen(): boolean {
+    return this.#assigned?.every(({ id }) => this.#tasks.get(id)?.isVerified === true) === true
+  }
+
+  /** Returns no groups until all tasks are open, because the others would overtake a missing one. */
+  #readyGroups(): TaskGroup[] {
+    return this.#isOpen() ? [...this.#groups.values()] : []
   }
 
   async #takeAssignment(): Promise<PlannedTask[]> {
@@ -183,7 +172,7 @@ export class Worker {
     return assigned
   }
 
-  #taskOf({ topic, partition }: TopicPartition): Running | undefined {
+  #taskOf({ topic, partition }: TopicPartition): OpenTask | undefined {
     for (const task of this.#tasks.values()) {
       if (task.active.partition === partition && task.active.positions.has(topic)) return task
     }
@@ -202,36 +191,36 @@ export class Worker {
   ): Promise<void> {
     const { cache, client, clock, consumer } = this.#options
     const commitAt = clock.monotonic() + (cache === undefined ? COMMIT_MS : CACHED_COMMIT_MS)
-    const failures = new Map<Running, unknown>()
+    const failures = new Map<TaskGroup, unknown>()
+    const groups = this.#readyGroups()
     // Tasks wait for the cluster concurrently. A failure is thrown only after all of them have
     // finished.
-    const forEachTask = async (step: (task: Running, shareMs: number) => Promise<void>) => {
-      const tasks = [...this.#tasks.values()].filter(
-        (task) => task.isVerified && !failures.has(task),
-      )
-      const shareMs = BATCH_MS / tasks.length
-      const attempt = (task: Running) =>
-        step(task, shareMs).catch((error: unknown) => failures.set(task, error))
-      await Promise.all(tasks.map(attempt))
+    const forEachGroup = async (step: (group: TaskGroup) => Promise<void>) => {
+      const attempt = (group: TaskGroup) =>
+        step(group).catch((error: unknown) => failures.set(group, error))
+      await Promise.all(groups.filter((group) => !failures.has(group)).map(attempt))
     }
     for (let polled = first; ;) {
       await this.#distribute(polled)
       const isLast = polled.length === 0 || !consumer.hasBacklog()
       // Requests are sent at the end of a tick. Let the next Fetch go out before processing starts.
       if (!isLast) await client.pause()
-      await forEachTask((task, shareMs) => this.#run(task, shareMs, isLast ? -Infinity : commitAt))
+      await forEachGroup((group) => group.run(isLast ? -Infinity : commitAt))
       if (isLast) break
       // A slow Fetch must not delay the punctuators and the finished results for long.
       const timeoutMs = Math.min(COMMIT_MS, commitAt - clock.monotonic())
       const mayContinue = timeoutMs > 0 && failures.size === 0 && !this.#isOutputFull()
       polled = mayContinue ? await pollBacklog(timeoutMs) : []
       if (polled.length > 0) continue
-      await forEachTask((task) => this.#flush(task))
+      await forEachGroup((group) => group.flush())
       break
     }
     const errors = [...failures.values()]
     if (errors.some(needsAssignment)) consumer.rejoin()
     if (errors.length > 0) throw errors.find(isFinal) ?? errors[0]
+    for (const group of groups) group.releaseIfCaughtUp()
+    const hasBacklog = this.tasks().some((task) => task.hasInput())
+    this.#options.lateWarnings.report({ hasBacklog })
     await this.#purge()
   }
 
@@ -271,9 +260,7 @@ export class Worker {
 
   /** Returns the wall-clock time at which `work` must be called even if no records arrive. */
   nextWork(): number {
-    const verified = [...this.#tasks.values()].filter(({ isVerified }) => isVerified)
-    if (verified.some(({ isBehind }) => isBehind)) return 0
-    return minOf(verified.map(({ active }) => active.task.nextPunctuation()))
+    return minOf(this.#readyGroups().map((group) => group.nextWork()))
   }
 
   /** Closes all tasks. Deliveries in progress reject. */
@@ -285,111 +272,11 @@ export class Worker {
     const task = this.#tasks.get(id)
     this.#tasks.delete(id)
     if (task === undefined) return
-    task.outbox.isClosed = true
+    task.group.remove(task)
+    for (const [key, group] of this.#groups) if (group.isEmpty) this.#groups.delete(key)
+    task.outbox.close()
     task.active.task.close()
     await task.writer.close()
-  }
-
-  /**
-   * Processes a task's records and flushes its output. If the records run out before `commitAt`,
-   * the last flush is left to the caller.
-   */
-  async #run(task: Running, shareMs: number, commitAt: number): Promise<void> {
-    const { clock } = this.#options
-    const { active } = task
-    if (active.task.nextPunctuation() <= clock.now()) active.task.punctuate()
-    const deadline = clock.monotonic() + BATCH_MS
-    let end
-    do {
-      end = await this.#process(task, deadline, shareMs)
-      if (end !== 'all' || clock.monotonic() >= commitAt) await this.#flush(task)
-    } while (end === 'large')
-    task.isBehind = end === 'slow'
-    this.#throttle(task)
-  }
-
-  /**
-   * Processes the records for one commit, including their asynchronous calls. Returns why it
-   * stopped: no records are left ('all'), the output is full ('large'), or time is up ('slow').
-   */
-  async #process(
-    { active, outbox }: Running,
-    deadline: number,
-    shareMs: number,
-  ): Promise<'all' | 'large' | 'slow'> {
-    const { clock } = this.#options
-    const { task } = active
-    let end: 'all' | 'large' | 'slow' | null = null
-    while (end === null || task.isWaiting()) {
-      const slice = new TimeSlice(clock, shareMs)
-      while (end === null && !task.isFull()) {
-        if (outbox.bytes >= FLUSH_BYTES) end = 'large'
-        else if (!active.process()) end = 'all'
-        else if (slice.isOverAfterStep()) end = 'slow'
-      }
-      if (!task.isWaiting()) continue
-      await task.release()
-      if (end !== 'all' && clock.monotonic() > deadline) end = 'slow'
-    }
-    return end
-  }
-
-  #throttle({ active, isBehind }: Running): void {
-    const { consumer } = this.#options
-    for (const topic of active.topics) {
-      const partition = { topic, partition: active.partition }
-      if (active.waiting(topic) > (isBehind ? 0 : MAX_WAITING_RECORDS)) consumer.pause(partition)
-      else consumer.resume(partition)
-    }
-  }
-
-  async #flush(task: Running): Promise<void> {
-    const { active, outbox, writer } = task
-    const { partition } = active
-    while (!this.#emitCached(active.task)) await this.#options.client.pause()
-    // A task that was closed in the meantime has discarded the rest of its cache.
-    if (outbox.isClosed) throw new StreamsError('CLOSED', 'the task was closed')
-    active.task.assertDrained()
-    const { results, changes } = outbox.take()
-    const buffers = results.concat(changes)
-    const metadata = active.observedTimes()
-    const offsets = Array.from(active.progress(), ([topic, offset]) => ({
-      topic,
-      partition,
-      offset,
-      metadata,
-    }))
-    if (buffers.length === 0 && offsets.length === 0) return
-    let isWritten = false
-    const wrote = (ends: ReadonlyMap<string, number>): void => {
-      isWritten = true
-      for (const [topic, end] of ends) active.wrote(topic, end)
-    }
-    try {
-      for (const { topic } of buffers) if (!this.#targets.has(topic)) await this.#awaitTarget(topic)
-      await writer.deliver({ results, changes, offsets, wrote })
-    } catch (error) {
-      // Drop the task, because its next flush would commit offsets past results that were never
-      // written.
-      if (!isWritten) await this.#drop(active.id)
-      task.isBehind = true
-      this.#targets.clear()
-      throw error
-    }
-    for (const { topic, offset } of offsets) active.committed(topic, offset)
-    // A timer in the user's code may have written to a store in the meantime.
-    if (outbox.bytes === 0 && this.#tasks.get(active.id) === task) active.settle()
-    await active.drained()
-  }
-
-  /**
-   * Empties the record cache of a task. Returns false if it stopped early, so that slow downstream
-   * processors do not block the heartbeats.
-   */
-  #emitCached(task: Task): boolean {
-    const slice = new TimeSlice(this.#options.clock, BATCH_MS / this.#tasks.size)
-    while (task.emitCached()) if (slice.isOverAfterStep()) return false
-    return true
   }
 
   /**
@@ -397,29 +284,36 @@ export class Worker {
    * is sent before that, because each failed attempt would duplicate the results for other topics.
    */
   async #awaitTarget(topic: string): Promise<void> {
+    if (this.#targets.has(topic)) return
     const { client, persist, watch } = this.#options
     if (watch.has(topic)) await persist('producing', () => watch.check())
     else await persist('producing', () => client.topic(topic, true))
     this.#targets.add(topic)
   }
 
-  async #open(planned: PlannedTask): Promise<Running> {
+  async #open(planned: PlannedTask): Promise<OpenTask> {
     await this.#drop(planned.id)
     const { names, client, consumer, codecs, prepare } = this.#options
     // Open the output first, so that with exactly-once processing the previous owner is fenced
     // before the state is restored.
     const writer = await this.#options.openWriter(planned.id)
+    const { hasReaders } = this.#dependencies[planned.part.id]!
+    const groupKey = hasReaders ? planned.part.id : planned.id
+    const group = this.#groups.get(groupKey) ?? this.#newGroup(planned)
     const replicas = new Map<string, Replica>()
     const outbox = new Outbox({
       names,
       watch: this.#options.watch,
       partition: planned.partition,
       stores: this.#options.topology.storesDownstreamFirst(planned.part),
-      createBuffer: (topic) => writer.createBuffer(topic),
+      shared: group.output,
+      createBuffer: (topic) => (group.writer ?? writer).createBuffer(topic),
       changing: (store) => replicas.get(store)?.change(),
     })
     let active: ActiveTask
     try {
+      if (hasReaders && this.#options.isExactlyOnce)
+        await requireNoOpenTransaction(this.#options, planned)
       for (const builder of planned.part.stores) {
         const { name } = builder
         const extent = await fetchTopicOffsets(client, names.changelog(name), planned.partition)
@@ -428,19 +322,53 @@ export class Worker {
         replica.serve(builder)
         replicas.set(name, replica)
       }
-      const task = this.#newTask(planned, outbox, replicas)
+      const task = this.#newTask(planned, { outbox, group }, replicas)
       active = new ActiveTask({ planned, task, names, client, consumer, codecs, prepare, replicas })
       await active.open()
     } catch (error) {
+      outbox.close()
       await writer.close()
       throw error
     }
-    const running = { active, outbox, writer, isVerified: false, isBehind: false }
-    this.#tasks.set(planned.id, running)
-    return running
+    const opened = { active, outbox, writer, group, isVerified: false }
+    this.#tasks.set(planned.id, opened)
+    this.#groups.set(groupKey, group)
+    group.add(opened)
+    return opened
   }
 
-  #newTask(planned: PlannedTask, outbox: Outbox, replicas: ReadonlyMap<string, Replica>): Task {
+  #newGroup({ part }: PlannedTask): TaskGroup {
+    const { client, consumer, clock } = this.#options
+    const { writers } = this.#dependencies[part.id]!
+    return new TaskGroup({
+      client,
+      consumer,
+      clock,
+      upstream: () => writers.flatMap((id) => this.#groups.get(id) ?? []),
+      groupCount: () => this.#groups.size,
+      awaitTopic: (topic) => this.#awaitTarget(topic),
+      wrote: (results) => this.#announce(results),
+      failed: async (lost) => {
+        this.#targets.clear()
+        // Their next flush would commit offsets past results that were never written.
+        await Promise.all(lost.map(({ active }) => this.#drop(active.id)))
+      },
+    })
+  }
+
+  /** Notifies the tasks that read these records, because the consumer may not know of them yet. */
+  #announce(results: RecordBuffer): void {
+    for (const { active } of this.#tasks.values()) {
+      const end = results.endOffset(active.partition)
+      if (end > 0) active.expect(results.topic, end)
+    }
+  }
+
+  #newTask(
+    planned: PlannedTask,
+    { outbox, group }: Pick<OpenTask, 'outbox' | 'group'>,
+    replicas: ReadonlyMap<string, Replica>,
+  ): Task {
     const { topology, clock, cache, isExactlyOnce, globalStores, unreadable, failed } =
       this.#options
     const { part, partition } = planned
@@ -454,6 +382,8 @@ export class Worker {
       log: (store, key, value, timestamp) =>
         outbox.changelog(store).put(binaryString(key), value, timestamp),
       changelog: (store) => outbox.changelog(store),
+      asyncQueues: group.asyncQueues,
+      late: (store, behindMs) => this.#options.lateWarnings.count(store, behindMs),
       cache,
       isExactlyOnce,
       entries: (store) => replicas.get(store)?.entries() ?? new MemoryEntries(),

@@ -77,9 +77,11 @@ export async function simulate(
       queueMicrotask(write)
     }
     const writer = await atLeastOnce({ sendAll } as never, { commit() {} } as never)('')
-    await writer.deliver({ ...output, offsets: [], wrote() {} }).catch((error) => {
-      if (error !== CRASH) throw error
-    })
+    await writer
+      .deliver({ ...output, changes: [output.changes], offsets: [], wrote() {} })
+      .catch((error) => {
+        if (error !== CRASH) throw error
+      })
   }
 
   /** Processes some records, and then commits or crashes. */

@@ -1,0 +1,266 @@
+// Processes the records of one or more tasks, and writes their output with their input offsets.
+//
+// Most tasks are a group of their own. The tasks that write to the same repartition topic form one
+// group, because a task that ran ahead would close the downstream windows for all the others. They
+// take turns in timestamp order, fill the same buffers, and commit together.
+import { minOf } from '../../../../base/arrays.ts'
+import type { Clock } from '../../../../base/clock.ts'
+import type { Client, Consumer, RecordBuffer } from '../../../client/index.ts'
+import { SharedQueues } from '../async-queues.ts'
+import { StreamsError } from '../errors.ts'
+import { type ActiveTask, NOT_FETCHED } from './active-task.ts'
+import { type Outbox, SharedOutput } from './outbox.ts'
+import type { OutputWriter } from './output-writers.ts'
+import { TimeSlice } from './time-slice.ts'
+import { TimestampMerge } from './timestamp-merge.ts'
+
+/** An open task with its output buffer and output writer. */
+export interface OpenTask {
+  readonly active: ActiveTask
+  readonly outbox: Outbox
+  readonly writer: OutputWriter
+  readonly group: TaskGroup
+  /**
+   * False after a rebalance, until the task has verified that no other instance ran it in the
+   * meantime.
+   */
+  isVerified: boolean
+}
+
+export interface TaskGroupOptions {
+  readonly client: Client
+  readonly consumer: Consumer
+  readonly clock: Clock
+  /** Returns the groups of this instance that write this group's input. */
+  readonly upstream: () => readonly TaskGroup[]
+  /** Returns the number of groups of this instance. */
+  readonly groupCount: () => number
+  /** Resolves when an output topic exists. */
+  readonly awaitTopic: (topic: string) => Promise<void>
+  /** Called with each buffer of results, as soon as it is written and committed. */
+  readonly wrote: (results: RecordBuffer) => void
+  /** Called after a failed delivery, with the tasks whose state is now ahead of their output. */
+  readonly failed: (lost: readonly OpenTask[]) => Promise<void>
+}
+
+/** Why processing stopped: no record can be processed now, the output is full, or time is up. */
+type BatchEnd = 'all' | 'large' | 'slow'
+
+/** Output is flushed when it reaches this size, even in the middle of a poll's records. */
+export const FLUSH_BYTES = 4 * 1024 * 1024
+/**
+ * How long tasks process records before they commit and allow a rebalance. Synchronous processing
+ * blocks heartbeats, so each group may process synchronously only for an equal share of this time.
+ */
+const BATCH_MS = 1000
+
+export class TaskGroup {
+  readonly output = new SharedOutput()
+  readonly asyncQueues = new SharedQueues()
+  readonly #options: TaskGroupOptions
+  /**
+   * In partition order. The first task's writer delivers for all of them. Instances open tasks in
+   * the same order, so a transaction that was left open is aborted before a task has to wait for it.
+   */
+  #tasks: readonly OpenTask[] = []
+  /** True if offsets or queued records remain, after a failed commit or slow processing. */
+  #isBehind = false
+  /** The highest timestamp that was processed since the last delivery, or -1. */
+  #undeliveredTime = -1
+  /** The highest input timestamp of the last delivery, or -1. */
+  #deliveredTime = -1
+  /** The timestamp of the record that waits for an upstream group, or null. */
+  #heldTime: number | null = null
+
+  constructor(options: TaskGroupOptions) {
+    this.#options = options
+  }
+
+  get isEmpty(): boolean {
+    return this.#tasks.length === 0
+  }
+
+  get isReady(): boolean {
+    return !this.isEmpty && this.#tasks.every(({ isVerified }) => isVerified)
+  }
+
+  add(task: OpenTask): void {
+    const tasks = [...this.#tasks, task]
+    this.#tasks = tasks.sort((one, other) => one.active.partition - other.active.partition)
+  }
+
+  remove(task: OpenTask): void {
+    this.#tasks = this.#tasks.filter((other) => other !== task)
+  }
+
+  /** The writer that delivers the output. Undefined while the first task is being opened. */
+  get writer(): OutputWriter | undefined {
+    return this.#tasks[0]?.writer
+  }
+
+  /** Returns the wall-clock time at which `run` must be called even if no records arrive. */
+  nextWork(): number {
+    if (this.#isBehind || (this.#heldTime !== null && this.#heldTime <= this.#horizon())) return 0
+    return minOf(this.#tasks.map(({ active }) => active.task.nextPunctuation()))
+  }
+
+  /**
+   * Runs due punctuators, processes records and flushes the output. If the records run out before
+   * `commitAt`, the last flush is left to the caller.
+   */
+  async run(commitAt: number): Promise<void> {
+    const { clock } = this.#options
+    for (const { active } of this.#tasks) {
+      if (active.task.nextPunctuation() <= clock.now()) active.task.punctuate()
+    }
+    const deadline = clock.monotonic() + BATCH_MS
+    let end
+    do {
+      end = await this.#process(deadline)
+      if (end !== 'all' || clock.monotonic() >= commitAt) await this.flush()
+    } while (end === 'large')
+    this.#isBehind = end === 'slow'
+    this.throttle()
+  }
+
+  /** Pauses the partitions that have enough queued records, and resumes the others. */
+  throttle(): void {
+    const { consumer } = this.#options
+    for (const { active } of this.#tasks) {
+      for (const topic of active.topics) {
+        const partition = { topic, partition: active.partition }
+        const isFull = this.#isBehind ? active.waiting(topic) > 0 : active.isQueueFull(topic)
+        if (isFull) consumer.pause(partition)
+        else consumer.resume(partition)
+      }
+    }
+  }
+
+  /** Processes the records for one commit, including their asynchronous calls. */
+  async #process(deadline: number): Promise<BatchEnd> {
+    const { clock } = this.#options
+    const tasks = this.#openTasks().map(({ active }) => active)
+    const merge = new TimestampMerge(tasks, (active) => active.nextTimestamp())
+    const horizon = this.#horizon()
+    this.#heldTime = null
+    for (let end: BatchEnd | null = null; ;) {
+      end ??= this.#processSlice(merge, horizon)
+      const waiting = tasks.find(({ task }) => task.isWaiting())
+      if (waiting === undefined && end !== null) return end
+      await waiting?.task.release()
+      if (end !== 'all' && clock.monotonic() > deadline) end = 'slow'
+    }
+  }
+
+  /** Processes records synchronously. Returns null if asynchronous calls have to finish first. */
+  #processSlice(merge: TimestampMerge<ActiveTask>, horizon: number): BatchEnd | null {
+    const slice = this.#newSlice()
+    for (;;) {
+      const { source: active, timestamp } = merge.first
+      if (active.task.isFull()) return null
+      if (this.output.bytes >= FLUSH_BYTES) return 'large'
+      if (timestamp === NOT_FETCHED || timestamp === Infinity) return 'all'
+      if (timestamp > horizon && !active.isNextReleased()) {
+        this.#heldTime = timestamp
+        return 'all'
+      }
+      if (timestamp > this.#undeliveredTime) this.#undeliveredTime = timestamp
+      active.task.process()
+      merge.advance()
+      if (slice.isOverAfterStep()) return 'slow'
+    }
+  }
+
+  /**
+   * Returns the timestamp up to which the upstream groups have written their backlog. One input of
+   * a join must not get ahead of it, although the other input's repartition topic may look empty.
+   */
+  #horizon(): number {
+    if (this.#tasks.every(({ active }) => active.topics.length === 1)) return Infinity
+    const busy = this.#options.upstream().filter((group) => group.#isBusy())
+    return minOf(busy.map((group) => group.#deliveredTime))
+  }
+
+  #isBusy(): boolean {
+    return (
+      this.#undeliveredTime >= 0 ||
+      this.#tasks.some(({ active }) => active.hasInput()) ||
+      this.#options.upstream().some((group) => group.#isBusy())
+    )
+  }
+
+  /**
+   * Ends the wait of the queued records if the upstream groups have caught up. Steady upstream
+   * traffic with older timestamps could otherwise delay them indefinitely.
+   */
+  releaseIfCaughtUp(): void {
+    if (this.#heldTime === null || this.#horizon() < Infinity) return
+    for (const { active } of this.#tasks) active.releaseQueued()
+  }
+
+  /** Writes the buffered output, and commits the offsets of the processed records. */
+  async flush(): Promise<void> {
+    const { client, awaitTopic, failed } = this.#options
+    while (!this.#emitCached()) await client.pause()
+    const tasks = this.#openTasks()
+    const parts = tasks.map(({ active, outbox }, i) => {
+      active.task.assertDrained()
+      // The next owner of a task fences only that task's producer. In the transaction of another
+      // task, the offsets have the same effect, because the group rejects those of a former member.
+      const offsets = active.offsetsToCommit({ evenIfUnchanged: i > 0 && outbox.bytes > 0 })
+      return { active, outbox, offsets, ...outbox.take() }
+    })
+    const results = parts.flatMap((part) => part.results)
+    const changes = parts.map((part) => part.changes)
+    const offsets = parts.flatMap((part) => part.offsets)
+    const buffers = results.concat(changes.flat())
+    let isWritten = false
+    const wrote = (markers: number): void => {
+      isWritten = true
+      for (const part of parts) part.active.wrote(part.changes, markers)
+      for (const buffer of results) this.#options.wrote(buffer)
+      if (this.#undeliveredTime >= 0) this.#deliveredTime = this.#undeliveredTime
+      this.#undeliveredTime = -1
+    }
+    if (buffers.length === 0 && offsets.length === 0) return wrote(0)
+    try {
+      for (const { topic } of buffers) await awaitTopic(topic)
+      await tasks[0]!.writer.deliver({ results, changes, offsets, wrote })
+    } catch (error) {
+      this.#isBehind = true
+      await failed(isWritten ? [] : tasks)
+      throw error
+    }
+    for (const { active, outbox, offsets: committed } of parts) {
+      active.committed(committed)
+      // A timer in the user's code may have written to a store in the meantime.
+      if (outbox.bytes === 0 && !outbox.isClosed) active.settle()
+    }
+    for (const { active } of tasks) await active.drained()
+  }
+
+  /**
+   * Empties the record caches, in the order of their input records. Returns false if it stopped
+   * early, so that slow downstream processors do not block the heartbeats.
+   */
+  #emitCached(): boolean {
+    const slice = this.#newSlice()
+    const tasks = this.#openTasks().map(({ active }) => active.task)
+    const merge = new TimestampMerge(tasks, (task) => task.nextCachedTimestamp())
+    while (merge.first.source.emitCached()) {
+      merge.advance()
+      if (slice.isOverAfterStep()) return false
+    }
+    return true
+  }
+
+  /** Throws if the tasks were closed during a wait, which discards their caches. */
+  #openTasks(): readonly OpenTask[] {
+    if (this.isEmpty) throw new StreamsError('CLOSED', 'the task was closed')
+    return this.#tasks
+  }
+
+  #newSlice(): TimeSlice {
+    return new TimeSlice(this.#options.clock, BATCH_MS / this.#options.groupCount())
+  }
+}
