@@ -38,6 +38,6 @@ export function isPromise(value: unknown): value is PromiseLike<unknown> {
   return typeof candidate?.then === 'function'
 }
 
-function tagOf(value: unknown): string {
+export function tagOf(value: unknown): string {
   return Object.prototype.toString.call(value)
 }

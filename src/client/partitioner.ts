@@ -3,6 +3,7 @@
 import { type Binary, bytesOf, putBinary } from '../../protocol/records/binary.ts'
 import { crc32 } from '../../protocol/records/crc32.ts'
 import type { TopicMetadata } from './client.ts'
+import type { Routing } from './producer-batch.ts'
 
 export const PARTITIONERS = ['murmur2', 'crc32', 'fnv1a'] as const
 
@@ -72,12 +73,15 @@ export interface Partitioning {
  * has a leader.
  */
 export function partitionFor(
-  { key, partition }: { readonly key: Binary | null; readonly partition?: number | null },
+  { key, partition, keySuffixBytes = 0 }: Routing & { readonly key: Binary | null },
   { partitions }: TopicMetadata,
   partitioning: Partitioning,
 ): number {
   if (typeof partition === 'number') return partition
-  if (key !== null) return partitionOfKey(key, partitions.length, partitioning.partitioner)
+  if (key !== null) {
+    const hashed = keySuffixBytes === 0 ? key : key.slice(0, -keySuffixBytes)
+    return partitionOfKey(hashed, partitions.length, partitioning.partitioner)
+  }
   for (let left = partitions.length; ; left--) {
     const { partitionIndex, leaderId } = partitions[partitioning.roundRobin++ % partitions.length]!
     if (leaderId >= 0 || left === 1) return partitionIndex

@@ -18,6 +18,8 @@ export type Delivered = (error: Error | null, offset?: number, partition?: numbe
 export interface Routing {
   /** The target partition. Default: chosen by the key's hash, or round-robin if there is no key. */
   readonly partition?: number | null
+  /** The number of bytes at the end of the key that are left out of its hash. Default: 0. */
+  readonly keySuffixBytes?: number
   /**
    * Called if the topic does not exist. Return false to prevent this record from auto-creating it.
    * A rejected promise is treated as a failed topic lookup.
@@ -55,13 +57,16 @@ export class ProducerBatch {
   }
 
   append(record: BinaryRecord & Routing, delivered: Delivered): void {
-    const { partition = null, mayCreate } = record
+    const { partition = null, keySuffixBytes = 0, mayCreate } = record
     this.builder.append(record)
     const last = this.runs.at(-1)
     const isSame =
-      last?.delivered === delivered && last.partition === partition && last.mayCreate === mayCreate
+      last?.delivered === delivered &&
+      last.partition === partition &&
+      last.keySuffixBytes === keySuffixBytes &&
+      last.mayCreate === mayCreate
     if (isSame) last.count++
-    else this.runs.push({ delivered, partition, mayCreate, count: 1 })
+    else this.runs.push({ delivered, partition, keySuffixBytes, mayCreate, count: 1 })
   }
 
   appendAll(other: ProducerBatch): void {
@@ -72,7 +77,7 @@ export class ProducerBatch {
   /** Decodes the records, so that they can be put into other batches. */
   *records(): IterableIterator<QueuedRecord> {
     const cursor = this.builder.cursor()
-    for (const { delivered, partition, mayCreate, count } of this.runs) {
+    for (const { delivered, partition, keySuffixBytes, mayCreate, count } of this.runs) {
       for (let i = 0; i < count && cursor.next(); i++) {
         const record = {
           timestamp: this.builder.timestampAt(cursor),
@@ -80,6 +85,7 @@ export class ProducerBatch {
           value: slice(cursor.bytes, cursor.valueStart, cursor.valueLength),
           headers: decodeHeaders(cursor),
           partition,
+          keySuffixBytes,
           mayCreate,
         }
         yield { record, delivered }

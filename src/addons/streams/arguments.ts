@@ -34,12 +34,6 @@ export function callable<F extends Work>(operator: string, work: F): F {
 
 export { isPattern, isPromise }
 
-/** Checks a mapper's result before it is iterated, so that the error names the operator. */
-export function requireIterable<T extends Iterable<unknown>>(result: T, expectation: string): T {
-  if (typeof result?.[Symbol.iterator] === 'function') return result
-  throw new TypeError(`${expectation}, but got ${kindOf(result)}`)
-}
-
 /**
  * Creates an INVALID_TOPOLOGY error, which indicates a mistake in the topology and not in a record.
  */

@@ -11,6 +11,7 @@ import {
   MAX_SHORT_STRING,
 } from '../../../protocol/records/binary.ts'
 import { invalid } from './arguments.ts'
+import { wrongType } from './callback-results.ts'
 import type { Serde } from './serdes.ts'
 
 export interface BinarySerde<T> {
@@ -78,7 +79,11 @@ const REPLACEMENT_CHARACTER = /\ufffd/
 
 /** UTF-8 text. Reading throws if the bytes are not valid UTF-8. */
 export const utf8: BinarySerde<string> = {
-  encode: (text) => (typeof text === 'string' && isAscii(text) ? text : Buffer.from(text, 'utf8')),
+  encode(text) {
+    if (typeof text === 'string') return isAscii(text) ? text : Buffer.from(text, 'utf8')
+    if (isBytes(text)) return text
+    throw wrongType('Serdes.string expects a string', text)
+  },
   decode(binary) {
     if (typeof binary === 'string' && isAscii(binary)) return binary
     return utf8.read(bytesOf(binary), 0, binary.length)

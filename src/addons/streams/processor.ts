@@ -83,6 +83,8 @@ export interface OperatorContext<KOut = unknown, VOut = unknown> extends Process
   VOut
 > {
   readonly partition: number
+  /** Returns the timestamp of the current input record, or the time of the current punctuation. */
+  timestamp(): number
   /**
    * Returns the observed time with this name. Processors of a task that use the same name share it.
    */

@@ -2,6 +2,7 @@
 // its timestamp determines which queue the task processes next.
 import { RecordView } from '../../client/record-view.ts'
 import { type BinarySerde, binarySerdeOf } from './binary-serde.ts'
+import { timestampOf } from './callback-results.ts'
 import type { AnyRecord, Headers } from './record.ts'
 import type { SourceNode } from './topology.ts'
 
@@ -141,8 +142,8 @@ function decode(source: Decoder, input: InputRecord): AnyRecord {
     if (input.key !== null) key = source.key.read(input.key, 0, input.key.length)
     if (input.value !== null) value = source.value.read(input.value, 0, input.value.length)
   }
-  const timestamp = source.timestamp?.(key, value, input.timestamp) ?? input.timestamp
-  if (!(timestamp >= 0))
+  const timestamp = timestampOf(source.timestamp?.(key, value, input.timestamp) ?? input.timestamp)
+  if (timestamp < 0)
     throw new RangeError(`Invalid timestamp ${timestamp}: expected a number that is 0 or greater`)
   if (timestamp === Infinity)
     throw new RangeError('Invalid timestamp Infinity: expected a finite number')

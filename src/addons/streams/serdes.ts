@@ -1,8 +1,19 @@
 // Serdes convert keys and values to bytes and back, in the formats of Apache Kafka's Java serdes.
 // A null key or value is null on the wire too and never reaches a serde.
+import { tagOf } from '../../../base/built-in-types.ts'
 import { asBuffer, binaryString, type Binary, putBinary } from '../../../protocol/records/binary.ts'
-import { int64In, int64String, notPromise, serdeOf, utf8 } from './binary-serde.ts'
-import type { Change, Windowed } from './record.ts'
+import { kindOf } from './arguments.ts'
+import {
+  decoded,
+  encoded,
+  int64In,
+  int64String,
+  notPromise,
+  serdeOf,
+  utf8,
+} from './binary-serde.ts'
+import { numberOf, wrongType } from './callback-results.ts'
+import type { Change, Window, Windowed } from './record.ts'
 
 export interface Serde<T> {
   serialize(value: T): Uint8Array
@@ -60,13 +71,21 @@ function decodeLong(binary: Binary): number {
 const integer = fixed(
   'an integer',
   4,
-  (to, value) => to.writeInt32BE(value),
+  (to, value) => {
+    const number = numberOf(value) ?? NaN
+    if (!Number.isInteger(number)) throw wrongType('Serdes.integer expects an integer', value)
+    to.writeInt32BE(number)
+  },
   (from) => from.readInt32BE(),
 )
 const double = fixed(
   'a double',
   8,
-  (to, value) => to.writeDoubleBE(value),
+  (to, value) => {
+    const number = numberOf(value)
+    if (number === null) throw wrongType('Serdes.double expects a number', value)
+    to.writeDoubleBE(number)
+  },
   (from) => from.readDoubleBE(),
 )
 
@@ -92,6 +111,8 @@ function json<T>(check?: (value: unknown) => T): Serde<T> | (() => T) {
       const text = JSON.stringify(value) as string | undefined
       if (text === undefined)
         throw new TypeError(`a value of type ${typeof value} cannot be serialized as JSON`)
+      if (isLostInJson(value, text))
+        throw new TypeError(`${kindOf(value)} cannot be serialized as JSON`)
       return utf8.encode(text)
     },
     decode: (binary) => parse(utf8.decode(binary)),
@@ -99,11 +120,24 @@ function json<T>(check?: (value: unknown) => T): Serde<T> | (() => T) {
   })
 }
 
+/** Returns true for the values whose content JSON.stringify discards without an error. */
+function isLostInJson(value: unknown, text: string): boolean {
+  if (text === '{}') return ['[object Map]', '[object Set]'].includes(tagOf(value))
+  return text === 'null' && typeof value === 'number'
+}
+
+/** A registered symbol, so that it is the same in the ES module and the CommonJS build. */
+const WINDOW_BYTES = Symbol.for('samsa.streams.windowBytes')
+
+/** Returns the size of the window at the end of a serde's keys, or 0 if they are not windowed. */
+export function windowBytesOf<K>(serde: Serde<K> & { readonly [WINDOW_BYTES]?: number }): number {
+  return serde[WINDOW_BYTES] ?? 0
+}
+
 /** Returns a serde for time-windowed keys. It writes the key followed by the window's start. */
 function timeWindowed<K>(key: Serde<K>, sizeMs: number): Serde<Windowed<K>> {
   return {
-    ...preparedAs(key),
-    serialize: ({ key: of, window }) => withTimes(key.serialize(of), window.start),
+    ...windowedSerializer(key, ['start']),
     deserialize(from) {
       const [rest, start] = splitTime(from)
       return { key: key.deserialize(rest), window: { start, end: start + sizeMs } }
@@ -117,12 +151,24 @@ function timeWindowed<K>(key: Serde<K>, sizeMs: number): Serde<Windowed<K>> {
  */
 function sessionWindowed<K>(key: Serde<K>): Serde<Windowed<K>> {
   return {
-    ...preparedAs(key),
-    serialize: ({ key: of, window }) => withTimes(key.serialize(of), window.end, window.start),
+    ...windowedSerializer(key, ['end', 'start']),
     deserialize(from) {
       const [withEnd, start] = splitTime(from)
       const [rest, end] = splitTime(withEnd)
       return { key: key.deserialize(rest), window: { start, end } }
+    },
+  }
+}
+
+function windowedSerializer<K>(key: Serde<K>, times: readonly (keyof Window)[]) {
+  return {
+    ...preparedAs(key),
+    [WINDOW_BYTES]: 8 * times.length,
+    serialize(windowed: Windowed<K>): Uint8Array {
+      const { window } = windowed
+      if (window === undefined)
+        throw wrongType('A windowed serde expects { key, window }', windowed)
+      return withTimes(encoded(key, windowed.key), ...times.map((time) => window[time]))
     },
   }
 }
@@ -202,8 +248,8 @@ export function changeSerde<V>(of: Serde<V>): Serde<Change<V>> {
   return {
     ...(of.prepare !== undefined && { prepare }),
     serialize({ newValue, oldValue }) {
-      const fresh = newValue === null ? null : of.serialize(newValue)
-      const old = oldValue === null ? null : of.serialize(oldValue)
+      const fresh = newValue === null ? null : encoded(of, newValue)
+      const old = oldValue === null ? null : encoded(of, oldValue)
       if (fresh === null) return Buffer.concat([old!, Buffer.of(OLD)])
       if (old === null) return Buffer.concat([fresh, Buffer.of(NEW)])
       return Buffer.concat([varint(fresh.length), fresh, old, Buffer.of(BOTH)])
@@ -211,13 +257,13 @@ export function changeSerde<V>(of: Serde<V>): Serde<Change<V>> {
     deserialize(from) {
       const kind = from.at(-1)
       const body = from.subarray(0, -1)
-      if (kind === OLD) return { newValue: null, oldValue: of.deserialize(body) }
-      if (kind === NEW) return { newValue: of.deserialize(body), oldValue: null }
+      if (kind === OLD) return { newValue: null, oldValue: decoded(of, body) }
+      if (kind === NEW) return { newValue: decoded(of, body), oldValue: null }
       if (kind !== BOTH)
         throw new RangeError(`unknown type byte ${kind} in a serialized table update`)
       const [length, at] = readVarint(body)
-      const fresh = of.deserialize(body.subarray(at, at + length))
-      return { newValue: fresh, oldValue: of.deserialize(body.subarray(at + length)) }
+      const fresh = decoded(of, body.subarray(at, at + length))
+      return { newValue: fresh, oldValue: decoded(of, body.subarray(at + length)) }
     },
   }
 }
@@ -239,6 +285,7 @@ export function splitTime(from: Uint8Array): [Uint8Array, number] {
 }
 
 function safe(value: number): number {
+  if (typeof value !== 'number') throw wrongType('Serdes.long expects a number', value)
   if (!Number.isSafeInteger(value)) throw new RangeError(`${value} is not a safe integer`)
   return value
 }

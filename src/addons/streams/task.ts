@@ -26,6 +26,7 @@ import type {
 import type { AnyRecord, Headers, Receive } from './record.ts'
 import { binarySerdeOf } from './binary-serde.ts'
 import type { CacheBudget } from './cache-budget.ts'
+import { wrongType } from './callback-results.ts'
 import { DeferredJoins } from './deferred-joins.ts'
 import { RecordCache, type UpdateSource } from './record-cache.ts'
 import { type QueuedRecord, rawOf, type RawRecord, RecordQueue } from './record-queue.ts'
@@ -42,6 +43,8 @@ export interface OutgoingRecord {
   readonly topic: string
   /** The target partition, or null to partition by key. */
   readonly partition: number | null
+  /** See SinkNode. */
+  readonly keySuffixBytes?: number
   readonly key: Binary | null
   readonly value: Binary | null
   readonly timestamp: number
@@ -392,6 +395,7 @@ export class Task {
     const context: OperatorContext = {
       taskId: this.id,
       partition: this.#options.partition,
+      timestamp: () => this.#recordContext?.timestamp ?? this.#timestamp(),
       after,
       closed: this.#asyncQueues.closed,
       forwardLater: (later, isFull) => {
@@ -475,11 +479,15 @@ export class Task {
   }
 
   #sink(node: SinkNode): Receive {
-    const { topic } = node
+    const { topic, keySuffixBytes = 0 } = node
     const [keys, values] = [binarySerdeOf(node.key), binarySerdeOf(node.value)]
     return ({ key, value, timestamp, headers }) => {
+      const target = typeof topic === 'string' ? topic : topic(key, value, this.#currentInput())
+      if (typeof target !== 'string')
+        throw wrongType('to expects its function to return a topic name', target)
       this.#options.send({
-        topic: typeof topic === 'string' ? topic : topic(key, value, this.#currentInput()),
+        topic: target,
+        keySuffixBytes,
         partition: node.partitionOf?.(value) ?? null,
         key: isMissing(key) ? null : keys.encode(key),
         value: isMissing(value) ? null : values.encode(value),

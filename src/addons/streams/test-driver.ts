@@ -83,8 +83,8 @@ export class TopologyTestDriver {
   createInputTopic<K, V>(name: string, key: Serde<K>, value: Serde<V>): TestInputTopic<K, V> {
     return {
       pipeInput: (k, v, timestamp = this.#now, headers = []) => {
-        const keyBytes = k === null ? null : key.serialize(k)
-        const valueBytes = v === null ? null : value.serialize(v)
+        const keyBytes = k === null || k === undefined ? null : key.serialize(k)
+        const valueBytes = v === null || v === undefined ? null : value.serialize(v)
         this.pipeBytes(name, { key: keyBytes, value: valueBytes, timestamp, headers })
       },
     }

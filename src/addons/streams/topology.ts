@@ -43,6 +43,8 @@ export interface SinkNode {
   readonly value: Serde<unknown>
   /** Chooses the partition from the value. By default, the key determines the partition. */
   readonly partitionOf?: (value: unknown) => number
+  /** The number of bytes at the end of a key that do not affect its partition. Default: 0. */
+  readonly keySuffixBytes?: number
 }
 
 export type TopologyNode = SourceNode | ProcessorNode | SinkNode
@@ -129,6 +131,19 @@ export class Topology {
   upstreamOf(name: string): ReadonlySet<string> {
     const reached = new Set([name])
     for (const node of reached) for (const parent of this.#parents.get(node)!) reached.add(parent)
+    return reached
+  }
+
+  /** Like `upstreamOf`, but continues through repartition topics. */
+  ancestorsOf(name: string): ReadonlySet<string> {
+    const sinks = [...this.#nodes.values()].filter((node) => node.kind === 'sink')
+    const reached = new Set([name])
+    for (const each of reached) {
+      for (const parent of this.#parents.get(each)!) reached.add(parent)
+      const node = this.#nodes.get(each)!
+      if (node.kind !== 'source' || !this.repartitionTopics.has(node.topics[0]!)) continue
+      for (const sink of sinks) if (sink.topic === node.topics[0]) reached.add(sink.name)
+    }
     return reached
   }
 

@@ -1,9 +1,10 @@
 // KStream: a stream of records and its operators. An operator that can change keys marks the
 // stream; the next aggregation or join then sends the records through a repartition topic first.
-import { callable, invalid, kindOf, requireIterable, synchronous } from '../arguments.ts'
+import { callable, invalid, kindOf, synchronous } from '../arguments.ts'
+import { orNull, pairOf, recordOf, requireIterable } from '../callback-results.ts'
 import type { OperatorSupplier, ProcessorContext, ProcessorSupplier } from '../processor.ts'
 import { type StreamRecord, withKeyValue, withValue } from '../record.ts'
-import type { Serde } from '../serdes.ts'
+import { type Serde, windowBytesOf } from '../serdes.ts'
 import type { StoreBuilder } from '../state/state-store.ts'
 import type { TopicNameExtractor } from '../topology.ts'
 import type { JoinWindows } from '../windows.ts'
@@ -90,7 +91,7 @@ export class KStream<K, V> {
       'KSTREAM-MAP-',
       withNewKeysAndValues(this.#stage, serdes),
       (record, context) => {
-        const [key, value] = map(record.key, record.value)
+        const [key, value] = pairOf('map', map(record.key, record.value))
         context.forward(withKeyValue(record, key, value))
       },
     )
@@ -138,7 +139,7 @@ export class KStream<K, V> {
           pairs,
           'flatMap expects its mapper to return an array',
         )) {
-          const [key, value] = requireIterable(pair, 'flatMap expects [key, value] pairs')
+          const [key, value] = pairOf('flatMap', pair)
           context.forward(withKeyValue(record, key, value))
         }
       },
@@ -155,7 +156,7 @@ export class KStream<K, V> {
     return this.#follow<K, VR>('KSTREAM-FLATMAPVALUES-', to, (record, context) => {
       const result = map(record.value, record.key)
       const values = requireIterable(result, 'flatMapValues expects its mapper to return an array')
-      for (const each of values) context.forward(withValue(record, each))
+      for (const each of values) context.forward(withValue(record, orNull(each)))
     })
   }
 
@@ -226,10 +227,13 @@ export class KStream<K, V> {
   /** Repartitions the records by key, through an internal repartition topic. */
   repartition(options: Repartitioned<K, V> = {}): KStream<K, V> {
     const name = options.name ?? this.#stage.graph.newName('KSTREAM-REPARTITION-')
-    return new KStream(this.#through(name, options, false))
+    return new KStream(this.#through(name, options))
   }
 
-  /** Writes the records to a topic. A function can choose the topic of each record. */
+  /**
+   * Writes the records to a topic. A function can choose the topic of each record. All windows
+   * of a key go to the same partition.
+   */
   to(topic: string | TopicNameExtractor<K, V>, serdes: SerdeOptions<K, V> = {}): void {
     const { graph } = this.#stage
     const key = keySerde(this.#stage, serdes.key)
@@ -238,7 +242,8 @@ export class KStream<K, V> {
       | string
       | TopicNameExtractor<unknown, unknown>
     const name = graph.newName('KSTREAM-SINK-')
-    graph.topology.add({ kind: 'sink', name, topic: target, key, value }, [this.#stage.name])
+    const sink = { name, topic: target, key, value, keySuffixBytes: windowBytesOf(key) }
+    graph.topology.add({ kind: 'sink', ...sink }, [this.#stage.name])
   }
 
   /** Converts the stream to a table that holds the latest value of each key. */
@@ -246,7 +251,7 @@ export class KStream<K, V> {
     const { graph } = this.#stage
     const name = graph.newName('KSTREAM-TOTABLE-')
     const storeName = materialized.as ?? graph.newStoreName('KSTREAM-TOTABLE-')
-    const from = this.#stage.isMisplaced ? this.#through(name, materialized, false) : this.#stage
+    const from = this.#stage.isMisplaced ? this.#through(name, materialized) : this.#stage
     const store = tableStore(storeName, from, materialized, from.value)
     const isNamed = materialized.as !== undefined
     const table = new TableSource(graph.topology, name, () => store, isNamed)
@@ -283,7 +288,7 @@ export class KStream<K, V> {
    */
   join<KO, VO, VR>(
     table: GlobalKTable<KO, VO>,
-    select: (key: K, value: V) => KO | null,
+    select: (key: K, value: V) => KO | null | undefined,
     joiner: (value: V, other: VO, key: K) => VR,
   ): KStream<K, VR>
   /**
@@ -308,7 +313,7 @@ export class KStream<K, V> {
   ): KStream<K, VR>
   leftJoin<KO, VO, VR>(
     table: GlobalKTable<KO, VO>,
-    select: (key: K, value: V) => KO | null,
+    select: (key: K, value: V) => KO | null | undefined,
     joiner: (value: V, other: VO | null, key: K) => VR,
   ): KStream<K, VR>
   /**
@@ -345,7 +350,13 @@ export class KStream<K, V> {
   ): KStream<KR, VR> {
     const { graph } = this.#stage
     const name = graph.newName('KSTREAM-PROCESSOR-')
-    graph.process(name, synchronous('process', supplier), [this.#stage.name], options.stores)
+    const create = synchronous('process', supplier)
+    const checked: OperatorSupplier<K, V, KR, VR> = (context) =>
+      create({
+        ...context,
+        forward: (record, child) => context.forward(recordOf(record, context.timestamp()), child),
+      })
+    graph.process(name, checked, [this.#stage.name], options.stores)
     return new KStream({ ...withNewKeysAndValues(this.#stage, options), name })
   }
 
@@ -370,9 +381,7 @@ export class KStream<K, V> {
       : (key: K) => key
     const joiner = synchronous(operator, how.at(-1) as Joiner)
     const from =
-      this.#stage.isMisplaced && !isGlobal
-        ? this.#through(this.#stage.name, {}, isLeft)
-        : this.#stage
+      this.#stage.isMisplaced && !isGlobal ? this.#through(this.#stage.name, {}) : this.#stage
     const name = graph.newName(isLeft || isGlobal ? 'KSTREAM-LEFTJOIN-' : 'KSTREAM-JOIN-')
     let { sources } = from
     let stores: readonly StoreBuilder[] = []
@@ -386,14 +395,15 @@ export class KStream<K, V> {
       return joinRecords(context, get as ValueGetter<unknown, unknown>, { select, joiner, isLeft })
     }
     graph.process(name, supplier, [from.name], stores)
+    if (isLeft) graph.keepNullKeysBefore(name)
     return new KStream({ ...from, name, value: null, sources })
   }
 
-  #through(name: string, options: Repartitioned<K, V>, keepsNullKeys: boolean): Stage<K, V> {
+  #through(name: string, options: Repartitioned<K, V>): Stage<K, V> {
     const { partitions } = options
     const key = keySerde(this.#stage, options.key)
     const value = valueSerde(this.#stage, options.value)
-    return addRepartition(this.#stage, { name, key, value, partitions, keepsNullKeys })
+    return addRepartition(this.#stage, { name, key, value, partitions })
   }
 
   /** Adds an asynchronous processor and returns the name of its node. */
@@ -453,7 +463,7 @@ function joinRecords<K, V>(
   return (record) => {
     const { key, value } = record
     const of = value === null ? null : how.select(key, value)
-    if (value === null || (of === null && !(how.isLeft && key === null))) {
+    if (value === null || (of === null && !how.isLeft)) {
       return context.drop('null-key-or-value')
     }
     const other = of === null ? null : (get(of)?.value ?? null)

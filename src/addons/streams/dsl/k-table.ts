@@ -1,5 +1,6 @@
 // KTable: a table with the latest value of each key, and its operators.
 import { invalid, kindOf, synchronous } from '../arguments.ts'
+import { pairOf } from '../callback-results.ts'
 import { changeSerde, type Serde } from '../serdes.ts'
 import { type Change, withValue } from '../record.ts'
 import { joinByForeignKey, type TableJoined } from './foreign-key-join.ts'
@@ -130,8 +131,11 @@ export class KTable<K, V> {
     graph.process<K, Change<V>, KR, Change<VR>>(
       name,
       (context) => (record) => {
-        const pairOf = (value: V | null) => (value === null ? null : select(record.key, value))
-        const pairs = mapChange(context, record.value, pairOf, needs)
+        const regroup = (value: V | null) => {
+          const pair = value === null ? null : select(record.key, value)
+          return pair === null ? null : pairOf('groupBy', pair)
+        }
+        const pairs = mapChange(context, record.value, regroup, needs)
         const [newKey, fresh] = pairs?.newValue ?? [null, null]
         const [oldKey, old] = pairs?.oldValue ?? [null, null]
         const hasNew = newKey !== null && fresh !== null

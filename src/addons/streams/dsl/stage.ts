@@ -61,6 +61,17 @@ export class Graph {
     return this.newName(`${prefix}STATE-STORE-`)
   }
 
+  /**
+   * Lets records with a null key pass all repartition topics before a left or outer join. As in Kafka
+   * Streams, they are dropped before any other repartition topic.
+   */
+  keepNullKeysBefore(join: string): void {
+    const ancestors = this.topology.ancestorsOf(join)
+    for (const passage of this.passages.values()) {
+      passage.keepsNullKeys ||= ancestors.has(passage.source)
+    }
+  }
+
   process<KIn, VIn, KOut, VOut>(
     name: string,
     supplier: OperatorSupplier<KIn, VIn, KOut, VOut>,
@@ -99,11 +110,6 @@ export interface RepartitionSpec<K, V> {
   readonly key: Serde<K>
   readonly value: Serde<V>
   readonly partitions?: number | undefined
-  /**
-   * If true, records with a null key go to an arbitrary partition. Otherwise they are dropped,
-   * because no downstream operator could use them.
-   */
-  readonly keepsNullKeys: boolean
 }
 
 const SUFFIX = '-repartition'
@@ -127,14 +133,13 @@ export function addRepartition<K, V>(
   const source = isGenerated ? numbered[2]! : `${topic}-source`
   const known = graph.passages.get(topic)
   if (known === undefined) {
-    const made = { from: stage.name, source, keepsNullKeys: passage.keepsNullKeys }
+    const made = { from: stage.name, source, keepsNullKeys: false }
     graph.passages.set(topic, made)
     const filter = isGenerated ? numbered[1]! : `${topic}-filter`
     graph.process(filter, withKey(made), [stage.name])
     const partitions = passage.partitions ?? null
     addRepartitionNodes({ ...stage, name: filter }, { topic, sink, source, key, value, partitions })
-  } else if (known.from === stage.name) known.keepsNullKeys ||= passage.keepsNullKeys
-  else throw nameTaken(topic)
+  } else if (known.from !== stage.name) throw nameTaken(topic)
   const name = known?.source ?? source
   return { ...stage, name, key, value, sources: new Set([name]), isMisplaced: false }
 }
@@ -156,14 +161,10 @@ function nameTaken(topic: string): StreamsError {
 }
 
 /** Repartitions the stage if its keys may have changed. Otherwise returns it unchanged. */
-export function repartitionIfNeeded<K, V>(
-  stage: Stage<K, V>,
-  name: string,
-  keepsNullKeys = false,
-): Stage<K, V> {
+export function repartitionIfNeeded<K, V>(stage: Stage<K, V>, name: string): Stage<K, V> {
   if (!stage.isMisplaced) return stage
   const key = keySerde(stage, undefined)
-  return addRepartition(stage, { name, key, value: valueSerde(stage, undefined), keepsNullKeys })
+  return addRepartition(stage, { name, key, value: valueSerde(stage, undefined) })
 }
 
 /** A processor that forwards every record unchanged. It merges the outputs of several nodes. */

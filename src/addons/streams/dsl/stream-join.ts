@@ -69,11 +69,7 @@ export function joinStreams<K, V, VO, VR>(
   }
   const place = (stage: Stage<K, unknown>, side: keyof Sides<unknown>) => {
     const topic = joined.name === undefined ? stage.name : `${joined.name}-${side}`
-    return repartitionIfNeeded<K, unknown>(
-      { ...stage, key, value: values[side] },
-      topic,
-      kind !== 'inner',
-    )
+    return repartitionIfNeeded<K, unknown>({ ...stage, key, value: values[side] }, topic)
   }
   const [left, right] = [place(one, 'left'), place(other, 'right')]
   const names = namesOf(one, kind, joined.name)
@@ -96,6 +92,7 @@ export function joinStreams<K, V, VO, VR>(
   graph.process(names.left, sideOf(parts, 'left'), [left.name], all)
   graph.process(names.right, sideOf(parts, 'right'), [right.name], all)
   graph.process(names.merge, forwardAll, [names.left, names.right])
+  if (kind !== 'inner') graph.keepNullKeysBefore(names.merge)
   const sources = copartition(`the ${kind} join ${names.merge}`, left, right)
   return { ...left, name: names.merge, key, value: null, sources }
 }

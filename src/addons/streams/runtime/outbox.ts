@@ -95,14 +95,14 @@ export class Outbox {
   }
 
   addTo({ buffer, mayCreate }: Target, record: Omit<OutgoingRecord, 'topic'>): void {
-    const { partition, headers } = record
+    const { partition, keySuffixBytes = 0, headers } = record
     // The key is read twice, for its partition and for the batch.
     const key = typeof record.key === 'string' ? keyScratch.of(record.key) : record.key
     const value =
       typeof record.value === 'string' ? valueScratch.ifKnown(record.value) : record.value
     const timestamp = checkedTimestamp(buffer.topic, record.timestamp)
     if (headers.length !== 0) checkHeaders(buffer.topic, headers)
-    buffer.add({ partition, key, value, timestamp, headers, mayCreate })
+    buffer.add({ partition, keySuffixBytes, key, value, timestamp, headers, mayCreate })
     const bytes = (key?.length ?? 0) + (value?.length ?? 0) + RECORD_BYTES
     this.#count(buffer.isPartitioned ? bytes : UNPARTITIONED_WEIGHT * bytes)
   }

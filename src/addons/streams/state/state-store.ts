@@ -147,7 +147,9 @@ export class StoreCodec<K, V> {
   }
 
   storedOf(value: V | null, timestamp: number): Stored | null {
-    return value === null ? null : storedOf(this.#value.encode(value), timestamp)
+    return value === null || value === undefined
+      ? null
+      : storedOf(this.#value.encode(value), timestamp)
   }
 
   /**
