@@ -3,15 +3,7 @@
 import { tagOf } from '../../../base/built-in-types.ts'
 import { asBuffer, binaryString, type Binary, putBinary } from '../../../protocol/records/binary.ts'
 import { kindOf } from './arguments.ts'
-import {
-  decoded,
-  encoded,
-  int64In,
-  int64String,
-  notPromise,
-  serdeOf,
-  utf8,
-} from './binary-serde.ts'
+import { encoded, int64In, int64String, notPromise, serdeOf, utf8 } from './binary-serde.ts'
 import { numberOf, wrongType } from './callback-results.ts'
 import type { Change, Window, Windowed } from './record.ts'
 
@@ -257,13 +249,13 @@ export function changeSerde<V>(of: Serde<V>): Serde<Change<V>> {
     deserialize(from) {
       const kind = from.at(-1)
       const body = from.subarray(0, -1)
-      if (kind === OLD) return { newValue: null, oldValue: decoded(of, body) }
-      if (kind === NEW) return { newValue: decoded(of, body), oldValue: null }
+      if (kind === OLD) return { newValue: null, oldValue: of.deserialize(body) ?? null }
+      if (kind === NEW) return { newValue: of.deserialize(body) ?? null, oldValue: null }
       if (kind !== BOTH)
         throw new RangeError(`unknown type byte ${kind} in a serialized table update`)
       const [length, at] = readVarint(body)
-      const fresh = decoded(of, body.subarray(at, at + length))
-      return { newValue: fresh, oldValue: decoded(of, body.subarray(at + length)) }
+      const fresh = of.deserialize(body.subarray(at, at + length)) ?? null
+      return { newValue: fresh, oldValue: of.deserialize(body.subarray(at + length)) ?? null }
     },
   }
 }

@@ -26,7 +26,7 @@ import type {
 import type { AnyRecord, Headers, Receive } from './record.ts'
 import { binarySerdeOf } from './binary-serde.ts'
 import type { CacheBudget } from './cache-budget.ts'
-import { wrongType } from './callback-results.ts'
+import { isMissing, wrongType } from './callback-results.ts'
 import { DeferredJoins } from './deferred-joins.ts'
 import { RecordCache, type UpdateSource } from './record-cache.ts'
 import { type QueuedRecord, rawOf, type RawRecord, RecordQueue } from './record-queue.ts'
@@ -530,8 +530,4 @@ export class Task {
   #throwUnlessTolerated(error: unknown): void {
     if (this.#options.failed === 'fail' || isFatal(error)) throw error
   }
-}
-
-function isMissing(value: unknown): boolean {
-  return value === null || value === undefined
 }

@@ -2,6 +2,7 @@
 // that the topology writes to its own input topics are fed back in, as they would be by a broker.
 import { bytesOf } from '../../../protocol/records/binary.ts'
 import { requirePolicies } from './arguments.ts'
+import { isMissing } from './callback-results.ts'
 import type { ErrorPolicy } from './failure-policy.ts'
 import type { ReadOnlyKeyValueStore } from './state/key-value-store.ts'
 import { keyValueReader, sessionReader, windowReader } from './state/readers.ts'
@@ -83,8 +84,8 @@ export class TopologyTestDriver {
   createInputTopic<K, V>(name: string, key: Serde<K>, value: Serde<V>): TestInputTopic<K, V> {
     return {
       pipeInput: (k, v, timestamp = this.#now, headers = []) => {
-        const keyBytes = k === null || k === undefined ? null : key.serialize(k)
-        const valueBytes = v === null || v === undefined ? null : value.serialize(v)
+        const keyBytes = isMissing(k) ? null : key.serialize(k)
+        const valueBytes = isMissing(v) ? null : value.serialize(v)
         this.pipeBytes(name, { key: keyBytes, value: valueBytes, timestamp, headers })
       },
     }

@@ -29,13 +29,14 @@ const store = keyValueStoreBuilder('rows', text)
 test.each<[string, (stream, of, builder) => unknown]>([
   ['mapValues', (s, of) => counts(s.mapValues(of))],
   ['mapValuesAsync', (s, of) => counts(s.mapValuesAsync(async (v) => of(v)))],
-  ['map', (s, of) => s.map((_, v) => [of(v), of(v)])],
-  ['flatMap', (s, of) => s.flatMap((_, v) => [[of(v), of(v)]])],
+  ['map', (s, of) => counts(s.map((_, v) => [of(v), of(v)]))],
+  ['flatMap', (s, of) => counts(s.flatMap((_, v) => [[of(v), of(v)]]))],
   ['flatMapValues', (s, of) => counts(s.flatMapValues((v) => [of(v)]))],
-  ['selectKey', (s, of) => s.selectKey((_, v) => of(v))],
+  ['selectKey', (s, of) => counts(s.selectKey((_, v) => of(v)))],
   [
     'process',
-    (s, of) => s.process(forwarding((r) => ({ ...r, key: of(r.value), value: of(r.value) }))),
+    (s, of) =>
+      counts(s.process(forwarding((r) => ({ ...r, key: of(r.value), value: of(r.value) })))),
   ],
   [
     'aggregate',
@@ -92,6 +93,11 @@ test.each<[string, (stream, of, builder) => unknown]>([
   expect(await run(undefined)).toStrictEqual(expected)
 })
 
+test("a stream's next callback can still test for undefined", async () => {
+  const known = (s) => s.mapValues((v) => ({ 1: 'one' })[v]).filter((_, v) => v !== undefined)
+  expect(await resultsOf(known)).toEqual([['a', 'one']])
+})
+
 test.each([null, undefined])(
   'a global left join keeps a record whose selector returns %s',
   async (key) => {
@@ -133,7 +139,10 @@ test.each<[string, (stream) => unknown]>([
         .count()
         .toStream(),
   ],
-  ['to expects its function to return a topic name, but got null', (s) => s.to(() => undefined)],
+  [
+    'to expects its function to return a topic name, but got undefined',
+    (s) => s.to(() => undefined),
+  ],
   [
     "forward() expects a record such as { ...record, value }, but got '1'",
     (s) => s.process(forwarding((r) => r.value)),

@@ -1,6 +1,7 @@
 // The processors that implement count, reduce and aggregate for streams, windowed streams, sessions
 // and tables. Late records are dropped and counted. A result has the highest timestamp of the
 // records that contributed to it.
+import { isMissing } from '../callback-results.ts'
 import { messageOf, StreamsError } from '../errors.ts'
 import type { OperatorContext, OperatorSupplier } from '../processor.ts'
 import type { Change, StreamRecord, Window, Windowed } from '../record.ts'
@@ -65,10 +66,10 @@ export function aggregateStream<K, V, VR>(
     const cache = tableCache(context, kept, flags)
     return (record) => {
       const { key, value, headers } = record
-      if (key === null || value === null) return context.drop('null-key-or-value')
+      if (isMissing(key) || isMissing(value)) return context.drop('null-key-or-value')
       const id = codec.idOf(key)
       const before = kept.read(id)
-      const newValue = fold(key, value, codec.valueOrNull(before) ?? null)
+      const newValue = fold(key, value, codec.valueOrNull(before))
       const timestamp = Math.max(record.timestamp, before?.timestamp ?? 0)
       const after = codec.storedOf(newValue, timestamp)
       if (cache !== null) return cache.put({ id, before, after, timestamp, headers })
@@ -96,7 +97,7 @@ export function aggregateWindows<K, V, VR>(
       const { key, value, headers } = record
       const id = codec.idOf(key)
       const before = kept.read(id, window.start)
-      const newValue = fold(key, value, codec.valueOrNull(before) ?? null)
+      const newValue = fold(key, value, codec.valueOrNull(before))
       const timestamp = Math.max(record.timestamp, before?.timestamp ?? 0)
       const after = codec.storedOf(newValue, timestamp)
       kept.write(id, window.start, after, timestamp)
@@ -107,7 +108,7 @@ export function aggregateWindows<K, V, VR>(
       context.forward({ key: { key, window }, value: { newValue, oldValue }, timestamp, headers })
     }
     return (record) => {
-      if (record.key === null) return context.drop('null-key-or-value')
+      if (isMissing(record.key)) return context.drop('null-key-or-value')
       // This throws for an invalid timestamp, which must not close the open windows.
       const containing = windows.windowsFor(record.timestamp)
       time.ms = Math.max(time.ms, record.timestamp)
@@ -137,7 +138,7 @@ export function aggregateSessions<K, V, VR>(
     const cache = windowedCache(context, codec, flags)
     return (record) => {
       const { key, value, timestamp, headers } = record
-      if (key === null) return context.drop('null-key-or-value')
+      if (isMissing(key)) return context.drop('null-key-or-value')
       time.ms = Math.max(time.ms, timestamp)
       let window: Window = { start: timestamp, end: timestamp }
       let aggregate: VR | null = null
@@ -199,11 +200,11 @@ export function aggregateTable<K, V, VR>(
       const before = kept.read(id)
       // The subtractor or adder may modify the aggregate before it throws, so the aggregate is read
       // from the store again after a failure.
-      let newValue: VR | null = codec.valueOrNull(before) ?? null
+      let newValue: VR | null = codec.valueOrNull(before)
       let hasSubtracted = false
       try {
         if (change.oldValue !== null && newValue !== null) {
-          newValue = subtract(key, change.oldValue, newValue)
+          newValue = subtract(key, change.oldValue, newValue) ?? null
           hasSubtracted = true
         }
       } catch (error) {
@@ -216,11 +217,11 @@ export function aggregateTable<K, V, VR>(
         newValue = kept.get(key)
       }
       try {
-        if (change.newValue !== null) newValue = add(key, change.newValue, newValue)
+        if (change.newValue !== null) newValue = add(key, change.newValue, newValue) ?? null
       } catch (error) {
         context.reportFailure(error)
         if (!hasSubtracted) return
-        newValue = subtract(key, change.oldValue!, kept.get(key)!)
+        newValue = subtract(key, change.oldValue!, kept.get(key)!) ?? null
       }
       const timestamp = Math.max(record.timestamp, before?.timestamp ?? 0)
       const after = codec.storedOf(newValue, timestamp)

@@ -42,8 +42,10 @@ abstract class Aggregations<K, V, KR> {
     materialized: Materialized<K, V> = {},
   ): KTable<KR, V> {
     const reduce = synchronous('reduce', reducer)
-    const fold: Fold<K, V, V> = (_key, value, sum) => (sum === null ? value : reduce(sum, value))
-    const merge = (_key: K, one: V | null, other: V) => (one === null ? other : reduce(one, other))
+    const fold: Fold<K, V, V> = (_key, value, sum) =>
+      (sum === null ? value : reduce(sum, value)) ?? null
+    const merge: Merge<K, V> = (_key, one, other) =>
+      (one === null ? other : reduce(one, other)) ?? null
     const how = { value: valueSerde(this.grouping.stage, materialized.value), ...materialized }
     return this.fold('KSTREAM-REDUCE-', fold, this.kind(merge), how)
   }

@@ -1,7 +1,7 @@
 // KStream: a stream of records and its operators. An operator that can change keys marks the
 // stream; the next aggregation or join then sends the records through a repartition topic first.
 import { callable, invalid, kindOf, synchronous } from '../arguments.ts'
-import { orNull, pairOf, recordOf, requireIterable } from '../callback-results.ts'
+import { isMissing, pairOf, recordOf, requireIterable } from '../callback-results.ts'
 import type { OperatorSupplier, ProcessorContext, ProcessorSupplier } from '../processor.ts'
 import { type StreamRecord, withKeyValue, withValue } from '../record.ts'
 import { type Serde, windowBytesOf } from '../serdes.ts'
@@ -156,7 +156,7 @@ export class KStream<K, V> {
     return this.#follow<K, VR>('KSTREAM-FLATMAPVALUES-', to, (record, context) => {
       const result = map(record.value, record.key)
       const values = requireIterable(result, 'flatMapValues expects its mapper to return an array')
-      for (const each of values) context.forward(withValue(record, orNull(each)))
+      for (const each of values) context.forward(withValue(record, each))
     })
   }
 
@@ -462,8 +462,8 @@ function joinRecords<K, V>(
 ): (record: StreamRecord<K, V>) => void {
   return (record) => {
     const { key, value } = record
-    const of = value === null ? null : how.select(key, value)
-    if (value === null || (of === null && !how.isLeft)) {
+    const of = isMissing(value) ? null : (how.select(key, value) ?? null)
+    if (isMissing(value) || (of === null && !how.isLeft)) {
       return context.drop('null-key-or-value')
     }
     const other = of === null ? null : (get(of)?.value ?? null)

@@ -1,6 +1,6 @@
 // KTable: a table with the latest value of each key, and its operators.
 import { invalid, kindOf, synchronous } from '../arguments.ts'
-import { pairOf } from '../callback-results.ts'
+import { isMissing, pairOf } from '../callback-results.ts'
 import { changeSerde, type Serde } from '../serdes.ts'
 import { type Change, withValue } from '../record.ts'
 import { joinByForeignKey, type TableJoined } from './foreign-key-join.ts'
@@ -48,7 +48,7 @@ export class KTable<K, V> {
   /** Replaces the value of each row. */
   mapValues<VR>(mapper: (value: V, key: K) => VR, value?: Serde<VR>): KTable<K, VR> {
     const change = synchronous('mapValues', mapper)
-    const map = (key: K, of: V) => change(of, key)
+    const map = (key: K, of: V) => change(of, key) ?? null
     return this.#follow('KTABLE-MAPVALUES-', map, value ?? null, false)
   }
 
@@ -133,11 +133,11 @@ export class KTable<K, V> {
       (context) => (record) => {
         const regroup = (value: V | null) => {
           const pair = value === null ? null : select(record.key, value)
-          return pair === null ? null : pairOf('groupBy', pair)
+          return isMissing(pair) ? null : pairOf('groupBy', pair)
         }
         const pairs = mapChange(context, record.value, regroup, needs)
-        const [newKey, fresh] = pairs?.newValue ?? [null, null]
-        const [oldKey, old] = pairs?.oldValue ?? [null, null]
+        const [newKey = null, fresh = null] = pairs?.newValue ?? []
+        const [oldKey = null, old = null] = pairs?.oldValue ?? []
         const hasNew = newKey !== null && fresh !== null
         const hasOld = oldKey !== null && old !== null
         if (hasNew && hasOld && isSame(grouped.key, oldKey, newKey)) {

@@ -3,6 +3,7 @@
 // which ends at the record, and the right window, which starts just after it and is created once it
 // contains a later record. Windows never start before time 0. Results are emitted in the same order
 // as in Kafka Streams.
+import { isMissing } from '../callback-results.ts'
 import type { OperatorSupplier } from '../processor.ts'
 import type { Change, StreamRecord, Windowed } from '../record.ts'
 import type { StoreBuilder, Stored, ValueAndTimestamp } from '../state/state-store.ts'
@@ -101,7 +102,7 @@ export function aggregateSliding<K, V, VR>(
       }
     }
     return (record) => {
-      if (record.key === null || record.value === null) return context.drop('null-key-or-value')
+      if (isMissing(record.key) || isMissing(record.value)) return context.drop('null-key-or-value')
       time.ms = Math.max(time.ms, record.timestamp)
       const behindMs = time.ms - record.timestamp
       // The window that ends at the record is the first to close.

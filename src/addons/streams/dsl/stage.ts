@@ -1,6 +1,7 @@
 // The state that all streams and tables of one StreamsBuilder share: the topology being built and
 // the node numbering. The numbering matches Kafka Streams, so that stores and internal topics get
 // the same names. Also adds repartition topics.
+import { isMissing } from '../callback-results.ts'
 import { StreamsError } from '../errors.ts'
 import type { OperatorSupplier, ProcessorSupplier } from '../processor.ts'
 import type { Serde } from '../serdes.ts'
@@ -148,7 +149,7 @@ function withKey(passage: {
   readonly keepsNullKeys: boolean
 }): ProcessorSupplier<unknown, unknown> {
   return (context) => (record) => {
-    if (record.key === null && !passage.keepsNullKeys) context.drop('null-key-before-repartition')
+    if (isMissing(record.key) && !passage.keepsNullKeys) context.drop('null-key-before-repartition')
     else context.forward(record)
   }
 }

@@ -2,6 +2,7 @@
 // and each new record is matched against the other side's store. In left and outer joins, an
 // unmatched record waits in a third store until its window closes.
 import { invalid, kindOf, synchronous } from '../arguments.ts'
+import { isMissing } from '../callback-results.ts'
 import type { OperatorContext, OperatorSupplier } from '../processor.ts'
 import type { StreamRecord } from '../record.ts'
 import type { Serde } from '../serdes.ts'
@@ -141,8 +142,8 @@ function sideOf<K>(parts: Parts<K>, side: 'left' | 'right'): OperatorSupplier<K,
     return (record) => {
       const { key, value, timestamp } = record
       time.ms = Math.max(time.ms, timestamp)
-      if (key === null && value !== null && !needsPartner) return send(record, null, timestamp)
-      if (key === null || value === null) return context.drop('null-key-or-value')
+      if (isMissing(key) && !isMissing(value) && !needsPartner) return send(record, null, timestamp)
+      if (isMissing(key) || isMissing(value)) return context.drop('null-key-or-value')
       const behindMs = time.ms - timestamp
       if (behindMs > aheadMs + windows.graceMs) context.reportLate(stores.left.name, behindMs)
       // Store the record first, so that later records still find it if a downstream operator fails.

@@ -78,7 +78,7 @@ class JoinedTable<K, V, VO, VR> implements TableView<K, VR> {
     this.#join = (one, other) => {
       const isMissing = one === null && other === null
       if (isMissing || (needsLeft && one === null) || (needsRight && other === null)) return null
-      return joiner(one, other)
+      return joiner(one, other) ?? null
     }
     // Without the old value, a side cannot distinguish a deletion from a row that never existed.
     if (kind !== 'inner') left.sendOldValues(true)

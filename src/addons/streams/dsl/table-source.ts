@@ -1,6 +1,7 @@
 // The first processor of a table. It converts the records of a topic or stream into table updates.
 // The table is materialized only if its store is named or a downstream operator needs lookups or
 // old values.
+import { isMissing } from '../callback-results.ts'
 import type { OperatorContext, OperatorSupplier } from '../processor.ts'
 import { type Change, withValue } from '../record.ts'
 import type { KeyValueStore } from '../state/key-value-store.ts'
@@ -55,8 +56,9 @@ export class TableSource<K, V> implements TableView<K, V> {
     const store = this.#store && context.getStateStore(this.#store)
     const cache = store && tableCache(context, store, this.#flags)
     return (record) => {
-      const { key, value, timestamp, headers } = record
-      if (key === null) return context.drop('null-key-or-value')
+      const { key, timestamp, headers } = record
+      const value = record.value ?? null
+      if (isMissing(key)) return context.drop('null-key-or-value')
       if (cache !== null) {
         const id = store!.codec.idOf(key)
         const [before, after] = [store!.read(id), store!.codec.storedOf(value, timestamp)]

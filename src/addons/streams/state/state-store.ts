@@ -7,6 +7,7 @@ import {
   putBinary,
 } from '../../../../protocol/records/binary.ts'
 import { type BinarySerde, binarySerdeOf } from '../binary-serde.ts'
+import { isMissing } from '../callback-results.ts'
 import { messageOf, StreamsError } from '../errors.ts'
 import type { Serde } from '../serdes.ts'
 import type { Entries } from './entries.ts'
@@ -147,9 +148,7 @@ export class StoreCodec<K, V> {
   }
 
   storedOf(value: V | null, timestamp: number): Stored | null {
-    return value === null || value === undefined
-      ? null
-      : storedOf(this.#value.encode(value), timestamp)
+    return isMissing(value) ? null : storedOf(this.#value.encode(value), timestamp)
   }
 
   /**
@@ -166,7 +165,7 @@ export class StoreCodec<K, V> {
 
   /** Like `value`, for an entry that may be missing. */
   valueOrNull(stored: Stored | null): V | null {
-    return stored === null ? null : this.value(stored.value)
+    return stored === null ? null : (this.value(stored.value) ?? null)
   }
 
   /** Like `valueOrNull`, together with the timestamp. */
