@@ -104,17 +104,19 @@ export function aggregateSliding<K, V, VR>(
     return (record) => {
       if (isMissing(record.key) || isMissing(record.value)) return context.drop('null-key-or-value')
       time.ms = Math.max(time.ms, record.timestamp)
-      const behindMs = time.ms - record.timestamp
       // The window that ends at the record is the first to close.
-      if (Math.max(record.timestamp, sizeMs) < time.ms - graceMs)
-        context.reportLate(store.name, behindMs)
+      const isLate = Math.max(record.timestamp, sizeMs) < time.ms - graceMs
+      if (isLate) context.reportLate(store.name, time.ms - record.timestamp)
       if (record.timestamp + sizeMs < time.ms - graceMs) return context.drop('late')
-      const moves = movesOf(record)
-      if (record.timestamp < sizeMs) slideFromZero(moves)
-      else slide(moves)
-      moves.log()
+      updateWindows(movesOf(record))
     }
   }
+}
+
+function updateWindows(moves: WindowUpdates): void {
+  if (moves.timestamp < moves.sizeMs) slideFromZero(moves)
+  else slide(moves)
+  moves.log()
 }
 
 /**
