@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { seeded } from '../lib/seeded.js'
 import { DAY_MS } from './review.js'
 
-const COURSES = ['Kafka for beginners', 'Streams in practice', 'SQL & "joins"', "Ann's <b>HTML</b>", 'Introducción a Kafka']
+const COURSES = ['Kafka for beginners', 'Streams in practice', 'SQL joins', 'Event-driven design', 'Introducción a Kafka']
 const PARTS = [
   ['Clear', 'Slow', 'Deep', 'Short', 'Funny', 'Dry'],
   ['examples', 'slides', 'exercises', 'videos', 'explanations'],
@@ -12,12 +12,12 @@ const PARTS = [
 const OFFERS = ['Download this whole course cheaper', 'Cheaper coupon: download this whole course', 'This whole course, cheaper, as a download']
 
 /** @returns {{ review: object, isFraud: boolean }[]} */
-export function generate(count, seed, now = Date.now()) {
+export function generate(count, seed, courses = COURSES, now = Date.now()) {
   const { below, pick } = seeded(seed)
   const written = new Map()
   const links = new Map()
   return Array.from({ length: count }, (_, i) => {
-    const course = pick(COURSES)
+    const course = pick(courses)
     const known = written.get(course) ?? []
     written.set(course, known)
     const kind = known.length > 0 && below(100) < 5 ? 'copied' : below(100) < 5 ? 'advertises' : null
@@ -56,7 +56,8 @@ export async function post(url, review) {
  * after its original.
  */
 export async function postAll(url, reviews) {
-  const posts = COURSES.map(async (course) => {
+  const courses = new Set(reviews.map((review) => review.course))
+  const posts = [...courses].map(async (course) => {
     for (const review of reviews) if (review.course === course) await post(url, review)
   })
   await Promise.all(posts)

@@ -11,7 +11,9 @@ const isCrash = process.argv[2] === 'crash'
 const database = new Pool()
 const url = process.env.API
 const seed = isCrash ? 2 : 1
-const all = generate(isCrash ? 600 : 1000, seed)
+// These names would break SQL or HTML that was built from unescaped text.
+const COURSES = ['Kafka for beginners', 'Streams in practice', 'SQL & "joins"', "Ann's <b>HTML</b>", 'Introducción a Kafka']
+const all = generate(isCrash ? 600 : 1000, seed, COURSES)
 const reviews = all.map(({ review }) => review)
 const half = Math.ceil(reviews.length / 2)
 
