@@ -1,13 +1,15 @@
 // Builds dist/: the CLI as one file, the library entries as ES modules and as CommonJS (which Jest
-// and older projects need), the type declarations, the web pages, and the native module if there is
-// a C compiler. `npm run build` runs this script. `npm ci`, `npm install` and `npm pack` run it with
-// --if-changed. Progress goes to standard error, because `npm pack --json` shares standard output.
+// and older projects need), the type declarations, the examples, the web pages, and the native
+// module if there is a C compiler. `npm run build` runs this script. `npm ci`, `npm install` and
+// `npm pack` run it with --if-changed. Progress goes to standard error, because `npm pack --json`
+// shares standard output.
 import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import path from 'node:path'
 import { isUpToDate, startRecord } from './build-record.mjs'
 import { writeCommonJs } from './common-js.mjs'
 import { writeDeclarations } from './declarations.mjs'
+import { buildExamples } from './examples.mjs'
 import { buildNative } from './native.mjs'
 import { writeNotices } from './notices.mjs'
 import { buildPages } from './pages.mjs'
@@ -182,8 +184,9 @@ const { metafile: ofBundles } = await esbuild.build({
 cpSync('src/testing/runners/probes', 'dist/probes', { recursive: true })
 cpSync('exercises', 'dist/exercises', { recursive: true })
 
-console.error('samsa: [3/5] building the web pages')
-const metafiles = [metafile, ofCli, ofBundles, ...(await buildPages(esbuild))]
+console.error('samsa: [3/5] building the examples and the web pages')
+const ofExamples = await buildExamples(esbuild, common)
+const metafiles = [metafile, ofCli, ofBundles, ofExamples, ...(await buildPages(esbuild))]
 writeNotices(metafiles, 'dist')
 // Frees esbuild's memory before tsc starts.
 await esbuild.stop()

@@ -38,10 +38,11 @@ function copy(name, filter) {
 }
 
 for (const name of ['package.json', 'LICENSE', 'bin', 'config']) copy(name)
-// The command line needs neither the library entries nor their type declarations.
+// The command line needs neither the library entries nor their type declarations. The examples
+// cannot run without them.
 const dist = path.join(root, 'dist')
 const isLibrary = (file) =>
-  path.dirname(file) === dist && /^(types|cjs|.*\.js)$/.test(path.basename(file))
+  path.dirname(file) === dist && /^(types|cjs|examples|.*\.js)$/.test(path.basename(file))
 copy('dist', (file) => !isLibrary(file))
 
 // Optional dependencies are left out, because they differ by platform.

@@ -3,6 +3,7 @@
 #   run.sh            Run three nodes until Ctrl-C
 #   run.sh --verify   Kill a node, keep writing, restart the node and compare its state with the others
 here=$(cd "$(dirname "$0")" && pwd)
+[ -f "$here/../lib/demo.sh" ] || { echo 'This copy is incomplete. Use: samsa example copy commit-log' >&2; exit 1; }
 . "$here/../lib/demo.sh"
 stop_if_missing
 

@@ -4,6 +4,7 @@
 #   run.sh --verify   Send 10,000 transfers while killing the wallet service and the broker, then check the
 #                     gateway, the predictions, the prices and the backup
 here=$(cd "$(dirname "$0")" && pwd)
+[ -f "$here/../lib/demo.sh" ] || { echo 'This copy is incomplete. Use: samsa example copy crypto' >&2; exit 1; }
 . "$here/../lib/demo.sh"
 
 needs influxdb influxdb@1 command -v influxd
@@ -21,7 +22,7 @@ if [ -n "$verify" ]; then
   control=(--control-port "$CONTROL_PORT")
 fi
 
-start_influxdb 7d
+start_influxdb 7d crypto
 start_broker --seed "$here/seed" ${control[@]+"${control[@]}"}
 ADMIN_KEY=$(node "$here/users.js" admin admin)
 export ADMIN_KEY

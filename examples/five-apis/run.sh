@@ -12,6 +12,7 @@ js | java | 'js --verify' | 'java --verify') language=$1 && shift ;;
 esac
 # Save standard input as descriptor 4, so that only the last step reads it.
 exec 4<&0 </dev/null
+[ -f "$here/../lib/demo.sh" ] || { echo 'This copy is incomplete. Use: samsa example copy five-apis' >&2; exit 1; }
 . "$here/../lib/demo.sh"
 . "$here/../lib/maven.sh"
 stop_if_missing

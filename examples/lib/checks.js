@@ -24,6 +24,17 @@ export async function check(title, getActual, expected, timeoutMs = 60_000) {
   }
 }
 
+/** Returns the state that a live page would show now, which is its first server-sent event. */
+export async function pageState(url) {
+  const { body } = await fetch(`${url}/events`)
+  let text = ''
+  for await (const chunk of body.pipeThrough(new TextDecoderStream())) {
+    text += chunk
+    if (text.includes('\n\n')) break
+  }
+  return JSON.parse(text.slice('data: '.length, text.indexOf('\n')))
+}
+
 export function summary() {
   console.log(`${passed} passed, ${failed} failed`)
   process.exitCode = failed === 0 ? 0 : 1

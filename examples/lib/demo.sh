@@ -3,7 +3,8 @@
 # The scripts must run with macOS's bash 3.2 and BSD tools. test/bin/shell-portability.test.ts checks that.
 set -euo pipefail
 name=$(basename "$here")
-root=$(cd "$here/../.." && pwd)
+library=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
+. "$library/root.sh"
 PATH=$PATH:/usr/sbin # Debian installs servers here
 homebrew=${HOMEBREW_PREFIX:-$(brew --prefix 2>/dev/null || true)}
 # Homebrew installs Mosquitto in sbin, and does not link versioned formulae into bin.
@@ -26,7 +27,10 @@ needs() { # PACKAGE FORMULA COMMAND...: records the Debian package and Homebrew 
 }
 stop_if_missing() { # [COMMAND]: if anything is missing, prints install commands and exits; COMMAND follows `brew install`
   local npm=
-  if [ ! -d "$root/src" ]; then
+  if [ -n "$is_copy" ]; then
+    # The project's package.json provides the libraries.
+    ! grep -qs kafkajs "$library"/*.js || package_folder kafkajs >/dev/null || stop_incomplete_copy kafkajs
+  elif [ ! -d "$root/src" ]; then
     [ -n "$apt_packages" ] || fetch_libraries
   elif [ ! -e "$root/dist/streams.js" ] || [ ! -d "$root/node_modules/kafkajs" ]; then
     npm="npm --prefix '$root' ci"
@@ -72,7 +76,7 @@ finish() {
   for pid in ${pids[@]+"${pids[@]}"}; do kill "$pid" 2>/dev/null || true; done
   wait 2>/dev/null || true
   # The examples are healthy applications, so a warning about one of them fails the verification.
-  [ -z "$verify" ] || warnings=$(grep -hsE -A 4 '^[0-9:.]+ WARN  [a-z-]+$' "$work"/broker.{earlier,log} || true)
+  [ -z "$verify" ] || warnings=$(grep -hsE -A 4 '^[0-9:.]+ WARN  [a-z-]+$' "$work"/broker.{earlier,log} "$work/project.log" || true)
   rm -rf "$work"
   [ -z "$warnings" ] || { printf 'FAILED: the broker warned about the example:\n%s\n' "$warnings" >&3; exit 1; }
 }
@@ -160,6 +164,23 @@ start_broker() {
 samsa() { # COMMAND...: runs a bin/samsa command against this example's broker
   node "$root/bin/samsa" "$@" --bootstrap-server "localhost:$KAFKA_PORT"
 }
+# Sets $project to the command that runs a TypeScript example. That command runs Samsa's build, not a copy's source.
+find_project() {
+  [ -z "$is_copy" ] || { echo "$name: run.sh works only inside Samsa. To get your own project, run: samsa example copy $name" >&2; exit 1; }
+  [ ! -d "$root/src" ] || [ -z "$(find "$here/src" "$library" -name '*.ts' -newer "$root/dist/streams.js" 2>/dev/null)" ] ||
+    echo "$name: the source is newer than the build. To update the build, run: npm --prefix '$root' run build" >&2
+  project=(node "$root/bin/samsa" example run "$name")
+}
+run_project() { # OPTION...: replaces this script with the TypeScript example
+  rm -rf "$work"
+  exec "${project[@]}" "$@"
+}
+start_project() { # OPTION...: starts the TypeScript example on free ports. Its output includes its broker's warnings.
+  PAGE_PORT=$(port PAGE_PORT 8080) CONSOLE_PORT=$(port CONSOLE_PORT 8092)
+  export KAFKA_PORT PAGE_PORT CONSOLE_PORT
+  start project "${project[@]}" "$@"
+  wait_for 'the example' 60 log_contains project 'Ctrl-C'
+}
 start_services() { # NAME...: starts each NAME.js of the example, and waits until it prints "... is running"
   local service
   for service in "$@"; do start "$service" node "$here/$service.js"; done
@@ -181,9 +202,9 @@ CONF
   start mosquitto mosquitto -c "$work/mosquitto.conf"
   wait_for 'Mosquitto' 20 log_contains mosquitto 'running$'
 }
-start_influxdb() { # DURATION: starts InfluxDB and creates a database with this retention period
+start_influxdb() { # DURATION DATABASE: starts InfluxDB and creates a database with this retention period
   INFLUX=http://127.0.0.1:$(port INFLUX_PORT 8086) INFLUX_BACKUP=127.0.0.1:$(port INFLUX_BACKUP_PORT 8088)
-  export INFLUX INFLUX_BACKUP INFLUX_DATABASE=$name
+  export INFLUX INFLUX_BACKUP INFLUX_DATABASE=$2
   cat >"$work/influxdb.conf" <<CONF
 reporting-disabled = true
 bind-address = "$INFLUX_BACKUP"
@@ -198,7 +219,7 @@ bind-address = "$INFLUX_BACKUP"
 CONF
   start influxdb influxd run -config "$work/influxdb.conf"
   wait_for 'InfluxDB' 30 log_contains influxdb 'Listening on HTTP'
-  LIBRARY=$root/examples/lib/influx.js node --input-type=module -e "
+  LIBRARY=$library/influx.js node --input-type=module -e "
     const { DATABASE, query } = await import((await import('node:url')).pathToFileURL(process.env.LIBRARY))
     await query(\`create database \${DATABASE} with duration $1 shard duration 1d name kept\`)"
 }

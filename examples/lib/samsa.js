@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 
-const program = fileURLToPath(new URL('../../bin/samsa', import.meta.url))
+const program = fileURLToPath(new URL('bin/samsa', import.meta.resolve('samsa/package.json')))
 const broker = ['--bootstrap-server', process.env.KAFKA ?? 'localhost:9092']
 
 /** Runs a command with --json and returns the objects that it prints. */

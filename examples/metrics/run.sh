@@ -3,6 +3,7 @@
 #   run.sh            Print the feed until Ctrl-C
 #   run.sh --verify   Recompute the feed from the samples and compare the two
 here=$(cd "$(dirname "$0")" && pwd)
+[ -f "$here/../lib/demo.sh" ] || { echo 'This copy is incomplete. Use: samsa example copy metrics' >&2; exit 1; }
 . "$here/../lib/demo.sh"
 stop_if_missing
 

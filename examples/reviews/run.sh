@@ -3,6 +3,7 @@
 #   run.sh            Run the live page until Ctrl-C
 #   run.sh --verify   Check every row, including after killing the aggregator and the broker
 here=$(cd "$(dirname "$0")" && pwd)
+[ -f "$here/../lib/demo.sh" ] || { echo 'This copy is incomplete. Use: samsa example copy reviews' >&2; exit 1; }
 . "$here/../lib/demo.sh"
 
 # Neither Debian nor Homebrew puts the server on the PATH. The last match is the newest version.

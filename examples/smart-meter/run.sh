@@ -1,9 +1,12 @@
 #!/usr/bin/env bash
-# Streams smart meter readings through Mosquitto and Kafka, and computes the kWh for each 15-minute interval.
-#   run.sh            Print each reading as it passes through, until Ctrl-C
-#   run.sh --verify   Check a day of readings from three meters, including after killing the bridge and quarters.js
+# Streams smart meter readings through MQTT and Kafka, and computes the kWh for each 15-minute interval.
+#   run.sh            Run the example, and print each reading as it passes through, until Ctrl-C
+#   run.sh --verify   Check a day of readings through Mosquitto, including after killing the bridge and the stream processor
 here=$(cd "$(dirname "$0")" && pwd)
+[ -f "$here/../lib/demo.sh" ] || { echo 'This copy is incomplete. Use: samsa example copy smart-meter' >&2; exit 1; }
 . "$here/../lib/demo.sh"
+find_project
+[ -n "$verify" ] || run_project --verbose
 
 needs mosquitto mosquitto command -v mosquitto
 needs mosquitto-clients mosquitto command -v mosquitto_pub
@@ -19,29 +22,25 @@ start_bridge() {
     --route 'sma => sma-kafka key=$.name'
 }
 start_bridge
-start quarters node "$here/quarters.js"
+start quarters node "$here/verify/quarters.js"
 wait_for 'the bridge' 30 log_contains bridge 'Connected'
 wait_for 'quarters.js' 60 log_contains quarters 'is running'
 # The adapter's MQTT client. It publishes each input line as one message.
 publish() { mosquitto_pub -h 127.0.0.1 -p "$MQTT_PORT" -i sma_AAEA40 -t sma -q 1 -l; }
 
-if [ -z "$verify" ]; then
-  mosquitto_sub -h 127.0.0.1 -p "$MQTT_PORT" -t sma -F 'MQTT: %p' &
-  pids+=($!)
-  node "$here/meter.js" > >(publish) &
-  pids+=($!)
-  node "$here/consumer.js"
-  exit
-fi
-
 midnight=1697587200
-start consumer node "$here/consumer.js"
-node "$here/meter.js" "$midnight" 0 | publish
-node "$here/verify.js" "$midnight" 0 | tee "$work/morning"
+start consumer node "$here/verify/consumer.js"
+node "$here/verify/day.js" "$midnight" 0 | publish
+node "$here/verify/main.js" "$midnight" 0 | tee "$work/morning"
 # Publish the afternoon's readings, and kill the bridge and the stream processor while they process them.
-node "$here/meter.js" "$midnight" 1 | publish
+node "$here/verify/day.js" "$midnight" 1 | publish
 kill_now bridge quarters
 start_bridge
-start quarters node "$here/quarters.js"
-node "$here/verify.js" "$midnight" 1 | tee "$work/afternoon"
-total 14 "$work/morning" "$work/afternoon"
+start quarters node "$here/verify/quarters.js"
+node "$here/verify/main.js" "$midnight" 1 | tee "$work/afternoon"
+
+# Run the whole example with the same Mosquitto. It starts its own broker and bridge.
+kill_now broker bridge quarters consumer
+start_project --mqtt "mqtt://127.0.0.1:$MQTT_PORT"
+node "$here/verify/page.js" | tee "$work/page"
+total 16 "$work/morning" "$work/afternoon" "$work/page"

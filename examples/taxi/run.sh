@@ -5,6 +5,7 @@
 #   run.sh --verify   Count the output lines and records at the end, and fail if any are missing
 here=$(cd "$(dirname "$0")" && pwd)
 switches=(fast)
+[ -f "$here/../lib/demo.sh" ] || { echo 'This copy is incomplete. Use: samsa example copy taxi' >&2; exit 1; }
 . "$here/../lib/demo.sh"
 
 # Homebrew has no formula for the client, so on macOS it goes into a virtual environment.

@@ -4,8 +4,11 @@
 # Usage: ./play.sh [pytest] [junit] [spring] [go] [jest] [-- --chaos]
 set -eu
 cd "$(dirname "$0")"
-here=$PWD
-samsa="$here/../../bin/samsa"
+here=$PWD name=testing
+[ -f "$here/../lib/root.sh" ] || { echo 'This copy is incomplete. Use: samsa example copy testing' >&2; exit 1; }
+library=$here/../lib/
+. "$library/root.sh"
+samsa="$root/bin/samsa"
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
@@ -15,28 +18,50 @@ while [ $# -gt 0 ] && [ "$1" != -- ]; do suites+=("$1") && shift; done
 run=(env)
 [ $# -le 1 ] || run=("$samsa" run "${@:2}" --)
 
+missing_for() { # SUITE: prints what the suite needs and this machine lacks
+  local program=npm package=
+  case $1 in
+  pytest) program=python3 package=sdks/python ;;
+  junit | spring) program=mvn package=sdks/java ;;
+  go) program=go ;;
+  esac
+  if ! command -v $program >/dev/null; then
+    echo "$program, which is not on the PATH"
+  elif [ ! -d "$root/$package" ]; then
+    echo "the package in $package, which only a clone of Samsa has"
+  fi
+}
+
 play() { # SUITE
+  local missing
+  missing=$(missing_for "$1")
+  [ -z "$missing" ] || { echo "This suite needs $missing." >&2; return 1; }
   cp -R "$here/$1" "$work/$1" # work on a copy, so that downloads and build output are discarded
   cd "$work/$1"
   case $1 in
   pytest)
     python3 -m venv "$work/venv"
     "$work/venv/bin/pip" install --quiet --disable-pip-version-check --only-binary=:all: -r requirements.txt \
-      --editable "$here/../../sdks/python"
+      --editable "$root/sdks/python"
     "${run[@]}" "$work/venv/bin/pytest" -q -p no:cacheprovider
     ;;
   junit | spring)
     # The package is only a dependency here. sdks/java/check.sh runs its tests.
-    mvn --quiet --batch-mode --file "$here/../../sdks/java/pom.xml" -Dmaven.test.skip install &&
+    mvn --quiet --batch-mode --file "$root/sdks/java/pom.xml" -Dmaven.test.skip install &&
       "${run[@]}" mvn --quiet --batch-mode test
     ;;
   go)
     go mod tidy
-    PATH="$here/../../bin:$PATH" "${run[@]}" go test -count=1 ./...
+    PATH="$root/bin:$PATH" "${run[@]}" go test -count=1 ./...
     ;;
   jest)
-    # Pack Samsa, so that the suite installs it as it would from a registry.
-    npm pack --silent --ignore-scripts --pack-destination "$work" "$here/../.." >/dev/null
+    if [ -d "$root/src" ]; then
+      # Pack Samsa, so that the suite installs it as it would from a registry.
+      npm pack --silent --ignore-scripts --pack-destination "$work" "$root" >/dev/null
+    else
+      # npm cannot pack an installed Samsa, but every copy of an example includes its tarball.
+      "$samsa" example copy testing "$work/copy" >/dev/null && mv "$work"/copy/vendor/samsa-*.tgz "$work"
+    fi
     npm install --silent --no-audit --no-fund --no-save "$work"/samsa-*.tgz kafkajs@2.2.4 jest@30.2.0
     "${run[@]}" npx jest
     ;;

@@ -4,6 +4,7 @@
 #   run.sh            Show each command and its output
 #   run.sh --verify   Do the same on free ports, and check the messages, the leader and the in-sync replicas
 here=$(cd "$(dirname "$0")" && pwd)
+[ -f "$here/../lib/demo.sh" ] || { echo 'This copy is incomplete. Use: samsa example copy three-brokers' >&2; exit 1; }
 . "$here/../lib/demo.sh"
 stop_if_missing
 bin=$root/bin
@@ -71,6 +72,14 @@ show kafka-console-consumer.sh --bootstrap-server "$brokers" --from-beginning --
 expect_equal 'messages' '1,2,3' "$(sed -n 's/^my test message //p' "$work/read" | paste -sd , -)"
 
 echo
+if [ -n "$verify" ] && [ -z "$is_copy" ]; then
+  # Also run the TypeScript project, on the same ports.
+  kill_now "${files[@]}"
+  for i in 0 1 2; do export "KAFKA_PORT_$i=${ports[2 * i]}" "CONTROLLER_PORT_$i=${ports[2 * i + 1]}"; done
+  find_project
+  "${project[@]}" | tee "$work/audit"
+  expect_equal 'the audit under load' '0 lost, 0 duplicated, 0 out of order.' "$(tail -n 1 "$work/audit")"
+fi
 summary=$(total 4 "$work/expected") || { echo "$summary"; exit 1; }
 echo "Broker $leader was killed, another broker took over, and no message was lost."
 [ -z "$verify" ] || echo "$summary"

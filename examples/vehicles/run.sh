@@ -4,6 +4,7 @@
 #   run.sh --verify   Check the services' results against the simulation, and test access control
 # Set NO_OPENSEARCH=1 to skip log search, which needs Java and a download.
 here=$(cd "$(dirname "$0")" && pwd -P)
+[ -f "$here/../lib/demo.sh" ] || { echo 'This copy is incomplete. Use: samsa example copy vehicles' >&2; exit 1; }
 . "$here/../lib/demo.sh"
 . "$here/../lib/maven.sh"
 . "$here/opensearch.sh"
@@ -16,7 +17,7 @@ needs mosquitto-clients mosquitto command -v mosquitto_pub
 needs influxdb influxdb@1 command -v influxd
 needs iso-codes iso-codes test -r "$ISO_CODES/iso_3166-2.json"
 stop_if_missing
-if [ -d "$root/src" ] && [ ! -d "$root/node_modules/jose" ]; then
+if [ -z "$is_copy" ] && [ -d "$root/src" ] && [ ! -d "$root/node_modules/jose" ]; then
   printf '%s: the jose library is missing. To install it, run:\n  %s\n' "$name" "npm --prefix '$root' ci" >&2
   exit 1
 fi
@@ -72,7 +73,7 @@ wait_until() { # TEXT PROGRAM...
 echo 'Starting the login server, the broker and the databases.'
 start_as login
 start_mosquitto
-INFLUXDB_DATA_QUERY_LOG_ENABLED=false start_influxdb 7d
+INFLUXDB_DATA_QUERY_LOG_ENABLED=false start_influxdb 7d vehicles
 start broker node "$root/bin/samsa" start "$here/broker.properties" --data-dir "$work/data" --no-console \
   --set "listeners=SASL_PLAINTEXT://$KAFKA" \
   --set "sasl.oauthbearer.expected.issuer=$LOGIN_URL" --set "sasl.oauthbearer.jwks.endpoint.url=$LOGIN_URL/jwks"
@@ -104,7 +105,7 @@ if [ -n "$SEARCH_URL" ]; then
 fi
 
 if [ -z "$verify" ]; then
-  [ -d "$root/src" ] && command=bin/samsa || command='npx samsa'
+  [ -z "$is_copy" ] && [ -d "$root/src" ] && command=bin/samsa || command='npx samsa'
   cat <<TEXT
 
 Open $PAGE_URL and log in with the password $PASSWORD as one of these users:

@@ -5,6 +5,7 @@
 here=$(cd "$(dirname "$0")" && pwd)
 # Save standard input as descriptor 4, so that only the last command reads it.
 exec 4<&0 </dev/null
+[ -f "$here/../lib/demo.sh" ] || { echo 'This copy is incomplete. Use: samsa example copy wordcount-java' >&2; exit 1; }
 . "$here/../lib/demo.sh"
 . "$here/../lib/maven.sh"
 

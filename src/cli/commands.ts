@@ -169,6 +169,13 @@ export const COMMANDS: readonly Command[] = [
     declaration: async () => (await import('./console/command.ts')).consoleDeclaration,
   },
   {
+    name: 'example',
+    group: 'other',
+    summary: 'Run a demo of MQTT, streams or replication, or copy it',
+    run: async (context, words) => (await import('./example/command.ts')).example(context, words),
+    declaration: async () => (await import('./example/command.ts')).exampleDeclaration,
+  },
+  {
     name: 'learn',
     group: 'other',
     summary: 'Learn Kafka with interactive lessons in the browser',

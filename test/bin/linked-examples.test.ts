@@ -7,11 +7,11 @@ import { expect, onTestFinished, test } from 'vitest'
 
 const EXAMPLES = path.join(import.meta.dirname, '../../examples')
 
-test.each(['meter.js', 'meter'])('runs %s through a link whose path has spaces', (program) => {
+test.each(['day.js', 'day'])('runs %s through a link whose path has spaces', (program) => {
   const project = mkdtempSync(path.join(tmpdir(), 'samsa my project '))
   onTestFinished(() => rmSync(project, { recursive: true }))
   symlinkSync(EXAMPLES, path.join(project, 'examples'), 'junction')
-  const words = [path.join(project, 'examples/smart-meter', program), '1697587200', '0']
+  const words = [path.join(project, 'examples/smart-meter/verify', program), '1697587200', '0']
   expect(execFileSync(process.execPath, words, { maxBuffer: 2 ** 26 }).toString()).toMatch(/^\{/)
 })
 

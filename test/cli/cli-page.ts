@@ -109,6 +109,7 @@ const GUIDES: Readonly<Record<string, string>> = {
   groups: TERMINAL_GUIDE,
   seed: '[Seed data](../guides/seeding.md#load-a-seed-into-a-running-cluster)',
   export: '[Export a seed](../guides/seeding.md#export-a-seed)',
+  example: 'the [list of examples](../../examples/README.md)',
   exercise: 'the [guide to the exercises](../guides/exercises.md)',
   log: '[Damaged partitions](durability.md#damaged-partitions)',
   'schema-registry': 'the [schema registry guide](../add-ons/schema-registry.md)',

@@ -1,12 +1,13 @@
 // Simulates five visitors who read, search and comment. Checks that each topic contains their events, and that the site
 // shows the correct counts.
-import { check, summary } from '../lib/checks.js'
-import { readTopic } from '../lib/samsa.js'
-import { seeded } from '../lib/seeded.js'
+import { check, pageState, summary } from '../../lib/checks.js'
+import { readTopic } from '../../lib/samsa.js'
+import { seeded } from '../../lib/seeded.js'
 
 const { pick } = seeded(1)
+const url = `http://localhost:${process.env.PAGE_PORT}`
 const visit = async (path, visitor, options) =>
-  (await fetch(`http://localhost:${process.env.PAGE_PORT}${path}`, { headers: { cookie: `visitor=${visitor}` }, ...options })).text()
+  (await fetch(url + path, { headers: { cookie: `visitor=${visitor}` }, redirect: 'manual', ...options })).text()
 const done = { 'page-views': [], searches: [], comments: [] }
 const counts = new Map()
 
@@ -28,10 +29,10 @@ for (const [topic, events] of Object.entries(done)) {
   const look = async () => (await readTopic(topic)).map(({ key, value }) => `${key} ${JSON.stringify(value)}`).toSorted(inOrder)
   await check(`${topic} has each of its events once`, look, events.toSorted(inOrder))
 }
-const shown = async () => new Map(Array.from((await visit('/', 'a')).matchAll(/<li>(\d+) × (.*?)</g), ([, count, activity]) => [activity, Number(count)]))
+const shown = async () => new Map((await pageState(url)).top)
 await check('the site shows the counts', shown, counts)
 
 await visit('/topics', 'a', { method: 'POST', body: new URLSearchParams({ text: '<b>bold</b>' }) })
-await check('HTML in a comment is escaped', async () => (await visit('/topics', 'b')).includes('&#60;b&#62;bold'), true)
-await check('HTML in a search query is escaped', async () => (await visit('/search?q=<b>', 'b')).includes('<b>'), false)
+await check('a comment reaches the page unchanged', async () => (await pageState(url)).comments.topics.at(-1), '<b>bold</b>')
+await check('HTML in a search query is escaped', async () => (await visit('/search?q=<em>', 'b')).includes('<em>'), false)
 summary()

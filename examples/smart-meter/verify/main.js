@@ -1,8 +1,8 @@
-// `verify.js MIDNIGHT PART` compares the consumer's output ($PRINTED) with the published readings and the true
+// `main.js MIDNIGHT PART` compares the consumer's output ($PRINTED) with the published readings and the true
 // consumption. In part 1, the bridge and the stream processor were killed, so duplicates are allowed but gaps are not.
 import { readFileSync } from 'node:fs'
-import { check, summary } from '../lib/checks.js'
-import { messages, METERS, used } from './meter.js'
+import { check, summary } from '../../lib/checks.js'
+import { messages, METERS, used } from './day.js'
 
 const [midnight, part] = process.argv.slice(2).map(Number)
 const printed = (start) => {

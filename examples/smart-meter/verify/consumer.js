@@ -1,7 +1,7 @@
 // Prints all records of the three topics. It uses a new consumer group on every start, so it always reads from the
 // beginning.
 import { randomUUID } from 'node:crypto'
-import { connectConsumer } from '../lib/kafka.js'
+import { connectConsumer } from '../../lib/kafka.js'
 
 const consumer = await connectConsumer(randomUUID(), ['sma-kafka', 'sma-quarters', 'mqtt-dead-letters'])
 await consumer.run({

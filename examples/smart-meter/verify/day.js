@@ -1,9 +1,7 @@
-// Simulates smart meter adapters. Prints one JSON message per line, with counters identified by their OBIS codes.
-//   meter.js             One meter, starting at 06:00, with one simulated minute per second
-//   meter.js DAY PART    Three meters for the first (0) or second (1) half of a day, without delays and with faults
-import { setTimeout as sleep } from 'node:timers/promises'
-import { isMain } from '../lib/is-main.js'
-import { seeded } from '../lib/seeded.js'
+// `day.js MIDNIGHT PART` prints the messages of three meters for the first (0) or second (1) half of a day, with faults.
+// It shares no code with the example, so the expected totals are independent of it.
+import { isMain } from '../../lib/is-main.js'
+import { seeded } from '../../lib/seeded.js'
 
 export const METERS = ['90296857', '90296858', '90311200']
 export const QUARTER_S = 900
@@ -87,13 +85,5 @@ function* until(end, readings) {
 
 if (isMain(import.meta)) {
   const [midnight, part] = process.argv.slice(2).map(Number)
-  if (part !== undefined) console.log(messages(midnight, part).lines.join('\n'))
-  else {
-    const today = Math.floor(Date.now() / 1000 / DAY_S) * DAY_S
-    for (const reading of household(METERS[0], today)) {
-      if (reading.time < today + DAY_S / 4) continue
-      console.log(message(reading))
-      await sleep(1000)
-    }
-  }
+  console.log(messages(midnight, part).lines.join('\n'))
 }

@@ -1,0 +1,54 @@
+// Bundles the TypeScript examples with their libraries, so that `samsa example run` needs neither a
+// compiler nor a download.
+import { readFileSync } from 'node:fs'
+import path from 'node:path'
+
+const OUTPUT = 'dist/examples'
+
+/** Keeps `import.meta.url` at the source file, next to which an example finds its page and seed. */
+const sourceUrls = {
+  name: 'source-urls',
+  setup(build) {
+    build.onLoad({ filter: /\.ts$/ }, ({ path: file }) => {
+      const source = JSON.stringify(path.relative(OUTPUT, file).replaceAll(path.sep, '/'))
+      const url = `new URL(${source}, import.meta.url)`
+      return {
+        contents: readFileSync(file, 'utf8').replaceAll('import.meta.url', url),
+        loader: 'ts',
+      }
+    })
+  },
+}
+
+/**
+ * @param {typeof import('esbuild')} esbuild
+ * @param {import('esbuild').BuildOptions} common
+ * @returns {Promise<import('esbuild').Metafile>}
+ */
+export async function buildExamples(esbuild, common) {
+  const { metafile } = await esbuild.build({
+    ...common,
+    entryPoints: {
+      activity: 'examples/activity/src/main.ts',
+      'smart-meter': 'examples/smart-meter/src/main.ts',
+      // `run.sh --verify` runs the topology in a process of its own, which it can kill.
+      'smart-meter-topology': 'examples/smart-meter/src/topology.ts',
+      'three-brokers': 'examples/three-brokers/src/main.ts',
+    },
+    outdir: OUTPUT,
+    format: 'esm',
+    splitting: true,
+    packages: 'bundle',
+    // `debug` and `ws` use the last three only if they happen to be installed.
+    external: ['samsa', 'supports-color', 'bufferutil', 'utf-8-validate'],
+    // The libraries are CommonJS, and call require() for Node's modules.
+    banner: {
+      js: 'const require = process.getBuiltinModule("module").createRequire(import.meta.url);',
+    },
+    minifyWhitespace: true,
+    lineLimit: 200,
+    plugins: [sourceUrls],
+    metafile: true,
+  })
+  return metafile
+}

@@ -1,0 +1,46 @@
+// The examples in examples/, and what each of them needs.
+import { nearest } from '../../config/nearest.ts'
+import { usageFailure } from '../../config/start-failure.ts'
+
+export interface Example {
+  readonly name: string
+  readonly summary: string
+  /** The programs that the example needs besides Node.js. */
+  readonly needs: readonly string[]
+  /** The bash script that starts the example. A TypeScript project runs from dist/ instead. */
+  readonly script?: string
+}
+
+export const EXAMPLES: readonly Example[] = [
+  { name: 'smart-meter', summary: 'MQTT meters on a live page', needs: [] },
+  { name: 'activity', summary: 'Stream processing for a website', needs: [] },
+  { name: 'three-brokers', summary: 'Replication and a killed leader', needs: [] },
+  scripted('commit-log', 'A store on a compacted topic'),
+  scripted('metrics', 'One feed from several services'),
+  scripted('taxi', "A tutorial's Python programs", 'python3-kafka'),
+  scripted('reviews', 'A fraud filter, with Avro', 'PostgreSQL'),
+  scripted('crypto', 'Prices and transactional wallets', 'InfluxDB'),
+  scripted('vehicles', 'Telemetry with OAuth and ACLs', 'Mosquitto', 'InfluxDB', 'iso-codes'),
+  scripted('five-apis', "Each of Kafka's five APIs", 'Java and Maven for Connect'),
+  scripted('wordcount-java', "Kafka Streams' WordCountDemo", 'Java', 'Maven'),
+  scripted('flume', 'From a topic into HDFS', 'Java', 'Maven'),
+  {
+    ...scripted('testing', 'Test suites in four languages', 'Python', 'Java', 'Maven', 'Go'),
+    script: 'play.sh',
+  },
+]
+
+function scripted(name: string, summary: string, ...needs: string[]): Example {
+  return { name, summary, needs: ['bash', ...needs], script: 'run.sh' }
+}
+
+/** Throws StartFailure if there is no such example. */
+export function exampleNamed(name: string | undefined): Example {
+  const found = EXAMPLES.find((one) => one.name === name)
+  if (found) return found
+  const listHint = "Run 'samsa example' for a list."
+  if (name === undefined) throw usageFailure(`Missing the name of an example. ${listHint}`)
+  const names = EXAMPLES.map((one) => one.name)
+  const near = nearest(name, names)
+  throw usageFailure(`Unknown example '${name}'. ${near ? `Did you mean ${near}?` : listHint}`)
+}

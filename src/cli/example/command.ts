@@ -1,0 +1,112 @@
+// `samsa example` lists the examples, runs one, or copies one as a new project.
+import path from 'node:path'
+import { TERMINAL_COLUMNS, wrapped } from '../../../base/wrap.ts'
+import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
+import { builtFiles } from '../shared/built-files.ts'
+import type { CommandContext } from '../shared/context.ts'
+import { shellWord, withProgramName } from '../shared/hints.ts'
+import { table } from '../shared/table.ts'
+import { type Example, exampleNamed, EXAMPLES } from './catalog.ts'
+import { writeNewFiles } from './files.ts'
+import { projectFiles } from './project.ts'
+
+/** The width of the list's first two columns. */
+const NEEDS_COLUMN = 50
+
+export const exampleDeclaration = {
+  name: 'example',
+  summary: 'Run a demo application with its own broker, or copy it to start your own project',
+  operands: ['[ACTION]', '[NAME]', '[DIR]'],
+  actions: {
+    list: 'List the examples and what each one needs (default)',
+    run: 'Run the example NAME, and pass it any options after NAME',
+    copy: 'Copy the example NAME to DIR (default: ./NAME). Never overwrites a file',
+  },
+  options: { json: { type: 'boolean', doc: 'Print the list as JSON' } },
+  examples: [
+    'samsa example',
+    'samsa example run smart-meter',
+    'samsa example run smart-meter --mqtt mqtt://localhost:1883',
+    'samsa example copy activity my-site',
+  ],
+} as const satisfies CommandDeclaration
+
+export async function example(context: CommandContext, words: readonly string[]): Promise<number> {
+  const end = words[0] === 'run' ? 2 : words.length
+  const { options, operands } = parseArguments(exampleDeclaration, words.slice(0, end))
+  const [action = 'list', name, folder] = operands
+  if (!Object.hasOwn(exampleDeclaration.actions, action)) {
+    const isName = EXAMPLES.some((one) => one.name === action)
+    const hint = isName ? ` Did you mean 'samsa example run ${action}'?` : ''
+    throw usageFailure(`Unknown action '${action}': expected list, run or copy.${hint}`)
+  }
+  if (options.json && action !== 'list') throw usageFailure('--json applies only to the list.')
+  if (action === 'run') return run(context, exampleNamed(name), words.slice(end))
+  if (action === 'copy') copy(context, exampleNamed(name), folder)
+  else if (name === undefined) list(context, options.json)
+  else throw usageFailure(`Unexpected argument '${name}'. Run 'samsa example --help' for usage.`)
+  return 0
+}
+
+function list(context: CommandContext, isJson: boolean): void {
+  const all = EXAMPLES.map(({ name, summary, needs }) => ({ name, summary, needs }))
+  if (isJson) return context.out(`${JSON.stringify(all, null, 2)}\n`)
+  const rows = all.flatMap(({ name, summary, needs }) => {
+    const lines = wrapped(needs.join(', ') || 'only Node.js', TERMINAL_COLUMNS - NEEDS_COLUMN)
+    return lines.map((line, i) => (i === 0 ? [name, summary, line] : ['', '', line]))
+  })
+  const next =
+    'Run one:        samsa example run smart-meter\n' +
+    'Make it yours:  samsa example copy smart-meter\n'
+  const lines = table([['NAME', 'SHOWS', 'NEEDS'], ...rows])
+  context.out(`${lines.join('\n')}\n\n${withProgramName(next, context.program)}`)
+}
+
+async function run(
+  context: CommandContext,
+  { name, script }: Example,
+  words: readonly string[],
+): Promise<number> {
+  const root = packageRoot(context)
+  if (script === undefined) {
+    const node = 'bun' in process.versions || 'deno' in process.versions ? 'node' : process.execPath
+    // kafkajs 2.2.4 causes this harmless warning in Node 21 and later.
+    const quiet = '--disable-warning=TimeoutNegativeWarning'
+    const bundle = path.join(root, 'dist', 'examples', `${name}.js`)
+    const options = words[0] === '--' ? words.slice(1) : words
+    return context.run([node, quiet, bundle, ...options], context.environment)
+  }
+  const needsBash = (advice: string) =>
+    new StartFailure(
+      `The example ${name} needs bash. ${advice}, or run 'samsa example' for the examples that ` +
+        'need only Node.js.',
+      EXIT_FAILURE,
+    )
+  if (process.platform === 'win32') throw needsBash('Run it in WSL')
+  try {
+    const file = path.join(root, 'examples', name, script)
+    return await context.run(['bash', file, ...words], context.environment)
+  } catch (error) {
+    throw error instanceof StartFailure ? needsBash('Add bash to the PATH') : error
+  }
+}
+
+function copy(context: CommandContext, chosen: Example, folder = chosen.name): void {
+  writeNewFiles(folder, projectFiles(packageRoot(context), chosen))
+  const needs = chosen.needs.length > 0 ? `It needs ${chosen.needs.join(', ')}.\n` : ''
+  context.out(
+    `Copied ${chosen.name} to ${folder}. Its README.md explains the code.\n${needs}\n` +
+      `  cd ${shellWord(folder)}\n  npm install\n  npm start\n  npm test\n`,
+  )
+}
+
+function packageRoot({ fs }: CommandContext): string {
+  const root = path.dirname(builtFiles())
+  if (fs.stat(path.join(root, 'examples'))) return root
+  throw new StartFailure(
+    "Samsa's Python and Java packages do not include the examples. Use Samsa's npm package or a " +
+      'clone, as docs/guides/getting-started.md describes.',
+    EXIT_FAILURE,
+  )
+}

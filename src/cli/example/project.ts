@@ -1,0 +1,88 @@
+// Turns an example into a project of its own, with the files that it uses from examples/lib. Its
+// package.json points to this Samsa, because `samsa` on npm is an unrelated package.
+import { existsSync, readFileSync } from 'node:fs'
+import path from 'node:path'
+import type { Example } from './catalog.ts'
+import { type Files, readFiles } from './files.ts'
+import { tarballOf } from './tarball.ts'
+
+interface SamsaManifest {
+  readonly version: string
+  readonly files: readonly string[]
+  readonly devDependencies: Readonly<Record<string, string>>
+}
+
+const CODE = /\.(ts|js|sh)$/
+/** Samsa's own checks of a TypeScript project, which has `npm test` for its user. */
+const VERIFICATION = /^(run\.sh$|verify\/)/
+
+/** Returns the files of the project. `root` is the folder of Samsa's package. */
+export function projectFiles(root: string, example: Example): Files {
+  const samsa = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8')) as SamsaManifest
+  const files = readFiles(path.join(root, 'examples', example.name))
+  if (example.script === undefined) {
+    for (const name of files.keys()) if (VERIFICATION.test(name)) files.delete(name)
+  }
+  addLibrary(files, readFiles(path.join(root, 'examples', 'lib')))
+  if (example.script !== undefined) files.set('package.json', manifestOf(example, files, samsa))
+  rewrite(files, /^README\.md$/, (text) => movedReadme(text, example))
+  files.set('.gitignore', Buffer.from('node_modules/\n'))
+
+  // A clone stays in place, so npm can link to it, unless npm would read its path as a URL. The
+  // tarball or Git commit of an installed Samsa may be gone, so the project gets a copy.
+  const isLinked = existsSync(path.join(root, 'src')) && !/[#%?]/.test(root)
+  const tarball = `vendor/samsa-${samsa.version}.tgz`
+  if (!isLinked) files.set(tarball, tarballOf(readFiles(root, ['package.json', ...samsa.files])))
+  rewrite(files, /(^|\/)package\.json$/, (text, name) => {
+    const target = isLinked ? root : path.relative(path.dirname(name), tarball)
+    const dependency = JSON.stringify(`file:${target.replaceAll(path.sep, '/')}`)
+    return text.replace(/(?<="samsa": )"[^"]*"/, () => dependency)
+  })
+  return files
+}
+
+/** Adds the library files that the code names, and those that they name in turn. */
+function addLibrary(files: Files, library: Files): void {
+  rewrite(files, CODE, (text) =>
+    text.replaceAll("'../lib/", "'./lib/").replaceAll('/../lib/', '/lib/'),
+  )
+  // A Map's iterator also visits the entries that are added on the way.
+  for (const [user, content] of files) {
+    if (!CODE.test(user)) continue
+    const folders = ['$library/', user.startsWith('lib/') ? './' : '/lib/']
+    for (const [name, code] of library) {
+      if (folders.some((folder) => content.includes(folder + name))) files.set(`lib/${name}`, code)
+    }
+  }
+}
+
+function manifestOf({ name, script }: Example, files: Files, samsa: SamsaManifest): Buffer {
+  const imported = Object.entries(samsa.devDependencies).filter(([library]) =>
+    [...files.values()].some((content) => content.includes(`from '${library}'`)),
+  )
+  const start = `bash ${script}`
+  const manifest = {
+    name,
+    private: true,
+    type: 'module',
+    scripts: { start, test: script === 'run.sh' ? `${start} --verify` : start },
+    dependencies: { ...Object.fromEntries(imported), samsa: 'file:../..' },
+  }
+  return Buffer.from(`${JSON.stringify(manifest, null, 2)}\n`)
+}
+
+/** Adapts the commands, and points the links that leave the project to the installed package. */
+function movedReadme(text: string, { name }: Example): string {
+  return text
+    .replaceAll(`examples/${name}/`, './')
+    .replaceAll('bin/samsa ', 'npx samsa ')
+    .replaceAll('](../lib', '](lib')
+    .replaceAll('](../../', '](node_modules/samsa/')
+    .replaceAll('](../', '](node_modules/samsa/examples/')
+}
+
+function rewrite(files: Files, names: RegExp, edit: (text: string, name: string) => string): void {
+  for (const [name, content] of files) {
+    if (names.test(name)) files.set(name, Buffer.from(edit(content.toString(), name)))
+  }
+}
