@@ -1,7 +1,7 @@
 // The packed tarball, which is the product: installed in an empty directory without install scripts, its
 // entries loaded, its `samsa` started, and kcat and kafkajs produce to it, consume in a group and find all
 // records after a restart; once with the native module, once without its file. mosquitto_pub
-// publishes to its MQTT port.
+// publishes to its MQTT port. The TypeScript examples run, and their copies pass their tests.
 // `npx tsx test/e2e/package/main.ts`; everything runs on the Node that runs this program. Needs `npm ci`, kcat and
 // mosquitto_pub.
 import {
@@ -19,6 +19,7 @@ import path from 'node:path'
 import assert from 'node:assert/strict'
 import { Kafka, logLevel } from 'kafkajs'
 import { stablePort } from '../../support/port.ts'
+import { linkLockedPackages, runExamples, testCopies } from './example-checks.ts'
 import { checkTypes } from './types.ts'
 import { programOutput, startProgram, type Program } from '../../support/program.ts'
 
@@ -43,6 +44,7 @@ await produceAndRestart('with-module')
 await loadFormats()
 await publishOverMqtt()
 await checkNotices()
+await checkExamples()
 removeModule()
 removeLazyLibraries()
 await produceAndRestart('without-module')
@@ -170,6 +172,8 @@ async function checkNotices(): Promise<void> {
     'preact',
     'acorn',
     'buffer',
+    'kafkajs',
+    'mqtt',
   ]) {
     const licence = name === 'yaml' ? 'ISC' : 'MIT'
     assert.match(notices, new RegExp(`^${name} \\d.*\\(${licence}\\)$`, 'm'))
@@ -181,6 +185,11 @@ async function checkNotices(): Promise<void> {
     assert.match(ofSite, new RegExp(`^${name} \\d.*\\)$`, 'm'))
   }
   step("the package and the lab's site include the licences of bundled packages")
+}
+
+async function checkExamples(): Promise<void> {
+  await runExamples(home)
+  await testCopies(path.join(home, 'node_modules', 'samsa'), scratch, linkLockedPackages)
 }
 
 /** A plain start that loaded one of these files would fail from here on. */

@@ -12,6 +12,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { parseArgs } from 'node:util'
 import { stablePort } from '../../support/port.ts'
+import { exampleSteps } from './examples.ts'
 import { npm } from './npm.ts'
 import { Project } from './project.ts'
 import { RUNTIMES } from './runtimes.ts'
@@ -80,7 +81,9 @@ async function testRuntime(name: string): Promise<boolean> {
   try {
     await project.install(tarball)
     const port = options.port === undefined ? await freePortRange() : Number(options.port)
-    for (const { title, run, skipReason } of smokeTest(project, port)) {
+    // The examples always run on Node.js.
+    const examples = ['node', 'wine'].includes(name) ? exampleSteps(project) : []
+    for (const { title, run, skipReason } of [...smokeTest(project, port), ...examples]) {
       if (skipReason !== undefined) {
         print(`skip   ${name}: ${title} (${skipReason})`)
         continue

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs'
 import { cp } from 'node:fs/promises'
 import path from 'node:path'
+import { signalTo } from '../../../src/platform/signals.ts'
 import { logTail } from '../../support/program.ts'
 import { Subprocess } from '../../support/subprocess.ts'
 import { until } from '../../support/until.ts'
@@ -26,6 +27,14 @@ export interface Child {
   describe(): string
   /** Kills the process without a clean shutdown. This works on every system. */
   kill(): Promise<void>
+  /** Acts like Ctrl-C on a process that was started with `isJob`, and expects exit code 130. */
+  interrupt(): Promise<void>
+}
+
+interface SpawnOptions {
+  readonly env?: Readonly<Record<string, string>>
+  /** On Linux, gives the process its own process group, as a shell does. */
+  readonly isJob?: boolean
 }
 
 export class Project {
@@ -36,10 +45,10 @@ export class Project {
   #lastPollError: Error | undefined
   #isClosed = false
 
-  constructor(runtime: Runtime) {
+  /** Users' paths contain spaces, commas and characters outside ASCII. */
+  constructor(runtime: Runtime, folder = 'Doe, Jörg') {
     this.runtime = runtime
-    // Users' paths contain spaces, commas and characters outside ASCII.
-    this.directory = path.join(runtime.directory, 'Doe, Jörg')
+    this.directory = path.join(runtime.directory, folder)
   }
 
   async install(tarball: string): Promise<void> {
@@ -60,7 +69,7 @@ export class Project {
   }
 
   /** Starts a command of the runtime in the project's directory. */
-  spawn(command: readonly string[], input = ''): Child {
+  spawn(command: readonly string[], input = '', options: SpawnOptions = {}): Child {
     assert.ok(!this.#isClosed, 'The smoke test has ended')
     const prefix = this.path('logs', String(this.#children.length))
     writeFileSync(`${prefix}.in`, input)
@@ -69,10 +78,12 @@ export class Project {
       openSync(`${prefix}.out`, 'w'),
       openSync(`${prefix}.err`, 'w'),
     ]
-    const [executable, ...args] = [...this.runtime.launcher, ...command]
+    const isGroup = options.isJob === true && process.platform === 'linux'
+    const setsid = isGroup ? ['/usr/bin/setsid'] : []
+    const [executable, ...args] = [...setsid, ...this.runtime.launcher, ...command]
     // The first command starts without a code cache, and later ones use it, as a user's do.
     const own = { NO_COLOR: '1', XDG_CACHE_HOME: this.path('cache'), ...this.runtime.env }
-    const env = { ...process.env, ...own }
+    const env = { ...process.env, ...own, ...options.env }
     const spawned = new Subprocess(executable!, args, { cwd: this.directory, env, stdio })
     for (const descriptor of stdio) closeSync(descriptor)
     const child: Child = {
@@ -81,14 +92,21 @@ export class Project {
       stdout: () => readFileSync(`${prefix}.out`, 'utf8'),
       describe: () =>
         [`> ${command.join(' ')}`, logTail(`${prefix}.out`), logTail(`${prefix}.err`)].join('\n'),
-      kill: () => spawned.kill(),
+      kill() {
+        if (isGroup && spawned.isRunning()) signalTo(-spawned.pid, 'SIGKILL')
+        return spawned.kill()
+      },
+      interrupt() {
+        signalTo(isGroup ? -spawned.pid : spawned.pid, 'SIGINT')
+        return expectExit(child, 130)
+      },
     }
     this.#children.push(child)
     return child
   }
 
-  spawnSamsa(args: readonly string[], input?: string): Child {
-    return this.spawn([...this.runtime.run, SAMSA, ...args], input)
+  spawnSamsa(args: readonly string[], input?: string, options?: SpawnOptions): Child {
+    return this.spawn([...this.runtime.run, SAMSA, ...args], input, options)
   }
 
   /** Runs `samsa ARGS`, expects exit code 0 and returns its standard output. */

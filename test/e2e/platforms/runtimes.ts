@@ -3,6 +3,7 @@
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { userInfo } from 'node:os'
 import path from 'node:path'
 import { runProgram } from '../../support/program.ts'
 import { fetched } from '../real-clients/fetched.ts'
@@ -22,6 +23,8 @@ export interface Runtime {
   readonly testFiles: readonly string[]
   readonly isWindows: boolean
   readonly env?: Readonly<Record<string, string>>
+  /** The runtime's temporary folder, if it does not follow this system's variables. */
+  readonly temporaryFolder?: string
   /** Extra arguments for `npm install`. */
   readonly installArgs?: readonly string[]
   /** Why the directory lock cannot be tested in this runtime. */
@@ -103,6 +106,7 @@ async function wine(prefix: string): Promise<Runtime> {
     launcher: ['wine'],
     isWindows: true,
     env,
+    temporaryFolder: path.join(drive, 'users', userInfo().username, 'Temp'),
     installArgs: ['--os=win32', '--cpu=x64'],
     lockSkipReason: 'Wine lets two processes listen on one named pipe',
     async close() {

@@ -1,0 +1,111 @@
+// Uses the pages of smart-meter and activity in Chromium, wide and narrow, light and dark. Checks
+// their accessibility, and that text from devices and visitors stays text.
+//
+//   npx tsx test/e2e/package/example-pages.ts [FOLDER]   saves pictures in FOLDER (default: logs)
+//
+// The README's picture is smart-meter-wide-light.png.
+import assert from 'node:assert/strict'
+import { mkdirSync } from 'node:fs'
+import path from 'node:path'
+import axe from 'axe-core'
+import { connectAsync } from 'mqtt'
+import type { Page } from 'playwright-core'
+import { formatReading } from '../../../examples/smart-meter/src/messages.ts'
+import { startProgram } from '../../support/program.ts'
+import { freePorts } from '../platforms/examples.ts'
+import { startBrowser, Visitor } from '../web-pages/visitor.ts'
+
+const MARKUP = '<img src=x onerror=alert(1)>'
+const WIDTHS = { narrow: 360, wide: 1200 }
+
+const [folder = 'logs'] = process.argv.slice(2)
+mkdirSync(folder, { recursive: true })
+const browser = await startBrowser()
+
+await visit('smart-meter', async (page, ports) => {
+  const name = 'Water heater of meter 90296858'
+  await page.getByRole('switch', { name }).press('Space')
+  await page.getByRole('switch', { name, checked: true }).waitFor()
+  // The heater alone uses 0.75 kWh in a quarter hour.
+  await page
+    .locator('[data-relay=true] ol')
+    .getByText(/^(0\.[89]|1\.)/)
+    .first()
+    .waitFor()
+  await inspect(page, 'smart-meter')
+
+  const device = await connectAsync(`mqtt://127.0.0.1:${ports['MQTT_PORT']}`)
+  const reading = formatReading(MARKUP + 'x'.repeat(80), { time: 0, wattHours: 1, watts: 1 })
+  for (const message of ['{"torn', '{"name":"empty"}', reading]) {
+    await device.publishAsync('sma', message, { qos: 1 })
+  }
+  await device.endAsync()
+  await page.getByRole('heading', { name: MARKUP }).waitFor()
+  assert.equal(await page.getByRole('switch').count(), 3)
+  await inspect(page, 'smart-meter-markup')
+})
+
+await visit('activity', async (page) => {
+  await page
+    .locator('[data-text=total]')
+    .getByText(/^[4-9]\d\d/)
+    .waitFor()
+  await inspect(page, 'activity')
+
+  await page.getByLabel('Search terms').fill(MARKUP)
+  await page.keyboard.press('Enter')
+  await page.getByRole('heading', { name: MARKUP }).waitFor()
+  await page.getByRole('link', { name: 'Home' }).click()
+  await page.getByRole('link', { name: 'About topics' }).click()
+  await page.getByLabel('Your comment').fill(MARKUP)
+  await page.keyboard.press('Enter')
+  await page.locator('#comments').getByText(MARKUP).waitFor()
+  await inspect(page, 'activity-markup')
+})
+await browser.close()
+
+async function visit(
+  name: string,
+  use: (page: Page, ports: Record<string, string>) => Promise<void>,
+) {
+  const ports = await freePorts()
+  const example = startProgram(process.execPath, ['bin/samsa', 'example', 'run', name], {
+    logFile: path.join(folder, `${name}.log`),
+    env: { ...process.env, ...ports },
+  })
+  try {
+    const [, url] = await example.line(/Open +(\S+)\n/, 120_000)
+    const { page, problems } = await Visitor.arrive(browser, url!)
+    await use(page, ports)
+    await page.getByRole('button', { name: 'Pause' }).click()
+    await page.getByText('Paused').waitFor()
+    await page.getByRole('button', { name: 'Resume' }).click()
+    await page.getByText('Live', { exact: true }).waitFor()
+
+    await page.goto((await page.getByRole('link', { name: 'Kafka map' }).getAttribute('href'))!)
+    await page.getByRole('link', { name: /^(sma-quarters|searches) Topic/ }).waitFor()
+    await page.screenshot({ path: path.join(folder, `${name}-map.png`), fullPage: true })
+    assert.deepEqual(problems, [])
+    await page.close()
+    process.stdout.write(`ok  the page of ${name}\n`)
+  } finally {
+    await example.stop()
+  }
+}
+
+async function inspect(page: Page, name: string): Promise<void> {
+  await page.getByRole('heading', { level: 1 }).click()
+  await page.evaluate(axe.source)
+  for (const [size, width] of Object.entries(WIDTHS)) {
+    for (const colorScheme of ['dark', 'light'] as const) {
+      await page.setViewportSize({ width, height: 640 })
+      await page.emulateMedia({ colorScheme })
+      const file = path.join(folder, `${name}-${size}-${colorScheme}.png`)
+      await page.screenshot({ path: file, fullPage: true })
+      const { violations } = await page.evaluate<axe.AxeResults>('axe.run()')
+      const found = violations.map(({ id, nodes }) => `${id}: ${nodes[0]?.html}`)
+      assert.deepEqual(found, [])
+      assert.equal(await page.evaluate('document.documentElement.scrollWidth'), width)
+    }
+  }
+}
