@@ -552,6 +552,22 @@ export const STAGES: readonly Stage[] = [
     sources: ['src/addons/streams/', 'src/broker/findings/', 'src/broker/flow/', 'examples/'],
   },
   {
+    name: 'example-projects',
+    covers:
+      'runs and copies the TypeScript examples from a tarball, Git and a clone, and uses their pages',
+    command: `${tsx('test/e2e/package/examples.ts')} && ${tsx('test/e2e/package/example-pages.ts')}`,
+    short: tsx('test/e2e/package/examples.ts tarball'),
+    sources: [
+      'src/cli/example/',
+      'scripts/examples.mjs',
+      'examples/lib/',
+      'examples/activity/',
+      'examples/smart-meter/',
+      'examples/three-brokers/',
+    ],
+    fullNeeds: ['chromium'],
+  },
+  {
     name: 'registry',
     covers: "tests the registry with Confluent's serializers, Debezium and Apicurio, and the proxy",
     command: tsx(
