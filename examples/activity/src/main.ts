@@ -1,8 +1,9 @@
 // Starts the broker, the stream processor, the site and its simulated visitors.
 //   --no-visitors   Count only what you do in the browser
 import { parseArgs } from 'node:util'
-import { Kafka, logLevel, Partitioners } from 'kafkajs'
+import { Partitioners } from 'kafkajs'
 import { KafkaStreams } from 'samsa/streams'
+import { createClient } from '../../lib/client.ts'
 import { handleExit, startBroker, warn } from '../../lib/launcher.ts'
 import { servePage } from '../../lib/web.ts'
 import type { Track } from './events.ts'
@@ -24,8 +25,7 @@ const streams = new KafkaStreams(buildTopology(), {
   unreadableRecords: { deadLetterTopic: 'activity-unreadable' },
   warn,
 })
-const brokers = bootstrapServers.split(',')
-const kafka = new Kafka({ clientId: 'site', brokers, logLevel: logLevel.NOTHING })
+const kafka = createClient(bootstrapServers, { clientId: 'site' })
 const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner })
 await Promise.all([streams.start(), producer.connect()])
 

@@ -1,5 +1,7 @@
 // Simulated visitors. They use the site over HTTP, as your browser does.
 import { randomInt, randomUUID } from 'node:crypto'
+import { once } from 'node:events'
+import { request } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ARTICLES } from './site.ts'
 
@@ -17,19 +19,18 @@ export async function simulateVisitors(siteUrl: string): Promise<void> {
 
 async function visit(siteUrl: string): Promise<void> {
   const headers = { cookie: `visitor=${randomUUID()}` }
-  const open = async (path: string, options?: RequestInit) => {
+  const open = async (path: string, form?: URLSearchParams) => {
     await sleep(randomInt(3000))
-    const response = await fetch(`${siteUrl}/${path}`, { headers, ...options })
-    await response.text()
+    const options = { method: form ? 'POST' : 'GET', headers, agent: false }
+    const sent = request(`${siteUrl}/${path}`, options, (response) => response.resume())
+    await once(sent.end(form?.toString()), 'close')
   }
 
   for (let remaining = randomInt(1, 8); remaining > 0; remaining--) {
     if (Math.random() < 0.4) await open(`search?q=${pick(SEARCHES)}`)
     const article = pick([...ARTICLES.keys()])
     await open(article)
-    if (Math.random() < 0.12) {
-      await open(article, { method: 'POST', body: new URLSearchParams({ text: pick(COMMENTS) }) })
-    }
+    if (Math.random() < 0.12) await open(article, new URLSearchParams({ text: pick(COMMENTS) }))
   }
 }
 

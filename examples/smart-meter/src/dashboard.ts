@@ -2,7 +2,8 @@
 // producer for the switch.
 import { randomUUID } from 'node:crypto'
 import { EventEmitter } from 'node:events'
-import { Kafka, logLevel, Partitioners } from 'kafkajs'
+import { Partitioners } from 'kafkajs'
+import { createClient } from '../../lib/client.ts'
 import { parseReading, type Quarter, type Reading } from './messages.ts'
 
 const MAX_METERS = 500
@@ -28,8 +29,7 @@ export class Dashboard extends EventEmitter<Events> {
 
   constructor(bootstrapServers: string) {
     super()
-    const brokers = bootstrapServers.split(',')
-    const kafka = new Kafka({ clientId: 'dashboard', brokers, logLevel: logLevel.NOTHING })
+    const kafka = createClient(bootstrapServers, { clientId: 'dashboard' })
     this.#producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner })
     // A new group has no committed offsets, so every start rebuilds the view from the topics.
     const groupId = `dashboard-${randomUUID().slice(0, 8)}`

@@ -1,6 +1,6 @@
 // The experiment: kill a partition's leader while a producer is writing, then check the log.
 import { setTimeout as sleep } from 'node:timers/promises'
-import { Kafka, logLevel } from 'kafkajs'
+import { createClient } from '../../lib/client.ts'
 import { type Audit, audit } from './audit.ts'
 import { produceUntil, readLog } from './clients.ts'
 import type { Cluster } from './cluster.ts'
@@ -17,12 +17,10 @@ export interface Step {
 }
 
 export async function runFailover(cluster: Cluster, onStep: (step: Step) => void): Promise<Audit> {
-  const kafka = new Kafka({
+  const kafka = createClient(cluster.bootstrapServers, {
     clientId: 'three-brokers',
-    brokers: cluster.bootstrapServers.split(','),
     // The clients must keep retrying until the cluster has elected a new leader.
     retry: { initialRetryTime: 50, maxRetryTime: 250, retries: 400 },
-    logLevel: logLevel.NOTHING,
   })
   const admin = kafka.admin()
   const acknowledged: number[] = []

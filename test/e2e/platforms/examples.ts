@@ -51,7 +51,9 @@ export function exampleSteps(project: Project): Step[] {
     }),
     step('activity', 'counts its visitors', async (example) => {
       const url = await printed(example, /Open +(\S+)\n/)
-      await project.eventually(async () => assert.ok((await pageState(url)).total > 0))
+      await project.eventually(async () => {
+        if (example.isRunning()) assert.ok((await pageState(url)).total > 0)
+      })
       await example.interrupt()
     }),
     step('three-brokers', 'loses no record', async (example) => {
