@@ -61,8 +61,19 @@ const WITHOUT_NODE = {
   },
 }
 
+/** Empties the one-string descriptions of configuration keys, which the lab never requests. */
+const WITHOUT_KEY_DOCS = {
+  name: 'without-key-docs',
+  setup(build) {
+    build.onLoad({ filter: /src[\\/]config[\\/]keys[\\/].*\.ts$/ }, ({ path: file }) => {
+      const contents = readFileSync(file, 'utf8').replaceAll(/^ +doc: '[^']*',$/gm, "doc: '',")
+      return { contents, loader: 'ts' }
+    })
+  },
+}
+
 export const WORKER_OPTIONS = {
-  plugins: [WITHOUT_NODE, versionOnly],
+  plugins: [WITHOUT_NODE, WITHOUT_KEY_DOCS, versionOnly],
   inject: ['src/addons/lab/worker/node/globals.ts'],
 }
 
