@@ -1,4 +1,4 @@
-"""The options port and schema_registry_port."""
+"""The options port, schema_registry_port and mqtt_port."""
 
 import socket
 
@@ -20,6 +20,12 @@ def test_listens_on_the_ports_unless_they_are_taken() -> None:
         assert kafka.schema_registry_url == f"http://127.0.0.1:{registry}"
         with pytest.raises(SamsaError, match=f"Port {port} is taken"):
             start_kafka(port=port)
+
+
+def test_opens_the_mqtt_port() -> None:
+    port, _ = free_ports()
+    with start_kafka(mqtt_port=port) as kafka:
+        assert kafka.mqtt_url == f"mqtt://127.0.0.1:{port}"
 
 
 def test_tests_with_different_options_use_the_port_in_turn(project: Project) -> None:

@@ -318,17 +318,25 @@ class Pool:
         self._first.declare()
 
 
+# The options for fixed ports, and the variables in which `samsa run` passes on their addresses.
+_PORT_VARIABLES = {
+    "port": "SAMSA_RUN_BOOTSTRAP_SERVERS",
+    "schemaRegistryPort": "SCHEMA_REGISTRY_URL",
+    "mqttPort": "MQTT_URL",
+}
+
+
 def _has_fixed_ports(options: Fields) -> bool:
     config = options.get("config")
     has_listeners = isinstance(config, Mapping) and "listeners" in config
-    return has_listeners or "port" in options or "schemaRegistryPort" in options
+    return has_listeners or any(name in options for name in _PORT_VARIABLES)
 
 
 def _is_served_by_run(options: Fields) -> bool:
     """Whether the options ask only for ports on which `samsa run` is listening already."""
-    variables = {"port": "SAMSA_RUN_BOOTSTRAP_SERVERS", "schemaRegistryPort": "SCHEMA_REGISTRY_URL"}
     return all(
-        name in variables and os.environ.get(variables[name], "").split(",")[0].endswith(f":{port}")
+        name in _PORT_VARIABLES
+        and os.environ.get(_PORT_VARIABLES[name], "").split(",")[0].endswith(f":{port}")
         for name, port in options.items()
     )
 

@@ -2,7 +2,7 @@
 
 import os
 import sys
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from types import TracebackType
 from typing import Literal
@@ -35,6 +35,9 @@ def start_kafka(
     schema_registry: bool | None = None,
     port: int | None = None,
     schema_registry_port: int | None = None,
+    mqtt: bool | None = None,
+    mqtt_routes: Sequence[str] | None = None,
+    mqtt_port: int | None = None,
     trace: bool | str | os.PathLike[str] | None = None,
 ) -> "Kafka":
     """Returns a running in-memory broker. Use it in a `with` statement, or call `stop()`.
@@ -49,6 +52,9 @@ def start_kafka(
         schema_registry: Whether to start a schema registry (default: if the seed has schemas).
         port: The port on localhost. Further brokers take the next ports (default: free ports).
         schema_registry_port: Starts a schema registry on this port (default: a free port).
+        mqtt: Whether to open an MQTT port (default: only with mqtt_routes or mqtt_port).
+        mqtt_routes: The MQTT port's routes, such as `["meters/+/power => readings key={1}"]`.
+        mqtt_port: Accepts MQTT clients on this port (default: a free port).
         trace: The folder for HTML timelines, or True for samsa-traces (default: no tracing).
     """
     given = {
@@ -61,6 +67,9 @@ def start_kafka(
         "schema_registry": schema_registry,
         "port": port,
         "schema_registry_port": schema_registry_port,
+        "mqtt": mqtt,
+        "mqtt_routes": mqtt_routes,
+        "mqtt_port": mqtt_port,
         "trace": trace,
     }
     return Kafka(open_lease(parse_options(given, Path()), is_shared=False))
@@ -79,6 +88,7 @@ class Kafka:
         self.bootstrap_servers: str = status["bootstrapServers"]
         """The address for clients. With several brokers, a comma-separated list."""
         self._schema_registry_url: str | None = status.get("schemaRegistryUrl")
+        self._mqtt_url: str | None = status.get("mqttUrl")
         self.clock = Clock(lease)
         """Reads and advances the broker's clock."""
         self.faults = Faults(lease)
@@ -92,6 +102,13 @@ class Kafka:
         if self._schema_registry_url is None:
             raise SamsaError("No schema registry is running. Set the option schema_registry.")
         return self._schema_registry_url
+
+    @property
+    def mqtt_url(self) -> str:
+        """The MQTT port's URL, such as mqtt://127.0.0.1:1883. Raises SamsaError if none is open."""
+        if self._mqtt_url is None:
+            raise SamsaError("No MQTT port is open. Set the option mqtt or mqtt_routes.")
+        return self._mqtt_url
 
     def client_settings(
         self,

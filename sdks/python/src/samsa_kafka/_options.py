@@ -2,7 +2,7 @@
 
 import difflib
 import os
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TypeAlias, TypedDict, TypeVar
@@ -32,6 +32,9 @@ OPTION_NAMES = (
     "schema_registry",
     "port",
     "schema_registry_port",
+    "mqtt",
+    "mqtt_routes",
+    "mqtt_port",
     "trace",
 )
 DEFAULT_TRACE_FOLDER = "samsa-traces"
@@ -86,6 +89,10 @@ def parse_options(given: Mapping[str, object], directory: Path) -> Options:
             cluster[name] = _expect(name, value, int, "an integer")
         elif name == "schema_registry_port":
             cluster["schemaRegistryPort"] = _expect(name, value, int, "an integer")
+        elif name == "mqtt_port":
+            cluster["mqttPort"] = _expect(name, value, int, "an integer")
+        elif name == "mqtt_routes":
+            cluster["mqttRoutes"] = _routes_to_json(value)
         elif name == "config":
             cluster[name] = config_to_json(value)
         elif name == "users":
@@ -149,6 +156,14 @@ def _topic_to_json(name: str, topic: object) -> object:
         ),
         "config": config_to_json(topic.get("config", {})),
     }
+
+
+def _routes_to_json(routes: object) -> list[str]:
+    if isinstance(routes, str | bytes) or not isinstance(routes, Sequence):
+        raise TypeError(
+            f'Invalid mqtt_routes: expected a list such as ["a/# => readings"], got {routes!r}.'
+        )
+    return [_expect("MQTT route", route, str, "a string") for route in routes]
 
 
 def _users_to_json(users: object) -> dict[str, str]:

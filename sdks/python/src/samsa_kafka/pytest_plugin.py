@@ -17,7 +17,7 @@ def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line(
         "markers",
         "samsa(topics, seed, brokers, config, users, tls, schema_registry, port, "
-        "schema_registry_port, trace): "
+        "schema_registry_port, mqtt, mqtt_routes, mqtt_port, trace): "
         "configure the broker of Samsa's kafka fixture.",
     )
 

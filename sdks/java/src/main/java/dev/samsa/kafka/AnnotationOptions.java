@@ -20,6 +20,9 @@ final class AnnotationOptions {
         .brokers(annotation.brokers())
         .port(annotation.port())
         .schemaRegistryPort(annotation.schemaRegistryPort())
+        .mqtt(annotation.mqtt())
+        .mqttRoutes(all(annotation.mqttRoutes(), resolve).toArray(String[]::new))
+        .mqttPort(annotation.mqttPort())
         .tls(annotation.tls())
         .schemaRegistry(annotation.schemaRegistry());
     addTopics(builder, all(annotation.topics(), resolve), all(annotation.topicConfig(), resolve));

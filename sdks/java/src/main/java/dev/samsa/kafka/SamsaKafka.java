@@ -60,6 +60,15 @@ public @interface SamsaKafka {
   /** Starts a schema registry on this port of localhost, unless it is 0. */
   int schemaRegistryPort() default 0;
 
+  /** Whether to open an MQTT port. In a Spring test, its URL is the property samsa.mqtt.url. */
+  boolean mqtt() default false;
+
+  /** Opens an MQTT port with these routes, such as {@code "meters/+ => readings key={1}"}. */
+  String[] mqttRoutes() default {};
+
+  /** Accepts MQTT clients on this port of localhost, unless it is 0. */
+  int mqttPort() default 0;
+
   /** The path of a seed folder, relative to the working directory. Each reset restores it. */
   String seed() default "";
 

@@ -60,6 +60,9 @@ final class SpringKafkaProperties {
       properties.put(prefix + "brokers", kafka.bootstrapServers());
       client.forEach((key, value) -> properties.put(prefix + "configuration." + key, value));
     }
+    if (kafka.hasMqtt()) {
+      properties.put("samsa.mqtt.url", kafka.mqttUrl());
+    }
     properties.put("spring.embedded.kafka.brokers", kafka.bootstrapServers());
     return properties;
   }

@@ -70,6 +70,24 @@ public final class TestKafka implements AutoCloseable {
     return addresses.string("schemaRegistryUrl");
   }
 
+  /** Returns whether the cluster has an MQTT port. */
+  public boolean hasMqtt() {
+    return addresses.string("mqttUrl") != null;
+  }
+
+  /**
+   * Returns the URL of the MQTT port, such as tcp://127.0.0.1:54321, or ssl://localhost:54321 with
+   * TLS. Eclipse Paho rejects the schemes mqtt and mqtts. Throws if the cluster has no MQTT port.
+   */
+  public String mqttUrl() {
+    if (!hasMqtt()) {
+      throw new SamsaException(
+          "No MQTT port is open. Open one with @SamsaKafka(mqtt = true) or "
+              + "TestKafka.builder().mqtt(true).");
+    }
+    return addresses.string("mqttUrl").replace("mqtts://", "ssl://").replace("mqtt://", "tcp://");
+  }
+
   /** Returns the URL of the cluster's control port, for other processes that a test starts. */
   public String controlUrl() {
     return control.url();
@@ -455,6 +473,21 @@ public final class TestKafka implements AutoCloseable {
     /** Starts a schema registry on this port of localhost. Default: a free port. */
     public Builder schemaRegistryPort(int port) {
       return option("schemaRegistryPort", port, 0);
+    }
+
+    /** Also opens an MQTT port. Default: only if it has routes or a port number. */
+    public Builder mqtt(boolean isEnabled) {
+      return option("mqtt", isEnabled, false);
+    }
+
+    /** Opens an MQTT port with these routes. Default: all messages go to the topic "mqtt". */
+    public Builder mqttRoutes(String... routes) {
+      return option("mqttRoutes", List.of(routes), List.of());
+    }
+
+    /** Accepts MQTT clients on this port of localhost. Default: a free port. */
+    public Builder mqttPort(int port) {
+      return option("mqttPort", port, 0);
     }
 
     /** Loads a seed folder, which each reset restores. */
