@@ -104,8 +104,9 @@ export function parseRoute(text: string, where: string): Route {
   const topic = parseTemplate(target, wildcards, fail)
   const refusal = invalidKafkaTopic(target.word.replaceAll(/\{[^}]*\}/g, 'x'))
   if (refusal !== undefined) {
+    const placeholders = /[$%]/.test(target.word) ? '. Placeholders look like {1} and {topic}' : ''
     const hint = refusal.startsWith('is not a valid')
-      ? ": use only letters, digits, '.', '_' and '-'"
+      ? ": use only letters, digits, '.', '_' and '-'" + placeholders
       : ''
     return fail(target.at, `'${target.word}' ${refusal}${hint}`)
   }

@@ -153,6 +153,18 @@ test.each([
   [['a/+ => t key=$id'], 'Use key=$.id for'],
   [['a/+ => t key=$1'], 'Use key={1} for'],
   [['a/# => t key=topic'], 'Use key={topic} for'],
+  [['a/+ => t key=${topic}'], "the '$' in '${topic}' is kept as text. Write {topic} without it"],
+  [['a/+ => t key=car-${1}'], 'Write {1} without it'],
+  [['a/+ => t key=#{topic}'], 'Write {topic} without it'],
+  [['a/+/+ => t key={1}-$2'], '$2 is copied into the key literally. Use {topic}'],
+  [['a/+ => t key={1}-$.id'], '$.id is copied'],
+  [['a/b => t key=%c'], '%c is copied'],
+  [['a/+ => t key=topic(2)'], 'topic(2) is copied'],
+  [['a/+ => t key="{1}"'], '" is copied'],
+  [['a/+ => t value=$.items[0]'], "'items[0]' is read as the name of one field"],
+  [['a/:id => t'], "':id' is matched literally"],
+  [['a/${key} <= t'], 'Write {key} without it'],
+  [['a/$key <= t'], "'$key' is published literally"],
   [['a/* => t'], "'*' is matched literally"],
   [['a/** => t'], "'**' is matched literally"],
   [['a/> => t'], "'>' is matched literally"],
@@ -175,3 +187,10 @@ test('does not warn about ordinary routes', () => {
   routes.push('d/{key} <= t', 'e/2*3 => t', '# => all', '$SYS/# => system')
   expect(warningsOf(...routes)).toEqual([])
 })
+
+test.each(['$aws/{key}/$state <= t', 'a/+/+ => t key={1}#{2}', 'a/+ => t key=$.id value=$.W[kW]'])(
+  'does not mistake %s for the syntax of another bridge',
+  (route) => {
+    expect(warningsOf(route)).toEqual([])
+  },
+)
