@@ -52,6 +52,7 @@ export type BrokerInternals = Pick<
   | 'authorizer'
   | 'certificates'
   | 'clock'
+  | 'configLayers'
   | 'gateOptions'
   | 'quotas'
   | 'groupConfig'

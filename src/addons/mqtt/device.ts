@@ -13,7 +13,6 @@ import { ALL_PERMISSIONS, type Guard, type QuotaMeter, type TopicPermissions } f
 import { bytesOf, headersOf, PUBLISHER_HEADER } from './headers.ts'
 import { Intake } from './intake.ts'
 import {
-  MAX_PACKET_BYTES,
   MAX_TOPIC_ALIASES,
   MAX_UNSENT_BYTES,
   MAX_UNREAD_RESPONSES,
@@ -35,6 +34,8 @@ export interface ConnectionContext {
   readonly deadlines: Deadlines
   readonly format: PacketFormat
   readonly counts: LinkCounts
+  /** Returns the packet size limit for a new connection. */
+  readonly maxPacketBytes: () => number
   readonly forwarder: Forwarder
   readonly sessions: Sessions
   readonly topicMapper: TopicMapper
@@ -75,7 +76,6 @@ const REFUSAL_DELAY_MS = 100
 /** The limits that CONNACK announces to an MQTT 5 client. */
 const LIMITS = {
   receiveMaximum: MAX_WAITING_MESSAGES,
-  maximumPacketSize: MAX_PACKET_BYTES,
   topicAliasMaximum: MAX_TOPIC_ALIASES,
 }
 
@@ -96,6 +96,7 @@ export class Device implements CountedConnection {
   readonly #context: ConnectionContext
   readonly #intake: Intake
   readonly #socket: Socket
+  readonly #maxPacketBytes: number
   /**
    * In the state 'refused', the rejection is sent after a delay. In the state 'gone', the
    * connection has released its session.
@@ -127,13 +128,14 @@ export class Device implements CountedConnection {
   constructor(socket: Socket, context: ConnectionContext, left: () => void) {
     this.#context = context
     this.#socket = socket
+    this.#maxPacketBytes = context.maxPacketBytes()
     this.remote = `${socket.remote.host}:${socket.remote.port}`
     this.host = socket.remote.host
     this.link = new PacketLink({
       clock: context.clock,
       format: context.format,
       counts: context.counts,
-      maxPacketBytes: MAX_PACKET_BYTES,
+      maxPacketBytes: this.#maxPacketBytes,
       received: (packet) => this.#received(packet),
       malformed: (error) => this.#malformed(error),
       closed: (reason) => {
@@ -187,7 +189,8 @@ export class Device implements CountedConnection {
   }
 
   #malformed({ reasonCode, message }: MalformedPacket): void {
-    if (this.#state !== 'new') return this.#disconnect(reasonCode, message)
+    const advice = reasonCode === REASONS.PACKET_TOO_LARGE ? ' (see message.max.bytes)' : ''
+    if (this.#state !== 'new') return this.#disconnect(reasonCode, message + advice)
     if (reasonCode !== REASONS.UNSUPPORTED_PROTOCOL_VERSION) {
       return this.#disconnect(
         reasonCode,
@@ -355,7 +358,8 @@ export class Device implements CountedConnection {
     this.#nameIfNoLocal(session)
     const assigned = clientId === '' && { assignedClientIdentifier: session.clientId }
     const codes = { returnCode: 0, reasonCode: REASONS.SUCCESS, sessionPresent: isPresent }
-    this.link.send({ cmd: 'connack', ...codes, properties: { ...LIMITS, ...assigned } })
+    const properties = { ...LIMITS, maximumPacketSize: this.#maxPacketBytes, ...assigned }
+    this.link.send({ cmd: 'connack', ...codes, properties })
     this.#meter = this.#context.guard?.meterOf?.(this.principal, clientId)
     session.connect(this.link, this.rights, this.#meter)
     // Apply any throttle left from earlier connections, so that reconnecting does not bypass the

@@ -1,11 +1,16 @@
 // Size and count limits of the MQTT port and the bridge. docs/add-ons/mqtt.md describes what
 // happens when each limit is reached.
 
-/**
- * The maximum size of an MQTT packet from a device. It is Kafka's default message.max.bytes minus
- * room for the record overhead.
- */
-export const MAX_PACKET_BYTES = 1_000_000
+/** The room for a batch header, and for the key and headers that a route adds to a message. */
+const RECORD_OVERHEAD_BYTES = 1024
+/** A small message.max.bytes must not reject SUBSCRIBE packets, or topics with a higher limit. */
+const MIN_PACKET_LIMIT_BYTES = 1_000_000
+
+/** Returns the maximum size of an MQTT packet from a device, given message.max.bytes. */
+export function maxPacketBytes(messageMaxBytes = 0): number {
+  return Math.max(messageMaxBytes - RECORD_OVERHEAD_BYTES, MIN_PACKET_LIMIT_BYTES)
+}
+
 /** The maximum size of the HTTP head of a WebSocket handshake. */
 export const MAX_HANDSHAKE_BYTES = 16 * 1024
 /**
@@ -34,8 +39,9 @@ export const MAX_CONNECTIONS = 20_000
  * The maximum number of persistent sessions. Above this limit, the least recently used disconnected
  * session is discarded.
  */
-export const MAX_KEPT_SESSIONS = 10_000
-export const MAX_SUBSCRIPTIONS = 1000
+export const MAX_KEPT_SESSIONS = 2 * MAX_CONNECTIONS
+/** The maximum per client. A home automation hub has several subscriptions for each entity. */
+export const MAX_SUBSCRIPTIONS = 50_000
 /** The maximum number of topic aliases of a connection, in each direction. */
 export const MAX_TOPIC_ALIASES = 64
 /**

@@ -16,7 +16,7 @@ import type { Traffic } from './forwarder.ts'
 import { ALL_PERMISSIONS, type Guard } from './guard.ts'
 import type { FeedPartition, Subscription } from './inbox.ts'
 import { KafkaSide, type KafkaSideOptions } from './kafka-side.ts'
-import { MAX_CONNECTIONS } from './limits.ts'
+import { MAX_CONNECTIONS, maxPacketBytes } from './limits.ts'
 import { loadPacketFormat } from './packets.ts'
 import type { ReplayRequest, RetainedReplay } from './replay.ts'
 import { RetainedMessages } from './retained.ts'
@@ -44,6 +44,8 @@ export interface MqttPortOptions extends KafkaSideOptions {
   readonly origins?: readonly string[]
   /** Authenticates and authorizes clients. If omitted, any client may connect. */
   readonly guard?: Guard | undefined
+  /** Returns the broker's current message.max.bytes, which limits the size of packets. */
+  readonly messageMaxBytes?: () => number
 }
 
 export interface RunningMqttPort {
@@ -97,7 +99,6 @@ class MqttPort implements RunningMqttPort {
   #lastReset: Promise<unknown> = Promise.resolve()
 
   constructor(options: MqttPortOptions) {
-    const format = loadPacketFormat()
     this.#options = options
     this.address = options.address
     const { clock, network, bootstrap, prefersBootstrap, say } = options
@@ -152,8 +153,9 @@ class MqttPort implements RunningMqttPort {
     this.#connectionContext = {
       clock,
       deadlines,
-      format,
+      format: loadPacketFormat(),
       counts: this.#statistics.counts,
+      maxPacketBytes: () => maxPacketBytes(options.messageMaxBytes?.()),
       forwarder,
       topicMapper,
       retained,

@@ -147,7 +147,9 @@ export class StateTopic {
     try {
       if (!this.#isThere) {
         const { brokers } = await client.metadata([])
-        const settings = { 'segment.bytes': String(SEGMENT_BYTES) }
+        // A session is one record, however many subscriptions it has.
+        const bytes = String(SEGMENT_BYTES)
+        const settings = { 'segment.bytes': bytes, 'max.message.bytes': bytes }
         const replicas = brokers.length >= REPLICAS ? REPLICAS : undefined
         await createCompacted(client, SESSIONS_TOPIC, settings, replicas)
         await untilKnown(client, SESSIONS_TOPIC)

@@ -9,6 +9,7 @@ import { PeerLog } from '../../net/peer-log.ts'
 import type { TlsListening } from '../../net/tls-server.ts'
 import type { Logger } from '../../../base/logger.ts'
 import { type Accept, type ConnectionRouter, sharedPorts } from '../../net/shared-port.ts'
+import { messageMaxBytesOf } from '../../testing/brokers/mqtt-settings.ts'
 import type { StartedMqtt } from '../../testing/brokers/started.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { bracketed } from '../shared/hints.ts'
@@ -88,6 +89,7 @@ export async function takeMqttPort(
         version: nameAndVersion(),
         origins,
         guard,
+        messageMaxBytes: () => messageMaxBytesOf(own.parts()!),
         bootstrap: [here],
         prefersBootstrap: true,
         routes,

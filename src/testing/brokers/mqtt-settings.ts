@@ -2,6 +2,7 @@
 import { ALL_PERMISSIONS, type Guard } from '../../addons/mqtt/guard.ts'
 import type { BrokerInternals } from '../../broker/broker.ts'
 import { CLUSTER_NAME } from '../../broker/controller/authorizer.ts'
+import { effectiveValue } from '../../config/layers.ts'
 import { javaAddress } from '../../net/java-address.ts'
 
 /** Derives a device's permissions from the broker's ACLs. */
@@ -17,4 +18,8 @@ export function permissionsFrom(parts: () => BrokerInternals | undefined): Guard
         rights.has('CREATE', 'CLUSTER', CLUSTER_NAME) || rights.may('CREATE', 'TOPIC', topic),
     }
   }
+}
+
+export function messageMaxBytesOf(parts: BrokerInternals): number {
+  return effectiveValue(parts.configLayers(), 'message.max.bytes')
 }

@@ -15,7 +15,7 @@ import type { Accept } from '../../net/shared-port.ts'
 import { tcpNetwork } from '../../net/tcp-network.ts'
 import type { SeededKafkaOptions } from '../setup/start-kafka.ts'
 import { portFailure } from './fixed-ports.ts'
-import { permissionsFrom } from './mqtt-settings.ts'
+import { messageMaxBytesOf, permissionsFrom } from './mqtt-settings.ts'
 import { acceptsLogin, tlsWith } from './port-access.ts'
 import { runningBrokers, type Started, type StartedMqtt } from './started.ts'
 
@@ -51,6 +51,7 @@ export async function startMqtt(
     address: { host: 'localhost', port: mqttPort },
     bootstrap: (nodes?.ports() ?? [started.port]).map((port) => ({ host: '127.0.0.1', port })),
     guard,
+    messageMaxBytes: () => messageMaxBytesOf(internalsOf(started)),
     routes,
     deadLetterTopic: DEFAULT_DEAD_LETTER_TOPIC,
     say: (level, message, facts) => recorded[level](message, facts),
