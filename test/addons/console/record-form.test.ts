@@ -1,6 +1,12 @@
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { draftsOf, EMPTY, formOf, hintOf } from '../../../src/addons/console/page/record-form.ts'
+import {
+  draftsOf,
+  edited,
+  EMPTY,
+  formOf,
+  hintOf,
+} from '../../../src/addons/console/page/record-form.ts'
 
 const text = fc.oneof(fc.string(), fc.constantFrom('', 'a\nb', 'a\r\nb', '\r', ' '))
 const content = fc.oneof(
@@ -18,6 +24,16 @@ test('resends an unedited record unchanged', () => {
     }),
     { seed: 1, numRuns: 300 },
   )
+})
+
+test('resends to the same partition, until the key or the partition is changed', () => {
+  const form = formOf({ key: { text: 'k' }, value: { text: 'v' }, headers: [], partition: 4 })
+  const after = (...edits) =>
+    draftsOf(edits.reduce((last, edit) => edited(last, edit), form))[0].partition
+  expect(after()).toBe(4)
+  expect(after({ value: { text: 'other' } }, { isTombstone: true })).toBe(4)
+  expect(after({ key: { text: 'other' } })).toBe(null)
+  expect(after({ partition: '2' }, { key: { text: 'other' } })).toBe(2)
 })
 
 test('fills form fields only with text that they preserve', () => {

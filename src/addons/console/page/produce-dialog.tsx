@@ -14,6 +14,7 @@ import { PartitionField } from './partition-field.tsx'
 import { useSessionState, usePolled } from './hooks.ts'
 import {
   draftsOf,
+  edited,
   EMPTY,
   encoderOf,
   encodersOf,
@@ -50,7 +51,7 @@ export function ProduceDialog({
   const [form, setForm] = useState(() => (like === undefined ? kept : formOf(like, decoders)))
   const latest = useRef(form)
   const set = (changes: Partial<RecordForm>): void => {
-    latest.current = { ...latest.current, ...changes }
+    latest.current = edited(latest.current, changes)
     setForm(latest.current)
     if (!isLarge(latest.current)) keep(latest.current)
   }

@@ -33,6 +33,8 @@ export interface RecordForm {
   readonly value: Entry
   readonly headers: readonly HeaderEntry[]
   readonly partition: string
+  /** Whether `partition` is that of a resent record, as opposed to one that the user has chosen. */
+  readonly isPartitionKept?: boolean
   readonly isTombstone: boolean
   /** If true, each line of the value becomes a separate record. */
   readonly isLines: boolean
@@ -56,7 +58,13 @@ export const EMPTY: RecordForm = {
 const MAX_FIELD_CHARACTERS = 50_000
 
 export function formOf(
-  { key, value, headers, decoded = {} }: Pick<FullRecord, 'key' | 'value' | 'headers' | 'decoded'>,
+  {
+    key,
+    value,
+    headers,
+    partition,
+    decoded = {},
+  }: Pick<FullRecord, 'key' | 'value' | 'headers' | 'decoded'> & { readonly partition?: number },
   decoders: Decoders = {},
 ): RecordForm {
   const encoderLike = (part: 'key' | 'value'): Encoder => {
@@ -69,12 +77,22 @@ export function formOf(
     key: key === null ? EMPTY.key : entryOf(key, 'line', decoded.key),
     value: value === null ? EMPTY.value : entryOf(value, 'lines', decoded.value),
     headers: headers.map(([name, content]) => ({ name, value: entryOf(content, 'line') })),
+    // The original producer may hash keys differently, as librdkafka does.
+    ...(partition !== undefined && { partition: String(partition), isPartitionKept: true }),
     isTombstone: value === null,
     encoders: {
       ...(key !== null && { key: encoderLike('key') }),
       ...(value !== null && { value: encoderLike('value') }),
     },
   }
+}
+
+/** Applies an edit. A resent record's partition is kept only as long as its key is unchanged. */
+export function edited(form: RecordForm, changes: Partial<RecordForm>): RecordForm {
+  const next = { ...form, ...changes }
+  if (form.isPartitionKept !== true) return next
+  if (next.partition !== form.partition) return { ...next, isPartitionKept: false }
+  return next.key === form.key ? next : { ...next, partition: '', isPartitionKept: false }
 }
 
 const TEXT = { as: 'text' } as const
