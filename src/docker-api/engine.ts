@@ -234,7 +234,7 @@ export class Engine {
       return startKafkaService(container, environment, { ...this.#settings, stopped })
     }
     const { startRegistryService } = await import('./registry-service.ts')
-    const service = await startRegistryService(container, environment, this.#settings.clock)
+    const service = await startRegistryService(container, environment, this.#settings)
     this.#settings.notify(`Replaced ${image.name} with Samsa's schema registry.`)
     return service
   }

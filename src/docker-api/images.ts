@@ -33,7 +33,7 @@ const REPOSITORIES: Readonly<Record<string, Repository>> = {
   'confluentinc/confluent-local': CONFLUENT,
   'confluentinc/cp-kafka': CONFLUENT,
   'confluentinc/cp-server': CONFLUENT,
-  'confluentinc/cp-schema-registry': ['schema-registry'],
+  'confluentinc/cp-schema-registry': ['schema-registry', releaseInConfluentPlatform],
   'testcontainers/ryuk': ['reaper'],
 }
 

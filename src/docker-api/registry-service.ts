@@ -8,6 +8,7 @@ import { LEVELS, memoryStore, openRegistryPort, Registry } from '../addons/regis
 import type { Environment } from '../config/environment.ts'
 import { usageFailure } from '../config/start-failure.ts'
 import type { Container, Service } from './container.ts'
+import { likeOf } from './images.ts'
 
 const DEFAULT_PORT = 8081
 
@@ -15,7 +16,7 @@ const DEFAULT_PORT = 8081
 export async function startRegistryService(
   container: Container,
   environment: Environment,
-  clock: Clock,
+  { clock, overrides }: { readonly clock: Clock; readonly overrides: Environment },
 ): Promise<Service> {
   const setting = (name: string): string | undefined =>
     environment[`SCHEMA_REGISTRY_${name}`]?.trim() || undefined
@@ -34,7 +35,8 @@ export async function startRegistryService(
   const address = { host, port: parsePort(setting('LISTENERS')) }
   const port = await openRegistryPort({ network: container.network, clock, log, address })
   const store = memoryStore(clock, container.hostname, level)
-  const registry = new Registry(store, { examine, close: () => undefined }, VERSION)
+  const like = overrides['samsa.like'] ?? likeOf(container.spec.image)?.like
+  const registry = new Registry(store, { examine, close: () => undefined }, VERSION, like)
   port.serve((request) => registry.serve(request))
   // Tests wait for this line.
   log.info('Server started, listening for requests...')

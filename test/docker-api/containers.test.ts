@@ -196,7 +196,7 @@ test('an invalid variable fails the upload, and the container exits', async () =
   expect(notices).toMatch(reason)
 })
 
-test('serves a schema registry with the compatibility level of its variables', async () => {
+test('serves a schema registry with the release of its tag and the level of its variables', async () => {
   await runWithDocker(async (docker) => {
     const { json } = await docker.call('POST /containers/create', {
       Image: 'confluentinc/cp-schema-registry:7.6.0',
@@ -205,6 +205,9 @@ test('serves a schema registry with the compatibility level of its variables', a
     })
     const response = await fetch(`http://localhost:${await docker.start(json.Id)}/config`)
     expect(await response.json()).toMatchObject({ compatibilityLevel: 'FULL' })
+    const request = { method: 'POST', body: JSON.stringify({ schema: '"int"' }) }
+    const registered = await fetch(new URL('/subjects/a/versions', response.url), request)
+    expect(await registered.json(), 'the response of version 7').toEqual({ id: 1 })
   })
 })
 

@@ -66,8 +66,10 @@ export function readSchemaRequest(
 export class Registration {
   readonly #catalog: Catalog
   readonly #texts: SchemaTexts
+  readonly #isVersion7: boolean
 
-  constructor(catalog: Catalog, texts: SchemaTexts) {
+  constructor(catalog: Catalog, texts: SchemaTexts, isVersion7: boolean) {
+    this.#isVersion7 = isVersion7
     this.#catalog = catalog
     this.#texts = texts
   }
@@ -226,7 +228,9 @@ export class Registration {
     if (!isNew && !isNormalized && this.#catalog.versions(subject).some(isStored)) return pinned
     const form = isNormalized ? 'normalized' : 'canonical'
     const isStrict = isNew && config.validateNewSchemas !== false
-    const schema = await this.#texts.format(subject, pinned, form, isStrict)
+    const isLenient = this.#isVersion7 && content.schemaType === 'AVRO' && !isNormalized
+    const validates = isNew && (config.validateNewSchemas ?? !isLenient)
+    const schema = await this.#texts.format(subject, pinned, form, { isNew: isStrict, validates })
     const references = isNormalized ? sortedByName(pinned.references) : pinned.references
     return { ...pinned, schema, references }
   }

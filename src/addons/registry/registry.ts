@@ -5,6 +5,7 @@ import type { Catalog } from './catalog.ts'
 import type { SchemaProcessor } from './schema-jobs.ts'
 import { restError } from './errors.ts'
 import { Registration } from './registration.ts'
+import { isLikeVersion7 } from './release.ts'
 import { routeRequest, type Decision, type RouteContext } from './routes.ts'
 import { SchemaTexts } from './schema-texts.ts'
 
@@ -44,16 +45,18 @@ export class Registry {
   readonly #processor: SchemaProcessor
   readonly #routeContext: RouteContext
 
-  /** `version` is the Samsa version that the registry reports. */
-  constructor(store: Store, examiner: SchemaProcessor, version: string) {
+  /** `version` is the Samsa version that the registry reports. `like` is the value of samsa.like. */
+  constructor(store: Store, examiner: SchemaProcessor, version: string, like?: string | null) {
     this.#store = store
     this.#processor = examiner
     const { catalog } = store
     const texts = new SchemaTexts(catalog, examiner)
+    const isVersion7 = isLikeVersion7(like)
     this.#routeContext = {
       catalog,
       texts,
-      registration: new Registration(catalog, texts),
+      registration: new Registration(catalog, texts, isVersion7),
+      isVersion7,
       about: () => ({ ...store.about(), version }),
       mayChangeEverything: ({ user }) => user.mayWrite(store.topic),
       write: async (request, decide, topic) => {

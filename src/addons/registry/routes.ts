@@ -45,6 +45,8 @@ export interface RouteContext {
   readonly catalog: Catalog
   readonly texts: SchemaTexts
   readonly registration: Registration
+  /** Whether to respond like Confluent Schema Registry 7.x. */
+  readonly isVersion7: boolean
   readonly about: () => { version: string; clusterId: string; groupId: string }
   readonly mayChangeEverything: (request: RestRequest) => boolean | Promise<boolean>
   /**
@@ -268,6 +270,10 @@ async function register(call: Call): Promise<RestReply> {
   const { subject } = submitted
   checkSubject(subject, 'schemas')
   const reply = async (one: Version): Promise<RestReply> => {
+    // Version 7 returns the schema only if the registry may have added something to it.
+    const isAsSent =
+      (one.metadata ?? one.ruleSet) === undefined && submitted.content.schema.trim() !== ''
+    if (call.isVersion7 && isAsSent) return json({ id: one.id })
     const { id, subject: _, ...fields } = await entityOf(call, one)
     return json({ id, ...fields })
   }

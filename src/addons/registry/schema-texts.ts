@@ -45,9 +45,15 @@ export class SchemaTexts {
 
   /**
    * Returns the schema text in the given form: 'canonical', 'normalized', or a value of `format=`.
+   * `isNew` forbids references to deleted versions, and `validates` checks defaults and names.
    * Rejects with RestError.
    */
-  async format(subject: string, content: Content, form: string, isNew = false): Promise<string> {
+  async format(
+    subject: string,
+    content: Content,
+    form: string,
+    { isNew = false, validates = false } = {},
+  ): Promise<string> {
     const source = this.#sourceOf(subject, content, isNew)
     const key = keyOf(source, form)
     let formatted = this.#cache.get(key)
@@ -61,7 +67,10 @@ export class SchemaTexts {
         this.#remember(keyOf({ ...source, text: formatted[0] }, 'canonical'), formatted)
     }
     const [text, newSchemaErrors] = formatted
-    if (isNew && newSchemaErrors !== undefined) throw unparsed(source.type, newSchemaErrors)
+    if (validates && newSchemaErrors !== undefined) {
+      const advice = 'To accept such schemas, send {"validateNewSchemas": false} to PUT /config.'
+      throw unparsed(source.type, `${newSchemaErrors} ${advice}`)
+    }
     return text
   }
 

@@ -1,5 +1,6 @@
 // Reads the `schemas` section of seed.yaml: subjects, their versions and their references.
 import type { ResolvedReference, SchemaType } from '../registry/formats/format.ts'
+import { isLikeVersion7 } from '../registry/release.ts'
 import { ImportFormatError } from '../record-files/fields.ts'
 import type { ColumnType } from '../record-files/table-cells.ts'
 import { avroSchemaOf, isAvroFile } from './avro-file.ts'
@@ -8,6 +9,7 @@ import { DEFAULT_LEVEL, type Formats, incompatibilityOf, LEVELS } from './compat
 import { type Field, suggestion } from './field.ts'
 import { type SeedFile, type SeedFolder, textOfFile } from './folder.ts'
 import type { SeedSchema } from './seed.ts'
+import { wrappedSchema } from './wrapped-schema.ts'
 
 /** Selects a schema of the seed. Versions count from 1 in the order of seed.yaml. */
 export interface SchemaSelector {
@@ -40,6 +42,7 @@ export class SchemaCatalog {
   readonly schemas: SeedSchema[] = []
   readonly compatibility = new Map<string, string>()
   readonly #folder: SeedFolder
+  readonly #validatesAvro: boolean
   /** Loaded only if the seed has schemas or Avro files. */
   #formats: Formats | undefined
   readonly #declared = new Map<string, readonly Field[]>()
@@ -48,15 +51,21 @@ export class SchemaCatalog {
   readonly #adopted = new Map<Field, SeedSchema>()
   readonly #encoders = new Map<string, Encoder>()
 
-  private constructor(folder: SeedFolder, formats: Formats | undefined) {
+  private constructor(folder: SeedFolder, formats: Formats | undefined, like: string | undefined) {
+    this.#validatesAvro = !isLikeVersion7(like)
     this.#folder = folder
     this.#formats = formats
   }
 
-  static async read(section: Field | undefined, folder: SeedFolder): Promise<SchemaCatalog> {
+  /** `like` is the broker's value of samsa.like. */
+  static async read(
+    section: Field | undefined,
+    folder: SeedFolder,
+    like?: string,
+  ): Promise<SchemaCatalog> {
     const subjects = section?.entries() ?? []
     const formats = subjects.length > 0 ? await import('../registry/bundled-formats.ts') : undefined
-    const catalog = new SchemaCatalog(folder, formats)
+    const catalog = new SchemaCatalog(folder, formats, like)
     for (const [subject, field] of subjects) catalog.#declare(subject, field)
     for (const [subject, field] of subjects) catalog.#find({ subject }, (why) => field.fail(why))
     return catalog
@@ -120,7 +129,7 @@ export class SchemaCatalog {
       )
     const formats = this.#formats!
     const parsed = this.#checked(fail, () =>
-      formats.parseSchema({ type: 'AVRO', text }, { isNew: true }),
+      formats.parseSchema({ type: 'AVRO', text }, { isNew: this.#validatesAvro }),
     )
     const earlier = this.schemas.filter((each) => each.subject === subject)
     let schema = earlier.find((each) => each.parsed.canonical === parsed.canonical)
@@ -176,18 +185,24 @@ export class SchemaCatalog {
       : { file: field }
     const fileField = field.required('file', fields.file)
     const file = this.#folder.file(fileField)
-    const text = schemaTextOf(file, fileField)
+    const content = schemaTextOf(file, fileField)
+    const wrapped = wrappedSchema(content)
+    const text = wrapped?.text ?? content
     const type =
       fields.type?.oneOf(['AVRO', 'PROTOBUF', 'JSON']) ??
+      wrapped?.type ??
       typeOf(file.path, text) ??
       fileField.fail(
         'Expected an .avsc, .proto or .json file. For any other file, set "type" to AVRO, ' +
           'PROTOBUF or JSON.',
       )
-    const references = (fields.references?.items() ?? []).map((each) => this.#reference(each))
+    const references =
+      fields.references?.items().map((each) => this.#reference(each)) ??
+      (wrapped?.references ?? []).map((each) => this.#savedReference(each, fileField))
+    const isNew = type !== 'AVRO' || this.#validatesAvro
     const parsed = this.#checked(
       (why) => fileField.fail(`${file.path} is not a valid schema. ${why}`),
-      () => formats.parseSchema({ type, text, references: resolved(references) }, { isNew: true }),
+      () => formats.parseSchema({ type, text, references: resolved(references) }, { isNew }),
     )
     const level = this.compatibility.get(subject) ?? DEFAULT_LEVEL
     const before = earlier.map((each) => each.parsed)
@@ -212,6 +227,20 @@ export class SchemaCatalog {
     }
     const schema = this.#find(selector, (why) => field.fail(why))
     return { name: field.required('name', name).text(), schema }
+  }
+
+  /** Resolves a reference of a saved response, whose version numbers are those of its registry. */
+  #savedReference(saved: unknown, file: Field): SeedSchema['references'][number] {
+    const fail: Fail = (why) =>
+      file.fail(`Cannot resolve a reference in this file. ${why} To override it, set "references".`)
+    const { name, subject, version } = (saved ?? {}) as Readonly<Record<string, unknown>>
+    if (typeof name !== 'string' || typeof subject !== 'string') fail('It has no name or subject.')
+    const hasChoice = this.#declared.get(subject)?.length !== 1
+    const isNumbered = typeof version === 'number' && version >= 1
+    return {
+      name,
+      schema: this.#find({ subject, version: hasChoice && isNumbered ? version : undefined }, fail),
+    }
   }
 
   #checked<Result>(fail: Fail, parse: () => Result): Result {

@@ -7,7 +7,7 @@ import type { RestHandler } from '../../net/rest/exchange.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { REGISTRY_DEFAULTS, startRegistry, takePort } from '../shared/servers/registry-parts.ts'
 import { localUrl } from '../shared/servers/rest-ports.ts'
-import { clientAddress, type ClusterPlan, nodeIds } from './plan.ts'
+import { clientAddress, type ClusterPlan, likeOf, nodeIds } from './plan.ts'
 
 export interface ClusterRegistry {
   readonly url: string
@@ -46,6 +46,7 @@ export async function openRegistry(
         { network: await secured.network(), bootstrap },
         {
           ...REGISTRY_DEFAULTS,
+          like: likeOf(plan),
           log,
           network,
           identity: { scheme: 'http', ...bound, isEligible: true },

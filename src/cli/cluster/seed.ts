@@ -17,7 +17,9 @@ export async function withSeed(
   // Any --set replaces all remembered settings, so repeat those when adding one.
   const set = options.set.length > 0 ? options.set : (readPlan(fs, options.directory)?.set ?? [])
   const brokerSetting = (name: string): string | undefined => {
-    const found = set.findLast((setting) => setting.split('=', 1)[0]!.trim() === name)
+    const found = [...set, options.like ?? ''].findLast(
+      (setting) => setting.split('=', 1)[0]!.trim() === name,
+    )
     return found?.slice(found.indexOf('=') + 1).trim()
   }
   const progress = (message: string): void => log.info(message)

@@ -3,6 +3,7 @@
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import { ImportFormatError } from '../../addons/record-files/fields.ts'
 import { avroSchemaOf, isAvroFile } from '../../addons/seed/avro-file.ts'
+import { wrappedSchema } from '../../addons/seed/wrapped-schema.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import type { RegistryClient, SchemaToRegister } from '../../addons/registry/serde/index.ts'
@@ -16,7 +17,7 @@ export function isSchemaText(path: string): boolean {
 export function schemaOfFile(context: CommandContext, path: string): SchemaToRegister {
   if (/\.avro$/i.test(path)) return { type: 'AVRO', text: containerSchema(context, path) }
   const text = readText(context, path)
-  if (!/\.(avsc|json)$/i.test(path)) return { type: 'PROTOBUF', text }
+  if (!/\.(avsc|json)$/i.test(path)) return wrappedSchema(text) ?? { type: 'PROTOBUF', text }
   // Avro schemas are also stored in .json files.
   const isAvro = /\.avsc$/i.test(path) || /"type"\s*:\s*"record"/.test(text)
   return wrappedSchema(text) ?? { type: isAvro ? 'AVRO' : 'JSON', text }
@@ -63,28 +64,6 @@ export async function withReferences(
   return {
     ...schema,
     references: await registry.importsOf(referrer, schema, [...references.values()]),
-  }
-}
-
-/**
- * Unwraps a saved registry request or response. Read as a JSON Schema, such a file would accept
- * every value.
- */
-function wrappedSchema(text: string): SchemaToRegister | undefined {
-  let json: Record<string, unknown> | null
-  try {
-    json = JSON.parse(text) as typeof json
-  } catch {
-    // The schema parser will report the syntax error.
-    return undefined
-  }
-  if (typeof json?.['schema'] !== 'string' || 'type' in json || '$schema' in json) return undefined
-  const { schema, schemaType, references } = json
-  return {
-    type: schemaType === 'PROTOBUF' || schemaType === 'JSON' ? schemaType : 'AVRO',
-    text: schema,
-    // The registry validates the references.
-    references: Array.isArray(references) ? references : undefined,
   }
 }
 

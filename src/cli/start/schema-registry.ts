@@ -68,6 +68,7 @@ export async function takeRegistryPort(
         { network: toCluster, bootstrap: [here], prefersBootstrap: true },
         {
           ...REGISTRY_DEFAULTS,
+          like: config.get('samsa.like'),
           log,
           network,
           identity: { scheme, host, port: bound.port, isEligible: true },

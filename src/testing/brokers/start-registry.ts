@@ -14,7 +14,7 @@ import type { Started } from './started.ts'
 
 export async function startRegistry(
   { broker, instruments, access }: Started,
-  { users = {}, log = silentLogger, schemaRegistryPort = 0 }: SeededKafkaOptions,
+  { users = {}, log = silentLogger, schemaRegistryPort = 0, config }: SeededKafkaOptions,
   network: Network = tcpNetwork(),
 ): Promise<StartedRegistry> {
   const clock = instruments.machineClock
@@ -36,7 +36,9 @@ export async function startRegistry(
   // Check schemas on this thread. A worker would slow each test file's startup, and the schemas are
   // the test's own.
   const examiner = { examine, close: () => undefined }
-  const registry = new Registry(memoryStore(clock, broker.clusterId), examiner, 'test')
+  // In JavaScript, the value may be a number.
+  const like = config?.['samsa.like']?.toString()
+  const registry = new Registry(memoryStore(clock, broker.clusterId), examiner, 'test', like)
   port.serve((request) => {
     instruments.traffic.hasHadClients = true
     return registry.serve(request)

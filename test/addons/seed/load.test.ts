@@ -167,3 +167,12 @@ test("rejects a timestamp that is older than the broker's configuration allows",
     'a.jsonl:1: timestamp: The timestamp is more than 1000 ms in the past.',
   )
 })
+
+test('accepts an invalid Avro default if the registry of samsa.like does', async () => {
+  const files = {
+    'seed.yaml': 'schemas: { a: a.avsc }',
+    'a.avsc': avro('A', [{ name: 'a', type: 'string', default: null }]),
+  }
+  await expect(load(files)).rejects.toThrow('default')
+  expect((await load(files, { 'samsa.like': '3.9' })).schemas).toHaveLength(1)
+})

@@ -46,3 +46,36 @@ test('schemaRegistryUrl explains how to enable the registry if it is off', async
   const kafka = await started({ schemaRegistry: false })
   expect(() => kafka.schemaRegistryUrl).toThrow('schemaRegistry: true')
 })
+
+const nullDefault = {
+  schema: '{"type":"record","name":"A","fields":[{"name":"a","type":"string","default":null}]}',
+}
+
+test('with samsa.like=3.9, the registry follows version 7', async () => {
+  const url = (await started({ config: { 'samsa.like': '3.9' } })).schemaRegistryUrl
+  for (const subject of ['a', 'a', 'b'])
+    expect(await ask(`${url}/subjects/${subject}/versions`, nullDefault)).toEqual({ id: 1 })
+  const metadata = { properties: { owner: 'ann' } }
+  expect(await ask(`${url}/subjects/c/versions`, { ...nullDefault, metadata })).toMatchObject({
+    metadata,
+    version: 1,
+  })
+  const rejected = { error_code: 42201 }
+  expect(await ask(`${url}/subjects/d/versions?normalize=true`, nullDefault)).toMatchObject(
+    rejected,
+  )
+  await fetch(`${url}/config`, { method: 'PUT', body: '{"validateNewSchemas":true}' })
+  expect(await ask(`${url}/subjects/d/versions`, nullDefault)).toMatchObject(rejected)
+})
+
+test('with samsa.like=4.0, the error for an invalid default says how to accept it', async () => {
+  const url = (await started({ config: { 'samsa.like': '4.0' } })).schemaRegistryUrl
+  const register = () => ask(`${url}/subjects/a/versions`, nullDefault)
+  expect(await register()).toMatchObject({
+    message: expect.stringContaining(
+      '. To accept such schemas, send {"validateNewSchemas": false}',
+    ),
+  })
+  await fetch(`${url}/config`, { method: 'PUT', body: '{"validateNewSchemas":false}' })
+  expect(await register()).toMatchObject({ id: 1, version: 1 })
+})

@@ -44,10 +44,13 @@ export function takePort(
 export function startRegistry(
   { clock }: CommandContext,
   toCluster: Pick<ClientOptions, 'network' | 'bootstrap' | 'prefersBootstrap'>,
-  options: Omit<KafkaStoreOptions, 'client'>,
+  {
+    like,
+    ...options
+  }: Omit<KafkaStoreOptions, 'client'> & { readonly like?: string | null | undefined },
 ): { readonly registry: Registry; readonly store: KafkaStore } {
   const own = { clock, clientId: REGISTRY_CLIENT_ID, requestTimeoutMs: REQUEST_TIMEOUT_MS }
   const store = new KafkaStore({ ...options, client: { ...toCluster, ...own } })
   const examiner = new SchemaWorker(path.join(builtFiles(), 'formats.cjs'), clock)
-  return { registry: new Registry(store, examiner, version()), store }
+  return { registry: new Registry(store, examiner, version(), like), store }
 }

@@ -63,6 +63,8 @@ async function temporaryRegistry(
   const { REGISTRY_DEFAULTS, startRegistry } = await import('./registry-parts.ts')
   return startRegistry(context, cluster, {
     ...REGISTRY_DEFAULTS,
+    // The seed's schemas were validated for the broker's release, so use the more lenient rules.
+    like: '3.9',
     log: { ...log, info: (message, fields) => log.debug(message, fields) },
     network: await context.network(),
     identity: { scheme: 'http', host: 'localhost', port: 0, isEligible: true },
