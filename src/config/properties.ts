@@ -89,3 +89,18 @@ function unescaped(text: string): string {
     return ESCAPES[char!] ?? char!
   })
 }
+
+/**
+ * Trims the values as Kafka's ConfigDef does, passwords included. Java's String.trim removes spaces
+ * and ASCII control characters, but no other white space.
+ */
+export function withTrimmedValues(
+  entries: Iterable<readonly [string, string]>,
+): Map<string, string> {
+  return new Map(
+    Array.from(entries, ([name, value]) => [
+      name,
+      /[!-\uFFFF](?:.*[!-\uFFFF])?/s.exec(value)?.[0] ?? '',
+    ]),
+  )
+}

@@ -1,6 +1,7 @@
 // Builds a client's TLS and SASL settings from Java client properties: `security.protocol`,
 // `sasl.jaas.config`, and the keystore and truststore. The caller supplies the function that reads
 // files.
+import { withTrimmedValues } from '../config/properties.ts'
 import type { ClientTls } from '../net/tls-network.ts'
 import { parseJaasConfig } from './jaas.ts'
 import { clientTls, type ReadFile, stampOf, type StoreValue } from './configured-stores.ts'
@@ -84,11 +85,18 @@ function renewedTls(properties: () => ClientProperties, read: ReadFile): () => C
 }
 
 function valuesOf(properties: ClientProperties): StoreValue {
-  return (name) => properties.get(name) ?? null
+  const trimmed = withTrimmedValues(properties)
+  return (name) => trimmed.get(name) ?? null
 }
 
 async function clientLogin(properties: ClientProperties, read: ReadFile): Promise<ClientLogin> {
-  const mechanism = properties.get('sasl.mechanism')?.trim() ?? 'GSSAPI'
+  const mechanism = properties.get('sasl.mechanism')?.trim()
+  if (mechanism === undefined) {
+    const note = properties.has('sasl.mechanisms') ? " (sasl.mechanisms is librdkafka's key)" : ''
+    throw new StoreError(
+      `sasl.mechanism is not set${note}. Set it to one of ${MECHANISMS.join(', ')}.`,
+    )
+  }
   if (!MECHANISMS.includes(mechanism)) {
     throw new StoreError(
       `Unsupported value '${mechanism}' for sasl.mechanism: expected one of ` +

@@ -12,7 +12,7 @@ import { readPem, readStore, type Store, StoreError } from './stores.ts'
 /** Returns the content of a file, or undefined if it does not exist. */
 export type ReadFile = (path: string) => Buffer | undefined
 
-const STORE_KEYS = [
+export const STORE_KEYS = [
   'ssl.endpoint.identification.algorithm',
   'ssl.key.password',
   'ssl.keystore.certificate.chain',

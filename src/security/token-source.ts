@@ -60,7 +60,9 @@ export function tokenSource(properties: Settings, options: Settings, read: ReadF
   const url = new URL(text)
   if (url.protocol === 'file:') return async () => tokenInFile(url, read)
   const tls =
-    url.protocol === 'https:' ? clientTls((name) => options.get(name) ?? null, read) : undefined
+    url.protocol === 'https:'
+      ? clientTls((name) => options.get(name)?.trim() ?? null, read)
+      : undefined
   return sharedTokens({ url, tls, ...credentialsOf(properties, options) })
 }
 

@@ -42,7 +42,8 @@ async function fetchNames(
   const typedConfig = options.get('command-config')?.replace(/^~(?=\/)/, () => HOME ?? '~')
   const config = typedConfig ?? (ofRun && servers === ofRun ? configOfRun || undefined : undefined)
   const list = kind === 'topics' ? topicNames : groupNames
-  return withClient(withCommandConfig(context, config), servers, list, { isQuiet: true })
+  const quiet = { ...context, error: () => undefined }
+  return withClient(withCommandConfig(quiet, config), servers, list, { isQuiet: true })
 }
 
 async function topicNames(client: Client): Promise<string[]> {

@@ -111,6 +111,11 @@ function namedBy(context: CommandContext, word: string): NamedCluster {
   return { ...settings, name, servers: servers ?? place, file, dataDirectories: [] }
 }
 
+/** Whether the console reads this client property, in addition to those for TLS and SASL. */
+export function isConsoleKey(name: string): boolean {
+  return name === READ_ONLY || /^(schema\.registry|basic\.auth)\./.test(name)
+}
+
 function settingsIn(context: CommandContext, file: string | undefined) {
   const lines = file === undefined ? [] : parseProperties(readText(context, file))
   const properties = new Map(lines.map(({ name, value }) => [name, value.trim()]))

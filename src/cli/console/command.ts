@@ -28,7 +28,7 @@ import {
   type IdleConsole,
   PAGE_TOKEN,
 } from '../process/console-process.ts'
-import { clustersOf, type NamedCluster, registryOf } from './clusters.ts'
+import { clustersOf, type NamedCluster, registryOf, isConsoleKey } from './clusters.ts'
 import { listenOnFreePort } from '../process/free-port.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { bracketed, DEFAULT_ADDRESS, produceHello, shellWord } from '../shared/hints.ts'
@@ -90,7 +90,11 @@ export async function runConsole(
   // clusters, one may be down, and its page reports that.
   if (!isHanded && clusters.length === 1) {
     const { file, servers } = clusters[0]!
-    await withClient(withCommandConfig(context, file), servers, () => Promise.resolve())
+    await withClient(
+      withCommandConfig(context, file, undefined, () => true),
+      servers,
+      () => Promise.resolve(),
+    )
   }
   const askNodes = isHanded ? askParent() : undefined
   const shown = new Map<string, ConsoleOptions>()
@@ -130,7 +134,7 @@ async function optionsOf(
   const problem = registry && problemWith(registry)
   if (problem !== undefined) throw usageFailure(problem)
   const bootstrap = bootstrapOf(servers)
-  const network = await withCommandConfig(context, file).network()
+  const network = await withCommandConfig(context, file, undefined, isConsoleKey).network()
   const program = path.join(builtFiles(), 'console.cjs')
   return {
     bootstrap,

@@ -175,7 +175,11 @@ export async function runKafkaTool(
       .map((option) => options.all(option).at(-1))
       .find((path) => path !== undefined)
     const given = propertiesOf?.(options) ?? options.pairs(...PROPERTY_OPTIONS)
-    return await run(withCommandConfig(context, config, given), options)
+    // The tools also read producer and consumer settings from the file.
+    return await run(
+      withCommandConfig(context, config, given, () => true),
+      options,
+    )
   } catch (error) {
     if (error instanceof ToolError) {
       context.error(`${error.message}\n`)

@@ -65,6 +65,9 @@ export async function ready(context: CommandContext, words: readonly string[]): 
           isGuest: false,
         }
   const { servers, isGuest } = asked
+  if (options['bootstrap-server'] === undefined && options['command-config'] !== undefined) {
+    context.error('samsa: Ignoring --command-config, which requires --bootstrap-server.\n')
+  }
   // Reject an invalid address now, because the loop below would retry it.
   bootstrapOf(servers)
   const isDefault = (options['bootstrap-server'] ?? operands[0]) === undefined

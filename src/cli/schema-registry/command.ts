@@ -6,7 +6,7 @@ import type { RestPort } from '../../net/rest/port.ts'
 import { createLogger } from '../../../base/logger.ts'
 import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import { clusterLogins } from '../shared/servers/cluster-logins.ts'
-import { withCommandConfig } from '../shared/command-config.ts'
+import { warnOfIgnoredServers, withCommandConfig } from '../shared/command-config.ts'
 import { bootstrapOf, CONNECTION_OPTIONS } from '../shared/connection.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { startRegistry, takePort } from '../shared/servers/registry-parts.ts'
@@ -57,6 +57,8 @@ export async function schemaRegistry(
   if (settings.idle.length > 0)
     log.warn('Ignoring unsupported settings', { keys: settings.idle.join(' ') })
   const secured = withCommandConfig(context, file, settings.client)
+  if (servers === undefined && settings.servers !== undefined)
+    warnOfIgnoredServers(secured, settings.servers)
   const toCluster = { network: await secured.network(), bootstrap: bootstrapOf(settings.servers) }
   const network = await context.network()
   const cluster = await loginCluster(context, { settings, file, network }, 'registry')

@@ -4,6 +4,7 @@ import { printable } from '../../../base/printable.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { isSamePath, join, parentOf } from '../../../storage/fs/path.ts'
 import { StartFailure } from '../../config/start-failure.ts'
+import { warnOfIgnoredServers } from './command-config.ts'
 import type { CommandContext } from './context.ts'
 import { DEFAULT_ADDRESS, shellWord } from './hints.ts'
 import { type BrokerStatus, requestStatus } from './background-control.ts'
@@ -21,6 +22,7 @@ interface NearbyBroker {
 
 /** Call this before a command connects to the default address. */
 export async function warnOfOtherAddress(context: CommandContext): Promise<void> {
+  warnOfIgnoredServers(context, DEFAULT_ADDRESS)
   const found = await nearestBroker(context)
   const address = found?.status.bootstrapServers
   if (address === undefined || address === DEFAULT_ADDRESS) return

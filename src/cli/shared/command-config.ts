@@ -1,23 +1,27 @@
 // Implements --command-config FILE, which configures TLS and SASL with Java client properties.
+import { printable } from '../../../base/printable.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
-import { parseProperties } from '../../config/properties.ts'
+import { parseProperties, withTrimmedValues } from '../../config/properties.ts'
 import type { ClientProperties } from '../../security/client-security.ts'
 import { type CommandContext, latestText, readText } from './context.ts'
+import { notice } from './notice.ts'
 
 /**
  * Returns a context whose network uses the TLS and SASL settings in the file. `given` holds
  * properties from the command line, which take precedence. If the settings are invalid, `network()`
- * rejects with StartFailure.
+ * rejects with StartFailure. It warns about the file's other keys, unless `isUsed` accepts them.
  */
 export function withCommandConfig(
   context: CommandContext,
   path: string | undefined,
   given: ClientProperties = new Map(),
+  isUsed: (name: string) => boolean = () => false,
 ): CommandContext {
   if (path === undefined && !given.has('security.protocol')) return context
   const text = path === undefined ? '' : readText(context, path)
   const first = propertiesOf(text)
   const properties = new Map([...first, ...given])
+  let hasWarned = false
   return {
     ...context,
     clientProperties: properties,
@@ -27,6 +31,11 @@ export function withCommandConfig(
         import('../../security/configured-stores.ts'),
         import('../../security/secured-network.ts'),
       ])
+      if (path !== undefined && !hasWarned) {
+        hasWarned = true
+        const { warnOfIgnoredKeys } = await import('./ignored-properties.ts')
+        warnOfIgnoredKeys(context, path, [...first.keys()], isUsed)
+      }
       const ofFile = path === undefined ? () => first : latestProperties(context, path, first)
       const latest = (): ClientProperties => new Map([...ofFile(), ...given])
       try {
@@ -43,6 +52,18 @@ export function withCommandConfig(
       }
     },
   }
+}
+
+/** Call this if a command connects to `used` although no --bootstrap-server was given. */
+export function warnOfIgnoredServers(context: CommandContext, used: string): void {
+  const ignored = printable(context.clientProperties?.get('bootstrap.servers') ?? '')
+  if (ignored === '' || ignored === used) return
+  context.error(
+    notice(
+      `Connecting to ${used}, and ignoring bootstrap.servers in --command-config. To use ` +
+        `that cluster, pass -b ${ignored.replaceAll(' ', '')}.`,
+    ),
+  )
 }
 
 /**
@@ -69,5 +90,5 @@ function latestProperties(
 }
 
 function propertiesOf(text: string): ClientProperties {
-  return new Map(parseProperties(text).map(({ name, value }) => [name, value]))
+  return withTrimmedValues(parseProperties(text).map(({ name, value }) => [name, value]))
 }
