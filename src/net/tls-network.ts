@@ -34,6 +34,8 @@ export interface TlsNetworkOptions {
    * each connection.
    */
   readonly ca?: string | (() => string)
+  /** Returns the client's certificate and key. It is called for each connection. */
+  readonly identity?: (() => Pick<TlsSettings, 'key' | 'chain'>) | undefined
   readonly clock?: Clock
 }
 
@@ -43,7 +45,7 @@ const HANDSHAKE_TIMEOUT_MS = 30_000
  * Returns a network for outgoing TLS connections to services other than Kafka. It cannot listen.
  */
 export function tlsNetwork(options: TlsNetworkOptions = {}): Network {
-  const { ca, clock = systemClock() } = options
+  const { ca, identity, clock = systemClock() } = options
   const context = {
     pool: new BufferPool(),
     monotonic: () => clock.monotonic(),
@@ -57,7 +59,7 @@ export function tlsNetwork(options: TlsNetworkOptions = {}): Network {
     listen: () => Promise.reject(new Error('this network is for outgoing connections only')),
     connect(address, events, connected) {
       const trusted = ca === undefined ? undefined : [typeof ca === 'string' ? ca : ca()]
-      openTls(address, { trusted, checksHost: true }, (raw) => {
+      openTls(address, { ...identity?.(), trusted, checksHost: true }, (raw) => {
         if (isError(raw)) return connected(raw)
         const socket = new TcpSocket(nextId++, raw, context)
         socket.attach(events)

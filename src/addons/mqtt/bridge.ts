@@ -16,6 +16,7 @@ export interface BridgeOptions extends KafkaSideOptions {
     readonly network: Network
     readonly address: Address
     readonly webSocket?: RemoteBrokerOptions['webSocket']
+    readonly certificateAdvice?: RemoteBrokerOptions['certificateAdvice']
     readonly clientId: string
     readonly username?: string
     readonly password?: string

@@ -10,12 +10,13 @@ import type { Forwarder } from './forwarder.ts'
 import { Intake } from './intake.ts'
 import type { LogCallback } from './kafka-side.ts'
 import { MAX_TOPIC_ALIASES } from './limits.ts'
+import { MessageCopies, subscriptionIdOf } from './message-copies.ts'
 import { OldSubscriptions } from './old-subscriptions.ts'
 import type { OutboundPublisher } from './outbound-publisher.ts'
 import { PacketLink } from './packet-link.ts'
 import type { PacketFormat, ReceivedPacket } from './packets.ts'
 import { NEVER_EXPIRES, type Properties } from './properties.ts'
-import type { Version } from './publish.ts'
+import type { Publish, Version } from './publish.ts'
 import { isFailure, REASONS, reasonText } from './reasons.ts'
 import { isShared } from './topic-filter.ts'
 import { VersionChoice } from './version-choice.ts'
@@ -28,6 +29,8 @@ export interface RemoteBrokerOptions {
   readonly address: Address
   /** The WebSocket settings. If omitted, MQTT runs directly over the socket. */
   readonly webSocket?: WebSocketClientOptions | undefined
+  /** Added to the reason if the broker may have rejected the TLS handshake. */
+  readonly certificateAdvice?: string | undefined
   readonly clientId: string
   readonly username?: string
   readonly password?: string
@@ -62,12 +65,12 @@ const RECONNECT = { initialMs: 100, maxMs: 5000 }
  */
 const ID_CONFLICT_CONNECTIONS = 5
 const SHORT_CONNECTION_MS = 2 * RECONNECT.maxMs
-const SUBSCRIBE_ID = 1
 /**
  * How many unacknowledged messages the broker may send. Messages that are in flight when a
  * connection breaks may be delivered twice.
  */
 const RECEIVE_MAXIMUM = 1000
+const ENDED_BY_PEER = /alert|closed the connection|disconnected|ECONNRESET|EPIPE/
 const VERSION_NAMES = { 4: '3.1.1', 5: '5' } as const
 /** The CONNACK codes for an unsupported protocol version in MQTT 3.1.1 and MQTT 5. */
 const UNKNOWN_VERSION: readonly number[] = [1, REASONS.UNSUPPORTED_PROTOCOL_VERSION]
@@ -82,6 +85,12 @@ const REFUSALS: Readonly<Record<number, string>> = {
   [REASONS.NOT_AUTHORIZED]: 'this client is not authorized to connect',
   [REASONS.BANNED]: 'this client is banned',
   [REASONS.BAD_AUTHENTICATION_METHOD]: 'the broker requires a different authentication method',
+}
+
+interface Closing {
+  readonly done: () => void
+  /** True until a message arrives that is not a copy of the last accepted one. */
+  expectsCopies: boolean
 }
 
 export class RemoteBroker {
@@ -100,14 +109,22 @@ export class RemoteBroker {
   #shortConnections = 0
   #hasSubscribed = false
   #receivedAtPing = 0
+  #openPings = 0
+  #closing: Closing | undefined
   #keepAliveSeconds = KEEPALIVE_SECONDS
-  readonly #old: OldSubscriptions
+  /** The filters that await their SUBACK, by packet identifier. */
+  #unconfirmed = new Map<number, string>()
+  /** Whether the broker supports Subscription Identifiers. */
+  #hasIds = false
+  /** Whether an earlier run of the bridge has created the session. */
+  #isSessionInherited = false
+  #old!: OldSubscriptions
+  #copies!: MessageCopies
   readonly #choice: VersionChoice
 
   constructor(options: RemoteBrokerOptions) {
     this.#options = options
     this.#backoff = new Backoff(options.clock, RECONNECT)
-    this.#old = new OldSubscriptions(options.filters)
     this.#choice = new VersionChoice(options.version)
     this.#connect()
   }
@@ -123,18 +140,45 @@ export class RemoteBroker {
       const finish = (): void => {
         if (this.#state === 'connected') this.#link!.send({ cmd: 'disconnect', reasonCode: 0 })
         this.#state = 'closed'
+        this.#alarm?.cancel()
         this.#link?.end()
         resolve()
       }
       if (this.#state !== 'connected') finish()
       else {
         const late = clock.at(clock.monotonic() + timeoutMs, finish)
-        this.#intake!.drain(() => {
-          late.cancel()
-          finish()
-        })
+        this.#intake!.drain(() =>
+          this.#confirmAcknowledgements(() => {
+            late.cancel()
+            finish()
+          }),
+        )
       }
     })
+  }
+
+  /**
+   * Waits for a PINGRESP, which shows that the broker has read all acknowledgements. Closing a
+   * socket with unread data resets the connection, and the broker would resend those messages.
+   */
+  #confirmAcknowledgements(done: () => void): void {
+    this.#closing = { done, expectsCopies: true }
+    this.#ping()
+    this.#link!.release()
+    this.#link!.resume()
+  }
+
+  /** Leaves messages for the next run, except for copies, which that run could not recognize. */
+  #takeWhileClosing(packet: Publish, closing: Closing): void {
+    closing.expectsCopies &&= this.#copies.classify(packet) === 'copy'
+    if (!closing.expectsCopies || packet.qos === 0) return
+    this.#link!.acknowledge(packet.messageId, packet.qos)
+    this.#ping()
+  }
+
+  #ping(): void {
+    this.#openPings++
+    this.#link!.send({ cmd: 'pingreq' })
   }
 
   /**
@@ -142,11 +186,11 @@ export class RemoteBroker {
    * that may have delivered it.
    */
   unrouted(topic: string): void {
-    if (this.#state !== 'closed') this.#old.end(topic, this.#link!)
+    if (this.#state !== 'closed') this.#old.end(topic)
   }
 
   #connect(): void {
-    const { network, clock, format, address, forwarder, webSocket } = this.#options
+    const { network, clock, format, address, forwarder, webSocket, filters, say } = this.#options
     this.#state = 'connecting'
     const link = new PacketLink({
       clock,
@@ -156,7 +200,15 @@ export class RemoteBroker {
       closed: (reason) => this.#lost(link, reason ?? 'the broker closed the connection'),
     })
     this.#link = link
-    this.#old.connected()
+    this.#openPings = 0
+    this.#copies = new MessageCopies(filters, clock)
+    this.#old = new OldSubscriptions({
+      clock,
+      link,
+      filters,
+      isBusy: () => forwarder.traffic().waiting > 0,
+      removed: (filter) => say('info', `Unsubscribed from ${filter}, which no route needs`),
+    })
     this.#intake = new Intake(link, forwarder)
     this.#alarm = clock.at(clock.monotonic() + CONNECT_TIMEOUT_MS, () =>
       link.destroy(`no response within ${CONNECT_TIMEOUT_MS / 1000} s`),
@@ -197,8 +249,9 @@ export class RemoteBroker {
     const link = this.#link!
     switch (packet.cmd) {
       case 'publish':
-        if (echoFilter.isEcho(packet, link.version)) this.#intake!.pass(packet)
-        else this.#intake!.take(packet)
+        if (this.#closing !== undefined) this.#takeWhileClosing(packet, this.#closing)
+        else if (echoFilter.isEcho(packet, link.version)) this.#intake!.pass(packet)
+        else this.#take(packet)
         break
       case 'puback':
         outbound?.acknowledged(packet.messageId!, packet.reasonCode, packet.ofFive?.reasonString)
@@ -212,11 +265,14 @@ export class RemoteBroker {
           packet.ofFive,
         )
         break
+      case 'pingresp':
+        if (--this.#openPings === 0) this.#closing?.done()
+        break
       case 'unsuback':
-        this.#old.answered()
+        this.#old.answered(packet.granted)
         break
       case 'suback':
-        this.#subscribed(packet.granted as readonly number[])
+        this.#subscribed(packet.messageId!, packet.granted as readonly number[])
         break
       case 'disconnect':
         link.destroy(
@@ -226,6 +282,16 @@ export class RemoteBroker {
         break
       default:
     }
+  }
+
+  #take(packet: Publish): void {
+    const kind = this.#copies.classify(packet)
+    if (kind === 'copy') this.#intake!.pass(packet)
+    else this.#intake!.take(packet)
+    if (!this.#isSessionInherited) return
+    if (!this.#hasIds) {
+      if (kind === 'repeat') this.#old.repeated(packet.topic)
+    } else if (this.#copies.hasOldId(packet)) this.#old.end(packet.topic)
   }
 
   #answered(code: number, sessionPresent: boolean, properties: Properties = {}): void {
@@ -257,6 +323,8 @@ export class RemoteBroker {
     const { filters, outbound, retains } = this.#options
     const link = this.#link!
     if (link.version === 5) link.useMqtt5(properties)
+    this.#hasIds = link.version === 5 && properties.subscriptionIdsAvailable !== 0
+    if (!this.#hasSubscribed) this.#isSessionInherited = sessionPresent
     this.#keepAliveSeconds = properties.serverKeepAliveSeconds || KEEPALIVE_SECONDS
     if (outbound !== undefined && properties.maximumQos === 0)
       this.#fail('does not support QoS 1, which routes with <= require.')
@@ -264,23 +332,27 @@ export class RemoteBroker {
       this.#fail("does not support retained messages. Remove 'retain' from the routes.")
     // Avoid resubscribing: in MQTT 3.1.1 it makes the broker resend every retained message.
     else if (filters.length === 0 || (sessionPresent && this.#hasSubscribed)) this.#ready()
-    else {
-      const subscriptions = filters.map((topic) => ({
-        topic,
-        qos: 1 as const,
-        nl: !isShared(topic),
-        // Without Retain As Published, the broker clears the flag of live messages.
-        rap: true,
-        rh: 1,
-      }))
-      link.send({ cmd: 'subscribe', messageId: SUBSCRIBE_ID, subscriptions })
+    else this.#subscribe()
+  }
+
+  /** Sends one packet for each filter, because a packet has only one Subscription Identifier. */
+  #subscribe(): void {
+    const { filters } = this.#options
+    this.#unconfirmed = new Map(filters.map((filter, index) => [index + 1, filter]))
+    for (const [messageId, topic] of this.#unconfirmed) {
+      // Without Retain As Published, the broker clears the flag of live messages.
+      const subscriptions = [{ topic, qos: 1 as const, nl: !isShared(topic), rap: true, rh: 1 }]
+      const properties = this.#hasIds ? { subscriptionIdentifier: subscriptionIdOf(topic) } : {}
+      this.#link!.send({ cmd: 'subscribe', messageId, subscriptions, properties })
     }
   }
 
-  #subscribed(granted: readonly number[]): void {
-    const refused = this.#options.filters.filter((_, index) => isFailure(granted[index] ?? 0))
-    if (refused.length > 0) this.#fail(`rejected the subscription to ${refused.join(', ')}.`)
-    else this.#ready()
+  #subscribed(messageId: number, [reasonCode = 0]: readonly number[]): void {
+    const filter = this.#unconfirmed.get(messageId)
+    if (!this.#unconfirmed.delete(messageId)) return
+    this.#copies.isSubscribed = true
+    if (isFailure(reasonCode)) this.#fail(`rejected the subscription to ${filter}.`)
+    else if (this.#unconfirmed.size === 0) this.#ready()
   }
 
   #ready(): void {
@@ -293,6 +365,8 @@ export class RemoteBroker {
       say('warn', `Ignoring incoming messages on ${filter}: ${why}`)
     }
     this.#hasSubscribed = true
+    this.#copies.isSubscribed = true
+    this.#old.subscribed()
     this.#state = 'connected'
     this.#backoff.succeeded()
     changed(null, VERSION_NAMES[link.version])
@@ -309,7 +383,7 @@ export class RemoteBroker {
     const link = this.#link!
     this.#alarm?.cancel()
     this.#receivedAtPing = link.receivedCount
-    link.send({ cmd: 'pingreq' })
+    this.#ping()
     const next = clock.monotonic() + (this.#keepAliveSeconds / 2) * 1000
     this.#alarm = clock.at(next, () => {
       const isSilent = link.receivedCount === this.#receivedAtPing && !this.#intake!.isPaused()
@@ -331,13 +405,26 @@ export class RemoteBroker {
     const hasIdConflict = this.#shortConnections >= ID_CONFLICT_CONNECTIONS
     outbound?.disconnect()
     if (this.#state === 'closed') return
+    if (this.#closing !== undefined) return this.#closing.done()
     this.#alarm?.cancel()
+    const conflict = `another client may also be using the client id ${clientId}`
+    const advice = hasIdConflict ? conflict : this.#certificateAdvice(reason)
     if (this.#state === 'asking') this.#choice.unanswered()
     this.#state = 'waiting'
-    const hint = `; another client may also be using the client id ${clientId}`
-    this.#options.changed(hasIdConflict ? reason + hint : reason, VERSION_NAMES[link.version])
+    // OpenSSL's messages also have a thread ID, a source file and a line break.
+    const brief = /SSL routines:[^:]*:([^:]+)/.exec(reason)?.[1] ?? reason
+    this.#options.changed(
+      advice === undefined ? brief : `${brief}; ${advice}`,
+      VERSION_NAMES[link.version],
+    )
     const delay = hasIdConflict ? RECONNECT.maxMs : this.#backoff.failed()
     this.#alarm = clock.at(clock.monotonic() + delay, () => this.#connect())
+  }
+
+  /** In TLS 1.3, the client's handshake succeeds before the server checks the certificate. */
+  #certificateAdvice(reason: string): string | undefined {
+    const isEarly = this.#state === 'connecting' || this.#state === 'asking'
+    return isEarly && ENDED_BY_PEER.test(reason) ? this.#options.certificateAdvice : undefined
   }
 
   #fail(what: string): void {

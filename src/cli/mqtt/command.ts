@@ -9,9 +9,10 @@ import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
 import { bootstrapOf, CONNECTION_OPTIONS } from '../shared/connection.ts'
 import { warnOfOtherAddress } from '../shared/background-nearby.ts'
-import { type CommandContext, latestText, readText } from '../shared/context.ts'
+import type { CommandContext } from '../shared/context.ts'
 import { ROUTE_OPTIONS } from '../shared/servers/mqtt-options.ts'
 import { deadLetterTopicOf, routesOf } from '../shared/servers/mqtt-routes.ts'
+import { certificateAdvice, tlsOptionsOf } from './tls-files.ts'
 
 export const mqttDeclaration = {
   name: 'mqtt',
@@ -32,6 +33,16 @@ export const mqttDeclaration = {
       doc:
         'Trust the CA certificates in this PEM file for mqtts:// and wss://, instead of the ' +
         'default CAs',
+    },
+    'cert-file': {
+      type: 'string',
+      value: 'FILE',
+      doc: 'Present the client certificate in this PEM file to the MQTT broker',
+    },
+    'key-file': {
+      type: 'string',
+      value: 'FILE',
+      doc: "Read the client certificate's private key from this PEM file (default: --cert-file)",
     },
     ...ROUTE_OPTIONS,
     ...CONNECTION_OPTIONS,
@@ -60,23 +71,17 @@ export async function mqtt(context: CommandContext, words: readonly string[]): P
     options.connect ?? 'mqtt://localhost',
     context.environment,
   )
-  const caFile = options['ca-file']
-  const ca =
-    caFile === undefined ? {} : { ca: latestText(context, caFile, readText(context, caFile)) }
-  if (caFile !== undefined && !isSecure) {
-    throw usageFailure(
-      '--ca-file requires a TLS connection. Use --connect mqtts://HOST or wss://HOST.',
-    )
-  }
+  const tls = tlsOptionsOf(context, options, isSecure)
   const version = versionOf(options['mqtt-version'])
   const routes = routesOf(context, options)
   const deadLetterTopic = deadLetterTopicOf(options)
   const bootstrap = bootstrapOf(options['bootstrap-server'])
-  if (options['bootstrap-server'] === undefined) await warnOfOtherAddress(context)
+  const secured = withCommandConfig(context, options['command-config'])
+  if (options['bootstrap-server'] === undefined) await warnOfOtherAddress(secured)
   const format = options.json ? 'json' : 'text'
   const log = createLogger({ level: 'info', format, clock: context.clock, write: context.out })
   const network = await context.network()
-  const toKafka = await withCommandConfig(context, options['command-config']).network()
+  const toKafka = await secured.network()
   const stopSignal = context.stopSignal()
   for (const { text } of routes) log.info(`Route ${text}`)
   let fail: (sentence: string) => void
@@ -91,7 +96,8 @@ export async function mqtt(context: CommandContext, words: readonly string[]): P
     deadLetterTopic,
     say: (level, message, facts) => log[level](message, facts),
     mqtt: {
-      network: isSecure ? tlsNetwork(ca) : network,
+      network: isSecure ? tlsNetwork(tls) : network,
+      certificateAdvice: isSecure ? certificateAdvice(options) : undefined,
       clientId: options['client-id'] ?? 'samsa-mqtt',
       version,
       webSocket: place && { ...place, random: context.random },

@@ -177,7 +177,7 @@ test('unsubscribes from filters of earlier routes that remain in the MQTT sessio
   for (const topic of ['other/1', 'sensors/old/2', 'sensors/3', 'other/4']) {
     mqtt.publish(topic, topic)
     await until(bench, () => mqtt.waiting.length === 0)
-    await passing(bench, (await clientOf(bench)).sleep(100))
+    await passing(bench, (await clientOf(bench)).sleep(2000))
   }
   expect([...mqtt.subscribed]).toEqual(['sensors/+'])
   expect((await texts('dead')).map(({ value }) => value)).toEqual(['other/1', 'sensors/old/2'])

@@ -23,6 +23,10 @@ export class FakeMqttBroker {
   silences = 0
   /** The protocol level of each CONNECT. */
   readonly levels: number[] = []
+  /** Sends a message once for each matching filter, in alphabetical order. */
+  sendsCopies = false
+  /** The number of messages in flight. UNSUBSCRIBE discards the others, as MQTT allows. */
+  window = Infinity
   returnCode = 0
   granted = 1
   /** The messages that the client has published, as `topic payload`. */
@@ -39,6 +43,7 @@ export class FakeMqttBroker {
   }[] = []
   #link: PacketLink | null = null
   #nextId = 1
+  readonly #ids = new Map<string, number>()
   #hasSession = false
   /** Whether the last SUBSCRIBE had a filter with the Retain As Published option. */
   #keepsRetainFlag = false
@@ -65,9 +70,14 @@ export class FakeMqttBroker {
       matchTopic(filter.replace(/^\$share\/\w+\//, '').split('/'), levels) !== undefined
     if (this.subscribed.size > 0 && ![...this.subscribed].some(isWanted)) return
     const retain = isRetained && this.#keepsRetainFlag
-    const message = { messageId: this.#nextId++, topic, payload, properties, retain }
-    this.waiting.push(message)
-    if (this.#link !== null) this.#send(message, false)
+    const filters = this.sendsCopies ? [...this.subscribed].filter(isWanted) : ['']
+    for (const filter of filters.toSorted()) {
+      const id = this.#ids.get(filter)
+      const own = { ...properties, ...(id && { subscriptionIdentifier: id }) }
+      const message = { messageId: this.#nextId++, topic, payload, properties: own, retain }
+      this.waiting.push(message)
+      if (this.#link !== null && this.waiting.length <= this.window) this.#send(message, false)
+    }
   }
 
   /** Sends raw bytes, for packets that mqtt-packet cannot generate. */
@@ -110,7 +120,8 @@ export class FakeMqttBroker {
       })
       if (returnCode !== 0) return
       this.#link = link
-      if (this.#hasSession) for (const message of this.waiting) this.#send(message, true)
+      if (this.#hasSession)
+        for (const message of this.waiting.slice(0, this.window)) this.#send(message, true)
       this.#hasSession = true
     } else if (packet.cmd === 'publish') {
       const payload = (packet.payload = String(packet.payload))
@@ -120,18 +131,25 @@ export class FakeMqttBroker {
       if (this.subscribed.size > 0) this.publish(packet.topic, payload, packet.properties)
     } else if (packet.cmd === 'subscribe') {
       const { messageId } = packet
-      for (const { topic } of packet.subscriptions) this.subscribed.add(topic)
+      for (const { topic } of packet.subscriptions) {
+        this.subscribed.add(topic)
+        this.#ids.set(topic, packet.properties?.subscriptionIdentifier)
+      }
       this.#keepsRetainFlag = packet.subscriptions.some(({ rap }) => rap)
       const granted = packet.subscriptions.map(() => this.granted)
       link.send({ cmd: 'suback', messageId: messageId!, granted })
     } else if (packet.cmd === 'unsubscribe') {
-      for (const filter of packet.unsubscriptions) this.subscribed.delete(filter)
-      link.send({ cmd: 'unsuback', messageId: packet.messageId!, granted: [] })
+      const granted = packet.unsubscriptions.map((filter) =>
+        this.subscribed.delete(filter) ? 0 : 0x11,
+      )
+      if (granted.includes(0)) this.waiting.splice(this.window)
+      link.send({ cmd: 'unsuback', messageId: packet.messageId!, granted })
     } else if (packet.cmd === 'pingreq') link.send({ cmd: 'pingresp' })
     else if (packet.cmd === 'puback') {
       // The client must acknowledge messages in the order they were sent, or ordering is lost.
       if (this.waiting[0]?.messageId !== packet.messageId) throw new Error('out of order')
       this.waiting.shift()
+      if (this.waiting.length >= this.window) this.#send(this.waiting[this.window - 1], false)
     }
   }
 

@@ -3,12 +3,17 @@
 import { runProgram } from '../../../support/program.ts'
 import { requireInstalled, requireKcat, requirePython } from '../prepare.ts'
 import type { Check, Trial } from '../trial.ts'
+import { changedRoute } from './changed-route.ts'
 import { clients } from './clients.ts'
 import { ALL_MESSAGES, answering, behindMosquitto, onOwnPort, sending } from './fleet.ts'
 import { mosquittoBridge } from './mosquitto-bridge.ts'
+import { underRun } from './under-run.ts'
 
 const PARTS: Readonly<Record<string, (trial: Trial) => Promise<void>>> = {
   clients,
+  'messages through the own port of samsa run': underRun,
+  'changed routes in 3.1.1': (trial) => changedRoute(trial, '3.1.1'),
+  'changed routes in 5': (trial) => changedRoute(trial, '5'),
   'a Mosquitto bridge': mosquittoBridge,
   'messages through the own port': (trial) => onOwnPort(trial, sending),
   'messages through Mosquitto in 3.1.1': (trial) => behindMosquitto(trial, sending, '3.1.1'),

@@ -30,16 +30,12 @@ export async function startBehindMosquitto(
   const mosquitto = new Part(trial, 'mosquitto', /running/, ['mosquitto', '-c', file])
   const samsa = new Part(trial, 'samsa', /started/, samsaStart(trial, kafka))
   const words = [process.execPath, 'bin/samsa', 'mqtt', '--connect', `mqtt://127.0.0.1:${port}`]
-  words.push(
-    '--bootstrap-server',
-    `127.0.0.1:${kafka}`,
-    '--mqtt-version',
-    version,
-    ...routeWords(routes),
-  )
-  const bridge = new Part(trial, 'bridge', /Connected to the MQTT broker/, words)
+  words.push('--bootstrap-server', `127.0.0.1:${kafka}`, '--mqtt-version', version)
+  const bridgeWith = (own: readonly string[]) =>
+    new Part(trial, 'bridge', /Connected to the MQTT broker/, [...words, ...routeWords(own)])
+  const bridge = bridgeWith(routes)
   for (const part of [mosquitto, samsa, bridge]) await part.start()
-  return { kafka, port, samsa, mosquitto, bridge }
+  return { kafka, port, samsa, mosquitto, bridge, bridgeWith }
 }
 
 /** A program that can be restarted with the same command line. */
@@ -81,6 +77,6 @@ function samsaStart(trial: Trial, port: number): string[] {
   return [process.execPath, 'bin/samsa', 'start', '--port', String(port), '--data-dir', data]
 }
 
-function routeWords(routes: readonly string[]): string[] {
+export function routeWords(routes: readonly string[]): string[] {
   return routes.flatMap((route) => ['--route', route])
 }
