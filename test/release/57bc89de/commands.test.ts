@@ -64,6 +64,8 @@ test('flow and findings report on the clients of a broker', async () => {
     })
   })
   const samsa = (line: string) => run([...line.split(' '), '-b', address])
+  // From the source, the broker loads its observer in the background. This waits for it.
+  await samsa('findings')
   await samsa('topics create users --config cleanup.policy=compact')
   const kafka = new Kafka({ clientId: 'shop', brokers: [address], logLevel: logLevel.NOTHING })
   const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner })
