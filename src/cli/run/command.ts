@@ -229,6 +229,8 @@ async function runRounds(
   progress: Progress,
   progressed: () => void,
 ): Promise<void> {
+  // Wait for the engine before the rounds handle signals, so that Ctrl-C ends the wait.
+  await asked.testcontainers?.prepare()
   const { traces } = progress
   const attempt = (setup: RoundSetup, supervise: Supervisor, probes: ProbeOptions) => {
     const probed = (own: RoundSetup): Promise<ProbedResult> =>

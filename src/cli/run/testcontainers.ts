@@ -16,6 +16,7 @@ import type { EngineSettings } from '../../docker-api/engine.ts'
 import {
   engineCandidates,
   findEngine,
+  type Host,
   mountVariables,
 } from '../../docker-api/forwarding/discovery.ts'
 import type { RealEngine } from '../../docker-api/forwarding/real-engine.ts'
@@ -80,6 +81,13 @@ export class Testcontainers {
     )
   }
 
+  /** Finds the engine for --other-containers, which can take a while. Rejects with StartFailure. */
+  async prepare(): Promise<void> {
+    if (!this.#options.forwards) return
+    const notify = (message: string): void => this.#notify(message)
+    this.#real ??= await findEngine(engineCandidates(this.#host()), this.#context.clock, notify)
+  }
+
   /** Opens a new socket, whose brokers get `hazards`. Rejects with StartFailure. */
   async serve(hazards: StandingHazards): Promise<ServedContainers> {
     const context = this.#context
@@ -141,17 +149,21 @@ export class Testcontainers {
   }
 
   async #createApi(settings: EngineSettings): Promise<{ api: DockerApi; ofEngine?: Environment }> {
-    const { forwards, relayImage } = this.#options
-    if (!forwards) return { api: standaloneApi(settings) }
-    const { environment, fs, clock } = this.#context
-    const host = { environment, fs, platform: process.platform, uid: process.getuid?.() }
-    const real = (this.#real ??= await findEngine(engineCandidates(host), clock))
+    await this.prepare()
+    const real = this.#real
+    if (real === undefined) return { api: standaloneApi(settings) }
+    const { relayImage } = this.#options
     const forwarded = (image: string): void => {
       this.#hasForwarded = true
       this.#notify(`Passed ${image} to the engine at ${real.socketPath}. ${brokerImageHint(image)}`)
     }
     const api = forwardingApi(settings, { real, relayImage, forwarded })
-    return { api, ofEngine: mountVariables(real, host) }
+    return { api, ofEngine: mountVariables(real, this.#host()) }
+  }
+
+  #host(): Host {
+    const { environment, fs } = this.#context
+    return { environment, fs, platform: process.platform, uid: process.getuid?.() }
   }
 
   #unusedAdvice(): string {

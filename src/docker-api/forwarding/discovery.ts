@@ -11,12 +11,14 @@ import { homeOf, userProperty, type UserSettings } from '../docker-host.ts'
 import { type Fields, objectIn, parseFields, textIn } from '../json-fields.ts'
 import { RealEngine } from './real-engine.ts'
 
-interface Host extends UserSettings {
+export interface Host extends UserSettings {
   readonly platform: NodeJS.Platform
   readonly uid: number | undefined
 }
 
-const DISCOVERY_TIMEOUT_MS = 900
+/** An engine may accept the connection first, and only then start or wake its virtual machine. */
+const WAKE_TIMEOUT_MS = 30_000
+const NOTICE_DELAY_MS = 1000
 const DEFAULT_SOCKET = '/var/run/docker.sock'
 
 /**
@@ -45,26 +47,38 @@ export function engineCandidates(host: Host): string[] {
   ]
 }
 
-/** Resolves with the first candidate that responds. Rejects with StartFailure within a second. */
-export async function findEngine(candidates: readonly string[], clock: Clock): Promise<RealEngine> {
-  const deadline = clock.monotonic() + DISCOVERY_TIMEOUT_MS
+/**
+ * Resolves with the first candidate that responds, and calls `notify` if one is slow. Rejects with
+ * StartFailure.
+ */
+export async function findEngine(
+  candidates: readonly string[],
+  clock: Clock,
+  notify: (message: string) => void,
+): Promise<RealEngine> {
+  const limit = `${WAKE_TIMEOUT_MS / 1000} s`
   const tried: string[] = []
   for (const candidate of candidates) {
-    const timeoutMs = deadline - clock.monotonic()
-    if (timeoutMs <= 0) break
     const engine = new RealEngine(candidate, clock)
+    const notice = clock.at(clock.monotonic() + NOTICE_DELAY_MS, () =>
+      notify(`Waiting up to ${limit} for the container engine at ${candidate} to respond.`),
+    )
     try {
-      const { status } = await engine.send({ method: 'GET', url: '/_ping' }, { timeoutMs })
+      const ping = { method: 'GET', url: '/_ping' }
+      const { status } = await engine.send(ping, { timeoutMs: WAKE_TIMEOUT_MS })
       if (status === 200) return engine
       tried.push(`${candidate} (HTTP status ${status})`)
     } catch (error) {
-      tried.push(`${candidate} (${codeOf((error as Error).cause) || 'no response'})`)
+      const reason = codeOf((error as Error).cause) || `no response within ${limit}`
+      tried.push(`${candidate} (${reason})`)
+    } finally {
+      notice.cancel()
     }
   }
   throw new StartFailure(
     '--other-containers needs Docker or Podman, but none responded at:\n' +
       tried.map((line) => `  ${line}\n`).join('') +
-      'Start the engine, or set DOCKER_HOST to a socket that you may use.',
+      'Start or restart the engine, or set DOCKER_HOST to a socket that you may use.',
   )
 }
 

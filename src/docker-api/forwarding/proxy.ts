@@ -10,7 +10,7 @@ import { connect } from 'node:net'
 import { type Duplex, pipeline } from 'node:stream'
 import { once } from 'node:events'
 import { sendContinue } from '../../net/http-messages.ts'
-import type { RealEngine } from './real-engine.ts'
+import { KEEP_ALIVE, type RealEngine } from './real-engine.ts'
 
 /** Resolves when the response has started. Rejects with RestError if there is none. */
 export function proxyRequest(
@@ -19,7 +19,7 @@ export function proxyRequest(
   response: ServerResponse,
 ): Promise<void> {
   const { method, url: path, socket } = request
-  const headers = withoutHeaders(request.headers, ['connection', 'expect'])
+  const headers = { ...withoutHeaders(request.headers, ['expect']), ...KEEP_ALIVE }
   const sent = send({ socketPath: engine.socketPath, method, path, headers, agent: false })
   const cancel = (): void => void sent.destroy()
   // The server allows half-open connections, so it would not notice that a follower has left.

@@ -21,6 +21,13 @@ export const ENGINE_TIMEOUT_MS = 120_000
 const MAX_RESPONSE_LENGTH = 64 * 1024 * 1024
 const MAX_HEADER_BYTES = 16 * 1024
 
+/**
+ * Without this header, the engine closes the connection as soon as it has responded, and the last,
+ * empty write of Node.js can fail with EPIPE before the response is read. With `agent: false`,
+ * Node.js still closes each connection after its response.
+ */
+export const KEEP_ALIVE = { connection: 'keep-alive' } as const
+
 export class RealEngine {
   readonly socketPath: string
   readonly #clock: Clock
@@ -32,10 +39,11 @@ export class RealEngine {
 
   /** Resolves with a response of any status. Rejects with RestError if there is none. */
   async send(
-    { method, url, headers = {}, body }: EngineRequest,
+    { method, url, headers: given, body }: EngineRequest,
     { timeoutMs = ENGINE_TIMEOUT_MS, signal }: { timeoutMs?: number; signal?: AbortSignal } = {},
   ): Promise<EngineResponse> {
     const { socketPath } = this
+    const headers = { ...given, ...KEEP_ALIVE }
     const sent = request({ socketPath, method, path: url, headers, agent: false, signal })
     const timeout = this.#destroyAfter(sent, timeoutMs)
     try {

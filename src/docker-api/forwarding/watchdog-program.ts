@@ -36,10 +36,12 @@ export function watchdogMain(
 ): void {
   const TIMEOUT_MS = 120_000
   const socketPath = process.argv.at(-1)
-  const send: Send = ({ method, url: path, headers = {}, body }) =>
+  const send: Send = ({ method, url: path, headers: given, body }) =>
     new Promise((resolve) => {
       const fail = ({ message }: Error): void => resolve({ status: 0, text: message })
       const signal = AbortSignal.timeout(TIMEOUT_MS)
+      // See KEEP_ALIVE in real-engine.ts, which this program cannot import.
+      const headers = { ...given, connection: 'keep-alive' }
       const sent = http.request({ socketPath, method, path, headers, signal, agent: false })
       sent.on('error', fail).end(body)
       sent.on('response', (response) => {

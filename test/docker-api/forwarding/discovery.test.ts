@@ -38,14 +38,30 @@ test.for([
 test('takes the first candidate that responds', async () => {
   const [first, second] = [await fakeEngine(), await fakeEngine()]
   const all = [`${first.address}-missing`, first.address, second.address]
-  expect((await findEngine(all, new VirtualClock())).socketPath).toBe(first.address)
+  expect((await findEngine(all, new VirtualClock(), expect.unreachable)).socketPath).toBe(
+    first.address,
+  )
   expect(second.requests).toEqual([])
 })
 
-test('fails within a second, with the reason for each candidate', async () => {
+test('waits for an engine that is waking up, and says so', async () => {
   const clock = new VirtualClock()
-  const { address } = await fakeEngine({ 'GET /_ping': () => clock.advance(999) })
-  await expect(findEngine([`${address}-missing`, address], clock)).rejects.toThrow(
-    /missing \(ENOENT\)\n.* \(no response\)/,
+  const { address } = await fakeEngine({
+    'GET /_ping': (_, response) => {
+      clock.advance(29_000)
+      response.end('OK')
+    },
+  })
+  const notices = []
+  const engine = await findEngine([address], clock, (message) => notices.push(message))
+  expect(engine.socketPath).toBe(address)
+  expect(notices).toEqual([expect.stringContaining('Waiting up to 30 s')])
+})
+
+test('fails after 30 seconds, with the reason for each candidate', async () => {
+  const clock = new VirtualClock()
+  const { address } = await fakeEngine({ 'GET /_ping': () => clock.advance(30_000) })
+  await expect(findEngine([`${address}-missing`, address], clock, () => undefined)).rejects.toThrow(
+    /missing \(ENOENT\)\n.* \(no response within 30 s\)/,
   )
 })
