@@ -8,3 +8,9 @@ export const SUSPENSION_MS = 1000
 
 /** How long a dynamic member can be without an open connection before it is evicted as a ghost. */
 export const GHOST_GRACE_MS = 1000
+
+/**
+ * How long a member has to send a request after a restart of the broker. librdkafka waits up to 10
+ * seconds between attempts to reconnect, and must then find the coordinator.
+ */
+export const RECONNECT_GRACE_MS = 12_000

@@ -48,6 +48,11 @@ export interface DeletedTopic {
 interface Presence {
   readonly members: Map<string, MemberPresence>
   readonly byConnection: Map<number, Set<string>>
+  /**
+   * The members that were loaded from the log and have sent no request since, by group ID and
+   * member ID. Each value is the monotonic time from which the member may be evicted.
+   */
+  readonly restored: Map<string, Map<string, number>>
 }
 
 export interface MemberPresence {
@@ -99,7 +104,7 @@ export function createShardState(): ShardState {
     hard: { groups: new Map(), offsets: createOffsets() },
     soft: {
       groups: new Map(),
-      presence: { members: new Map(), byConnection: new Map() },
+      presence: { members: new Map(), byConnection: new Map(), restored: new Map() },
       deadlines: new Map(),
       extendedTimers: new Set(),
       patternSearches: new Map(),

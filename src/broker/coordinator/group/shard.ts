@@ -8,7 +8,12 @@ import { commitOffsets, commitTxnOffsets } from '../offsets/commit.ts'
 import { deleteOffsets, deleteOffsetsOfTopics } from '../offsets/delete.ts'
 import { fetchOffsets } from '../offsets/fetch.ts'
 import { cleanUp, deleteGroups, describeGroups, listGroups } from './administer.ts'
-import { connectionClosed, ghostTimerFired } from './classic/ghosts.ts'
+import {
+  connectionClosed,
+  ghostTimerFired,
+  suspectRestoredMembers,
+  trackRestoredMembers,
+} from './classic/ghosts.ts'
 import { heartbeat, sessionTimerFired } from './classic/heartbeat.ts'
 import { joinGroup } from './classic/join.ts'
 import { leaveGroup } from './classic/leave.ts'
@@ -111,7 +116,10 @@ type Input<Kind> = Extract<GroupInput, { readonly kind: Kind }>
 function join(context: GroupContext, input: Input<'join'>): void {
   const { caller, request, token } = input
   const { groupId, memberId } = request
-  if (memberId === '') expireOverdueSessions(context, groupId)
+  if (memberId === '') {
+    expireOverdueSessions(context, groupId)
+    suspectRestoredMembers(context, groupId)
+  }
   const other = modernProtocolOf(context.state, groupId)
   if (other === undefined) return joinGroup(context, input)
   if (other.isEmpty(context, groupId) && other.type !== 'share') {
@@ -173,6 +181,7 @@ function handleImmediateRequest(context: GroupContext, input: ImmediateRequest):
     case 'offset-delete':
       return deleteOffsets(context, input.request)
     case 'consumer-heartbeat':
+      if (input.request.memberEpoch === 0) suspectRestoredMembers(context, input.request.groupId)
       return consumerHeartbeat(context, input.caller, input.request)
     case 'streams-heartbeat':
       return streamsHeartbeat(context, input.caller, input.request)
@@ -220,6 +229,7 @@ function loaded(context: GroupContext): void {
       prepareRebalance(context, group)
   }
   for (const protocol of modernProtocols) protocol.loaded(context)
+  trackRestoredMembers(context)
   armExpiry(context)
 }
 

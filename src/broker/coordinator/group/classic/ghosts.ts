@@ -7,12 +7,13 @@
 // rule applies.
 //
 // Eviction is always off with more than one broker, and is off by default with the `kafka` profile.
-// After a broker restart, a member is not tracked until it sends a request, so only its session
-// timeout applies.
+//
+// After a broker restart, no member has a connection, and a live one may be slow to reconnect. Such
+// a restored member gets a longer grace period, and is evicted only if a new member has joined.
 import type { ConsumerMember } from '../consumer/consumer-group.ts'
 import { consumerGroupOf } from '../consumer/consumer-records.ts'
 import { fenceMember } from '../consumer/leave.ts'
-import { GHOST_GRACE_MS } from '../limits.ts'
+import { GHOST_GRACE_MS, RECONNECT_GRACE_MS } from '../limits.ts'
 import type { Caller } from '../messages.ts'
 import {
   type MemberPresence,
@@ -63,7 +64,8 @@ function watch(
   groupId: string,
   memberId: string,
 ): void {
-  const { members, byConnection } = context.state.soft.presence
+  const { members, byConnection, restored } = context.state.soft.presence
+  restored.get(groupId)?.delete(memberId)
   const key = timerKey('ghost', groupId, memberId)
   let present = members.get(key)
   if (present === undefined) {
@@ -115,8 +117,42 @@ export function connectionClosed(context: GroupContext, connection: number): voi
   }
 }
 
+/** Starts the grace period of the members that the shard has just loaded. */
+export function trackRestoredMembers(context: GroupContext): void {
+  const { state, environment } = context
+  const { settings } = environment.image
+  if (!settings.ghostEviction) return
+  for (const groupId of state.hard.groups.keys()) {
+    const deadlines = new Map<string, number>()
+    // A member with a long session timeout may also send heartbeats less often.
+    const add = (memberId: string, sessionMs: number): void => {
+      deadlines.set(memberId, environment.monotonic + Math.max(RECONNECT_GRACE_MS, sessionMs / 4))
+    }
+    for (const [id, member] of findGroup(context, groupId)?.members ?? []) {
+      add(id, member.sessionTimeoutMs)
+    }
+    for (const [id, member] of consumerGroupOf(state, groupId)?.members ?? []) {
+      const ofGroup = settings.of(groupId)['consumer.session.timeout.ms']
+      add(id, member.classicMemberMetadata?.sessionTimeoutMs ?? ofGroup)
+    }
+    if (deadlines.size > 0) state.soft.presence.restored.set(groupId, deadlines)
+  }
+}
+
+/** Starts the eviction timers of a group's restored members, because a new member is joining. */
+export function suspectRestoredMembers(context: GroupContext, groupId: string): void {
+  for (const [memberId, deadline] of context.state.soft.presence.restored.get(groupId) ?? []) {
+    const delayMs = Math.max(0, deadline - context.environment.monotonic)
+    arm(context, timerKey('ghost', groupId, memberId), delayMs)
+  }
+}
+
 export function ghostTimerFired(context: GroupContext, key: string): void {
-  const present = context.state.soft.presence.members.get(key)
+  const { members, restored } = context.state.soft.presence
+  const { groupId, memberId } = parseTimerKey(key)
+  const present = restored.get(groupId)?.delete(memberId)
+    ? { groupId, memberId, connections: new Set<number>() }
+    : members.get(key)
   if (present !== undefined && isGhost(context, present)) evict(context, key, present)
 }
 
