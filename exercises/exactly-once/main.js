@@ -2,7 +2,7 @@
 import kafkajs from 'kafkajs'
 
 const kafka = new kafkajs.Kafka({
-  brokers: [process.env.KAFKA_BOOTSTRAP_SERVERS],
+  brokers: process.env.KAFKA_BOOTSTRAP_SERVERS.split(','),
   clientId: `invoicing-${process.pid}`,
   logLevel: kafkajs.logLevel.WARN,
 })

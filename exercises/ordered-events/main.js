@@ -3,7 +3,7 @@ import { createInterface } from 'node:readline'
 import kafkajs from 'kafkajs'
 
 const kafka = new kafkajs.Kafka({
-  brokers: [process.env.KAFKA_BOOTSTRAP_SERVERS],
+  brokers: process.env.KAFKA_BOOTSTRAP_SERVERS.split(','),
   clientId: `shop-${process.pid}`,
   logLevel: kafkajs.logLevel.WARN,
 })

@@ -1,7 +1,8 @@
 // Public entry of samsa/testing/jest. Jest provides its hooks to each test file as globals.
 import path from 'node:path'
 import { kafkaInHooks, type TestKafka, type UseKafkaOptions } from './index.ts'
-import { failedJestTest, failureTracer } from './trace/failed-tests.ts'
+import { afterTest } from './setup/after-test.ts'
+import { failedJestTest } from './trace/failed-tests.ts'
 
 export type { UseKafkaOptions } from './index.ts'
 
@@ -33,8 +34,8 @@ export function useKafka(options: UseKafkaOptions = {}): TestKafka {
     )
   }
   const kafka = kafkaInHooks({ first: beforeAll, each: beforeEach, last: afterAll }, options)
-  const traceFailure = failureTracer(kafka, options.trace)
+  const finish = afterTest(kafka, options.trace)
   const file = (): string => path.relative('.', expect?.getState().testPath ?? '.')
-  if (traceFailure !== undefined) afterEach?.(() => traceFailure(failedJestTest(file())))
+  afterEach?.(() => finish(failedJestTest(file())))
   return kafka
 }

@@ -50,6 +50,7 @@ import { recentRecords } from './trace/recent-records.ts'
 import type { Trace } from './trace/trace.ts'
 import { filterOfSource, type WaitFilter } from './trace/wait-filter.ts'
 import { type WaitLimits, type WaitOptions, WaitTimeout } from './waits/waits.ts'
+import { UnfinishedWaits } from './waits/unfinished-waits.ts'
 
 /** A topic's partition count, or an object with its partition count and Kafka configuration. */
 export type TopicDeclaration =
@@ -91,6 +92,7 @@ export class TestKafka {
       return () => this.#started?.nodes !== undefined || this.#isOutage(hadOutage)
     },
   })
+  readonly #waits = new UnfinishedWaits()
   #started: Started | undefined
   #client: Client | undefined
   /** Unlike `#started`, this stays set after `stop()`. */
@@ -402,7 +404,8 @@ export class TestKafka {
     }
     const call = `waitFor('${topic}')`
     if (filter === undefined) return kafka.#call(call, run)
-    return kafka.#wait(call, { topic, filter, seen: () => seen }, run)
+    const report = () => kafka.diagnostics(topic)
+    return kafka.#wait(call, { topic, filter, seen: () => seen, report }, run)
   }
 
   /**
@@ -458,7 +461,11 @@ export class TestKafka {
         }),
       isSurvivor: this.#survivors.has(name),
     }
-    return this.#wait(call, { group: name }, async () => {
+    const report = async (): Promise<string> => {
+      const answer = await ask(group, { timeoutMs: 0 })
+      return this.#report(typeof answer === 'string' ? answer : '')
+    }
+    return this.#wait(call, { group: name, report }, async () => {
       const answer = await ask(group, this.#withHazards(options))
       if (typeof answer === 'string') throw this.#timeout(answer)
       return answer
@@ -466,8 +473,18 @@ export class TestKafka {
   }
 
   /** Like `#call`, for a wait, which a trace shows. */
-  #wait<Result>(call: string, about: TracedWait, run: () => Promise<Result>): Promise<Result> {
-    return this.#call(call, () => this.#trace.wait(call, about, run))
+  #wait<Result>(
+    call: string,
+    { report, ...about }: TracedWait & { report: () => Promise<string> },
+    run: () => Promise<Result>,
+  ): Promise<Result> {
+    const traced = () => this.#trace.wait(call, about, run)
+    return this.#waits.track({ call, report }, () => this.#call(call, traced))
+  }
+
+  /** For internal use, by the hooks of test runners. */
+  static unfinishedWaits(kafka: TestKafka): UnfinishedWaits {
+    return kafka.#waits
   }
 
   /** Extends a wait by the time for which hazards delay clients. */

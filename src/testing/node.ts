@@ -3,7 +3,8 @@ import path from 'node:path'
 import process from 'node:process'
 import { after, afterEach, before, beforeEach } from 'node:test'
 import { kafkaInHooks, type TestKafka, type UseKafkaOptions } from './index.ts'
-import { failedWith, failureTracer } from './trace/failed-tests.ts'
+import { afterTest } from './setup/after-test.ts'
+import { failedWith } from './trace/failed-tests.ts'
 
 export type { UseKafkaOptions } from './index.ts'
 
@@ -17,14 +18,21 @@ export type { UseKafkaOptions } from './index.ts'
  */
 export function useKafka(options: UseKafkaOptions = {}): TestKafka {
   const kafka = kafkaInHooks({ first: before, each: beforeEach, last: after }, options)
-  const traceFailure = failureTracer(kafka, options.trace)
-  if (traceFailure === undefined) return kafka
+  const finish = afterTest(kafka, options.trace)
   afterEach((context) => {
     const { name, fullName = name, error } = context as TestOutcome
+    if (!error) return finish(undefined)
     const title = `${path.relative('.', process.argv[1] ?? '')} > ${fullName}`
     // The runner wraps the error of a test, and prints only the cause if there is one.
-    const thrown = typeof error?.cause === 'object' ? error.cause : null
-    return traceFailure(error ? failedWith(title, thrown ?? error) : undefined)
+    const thrown = typeof error.cause === 'object' ? error.cause : null
+    const failed = failedWith(title, thrown ?? error)
+    const append = (text: string): void => {
+      failed.append(text)
+      // The cause of a timeout is a string, which the runner would print on one line.
+      if (typeof error.cause !== 'string') return
+      error.cause = Object.assign(new Error(error.message), { stack: error.message })
+    }
+    return finish({ ...failed, append })
   })
   return kafka
 }

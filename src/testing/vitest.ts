@@ -1,7 +1,8 @@
 // Public entry of samsa/testing/vitest.
 import { afterAll, afterEach, beforeAll, beforeEach } from 'vitest'
 import { kafkaInHooks, type TestKafka, type UseKafkaOptions } from './index.ts'
-import { failedWith, failureTracer } from './trace/failed-tests.ts'
+import { afterTest } from './setup/after-test.ts'
+import { failedWith } from './trace/failed-tests.ts'
 
 export type { UseKafkaOptions } from './index.ts'
 
@@ -12,11 +13,10 @@ export type { UseKafkaOptions } from './index.ts'
  */
 export function useKafka(options: UseKafkaOptions = {}): TestKafka {
   const kafka = kafkaInHooks({ first: beforeAll, each: beforeEach, last: afterAll }, options)
-  const traceFailure = failureTracer(kafka, options.trace)
-  if (traceFailure === undefined) return kafka
+  const finish = afterTest(kafka, options.trace)
   afterEach(({ task }) => {
     const error = task.result?.state === 'fail' ? task.result.errors?.at(-1) : undefined
-    return traceFailure(error && failedWith([task.file.name, ...titlesOf(task)].join(' > '), error))
+    return finish(error && failedWith([task.file.name, ...titlesOf(task)].join(' > '), error))
   })
   return kafka
 }

@@ -29,7 +29,7 @@ afterAll(async () => {
 })
 
 /** Returns a minimal test runner that runs the hooks and tests of one snippet in order. */
-function runner() {
+function runner(moreOptions = {}) {
   const [first, each, last, tests]: Run[][] = [[], [], [], []]
   const hooks = {
     first: (run) => void first.push(run),
@@ -37,7 +37,7 @@ function runner() {
     last: (run) => void last.push(run),
   }
   const add = (_: string, run: Run) => void tests.push(run)
-  const useKafka = (options) => testing.kafkaInHooks(hooks, options)
+  const useKafka = (options) => testing.kafkaInHooks(hooks, { ...options, ...moreOptions })
   const modules = {
     kafkajs: { ...kafkajs, Kafka: QuietKafka },
     samsa,
@@ -118,6 +118,13 @@ test.each(all)('$file: $code', async ({ code }) => {
   const kafka = await testing.startKafka({ topics: { orders: 1 } })
   await new AsyncFunction('kafka', code)(kafka)
   await kafka.stop()
+})
+
+test("the guide's kafkajs example also works with three brokers", async () => {
+  const { modules, runAll } = runner({ brokers: 3 })
+  const code = snippets('docs/guides/nodejs.md', 'js').find((one) => one.includes('new Kafka('))
+  await new AsyncFunction('modules', callable(code))(modules)
+  expect(await runAll()).toBe(1)
 })
 
 test('the shell commands in docs/guides/control-port.md run', async () => {

@@ -4,6 +4,8 @@
 import { checkFields, rejectValue } from './arguments.ts'
 import type { TestKafka } from '../kafka.ts'
 import { createKafka, OPTION_NAMES, type SeededKafkaOptions } from './start-kafka.ts'
+import { failedWith } from '../trace/failed-tests.ts'
+import { afterTest } from './after-test.ts'
 
 /** Options of useKafka. */
 export interface UseKafkaOptions extends SeededKafkaOptions {
@@ -34,7 +36,23 @@ export function kafkaInHooks(hooks: Hooks, options: UseKafkaOptions = {}): TestK
   if (typeof reset !== 'boolean') rejectValue('reset option', reset, 'true or false')
   const kafka = createKafka(rest)
   hooks.first(() => kafka.start())
-  if (reset) hooks.each(() => kafka.reset())
-  hooks.last(() => kafka.stop())
+  // Hooks has no afterEach. However, Mocha passes each test in `this`, and prints its error only at
+  // the end of the run, so the next hook can still add to it.
+  const finish = afterTest(kafka)
+  let previous: MochaTest | undefined
+  const finishPrevious = async (): Promise<void> => {
+    if (previous) await finish(previous.err && failedWith(previous.title, previous.err))
+  }
+  hooks.each(async function (this: { readonly currentTest?: MochaTest } | undefined) {
+    await finishPrevious()
+    previous = this?.currentTest
+    if (reset) await kafka.reset()
+  })
+  hooks.last(() => finishPrevious().finally(() => kafka.stop()))
   return kafka
+}
+
+interface MochaTest {
+  readonly title: string
+  readonly err?: object
 }

@@ -1,9 +1,6 @@
-// Saves the trace of a failed test from a runner's afterEach hook, and names the file in the
-// test's failure message.
+// Describes a failed test for a runner's afterEach hook, which can add to the failure message.
 import type { FailedLine } from '../../addons/trace/document.ts'
-import type { TestKafka } from '../kafka.ts'
 import { lineInStack } from './failed-line.ts'
-import type { FixtureTrace } from './fixture-trace.ts'
 
 export interface FailedTest {
   /** The test's file and titles, separated by " > ". */
@@ -17,23 +14,6 @@ export interface FailedTest {
 interface ErrorText {
   message?: unknown
   stack?: unknown
-}
-
-/**
- * Returns the body of an afterEach hook, which takes the test if it has failed. Returns undefined
- * if `option`, the fixture's `trace` option, is off.
- */
-export function failureTracer(
-  kafka: TestKafka,
-  option: string | boolean | undefined,
-): ((test: FailedTest | undefined) => Promise<void>) | undefined {
-  if (!option) return undefined
-  const trace = kafka.trace as FixtureTrace
-  trace.isSavedByRunner = true
-  return async (test) => {
-    if (test === undefined) return
-    test.append(await trace.saveFailure(test.name, test.message, test.line))
-  }
 }
 
 /** Describes a test that has thrown `error`. Some runners print its message, others its stack. */

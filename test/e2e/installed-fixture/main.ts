@@ -3,7 +3,7 @@
 // project, and that the suites in examples/testing pass in each language.
 //
 // Usage: `npx tsx test/e2e/installed-fixture/main.ts [PART...]`, where PART is brokers, pasted, service, tokens,
-// sandbox, traces, examples, pytest, go, surefire or runners. Run `npm run build` first.
+// sandbox, traces, timeouts, examples, pytest, go, surefire or runners. Run `npm run build` first.
 import assert from 'node:assert/strict'
 import {
   cpSync,
@@ -17,6 +17,7 @@ import {
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { programOutput } from '../../support/program.ts'
+import { checkTimeouts } from './timeouts.ts'
 import { checkTraces } from './traces.ts'
 import { workers } from './workers.ts'
 
@@ -27,6 +28,7 @@ const PARTS: typeof workers = {
   tokens,
   sandbox,
   traces,
+  timeouts,
   examples,
   ...workers,
 }
@@ -185,6 +187,12 @@ async function traces(): Promise<void> {
   const home = path.join(scratch, 'traces')
   await installed(home, ['vitest@4', 'jest@30', 'kafkajs@2'])
   checkTraces(home, step)
+}
+
+async function timeouts(): Promise<void> {
+  const home = path.join(scratch, 'timeouts')
+  await installed(home, ['vitest@4', 'jest@30', 'mocha@11'])
+  checkTimeouts(home, step)
 }
 
 /**

@@ -7,7 +7,7 @@ import { localEnvironment } from '../../support/subprocess.ts'
 import { documentOf, linesOf } from '../../testing/trace/saved.ts'
 
 const SAMSA = 'node_modules/samsa/bin/samsa'
-const RUNNERS = {
+export const RUNNERS = {
   vitest: {
     head: `import { describe, test } from 'vitest'\nimport { useKafka } from 'samsa/testing/vitest'`,
     file: 'vitest.test.mjs',

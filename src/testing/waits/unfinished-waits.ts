@@ -1,0 +1,40 @@
+// Remembers the waits of the current test that have not succeeded. If the runner's timeout ends the
+// test first, no caller sees their errors, so the runner's hook asks for the report here.
+import { WaitTimeout } from './waits.ts'
+
+interface Wait {
+  readonly call: string
+  /** Resolves with the fixture's report, which starts with the state of the topic or group. */
+  report: () => Promise<string>
+}
+
+export class UnfinishedWaits {
+  readonly #running = new Set<Wait>()
+  /** A wait can time out or be aborted after the runner's timeout, but before the runner's hook. */
+  #lastFailed: Wait | undefined
+
+  async track<Result>(wait: Wait, run: () => Promise<Result>): Promise<Result> {
+    this.#lastFailed = undefined
+    this.#running.add(wait)
+    try {
+      return await run()
+    } catch (error) {
+      if (error instanceof WaitTimeout) wait.report = () => Promise.resolve(error.message)
+      if (this.#running.has(wait)) this.#lastFailed = wait
+      throw error
+    } finally {
+      this.#running.delete(wait)
+    }
+  }
+
+  /** Describes the latest wait, if any. It keeps running, because it may be a concurrent test's. */
+  async report(): Promise<string | undefined> {
+    const wait = [...this.#running].at(-1) ?? this.#lastFailed
+    return wait && `${wait.call} had not succeeded when the test timed out.\n${await wait.report()}`
+  }
+
+  clear(): void {
+    this.#running.clear()
+    this.#lastFailed = undefined
+  }
+}

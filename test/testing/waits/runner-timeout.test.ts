@@ -1,0 +1,56 @@
+// Tests the report for a test that the runner's own timeout ends. The fixture stage of `npm run
+// verify` repeats this with each real runner.
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { startKafka } from '../../../src/testing/index.ts'
+import { afterTest } from '../../../src/testing/setup/after-test.ts'
+import { failedWith } from '../../../src/testing/trace/failed-tests.ts'
+import { useKafka } from '../../../src/testing/vitest.ts'
+
+const PATIENT = { timeoutMs: 100_000 }
+
+describe('in Vitest', () => {
+  const kafka = useKafka()
+  let message
+
+  test.fails('a wait outlasts its test', { timeout: 1 }, async ({ task, signal }) => {
+    onTestFinished(() => void (message = task.result.errors[0].message))
+    await kafka.waitFor('invoices', undefined, { ...PATIENT, signal })
+  })
+
+  test('that test has the report of the wait', () => {
+    expect(message).toMatch(/^Test timed out.*waitFor\('invoices'\).*invoices does not exist/s)
+  })
+})
+
+async function failure(kafka, message = 'Exceeded timeout of 5000 ms for a test.') {
+  const error = new Error(message)
+  await afterTest(kafka)(failedWith('test', error))
+  return error.message
+}
+
+test('lists the records that a wait has seen, and lets the wait continue', async () => {
+  await using kafka = await startKafka()
+  await kafka.produce('orders', 'tea')
+  const wait = kafka.waitFor('orders', ({ value }) => value === 'cake', PATIENT)
+  expect(await failure(kafka)).toContain('value=tea')
+  expect(await failure(kafka), 'the next test').toMatch(/test\.\n\nNo client has sent/)
+  await kafka.produce('orders', 'cake')
+  expect((await wait).value).toBe('cake')
+})
+
+test('describes the group of a running wait', async () => {
+  await using kafka = await startKafka()
+  kafka.waitForNoLag('billing', PATIENT).catch(String)
+  expect(await failure(kafka)).toMatch(/waitForNoLag.*\nThe consumer group billing does not exist/)
+})
+
+test('keeps the report of a wait that timed out before the hook ran', async () => {
+  await using kafka = await startKafka()
+  await kafka.waitFor('orders', undefined, { timeoutMs: 1 }).catch(String)
+  expect(await failure(kafka)).toContain('No record in topic orders matched within 1 ms')
+})
+
+test('leaves other failures unchanged', async () => {
+  await using kafka = await startKafka()
+  expect(await failure(kafka, 'expected 1 to be 2')).toBe('expected 1 to be 2')
+})
