@@ -6,6 +6,7 @@ import { existsSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:
 import path from 'node:path'
 import { cacheDir } from '../test/e2e/apache-kafka/libs.ts'
 import { runProgram } from '../test/support/program.ts'
+import { missingPrerequisite } from '../test/support/prerequisite.ts'
 
 interface Recipe {
   readonly compiler: 'gcc' | 'go'
@@ -89,6 +90,6 @@ function run(command: string, args: readonly string[], cwd?: string): string {
     const found = PACKAGES.find(([pattern]) => pattern.test(String(error)))
     if (found === undefined) throw error
     const why = `Debian's ${found[1]} is missing: run scripts/install-packages.sh`
-    throw new Error(why, { cause: error })
+    throw missingPrerequisite(why, { cause: error })
   }
 }

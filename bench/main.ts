@@ -18,6 +18,7 @@ import { Session } from './session.ts'
 import { compareFindingsWork, compareWork } from './work/main.ts'
 import type { Workload } from './workload.ts'
 import { WORKLOADS } from './workloads/index.ts'
+import { missingPrerequisite } from '../test/support/prerequisite.ts'
 
 process.exitCode = await main(process.argv.slice(2))
 
@@ -47,7 +48,8 @@ async function main(args: readonly string[]): Promise<number> {
     return report(file!)
   }
   if (options.mode === 'prepare') return prepare()
-  if (!existsSync('dist/cli.cjs')) throw new Error('dist/ is missing: run `npm run build` first')
+  if (!existsSync('dist/cli.cjs'))
+    throw missingPrerequisite('dist/ is missing: run `npm run build` first')
   if (options.mode === 'run') return run(options)
   const counts =
     options.mode === 'findings-work'

@@ -13,6 +13,7 @@ import { LIBRARIES_USAGE, type LibraryOptions, parseLibraryOptions } from './opt
 import { KAFKA_STREAMS_POM, kafkaStreamsClassPath } from './programs.ts'
 import { scaled, takeTurns, WARM_UP_SECONDS } from './turns.ts'
 import type { LibraryWorkload, Side, Size } from './workload.ts'
+import { missingPrerequisite } from '../../test/support/prerequisite.ts'
 
 const GROWTH_FACTOR = 10
 
@@ -50,7 +51,8 @@ export async function compareLibraries(args: readonly string[]): Promise<number>
 }
 
 async function runAll(options: LibraryOptions): Promise<number> {
-  if (!existsSync('dist/streams.js')) throw new Error('dist/ is missing: run `npm run build` first')
+  if (!existsSync('dist/streams.js'))
+    throw missingPrerequisite('dist/ is missing: run `npm run build` first')
   const output = options.isJson ? process.stderr : process.stdout
   const print = (line: string) => void output.write(`${line}\n`)
   const results = emptyResults()

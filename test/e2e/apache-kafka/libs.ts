@@ -6,6 +6,7 @@ import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync 
 import { homedir } from 'node:os'
 import path from 'node:path'
 import { runProgram } from '../../support/program.ts'
+import { missingPrerequisite } from '../../support/prerequisite.ts'
 
 export type ApacheVersion = '4.4.0' | '4.3.1' | '3.9.2'
 
@@ -70,7 +71,7 @@ export function requireTool(
   try {
     runProgram(command, versionArgs)
   } catch (error) {
-    throw new Error(`this needs ${command} on the PATH (${of})`, { cause: error })
+    throw missingPrerequisite(`this needs ${command} on the PATH (${of})`, { cause: error })
   }
   required.add(command)
 }

@@ -61,6 +61,7 @@ import { streamsCost, streamsKills, streamsState, streamsUpgrade } from './strea
 import { taxi } from './taxi.ts'
 import { transactions } from './transactions.ts'
 import { Trial, type Check } from './trial.ts'
+import { missingPrerequisite } from '../../support/prerequisite.ts'
 
 const checks: readonly Check[] = [
   matrix,
@@ -156,7 +157,8 @@ if (unknown.length > 0) {
     print(`${application.name}: prepared`)
   }
 } else {
-  if (!existsSync('dist/cli.cjs')) throw new Error('dist/ is missing: run `npm run build` first')
+  if (!existsSync('dist/cli.cjs'))
+    throw missingPrerequisite('dist/ is missing: run `npm run build` first')
   const started = performance.now()
   await runAll()
   print(`\n${seconds(started)}: ${passed} passed, ${failed} failed`)

@@ -8,6 +8,7 @@ import { apacheLibs } from '../apache-kafka/libs.ts'
 import { runProgram } from '../../support/program.ts'
 import { fetched, retried } from './fetched.ts'
 import { mavenLibs } from './maven.ts'
+import { missingPrerequisite } from '../../support/prerequisite.ts'
 
 /**
  * Debian's interpreter, which can import the python3-* packages. Another Python may come first on
@@ -87,10 +88,13 @@ export function requireInstalled(debianPackage: string, use: () => void): void {
   try {
     use()
   } catch (error) {
-    throw new Error(missing(debianPackage).message, { cause: error })
+    throw missing(debianPackage, { cause: error })
   }
 }
 
-function missing(debianPackage: string): Error {
-  return new Error(`Debian's ${debianPackage} is missing: run scripts/install-packages.sh`)
+function missing(debianPackage: string, options?: ErrorOptions): Error {
+  return missingPrerequisite(
+    `Debian's ${debianPackage} is missing: run scripts/install-packages.sh`,
+    options,
+  )
 }

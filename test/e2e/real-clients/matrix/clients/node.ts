@@ -5,6 +5,7 @@ import path from 'node:path'
 import { runProgram } from '../../../../support/program.ts'
 import { installed, newestNode } from '../../prepare.ts'
 import type { ClientProgram } from '../client-program.ts'
+import { missingPrerequisite } from '../../../../support/prerequisite.ts'
 
 const PROGRAMS = 'test/e2e/real-clients/matrix/programs/node'
 const SHARED = [
@@ -60,7 +61,7 @@ function builtRdkafka(): string {
       runProgram(nodeBinary(), ['-e', 'require(".")'], { cwd })
     } catch (error) {
       const needed = "Debian's librdkafka-dev, g++, make and python3"
-      throw new Error(`node-rdkafka needs ${needed}: run scripts/install-packages.sh`, {
+      throw missingPrerequisite(`node-rdkafka needs ${needed}: run scripts/install-packages.sh`, {
         cause: error,
       })
     }

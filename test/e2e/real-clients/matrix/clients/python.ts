@@ -5,6 +5,7 @@ import { runProgram } from '../../../../support/program.ts'
 import { fetched } from '../../fetched.ts'
 import { PYTHON, requireKcat } from '../../prepare.ts'
 import type { ClientProgram } from '../client-program.ts'
+import { missingPrerequisite } from '../../../../support/prerequisite.ts'
 
 const PROGRAMS = 'test/e2e/real-clients/matrix/programs/python'
 const LINES = `${PROGRAMS}/lines.py`
@@ -81,7 +82,7 @@ function environment(name: string, pins: string): string {
     } catch (error) {
       if (!String(error).includes('ensurepip')) throw error
       const advice = "Debian's python3-venv is missing: run scripts/install-packages.sh"
-      throw new Error(advice, { cause: error })
+      throw missingPrerequisite(advice, { cause: error })
     }
     // Install wheels only, so that nothing is compiled. The pins list every dependency.
     const options = ['--quiet', '--disable-pip-version-check', '--no-deps', '--only-binary=:all:']
