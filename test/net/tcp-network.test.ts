@@ -219,7 +219,7 @@ test('reads file chunks synchronously while reads are fast, until one is slow', 
     if (from === PIECE) clock.advance(3)
   }
   // Reads take virtual time, and the regions need several turns of the real event loop.
-  const turning = { ...systemClock(), monotonic: () => clock.monotonic() }
+  const turning = systemClock({ now: Date.now, monotonic: () => clock.monotonic(), setImmediate })
   const listening = await tcpNetwork({ clock: turning }).listen(LOOPBACK, (socket) => {
     for (const each of regions) socket.send([Buffer.from('head'), each])
     return { bytes: () => undefined, drained: () => undefined, closed: () => undefined }

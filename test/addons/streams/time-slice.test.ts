@@ -5,7 +5,8 @@ import { TimeSlice } from '../../../src/addons/streams/runtime/time-slice.ts'
 
 function run(msOfStep: (step: number) => number) {
   let [now, readings, steps] = [0, 0, 0]
-  const slice = new TimeSlice({ ...systemClock(), monotonic: () => (readings++, now) }, 100)
+  const clock = systemClock({ now: Date.now, monotonic: () => (readings++, now), setImmediate })
+  const slice = new TimeSlice(clock, 100)
   do now += msOfStep(steps++)
   while (!slice.isOverAfterStep())
   return { steps, readings }
