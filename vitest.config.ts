@@ -133,6 +133,7 @@ export default defineConfig({
     // Caching transformed modules saves a third of the CPU time when only a few files run.
     experimental: { fsModuleCache: (process.env['CI'] ?? BROKEN_RULE) === undefined },
     setupFiles: [
+      'test/support/equal-bytes.ts',
       'test/support/seeds.ts',
       'test/support/stack-lines.ts',
       'test/support/released-skips.ts',

@@ -45,7 +45,7 @@ export async function runCommand(name: string, command: string, seed: number): P
     shell: true,
     detached: true,
     stdio: ['ignore', 'pipe', 'pipe'],
-    env: { ...process.env, SEED: String(seed) },
+    env: { ...process.env, SEED: String(seed), FULL_TESTS: '1' },
   })
   running = child
   let last = ''

@@ -47,6 +47,8 @@ jobs:
         run: npm ci # its prepare script runs the build
       - name: Unit tests
         run: npm test
+        env:
+          FULL_TESTS: 1
         timeout-minutes: 25
       - name: Smoke test
         if: ${{ !cancelled() && steps.build.outcome == 'success' }}

@@ -5,11 +5,14 @@ import { scenes } from '../../src/simulation/scenes/scenes.ts'
 import { playShortRun } from '../../src/simulation/short-run.ts'
 import { seedsOf } from '../support/seeds.ts'
 
-test.each(seedsOf(1, 4 * scenes.length))('seed %i: clients recover automatically', async (seed) => {
-  const { failure, timeline } = await playShortRun(seed)
-  if (failure === undefined) return
-  throw new Error(`${failure.message}\n${timeline.slice(-40).join('\n')}`, { cause: failure })
-})
+test.each(seedsOf(1, 4 * scenes.length, scenes.length))(
+  'seed %i: clients recover automatically',
+  async (seed) => {
+    const { failure, timeline } = await playShortRun(seed)
+    if (failure === undefined) return
+    throw new Error(`${failure.message}\n${timeline.slice(-40).join('\n')}`, { cause: failure })
+  },
+)
 
 test('the same seed reproduces the same short run', async () => {
   const { timeline } = await playShortRun(1)

@@ -3,10 +3,11 @@
 import { expect, test } from 'vitest'
 import { seedsOf } from '../support/seeds.ts'
 import { simulate, type SimulationOptions } from '../../src/simulation/simulation.ts'
+import { IS_FULL } from '../support/sample.ts'
 
 const MINUTES = 0.2
 
-test.each(seedsOf(1, 30))('seed %i: a cluster keeps its guarantees under faults', (seed) =>
+test.each(seedsOf(1, 30, 1))('seed %i: a cluster keeps its guarantees under faults', (seed) =>
   play({ seed, minutes: MINUTES }),
 )
 
@@ -30,8 +31,9 @@ test.each(seedsOf(61, 3))(
   (seed) => play({ seed, minutes: MINUTES, dirs: true }),
 )
 
-test.each([2002])('seed %i: a cluster keeps its guarantees for a whole minute', (seed) =>
-  play({ seed, minutes: 1, moves: true }),
+test.runIf(IS_FULL).each([2002])(
+  'seed %i: a cluster keeps its guarantees for a whole minute',
+  (seed) => play({ seed, minutes: 1, moves: true }),
 )
 
 async function play(options: SimulationOptions): Promise<void> {
@@ -42,8 +44,11 @@ async function play(options: SimulationOptions): Promise<void> {
   expect(records).toBeGreaterThan(0)
 }
 
+let plain: ReturnType<typeof simulate> | undefined
+const plainRun = () => (plain ??= simulate({ seed: 7, minutes: MINUTES }))
+
 test('a seed produces the same run regardless of how often the checker runs', async () => {
-  const first = await simulate({ seed: 7, minutes: MINUTES })
+  const first = await plainRun()
   const second = await simulate({ seed: 7, minutes: MINUTES, lookMs: 7 })
   expect(eventsOf(second)).toEqual(eventsOf(first))
   expect(second.records).toBe(first.records)
@@ -51,7 +56,7 @@ test('a seed produces the same run regardless of how often the checker runs', as
 
 test('an extra action changes the timeline but not the injected faults', async () => {
   let isDone = false
-  const first = await simulate({ seed: 7, minutes: MINUTES })
+  const first = await plainRun()
   const second = await simulate({
     seed: 7,
     minutes: MINUTES,

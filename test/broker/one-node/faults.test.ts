@@ -16,6 +16,7 @@ import { BrokerHarness } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { append, createTopic, deleteTopic, fetchDraft, fetched } from '../../support/requests.ts'
 import { newTopic, produceDraft, produced, read, sendFetch } from '../../support/requests.ts'
+import { STRIDE } from '../../support/sample.ts'
 
 let bench: BrokerHarness
 let link: RawLink
@@ -263,7 +264,7 @@ describe('a single failed file operation', () => {
     'during startup is reported or tolerated, with no leaked files or lost data (%i)',
     async (first) => {
       let wasReached = true
-      for (let after = first; wasReached; after += STEP) {
+      for (let after = first; wasReached; after += STEP * STRIDE) {
         const on = await prepared()
         if (after % 2 === 0) on.crash()
         else await on.stop()
@@ -280,7 +281,7 @@ describe('a single failed file operation', () => {
 
   test.each(FIRST)('during shutdown does not prevent it and loses nothing (%i)', async (first) => {
     let wasReached = true
-    for (let after = first; wasReached; after += STEP) {
+    for (let after = first; wasReached; after += STEP * STRIDE) {
       const on = await prepared()
       const reached = failOne(on, after)
       await on.stop()

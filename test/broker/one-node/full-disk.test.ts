@@ -19,6 +19,7 @@ import type { RawLink } from '../../support/raw-link.ts'
 import { append, createTopic, fetched, newTopic, produceDraft } from '../../support/requests.ts'
 import { produced, read, readAll, sendFetch } from '../../support/requests.ts'
 import { seedsOf } from '../../support/seeds.ts'
+import { STRIDE } from '../../support/sample.ts'
 
 let bench: BrokerHarness
 let link: RawLink
@@ -328,7 +329,7 @@ describe('metadata', () => {
 
   test('matches the log wherever in a change the disk fills', async () => {
     let wasReached = true
-    for (let after = 0; wasReached; after++) {
+    for (let after = 0; wasReached; after += STRIDE) {
       bench = await BrokerHarness.start()
       link = bench.link()
       createTopic(link, 'letters')
@@ -410,7 +411,7 @@ describe('shutdown and startup', () => {
 
   test('startup reports a full disk clearly, at whichever operation it occurs', async () => {
     let wasReached = true
-    for (let after = 0; wasReached; after++) {
+    for (let after = 0; wasReached; after += STRIDE) {
       bench = await BrokerHarness.start()
       link = bench.link()
       createTopic(link, 'letters')

@@ -22,6 +22,7 @@ import {
   read,
   readAll,
 } from '../../support/requests.ts'
+import { STRIDE } from '../../support/sample.ts'
 
 const THREE = ['log.dirs=/data,/b,/c']
 const THROTTLE = 'replica.alter.log.dirs.io.max.bytes.per.second'
@@ -308,7 +309,7 @@ describe('a move between directories', () => {
     'loses nothing in a power loss at any operation (%s bytes survive)',
     async (survival) => {
       let ended = 0
-      for (let at = 0; ended === 0; at++) {
+      for (let at = 0; ended === 0; at += STRIDE) {
         const bench = await start(['log.dirs=/data,/b'])
         createTopic(bench.link(), 't', { configs: { 'flush.messages': '1' } })
         append(bench.link(), 't', ['a', 'b'])

@@ -30,6 +30,7 @@ function failureOf(files: readonly string[], broken?: Rule, seeds?: string): str
   const env = {
     ...process.env,
     NO_COLOR: '1',
+    FULL_TESTS: '1',
     ...(broken !== undefined && { BROKEN_RULE: String(rules.indexOf(broken)) }),
     ...(seeds !== undefined && { SEEDS: seeds }),
   }

@@ -9,6 +9,7 @@ import { messageEntries } from '../../../protocol/tables.ts'
 import { MalformedFrame, Reader } from '../../../protocol/wire/reader.ts'
 import { once } from '../once.ts'
 import { randomValue } from '../random-value.ts'
+import { sampleOf, sampleSize, STRIDE } from '../../support/sample.ts'
 
 const messages = messageEntries().map((entry) => entry.message)
 const random = seededRandom(4)
@@ -19,16 +20,16 @@ describe.each(messages.map((of) => [of.name, of] as const))('%s', (_name, of) =>
   test('rejects truncated input, and handles oversized and random bytes safely', () => {
     for (const version of new Set([of.versions.min, of.versions.max])) {
       const sample = smallSample(of, version)
-      const readable = [...sample.keys()].filter(
+      const readable = sampleOf(sample.keys()).filter(
         (cut) => outcome(of, version, sample.subarray(0, cut)) !== 'malformed',
       )
       expect(readable).toEqual([])
-      for (let at = 0; at < Math.min(sample.length, 60); at++) {
+      for (let at = 0; at < Math.min(sample.length, 60); at += STRIDE) {
         const extreme = Buffer.from(EXTREMES[at % EXTREMES.length]!, 'hex')
         const bytes = Buffer.concat([sample.subarray(0, at), extreme, sample.subarray(at + 4)])
         outcome(of, version, bytes)
       }
-      for (let i = 0; i < 20; i++)
+      for (let i = 0; i < sampleSize(20); i++)
         outcome(of, version, Buffer.from(random.bytes(below(random, 80))))
     }
   })

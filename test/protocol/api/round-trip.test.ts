@@ -9,10 +9,11 @@ import { messageEntries } from '../../../protocol/tables.ts'
 import { Reader } from '../../../protocol/wire/reader.ts'
 import { Writer } from '../../../protocol/wire/writer.ts'
 import { randomValue } from '../random-value.ts'
+import { sampleSize } from '../../support/sample.ts'
 
 const messages = messageEntries().map(({ message }) => message)
 const random = seededRandom(20)
-const VALUES = 10
+const VALUES = sampleSize(10, 1)
 
 test.each(messages.map((message) => [message.name, message] as const))(
   '%s: round-trips random values, and omitting defaults does not change the bytes',

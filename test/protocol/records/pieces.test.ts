@@ -18,6 +18,7 @@ import { batchWith, rewriteRecords } from '../../../protocol/records/rewrite.ts'
 import { streamRecords } from '../../../protocol/records/record-stream.ts'
 import { RecordCursor } from '../../../protocol/records/record.ts'
 import { runsOf } from '../../support/seeds.ts'
+import { STRIDE } from '../../support/sample.ts'
 
 const MB = 1024 * 1024
 const ZSTD = 4
@@ -213,7 +214,7 @@ describe('chunked record iteration', () => {
     const cursor = new RecordCursor().at(inner, 0, inner.length, records.length)
     while (cursor.index < 7) cursor.next()
     for (const start of [0, cursor.start]) {
-      for (let at = start; at < start + 12; at++) {
+      for (let at = start; at < start + 12; at += STRIDE) {
         const wrong = Buffer.from(inner)
         wrong[at]! ^= 0x84
         expect([at, faultOf(wrong) !== undefined]).toEqual([at, wholeFault(wrong)])

@@ -10,6 +10,7 @@ import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import { caseOf } from '../log/log-check.ts'
 import { replayed } from '../log/log-kit.ts'
 import { CleanerKit, lines, wrongs } from './cleaner-kit.ts'
+import { STRIDE } from '../../support/sample.ts'
 
 const SURVIVALS: Survival[] = ['synced', 'written', 'torn']
 const txn = { producerId: 5, producerEpoch: 0, transactional: true }
@@ -121,7 +122,7 @@ for (const survival of SURVIVALS) {
   test(`a crash at any operation leaves the old or the new records if ${survival} bytes survive`, () => {
     const seen = new Set<string>()
     let at = 0
-    for (let died = true; died; at++) {
+    for (let died = true; died; at += STRIDE) {
       const prepared = prepare()
       const { kit } = prepared
       died = cleanUntil(prepared, at, () => 'die')
@@ -150,7 +151,7 @@ for (const survival of SURVIVALS) {
 test('a failed operation leaves the log either usable or marked as failed', () => {
   let failed = 0
   let at = 0
-  for (let reached = true; reached; at++) {
+  for (let reached = true; reached; at += STRIDE) {
     const prepared = prepare()
     const { kit } = prepared
     reached = cleanUntil(prepared, at, () => 'EIO')

@@ -9,6 +9,7 @@ import { maxTimestampOffset, offsetForTimestamp } from '../log/searches.ts'
 import { batchesIn, collect, NOW } from '../log/log-kit.ts'
 import { bases, CleanerKit, codecs, lines, recordsOf, wrongs } from './cleaner-kit.ts'
 import { BatchView } from '../../../protocol/records/batch.ts'
+import { IS_FULL } from '../../support/sample.ts'
 
 /**
  * Writes keys a, b and c, and then a and b again, one record per segment. Cleaning leaves offsets
@@ -178,7 +179,7 @@ describe('while a cleaning has I/O in flight', () => {
   /** Calls `look` for each step of the cleaning in turn. */
   function atEach(look: (at: Stepped) => void): void {
     let at = 0
-    for (let isOver = false; !isOver; at++) {
+    for (let isOver = false; !isOver; at += IS_FULL ? 1 : 5) {
       const one = stepped(at)
       isOver = one.isOver
       try {

@@ -5,6 +5,7 @@ import { expect, test } from 'vitest'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { writeFile } from '../../../storage/fs/whole-file.ts'
 import { CleanerKit, lines } from './cleaner-kit.ts'
+import { STRIDE } from '../../support/sample.ts'
 
 const DIRECTORY = '/logs/t-0'
 
@@ -123,7 +124,7 @@ test.each([1, 2, 3])(
       // The contents of the new files are synced, so only the names are uncertain.
       const { changes } = stretch
       expect(changes.length).toBeLessThan(16)
-      for (let chosen = 0; chosen < 1 << changes.length; chosen++) {
+      for (let chosen = 0; chosen < 1 << changes.length; chosen += STRIDE) {
         states++
         const files = withSome(stretch, chosen)
         const opened = new CleanerKit()
@@ -144,6 +145,6 @@ test.each([1, 2, 3])(
         expect({ state, wrong, end: log.logEndOffset }).toEqual({ state, wrong: [], end })
       }
     }
-    expect(states).toBeGreaterThan(30)
+    expect(states).toBeGreaterThan(30 / STRIDE)
   },
 )

@@ -14,6 +14,7 @@ import { type FileFinding, type Severity, verifyLog } from '../../../storage/ins
 import { APACHE_TOPIC_ID } from '../log/apache-log.ts'
 import { CleanerKit } from '../cleaner/cleaner-kit.ts'
 import { DIRECTORY, FIRST, Planted, SECOND, THIRD } from './planted.ts'
+import { STRIDE } from '../../support/sample.ts'
 
 const DEEP = { isClean: true, deep: { codecs: new Codecs(), maxDecompressedBytes: 1 << 20 } }
 
@@ -725,7 +726,7 @@ test('detects a flipped bit anywhere and reports its file', () => {
     const step = name.endsWith('.log') ? 769 : 2
     // A changed topic ID is still a valid topic ID, so it cannot be detected.
     const end = name === 'partition.metadata' ? 21 : bytes.length
-    for (let at = 0; at < end; at += step) {
+    for (let at = 0; at < end; at += step * STRIDE) {
       const flipped = Buffer.from(bytes)
       flipped[at]! ^= 1 << (at % 8)
       planted.write(name, flipped)

@@ -6,6 +6,7 @@ import { expect, test } from 'vitest'
 import type { Survival } from '../../../storage/fs/memory-fs.ts'
 import { seedsOf } from '../../support/seeds.ts'
 import { CrashLife, ok } from './crash-life.ts'
+import { sampleOf, STRIDE } from '../../support/sample.ts'
 
 const SURVIVALS: Survival[] = ['synced', 'written', 'torn']
 const LONG = 'x'.repeat(60)
@@ -126,7 +127,7 @@ function dieEverywhere(survivalOf: (at: number) => (path: string) => Survival): 
   const moments = deaths()
   expect(moments.length).toBeGreaterThan(300)
   const seen = new Set<string>()
-  for (const at of moments) {
+  for (const at of sampleOf(moments)) {
     const life = start()
     expect(runUntil(life, at)).toBe(true)
     life.crash(survivalOf(at))
@@ -175,7 +176,7 @@ test('survives repeated crashes during a recovery that completes a swap', () => 
   })
   let recoveries = 0
   for (const { index } of inSwaps) {
-    for (let at = 0, died = true; died; at++) {
+    for (let at = 0, died = true; died; at += STRIDE) {
       const life = start()
       expect(runUntil(life, index, firstCleaning)).toBe(true)
       life.crash(() => 'written')
@@ -189,7 +190,7 @@ test('survives repeated crashes during a recovery that completes a swap', () => 
       recoveries++
     }
   }
-  expect(recoveries).toBeGreaterThan(100)
+  expect(recoveries).toBeGreaterThan(100 / STRIDE)
 })
 
 /** Runs a recovery and crashes it at operation `at`. Returns true if it crashed. */
@@ -205,7 +206,7 @@ function recoverUntil(life: CrashLife, at: number): boolean {
 
 test('a truncation into a segment that compaction emptied survives a crash at any operation', () => {
   for (const survival of SURVIVALS) {
-    for (let at = 0, died = true; died; at++) {
+    for (let at = 0, died = true; died; at += STRIDE) {
       const life = start()
       for (let i = 0; i < 2; i++) life.put([['k', `${i}`.repeat(150)]])
       life.seal()

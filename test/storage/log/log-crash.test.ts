@@ -12,6 +12,7 @@ import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import { caseOf, indexFaults, replayOf, summary } from './log-check.ts'
 import { LogKit, NOW, records, replayed, truncateInSteps } from './log-kit.ts'
 import { expireSegments } from '../../../storage/log/retention.ts'
+import { STRIDE } from '../../support/sample.ts'
 
 const SURVIVALS: Survival[] = ['synced', 'written', 'torn']
 const ABORT = 0
@@ -239,7 +240,7 @@ function mixed(seed: number): (path: string) => Survival {
 function dieEverywhere(survivalOf: (at: number) => (path: string) => Survival): void {
   const seen = new Set<string>()
   let at = 0
-  for (let died = true; died; at++) {
+  for (let died = true; died; at += STRIDE) {
     const progress = start()
     died = runUntil(progress, at)
     progress.kit.memory.crash(survivalOf(at))
@@ -285,7 +286,7 @@ test('a crash at any operation of the recovery does not change its result', () =
   for (let first = 20; ; first += 41) {
     let died = true
     let result: string | undefined
-    for (let at = 0; died; at++) {
+    for (let at = 0; died; at += STRIDE) {
       const progress = start()
       if (!runUntil(progress, first)) return
       progress.kit.memory.crash(() => 'torn')

@@ -16,6 +16,7 @@ import { verifyLog } from '../../../storage/inspect/verify.ts'
 import { seedsOf } from '../../support/seeds.ts'
 import { summary } from './log-check.ts'
 import { LogKit, NOW, collect, records } from './log-kit.ts'
+import { STRIDE } from '../../support/sample.ts'
 
 const DIRECTORY = '/logs/t-0'
 const CODECS = 5
@@ -215,7 +216,7 @@ describe.each(seedsOf(1, 1))('seed %i: a flipped bit', (seed) => {
     const truth = truthOf(kit)
     for (const [name, bytes] of truth.files) {
       if (!/\.(index|timeindex|txnindex)$|^leader-epoch/.test(name)) continue
-      for (let at = 0; at < bytes.length; at++) {
+      for (let at = 0; at < bytes.length; at += STRIDE) {
         restore(kit, truth.files)
         const flipped = Buffer.from(bytes)
         const bit = plan.nextBit()
@@ -250,7 +251,7 @@ describe.each(seedsOf(1, 1))('seed %i: a flipped bit', (seed) => {
     const names = [...truth.files.keys()].filter((name) => name.endsWith('.snapshot'))
     for (const name of names) {
       const bytes = truth.files.get(name)!
-      for (let at = 0; at < bytes.length; at++) {
+      for (let at = 0; at < bytes.length; at += STRIDE) {
         restore(kit, truth.files)
         const flipped = Buffer.from(bytes)
         flipped[at]! ^= plan.nextBit()
@@ -279,7 +280,7 @@ describe.each(seedsOf(1, 1))('seed %i: a flipped bit', (seed) => {
       let refused = 0
       for (const [name, bytes] of truth.files) {
         if (!name.endsWith('.log')) continue
-        for (let at = 0; at < bytes.length; at++) {
+        for (let at = 0; at < bytes.length; at += STRIDE) {
           restore(kit, truth.files)
           const flipped = Buffer.from(bytes)
           const bit = plan.nextBit()

@@ -10,6 +10,7 @@ import { zstdEncode } from '../../../../protocol/records/compression/zstd-encode
 import { ZstdDecoder } from '../../../../protocol/records/compression/zstd.ts'
 import { runsOf } from '../../../support/seeds.ts'
 import { seededRandom } from '../../../../base/random.ts'
+import { STRIDE } from '../../../support/sample.ts'
 
 const MB = 1024 * 1024
 const CAP = 64 * MB
@@ -141,7 +142,7 @@ describe.each(COMPRESSING)('compress and decompress, codec %i', (codec) => {
 
   test('a truncated stream fails or yields shorter output', () => {
     const packed = codecs.compress(codec, text(2000))
-    for (let cut = 0; cut < packed.length; cut++) {
+    for (let cut = 0; cut < packed.length; cut += STRIDE) {
       const result = codecs.decompress(codec, packed.subarray(0, cut), CAP)
       if (typeof result !== 'string') expect(result.length, `cut at ${cut}`).toBeLessThan(2000)
     }
