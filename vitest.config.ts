@@ -6,6 +6,7 @@ import { pathToFileURL } from 'node:url'
 import { defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
 import { brokenRule } from './test/e2e/safety-rules/plugin.ts'
+import { IS_FULL } from './test/support/sample.ts'
 
 /** These files mock modules or inspect the process's open handles, so each needs its own worker. */
 const ISOLATED = [
@@ -69,7 +70,7 @@ const SKIPPED_WHEN_QUICK = [
 // Vitest silently ignores a listed file that does not exist, so check the lists here.
 for (const file of [...ISOLATED, ...ACCELERATED, ...ON_WINDOWS_FILES, ...SLOW_FILES])
   accessSync(file)
-/** These files take ten seconds or more. They start first, so that no core is idle at the end. */
+/** These files take the longest. They start first, so that no core is idle at the end. */
 const LONG = /test\/(simulation|addons\/streams)\/|log-crash/
 
 class LongFirst extends BaseSequencer {
@@ -102,6 +103,12 @@ const ROOT = path
   .replaceAll('\\', '/')
   .replace(/[^\w/]/g, String.raw`\$&`)
 const SOURCE = new RegExp(`^${ROOT}/(base|protocol|storage|src|test|bench)/.*(?<!\\.test)\\.ts$`)
+/**
+ * Most code runs too briefly in the sampled tests to repay its optimization, which took a quarter of
+ * the CPU time. Later versions of Node.js do not have this option.
+ */
+const OPTIMIZE_LATER =
+  !IS_FULL && process.versions.node.startsWith('20.') ? ['--interrupt-budget=1500000'] : []
 /** Test files share a worker, so that V8 loads and compiles each module only once per worker. */
 const shared = {
   isolate: false,
@@ -110,6 +117,7 @@ const shared = {
     execArgv: [
       `--import=${pathToFileURL('test/support/load-source.mjs').href}`,
       '--enable-source-maps',
+      ...OPTIMIZE_LATER,
     ],
   }),
 }
@@ -144,8 +152,8 @@ export default defineConfig({
     testTimeout: 120_000,
     hookTimeout: 120_000,
     restoreMocks: true,
-    // Many tests wait for timers and files, so a single worker would leave one of two cores idle.
-    maxWorkers: Math.max(2, availableParallelism() - 1),
+    // Many tests wait for timers and files, so it takes three workers to keep two cores busy.
+    maxWorkers: Math.max(3, availableParallelism() - 1),
     projects: [
       {
         extends: true,

@@ -7,6 +7,7 @@ import {
   nodeSignaller,
   signalChild,
 } from '../../src/platform/signals.ts'
+import { LOAD_SOURCE } from '../support/source-process.ts'
 
 /** A process that behaves like a cluster node on Windows. It reports the end of each pause. */
 async function windowsNode() {
@@ -19,7 +20,7 @@ async function windowsNode() {
     })
     process.send('ready')
     process.exit((await stopped) === 'SIGTERM' ? 7 : 1)`
-  const child = spawn(process.execPath, ['--import=tsx', '--input-type=module', '-e', program], {
+  const child = spawn(process.execPath, [LOAD_SOURCE, '--input-type=module', '-e', program], {
     stdio: [nodeInput('win32'), 'ignore', 'inherit', 'ipc'],
   })
   onTestFinished(() => void child.kill('SIGKILL'))

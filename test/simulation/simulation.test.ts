@@ -6,27 +6,29 @@ import { simulate, type SimulationOptions } from '../../src/simulation/simulatio
 import { IS_FULL } from '../support/sample.ts'
 
 const MINUTES = 0.2
+/** The sample has one run with all options, at the end of this file, instead of runs for each. */
+const perOption = test.runIf(IS_FULL)
 
 test.each(seedsOf(1, 30, 1))('seed %i: a cluster keeps its guarantees under faults', (seed) =>
   play({ seed, minutes: MINUTES }),
 )
 
-test.each(seedsOf(31, 5))(
+perOption.each(seedsOf(31, 5))(
   'seed %i: a cluster keeps its guarantees during partition reassignments',
   (seed) => play({ seed, minutes: MINUTES, nodes: 5, moves: true }),
 )
 
-test.each(seedsOf(41, 5))(
+perOption.each(seedsOf(41, 5))(
   'seed %i: a cluster keeps its guarantees with eligible leader replicas',
   (seed) => play({ seed, minutes: MINUTES, elr: true }),
 )
 
-test.each(seedsOf(51, 5))(
+perOption.each(seedsOf(51, 5))(
   'seed %i: a cluster keeps its guarantees while voters are added and removed',
   (seed) => play({ seed, minutes: MINUTES, voters: true }),
 )
 
-test.each(seedsOf(61, 3))(
+perOption.each(seedsOf(61, 3))(
   'seed %i: a cluster keeps its guarantees with two log directories',
   (seed) => play({ seed, minutes: MINUTES, dirs: true }),
 )
@@ -81,3 +83,6 @@ test('enables eligible leader replicas in a cluster whose voters change', async 
   const { failure } = await simulate({ seed: 950_149, minutes: 0.05, elr: true, voters: true })
   expect(failure).toBeUndefined()
 })
+
+test('a cluster keeps its guarantees with all options together', () =>
+  play({ seed: 71, minutes: MINUTES, moves: true, elr: true, voters: true, dirs: true }))

@@ -6,6 +6,9 @@ export const IS_FULL = process.env['FULL_TESTS'] === '1' || process.env['SEEDS']
 /** The step of a sweep. It is prime, so that it does not follow a short cycle in the cases. */
 export const STRIDE = IS_FULL ? 1 : 13
 
+/** The step of a sweep that has only a few dozen cases. */
+export const SHORT_STRIDE = IS_FULL ? 1 : 5
+
 /** Returns all cases in a full run, and otherwise every `stride`th one, starting with the first. */
 export function sampleOf<Case>(cases: Iterable<Case>, stride = STRIDE): Case[] {
   return [...cases].filter((_, i) => IS_FULL || i % stride === 0)

@@ -4,9 +4,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { onTestFinished } from 'vitest'
+import { KEEP_MODULE_URLS, sourceProgram } from './source-process.ts'
 
-const LOADER = new URL('load-source.mjs', import.meta.url).href
-const MAIN = new URL('../../src/cli/main.ts', import.meta.url).href
+const MAIN = './src/cli/main.ts'
+/** Each worker bundles the command once, because a process would need seconds to load its modules. */
+let bundle: Promise<string> | undefined
 
 /** Returns a directory that is removed when the test finishes. */
 export function scratchDirectory(): string {
@@ -15,11 +17,12 @@ export function scratchDirectory(): string {
   return directory
 }
 
-export function samsaProcess(words: readonly string[], { cwd = '.', input = '' } = {}) {
-  const program = path.join(scratchDirectory(), 'samsa.mjs')
-  writeFileSync(program, `import { main } from ${JSON.stringify(MAIN)}\nmain()\n`)
+export async function samsaProcess(words: readonly string[], { cwd = '.', input = '' } = {}) {
+  const program = path.join(scratchDirectory(), 'samsa.cjs')
+  bundle ??= sourceProgram(`import { main } from '${MAIN}'\nmain()`, [KEEP_MODULE_URLS])
+  writeFileSync(program, await bundle)
   return new Promise<{ exitCode: number | null; out: string; error: string }>((resolve) => {
-    const all = ['--import', LOADER, program, ...words]
+    const all = [program, ...words]
     const child = execFile(process.execPath, all, { cwd }, (_, out, error) =>
       resolve({ exitCode: child.exitCode, out, error }),
     )

@@ -57,7 +57,7 @@ async function consume(
   { fromBeginning = true, cluster = kafka, autoCommit = true } = {},
 ) {
   const retry = { initialRetryTime: 5, maxRetryTime: 20, retries: 50 }
-  const consumer = clientOf(cluster).consumer({ groupId: 'billing', retry })
+  const consumer = clientOf(cluster).consumer({ groupId: 'billing', retry, maxWaitTimeInMs: 200 })
   open.push(consumer)
   await consumer.connect()
   await consumer.subscribe({ topic: 'orders', fromBeginning })

@@ -5,6 +5,7 @@ import { createTopics, deleteTopics, listGroups } from '../../../src/client/admi
 import { commitOffsets, committedOffsets, Link, produce } from '../../../src/client/index.ts'
 import { describeTopicConfigs } from '../../../src/client/topic-configs.ts'
 import { lines, load, NOW, startTarget, text } from './harness.ts'
+import { SHORT_STRIDE } from '../../support/sample.ts'
 
 type Target = Awaited<ReturnType<typeof startTarget>>
 
@@ -82,7 +83,7 @@ function deleteAll({ client }: Target) {
 test.each([true, false])('resumes after a kill at any request (handled: %s)', async (isHandled) => {
   const target = await startTarget()
   let step = 0
-  for (let wasKilled = true; wasKilled; step++) {
+  for (let wasKilled = true; wasKilled; step += SHORT_STRIDE) {
     let requests = 0
     wasKilled = await killAt(target, () => requests++ === step, isHandled)
     await target.apply(await seedOf())

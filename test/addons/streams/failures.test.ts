@@ -4,6 +4,7 @@ import { errors } from '../../../protocol/errors.ts'
 import { ClientError, isRetriableError, KafkaError } from '../../../src/client/index.ts'
 import { PeerError } from '../../../src/net/peer.ts'
 import { LoginRefused } from '../../../src/net/session.ts'
+import { LOAD_SOURCE } from '../../support/source-process.ts'
 
 test('losing the only broker during coordinator lookup is retriable', () => {
   expect(isRetriableError(new PeerError('CONNECTION_LOST', 'why'))).toBe(true)
@@ -32,7 +33,7 @@ test('a pending retry keeps a process without connections alive', () => {
     }
     retryOnRetriableError(clock, work, { initialMs: 1 }).then((all) => console.log('tries', all))
   `
-  const words = ['--import', 'tsx', '--input-type=module', '--eval', program]
+  const words = [LOAD_SOURCE, '--input-type=module', '--eval', program]
   const { stdout, stderr } = spawnSync(process.execPath, words, { encoding: 'utf8' })
   expect([stdout, stderr]).toEqual(['tries 3\n', ''])
 })

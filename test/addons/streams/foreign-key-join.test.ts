@@ -7,6 +7,7 @@ import type { RawRecord } from '../../../src/addons/streams/record-queue.ts'
 import { type ErrorPolicy, StreamsBuilder } from '../../../src/addons/streams/index.ts'
 import { Task } from '../../../src/addons/streams/task.ts'
 import { GUARANTEES, PATIENT, stage, text } from './stage.ts'
+import { sampleSize } from '../../support/sample.ts'
 
 /** A row's value is its foreign key and a version. '-' is no foreign key, and '!' throws. */
 function foreignKey(value: string): string | null {
@@ -95,7 +96,7 @@ test.each([
 ] as const)('%s converges for any delay of its messages (failedRecords: %s)', (kind, policy) => {
   const values = ['a1', 'a2', 'b1', 'b2', '-1', '-2', null]
   if (policy === 'skip') values.push('!1', '!2')
-  for (let seed = 0; seed < 300; seed++) {
+  for (let seed = 0; seed < sampleSize(300); seed++) {
     const random = seededRandom(seed)
     const pick = <T>(from: readonly T[]) => from[below(random, from.length)]
     const { send, deliver, pending, results } = delayed(kind, policy)

@@ -18,6 +18,7 @@ import { snapshotRecords } from '../../../src/broker/controller/snapshot-records
 import { LIMITS } from '../../storage/log/log-kit.ts'
 import { createRequest, heartbeat, newTopic, registration } from './harness.ts'
 import { DATA, essence, MetadataKit } from './metadata-kit.ts'
+import { STRIDE } from '../../support/sample.ts'
 
 const LOG = join(DATA, '__cluster_metadata-0')
 
@@ -274,7 +275,7 @@ describe('snapshots', () => {
   })
 
   test('a crash at any file operation of a snapshot loses nothing', () => {
-    for (let at = 0; ; at++) {
+    for (let at = 0; ; at += STRIDE) {
       const kit = new MetadataKit()
       kit.start()
       busy(kit, 5)
@@ -303,7 +304,7 @@ describe('snapshots', () => {
 describe('a crash at every file operation', () => {
   test('during the first start is followed by a successful start', () => {
     for (const survives of ['written', 'synced', 'torn'] as const) {
-      for (let at = 0; ; at++) {
+      for (let at = 0; ; at += STRIDE) {
         const kit = new MetadataKit()
         const faulty = new FaultyFileSystem(kit.memory, ({ index }) =>
           index === at ? { kind: 'die', bytes: 5 } : undefined,
@@ -326,7 +327,7 @@ describe('a crash at every file operation', () => {
 
   test('during topic creation keeps acknowledged topics and leaves no partial topic', () => {
     for (const survives of ['written', 'synced', 'torn'] as const) {
-      for (let at = 0; ; at++) {
+      for (let at = 0; ; at += STRIDE) {
         const kit = new MetadataKit()
         kit.start()
         kit.createTopic('before', 2)

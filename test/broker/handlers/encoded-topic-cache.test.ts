@@ -8,6 +8,7 @@ import {
   EncodedTopicCache,
   type TopicDraft,
 } from '../../../src/broker/handlers/encoded-topic-cache.ts'
+import { sampleSize } from '../../support/sample.ts'
 
 const VERSION = 9
 
@@ -85,7 +86,7 @@ test('matches uncached encoding after random topic changes', () => {
   const random = seededRandom(20_261_121)
   const kept = new EncodedTopicCache()
   let topics: TopicImage[] = []
-  for (let step = 0; step < 2000; step++) {
+  for (let step = 0; step < sampleSize(2000); step++) {
     const at = below(random, topics.length + 1)
     const what = below(random, 5)
     if (what <= 1) topics = [...topics, topic(`t${step}`)]

@@ -14,6 +14,7 @@ import { BrokerHarness } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { createTopic, fetched, newTopic, produceDraft, produced } from '../../support/requests.ts'
 import { readAll, sendFetch } from '../../support/requests.ts'
+import { STRIDE } from '../../support/sample.ts'
 
 /** Only synced data survives. The data directory itself already existed. */
 const POWER_LOSS = (path: string): Survival => (path === '' ? 'written' : 'synced')
@@ -24,7 +25,7 @@ async function everywhere(
   scene: (bench: BrokerHarness) => () => Promise<void>,
 ): Promise<void> {
   let wasReached = true
-  for (let after = 0; wasReached; after++) {
+  for (let after = 0; wasReached; after += STRIDE) {
     const bench = await prepare()
     const last = bench.files.operations.length + after
     bench.files.decide(({ index }) => (index >= last ? { kind: 'die', bytes: 30 } : undefined))

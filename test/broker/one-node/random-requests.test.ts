@@ -16,8 +16,9 @@ import { BrokerHarness } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { append, createTopic, readAll } from '../../support/requests.ts'
 import { seedsOf } from '../../support/seeds.ts'
+import { sampleSize } from '../../support/sample.ts'
 
-const ROUNDS = 6
+const ROUNDS = sampleSize(6)
 const MIXED_ROUNDS = 400
 /** The extremes of int8, the protocol's smallest integer type. */
 const EXTREMES = [127, -128]

@@ -3,6 +3,7 @@ import { seededRandom } from '../../../base/random.ts'
 import * as quorum from '../../../src/broker/raft/quorum.ts'
 import { playChanges } from '../../simulation/quorum-seeds.ts'
 import { QuorumCluster } from './quorum-cluster.ts'
+import { sampleSize } from '../../support/sample.ts'
 
 const TIMES = { electionTimeoutMs: 1000, electionBackoffMaxMs: 1000, fetchTimeoutMs: 2000 }
 const EMPTY = { epoch: 0, offset: 0 }
@@ -21,7 +22,7 @@ describe('random schedules', () => {
     [5, 0],
   ])("%i voters and %i observers preserve Raft's safety guarantees", (voters, observers) => {
     let committed = 0
-    for (let seed = 0; seed < 30; seed++) {
+    for (let seed = 0; seed < sampleSize(30); seed++) {
       const cluster = new QuorumCluster(seededRandom(seed), voters, observers)
       try {
         for (let event = 0; event < 1000; event++) cluster.step()
@@ -32,13 +33,13 @@ describe('random schedules', () => {
       }
       committed += cluster.committed.length
     }
-    expect(committed).toBeGreaterThan(30 * 4)
+    expect(committed).toBeGreaterThan(sampleSize(30) * 4)
   })
 })
 
 test("Raft's guarantees hold while voters are added, removed and replaced", () => {
   let changes = 0
-  for (let seed = 1; seed <= 60; seed++) {
+  for (let seed = 1; seed <= sampleSize(60); seed++) {
     const { failure, timeline, changes: made } = playChanges(seed)
     if (failure !== undefined) {
       const lines = timeline.slice(-20).join('\n')
@@ -46,7 +47,7 @@ test("Raft's guarantees hold while voters are added, removed and replaced", () =
     }
     changes += made
   }
-  expect(changes).toBeGreaterThan(60)
+  expect(changes).toBeGreaterThan(sampleSize(60))
 })
 
 describe('one voter', () => {

@@ -111,12 +111,12 @@ describe('chunked decompression', () => {
 
   test.each(COMPRESSING)('handles flipped bits and truncation (codec %i)', (codec) => {
     const packed = Buffer.from(codecs.compress(codec, Buffer.alloc(9000, 'some text, ')))
-    for (let bit = 0; bit < packed.length * 8; bit += 3) {
+    for (let bit = 0; bit < packed.length * 8; bit += 3 * STRIDE) {
       packed[bit >> 3]! ^= 1 << (bit & 7)
       expect(inPieces(codec, packed, MB).output.length).toBeLessThanOrEqual(MB)
       packed[bit >> 3]! ^= 1 << (bit & 7)
     }
-    for (let cut = 0; cut < packed.length; cut++) {
+    for (let cut = 0; cut < packed.length; cut += STRIDE) {
       mayDecompressToMoreThan(codec, packed.subarray(0, cut), MB)
       const { fault, output } = inPieces(codec, packed.subarray(0, cut), MB)
       if (fault === undefined) expect(output.length).toBeLessThan(9000)

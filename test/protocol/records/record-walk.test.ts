@@ -4,6 +4,7 @@
 import { expect, test } from 'vitest'
 import { below, type Random, seededRandom } from '../../../base/random.ts'
 import { RecordCursor } from '../../../protocol/records/record.ts'
+import { sampleSize } from '../../support/sample.ts'
 
 interface Plain {
   readonly start: number
@@ -175,8 +176,9 @@ function damaged(random: Random, records: readonly number[][]): Uint8Array {
 
 test('reads valid records and rejects corrupt ones as the format specifies', () => {
   const random = seededRandom(20)
+  const rounds = sampleSize(600)
   let refused = 0
-  for (let round = 0; round < 600; round++) {
+  for (let round = 0; round < rounds; round++) {
     const count = 1 + below(random, 4)
     const records = Array.from({ length: count }, (_, index) => recordOf(random, index))
     const bytes = round % 3 === 0 ? Uint8Array.from(records.flat()) : damaged(random, records)
@@ -184,8 +186,8 @@ test('reads valid records and rejects corrupt ones as the format specifies', () 
     if (expected === undefined) refused++
     expect(walk(bytes, count), `round ${round}`).toEqual(expected)
   }
-  expect(refused).toBeGreaterThan(200)
-  expect(refused).toBeLessThan(400)
+  expect(refused).toBeGreaterThan(rounds / 3)
+  expect(refused).toBeLessThan((2 * rounds) / 3)
 })
 
 // The bytes after the padded varint would also parse if they were read one byte too early.

@@ -10,7 +10,7 @@ import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import { caseOf } from '../log/log-check.ts'
 import { replayed } from '../log/log-kit.ts'
 import { CleanerKit, lines, wrongs } from './cleaner-kit.ts'
-import { STRIDE } from '../../support/sample.ts'
+import { SHORT_STRIDE, STRIDE } from '../../support/sample.ts'
 
 const SURVIVALS: Survival[] = ['synced', 'written', 'torn']
 const txn = { producerId: 5, producerEpoch: 0, transactional: true }
@@ -181,7 +181,7 @@ test('a failed operation leaves the log either usable or marked as failed', () =
 })
 
 test('rolls back the swap if any rename fails', () => {
-  for (let at = 0, reached = true; reached; at++) {
+  for (let at = 0, reached = true; reached; at += SHORT_STRIDE) {
     const { kit, files } = prepare()
     let renames = 0
     files.decide(({ kind }) =>

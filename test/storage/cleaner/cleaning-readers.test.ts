@@ -9,7 +9,7 @@ import { maxTimestampOffset, offsetForTimestamp } from '../log/searches.ts'
 import { batchesIn, collect, NOW } from '../log/log-kit.ts'
 import { bases, CleanerKit, codecs, lines, recordsOf, wrongs } from './cleaner-kit.ts'
 import { BatchView } from '../../../protocol/records/batch.ts'
-import { IS_FULL } from '../../support/sample.ts'
+import { SHORT_STRIDE } from '../../support/sample.ts'
 
 /**
  * Writes keys a, b and c, and then a and b again, one record per segment. Cleaning leaves offsets
@@ -115,7 +115,7 @@ describe('a log that changes during cleaning', () => {
     ['abandoned', (kit: CleanerKit) => kit.log.abandon()],
   ])('aborts its cleaning if it is %s at any step', (_, change) => {
     let overtaken = 0
-    for (let at = 0; ; at++) {
+    for (let at = 0; ; at += SHORT_STRIDE) {
       const kit = gaps()
       const cleaning = kit.begin()!
       let step: string = 'more'
@@ -135,7 +135,7 @@ describe('a log that changes during cleaning', () => {
       const files = kit.memory.readdir('/logs/t-0').filter((name) => name.endsWith('.cleaned'))
       expect(files).toEqual([])
     }
-    expect(overtaken).toBeGreaterThan(5)
+    expect(overtaken).toBeGreaterThan(5 / SHORT_STRIDE)
   })
 })
 
@@ -179,7 +179,7 @@ describe('while a cleaning has I/O in flight', () => {
   /** Calls `look` for each step of the cleaning in turn. */
   function atEach(look: (at: Stepped) => void): void {
     let at = 0
-    for (let isOver = false; !isOver; at += IS_FULL ? 1 : 5) {
+    for (let isOver = false; !isOver; at += SHORT_STRIDE) {
       const one = stepped(at)
       isOver = one.isOver
       try {

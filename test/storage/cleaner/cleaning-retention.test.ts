@@ -5,6 +5,7 @@ import { expect, test } from 'vitest'
 import { CleanerKit, lines } from './cleaner-kit.ts'
 import { NOW } from '../log/log-kit.ts'
 import { expireSegments } from '../../../storage/log/retention.ts'
+import { SHORT_STRIDE } from '../../support/sample.ts'
 
 const KEYS = ['a', 'b', 'c']
 const SEGMENTS = 6
@@ -33,7 +34,7 @@ for (const how of ['retention', 'DeleteRecords'] as const) {
   test(`${how} after any cleaning step keeps the newest record of each key above the log start`, () => {
     const outcomes = new Set<string>()
     let isOver = false
-    for (let at = 0; !isOver; at++) {
+    for (let at = 0; !isOver; at += SHORT_STRIDE) {
       const kit = filled()
       const cleaning = kit.begin()!
       for (let i = 0; i < at && !isOver; i++) {

@@ -8,6 +8,7 @@ import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import { type Expired, expireSegments } from '../../../storage/log/retention.ts'
 import type { LogLimits } from '../../../storage/segment/log-context.ts'
 import { LogKit, NOW, replayed } from './log-kit.ts'
+import { SHORT_STRIDE } from '../../support/sample.ts'
 
 const ALL = 1000
 
@@ -377,7 +378,7 @@ const SURVIVALS: Survival[] = ['synced', 'written', 'torn']
 for (const survival of SURVIVALS) {
   test(`a crash at any operation of retention leaves no gap if ${survival} bytes survive`, () => {
     let at = 0
-    for (let died = true; died; at++) {
+    for (let died = true; died; at += SHORT_STRIDE) {
       const kit = segmented(4, { retentionMs: 2500, fileDeleteDelayMs: 10 })
       kit.clock.advance(5000)
       let started = 0
