@@ -1,7 +1,7 @@
 // Checks the results of the user's functions, which may be plain JavaScript.
 //
-// Undefined acts as null. A stream passes it on unchanged, because the user's next function may test
-// for it, so the operators that read a stream use `isMissing`. Tables contain only null.
+// Undefined acts as null. A stream passes it on unchanged, because the user's next function may
+// test for it, so the operators that read a stream use `isMissing`. Tables contain only null.
 import { tagOf } from '../../../base/built-in-types.ts'
 import { kindOf } from './arguments.ts'
 import type { StreamRecord } from './record.ts'

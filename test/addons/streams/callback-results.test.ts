@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import {
   keyValueStoreBuilder,
   Serdes,
+  SessionWindows,
   StreamsBuilder,
   TopologyTestDriver,
 } from '../../../src/addons/streams/index.ts'
@@ -175,4 +176,19 @@ test.each(['2026-01-01', '', true, [[]]])('rejects the timestamp %o', async (tim
 test('a forwarded record without a timestamp gets that of its input', async () => {
   const bare = forwarding(({ key, value }) => ({ key, value }))
   expect((await resultsOf((s) => timestamps(s.process(bare)))).join(' ')).toBe('a,10 b,20')
+})
+
+test('the aggregator receives the null that a session merger returns', async () => {
+  const sessions = (s) =>
+    s
+      .groupBy(() => 'all', text)
+      .windowedBy(SessionWindows.ofInactivityGapAndGrace(10, 0))
+      .aggregate(
+        () => 'new',
+        (_, v, sum) => `${sum}+${v}`,
+        () => null,
+        text,
+      )
+      .toStream()
+  expect((await resultsOf(sessions)).map(([, sum]) => sum)).toEqual(['new+1', null, 'null+2'])
 })

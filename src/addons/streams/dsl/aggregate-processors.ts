@@ -12,10 +12,18 @@ import type { WindowStore } from '../state/window-store.ts'
 import type { SessionWindows, TimeWindows } from '../windows.ts'
 import { tableCache, type TableFlags, windowedCache, windowedId } from './table-cache.ts'
 
-/** Adds a value to an aggregate. `aggregate` is null for the first record of a key. */
-export type Fold<K, V, VR> = (key: K, value: V, aggregate: VR | null) => VR | null
+/**
+ * Adds a value to an aggregate. `aggregate` is null for the first record of a key. `isMerged` is true
+ * if it is the result of a session merger, which may be null too.
+ */
+export type Fold<K, V, VR> = (
+  key: K,
+  value: V,
+  aggregate: VR | null,
+  isMerged?: boolean,
+) => VR | null
 
-export type Merge<K, VR> = (key: K, one: VR | null, other: VR) => VR | null
+export type Merge<K, VR> = (key: K, one: VR | null, other: VR, isMerged: boolean) => VR | null
 
 /** One input stream of an aggregation. */
 export interface Input<K, V, VR> {
@@ -143,8 +151,8 @@ export function aggregateSessions<K, V, VR>(
       let window: Window = { start: timestamp, end: timestamp }
       let aggregate: VR | null = null
       const merged = [...kept.findSessions(key, timestamp - gapMs, timestamp + gapMs)]
-      for (const [session, sum] of merged) {
-        aggregate = merge(key, aggregate, sum)
+      for (const [i, [session, sum]] of merged.entries()) {
+        aggregate = merge(key, aggregate, sum, i > 0)
         window = spanning(window, session.window)
       }
       const isLate = window.end < time.ms - graceMs - gapMs
@@ -162,7 +170,7 @@ export function aggregateSessions<K, V, VR>(
         context.forward({ key: { key, window: of }, value: change, timestamp: of.end, headers })
       }
       // The user's function and serde run before any session is removed, because they may throw.
-      const newValue = fold(key, value, aggregate)
+      const newValue = fold(key, value, aggregate, merged.length > 0)
       const stored = codec.storedOf(newValue, window.end)
       // The changelog gets the new session first, so that a crash in between loses no events.
       kept.log(id, window, stored)

@@ -122,7 +122,8 @@ export function foldOf<K, V, VR>(
 ): Fold<K, V, VR> {
   const first = synchronous('aggregate', initializer)
   const add = synchronous('aggregate', aggregator)
-  return (key, value, sum) => add(key, value, sum ?? first()) ?? null
+  return (key, value, sum, isMerged = false) =>
+    add(key, value, isMerged ? sum! : (sum ?? first())) ?? null
 }
 
 export function mergeOf<K, VR>(
@@ -130,5 +131,5 @@ export function mergeOf<K, VR>(
   merger: (key: K, one: VR, other: VR) => VR,
 ): Merge<K, VR> {
   const merge = synchronous('aggregate', merger)
-  return (key, one, other) => merge(key, one ?? initializer(), other) ?? null
+  return (key, one, other, isMerged) => merge(key, isMerged ? one! : initializer(), other) ?? null
 }

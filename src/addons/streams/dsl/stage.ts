@@ -63,8 +63,8 @@ export class Graph {
   }
 
   /**
-   * Lets records with a null key pass all repartition topics before a left or outer join. As in Kafka
-   * Streams, they are dropped before any other repartition topic.
+   * Lets records with a null key pass all repartition topics before a left or outer join. As in
+   * Kafka Streams, they are dropped before any other repartition topic.
    */
   keepNullKeysBefore(join: string): void {
     const ancestors = this.topology.ancestorsOf(join)

@@ -60,7 +60,7 @@ export class TaskGroup {
   readonly #options: TaskGroupOptions
   /**
    * In partition order. The first task's writer delivers for all of them. Instances open tasks in
-   * the same order, so a transaction that was left open is aborted before a task has to wait for it.
+   * the same order, so a transaction that was left open is aborted before a task waits for it.
    */
   #tasks: readonly OpenTask[] = []
   /** True if offsets or queued records remain, after a failed commit or slow processing. */

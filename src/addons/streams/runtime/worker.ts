@@ -141,7 +141,7 @@ export class Worker {
     return this.#assigned?.every(({ id }) => this.#tasks.get(id)?.isVerified === true) === true
   }
 
-  /** Returns no groups until all tasks are open, because the others would overtake a missing one. */
+  /** Returns no groups until all tasks are open, because they would overtake a missing one. */
   #readyGroups(): TaskGroup[] {
     return this.#isOpen() ? [...this.#groups.values()] : []
   }
