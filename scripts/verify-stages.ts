@@ -521,6 +521,21 @@ export const STAGES: readonly Stage[] = [
     skipsBuild: true,
   },
   {
+    name: 'topologies',
+    covers: "compares 4,000 random topologies with Java's TopologyTestDriver and with a model",
+    command: tsx('test/e2e/streams-operators/random.ts --seed $SEED'),
+    short: tsx('test/e2e/streams-operators/random.ts --seed $SEED --seeds 200'),
+    sources: ['src/addons/streams/'],
+    needs: JAVA,
+    skipsBuild: true,
+  },
+  {
+    name: 'streams-backlog',
+    covers: 'checks that windows lose none of a million waiting records after a repartition topic',
+    command: tsx('bench/backlog/main.ts'),
+    sources: ['src/addons/streams/runtime/', 'src/client/fetcher.ts'],
+  },
+  {
     name: 'lab',
     covers: 'runs every lesson, 200 random runs and random clicks in two browsers',
     command: tsx('test/e2e/lab/main.ts --seed $SEED'),

@@ -26,30 +26,31 @@ export function writeStreamsGolden(): void {
 export function runInJava(
   inputsOf: (names: readonly string[]) => ReadonlyMap<string, readonly string[]>,
 ): Map<string, string> {
+  return withJava((java, work) => {
+    const inputs = inputsOf(java('StreamsGolden').trim().split('\n'))
+    const fileOf = (name: string) => path.join(work, `${name}.txt`)
+    for (const [name, lines] of inputs) writeFileSync(fileOf(name), `${lines.join('\n')}\n`)
+    java('StreamsGolden', work)
+    return new Map(Array.from(inputs.keys(), (name) => [name, readFileSync(fileOf(name), 'utf8')]))
+  })
+}
+
+/** Compiles this folder's Java programs. `use` gets a function that runs one, and a directory. */
+export function withJava<T>(use: (java: (...words: string[]) => string, work: string) => T): T {
   const libs = path.join(mavenLibs('streams-golden', path.join(SOURCES, 'pom.xml')), '*')
   const work = mkdtempSync(path.join(tmpdir(), 'samsa-streams-'))
   try {
     const sources = readdirSync(SOURCES).filter((name) => name.endsWith('.java'))
     const files = sources.map((name) => path.join(SOURCES, name))
     runProgram('javac', ['-nowarn', '-cp', libs, '-d', work, ...files])
-    const java = [
+    const flags = [
       '-XX:TieredStopAtLevel=1',
       '-XX:+UseSerialGC',
       '-cp',
       work + path.delimiter + libs,
     ]
-    const inputs = inputsOf(
-      runProgram('java', [...java, 'StreamsGolden'])
-        .trim()
-        .split('\n'),
-    )
-    const fileOf = (name: string) => path.join(work, `${name}.txt`)
-    for (const [name, lines] of inputs) writeFileSync(fileOf(name), `${lines.join('\n')}\n`)
-    runProgram('java', [...java, 'StreamsGolden', work], {
-      timeoutMs: 3_600_000,
-      showsStderr: true,
-    })
-    return new Map(Array.from(inputs.keys(), (name) => [name, readFileSync(fileOf(name), 'utf8')]))
+    const options = { timeoutMs: 3_600_000, showsStderr: true }
+    return use((...words) => runProgram('java', [...flags, ...words], options), work)
   } finally {
     rmSync(work, { recursive: true, force: true })
   }

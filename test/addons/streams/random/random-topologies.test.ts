@@ -10,6 +10,7 @@ import { simulate } from './simulated-run.ts'
 
 /** No cache, one that holds two rows, and one that never evicts. */
 const CACHE_SIZES = [0, 1000, 10_000_000]
+const PARTITIONS = 3
 
 /** Three crash between the sliding windows of one record. One joins across an asynchronous call. */
 const RARE_SEEDS = [209, 257, 284, 1134]
@@ -28,9 +29,9 @@ describe.each([...seedsOf(1, 60), ...RARE_SEEDS])('seed %i', (seed) => {
 
 describe.each(seedsOf(1, 3))('on a broker, with seed %i', (seed) => {
   test.each(GUARANTEES)('%s holds after a crash before a Produce request', async (guarantee) => {
-    const [scenario, random] = [scenarioOf(seed), seededRandom(seed)]
+    const [scenario, random] = [scenarioOf(seed, PARTITIONS), seededRandom(seed)]
     const config = { 'log.initial.task.delay.ms': 86_400_000 }
-    const { kafka, run } = await stage({ a: 1, b: 1, out: 1 }, { config })
+    const { kafka, run } = await stage({ a: PARTITIONS, b: PARTITIONS, out: 1 }, { config })
     const options = {
       processingGuarantee: guarantee,
       stateStoreCacheMaxBytes: CACHE_SIZES[seed % CACHE_SIZES.length],

@@ -11,6 +11,7 @@ import {
   Suppressed,
   TimeWindows,
 } from '../../../../src/addons/streams/index.ts'
+import { partitionOfKey } from '../../../../src/client/index.ts'
 
 export type Scenario = ReturnType<typeof scenarioOf>
 type Rows = Map<string, string[]>
@@ -36,7 +37,7 @@ const KEYS = ['x', 'y', 'z']
 const SIZE_MS = 10
 /** The input is out of order by less than this, so no record is late. */
 const GRACE_MS = 8
-/** The key of the last records, which only advance stream time. */
+/** The start of the keys of the last records, which only advance each partition's stream time. */
 const LAST = 'last'
 
 const text = { key: Serdes.string, value: Serdes.string }
@@ -91,7 +92,7 @@ const WINDOWS = {
   },
 }
 
-function eventsOf(random): Event[] {
+function eventsOf(random, partitions: number): Event[] {
   let time = 100
   const events = Array.from({ length: 10 + below(random, 50) }, (_, i) => ({
     topic: INPUTS[below(random, 2)],
@@ -99,11 +100,18 @@ function eventsOf(random): Event[] {
     id: `e${i}`,
     timestamp: (time += below(random, 5)) - below(random, 2) * below(random, GRACE_MS - 1),
   }))
-  return [...events, ...INPUTS.map((topic) => ({ topic, key: LAST, id: topic, timestamp: 1000 }))]
+  for (let partition = 0; partition < partitions; partition++) {
+    let key = LAST
+    while (partitionOfKey(key, partitions) !== partition) key += '+'
+    events.push(
+      ...INPUTS.map((topic) => ({ topic, key, id: topic.repeat(partition + 1), timestamp: 1000 })),
+    )
+  }
+  return events
 }
 
 /** Returns the functions that create a table from the input topics. */
-function sourcesOf(builder: StreamsBuilder, events: Event[], retentionMs: number) {
+function sourcesOf(builder, events: Event[], retentionMs: number) {
   const of = (topic: string) => events.filter((event) => event.topic === topic)
   const grouped = (topic: string) => builder.stream(topic, text).groupByKey()
   const add = (_key, id, ids) => union(ids, [id])
@@ -217,10 +225,10 @@ function joined(method: string, left: Table, right: Table, isForeign: boolean): 
 }
 
 /** Every table writes its updates to the topic `out`, with keys of the form 'TABLE KEY'. */
-export function scenarioOf(seed: number) {
+export function scenarioOf(seed: number, partitions = 1) {
   const random = seededRandom(seed)
   const pick = <T>(options: T[]): T => options[below(random, options.length)]
-  const [builder, events] = [new StreamsBuilder(), eventsOf(random)]
+  const [builder, events] = [new StreamsBuilder(), eventsOf(random, partitions)]
   const retentionMs = pick([0, 10_000])
   const sources = sourcesOf(builder, events, retentionMs)
   const tables: Table[] = []
@@ -243,6 +251,15 @@ export function scenarioOf(seed: number) {
       const step = `${call}(t${tables.indexOf(other)}${isForeign ? ', foreignKey' : ''})`
       add(step, joined(method, from, other, isForeign))
     }
+  }
+  if (partitions > 1) {
+    // With one new key, the events of all partitions meet in the same windows.
+    const regrouping = {
+      stream: (topic) => builder.stream(topic, text).selectKey(() => 'all', Serdes.string),
+    }
+    const regrouped = events.map((event) => ({ ...event, key: 'all' }))
+    const [kind, topic] = [pick(Object.keys(WINDOWS)), pick(INPUTS)]
+    add(`${kind}(${topic}.selectKey())`, sourcesOf(regrouping, regrouped, 10_000)[kind](topic))
   }
   for (const [i, { table }] of tables.entries()) {
     const updates = table.toStream().selectKey((key) => `t${i} ${nameOf(key)}`)
