@@ -70,6 +70,7 @@ export async function runFailover(cluster: Cluster, onStep: (step: Step) => void
       produceUntil(kafka, TOPIC, done.signal, (numbers) => acknowledged.push(...numbers)),
       killAndRestartLeader().finally(() => done.abort()),
     ])
+    await waitFor('Stopped the producer', (isr) => isr.length === 3)
 
     const [offsets] = await admin.fetchTopicOffsets(TOPIC)
     return audit(acknowledged, await readLog(kafka, TOPIC, Number(offsets?.high)))
