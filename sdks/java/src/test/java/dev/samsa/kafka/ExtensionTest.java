@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.Timeout;
 import org.junit.platform.engine.discovery.DiscoverySelectors;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
@@ -108,6 +109,23 @@ class ExtensionTest {
     assertEquals("on purpose", failure.getMessage());
     assertEquals(1, failure.getSuppressed().length);
     Checks.assertContains("Produce", failure.getSuppressed()[0].getMessage());
+  }
+
+  @Test
+  void aTestThatJUnitTimesOutShowsTheDiagnostics() {
+    Throwable failure = failureOf(TimedOut.class);
+    Checks.assertContains("timed out after", failure.getMessage());
+    Throwable[] suppressed = failure.getSuppressed();
+    Checks.assertContains("No client has sent", suppressed[suppressed.length - 1].getMessage());
+  }
+
+  @SamsaKafka
+  static class TimedOut {
+    @Test
+    @Timeout(1)
+    void waits(TestKafka kafka) {
+      kafka.waitFor("invoices");
+    }
   }
 
   @Test
