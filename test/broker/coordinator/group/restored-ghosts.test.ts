@@ -80,16 +80,13 @@ describe('a restored member of a classic group', () => {
   })
 })
 
-test('a consumer group evicts only the restored members that do not reconnect', () => {
+test('a restored member of the consumer protocol keeps its session', () => {
   const harness = new ShardHarness({ ghostEviction: true })
   harness.cluster = clusterOf({ orders: 4 })
-  const [dead, live, fresh] = ['dead', 'live', 'fresh'].map((id) => new ConsumerClient(harness, id))
-  settle(harness, [dead, live])
+  const slow = new ConsumerClient(harness, 'slow')
+  settle(harness, [slow])
   harness.restart()
-  fresh.heartbeat()
-  harness.clock.advance(11_000)
-  live.heartbeat()
-  harness.clock.advance(1000)
-  const [{ members }] = harness.now('consumer-describe', { groups: ['g'] })
-  expect(members.map(({ memberId }) => memberId)).toEqual(['live', 'fresh'])
+  new ConsumerClient(harness, 'fresh').heartbeat()
+  harness.clock.advance(44_000)
+  expect(slow.heartbeat()).toMatchObject({ errorCode: errors.NONE })
 })

@@ -9,7 +9,9 @@
 // Eviction is always off with more than one broker, and is off by default with the `kafka` profile.
 //
 // After a broker restart, no member has a connection, and a live one may be slow to reconnect. Such
-// a restored member gets a longer grace period, and is evicted only if a new member has joined.
+// a restored member gets a longer grace period, and is evicted only if a new member has joined. With
+// the consumer protocol it keeps its whole session, because a live librdkafka consumer can need
+// more than 20 seconds for its first heartbeat.
 import type { ConsumerMember } from '../consumer/consumer-group.ts'
 import { consumerGroupOf } from '../consumer/consumer-records.ts'
 import { fenceMember } from '../consumer/leave.ts'
@@ -117,11 +119,10 @@ export function connectionClosed(context: GroupContext, connection: number): voi
   }
 }
 
-/** Starts the grace period of the members that the shard has just loaded. */
+/** Starts the grace period of the classic members that the shard has just loaded. */
 export function trackRestoredMembers(context: GroupContext): void {
   const { state, environment } = context
-  const { settings } = environment.image
-  if (!settings.ghostEviction) return
+  if (!environment.image.settings.ghostEviction) return
   for (const groupId of state.hard.groups.keys()) {
     const deadlines = new Map<string, number>()
     // A member with a long session timeout may also send heartbeats less often.
@@ -132,8 +133,7 @@ export function trackRestoredMembers(context: GroupContext): void {
       add(id, member.sessionTimeoutMs)
     }
     for (const [id, member] of consumerGroupOf(state, groupId)?.members ?? []) {
-      const ofGroup = settings.of(groupId)['consumer.session.timeout.ms']
-      add(id, member.classicMemberMetadata?.sessionTimeoutMs ?? ofGroup)
+      if (member.classicMemberMetadata) add(id, member.classicMemberMetadata.sessionTimeoutMs)
     }
     if (deadlines.size > 0) state.soft.presence.restored.set(groupId, deadlines)
   }
