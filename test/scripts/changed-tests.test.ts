@@ -10,6 +10,7 @@ const TREE = {
   'test/a/direct.test.ts': "import { a } from '../../src/a.ts'",
   'test/b/entry.test.ts': "import { startKafka } from 'samsa/testing'",
   'test/c/reader.test.ts': "read('docs/page.md'), new URL('../data/', import.meta.url)",
+  'test/support/setup.ts': "const SKIPPED = ['test/a/direct.test.ts']",
   'test/tidy.test.ts': '',
 }
 const selected = (...changed) =>

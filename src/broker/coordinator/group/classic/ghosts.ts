@@ -9,9 +9,9 @@
 // Eviction is always off with more than one broker, and is off by default with the `kafka` profile.
 //
 // After a broker restart, no member has a connection, and a live one may be slow to reconnect. Such
-// a restored member gets a longer grace period, and is evicted only if a new member has joined. With
-// the consumer protocol it keeps its whole session, because a live librdkafka consumer can need
-// more than 20 seconds for its first heartbeat.
+// a restored member gets a longer grace period, and is evicted only if a new member has joined.
+// With the consumer protocol it keeps its whole session, because a live librdkafka consumer can
+// need more than 20 seconds for its first heartbeat.
 import type { ConsumerMember } from '../consumer/consumer-group.ts'
 import { consumerGroupOf } from '../consumer/consumer-records.ts'
 import { fenceMember } from '../consumer/leave.ts'
