@@ -71,11 +71,11 @@ async function run(
   const root = packageRoot(context)
   if (script === undefined) {
     const node = 'bun' in process.versions || 'deno' in process.versions ? 'node' : process.execPath
-    // kafkajs 2.2.4 causes this harmless warning in Node 21 and later.
-    const quiet = '--disable-warning=TimeoutNegativeWarning'
+    // Newer releases of Node warn about a timer in kafkajs, and about url.parse() in MQTT.js.
+    const quiet = ['--disable-warning=TimeoutNegativeWarning', '--disable-warning=DEP0169']
     const bundle = path.join(root, 'dist', 'examples', `${name}.js`)
     const options = words[0] === '--' ? words.slice(1) : words
-    return context.run([node, quiet, bundle, ...options], context.environment)
+    return context.run([node, ...quiet, bundle, ...options], context.environment)
   }
   const needsBash = (advice: string) =>
     new StartFailure(
