@@ -95,6 +95,14 @@ export class RecordQueue {
     for (const record of records) this.#appendable.push(record)
   }
 
+  /** Removes the records at `offset` and after it. */
+  truncate(offset: number): void {
+    this.#records = this.#records.slice(this.#next).filter((record) => record.offset < offset)
+    this.#appendable = null
+    this.#next = 0
+    if (this.length === 0) this.#head = null
+  }
+
   /** Returns the first readable record without removing it, or null if there is none. */
   peek(): QueuedRecord | null {
     while (this.#head === null && this.#next < this.#records.length) {

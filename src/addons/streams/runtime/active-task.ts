@@ -44,8 +44,9 @@ interface InputPosition {
   writtenAt: number
   /** The offset at which the records of the latest poll start. */
   polledFrom: number
-  /** Records before this offset no longer wait for upstream tasks. */
-  releasedEnd: number
+  /** The values of `next` and `writtenEnd` that the group's ReleaseCycle has marked. */
+  markedNext: number
+  markedWrittenEnd: number
 }
 
 export interface ActiveTaskOptions {
@@ -69,7 +70,14 @@ const MAX_METADATA_BYTES = 4096
  * transaction can hide them, and an unclean leader election can lose them.
  */
 const MAX_WRITTEN_WAIT_MS = 30_000
-const UNREAD = { end: Infinity, writtenEnd: 0, writtenAt: 0, polledFrom: 0, releasedEnd: 0 }
+const UNREAD = {
+  end: Infinity,
+  writtenEnd: 0,
+  writtenAt: 0,
+  polledFrom: 0,
+  markedNext: 0,
+  markedWrittenEnd: 0,
+}
 
 /** Stands for the timestamp of a record that is still on the broker. It sorts before all others. */
 export const NOT_FETCHED = -1
@@ -246,6 +254,8 @@ export class ActiveTask {
     if (fromOffset < position.next) {
       // The partition was truncated or recreated, so lower offsets now count as progress.
       Object.assign(position, { committed: -1, ...UNREAD })
+      // Committing the offset of a record that is gone would skip the records that replace it.
+      position.queue.truncate(topicId === position.topicId ? fromOffset : 0)
     }
     position.queue.add(records)
     position.topicId = topicId
@@ -260,7 +270,8 @@ export class ActiveTask {
     const now = client.clock.monotonic()
     for (const [topic, position] of this.positions) {
       position.end = consumer.readableEnd({ topic, partition })
-      if (now - position.writtenAt > MAX_WRITTEN_WAIT_MS) position.writtenEnd = 0
+      if (now - position.writtenAt > MAX_WRITTEN_WAIT_MS)
+        position.writtenEnd = position.markedWrittenEnd = 0
     }
   }
 
@@ -273,12 +284,12 @@ export class ActiveTask {
   }
 
   /** Returns the timestamp of the next record, NOT_FETCHED, or Infinity if there is none. */
-  nextTimestamp(): number {
+  nextTimestamp(isReleased: boolean): number {
     let lowest = Infinity
     for (const position of this.#inputs) {
       // A queue that holds only unreadable records counts as empty.
       const head = position.queue.peek()
-      if (head === null && hasUnfetched(position)) return NOT_FETCHED
+      if (head === null && hasUnfetched(position, isReleased)) return NOT_FETCHED
       if (head !== null && head.timestamp < lowest) lowest = head.timestamp
     }
     return lowest
@@ -288,14 +299,31 @@ export class ActiveTask {
     return this.#inputs.some((position) => position.queue.length > 0 || hasUnfetched(position))
   }
 
-  /** Exempts the records that are queued now from waiting for upstream tasks. */
-  releaseQueued(): void {
-    for (const position of this.#inputs) position.releasedEnd = position.next
+  isAtReadableEnd(): boolean {
+    return this.#inputs.every(({ next, end }) => next >= end)
   }
 
-  /** Returns true if such a record is queued. The next record is not later than that one. */
-  isNextReleased(): boolean {
-    return this.#inputs.some((position) => nextToProcess(position) < position.releasedEnd)
+  /** Returns true if the task has yet to receive records that this instance has written. */
+  awaitsWritten(): boolean {
+    return this.#inputs.some(({ next, writtenEnd }) => next < writtenEnd)
+  }
+
+  markQueued(): void {
+    for (const position of this.#inputs) position.markedNext = position.next
+  }
+
+  markWritten(): void {
+    for (const position of this.#inputs) position.markedWrittenEnd = position.writtenEnd
+  }
+
+  /** Returns true if a record that `markQueued` has marked is still queued. */
+  hasMarked(): boolean {
+    return this.#inputs.some((position) => nextToProcess(position) < position.markedNext)
+  }
+
+  /** Returns true if the marked records are processed, and the marked writes have been received. */
+  isReleaseOver(): boolean {
+    return !this.hasMarked() && this.#inputs.every((one) => one.next >= one.markedWrittenEnd)
   }
 
   waiting(topic: string): number {
@@ -331,6 +359,7 @@ function nextToProcess({ queue, next }: InputPosition): number {
   return queue.firstOffset ?? next
 }
 
-function hasUnfetched({ next, end, writtenEnd }: InputPosition): boolean {
-  return next < end || next < writtenEnd
+function hasUnfetched(position: InputPosition, isReleased = false): boolean {
+  const { next, end, writtenEnd, markedWrittenEnd } = position
+  return next < end || next < (isReleased ? markedWrittenEnd : writtenEnd)
 }

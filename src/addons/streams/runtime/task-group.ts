@@ -11,6 +11,7 @@ import { StreamsError } from '../errors.ts'
 import { type ActiveTask, NOT_FETCHED } from './active-task.ts'
 import { type Outbox, SharedOutput } from './outbox.ts'
 import type { OutputWriter } from './output-writers.ts'
+import { ReleaseCycle } from './release-cycle.ts'
 import { TimeSlice } from './time-slice.ts'
 import { TimestampMerge } from './timestamp-merge.ts'
 
@@ -18,7 +19,7 @@ import { TimestampMerge } from './timestamp-merge.ts'
 export interface OpenTask {
   readonly active: ActiveTask
   readonly outbox: Outbox
-  readonly writer: OutputWriter
+  writer: OutputWriter
   readonly group: TaskGroup
   /**
    * False after a rebalance, until the task has verified that no other instance ran it in the
@@ -43,8 +44,11 @@ export interface TaskGroupOptions {
   readonly failed: (lost: readonly OpenTask[]) => Promise<void>
 }
 
-/** Why processing stopped: no record can be processed now, the output is full, or time is up. */
-type BatchEnd = 'all' | 'large' | 'slow'
+/**
+ * Why processing stopped: no record can be processed now, the output is full, time is up, or the
+ * last released record was processed.
+ */
+type BatchEnd = 'all' | 'large' | 'slow' | 'released'
 
 /** Output is flushed when it reaches this size, even in the middle of a poll's records. */
 export const FLUSH_BYTES = 4 * 1024 * 1024
@@ -71,6 +75,7 @@ export class TaskGroup {
   #deliveredTime = -1
   /** The timestamp of the record that waits for an upstream group, or null. */
   #heldTime: number | null = null
+  #cycle = new ReleaseCycle()
 
   constructor(options: TaskGroupOptions) {
     this.#options = options
@@ -87,6 +92,7 @@ export class TaskGroup {
   add(task: OpenTask): void {
     const tasks = [...this.#tasks, task]
     this.#tasks = tasks.sort((one, other) => one.active.partition - other.active.partition)
+    this.#cycle = new ReleaseCycle()
   }
 
   remove(task: OpenTask): void {
@@ -117,8 +123,9 @@ export class TaskGroup {
     let end
     do {
       end = await this.#process(deadline)
+      if (end === 'released') continue
       if (end !== 'all' || clock.monotonic() >= commitAt) await this.flush()
-    } while (end === 'large')
+    } while (end === 'large' || end === 'released')
     this.#isBehind = end === 'slow'
     this.throttle()
   }
@@ -140,11 +147,13 @@ export class TaskGroup {
   async #process(deadline: number): Promise<BatchEnd> {
     const { clock } = this.#options
     const tasks = this.#openTasks().map(({ active }) => active)
-    const merge = new TimestampMerge(tasks, (active) => active.nextTimestamp())
     const horizon = this.#horizon()
+    const mayWait = horizon < Infinity || tasks.some((active) => active.awaitsWritten())
+    const isReleased = mayWait && this.#hasReleased()
+    const merge = new TimestampMerge(tasks, (active) => active.nextTimestamp(isReleased))
     this.#heldTime = null
     for (let end: BatchEnd | null = null; ;) {
-      end ??= this.#processSlice(merge, horizon)
+      end ??= this.#processSlice(merge, horizon, isReleased)
       const waiting = tasks.find(({ task }) => task.isWaiting())
       if (waiting === undefined && end !== null) return end
       await waiting?.task.release()
@@ -153,14 +162,20 @@ export class TaskGroup {
   }
 
   /** Processes records synchronously. Returns null if asynchronous calls have to finish first. */
-  #processSlice(merge: TimestampMerge<ActiveTask>, horizon: number): BatchEnd | null {
+  #processSlice(
+    merge: TimestampMerge<ActiveTask>,
+    horizon: number,
+    isReleased: boolean,
+  ): BatchEnd | null {
     const slice = this.#newSlice()
     for (;;) {
       const { source: active, timestamp } = merge.first
       if (active.task.isFull()) return null
       if (this.output.bytes >= FLUSH_BYTES) return 'large'
+      // The next record is not later than a released one, so it need not wait either.
+      if (isReleased && !active.hasMarked() && !this.#hasReleased()) return 'released'
       if (timestamp === NOT_FETCHED || timestamp === Infinity) return 'all'
-      if (timestamp > horizon && !active.isNextReleased()) {
+      if (timestamp > horizon && !isReleased) {
         this.#heldTime = timestamp
         return 'all'
       }
@@ -189,13 +204,15 @@ export class TaskGroup {
     )
   }
 
-  /**
-   * Ends the wait of the queued records if the upstream groups have caught up. Steady upstream
-   * traffic with older timestamps could otherwise delay them indefinitely.
-   */
-  releaseIfCaughtUp(): void {
-    if (this.#heldTime === null || this.#horizon() < Infinity) return
-    for (const { active } of this.#tasks) active.releaseQueued()
+  #hasReleased(): boolean {
+    return this.#cycle.isReleased && this.#tasks.some(({ active }) => active.hasMarked())
+  }
+
+  /** Called when all groups have delivered the output of a round. */
+  endRound(round: number): void {
+    const upstreamRound = minOf(this.#options.upstream().map((group) => group.#cycle.completeRound))
+    const tasks = this.#tasks.map(({ active }) => active)
+    this.#cycle.advance(tasks, round, upstreamRound)
   }
 
   /** Writes the buffered output, and commits the offsets of the processed records. */

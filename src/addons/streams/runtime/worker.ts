@@ -82,6 +82,8 @@ export class Worker {
   /** The output topics that are known to exist. */
   readonly #targets = new Set<string>()
   #purgedAt: number
+  /** The number of successful calls of `work`. */
+  #round = 0
 
   constructor(options: WorkerOptions) {
     this.#options = options
@@ -126,6 +128,7 @@ export class Worker {
       // A task's input topics can change when a topic gets more partitions or a new topic matches a
       // pattern.
       const fits = known?.active.topics.join() === planned.topics.join()
+      if (fits && this.#sharesTransactions(planned)) await this.#fence(known, planned)
       const task = fits && (await known.active.isCurrent()) ? known : await this.#open(planned)
       const { partition, positions } = task.active
       for (const [topic, { next }] of positions) consumer.seek({ topic, partition }, next)
@@ -135,6 +138,21 @@ export class Worker {
       await task.group.flush()
     }
     return true
+  }
+
+  #sharesTransactions({ part }: PlannedTask): boolean {
+    return this.#options.isExactlyOnce && this.#dependencies[part.id]!.hasReaders
+  }
+
+  /**
+   * Fences any instance that has owned the task since it was opened here. The task would not notice
+   * that its own producer is fenced, because it may commit through that of another task.
+   */
+  async #fence(task: OpenTask, planned: PlannedTask): Promise<void> {
+    await task.writer.close()
+    task.writer = await this.#options.openWriter(planned.id)
+    if (task.outbox.isClosed) await task.writer.close()
+    await requireNoOpenTransaction(this.#options, planned)
   }
 
   #isOpen(): boolean {
@@ -218,7 +236,8 @@ export class Worker {
     const errors = [...failures.values()]
     if (errors.some(needsAssignment)) consumer.rejoin()
     if (errors.length > 0) throw errors.find(isFinal) ?? errors[0]
-    for (const group of groups) group.releaseIfCaughtUp()
+    this.#round++
+    for (const group of groups) group.endRound(this.#round)
     const hasBacklog = this.tasks().some((task) => task.hasInput())
     this.#options.lateWarnings.report({ hasBacklog })
     await this.#purge()
@@ -312,8 +331,7 @@ export class Worker {
     })
     let active: ActiveTask
     try {
-      if (hasReaders && this.#options.isExactlyOnce)
-        await requireNoOpenTransaction(this.#options, planned)
+      if (this.#sharesTransactions(planned)) await requireNoOpenTransaction(this.#options, planned)
       for (const builder of planned.part.stores) {
         const { name } = builder
         const extent = await fetchTopicOffsets(client, names.changelog(name), planned.partition)
