@@ -129,3 +129,26 @@ test('the offset of a waiting record is not committed for a recreated topic', as
   await kafka.waitFor('out', ({ value }) => value === 'd', PATIENT)
   expect(await results(1)).toEqual(['null=a', 'null=b', 'null=c', 'null=d'])
 })
+
+test('a topic that is deleted while it is paused is read again when it is recreated', async () => {
+  const { kafka, client, run, results } = await stage({ in: 1, other: 1, out: 1 })
+  await kafka.produce('in', ...Array.from({ length: 4000 }, (_, i) => at(i, `${i}`)))
+  await kafka.produce('other', ...Array.from({ length: 2500 }, () => at(5000)))
+  const deleteOther = async (value) => {
+    if (value === 'last') return value
+    await deleteTopics(client, ['other'])
+    return value
+  }
+  const builder = new StreamsBuilder()
+  builder
+    .stream(['in', 'other'], text)
+    .filter((_key, value) => value === '3500' || value === 'last')
+    .mapValuesAsync(deleteOther, text)
+    .to('out')
+  const warn = vi.fn()
+  await run(builder, { warn })
+  await vi.waitUntil(() => warn.mock.calls.some(([message]) => message.includes('other-0')), WAIT)
+  await kafka.createTopic('other', 1)
+  await kafka.produce('other', at(6000, 'last'))
+  expect(await results(2)).toEqual(['key=3500', 'key=last'])
+})
