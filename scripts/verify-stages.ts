@@ -530,7 +530,7 @@ export const STAGES: readonly Stage[] = [
     skipsBuild: true,
   },
   {
-    name: 'streams-backlog',
+    name: 'backlog',
     covers: 'checks that windows lose none of a million waiting records after a repartition topic',
     command: tsx('bench/backlog/main.ts'),
     sources: ['src/addons/streams/runtime/', 'src/client/fetcher.ts'],

@@ -9,7 +9,7 @@ const root = path.resolve(import.meta.dirname, '../../src')
 // that ask a broker to set keys, and the parser of client properties, some of which have the same
 // names.
 const NOT_USE =
-  /^(config\/(keys\/.*|profile|rules|dynamic|group|topic|describe)|cli\/(config|kafka-tools)\/.*|security\/client-security)\.ts$/
+  /^(config\/(keys\/.*|profile|rules|dynamic|group|topic|describe)|cli\/(config|kafka-tools)\/.*|security\/client-(keys|security))\.ts$/
 // The broker and the commands that start it. Clients, tools and the lab mention keys only to set
 // them.
 const OF_BROKER = /^(broker\/|config\/|net\/|security\/|cli\/(start\/|shared\/port-token))/

@@ -89,7 +89,7 @@ describe.each(GUARANTEES)('with %s', (processingGuarantee) => {
   })
 })
 
-test.each(['Produce', 'TxnOffsetCommit', 'EndTxn'])(
+test.each(['Produce', 'TxnOffsetCommit', 'EndTxn'] as const)(
   'exactly-once counts each record once after a crash at %s',
   async (api) => {
     const { kafka, run } = await stage({ in: 4, out: 1 }, KEPT)
