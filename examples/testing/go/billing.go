@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -26,7 +27,7 @@ type invoice struct {
 // Bill runs until ctx is cancelled.
 func Bill(ctx context.Context, servers string) error {
 	client, err := kgo.NewClient(
-		kgo.SeedBrokers(servers),
+		kgo.SeedBrokers(strings.Split(servers, ",")...),
 		kgo.ConsumerGroup("billing"),
 		kgo.ConsumeTopics("orders"),
 		kgo.DisableAutoCommit(),

@@ -5,7 +5,7 @@ const { Kafka, logLevel } = require('kafkajs')
 async function startBilling(servers) {
   const kafka = new Kafka({
     clientId: 'billing',
-    brokers: [servers],
+    brokers: servers.split(','),
     logLevel: logLevel.NOTHING,
   })
   const producer = kafka.producer({ idempotent: true, maxInFlightRequests: 1 })
