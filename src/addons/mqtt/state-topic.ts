@@ -68,9 +68,9 @@ export class StateTopic {
    */
   async load(): Promise<ReadonlyMap<string, string>> {
     const { client } = this.#options
-    const { topics } = await client.metadata([SESSIONS_TOPIC])
-    const missing: number[] = [errors.UNKNOWN_TOPIC_OR_PARTITION, errors.TOPIC_AUTHORIZATION_FAILED]
-    if (missing.includes(topics[0]!.errorCode)) return this.#saved
+    // List all topics, because a request for a missing topic shows up as a client error.
+    const { topics } = await client.metadata(null)
+    if (!topics.some(({ name }) => name === SESSIONS_TOPIC)) return this.#saved
     await readCompacted(client, SESSIONS_TOPIC, ({ key, value }) => {
       const name = key === null ? '' : textOf(key)
       if (!name.startsWith(this.#prefix)) return

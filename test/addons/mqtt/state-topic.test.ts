@@ -27,3 +27,24 @@ test("the first save waits until the local node's metadata has the new topic", a
   expect(warnings).toEqual([])
   expect(await passing(bench, recordsOf(client, '__mqtt_sessions'))).toHaveLength(1)
 })
+
+test('loading causes no error response if the topic does not exist yet', async () => {
+  const harness = await BrokerHarness.start()
+  const client = await clientOf(harness)
+  const metadata = client.metadata.bind(client)
+  const failed: unknown[] = []
+  client.metadata = async (...request) => {
+    const reply = await metadata(...request)
+    for (const { name, errorCode } of reply.topics) if (errorCode !== 0) failed.push(name)
+    return reply
+  }
+  const state = new StateTopic({
+    client,
+    producer: new Producer({ client }),
+    nodeId: 1,
+    snapshot: () => new Map(),
+    warn: (line) => expect.fail(line),
+  })
+  expect(await passing(harness, state.load())).toEqual(new Map())
+  expect(failed).toEqual([])
+})
