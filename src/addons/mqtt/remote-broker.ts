@@ -207,7 +207,10 @@ export class RemoteBroker {
       link,
       filters,
       isBusy: () => forwarder.traffic().waiting > 0,
-      removed: (filter) => say('info', `Unsubscribed from ${filter}, which no route needs`),
+      removed: (filter) => {
+        this.#copies.unsubscribed(filter)
+        say('info', `Unsubscribed from ${filter}, which no route needs`)
+      },
     })
     this.#intake = new Intake(link, forwarder)
     this.#alarm = clock.at(clock.monotonic() + CONNECT_TIMEOUT_MS, () =>

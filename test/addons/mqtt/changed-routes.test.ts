@@ -102,3 +102,27 @@ test('stopping between two copies of a message does not double it', async () => 
   await start('a/+', '+/b')
   expect(await values()).toEqual(['1', '2'])
 })
+
+test.each([
+  ['replaced', 'a/+', { subscriptionIdentifiersAvailable: false }],
+  ['removed', '#', {}],
+])(
+  'keeps a message that equals the last one queued by a %s subscription',
+  async (how, before, properties) => {
+    const { harness, mqtt, said, start, publish, values } = await afterRunWith(before, {
+      properties,
+    })
+    const queued = Array.from({ length: 50 }, (_, n) => `${n}`)
+    publish(queued)
+    mqtt.properties = {}
+    mqtt.window = 0
+    await start('a/+')
+    // The queue arrives late, so that the next message follows it closely.
+    await passing(harness, (await clientOf(harness)).sleep(300))
+    mqtt.widen(100)
+    if (how === 'removed')
+      await until(harness, () => said.some((line) => line.startsWith('Unsubscribed')))
+    publish(['49'])
+    expect(await values()).toEqual([...queued, '49'])
+  },
+)

@@ -80,6 +80,12 @@ export class FakeMqttBroker {
     }
   }
 
+  /** Widens the window, and sends the messages that now fit into it. */
+  widen(window: number): void {
+    for (const message of this.waiting.slice(this.window, window)) this.#send(message, false)
+    this.window = window
+  }
+
   /** Sends raw bytes, for packets that mqtt-packet cannot generate. */
   sendBytes(bytes: Buffer): void {
     this.#link!.sendBytes(bytes)
