@@ -99,7 +99,7 @@ test('a partition that waits for another one is read at most two polls ahead', a
     .stream('in', { ...text, value: { ...text.value, prepare } })
     .filter((_key, value) => value === '5999')
     .peek(() => (highest = queued))
-    .repartition(text)
+    .repartition()
     .to('out')
   await run(builder)
   await kafka.waitFor('out', () => true, PATIENT)
