@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Builds a stand-in for a public image from this machine's programs, and imports it into the Podman of engine.sh.
+# Builds a stand-in for a public image from this machine's programs, and imports it into the engine of engine.sh.
 # Usage: image.sh NAME:TAG. The last part of NAME is node, postgres, redis or kcat. The tag does not select a version.
 set -euo pipefail
 image=$1
-if [[ ${CONTAINERS_STORAGE_CONF:-} != /tmp/engine.* ]]; then
+if [[ -z ${PRIVATE_ENGINE:-} || $HOME != /tmp/isolated.* ]]; then
   echo 'Run image.sh inside engine.sh.' >&2
   exit 2
 fi
@@ -59,4 +59,6 @@ case ${name%%:*} in
 esac
 [[ $image == */* ]] || image=library/$image
 [[ ${image%%/*} == *.* ]] || image=docker.io/$image
-tar -C "$root" -c . | podman import --quiet "--change=ENV PATH=$path" "${changes[@]/#/--change=}" - "$image" >/dev/null
+options=("--change=ENV PATH=$path" "${changes[@]/#/--change=}")
+[[ $PRIVATE_ENGINE != podman ]] || options+=(--quiet)
+tar -C "$root" -c . | "$PRIVATE_ENGINE" import "${options[@]}" - "$image" >/dev/null

@@ -6,6 +6,7 @@ import path from 'node:path'
 import type { RunReport } from '../../../src/cli/run/report-file.ts'
 import { logTail, type Program, runProgram, startProgram } from '../../support/program.ts'
 import { until } from '../../support/until.ts'
+import { privateEngine } from '../container-engine/beside-engine.ts'
 import {
   goSuite,
   javaSuite,
@@ -81,19 +82,20 @@ export const CHECKS: Readonly<Record<string, Check>> = {
 }
 
 export async function runChecks(suites: readonly Installed[]): Promise<void> {
-  assert.match(process.env['CONTAINERS_STORAGE_CONF'] ?? '', /^\/tmp\/engine\./, 'Not in engine.sh')
   const labels = '--label org.testcontainers=true --label com.docker.compose.project=shop'
-  podman(`network create ${labels} bystanders`)
-  podman('volume create bystander')
-  podman('tag redis:7 docker.io/apache/kafka:3.9.1')
-  podman(`run --detach --name bystander ${labels} apache/kafka:3.9.1`)
+  engine(`network create ${labels} bystanders`)
+  engine('volume create bystander')
+  engine('tag redis:7 docker.io/apache/kafka:3.9.1')
+  engine(`run --detach --name bystander ${labels} apache/kafka:3.9.1`)
   for (const suite of suites) {
     const logFile = `${suite.cwd}.log`
     try {
       await runCheck(suite, logFile)
-      console.log(`ok      ${suite.name}`)
+      console.log(`ok      ${suite.name} on ${privateEngine()}`)
     } catch (error) {
-      console.log(`${logTail(logFile, 120)}\nFAILED  ${suite.name}: ${String(error).slice(0, 800)}`)
+      console.log(
+        `${logTail(logFile, 120)}\nFAILED  ${suite.name} on ${privateEngine()}: ${String(error).slice(0, 800)}`,
+      )
       process.exitCode = 1
     }
   }
@@ -125,7 +127,8 @@ async function runCheck({ name, cwd, command, variables }: Installed, logFile: s
   if (cleansUpLater) await until('the watchdog to exit', TIMEOUT_MS, () => !hasWatchdog(), 500)
   if (command.includes('abandon.mjs')) {
     assert.match(inventory(), /reusable Up/)
-    podman('rm --force --time 0 reusable')
+    engine('kill reusable')
+    engine('rm --force reusable')
   }
   assert.equal(inventory(), before)
   assert.ok(!hasWatchdog(), 'The watchdog is still running')
@@ -154,8 +157,8 @@ function abandoned(interrupt?: (pid: number) => void): Check['verify'] {
 }
 
 function inventory(): string {
-  const containers = podman('ps --all --format {{.ID}},{{.Names}},{{.Status}}')
-  const others = podman('network ls --quiet') + podman('volume ls --quiet')
+  const containers = engine('ps --all --format {{.ID}},{{.Names}},{{.Status}}')
+  const others = engine('network ls --quiet') + engine('volume ls --quiet')
   return (containers.replaceAll(/ .*/g, '').replaceAll(',', ' ') + others)
     .split('\n')
     .toSorted()
@@ -166,6 +169,6 @@ function hasWatchdog(): boolean {
   return runProgram('ps', ['-eww', '-o', 'args']).includes('watchdogMain')
 }
 
-function podman(words: string): string {
-  return runProgram('podman', words.split(' '))
+function engine(words: string): string {
+  return runProgram(privateEngine(), words.split(' '))
 }
