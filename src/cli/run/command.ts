@@ -21,7 +21,7 @@ import {
   type RunArguments,
   withoutPasswords,
 } from './chaos/repeat-command.ts'
-import { hasFired, resultsText } from './chaos/results-text.ts'
+import { hasTried, resultsText } from './chaos/results-text.ts'
 import { attemptOf, calmResult, type RoundResult } from './chaos/round-result.ts'
 import { needsMqtt, needsRegistry, parseProjectVariable } from './project-variables.ts'
 import { type RunReport, writeReport } from './report-file.ts'
@@ -294,7 +294,7 @@ function conclude(context: CommandContext, asked: Run, progress: Progress): Endi
     return { outcome: 'failed', exitCode: EXIT_FAILURE }
   }
   const hasChaosWarning =
-    chaos !== undefined && (chaos.outputWarnings.length > 0 || !hasFired(rounds))
+    chaos !== undefined && (chaos.outputWarnings.length > 0 || !hasTried(rounds))
   if (isStrict && (isUnused || warnings.some(failsStrictRun) || hasChaosWarning)) {
     context.error(notice('Exiting with code 1 because of --strict.'))
     return { outcome: 'failed', exitCode: EXIT_FAILURE }

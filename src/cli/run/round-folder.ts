@@ -76,12 +76,14 @@ function mergeReports(first: HazardReport, second: HazardReport): HazardReport {
   const skips = new Map([...first.skipped, ...second.skipped].map((skip) => [skip.message, skip]))
   // Prefer the reason from a report with skipped clients. It is more useful than another broker's
   // report that it saw no traffic.
-  const { notTried } = first.skipped.length > 0 || second.skipped.length === 0 ? first : second
+  const weight = (one: HazardReport): number =>
+    one.fired > 0 ? 2 : Math.min(1, one.skipped.length)
+  const { notTried } = weight(first) >= weight(second) ? first : second
   return {
     ...first,
     fired,
     events: [...first.events, ...second.events].slice(-MAX_EVENTS),
     skipped: [...skips.values()].slice(0, MAX_SKIPS),
-    notTried: fired > 0 ? null : notTried,
+    notTried: first.notTried === null || second.notTried === null ? null : notTried,
   }
 }

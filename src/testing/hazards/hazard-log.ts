@@ -2,7 +2,12 @@
 // is shared by several clusters and outlives their resets.
 import { checkRule } from './check-rule.ts'
 import type { HazardEvent, HazardKind, HazardOptions, HazardReport, HazardSkip } from './hazard.ts'
-import { describeEvent, describeIdleHazard, type EventFacts } from './wording.ts'
+import {
+  describeEvent,
+  describeIdleHazard,
+  describeMissingRedelivery,
+  type EventFacts,
+} from './wording.ts'
 
 export const MAX_EVENTS = 1000
 export const MAX_SKIPS = 100
@@ -11,10 +16,17 @@ const MAX_SKIPS_IN_MESSAGE = 3
 /** An event that its hazard updates as the client reacts. */
 export type OpenEvent = { -readonly [Field in keyof EventFacts]: EventFacts[Field] }
 
+/** Returns false if 'redeliver' has removed a member, but the record has not arrived again. */
+export function tookEffect({ kind, outcome }: EventFacts): boolean {
+  return kind !== 'redeliver' || outcome === 'redelivered'
+}
+
 export class HazardLog {
   readonly kind: HazardKind
   readonly options: HazardOptions
   #fired = 0
+  /** Whether an event that is no longer listed took effect. */
+  #hasDroppedEffect = false
   readonly #events: OpenEvent[] = []
   /** The skips by their message. */
   readonly #skips = new Map<string, HazardSkip>()
@@ -46,14 +58,16 @@ export class HazardLog {
   }
 
   get notTried(): string | null {
-    if (this.#fired > 0) return null
+    if (this.#hasDroppedEffect || this.#events.some(tookEffect)) return null
+    if (this.#fired > 0) return describeMissingRedelivery(this.#events.at(-1)!)
     const messages = [...this.#skips.keys()].slice(0, MAX_SKIPS_IN_MESSAGE)
     return messages.length === 0 ? describeIdleHazard(this.kind, this.options) : messages.join(' ')
   }
 
   add(event: OpenEvent): void {
     this.#fired++
-    if (this.#events.push(event) > MAX_EVENTS) this.#events.shift()
+    if (this.#events.push(event) > MAX_EVENTS && tookEffect(this.#events.shift()!))
+      this.#hasDroppedEffect = true
   }
 
   /**

@@ -103,6 +103,8 @@ export interface HazardEvent extends RecordPosition {
   readonly outcome: HazardOutcome
   /** For 'redeliver' in a chaos run: when the record first arrived. `time` is the removal. */
   readonly deliveredAt?: number
+  /** For 'redeliver' in a chaos run: when the record arrived again. */
+  readonly redeliveredAt?: number
   /** For 'redeliver': the Kafka error with which the removed member's commit was rejected. */
   readonly commitError?: string
   /** For 'redeliver': true if the group has sent no commit after the rejected one. */
@@ -166,7 +168,7 @@ export interface HazardReport {
   readonly events: readonly HazardEvent[]
   /** The clients and topics that the hazard could not affect, at most 100. */
   readonly skipped: readonly HazardSkip[]
-  /** Why the hazard has not fired, or null if it has. */
+  /** Why the hazard has not fired, or why 'redeliver' has delivered nothing twice. Otherwise null. */
   readonly notTried: string | null
 }
 

@@ -141,6 +141,15 @@ function describeRedelivery(event: EventFacts): Wording {
   }
 }
 
+/** Explains why the record of a 'redeliver' event has not arrived twice. */
+export function describeMissingRedelivery(event: EventFacts): string {
+  const cause =
+    event.keptPosition === true
+      ? 'rejoined but kept its position.'
+      : `did not ${event.outcome === 'came-back' ? 'fetch it again' : 'rejoin'}. Wait until the group has no lag before the test ends.`
+  return `Group ${event.group} received ${positionText(event)} only once, because the removed consumer ${cause}`
+}
+
 function describeFailedSend(event: EventFacts): Wording {
   const { topic, partition, records, key } = event.rejected!
   const keyed = key === null ? '' : ` (${records === 1 ? '' : 'first '}key ${key})`

@@ -51,8 +51,12 @@ const PROGRAMMING_ERRORS = [
   /\btest panicked: /,
 ]
 const TIMEOUT_TYPE = /^[\w.$]*(Timeout|TimedOut)\w*(:|$)|\bETIMEDOUT\b|\wTimeout(Error|Exception)\b/
-const TIMEOUT_WORDS =
-  /\btimed[ -]out\b|deadline ?exceeded|(^|\s|thrown: ")time-?out(Error|Exception)?[.,:!"]?(\s|$)/i
+const TIMED_OUT =
+  /\btimed[ -]out\b|deadline ?exceeded|\btimeout (waiting|after|while|exceeded|expired|reached)\b/i
+const TIMEOUT_NOUN = /(^|\s|thrown: ")time-?out(Error|Exception)?[.,:!"]?(\s|$)/i
+/** Matches from the second sentence or a recommendation on, where "timeout" names a setting. */
+const ADVICE =
+  /([.!?]\s|\b(increas(e|ing)|rais(e|ing)|adjust(ing)?|consider|check (the|your))\s).*/i
 
 /** Recognizes timeouts by their message, because most runners have no error type for them. */
 export function testFailure(kind: FailureKind, text: string): TestFailure {
@@ -61,7 +65,9 @@ export function testFailure(kind: FailureKind, text: string): TestFailure {
   const isTimeout =
     (kind === 'exception' &&
       !PROGRAMMING_ERRORS.some((pattern) => pattern.test(firstLine)) &&
-      (TIMEOUT_TYPE.test(firstLine) || TIMEOUT_WORDS.test(firstLine))) ||
+      (TIMEOUT_TYPE.test(firstLine) ||
+        TIMED_OUT.test(firstLine) ||
+        TIMEOUT_NOUN.test(firstLine.replace(ADVICE, '')))) ||
     (kind === 'assertion' &&
       /\btimed out\b|\btimeout (waiting|after|while)|deadline exceeded/i.test(firstLine))
   return { kind: isTimeout ? 'timeout' : kind, message }

@@ -91,7 +91,6 @@ test('runs skew twice, skips a hazard without traffic and explains a failure', a
     samsa: Round 5 of 5: skew-odd (one partition overtakes another)
 
     samsa: Results
-      calm        passed        2.0 s
       redeliver   FAILED        2.0 s, fired 1 time, 2 attempts
         Samsa got no results from a test runner, so it judged the whole command.
         To simulate a long pause, a member (client shop) was removed from group
@@ -99,18 +98,18 @@ test('runs skew twice, skips a hazard without traffic and explains a failure', a
         orders-0@4 again.
         Probable fix: Make processing idempotent, and discard buffered records when
         their partition is revoked or lost.
-        The hazard hit these groups. If a group belongs to your tests and not to the
-        application, add its option:
-          billing
-            --spare-group billing
+        If a group belongs to your tests and not to the application, spare it:
+          --spare-group billing  (billing)
         Repeat: samsa run --chaos-only redeliver -- pytest
         Lesson: 4, "Committed offsets: at most once, at least once" (samsa learn)
         Guide: docs/guides/chaos.md#a-consumer-gets-a-record-twice
+      calm        passed        2.0 s
       lost-ack    not tried
         No producer wrote a record in the calm round.
       skew-even   passed        2.0 s, fired 1 time
       skew-odd    not tried     2.0 s, fired 0 times
         No consumer received a record in a partition that the hazard hides.
+    samsa: For all details, use --report FILE or --trace DIR.
     samsa: 4 hazard rounds: 1 failed, 1 passed, 2 not tried.
     "
   `)

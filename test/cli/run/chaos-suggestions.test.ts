@@ -19,12 +19,10 @@ test('tells groups with random names apart by their topics', () => {
   const groups = [['in', 'out'], ['in']]
   const suggestions = suggestionsFor(execution('a', ...groups), execution('b', ...groups))
   const lines = suggestionLines({ suggestions, hazard: 'redeliver' } as never)
-  expect(lines.slice(2).map((line) => line.trim())).toEqual([
-    'A group with a random name reads in, out',
-    '--spare-readers out',
-    'A group with a random name reads in',
+  expect(lines.slice(1).map((line) => line.trim())).toEqual([
+    '--spare-readers out  (a group with a random name reads in, out)',
     '--spare-readers in',
-    '(This option also spares other groups.)',
+    '(a group with a random name reads in; also spares other groups)',
   ])
 })
 
@@ -34,7 +32,7 @@ test('offers one option for all readers of a topic, including those that were no
     topicUses: ['check', 'verify'].map((name) => ({ use: 'subscribes', name, topic: 'out' })),
   } as never
   const text = suggestionLines({ suggestions: suggestionsFor(run, run) } as never).join('\n')
-  expect(text).toMatch(/--spare-group check\n.*only your tests.*\n +--spare-readers out/)
+  expect(text).toMatch(/--spare-group check .*\n.*only your tests.*\n +--spare-readers out/)
 })
 
 test('does not list spared groups with random names as *', () => {

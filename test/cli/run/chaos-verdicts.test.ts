@@ -20,6 +20,7 @@ interface Step {
   readonly message?: string
   readonly commitError?: string
   readonly outcome?: HazardOutcome
+  readonly redeliveredAt?: number
   readonly topicUses?: TopicUse[]
   /** The tests that start (default: all that are selected). */
   readonly runs?: string[]
@@ -96,6 +97,7 @@ async function play(flags: string, script: Script, accepted: object[] | null = [
             kind,
             time,
             commitError,
+            redeliveredAt: step.redeliveredAt,
             outcome,
             ...(kind === 'failed-send' && { rejected: REJECTED }),
           })
@@ -152,36 +154,32 @@ const REDELIVER = '--chaos-only redeliver'
 const entry = (name: string, more = {}) => ({ test: name, hazard: 'redeliver', ...more })
 
 describe('verdicts', () => {
-  test('names each failed test with its own events, the broken one first', async () => {
+  test('names each failed test and their shared cause, the broken one first', async () => {
     const fails = { a: 'assertion', c: 'exception' } as const
     const { text, executions } = await play(REDELIVER, underHazards({ fails }))
     expect(executions).toEqual(['calm', 'redeliver', 'redeliver a,c'])
     expect(text).toMatchInlineSnapshot(`
       "
       samsa: Results
-        calm        passed        2.0 s, 3 tests
         redeliver   FAILED        2.0 s, reached 3 of 3 tests
           BROKE    c
             | exception in c
+          CHANGED  a | assertion in a
+            These 2 tests had similar events. For the first:
             To simulate a long pause, a member (client shop) was removed from group
             billing after it received record c-0@0. The group then received c-0@0
             again.
-          CHANGED  a
-            | assertion in a
-            To simulate a long pause, a member (client shop) was removed from group
-            billing after it received record a-0@0. The group then received a-0@0
-            again.
           Probable fix: Make processing idempotent, and discard buffered records when
           their partition is revoked or lost.
-          The hazard hit these groups. If a group belongs to your tests and not to the
-          application, add its option:
-            billing
-              --spare-group billing
+          If a group belongs to your tests and not to the application, spare it:
+            --spare-group billing  (billing)
           Repeat: samsa run --chaos-only redeliver -- pytest
           Lesson: 4, "Committed offsets: at most once, at least once" (samsa learn)
           Guide: docs/guides/chaos.md#a-consumer-gets-a-record-twice
-      samsa: A changed test has found a bug, or is stricter than Kafka allows. In the
-             second case, run again with --accept to record it in /accepted.json.
+        calm        passed        2.0 s, 3 tests
+      samsa: For all details, use --report FILE or --trace DIR.
+      samsa: Review each CHANGED test: it has found a bug, or is stricter than Kafka
+             allows. If it is too strict, --accept adds it to /accepted.json.
       samsa: 1 hazard round: 1 failed. 1 test broke, 1 test changed.
       "
     `)
@@ -539,16 +537,16 @@ describe('--chaos-basic', () => {
     const topicUses: TopicUse[] = [
       { use: 'subscribes', name: 'billing', topic: 'a' },
       { use: 'subscribes', name: 'ledger', topic: 'a' },
+      { use: 'subscribes', name: 'check', topic: 'b' },
       { use: 'writes-without-idempotence', name: 'shop', topic: 'a' },
     ]
     const { text } = await play(
       '--chaos-basic --spare-group ledger --spare-readers typo',
       ({ count }) => ({ topicUses, ...(count > 0 && { fails }) }),
     )
-    expect(text).toMatch(/billing reads a\s+--spare-group billing/)
-    expect(text).toMatch(
-      /Spared groups: ledger.*--spare-readers typo matched nothing.*shop \(to a\)/s,
-    )
+    expect(text).toMatch('--spare-group billing  (billing reads a)')
+    expect(text).toMatch(/Spared groups: ledger.*--spare-readers typo matched nothing/s)
+    expect((await play('--chaos-basic', () => ({ topicUses }))).text).toMatch('shop (to a)')
   })
 })
 
@@ -561,3 +559,82 @@ test.each([true, false])(
     expect(text.includes('changed what the application wrote')).toBe(repeats)
   },
 )
+
+describe('claims', () => {
+  const fails = { b: 'assertion' } as const
+
+  test.each(['--chaos', '--chaos-basic'])('%s fits 60 failed tests on a screen', async (flag) => {
+    const runs = Array.from({ length: 60 }, (_, i) => `test_shop.py::test_${i}`)
+    const all = Object.fromEntries<FailureKind>(
+      runs.map((name, i) => [name, i % 20 === 9 ? 'exception' : 'assertion']),
+    )
+    const { text } = await play(flag, ({ count, hazards }) => ({
+      runs,
+      ...(count > 0 && { fails: all, message: 'wrong balance\n'.repeat(9) }),
+      ...(hazards === 'failed-send' && { outcome: 'lost' }),
+    }))
+    expect(text.trim().split('\n').length).toBeLessThanOrEqual(40)
+    expect(text).toMatch(flag === '--chaos' ? /Results\n.*\n +BROKE/ : /LOST.*BROKE.*CHANGED/s)
+    expect(text).toMatch('3 tests broke, 57 tests changed')
+  })
+
+  test('a test that also fails before any hazard fires is inconclusive', async () => {
+    const { outcomes } = await play('--chaos-basic', ({ count, hazards }) => ({
+      ...(count > 0 && { fails }),
+      ...(hazards === 'failed-send' && { firesIn: ['c'] }),
+    }))
+    expect(outcomes[0]).toBe('redeliver inconclusive')
+  })
+
+  test('a test that fails in every second execution is inconclusive', async () => {
+    const { outcomes, text } = await play('--chaos', ({ count }) => (count % 2 ? { fails } : {}))
+    expect(outcomes[0]).toBe('redeliver inconclusive')
+    expect(text).not.toMatch(/FAILED|CHANGED/)
+  })
+
+  test('does not offer to spare the only group that is left', async () => {
+    const topicUses = ['billing', 'check'].map((name): TopicUse => ({
+      use: 'subscribes',
+      name,
+      topic: 'a',
+    }))
+    const { text } = await play(`${REDELIVER} --spare-group check`, ({ count }) => ({
+      topicUses,
+      ...(count > 0 && { fails }),
+    }))
+    expect(text).not.toMatch('--spare')
+  })
+
+  test.each([
+    [['b', 'shipments'], true],
+    [['shipments', 'b'], false],
+  ])('after writes to %j, suggests --may-repeat: %s', async (topics, isSuggested) => {
+    const { text } = await play(REDELIVER, ({ hazards }) => ({
+      topicUses: topics.map((topic) => ({ use: 'writes', name: 'shop', topic })),
+      writes: { 7: 1 },
+      ...(hazards !== 'calm' && { fails, firesIn: ['b'], writes: { 7: 2 } }),
+    }))
+    expect(text.includes('--may-repeat shipments')).toBe(isSuggested)
+  })
+
+  test.each(['never-came-back', 'came-back'] as const)('%s alone is not tried', async (outcome) => {
+    const { round } = await play(REDELIVER, underHazards({ outcome }))
+    expect(round).toMatchObject({ outcome: 'not-tried', reason: expect.stringMatching('billing') })
+    expect(round.attempts[0].tests.reached.redeliver.tests).toBe(0)
+  })
+
+  test('says so if skew has only delayed records', async () => {
+    expect((await play('--chaos-only skew', () => ({}))).text).toMatch('no partition overtook')
+  })
+
+  test('names the earlier test whose record arrived again', async () => {
+    const { round, text } = await play(
+      REDELIVER,
+      underHazards({ fails, firesIn: ['a', 'b'], redeliveredAt: 12, runs: ORDER }),
+    )
+    expect(round.failedTests).toMatchObject([
+      { earlierTest: 'a', events: [{ topic: 'a' }, { topic: 'b' }] },
+    ])
+    expect(text).toMatch('earlier test a ')
+  })
+})

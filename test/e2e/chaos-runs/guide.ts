@@ -11,10 +11,10 @@ import { type Check, reportedRun, samsa } from './samsa-run.ts'
 const RESULTS = new RegExp(
   [
     '^samsa: Results',
-    ' {2}calm +passed .*',
     ' {2}\\S+ +FAILED .*, reached 1 of 1 test',
     ' {4}CHANGED .*',
-    '(?: {6}\\| .*\\n)+(?<explanation>[^]*?) {4}Probable fix: [^]*',
+    '(?<explanation>[^]*?) {4}Probable fix: [^]*',
+    ' {2}calm +passed [^]*',
     'samsa: .*: 1 failed\\b.* 1 test changed\\.$',
   ].join('\\n'),
   'm',

@@ -40,7 +40,7 @@ const CASES: Record<string, Case> = {
     /fired 2/,
   ],
   'visible-copy': ['retrying', `${REDELIVER} --spare-group checker`, 'failed', /--may-repeat/],
-  'different-copy': ['counting', `${REDELIVER} ${DECLARED}`, 'failed', /billing reads orders/],
+  'different-copy': ['counting', `${REDELIVER} ${DECLARED}`, 'failed', /group\s+billing/],
   swallowed: ['swallowing', FAILED_SEND, 'failed', /LOST +invoices.*orders-0@0/s],
   'dead-letter': ['dead-letter', FAILED_SEND, 'passed', /orders\.dlq/],
   skipped: ['retrying', MALFORMED, 'passed', /safe +orders/],

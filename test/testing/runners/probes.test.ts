@@ -125,6 +125,10 @@ describe('probe logs', () => {
     ['exception', 'Error: invalid session.timeout.ms', 'exception'],
     ['exception', 'Error: Timeout of 2000ms exceeded.', 'timeout'],
     ['exception', 'thrown: "Exceeded timeout of 5000 ms for a test.', 'timeout'],
+    ['exception', 'CommitFailedError: Rebalanced. A longer session timeout may help.', 'exception'],
+    ['exception', 'Error: commit failed, try increasing the timeout', 'exception'],
+    ['exception', 'Error: No invoice. Timeout after 5 s.', 'timeout'],
+    ['exception', 'Error: Test timed out in 5ms. Increase the timeout.', 'timeout'],
     ['crash', 'panic: test timed out', 'crash'],
   ] as const)('an %s with the message %j counts as %s', (kind, message, expected) => {
     expect(testFailure(kind, message).kind).toBe(expected)

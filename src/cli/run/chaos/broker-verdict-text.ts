@@ -4,25 +4,30 @@ import { maskedTopic } from '../../../testing/output/masking.ts'
 import { type BrokerVerdict, isNewHarm } from './broker-verdict.ts'
 import { DETAIL_INDENT, paragraph } from './failed-test-text.ts'
 import type { RoundResult } from './round-result.ts'
+import type { Detail } from './screen.ts'
 
-const MAX_VERDICTS_SHOWN = 5
-
-export function brokerVerdictLines(result: RoundResult, acceptedFile: string): string[] {
+export function brokerVerdictLines(
+  result: RoundResult,
+  acceptedFile: string,
+  detail: Detail,
+): string[] {
   const { brokerVerdicts: all = [], hazard, outcome } = result
   const rank = (one: BrokerVerdict): number => (isNewHarm(one) ? 0 : one.verdict === 'safe' ? 2 : 1)
   const distinct = new Map(all.map((one) => [`${one.verdict} ${maskedTopic(one.topic)}`, one]))
-  const shown = [...distinct.values()]
-    .sort((a, b) => rank(a) - rank(b))
-    .slice(0, MAX_VERDICTS_SHOWN)
-  const lines = shown.flatMap((one) => {
+  const shown = [...distinct.values()].sort((a, b) => rank(a) - rank(b)).slice(0, detail.items)
+  const lines = shown.flatMap((one, index) => {
     const { verdict, topic, accepted, event } = one
     const label = isNewHarm(one) ? verdict.toUpperCase() : accepted ? 'accepted' : verdict
-    const own = [`    ${label.padEnd(7)}  ${topic}`, ...paragraph(event.message, DETAIL_INDENT)]
-    if (outcome !== 'failed' || !isNewHarm(one)) return own
+    const isExplained = index < detail.causes && (detail.hasBackground || verdict !== 'safe')
+    const own = [
+      `    ${label.padEnd(7)}  ${topic}`,
+      ...(isExplained ? paragraph(event.message, DETAIL_INDENT) : []),
+    ]
+    if (outcome !== 'failed' || !isNewHarm(one) || index > 0 || !detail.hasBackground) return own
     return [
       ...own,
       ...paragraph(
-        `If that is intended, add this to the array "accepted" in ${acceptedFile}:`,
+        `If that is intended, add this to "accepted" in ${acceptedFile}:`,
         DETAIL_INDENT,
       ),
       DETAIL_INDENT + JSON.stringify({ topic: maskedTopic(topic), hazard, reason: '' }),

@@ -32,6 +32,7 @@ import {
 import { type PlayedRound, staleEntries, type StaleEntry } from './stale-entries.ts'
 import { type StallEvents, watchForStall } from './stall-watch.ts'
 import { suggestionsFor } from './suggestions.ts'
+import { reconsidered } from './unrelated-failures.ts'
 import { type Execution, EXIT_SIGNAL, firedIn, judge, type Judgement } from './verdict.ts'
 
 export interface RoundsOptions {
@@ -71,6 +72,8 @@ export class ChaosRounds {
   readonly #played: PlayedRound[] = []
   /** The executions that the broker has judged. They may reproduce the calm output of a topic. */
   readonly #witnesses: Execution[] = []
+  /** Every execution after the first. */
+  readonly #executions: Execution[] = []
   #calm!: ProbedResult
   #interruption: number | undefined
 
@@ -109,6 +112,10 @@ export class ChaosRounds {
     if (together.length > 0) await this.#combinedRound(together, `Round ${total} of ${total}`)
 
     const outputWarnings = await this.#outputWarnings()
+    const executions = [{ ...this.#calm, stalled: false }, ...this.#executions]
+    for (const [index, result] of this.#interruption === undefined ? this.#results.entries() : []) {
+      this.#finish(reconsidered(result, executions), index)
+    }
     const { path: file, added, entries } = this.#accepted
     const stale =
       this.#interruption === undefined ? staleEntries(entries, this.#calm, this.#played) : []
@@ -155,8 +162,8 @@ export class ChaosRounds {
 
   #withSuggestions(result: RoundResult, first: Execution): RoundResult {
     if (result.failure === undefined) return result
-    const { mayRepeat } = this.#options.plan.output
-    return { ...result, suggestions: suggestionsFor(first, this.#calm, mayRepeat) }
+    const { output } = this.#options.plan
+    return { ...result, suggestions: suggestionsFor(first, this.#calm, output) }
   }
 
   /** Tries several hazards at once, and one by one only if something new fails. */
@@ -317,7 +324,9 @@ export class ChaosRounds {
       watch: (read) => (readTests = read),
       ...(only && { only }),
     })
-    return { ...result, stalled, ...(only && { only }) }
+    const execution = { ...result, stalled, ...(only && { only }) }
+    this.#executions.push(execution)
+    return execution
   }
 
   async #attempt(

@@ -1,18 +1,19 @@
-// Formats the failed tests of a round, each with its message and its hazard events.
+// Formats the failed tests of a round, grouped by the hazard event that they share.
 import { plural } from '../../../../base/number-text.ts'
 import { printable } from '../../../../base/printable.ts'
 import { TERMINAL_COLUMNS, wrapped } from '../../../../base/wrap.ts'
+import { maskedTopic } from '../../../testing/output/masking.ts'
 import type { FailedTest, RoundResult } from './round-result.ts'
+import { type Detail, FULL_DETAIL } from './screen.ts'
 import { type Attribution, distinctEvents } from './test-events.ts'
 import type { Problem } from './verdict.ts'
 
 const INDENT = '    '
 export const DETAIL_INDENT = '      '
-const MAX_TESTS_SHOWN = 10
 const MAX_PROBLEMS_SHOWN = 3
-const MAX_MESSAGE_LINES = 6
-/** Similar events read almost alike, so each outcome is shown once for a client and topic. */
-const MAX_EVENTS_SHOWN = 4
+const MAX_EVENTS_SHOWN = 2
+/** A shorter part of a message is not worth showing after a test's name. */
+const MIN_MESSAGE_COLUMNS = 12
 
 const INTRODUCTIONS: Readonly<Record<Attribution, string>> = {
   exact: '',
@@ -25,43 +26,85 @@ const AFTER_BROKEN_TEST =
   'Samsa recorded no event during this test, but an earlier test broke. Fix that test first, ' +
   'because this failure may be a consequence.'
 
-export function failedTestLines(result: RoundResult): string[] {
+export function failedTestLines(result: RoundResult, detail = FULL_DETAIL): string[] {
   const { outcome, failedTests = [], problems = [] } = result
   const fresh = failedTests.filter(({ accepted }) => !accepted)
-  const shown = fresh.slice(0, MAX_TESTS_SHOWN)
-  const notes: string[] = []
-  if (fresh.length > shown.length) {
-    notes.push(`${plural(fresh.length - shown.length, 'more test')} failed (see --report).`)
-  }
-  if (fresh.length < failedTests.length) {
-    notes.push(`${plural(failedTests.length - fresh.length, 'accepted test')} failed.`)
-  }
-  const footer = notes.flatMap((text) => paragraph(text))
+  const shown = fresh.slice(0, detail.items)
+  const counts = [
+    [fresh.length - shown.length, 'more test'],
+    [failedTests.length - fresh.length, 'accepted test'],
+  ] as const
+  const rest = counts.filter(([count]) => count > 0).map(([count, noun]) => plural(count, noun))
+  const footer = rest.length === 0 ? [] : paragraph(`${rest.join(' and ')} failed.`)
   // The hazard is not to blame in the other outcomes, so they get no verdicts and no events.
   if (outcome !== 'failed') {
     const lines = shown.flatMap(({ name, message }) => [
       `${INDENT}Failed: ${printable(name)}`,
-      ...messageLines(message.trimStart().split('\n', 1)[0]!),
+      ...messageLines(firstLine(message), detail),
     ])
     return [...lines, ...footer]
   }
-  const unnamed = problems.slice(0, MAX_PROBLEMS_SHOWN)
-  const linesFor = (verdict: Problem['verdict']): string[] => [
-    ...shown.filter((test) => test.verdict === verdict).flatMap((test) => testLines(test, shown)),
-    ...unnamed.filter((problem) => problem.verdict === verdict).flatMap(problemLines),
-  ]
-  return [...linesFor('broke'), ...linesFor('changed'), ...linesFor(null), ...footer]
+  const unnamed = problems.slice(0, Math.min(detail.items, MAX_PROBLEMS_SHOWN))
+  const linesFor = (verdict: Problem['verdict']): string[] =>
+    unnamed.filter((one) => one.verdict === verdict).flatMap((one) => problemLines(one, detail))
+  const tests = byCause(shown).flatMap((group, index) => [
+    ...group.flatMap((test, i) => testLines(test, group[i + 1], detail)),
+    ...(index < detail.causes ? causeLines(group, fresh, detail) : []),
+  ])
+  return [...linesFor('broke'), ...tests, ...footer, ...linesFor('changed'), ...linesFor(null)]
 }
 
-function testLines(test: FailedTest, all: readonly FailedTest[]): string[] {
-  const { name, verdict, message, repeated } = test
-  const texts = followsBrokenTest(test, all) ? [AFTER_BROKEN_TEST] : eventTexts(test)
-  if (!repeated) texts.push('This test failed in only one of two attempts.')
-  return [
-    `${INDENT}${verdict.toUpperCase().padEnd(7)}  ${printable(name)}`,
-    ...messageLines(message),
-    ...texts.flatMap((text) => paragraph(text, DETAIL_INDENT)),
-  ]
+/** Groups tests by the client and outcome of their first event. Broken tests stay first. */
+function byCause(tests: readonly FailedTest[]): FailedTest[][] {
+  const groups = new Map<string, FailedTest[]>()
+  let lastBroken = ''
+  for (const test of tests) {
+    const {
+      verdict,
+      attribution,
+      earlierTest,
+      events: [event],
+    } = test
+    const client = maskedTopic(event?.group ?? event?.clientId ?? '')
+    const cause = [
+      attribution,
+      earlierTest === undefined,
+      event?.kind,
+      event?.outcome,
+      client,
+    ].join()
+    if (verdict === 'broke' && !groups.has(cause)) lastBroken = cause
+    const key = verdict === 'broke' || cause === lastBroken ? cause : `changed ${cause}`
+    groups.set(key, [...(groups.get(key) ?? []), test])
+  }
+  return [...groups.values()]
+}
+
+/** An error that the next test shares is quoted after that test. */
+function testLines(test: FailedTest, next: FailedTest | undefined, detail: Detail): string[] {
+  const { verdict, message, repeated } = test
+  const name = printable(test.name) + (repeated ? '' : ' (failed once)')
+  if (verdict === 'broke') {
+    const isShared = next?.verdict === verdict && next.message === message
+    return [`${INDENT}BROKE    ${name}`, ...(isShared ? [] : messageLines(message, detail))]
+  }
+  const label = `${INDENT}CHANGED  `
+  const width = TERMINAL_COLUMNS - label.length
+  if (name.length > width) return [`${label}...${name.slice(3 - width)}`]
+  if (name.length + MIN_MESSAGE_COLUMNS > width) return [label + name]
+  return [label + clipped(`${name} | ${printable(firstLine(message))}`, width)]
+}
+
+function causeLines(
+  group: readonly FailedTest[],
+  all: readonly FailedTest[],
+  detail: Detail,
+): string[] {
+  const first = group[0]!
+  const texts = followsBrokenTest(first, all) ? [AFTER_BROKEN_TEST] : eventTexts(first, detail)
+  if (group.length > 1)
+    texts.unshift(`These ${group.length} tests had similar events. For the first:`)
+  return texts.flatMap((text) => paragraph(text, DETAIL_INDENT))
 }
 
 /** A broken test often leaves a shared consumer or topic in a state that fails later tests. */
@@ -72,13 +115,17 @@ function followsBrokenTest(test: FailedTest, all: readonly FailedTest[]): boolea
   return test.attribution === 'earlier' && test.events.some((event) => causes.includes(event))
 }
 
-function eventTexts({ attribution, events, eventCount }: FailedTest): string[] {
-  const shown = distinctEvents(events).slice(0, MAX_EVENTS_SHOWN)
-  const texts = shown.map(
-    (event, i) =>
-      (i === 0 || attribution === 'exact' ? INTRODUCTIONS[attribution] : 'Another candidate: ') +
-      event.message,
-  )
+function eventTexts(
+  { attribution, events, eventCount, earlierTest }: FailedTest,
+  { causes }: Detail,
+): string[] {
+  const shown = distinctEvents(events).slice(0, Math.min(causes, MAX_EVENTS_SHOWN))
+  const introduction =
+    earlierTest === undefined
+      ? INTRODUCTIONS[attribution]
+      : `A record of the earlier test ${earlierTest} arrived again during this test. `
+  const other = attribution === 'exact' ? '' : 'Another candidate: '
+  const texts = shown.map(({ message }, i) => (i === 0 ? introduction : other) + message)
   if (shown.length === 0) texts.push('Samsa recorded no event during or before this test.')
   if (eventCount > shown.length) {
     const noun = attribution === 'exact' ? 'more event' : 'more candidate'
@@ -87,24 +134,31 @@ function eventTexts({ attribution, events, eventCount }: FailedTest): string[] {
   return texts
 }
 
-function problemLines({ verdict, name, message }: Problem): string[] {
+function problemLines({ verdict, name, message }: Problem, detail: Detail): string[] {
   if (verdict === null) return paragraph(message)
   const title = name === '' ? 'outside any test' : `${printable(name)}, outside any test`
-  return [`${INDENT}${verdict.toUpperCase().padEnd(7)}  ${title}`, ...messageLines(message)]
+  return [`${INDENT}${verdict.toUpperCase().padEnd(7)}  ${title}`, ...messageLines(message, detail)]
 }
 
 /** Quotes the start of a runner's message, which can be long, and is complete in its own output. */
-function messageLines(message: string): string[] {
+function messageLines(message: string, { quotedLines }: Detail): string[] {
   const indent = `${DETAIL_INDENT}| `
   const width = TERMINAL_COLUMNS - indent.length
   const lines = message
     .split(/\r?\n/)
     .filter((line) => line.trim() !== '')
     .flatMap((line) => wrapped(printable(line.replaceAll('\t', ' ').trimEnd()), width))
-    .map((line) => (line.length > width ? `${line.slice(0, width - 3)}...` : line))
-  const shown =
-    lines.length > MAX_MESSAGE_LINES ? [...lines.slice(0, MAX_MESSAGE_LINES - 1), '...'] : lines
-  return shown.map((line) => indent + line)
+  const shown = lines.slice(0, quotedLines)
+  if (lines.length > shown.length) shown[shown.length - 1] += ' ...'
+  return shown.map((line) => indent + clipped(line, width))
+}
+
+function firstLine(message: string): string {
+  return message.trimStart().split(/\r?\n/, 1)[0]!
+}
+
+function clipped(line: string, width: number): string {
+  return line.length > width ? `${line.slice(0, width - 3)}...` : line
 }
 
 /** Client IDs and names come from the wire, so control characters are escaped. */

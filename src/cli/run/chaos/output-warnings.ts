@@ -8,15 +8,17 @@ import {
 } from '../../../testing/output/output-comparison.ts'
 import type { ProbedResult } from '../with-probes.ts'
 import type { PlayedRound } from './stale-entries.ts'
+import { mayHaveRepeated } from './suggestions.ts'
 import { firedIn } from './verdict.ts'
 
 export interface OutputWarning extends OutputDifference {
   /** The name of the round. */
   readonly round: string
+  /** Whether the additional records may be copies that --may-repeat allows. */
+  readonly mayBeCopies: boolean
 }
 
-export interface OutputCandidate extends TopicComparison {
-  readonly round: string
+export interface OutputCandidate extends TopicComparison, OutputWarning {
   /** Whether any other execution wrote the same records to the topic as the calm round. */
   readonly isRepeatable: boolean
 }
@@ -51,7 +53,10 @@ export function outputCandidates(
       .filter(({ topic }) => others.every((list) => list.some((one) => one.topic === topic)))
       .map((one) => {
         const isRepeatable = witnesses.some((other) => isReproduced(one.topic, calm, other))
-        return { ...one, round, isRepeatable }
+        const mayBeCopies =
+          one.change === 'more' &&
+          runs.some(({ execution }) => mayHaveRepeated(execution, one.topic))
+        return { ...one, round, isRepeatable, mayBeCopies }
       })
   })
   // Other contents in every round are random, and not worth a repetition of the calm round.
@@ -63,6 +68,6 @@ export function outputCandidates(
 }
 
 export function warningOf(candidate: OutputCandidate): OutputWarning {
-  const { round, topic, change, records, calmRecords, message } = candidate
-  return { round, topic, change, records, calmRecords, message }
+  const { round, topic, change, records, calmRecords, message, mayBeCopies } = candidate
+  return { round, topic, change, records, calmRecords, message, mayBeCopies }
 }

@@ -1,7 +1,9 @@
-// Formats the results of a chaos run for 80 columns. Commands to copy and test names are not split.
+// Formats the results of a chaos run for one screen of 80 columns. Commands to copy are not split.
 import { plural } from '../../../../base/number-text.ts'
 import { printable } from '../../../../base/printable.ts'
 import { TERMINAL_COLUMNS, wrapped } from '../../../../base/wrap.ts'
+import { tookEffect } from '../../../testing/hazards/hazard-log.ts'
+import { describeMissingRedelivery } from '../../../testing/hazards/wording.ts'
 import { matcher } from '../../../testing/hazards/spared-readers.ts'
 import { type Finding, formatFinding, type Warning } from '../../../telemetry/finding.ts'
 import { notice } from '../../shared/notice.ts'
@@ -11,9 +13,15 @@ import type { ChaosPlan, RoundHazard } from './chaos-options.ts'
 import type { ChaosSummary } from './chaos-rounds.ts'
 import { failedTestLines, paragraph } from './failed-test-text.ts'
 import { isJudgedByBroker } from './hazard-texts.ts'
-import type { Attempt, Failure, RoundOutcome, RoundResult } from './round-result.ts'
+import {
+  type Attempt,
+  type Failure,
+  type RoundOutcome,
+  type RoundResult,
+  wasTried,
+} from './round-result.ts'
+import { type Detail, fitted, FULL_DETAIL } from './screen.ts'
 import { flagText, notesText, suggestionLines } from './suggestions-text.ts'
-import { REPEATING_HAZARDS } from './suggestions.ts'
 import type { Reach } from './test-events.ts'
 
 export interface ResultsOptions extends ChaosSummary {
@@ -27,8 +35,6 @@ export interface ResultsOptions extends ChaosSummary {
 }
 
 const INDENT = '    '
-const MAX_SKIPS_SHOWN = 3
-const MAX_LIST_ITEMS = 10
 
 /** The label of each outcome. The totals list the outcomes in this order. */
 const OUTCOME_WORDS: Readonly<Record<RoundOutcome, string>> = {
@@ -47,36 +53,80 @@ const OUTCOME_WORDS: Readonly<Record<RoundOutcome, string>> = {
 export function resultsText(results: readonly RoundResult[], options: ResultsOptions): string {
   const calm = results[0]!
   const { findings, exitCode } = calm.attempts[0]!
-  const observed = findingsText(findings) + warningsText(options.warnings)
   if (calm.outcome === 'failed') {
     const problem =
       `The command failed with exit code ${exitCode} in the calm round (without hazards), so ` +
       'Samsa skipped the other rounds.'
     return (
-      observed +
+      observedText(findings, options.warnings, FULL_DETAIL) +
       notice(
         `${problem} Make the command pass without chaos options first. If it already does, try ` +
           '--no-probes, with which Samsa loads nothing into its processes.',
       )
     )
   }
-  const lines = results.flatMap((result) => [
-    ...headlines(result),
-    ...details(result).flatMap((text) => paragraph(text)),
-    ...failedTestLines(result),
-    ...brokerVerdictLines(result, options.accepted.file),
-    ...(result.failure === undefined ? [] : failureLines(result, result.failure, options)),
-    ...(result.failure === undefined ? [] : newFindings(result.attempts.at(-1)!, findings)),
-  ])
+  return fitted((detail) => screenText(results, options, detail))
+}
+
+function screenText(
+  results: readonly RoundResult[],
+  options: ResultsOptions,
+  detail: Detail,
+): string {
+  const { findings } = results[0]!.attempts[0]!
+  const lines = results
+    .toSorted((a, b) => rankOf(a) - rankOf(b))
+    .flatMap((result, index) => {
+      // The most serious result is always explained.
+      const own = index === 0 ? { ...detail, causes: Math.max(1, detail.causes) } : detail
+      return [
+        ...headlines(result, own),
+        ...details(result, own).flatMap((text) => paragraph(text)),
+        ...failedTestLines(result, own),
+        ...brokerVerdictLines(result, options.accepted.file, own),
+        ...(result.failure === undefined || own.causes === 0
+          ? []
+          : [
+              ...failureLines(result, result.failure, options, own),
+              ...newFindings(result.attempts.at(-1)!, findings, own),
+            ]),
+      ]
+    })
+  const hasFailed = results.some(({ failure }) => failure !== undefined)
   return [
     `\n${notice('Results')}${lines.join('\n')}\n`,
-    outputText(options),
-    observed,
-    acceptanceText(options),
-    notesText(options),
+    outputText(options, detail),
+    observedText(findings, options.warnings, detail),
+    acceptanceText(options, detail),
+    notesText(hasFailed ? { ...options, nonIdempotentProducers: [] } : options),
     nextStepText(results, options),
+    hasFailed || !detail.hasBackground
+      ? notice('For all details, use --report FILE or --trace DIR.')
+      : '',
     totalsText(results.slice(1), options),
   ].join('')
+}
+
+/** Lost records come first, then broken tests, then the other rounds that fail the run. */
+function rankOf({ outcome, hazard, failedTests = [], problems = [] }: RoundResult): number {
+  if (outcome !== 'failed') return outcome === 'inconclusive' ? 3 : 4
+  if (isJudgedByBroker(hazard)) return 0
+  const fresh = [...failedTests.filter(({ accepted }) => !accepted), ...problems]
+  return fresh.some(({ verdict }) => verdict === 'broke') ? 1 : 2
+}
+
+function observedText(
+  findings: readonly Finding[],
+  warnings: readonly Warning[],
+  detail: Detail,
+): string {
+  if (detail.hasBackground) return findingsText(findings) + warningsText(warnings)
+  const kinds = kindsOf([...findings, ...warnings])
+  return kinds === '' ? '' : notice(`Findings and warnings in the calm round: ${kinds}`)
+}
+
+function kindsOf(findings: readonly (Finding | Warning)[]): string {
+  return [...new Set(findings.map(({ kind }) => kind))].join(', ')
 }
 
 function nextStepText(results: readonly RoundResult[], { plan }: ResultsOptions): string {
@@ -90,12 +140,16 @@ function nextStepText(results: readonly RoundResult[], { plan }: ResultsOptions)
   )
 }
 
-export function hasFired(results: readonly RoundResult[]): boolean {
-  return results.some(({ attempts }) => attempts.some(({ fired }) => fired > 0))
+export function hasTried(results: readonly RoundResult[]): boolean {
+  return results.some(
+    ({ outcome, attempts }) =>
+      (outcome !== 'not-tried' && attempts.some(({ fired }) => fired > 0)) ||
+      attempts.some(wasTried),
+  )
 }
 
 /** Lists each attempt of a repeated round, unless the repetition has confirmed the first one. */
-function headlines({ name, hazard, outcome, attempts }: RoundResult): string[] {
+function headlines({ name, hazard, outcome, attempts }: RoundResult, detail: Detail): string[] {
   const isListed = attempts.length > 1 && ['flaky', 'inconclusive', 'not-tried'].includes(outcome)
   const [first] = attempts
   const facts = first === undefined || isListed ? [] : [factsOf(first, hazard)]
@@ -103,7 +157,7 @@ function headlines({ name, hazard, outcome, attempts }: RoundResult): string[] {
     facts.push(`${attempts.length} attempts`)
   }
   const head = `  ${name.padEnd(11)} ${OUTCOME_WORDS[outcome].padEnd(12)}  ${facts.join(', ')}`
-  const listed = (isListed ? attempts : []).flatMap((attempt, i) => {
+  const listed = (isListed && detail.hasBackground ? attempts : []).flatMap((attempt, i) => {
     const scope = attempt.only === undefined ? '' : ' (failed tests only)'
     return paragraph(`Attempt ${i + 1}${scope}: ${endingOf(attempt)}, ${factsOf(attempt, hazard)}`)
   })
@@ -135,7 +189,7 @@ function endingOf({ stalled, exitCode, tests }: Attempt): string {
   return tests?.failed ? `${plural(tests.failed, 'test')} failed` : 'passed'
 }
 
-function details({ hazard, outcome, reason, attempts }: RoundResult): string[] {
+function details({ hazard, outcome, reason, attempts }: RoundResult, { causes }: Detail): string[] {
   const last = attempts.findLast(({ only }) => only === undefined)
   const texts = reason === null ? [] : [reason]
   if (attempts.some(({ stalled }) => stalled)) {
@@ -144,7 +198,7 @@ function details({ hazard, outcome, reason, attempts }: RoundResult): string[] {
   if (last === undefined || !['passed', 'accepted', 'flaky', 'undecided'].includes(outcome))
     return texts
   const missed = [...new Set([...last.skipped.map(({ message }) => message), ...last.notTried])]
-    .slice(0, MAX_SKIPS_SHOWN)
+    .slice(0, causes)
     .map((text) => `Not tried: ${text}`)
   if (isJudgedByBroker(hazard)) return [...texts, ...missed]
   if (outcome === 'passed' && hazard !== null && last.tests?.failed) {
@@ -154,29 +208,35 @@ function details({ hazard, outcome, reason, attempts }: RoundResult): string[] {
   for (const [kind, reach] of hazard === 'combined' ? reached : []) {
     if (reach) texts.push(`${kind} reached ${reachText(reach, last.tests!.ran)}.`)
   }
-  if (reached.length > 0 && reached.every(([, reach]) => reach?.tests === 0)) {
+  if (wasTried(last) && reached.length > 0 && reached.every(([, reach]) => reach?.tests === 0)) {
     texts.push('The hazard fired only outside the tests, for example during their setup.')
+  }
+  if (hazard === 'skew' && last.events.every((event) => event.outcome === 'delayed')) {
+    texts.push('Records were delayed, but no partition overtook another.')
   }
   return [...texts, ...(hazard === 'redeliver' ? missingRedeliveries(last) : []), ...missed]
 }
 
 function missingRedeliveries({ events }: Attempt): string[] {
-  const missing = events.filter(({ outcome }) => outcome !== 'redelivered')
+  const missing = events.filter((event) => !tookEffect(event))
   if (missing.length === 0) return []
   const fact =
     missing.length === events.length
       ? 'No record arrived twice.'
       : `${missing.length} of ${events.length} tried records did not arrive twice.`
-  const cause = missing.some(({ keptPosition }) => keptPosition)
-    ? 'The consumer rejoined its group but kept its position.'
-    : 'In each test, wait until the consumer group has no lag before you check the results.'
-  return [`${fact} ${cause}`]
+  return [`${fact} ${describeMissingRedelivery(missing[0]!)}`]
 }
 
-function failureLines(result: RoundResult, failure: Failure, options: ResultsOptions): string[] {
+function failureLines(
+  result: RoundResult,
+  failure: Failure,
+  options: ResultsOptions,
+  detail: Detail,
+): string[] {
   const { hazard, failedTests = [], attempts } = result
   const alternative = hazard === null ? undefined : options.inPowerShell?.(hazard)
-  const { messages, advice, repeat, lesson, guide } = failure
+  const { advice, repeat, lesson, guide } = failure
+  const messages = failure.messages.slice(0, detail.causes)
   const texts = [...new Set(failedTests.flatMap(({ cannotAccept }) => cannotAccept ?? []))]
   if (!isJudgedByBroker(hazard) && failedTests.every(({ accepted }) => accepted)) {
     const hidden = attempts.at(-1)!.fired - messages.length
@@ -188,28 +248,35 @@ function failureLines(result: RoundResult, failure: Failure, options: ResultsOpt
       texts.push(`${plural(hidden, 'more event')} not shown. Any of them may be the cause.`)
     }
   }
-  for (const text of advice) texts.push(`Probable fix: ${text}`)
+  if (attempts.some(({ only, tests }) => only !== undefined && tests?.failed === 0)) {
+    texts.push('These tests passed alone, so they may depend on an earlier test or run.')
+  }
+  for (const text of detail.hasAdvice ? advice.slice(0, detail.causes) : [])
+    texts.push(`Probable fix: ${text}`)
   return [
     ...texts.flatMap((text) => paragraph(text)),
-    ...suggestionLines(result),
+    ...suggestionLines(result, detail),
     `${INDENT}Repeat: ${repeat}`,
     ...(alternative === undefined ? [] : [`${INDENT}Repeat in PowerShell: ${alternative}`]),
-    ...paragraph(`Lesson: ${lesson.number}, "${lesson.title}" (${options.program} learn)`),
+    ...(detail.hasBackground
+      ? paragraph(`Lesson: ${lesson.number}, "${lesson.title}" (${options.program} learn)`)
+      : []),
     `${INDENT}Guide: ${guide}`,
   ]
 }
 
 /** Lists the findings that the calm round did not have, because they may explain the failure. */
-function newFindings({ findings }: Attempt, calm: readonly Finding[]): string[] {
+function newFindings({ findings }: Attempt, calm: readonly Finding[], detail: Detail): string[] {
   const added = findings.filter(
     ({ kind, topic }) => !calm.some((known) => known.kind === kind && known.topic === topic),
   )
   if (added.length === 0) return []
+  if (!detail.hasBackground) return paragraph(`Findings in this round: ${kindsOf(added)}`)
   const list = added.map((finding) => formatFinding(finding, `${INDENT}  `))
   return [`${INDENT}Findings in this round:`, ...list]
 }
 
-function outputText({ outputWarnings, plan }: ResultsOptions): string {
+function outputText({ outputWarnings, plan }: ResultsOptions, detail: Detail): string {
   if (outputWarnings.length === 0) return ''
   const items = outputWarnings.map(({ round, message }) =>
     wrapped(printable(message), TERMINAL_COLUMNS - 14)
@@ -218,27 +285,30 @@ function outputText({ outputWarnings, plan }: ResultsOptions): string {
   )
   const isDeclared = matcher(plan?.output.mayRepeat)
   const flags = outputWarnings
-    .filter(
-      ({ round, change, topic }) =>
-        REPEATING_HAZARDS.includes(round) && change === 'more' && !isDeclared(topic),
-    )
+    .filter(({ mayBeCopies, topic }) => mayBeCopies && !isDeclared(topic))
     .map(({ topic }) => `  ${flagText('--may-repeat', topic)}`)
   const hint = notice("If these are copies that the topic's consumers tolerate, add:")
   return (
     notice('Warning: hazards changed what the application wrote') +
-    listText(items) +
-    (flags.length === 0 ? '' : hint + listText([...new Set(flags)]))
+    listText(items, detail) +
+    (flags.length === 0 ? '' : hint + listText([...new Set(flags)], detail))
   )
 }
 
-function acceptanceText({ accepted: { file, added, stale } }: ChaosSummary): string {
+function acceptanceText(
+  { accepted: { file, added, stale } }: ChaosSummary,
+  detail: Detail,
+): string {
   const entries = (count: number): string => `${count} ${count === 1 ? 'entry' : 'entries'}`
   const item = (hazard: string, text: string): string =>
     `  ${hazard.padEnd(10)}  ${printable(text)}`
   let text = ''
   if (added.length > 0) {
     text += notice(`Added ${entries(added.length)} to ${file}. Give reasons there, and commit it.`)
-    text += listText(added.map(({ hazard, test }) => item(hazard, test)))
+    text += listText(
+      added.map(({ hazard, test }) => item(hazard, test)),
+      detail,
+    )
   }
   for (const [reason, what] of [
     ['passes', 'pass now'],
@@ -247,15 +317,18 @@ function acceptanceText({ accepted: { file, added, stale } }: ChaosSummary): str
     const list = stale.filter((entry) => entry.reason === reason)
     if (list.length === 0) continue
     text += notice(`${file} has ${entries(list.length)} for tests that ${what}:`)
-    text += listText(list.map(({ hazard, test }) => item(hazard, test)))
+    text += listText(
+      list.map(({ hazard, test }) => item(hazard, test)),
+      detail,
+    )
   }
   return text
 }
 
-function listText(items: readonly string[]): string {
-  const hidden = items.length - MAX_LIST_ITEMS
+function listText(items: readonly string[], detail: Detail): string {
+  const hidden = items.length - detail.items
   const rest = hidden > 0 ? [`  ... and ${hidden} more (see --report)`] : []
-  return `${[...items.slice(0, MAX_LIST_ITEMS), ...rest].join('\n')}\n`
+  return `${[...items.slice(0, detail.items), ...rest].join('\n')}\n`
 }
 
 function totalsText(results: readonly RoundResult[], { accepted }: ChaosSummary): string {
@@ -264,8 +337,11 @@ function totalsText(results: readonly RoundResult[], { accepted }: ChaosSummary)
     return count === 0 ? [] : [`${count} ${word.toLowerCase()}`]
   })
   const total = `${plural(results.length, 'hazard round')}: ${counts.join(', ')}.`
-  if (!hasFired(results)) {
-    return notice(`${total} No hazard fired, so this run shows nothing about them.`)
+  if (!hasTried(results)) {
+    const hasFired = results.some(({ attempts }) => attempts.some(({ fired }) => fired > 0))
+    return notice(
+      `${total} No hazard ${hasFired ? 'took effect' : 'fired'}, so this run shows nothing about them.`,
+    )
   }
   const failed = results
     .flatMap(({ outcome, failedTests = [] }) => (outcome === 'failed' ? failedTests : []))
@@ -278,8 +354,8 @@ function totalsText(results: readonly RoundResult[], { accepted }: ChaosSummary)
   ]
   const canAccept = failed.some(({ name, cannotAccept }) => changed.has(name) && !cannotAccept)
   const hint =
-    'A changed test has found a bug, or is stricter than Kafka allows. In the second case, run ' +
-    `again with --accept to record it in ${accepted.file}.`
+    'Review each CHANGED test: it has found a bug, or is stricter than Kafka allows. ' +
+    `If it is too strict, --accept adds it to ${accepted.file}.`
   return (
     (canAccept ? notice(hint) : '') +
     notice(verdicts.length === 0 ? total : `${total} ${verdicts.join(', ')}.`)

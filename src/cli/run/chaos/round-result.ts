@@ -1,6 +1,7 @@
 // Decides the outcome of a round from its attempts. These types are also the format of `--report`,
 // which docs/reference/run-report.md describes, so their fields must stay.
 import type { Finding } from '../../../telemetry/finding.ts'
+import { tookEffect } from '../../../testing/hazards/hazard-log.ts'
 import type { HazardEvent, HazardKind, HazardSkip } from '../../../testing/hazards/hazard.ts'
 import type { TestFailure } from '../../../testing/runners/test-run.ts'
 import type { ProbedResult } from '../with-probes.ts'
@@ -29,9 +30,10 @@ import {
 
 /**
  * - `'failed'`: the calm round failed, or both attempts failed and the hazard fired in both.
- * - `'inconclusive'`: both attempts failed, at least one of them without the hazard firing.
+ * - `'inconclusive'`: both attempts failed, at least one of them without the hazard firing, or
+ *   other rounds show that the same tests fail anyway.
  * - `'flaky'`: the first attempt failed, and the last passed although the hazard fired.
- * - `'not-tried'`: the last attempt passed without the hazard firing, or there was no attempt.
+ * - `'not-tried'`: the last attempt passed without the hazard taking effect, or there was no attempt.
  * - `'accepted'`: tests failed, but only those in the accepted file.
  * - `'undecided'`: the broker judges the round, and the requests prove neither harm nor safety.
  * - `'split'`: the combined round failed, and the rounds of its hazards tell why.
@@ -139,6 +141,10 @@ export function attemptOf(result: ProbedResult & Partial<Execution>): Attempt {
   }
 }
 
+export function wasTried({ fired, events, notTried }: Attempt): boolean {
+  return events.some(tookEffect) || (fired > events.length && notTried.length === 0)
+}
+
 function testCounts(result: ProbedResult): TestCounts {
   const { runners, tests } = result.tests
   const reached = result.hazards.map(({ kind }): [HazardKind, Reach | null] => {
@@ -208,7 +214,8 @@ export function hazardResult(
     const reasons = first === last ? [] : [repetition, 'The hazard did not fire in the repetition.']
     return result('not-tried', [...reasons, ...last.notTried].join(' '))
   }
-  if (first === last) return result('passed', null)
+  if (first === last)
+    return wasTried(last) ? result('passed', null) : result('not-tried', last.notTried.join(' '))
   return result('flaky', `${repetition} ${possibleCauses(hazard, first)}`)
 }
 
@@ -219,7 +226,7 @@ function failedTestsOf(judged: readonly Judgement[]): FailedTest[] {
     const failures = judged.flatMap(({ tests }) => tests.filter(({ test }) => test.name === name))
     const worst = failures.reduce(worse)
     const { execution } = judged.find(({ tests }) => tests.includes(worst))!
-    const { attribution, events } = eventsOfTest(worst.test, execution)
+    const { events, ...origin } = eventsOfTest(worst.test, execution)
     return {
       name,
       verdict: worst.verdict,
@@ -228,7 +235,7 @@ function failedTestsOf(judged: readonly Judgement[]): FailedTest[] {
       ...(worst.isNew && failures.length < judged.length && { cannotAccept: CHANGING_NAME }),
       ...(worst.test.isSuite && { cannotAccept: WHOLE_SUITE }),
       repeated: failures.length > 1,
-      attribution,
+      ...origin,
       eventCount: events.length,
       events: events.slice(0, MAX_EVENTS_PER_TEST),
     }

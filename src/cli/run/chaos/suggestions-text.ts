@@ -6,52 +6,53 @@ import { notice } from '../../shared/notice.ts'
 import type { CalmNotes } from './calm-notes.ts'
 import { DETAIL_INDENT, paragraph } from './failed-test-text.ts'
 import type { RoundResult } from './round-result.ts'
+import { FULL_DETAIL } from './screen.ts'
 
 const MAX_SHOWN = 10
 
-export function suggestionLines({ suggestions, hazard }: RoundResult): string[] {
-  const { groups = [], repeatedTopics = [] } = suggestions ?? {}
+export function suggestionLines(
+  { suggestions, hazard }: RoundResult,
+  { items, hasBackground } = FULL_DETAIL,
+): string[] {
+  const { groups: hit = [], repeatedTopics = [], isOnlyGroup } = suggestions ?? {}
+  const groups = isOnlyGroup ? [] : hit
   const sections: string[][] = []
-  if (groups.length > 0) {
+  if (groups.length > 0)
     sections.push(
-      paragraph(
-        'The hazard hit these groups. If a group belongs to your tests and not to the application, add its option:',
-      ),
+      paragraph('If a group belongs to your tests and not to the application, spare it:'),
+    )
+  for (const { group, topics, flag, sparesOthers } of groups.slice(0, items)) {
+    const option = flag === null ? '--spare-group PATTERN' : flagText(...flag)
+    const reads = topics.length === 0 ? '' : ` reads ${listed(topics)}`
+    const name = group === '*' ? 'a group with a random name' : group
+    const note = `(${name}${reads}${sparesOthers ? '; also spares other groups' : ''})`
+    const lines = paragraph(`${option}  ${note}`, DETAIL_INDENT)
+    sections.push(
+      lines.length === 1
+        ? lines
+        : [DETAIL_INDENT + option, ...paragraph(note, `${DETAIL_INDENT}  `)],
     )
   }
-  for (const { group, topics, flag, sparesOthers } of groups.slice(0, MAX_SHOWN)) {
-    const option =
-      flag === null ? '--spare-group with a pattern for its random name' : flagText(...flag)
-    const reads = topics.length === 0 ? '' : ` reads ${listed(topics)}`
-    const name = group === '*' ? 'A group with a random name' : group
-    sections.push(paragraph(name + reads, DETAIL_INDENT), [`${DETAIL_INDENT}  ${option}`])
-    if (sparesOthers) sections.push([`${DETAIL_INDENT}  (This option also spares other groups.)`])
-  }
-  if (groups.length > MAX_SHOWN) {
-    sections.push([`${DETAIL_INDENT}... and ${groups.length - MAX_SHOWN} more (see --report)`])
-  }
+  if (groups.length > items)
+    sections.push([`${DETAIL_INDENT}... and ${groups.length - items} more`])
   const shared = [...new Set(groups.flatMap(({ sharedTopic }) => sharedTopic ?? []))]
   if (shared.length > 0) {
     sections.push(
       paragraph('If only your tests read a topic, one option spares all its groups:'),
-      shared.slice(0, MAX_SHOWN).map((topic) => DETAIL_INDENT + flagText('--spare-readers', topic)),
+      shared.slice(0, items).map((topic) => DETAIL_INDENT + flagText('--spare-readers', topic)),
     )
   }
   if (repeatedTopics.length > 0) {
     sections.push(
-      paragraph(
-        "Records were written more often than in the calm round. If a topic's consumers tolerate copies, spare the tests' readers of it, and add:",
-      ),
+      paragraph("If a topic's consumers tolerate copies, spare the tests' readers and add:"),
       repeatedTopics
-        .slice(0, MAX_SHOWN)
+        .slice(0, items)
         .map((topic) => DETAIL_INDENT + flagText('--may-repeat', topic)),
     )
   }
-  if (hazard === 'lost-ack' || hazard === 'failed-send') {
+  if (hasBackground && (hazard === 'lost-ack' || hazard === 'failed-send')) {
     sections.push(
-      paragraph(
-        'If the producer belongs to your tests, exempt it with --spare CLIENT_ID or --spare-topic TOPIC.',
-      ),
+      paragraph("If the producer is a test's, add --spare CLIENT_ID or --spare-topic TOPIC."),
     )
   }
   return sections.flat()

@@ -1,8 +1,9 @@
 // Suggests options after a failed round. Samsa cannot tell the tests' consumers from those of the
 // application, so it lists every group that the hazard hit, and the user chooses.
-import { matcher } from '../../../testing/hazards/spared-readers.ts'
+import { matcher, SparedReaders } from '../../../testing/hazards/spared-readers.ts'
 import { maskedTopic } from '../../../testing/output/masking.ts'
 import { compareOutput } from '../../../testing/output/output-comparison.ts'
+import type { OutputFilter } from '../../../testing/output/output-log.ts'
 import type { ProbedResult } from '../with-probes.ts'
 import { eventsIn } from './test-events.ts'
 
@@ -20,22 +21,19 @@ export interface HitGroup {
 
 export interface Suggestions {
   readonly groups: readonly HitGroup[]
+  /** Present if only one kind of group is not spared. Sparing it would leave nothing to try. */
+  readonly isOnlyGroup?: true
   /** The topics that had more records than in the calm round, and that --may-repeat can name. */
   readonly repeatedTopics: readonly string[]
 }
 
 /** The hazards whose copies --may-repeat hides. */
-export const REPEATING_HAZARDS: readonly string[] = [
-  'redeliver',
-  'lost-ack',
-  'duplicates',
-  'combined',
-]
+const REPEATING_HAZARDS: readonly string[] = ['redeliver', 'lost-ack', 'duplicates']
 
 export function suggestionsFor(
   failed: ProbedResult,
   calm: ProbedResult,
-  mayRepeat: readonly string[] = [],
+  filter: Partial<OutputFilter> = {},
 ): Suggestions {
   const events = eventsIn(failed)
   const [now, before] = [subscriptionsIn(failed), subscriptionsIn(calm)]
@@ -62,14 +60,45 @@ export function suggestionsFor(
       ...(isShared && { sharedTopic: topic }),
     }
   })
-  const canRepeat = events.some(({ kind }) => REPEATING_HAZARDS.includes(kind))
   const repeatedTopics = compareOutput(calm.output ?? [], failed.output ?? [])
-    .filter(({ hasCopies, topic }) => canRepeat && hasCopies && !matcher(mayRepeat)(topic))
+    .filter(
+      ({ hasCopies, topic }) =>
+        hasCopies && mayHaveRepeated(failed, topic) && !matcher(filter.mayRepeat)(topic),
+    )
     .map(({ topic }) => topic)
   return {
     groups: [...new Map(groups.map((it) => [JSON.stringify(it), it])).values()],
+    ...(unsparedKinds(now, new SparedReaders(filter)) === 1 && { isOnlyGroup: true }),
     repeatedTopics,
   }
+}
+
+/**
+ * Returns whether a hazard can have caused copies in a topic, whose name is masked. A repeated
+ * input explains them only in topics that were first written after the input's topic.
+ */
+export function mayHaveRepeated(execution: ProbedResult, topic: string): boolean {
+  const written = (execution.topicUses ?? [])
+    .filter(({ use }) => use.startsWith('writes'))
+    .map((one) => maskedTopic(one.topic))
+  const position = written.indexOf(topic)
+  return eventsIn(execution).some((event) => {
+    const source = maskedTopic(event.topic)
+    if (!REPEATING_HAZARDS.includes(event.kind)) return false
+    if (source === topic) return event.kind === 'lost-ack'
+    return position < 0 || written.indexOf(source) < position
+  })
+}
+
+/** Groups are of one kind if their names and topics differ only in IDs. */
+function unsparedKinds(subscriptions: Subscriptions, spared: SparedReaders): number {
+  const topicsOf = new Map<string, string[]>()
+  for (const { name, topic } of subscriptions)
+    topicsOf.set(name, [...(topicsOf.get(name) ?? []), topic])
+  const kinds = [...topicsOf]
+    .filter(([name, topics]) => !spared.hasGroup(name, topics))
+    .map(([name, topics]) => [name, ...topics.sort()].map(maskedTopic).join())
+  return new Set(kinds).size
 }
 
 type Subscriptions = readonly { readonly name: string; readonly topic: string }[]

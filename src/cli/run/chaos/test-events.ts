@@ -1,4 +1,5 @@
 // Matches hazard events to tests by their times.
+import { tookEffect } from '../../../testing/hazards/hazard-log.ts'
 import type { HazardEvent, HazardOutcome } from '../../../testing/hazards/hazard.ts'
 import { type TestResult, testsAt } from '../../../testing/runners/test-run.ts'
 import type { ProbedResult } from '../with-probes.ts'
@@ -17,9 +18,11 @@ export interface TestEvents {
   readonly attribution: Attribution
   /** The most suspect first. */
   readonly events: readonly HazardEvent[]
+  /** The test that received the first event's record, if it arrived again in this one. */
+  readonly earlierTest?: string
 }
 
-/** How many tests were running when a hazard fired. */
+/** How many tests were running when a hazard fired. A test that passed needs a real redelivery. */
 export interface Reach {
   readonly tests: number
   /** 'at-most' if tests overlapped, and 'at-least' if the oldest events were dropped. */
@@ -41,11 +44,17 @@ export function eventsOfTest({ span }: TestResult, result: ProbedResult): TestEv
   const all = eventsIn(result)
   const unknown = { attribution: 'unknown', events: bySuspicion(all) } as const
   if (span === undefined || !all.every(hasTime)) return unknown
-  const own = all.filter(({ time }) => span.start <= time && time <= span.end)
-  if (own.length > 0) {
-    const isShared = own.some(({ time }) => testsAt(result.tests.tests, time).length > 1)
-    return { attribution: isShared ? 'overlapping' : 'exact', events: bySuspicion(own) }
+  const isDuring = (time = NaN): boolean => span.start <= time && time <= span.end
+  const own = bySuspicion(all.filter(({ time }) => isDuring(time)))
+  const isShared = own.some(({ time }) => testsAt(result.tests.tests, time).length > 1)
+  const attribution = own.length === 0 ? 'earlier' : isShared ? 'overlapping' : 'exact'
+  for (const event of all.filter(({ redeliveredAt }) => isDuring(redeliveredAt))) {
+    const { time, deliveredAt = time } = event
+    const [source, ...others] = testsAt(result.tests.tests, deliveredAt)
+    if (source === undefined || others.length > 0 || isDuring(deliveredAt)) continue
+    return { attribution, events: [...new Set([event, ...own])], earlierTest: source.name }
   }
+  if (own.length > 0) return { attribution, events: own }
   const earlier = all.filter(({ time }) => time < span.start).sort((a, b) => b.time - a.time)
   if (earlier.length === 0 && firedIn(result) > all.length) return unknown
   return { attribution: 'earlier', events: bySuspicion(earlier.slice(0, MAX_EARLIER_EVENTS)) }
@@ -57,9 +66,11 @@ export function reachOf(result: ProbedResult): Reach | null {
   const events = eventsIn(result)
   if (tests.some(({ span }) => span === undefined) || !events.every(hasTime)) return null
   // A test can end before the consumer that received its record is removed.
-  const running = events.map(({ time, deliveredAt = time }) => {
+  const running = events.map((event) => {
+    const { time, deliveredAt = time } = event
     const receivers = testsAt(tests, deliveredAt)
-    return receivers.length > 0 ? receivers : testsAt(tests, time)
+    const hit = receivers.length > 0 ? receivers : testsAt(tests, time)
+    return hit.filter(({ status }) => status === 'failed' || tookEffect(event))
   })
   const isShared = running.some(({ length }) => length > 1)
   const bound = firedIn(result) > events.length ? 'at-least' : isShared ? 'at-most' : 'exact'
