@@ -16,9 +16,9 @@ const MAX_SKIPS_IN_MESSAGE = 3
 /** An event that its hazard updates as the client reacts. */
 export type OpenEvent = { -readonly [Field in keyof EventFacts]: EventFacts[Field] }
 
-/** Returns false if 'redeliver' has removed a member, but the record has not arrived again. */
-export function tookEffect({ kind, outcome }: EventFacts): boolean {
-  return kind !== 'redeliver' || outcome === 'redelivered'
+/** Returns false if the hazard should deliver a record twice, but it has arrived only once. */
+export function tookEffect({ kind, outcome, awaitsOriginal }: EventFacts): boolean {
+  return kind === 'redeliver' ? outcome === 'redelivered' : awaitsOriginal !== true
 }
 
 export class HazardLog {

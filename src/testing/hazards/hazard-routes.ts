@@ -69,6 +69,10 @@ const event = {
       type: 'boolean',
       description: 'If kind is "redeliver": whether no commit has followed the rejected one',
     },
+    awaitsOriginal: {
+      type: 'boolean',
+      description: 'True while the consumer has received only the copy (duplicates)',
+    },
     keptPosition: {
       type: 'boolean',
       description:
@@ -119,7 +123,7 @@ const hazard = {
     skipped: { type: 'array', items: skip },
     notTried: {
       type: ['string', 'null'],
-      description: 'Why the hazard has not been triggered yet, or null if it has been triggered',
+      description: 'Why the hazard has not taken effect yet, or null if it has',
     },
   },
 }

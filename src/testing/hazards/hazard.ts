@@ -111,6 +111,8 @@ export interface HazardEvent extends RecordPosition {
   readonly stoppedCommitting?: boolean
   /** For 'redeliver': true if the consumer rejoined, but continued after the record. */
   readonly keptPosition?: boolean
+  /** For 'duplicates': true while the consumer has received only the copy. */
+  readonly awaitsOriginal?: boolean
   /** For 'lost-ack': whether the producer was idempotent. */
   readonly isIdempotent?: boolean
   /** For 'lost-ack': the producer's client library, if Samsa recognizes it. */
@@ -168,7 +170,7 @@ export interface HazardReport {
   readonly events: readonly HazardEvent[]
   /** The clients and topics that the hazard could not affect, at most 100. */
   readonly skipped: readonly HazardSkip[]
-  /** Why the hazard has not fired, or why 'redeliver' has delivered nothing twice. Otherwise null. */
+  /** Why the hazard has not fired, or why no record arrived twice as intended. Otherwise null. */
   readonly notTried: string | null
 }
 

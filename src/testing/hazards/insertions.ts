@@ -12,6 +12,7 @@ import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
 import type { Partition } from '../../broker/partition/partition.ts'
 import { readerKey } from '../groups/consumer-positions.ts'
 import type { Behavior, HazardContext } from './behavior.ts'
+import type { OpenEvent } from './hazard-log.ts'
 import type { PartitionRead } from './partition-read.ts'
 import type { PartitionWrite } from './partition-write.ts'
 import { LATEST_TIMESTAMP } from './start-offsets.ts'
@@ -172,8 +173,8 @@ export function hideFromExempt(
 class Deliveries {
   readonly #context: HazardContext
   readonly #producerId: number
-  /** The last inserted offset that each consumer has received from each partition. */
-  readonly #delivered = new Map<string, number>()
+  /** The latest event of each consumer and partition. */
+  readonly #delivered = new Map<string, OpenEvent>()
 
   constructor(context: HazardContext, producerId: number) {
     this.#context = context
@@ -188,9 +189,12 @@ class Deliveries {
     const key = JSON.stringify([readerKey(clientId, topic, partition), about.group])
     if (!this.#delivered.has(key) && !context.hasRoom(this.#delivered)) return
     for (const { producerId, baseOffset: offset } of read.batches()) {
-      if (producerId !== this.#producerId || offset <= (this.#delivered.get(key) ?? -1)) continue
-      this.#delivered.set(key, offset)
-      context.fire({ ...about, offset, outcome: 'delivered' })
+      const latest = this.#delivered.get(key)
+      if (offset <= (latest?.offset ?? -1)) continue
+      delete latest?.awaitsOriginal
+      if (producerId !== this.#producerId) continue
+      const copy = producerId === PRODUCER_IDS.duplicates && { awaitsOriginal: true }
+      this.#delivered.set(key, context.fire({ ...about, ...copy, offset, outcome: 'delivered' }))
     }
   }
 }

@@ -1,7 +1,7 @@
 // The hazard 'redeliver' makes a group read a record twice:
 //
 // 1. A member receives one record, and then empty Fetch responses. Otherwise the test would end
-//    before the record is delivered again.
+//    before the record is delivered again. A member that seeks back gets the record at once.
 // 2. At the member's commit of that record, or at a later heartbeat, the coordinator removes it as
 //    if its session had expired. That request then fails with UNKNOWN_MEMBER_ID.
 // 3. When the consumer rejoins, it receives all records, starting at the committed offset.
@@ -13,7 +13,7 @@ import type { Connection } from '../../net/connection.ts'
 import { complete } from '../faults/error-response.ts'
 import type { ClientPartition, GroupMember } from '../groups/group-members.ts'
 import { type Behavior, type HazardContext, PATIENCE_MS, type ReplyChange } from './behavior.ts'
-import type { OpenEvent } from './hazard-log.ts'
+import { MAX_EVENTS, type OpenEvent } from './hazard-log.ts'
 import type { RecordPosition } from './hazard.ts'
 import type { PartitionRead } from './partition-read.ts'
 import type { PartitionWrite } from './partition-write.ts'
@@ -37,7 +37,8 @@ const COMMITS: ReadonlySet<string> = new Set(['OffsetCommit', 'TxnOffsetCommit']
 interface Allowance {
   /** The number of connections that may still receive one record. */
   left: number
-  readonly connections: WeakSet<Connection>
+  /** The record that each connection has received. */
+  readonly connections: WeakMap<Connection, RecordPosition>
   readonly served: RecordPosition[]
 }
 
@@ -134,6 +135,7 @@ export class Redeliver implements Behavior {
       (trial) => trial.state !== 'rejoined' && this.#covers(trial, read),
     )
     if (holding.length === 0) return
+    if (holding.some((trial) => isRetry(trial, read))) return read.firstRecord()?.keepOnly()
     const allowance = holding
       .map((trial) => trial.allowance)
       .find(({ left, connections }) => left > 0 && !connections.has(connection))
@@ -142,22 +144,23 @@ export class Redeliver implements Behavior {
     if (first === undefined) return
     first.keepOnly()
     allowance.left--
-    allowance.connections.add(connection)
-    allowance.served.push({ topic: read.topic, partition: read.partition, offset: first.offset })
+    const record = { topic: read.topic, partition: read.partition, offset: first.offset }
+    allowance.connections.set(connection, record)
+    allowance.served.push(record)
   }
 
   served(read: PartitionRead): void {
     for (const member of read.source.members) {
       const trial = this.#trials.get(member.group)
       if (trial === undefined || !this.#mayReadFor(member.group, read)) continue
-      for (const event of trial.awaited) noteRedelivery(event, read)
+      for (const event of trial.awaited) noteRedelivery(event, read, this.#context)
       const { event } = trial
       if (event === undefined || member.since < trial.removedAt) continue
       this.#resume.fetched(member.group, read.source)
       if (event.topic !== read.topic || event.partition !== read.partition) continue
       if (trial.state === 'rejoined') trial.state = 'over'
       this.#noteKeptPosition(trial)
-      noteRedelivery(event, read)
+      noteRedelivery(event, read, this.#context)
     }
   }
 
@@ -195,7 +198,7 @@ export class Redeliver implements Behavior {
     if (first === undefined) return
     const fresh = members.filter((member) => this.#isDue(member, read, first.offset))
     if (fresh.length === 0 || read.isEmpty) return
-    const allowance: Allowance = { left: members.length, connections: new WeakSet(), served: [] }
+    const allowance: Allowance = { left: members.length, connections: new WeakMap(), served: [] }
     for (const member of fresh) {
       const { clientId, group } = member
       const message =
@@ -208,7 +211,7 @@ export class Redeliver implements Behavior {
         member,
         allowance,
         reschedule: this.#schedule.begin(group, read, first.offset),
-        awaited: earlier.filter(({ outcome }) => outcome === 'came-back'),
+        awaited: earlier.filter(({ outcome }) => outcome !== 'redelivered').slice(-MAX_EVENTS),
         startedAt: cluster.now(),
         deliveredAt: cluster.tests() && cluster.realTime(),
         retractSkip: context.skip({ reason: 'no-heartbeat', group, clientId, message }),
@@ -401,6 +404,9 @@ export class Redeliver implements Behavior {
     // partition that has just been revoked, or that it has lost.
     if (options.group !== undefined || this.#triedClients.has(clientId)) return
     if (cluster.members.withClientId(clientId).length > 0) return
+    const { connection, topic, partition } = read.source
+    const claims = cluster.members.tracker.readerOf(connection, topic, partition)?.claims ?? []
+    if (!connection.isServing() || claims.some(({ by }) => by.memberId !== '')) return
     const message = `${readerName(clientId)} assigns its partitions itself, so it never rebalances.`
     this.#context.skip({ reason: 'manual-assignment', clientId, message })
   }
@@ -418,9 +424,25 @@ export class Redeliver implements Behavior {
   }
 }
 
-function noteRedelivery(event: OpenEvent, read: PartitionRead): void {
+/** Returns whether the consumer has gone back to the trial's record, or to an earlier one. */
+function isRetry({ state, allowance }: Trial, { source }: PartitionRead): boolean {
+  const record = allowance.connections.get(source.connection)
+  if (state !== 'holding' || record?.topic !== source.topic) return false
+  return record.partition === source.partition && source.fetchOffset <= record.offset
+}
+
+function noteRedelivery(event: OpenEvent, read: PartitionRead, { cluster }: HazardContext): void {
   if (event.topic !== read.topic || event.partition !== read.partition) return
-  if (read.isEmpty || read.source.fetchOffset > event.offset) return
+  if (event.outcome === 'redelivered' || read.source.fetchOffset > event.offset) return
+  if (
+    !read
+      .batches()
+      .some(
+        ({ baseOffset, lastOffset }) => baseOffset <= event.offset && event.offset <= lastOffset,
+      )
+  )
+    return
+  if (event.deliveredAt !== undefined) event.redeliveredAt = cluster.realTime()
   event.outcome = 'redelivered'
   delete event.keptPosition
 }

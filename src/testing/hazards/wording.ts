@@ -141,8 +141,11 @@ function describeRedelivery(event: EventFacts): Wording {
   }
 }
 
-/** Explains why the record of a 'redeliver' event has not arrived twice. */
+/** Explains why the record of a 'redeliver' or 'duplicates' event has not arrived twice. */
 export function describeMissingRedelivery(event: EventFacts): string {
+  if (event.kind === 'duplicates') {
+    return `${readerName(event.clientId, event.group)} received the copy at ${positionText(event)}, but not the original after it.`
+  }
   const cause =
     event.keptPosition === true
       ? 'rejoined but kept its position.'

@@ -1,6 +1,7 @@
 // Tests the hazard 'redeliver' with consumers that are unaware of it.
 import { Kafka, logLevel } from 'kafkajs'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
+import { LeaveGroup } from '../../../protocol/api/13-leave-group.ts'
 import {
   LATEST,
   listOffsets,
@@ -447,6 +448,45 @@ test('reports a consumer with manual assignment as not tried', async () => {
   expect(hazard.notTried).toBe('Client app assigns its partitions itself, so it never rebalances.')
 })
 
+test('does not mistake the last Fetch of a spared member for manual assignment', async () => {
+  const hazard = kafka.hazards.add('redeliver', { spareGroups: ['billing'] })
+  await kafka.produce('orders', 'a')
+  const client = new Kafka({ brokers: [kafka.bootstrapServers], logLevel: logLevel.NOTHING })
+  const consumer = client.consumer({
+    groupId: 'billing',
+    maxWaitTimeInMs: 50,
+    heartbeatInterval: 25_000,
+  })
+  onClose(() => consumer.disconnect())
+  await consumer.subscribe({ topic: 'orders', fromBeginning: true })
+  let [memberId, count] = ['', 0]
+  consumer.on(consumer.events.GROUP_JOIN, ({ payload }) => (memberId = payload.memberId))
+  await consumer.run({ autoCommit: false, eachMessage: async () => void count++ })
+  await eventually(() => count === 1)
+  await (
+    await connect(kafka)
+  ).send(LeaveGroup, { groupId: 'billing', memberId } as never, { version: 1 })
+  await kafka.produce('orders', 'b')
+  await eventually(() => count === 2)
+  expect(hazard.skipped).toEqual([])
+})
+
+test('does not count a response that ends before the record as its redelivery', async () => {
+  for (const value of 'abcde') await kafka.produce('orders', value)
+  let resume
+  const stalled = new Promise((resolve) => (resume = resolve))
+  const commit = async () => (values.length > 6 ? stalled : undefined)
+  const { values } = await startConsumer(kafka, { commit, fetchMaxBytes: 1 })
+  onClose(async () => resume())
+  await eventually(() => values.length === 5)
+  const hazard = kafka.hazards.add('redeliver')
+  await kafka.produce('orders', 'f')
+  await eventually(() => values.length > 6)
+  expect([values.join(''), hazard.events[0].outcome]).toEqual(['abcdefa', 'came-back'])
+  resume()
+  await eventually(() => hazard.notTried === null)
+})
+
 test('reports a consumer that stops after its rejected commit', async () => {
   const hazard = kafka.hazards.add('redeliver')
   await kafka.produce('orders', 'a')
@@ -480,6 +520,7 @@ test('does not blame the commit error if the consumer may have been closing', as
   const app = await startConsumer(kafka, { commit, heartbeatIntervalMs: 40_000 })
   await eventually(() => isClosed)
   expect(hazard.events[0].advice).toMatch(/^If the commit error .* already closing/)
+  expect(hazard.notTried).toMatch('Group billing received orders-0@0 only once')
 })
 
 describe('while records are held back', () => {
@@ -492,6 +533,13 @@ describe('while records are held back', () => {
     expect(app.values).toEqual(['a'])
     return { hazard, ...app }
   }
+
+  test('a consumer that seeks back gets its record again, and no later one', async () => {
+    const { consumer, values } = await holding()
+    consumer.seek({ topic: 'orders', partition: 0 }, 0)
+    await eventually(() => values.length > 1)
+    expect(values).toEqual(['a', 'a'])
+  })
 
   test('the hazard gives up after six seconds', async () => {
     const { hazard, values } = await holding()

@@ -168,3 +168,30 @@ test('skew does not take successive consumers with one client ID for one consume
   await eventually(() => values.length > 0)
   expect(hazard.fired).toBe(0)
 })
+
+test.each(['app', 'next'])(
+  "notes when the next test's client %s gets the record",
+  async (clientId) => {
+    const { kafka, startTest, hazard } = await startRound()
+    await kafka.produce('orders', 'a')
+    const first = await startConsumer(kafka, { commit: false, heartbeatIntervalMs: 40_000 })
+    await eventually(() => first.values.length > 0)
+    await first.consumer.commit().catch(() => undefined)
+    await first.stop()
+    await startTest()
+    const startedAt = Date.now()
+    await startConsumer(kafka, { clientId })
+    await kafka.waitForNoLag('billing')
+    expect(hazard.events[0].redeliveredAt).toBeGreaterThanOrEqual(startedAt)
+  },
+)
+
+test('a duplicate counts as tried only when the original has arrived too', async () => {
+  const { kafka, hazard } = await startRound('duplicates')
+  await kafka.produce('orders', 'a'.repeat(9000))
+  expect(await fetchBatches(await connect(kafka))).not.toEqual([])
+  expect(hazard.notTried).toMatch('but not the original')
+  const { values } = await startConsumer(kafka, { assign: [{ topic: 'orders', partition: 0 }] })
+  await eventually(() => values.length === 2)
+  expect(hazard.notTried).toBeNull()
+})

@@ -92,7 +92,7 @@ class Hazard:
 
     @property
     def not_tried(self) -> str | None:
-        """Why the hazard has not fired, or None if it has."""
+        """Why the hazard has not taken effect, or None if it has."""
         self._refresh()
         reason: str | None = self._fields["notTried"]
         return reason

@@ -42,7 +42,7 @@ public final class Hazard {
     return current().objects("skipped").stream().map(one -> one.string("message")).toList();
   }
 
-  /** Returns why the hazard has not fired, or null if it has. */
+  /** Returns why the hazard has not taken effect, or null if it has. */
   public String notTried() {
     return current().string("notTried");
   }
