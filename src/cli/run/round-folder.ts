@@ -68,6 +68,7 @@ export function mergeObservations(
     warnings: distinctWarnings(all.flatMap(({ warnings = [] }) => warnings)),
     output: mergeOutput(all.flatMap(({ output = [] }) => output)),
     topicUses: mergeTopicUses(all.flatMap(({ topicUses = [] }) => topicUses)),
+    sends: all.flatMap(({ sends = [] }) => sends),
   }
 }
 

@@ -9,6 +9,7 @@ import { writeFile } from '../../../storage/fs/whole-file.ts'
 import type { FailedLine } from '../../addons/trace/document.ts'
 import { traceDocument, traceFileName, traceHtml } from '../../addons/trace/html.ts'
 import { usageFailure } from '../../config/start-failure.ts'
+import { maskedTopic } from '../../testing/output/masking.ts'
 import type { RoundSetup } from '../../testing/setup/enclosing-round.ts'
 import { withCode } from '../../testing/trace/failed-line.ts'
 import type { PasswordMask } from '../../testing/trace/password-mask.ts'
@@ -16,9 +17,10 @@ import { unlessFileError } from '../../testing/runners/launch.ts'
 import { withoutDiagnostics } from '../../testing/waits/timeout-report.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { notice } from '../shared/notice.ts'
-import { isNewHarm } from './chaos/broker-verdict.ts'
+import { type BrokerVerdict, isNewHarm } from './chaos/broker-verdict.ts'
 import type { RoundResult } from './chaos/round-result.ts'
-import { AttemptTrace } from './trace-split.ts'
+import { eventsIn } from './chaos/test-events.ts'
+import { AttemptTrace, type TestTimeline } from './trace-split.ts'
 import type { ProbedResult } from './with-probes.ts'
 
 const MAX_FILES = 100
@@ -37,6 +39,7 @@ interface Page {
   readonly test: string | undefined
   readonly failure: string | undefined
   readonly failedAt?: FailedLine | undefined
+  readonly harm?: BrokerVerdict
 }
 
 export class TraceFiles {
@@ -122,9 +125,10 @@ export class TraceFiles {
       const attempts = later.filter(({ hazards }) =>
         hazard === 'combined' ? hazards.includes(',') : hazards === hazard,
       )
-      const harm = brokerVerdicts?.find(isNewHarm)
-      if (harm !== undefined && attempts[0] !== undefined) {
-        pages.push({ attempt: attempts[0], test: undefined, failure: harm.event.message })
+      if (brokerVerdicts !== undefined) {
+        const harms = brokerVerdicts.filter(isNewHarm)
+        for (const page of harms.flatMap((harm) => pageOf(harm, attempts))) pages.push(page)
+        continue
       }
       const names = failedTests.filter(({ accepted }) => !accepted).map(({ name }) => name)
       const isReported = ({ test }: Page): boolean =>
@@ -149,6 +153,7 @@ export class TraceFiles {
             traceOf(this.#attempts[0]!).timelineOf(test, 'Calm round'),
             traceOf(attempt).timelineOf(test, `Hazard round: ${attempt.hazards}`),
           ]
+    if (page.harm !== undefined) timelines[1] = withVerdict(timelines[1]!, page.harm)
     const title = this.#mask.text(titleOf(page))
     const notices = [...new Set(timelines.flatMap((one) => one.notices))]
     const failedAt = page.failedAt && withCode(this.#context.fs, page.failedAt)
@@ -160,6 +165,25 @@ export class TraceFiles {
     writeFile(this.#context.fs, file, Buffer.from(traceHtml(nodeFileSystem(), document)))
     return `  ${printable(title)}\n    ${file}\n`
   }
+}
+
+function pageOf(harm: BrokerVerdict, attempts: readonly TracedAttempt[]): Page[] {
+  const { time, message: failure } = harm.event
+  const attempt = attempts.find(({ result }) => eventsIn(result).some((one) => one.time === time))
+  return attempt === undefined ? [] : [{ attempt, test: undefined, failure, harm }]
+}
+
+/** The broker has traced the event before it was compared with the calm round. */
+function withVerdict(timeline: TestTimeline, { event }: BrokerVerdict): TestTimeline {
+  const { kind, group, topic, offset, outcome, message: text } = event
+  const clusters = timeline.clusters.map((events) =>
+    events.map((one) =>
+      one.name === kind && one.group === group && one.topic === topic && one.offset === offset
+        ? { ...one, outcome, text }
+        : one,
+    ),
+  )
+  return { ...timeline, clusters }
 }
 
 function failuresIn(attempt: TracedAttempt): Page[] {
@@ -174,6 +198,7 @@ function failuresIn(attempt: TracedAttempt): Page[] {
   return exitCode === 0 ? [] : [{ attempt, test: undefined, failure: withoutDiagnostics(message) }]
 }
 
-function titleOf({ attempt, test = 'Whole run' }: Page): string {
+function titleOf({ attempt, harm, test = 'Whole run' }: Page): string {
+  if (harm !== undefined) return `${test} (${attempt.hazards}, ${maskedTopic(harm.topic)})`
   return attempt.hazards === '' ? test : `${test} (${attempt.hazards})`
 }

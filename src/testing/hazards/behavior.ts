@@ -27,6 +27,8 @@ export type ReplyChange = (reply: unknown) => unknown
 export interface Behavior {
   /** Called before a request other than Produce, Fetch and ShareFetch is handled. */
   request?(arrived: ArrivedRequest): ReplyChange | undefined
+  /** Returns how long to delay the response to such a request, after its change has run. */
+  delayMs?(arrived: ArrivedRequest): number
   /**
    * Called before a Produce request is handled, for each of its partitions that the broker leads.
    */

@@ -10,13 +10,13 @@ import { RepeatedOutput } from '../output/repeated-output.ts'
 import { until } from '../waits/waits.ts'
 import { type Behavior, type ClusterView, HazardContext, PATIENCE_MS } from './behavior.ts'
 import { DataPath, type HazardEffect } from './data-path.ts'
-import { FailedSend } from './failed-send.ts'
 import { HazardLog, type OpenEvent } from './hazard-log.ts'
 import type { Hazard, HazardKind, HazardOptions, Hazards } from './hazard.ts'
 import { ExtraRecords, Gaps } from './insertions.ts'
 import { LostAck } from './lost-ack.ts'
 import { Malformed } from './malformed.ts'
 import { Redeliver } from './redeliver.ts'
+import { FailedSend } from './sends/failed-send.ts'
 import { Skew } from './skew.ts'
 import type { StandingHazards } from './standing-hazards.ts'
 import { StartOffsets } from './start-offsets.ts'
@@ -180,10 +180,14 @@ export class HazardRunner implements Hazards {
    */
   restart(): void {
     this.#active = []
-    const { output, clients } = this.standing ?? {}
+    const { output, clients, sends } = this.standing ?? {}
     this.#repeated = output?.filter.mayRepeat && new RepeatedOutput(output.filter, this.#cluster)
     const recorders =
       output && clients ? [new OutputRecorder(output), clients.observer(this.#cluster)] : []
+    for (const { kind, ...options } of sends?.setup.observed ?? []) {
+      const context = new HazardContext(new HazardLog(kind, options), this.#cluster)
+      recorders.push(new FailedSend(context, sends))
+    }
     this.#observers = this.#repeated ? [this.#repeated, ...recorders] : recorders
     this.#recent = []
     this.#isEnding = false
@@ -205,7 +209,16 @@ export class HazardRunner implements Hazards {
     const changes = this.#behaviors().flatMap((behavior) => behavior.request?.(arrived) ?? [])
     // Observe the real committed offsets, before a hazard fills in missing ones.
     if (observed !== undefined) changes.unshift(observed)
-    return { reply: (reply) => changes.reduce((changed, change) => change(changed), reply) }
+    return {
+      reply: (reply) => changes.reduce((changed, change) => change(changed), reply),
+      delivery: () => {
+        const delayMs = this.#behaviors().reduce(
+          (ms, one) => Math.max(ms, one.delayMs?.(arrived) ?? 0),
+          0,
+        )
+        return delayMs > 0 ? { delayMs } : {}
+      },
+    }
   }
 
   #activate(log: HazardLog, owner: Pick<Active, 'hazard'>): void {
@@ -213,7 +226,7 @@ export class HazardRunner implements Hazards {
     const behavior = createBehavior(
       kind,
       new HazardContext(log, this.#cluster),
-      owner.hazard === undefined,
+      owner.hazard === undefined ? this.standing : undefined,
     )
     this.#active = [...this.#active, { kind, behavior, ...owner }].sort(
       (a, b) => ORDER.indexOf(a.kind) - ORDER.indexOf(b.kind),
@@ -252,10 +265,15 @@ export class HazardRunner implements Hazards {
   }
 }
 
-function createBehavior(kind: HazardKind, context: HazardContext, isStanding: boolean): Behavior {
+function createBehavior(
+  kind: HazardKind,
+  context: HazardContext,
+  standing?: StandingHazards,
+): Behavior {
+  const isStanding = standing !== undefined
   if (kind === 'redeliver') return new Redeliver(context, isStanding ? 'test' : 'group')
   if (kind === 'lost-ack') return new LostAck(context)
-  if (kind === 'failed-send') return new FailedSend(context)
+  if (kind === 'failed-send') return new FailedSend(context, standing?.sends)
   if (kind === 'malformed') return new Malformed(context)
   if (kind === 'skew') return new Skew(context)
   return kind === 'gaps' ? new Gaps(context, isStanding) : new ExtraRecords(context, kind)

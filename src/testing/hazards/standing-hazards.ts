@@ -6,6 +6,7 @@ import type { TrafficSummary } from '../requests/traffic-summary.ts'
 import { HazardLog } from './hazard-log.ts'
 import type { HazardReport, HazardRule } from './hazard.ts'
 import { RoundWarnings } from './round-warnings.ts'
+import type { SendPlan } from './sends/send-plan.ts'
 import type { TestStarts } from './test-starts.ts'
 
 /**
@@ -25,6 +26,8 @@ export class StandingHazards {
   readonly clients = new ClientSummary()
   /** Present if probes log the tests of the run. */
   tests: TestStarts | undefined
+  /** Present if the run includes 'failed-send'. */
+  sends: SendPlan | undefined
   readonly warnings = new RoundWarnings()
   /** Present with `samsa run --trace`: the folder to which the clusters write their traces. */
   readonly traceFolder: string | undefined

@@ -263,11 +263,11 @@ export function describeIdleHazard(kind: HazardKind, options: HazardOptions): st
     tombstones: `read a record${where} that was written while the hazard was on`,
     duplicates: `read a record${where} that was written while the hazard was on`,
     malformed: `read a JSON record${where} that was written while the hazard was on`,
-    'failed-send': `had uncommitted records at the first write to ${topic ?? 'an output topic'}`,
+    'failed-send': `had uncommitted records during a write to ${topic ?? 'an output topic'}`,
   }
   const caveat =
     kind === 'failed-send'
-      ? ' Samsa cannot try a send that arrives after the commit of its input.'
+      ? ' Samsa cannot try a send that begins after the commit of its input.'
       : ''
   return `${subject} ${missing[kind]}${spared}.${caveat}`
 }

@@ -8,6 +8,8 @@ import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import type { Finding, Warning } from '../../telemetry/finding.ts'
 import type { HazardReport, HazardRule } from '../hazards/hazard.ts'
+import { SendPlan, type SendSetup } from '../hazards/sends/send-plan.ts'
+import type { SendRecording } from '../hazards/sends/send-recording.ts'
 import { StandingHazards } from '../hazards/standing-hazards.ts'
 import { TestStarts } from '../hazards/test-starts.ts'
 import { type OutputFilter, OutputLog, type TopicOutput } from '../output/output-log.ts'
@@ -38,6 +40,8 @@ export interface RoundSetup {
   readonly traffic?: TrafficFilter
   /** Present if the brokers should count the records that clients write. */
   readonly output?: OutputFilter
+  /** Present if the brokers should record outputs for 'failed-send'. */
+  readonly sends?: SendSetup | undefined
   /** The folder for the brokers' traces, if they should record any. */
   readonly traceFolder?: string
   /** The folder in which probes log the tests, if any do. */
@@ -58,10 +62,11 @@ export interface Observations {
   readonly warnings?: readonly Warning[]
   readonly output?: readonly TopicOutput[]
   readonly topicUses?: readonly TopicUse[]
+  readonly sends?: readonly SendRecording[]
 }
 
 export function standingHazardsOf(setup: RoundSetup, fs = nodeFileSystem()): StandingHazards {
-  const { rules, traffic, output, traceFolder, testLog } = setup
+  const { rules, traffic, output, traceFolder, testLog, sends } = setup
   const hazards = new StandingHazards(
     rules,
     traffic && new TrafficSummary(traffic),
@@ -69,6 +74,7 @@ export function standingHazardsOf(setup: RoundSetup, fs = nodeFileSystem()): Sta
     traceFolder,
   )
   if (testLog !== undefined) hazards.tests = new TestStarts(fs, testLog)
+  hazards.sends = sends && new SendPlan(sends)
   return hazards
 }
 
@@ -83,6 +89,7 @@ export function observationsOf(
     warnings: hazards.warnings.all(),
     output: hazards.output?.report() ?? [],
     topicUses: hazards.clients.uses,
+    sends: hazards.sends?.recordings ?? [],
   }
 }
 

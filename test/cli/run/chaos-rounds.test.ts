@@ -102,7 +102,7 @@ test('runs skew twice, skips a hazard without traffic and explains a failure', a
           --spare-group billing  (billing)
         Repeat: samsa run --chaos-only redeliver -- pytest
         Lesson: 4, "Committed offsets: at most once, at least once" (samsa learn)
-        Guide: docs/guides/chaos.md#a-consumer-gets-a-record-twice
+        Guide: docs/reference/chaos-bugs.md#a-consumer-gets-a-record-twice
       calm        passed        2.0 s
       lost-ack    not tried
         No producer wrote a record in the calm round.

@@ -175,7 +175,7 @@ describe('verdicts', () => {
             --spare-group billing  (billing)
           Repeat: samsa run --chaos-only redeliver -- pytest
           Lesson: 4, "Committed offsets: at most once, at least once" (samsa learn)
-          Guide: docs/guides/chaos.md#a-consumer-gets-a-record-twice
+          Guide: docs/reference/chaos-bugs.md#a-consumer-gets-a-record-twice
         calm        passed        2.0 s, 3 tests
       samsa: For all details, use --report FILE or --trace DIR.
       samsa: Review each CHANGED test: it has found a bug, or is stricter than Kafka

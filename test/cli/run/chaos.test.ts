@@ -292,7 +292,7 @@ test.each(Object.entries(HAZARD_TEXTS))('the lesson and the guide for %s exist',
   const file = readdirSync(lessons).find((name) => new RegExp(`^${number}-[^.]+\\.md$`).test(name))
   expect(readFileSync(`${lessons}/${file}`, 'utf8')).toMatch(`# ${text.lesson.title}\n`)
   const [page, anchor] = text.guide.split('#')
-  const heading = new RegExp(`^### ${anchor.replaceAll('-', ' ')}$`, 'im')
+  const heading = new RegExp(`^## ${anchor.replaceAll('-', ' ')}$`, 'im')
   expect(readFileSync(page, 'utf8')).toMatch(heading)
 })
 
@@ -300,7 +300,9 @@ test('the commands in the chaos guides are valid', async () => {
   const guide = ['docs/guides/chaos.md', 'docs/reference/chaos-bugs.md']
     .map((page) => readFileSync(page))
     .join('')
-  const commands = [...guide.matchAll(/^ *(?:\$ )?samsa (run .*)$/gm)].map(([, line]) => line)
+  const commands = [...guide.matchAll(/^ *(?:\$ )?(?:npx )?samsa (run .*)$/gm)].map(
+    ([, line]) => line,
+  )
   expect(commands.length).toBeGreaterThan(8)
   for (const command of commands) {
     const context = fakeContext({ run: async () => 0 })

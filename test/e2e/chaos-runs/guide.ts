@@ -1,6 +1,6 @@
-// Runs the examples of docs/reference/chaos-bugs.md as printed. The wrong code must produce the
-// printed output, and the fixed code must pass. With UPDATE_GUIDE=1, the printed output is replaced
-// instead.
+// Runs the examples of the chaos guide and the catalogue of bugs as printed. The wrong code must
+// produce the printed output, and the fixed code must pass. With UPDATE_GUIDE=1, the printed output
+// is replaced instead.
 import assert from 'node:assert/strict'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -19,28 +19,44 @@ const RESULTS = new RegExp(
   ].join('\\n'),
   'm',
 )
-const GUIDE = 'docs/reference/chaos-bugs.md'
+/** Returns the part of the results that each page shows. */
+const EXCERPTS: Record<string, (stderr: string) => string> = {
+  'docs/guides/chaos.md': (stderr) => `...\n${stderr.slice(stderr.indexOf('samsa: Results'))}`,
+  'docs/reference/chaos-bugs.md': (stderr) => {
+    assert.match(stderr, RESULTS)
+    return `...\n${RESULTS.exec(stderr)!.groups!['explanation']}...\n`
+  },
+}
 
 export function guideChecks(): Check[] {
-  const text = readFileSync(GUIDE, 'utf8')
+  return Object.keys(EXCERPTS).flatMap(checksOf)
+}
+
+function checksOf(page: string): Check[] {
+  const text = readFileSync(page, 'utf8')
   const blocks = [...text.matchAll(/^```js\n(\/\/ (.+)\n[^]*?)^```/gm)]
   assert.equal(blocks.length, text.match(/^```js$/gm)!.length, 'each snippet names its file')
   const files = new Map(blocks.map(([, code, name]) => [name!, code!]))
   const names = [...files.keys()].flatMap((file) => /^(.+)\.test\.mjs$/.exec(file)?.[1] ?? [])
-  assert.equal(files.size, 1 + 3 * names.length, 'each example has wrong code, a test and a fix')
+  assert.equal(
+    files.size,
+    Number(files.has('setup.mjs')) + 3 * names.length,
+    'each example has wrong code, a test and a fix',
+  )
   return names.map((name) => ({
     labels: ['guide', name],
     run: async () => {
       const project = createProject(files)
       try {
-        const printed = new RegExp(`^\\$ samsa (run .* ${name}\\.test\\.mjs)\\n([^\`]*)`, 'm').exec(
-          text,
-        )
+        const printed = new RegExp(
+          `^\\$ (?:npx )?samsa (run .* ${name}\\.test\\.mjs)\\n([^\`]*)`,
+          'm',
+        ).exec(text)
         const words = printed?.[1]!.split(' ') ?? ['run', '--', 'node', `${name}.test.mjs`]
         const wrong = await samsa(words, project)
         assert.equal(wrong.exitCode, 1, wrong.output)
         if (printed === null) assert.match(wrong.output, /ERR_ASSERTION/)
-        else compare(printed[1]!, printed[2]!, wrong.stderr)
+        else compare(page, printed[1]!, printed[2]!, wrong.stderr)
         writeFileSync(path.join(project, `${name}.mjs`), files.get(`${name}.mjs, fixed`)!)
         const { report, output } = await reportedRun(words.slice(1), project)
         assert.ok(
@@ -67,13 +83,13 @@ function createProject(files: ReadonlyMap<string, string>): string {
   return project
 }
 
-function compare(command: string, printed: string, stderr: string): void {
-  assert.match(stderr, RESULTS)
-  const actual = `...\n${RESULTS.exec(stderr)!.groups!['explanation']}...\n`
-  if (process.env['UPDATE_GUIDE'] !== '1') return assert.equal(actual, printed)
-  const line = `$ samsa ${command}\n`
+function compare(page: string, command: string, printed: string, stderr: string): void {
+  const actual = EXCERPTS[page](stderr)
+  const timeless = (text: string) => text.replaceAll(/\d+\.\d s\b/g, 'TIME')
+  if (process.env['UPDATE_GUIDE'] !== '1') return assert.equal(timeless(actual), timeless(printed))
+  const line = `samsa ${command}\n`
   writeFileSync(
-    GUIDE,
-    readFileSync(GUIDE, 'utf8').replace(line + printed, () => line + actual),
+    page,
+    readFileSync(page, 'utf8').replace(line + printed, () => line + actual),
   )
 }

@@ -4,6 +4,7 @@
 //   retrying                sends again after an error, and skips malformed orders
 //   dead-letter             writes to orders.dlq after an error
 //   swallowing              ignores an error
+//   unawaited               commits without waiting for its send
 //   counting                numbers the invoices itself, so a copy differs from its original
 //   fragile                 crashes on a malformed order
 //   transactional           aborts after an error, and seeks back
@@ -21,7 +22,12 @@ const CLIENTS: Record<string, () => readonly string[]> = {
   'kafka-go': () => [goProgram('relay')],
   java: () => prepareJava('Relay'),
 }
-const TRANSACTIONAL_CLIENTS = ['confluent-kafka', 'java']
+/** The variants that only some clients have. */
+const CLIENTS_OF = {
+  transactional: ['confluent-kafka', 'java'],
+  'transactional-skipping': ['confluent-kafka', 'java'],
+  unawaited: ['java'],
+}
 
 const DECLARED = '--spare-readers invoices --may-repeat invoices'
 const REDELIVER = '--chaos-only redeliver'
@@ -42,6 +48,7 @@ const CASES: Record<string, Case> = {
   'visible-copy': ['retrying', `${REDELIVER} --spare-group checker`, 'failed', /--may-repeat/],
   'different-copy': ['counting', `${REDELIVER} ${DECLARED}`, 'failed', /group\s+billing/],
   swallowed: ['swallowing', FAILED_SEND, 'failed', /LOST +invoices.*orders-0@0/s],
+  unawaited: ['unawaited', FAILED_SEND, 'failed', /LOST +invoices/],
   'dead-letter': ['dead-letter', FAILED_SEND, 'passed', /orders\.dlq/],
   skipped: ['retrying', MALFORMED, 'passed', /safe +orders/],
   stuck: ['fragile', MALFORMED, 'failed', /STUCK +orders/],
@@ -52,10 +59,7 @@ const CASES: Record<string, Case> = {
 export function relayChecks(): Check[] {
   return Object.entries(CLIENTS).flatMap(([client, prepare]) =>
     Object.entries(CASES)
-      .filter(
-        ([, [variant]]) =>
-          !variant.startsWith('transactional') || TRANSACTIONAL_CLIENTS.includes(client),
-      )
+      .filter(([, [variant]]) => CLIENTS_OF[variant]?.includes(client) ?? true)
       .map(([name, one]) => ({
         labels: ['relays', name, client],
         run: () => check(one, prepare()),

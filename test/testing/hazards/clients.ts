@@ -1,5 +1,5 @@
 // Clients that reach the fixture over TCP, so that hazards affect them.
-import { Kafka, logLevel, Partitioners } from 'kafkajs'
+import { Kafka, logLevel, type Message, Partitioners } from 'kafkajs'
 import { systemClock } from '../../../base/clock.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
 import { BatchView } from '../../../protocol/records/index.ts'
@@ -117,18 +117,21 @@ export async function startConsumer(
   return { values, offsets, consumer, stop }
 }
 
-/** Returns a function that writes one batch, with the client ID `sender` and no idempotence. */
-export async function startSender({ bootstrapServers }: Pick<TestKafka, 'bootstrapServers'>) {
+/** Returns a function that writes one batch, without idempotence. */
+export async function startSender(
+  { bootstrapServers }: Pick<TestKafka, 'bootstrapServers'>,
+  clientId = 'sender',
+) {
   const client = new Kafka({
     brokers: [bootstrapServers],
-    clientId: 'sender',
+    clientId,
     logLevel: logLevel.NOTHING,
     retry: { initialRetryTime: 10 },
   })
   const producer = client.producer({ createPartitioner: Partitioners.DefaultPartitioner })
   await producer.connect()
   onClose(() => producer.disconnect())
-  return (topic: string, ...values: (string | { key: string; value: string })[]) =>
+  return (topic: string, ...values: (string | Message)[]) =>
     producer.send({
       topic,
       messages: values.map((value) => (typeof value === 'string' ? { value } : value)),

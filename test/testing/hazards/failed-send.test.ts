@@ -173,6 +173,32 @@ describe('failed-send', () => {
     },
   )
 
+  test.each([
+    ['binary', (part, input) => `\0${part} ${input}`],
+    ['masked', (part, input) => `${part} ${input.repeat(8)}`],
+    ['equal', (part) => part],
+  ])('does not take the %s outputs of later inputs for a retry', async (_, valueOf) => {
+    const hazard = kafka.hazards.add('failed-send')
+    await kafka.produce('orders', 'a', 'b', 'c')
+    const [app, send] = [await startConsumer(kafka, { commit: false }), await startSender(kafka)]
+    await eventually(() => app.values.length === 3)
+    for (const [index, input] of app.values.entries()) {
+      await send('bills', valueOf('pick', input), valueOf('pack', input)).catch(String)
+      await app.consumer.commit([{ topic: 'orders', partition: 0, offset: index + 1 }])
+    }
+    expect(hazard.events).toMatchObject([{ outcome: 'undecided' }])
+  })
+
+  test('counts a record with a new ID as a retry if its input was read again', async () => {
+    const hazard = kafka.hazards.add('failed-send')
+    const [app, send] = [await holdOrder(), await startSender(kafka)]
+    await send('bills', 'bill aaaaaaaa').catch(String)
+    app.consumer.seek({ topic: 'orders', partition: 0 }, 0)
+    await eventually(() => app.values.length === 2)
+    await send('bills', 'bill bbbbbbbb')
+    expect(hazard.events).toMatchObject([{ outcome: 'resent' }])
+  })
+
   test('suggests sparing a group that reads both the input and the output', async () => {
     const hazard = kafka.hazards.add('failed-send')
     const send = await startSender(kafka)

@@ -112,7 +112,9 @@ function isForTest(entry: Entry): entry is AcceptedEntry {
 /** The result also has the fields that the user has added. */
 function parseFile(file: string, text: string): { readonly accepted: Entry[] } {
   const reject = (problem: string): never => {
-    throw usageFailure(`Invalid file ${file}: ${problem}. See docs/guides/chaos.md for its format.`)
+    throw usageFailure(
+      `Invalid file ${file}: ${problem}. See docs/reference/chaos-runs.md for its format.`,
+    )
   }
   let content: { readonly accepted?: unknown } | null | undefined
   try {

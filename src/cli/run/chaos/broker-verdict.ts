@@ -2,6 +2,7 @@
 // the tests of correct applications too, so a failed test does not fail the round.
 import type { HazardEvent, HazardOutcome } from '../../../testing/hazards/hazard.ts'
 import { maskedTopic } from '../../../testing/output/masking.ts'
+import type { OutputTrial } from './broker-round.ts'
 import type { PlannedRound } from './chaos-options.ts'
 import { attemptOf, failureOf, type RoundOutcome, type RoundResult } from './round-result.ts'
 import { eventsIn } from './test-events.ts'
@@ -16,8 +17,9 @@ export interface BrokerVerdict {
   readonly event: HazardEvent
 }
 
-type Evidence = Pick<Baseline, 'calm' | 'accepted'>
+export type Evidence = Pick<Baseline, 'calm' | 'accepted'>
 
+const MAX_REASONS = 3
 const SAFE: readonly HazardOutcome[] = ['resent', 'dead-lettered', 'stopped', 'got-past']
 
 export function brokerVerdicts(
@@ -41,27 +43,39 @@ export function isNewHarm({ verdict, accepted }: BrokerVerdict): boolean {
   return !accepted && (verdict === 'lost' || verdict === 'stuck')
 }
 
-/** `executions` has a repetition if the first execution showed new harm. */
+interface Trials {
+  /** Each has one execution, and its repetition if it showed new harm. */
+  readonly trials: readonly (readonly Execution[])[]
+  readonly outputs: readonly OutputTrial[]
+}
+
 export function brokerResult(
   { name, hazard }: PlannedRound,
-  executions: readonly Execution[],
+  { trials, outputs }: Trials,
   evidence: Evidence,
   repeat: string,
 ): RoundResult {
-  const attempts = executions.map(attemptOf)
-  const [first = [], again = []] = executions.map((one) => brokerVerdicts(one, evidence))
+  const attempts = trials.flat().map(attemptOf)
+  const judged = trials.map((trial) => trial.map((one) => brokerVerdicts(one, evidence)))
+  const confirmed = judged.flatMap(([verdicts, again]) => (again?.some(isNewHarm) ? verdicts! : []))
+  const first = judged.flatMap(([verdicts]) => verdicts!)
   const result = (outcome: RoundOutcome, reason: string | null = null): RoundResult => {
-    return { name, hazard, outcome, reason, attempts, brokerVerdicts: first }
+    const listed = outputs.length > 0 && { outputs }
+    return { name, hazard, outcome, reason, attempts, brokerVerdicts: first, ...listed }
   }
-  const harmful = first.filter(isNewHarm).map(({ event }) => event)
-  if (again.some(isNewHarm)) return { ...result('failed'), failure: failureOf(harmful, [], repeat) }
-  if (harmful.length > 0) {
-    return result(
-      'flaky',
-      'The repetition did not confirm this result, so it may depend on timing.',
-    )
+  const unconfirmed = first.filter((one) => isNewHarm(one) && !confirmed.includes(one))
+  const doubt =
+    unconfirmed.length === 0
+      ? null
+      : `The repetition did not confirm the result for ${unconfirmed[0]!.topic}, so it may depend on timing.`
+  const harmful = confirmed.filter(isNewHarm).map(({ event }) => event)
+  if (harmful.length > 0)
+    return { ...result('failed', doubt), failure: failureOf(harmful, [], repeat) }
+  if (doubt !== null) return result('flaky', doubt)
+  if (first.length === 0) {
+    const reasons = (outputs.length > 0 ? outputs : attempts).flatMap((one) => one.notTried ?? [])
+    return result('not-tried', [...new Set(reasons)].slice(0, MAX_REASONS).join(' '))
   }
-  if (first.length === 0) return result('not-tried', [...new Set(attempts[0]!.notTried)].join(' '))
   if (first.some(({ verdict }) => verdict === 'undecided')) {
     return result('undecided', 'The requests prove neither a bug nor a correct reaction.')
   }

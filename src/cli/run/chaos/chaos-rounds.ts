@@ -11,7 +11,7 @@ import type { Supervisor } from '../attempt.ts'
 import type { ProbedResult } from '../with-probes.ts'
 import { seconds } from '../summary.ts'
 import { type AcceptedEntry, AcceptedFile } from './accepted-file.ts'
-import { brokerResult, brokerVerdicts, isNewHarm } from './broker-verdict.ts'
+import { playBrokerRound } from './broker-round.ts'
 import { type CalmNotes, calmNotes } from './calm-notes.ts'
 import {
   type ChaosPlan,
@@ -63,6 +63,8 @@ const EXIT_INTERRUPTED = EXIT_SIGNAL + constants.signals.SIGINT
 const EXIT_WINDOWS_INTERRUPTED = 0xc0_00_01_3a
 /** More tests are repeated with the whole command, because their names go on a command line. */
 const MAX_TESTS_REPEATED_ALONE = 50
+/** The executions of --chaos-basic, without those of the rounds that --may-hold adds. */
+const MAX_BASIC_EXECUTIONS = 6
 
 export class ChaosRounds {
   readonly #context: CommandContext
@@ -101,8 +103,9 @@ export class ChaosRounds {
     const alone = plan.rounds.filter((round) => !together.includes(round))
     const total = 1 + alone.length + Math.min(1, together.length)
     this.#say(`Round 1 of ${total}: calm (baseline, no simulated delivery problems)`)
+    const observed = plan.rounds.find(({ hazard }) => hazard === 'failed-send')?.rules
     this.#calm = await this.#attempt(
-      { rules: [], traffic: plan.traffic },
+      { rules: [], traffic: plan.traffic, ...(observed && { sends: { observed } }) },
       (start) => start().exited,
     )
     this.#finish(calmResult(attemptOf(this.#calm), this.#interruption !== undefined))
@@ -138,26 +141,22 @@ export class ChaosRounds {
 
   async #brokerRound(round: PlannedRound): Promise<RoundResult> {
     const { name, hazard } = round
-    const evidence = { calm: this.#calm, accepted: this.#accepted }
+    const { plan, repeatCommand } = this.#options
+    const spent = this.#results
+      .filter((one) => one.hazard === null || one.hazard === 'redeliver')
+      .flatMap(({ attempts }) => attempts).length
     this.#say('Tests may fail in this round. Samsa judges it by the requests of your clients.')
-    const first = await this.#watchedAttempt(round)
-    const executions = [first]
-    this.#witnesses.push(first)
-    if (this.#interruption === undefined && brokerVerdicts(first, evidence).some(isNewHarm)) {
-      this.#say(`Round ${name} failed. Repeating it to confirm the result.`)
-      executions.push(await this.#watchedAttempt(round))
-    }
-    if (this.#interruption !== undefined) {
-      return {
-        name,
-        hazard,
-        outcome: 'interrupted',
-        reason: null,
-        attempts: executions.map(attemptOf),
-      }
-    }
-    const repeat = this.#options.repeatCommand(hazard)
-    return this.#withSuggestions(brokerResult(round, executions, evidence, repeat), first)
+    const { result, executions } = await playBrokerRound(round, {
+      evidence: { calm: this.#calm, accepted: this.#accepted },
+      repeat: repeatCommand(hazard),
+      maxExecutions: plan.isBasic ? MAX_BASIC_EXECUTIONS - spent : Infinity,
+      execute: (sends) => this.#watchedAttempt({ ...round, sends }),
+      isInterrupted: () => this.#interruption !== undefined,
+      say: (text) => this.#say(text),
+    })
+    for (const execution of executions) this.#witnesses.push(execution)
+    if (this.#interruption === undefined) return this.#withSuggestions(result, executions[0]!)
+    return { name, hazard, outcome: 'interrupted', reason: null, attempts: result.attempts }
   }
 
   #withSuggestions(result: RoundResult, first: Execution): RoundResult {
@@ -293,7 +292,7 @@ export class ChaosRounds {
   }
 
   async #watchedAttempt(
-    { name, rules }: Pick<PlannedRound, 'name' | 'rules'>,
+    { name, rules, sends }: Pick<PlannedRound & RoundSetup, 'name' | 'rules' | 'sends'>,
     only?: readonly string[],
   ): Promise<Execution> {
     const calmMs = this.#calm.durationMs
@@ -320,7 +319,7 @@ export class ChaosRounds {
     let readTests = (): TestRun => NO_TESTS
     const watched = { clock: this.#context.clock, calm: this.#calm, testsSoFar: () => readTests() }
     const supervise: Supervisor = (start) => watchForStall(start(), watched, events)
-    const result = await this.#attempt({ rules }, supervise, {
+    const result = await this.#attempt({ rules, ...(sends && { sends }) }, supervise, {
       watch: (read) => (readTests = read),
       ...(only && { only }),
     })

@@ -23,27 +23,27 @@ export const HAZARD_TEXTS: Readonly<Record<HazardKind, HazardText>> = {
   redeliver: {
     summary: 'a consumer gets a record twice',
     lesson: OFFSETS,
-    guide: 'docs/guides/chaos.md#a-consumer-gets-a-record-twice',
+    guide: 'docs/reference/chaos-bugs.md#a-consumer-gets-a-record-twice',
   },
   'lost-ack': {
     summary: 'a producer gets no response',
     lesson: IDEMPOTENCE,
-    guide: 'docs/guides/chaos.md#a-producer-gets-no-response',
+    guide: 'docs/reference/chaos-bugs.md#a-producer-gets-no-response',
   },
   skew: {
     summary: 'one partition overtakes another',
     lesson: { number: 2, title: 'Keys and partitions' },
-    guide: 'docs/guides/chaos.md#one-partition-overtakes-another',
+    guide: 'docs/reference/chaos-bugs.md#one-partition-overtakes-another',
   },
   gaps: {
     summary: 'offsets have gaps',
     lesson: COMPACTION,
-    guide: 'docs/guides/chaos.md#offsets-have-gaps',
+    guide: 'docs/reference/chaos-bugs.md#offsets-have-gaps',
   },
   tombstones: {
     summary: 'a topic contains tombstones',
     lesson: COMPACTION,
-    guide: 'docs/guides/chaos.md#a-topic-contains-tombstones',
+    guide: 'docs/reference/chaos-bugs.md#a-topic-contains-tombstones',
   },
   'failed-send': {
     summary: 'a send fails',
@@ -53,11 +53,11 @@ export const HAZARD_TEXTS: Readonly<Record<HazardKind, HazardText>> = {
   malformed: {
     summary: 'a topic contains a malformed record',
     lesson: OFFSETS,
-    guide: 'docs/guides/chaos.md#a-topic-contains-a-malformed-record',
+    guide: 'docs/reference/chaos-bugs.md#a-topic-contains-a-malformed-record',
   },
   duplicates: {
     summary: 'a topic contains duplicates',
     lesson: IDEMPOTENCE,
-    guide: 'docs/guides/chaos.md#a-topic-contains-duplicates',
+    guide: 'docs/reference/chaos-bugs.md#a-topic-contains-duplicates',
   },
 }

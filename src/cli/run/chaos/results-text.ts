@@ -149,14 +149,21 @@ export function hasTried(results: readonly RoundResult[]): boolean {
 }
 
 /** Lists each attempt of a repeated round, unless the repetition has confirmed the first one. */
-function headlines({ name, hazard, outcome, attempts }: RoundResult, detail: Detail): string[] {
+function headlines(result: RoundResult, detail: Detail): string[] {
+  const { name, hazard, outcome, attempts, outputs } = result
+  const label = `  ${name.padEnd(11)} ${OUTCOME_WORDS[outcome].padEnd(12)}  `
+  if (outputs !== undefined && attempts.length > 0) {
+    const time = seconds(attempts.reduce((sum, { durationMs }) => sum + durationMs, 0))
+    const tried = outputs.filter(({ notTried }) => notTried === null).length
+    return [`${label}${time}, tried ${tried} of ${plural(outputs.length, 'output')}`]
+  }
   const isListed = attempts.length > 1 && ['flaky', 'inconclusive', 'not-tried'].includes(outcome)
   const [first] = attempts
   const facts = first === undefined || isListed ? [] : [factsOf(first, hazard)]
   if (isListed || (attempts.length > 1 && first?.tests === undefined)) {
     facts.push(`${attempts.length} attempts`)
   }
-  const head = `  ${name.padEnd(11)} ${OUTCOME_WORDS[outcome].padEnd(12)}  ${facts.join(', ')}`
+  const head = label + facts.join(', ')
   const listed = (isListed && detail.hasBackground ? attempts : []).flatMap((attempt, i) => {
     const scope = attempt.only === undefined ? '' : ' (failed tests only)'
     return paragraph(`Attempt ${i + 1}${scope}: ${endingOf(attempt)}, ${factsOf(attempt, hazard)}`)
@@ -189,7 +196,8 @@ function endingOf({ stalled, exitCode, tests }: Attempt): string {
   return tests?.failed ? `${plural(tests.failed, 'test')} failed` : 'passed'
 }
 
-function details({ hazard, outcome, reason, attempts }: RoundResult, { causes }: Detail): string[] {
+function details(result: RoundResult, { causes }: Detail): string[] {
+  const { hazard, outcome, reason, attempts, outputs } = result
   const last = attempts.findLast(({ only }) => only === undefined)
   const texts = reason === null ? [] : [reason]
   if (attempts.some(({ stalled }) => stalled)) {
@@ -197,7 +205,8 @@ function details({ hazard, outcome, reason, attempts }: RoundResult, { causes }:
   }
   if (last === undefined || !['passed', 'accepted', 'flaky', 'undecided'].includes(outcome))
     return texts
-  const missed = [...new Set([...last.skipped.map(({ message }) => message), ...last.notTried])]
+  const untried = outputs?.flatMap(({ notTried }) => notTried ?? []) ?? last.notTried
+  const missed = [...new Set([...untried, ...last.skipped.map(({ message }) => message)])]
     .slice(0, causes)
     .map((text) => `Not tried: ${text}`)
   if (isJudgedByBroker(hazard)) return [...texts, ...missed]

@@ -5,6 +5,7 @@ import { tookEffect } from '../../../testing/hazards/hazard-log.ts'
 import type { HazardEvent, HazardKind, HazardSkip } from '../../../testing/hazards/hazard.ts'
 import type { TestFailure } from '../../../testing/runners/test-run.ts'
 import type { ProbedResult } from '../with-probes.ts'
+import type { OutputTrial } from './broker-round.ts'
 import type { BrokerVerdict } from './broker-verdict.ts'
 import type { PlannedRound, RoundHazard } from './chaos-options.ts'
 import { HAZARD_TEXTS, type HazardText } from './hazard-texts.ts'
@@ -95,6 +96,8 @@ export interface RoundResult {
   readonly suggestions?: Suggestions
   /** Present in place of `failedTests` if the broker judges the round. */
   readonly brokerVerdicts?: readonly BrokerVerdict[]
+  /** Present for 'failed-send' if the calm round has shown any. */
+  readonly outputs?: readonly OutputTrial[]
 }
 
 export interface FailedTest extends TestFailure, TestEvents {

@@ -25,6 +25,7 @@ public class Relay {
       while (!relay(next(app))) {}
     }
     app.close();
+    output.flush();
     send(test, "invoices", "end");
     var checker = member("checker", "invoices");
     var seen = new ArrayList<String>();
@@ -44,7 +45,9 @@ public class Relay {
     String id = record.value().replaceAll("\\D", "");
     String invoice = "invoice " + (variant.equals("counting") ? ++handled : id);
     if (variant.startsWith("transactional")) return inTransaction(record.offset(), invoice);
-    if (!send(output, "invoices", invoice) && !variant.equals("swallowing")) {
+    if (variant.equals("unawaited")) {
+      output.send(new ProducerRecord<>("invoices", invoice));
+    } else if (!send(output, "invoices", invoice) && !variant.equals("swallowing")) {
       send(output, variant.equals("dead-letter") ? "orders.dlq" : "invoices", invoice);
     }
     try {

@@ -1,24 +1,21 @@
 // Judges what an application does after 'failed-send' has rejected a batch. The data is lost if
 // every group commits all that it held, and no write in between can have saved the batch. A write
 // that may or may not have saved it leaves the outcome 'undecided'.
-import { isUtf8 } from 'node:buffer'
-import type { DecodedRecord } from '../../../protocol/records/index.ts'
-import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
-import { exactFingerprint, latin1, maskedFingerprint } from '../output/fingerprint.ts'
-import { MAX_TRACKED } from './behavior.ts'
-import type { Commit } from './commits.ts'
-import type { OpenEvent } from './hazard-log.ts'
-import type { HazardOutcome } from './hazard.ts'
-import { type HeldRange, uncommitted } from './held-records.ts'
+import type { DecodedRecord } from '../../../../protocol/records/index.ts'
+import type { ArrivedRequest } from '../../../broker/handlers/interceptor.ts'
+import { exactFingerprint, latin1 } from '../../output/fingerprint.ts'
+import type { Commit } from '../commits.ts'
+import type { OpenEvent } from '../hazard-log.ts'
+import type { HazardOutcome } from '../hazard.ts'
+import { type HeldRange, uncommitted } from '../held-records.ts'
+import type { PartitionWrite } from '../partition-write.ts'
 import type { InputKeys } from './input-keys.ts'
-import type { PartitionWrite } from './partition-write.ts'
+import { type Fingerprints, fingerprintsOf, isDeadLetterTopic } from './rescues.ts'
+import { StoredWrites } from './stored-writes.ts'
 
-const DEAD_LETTER_WORDS = /dl[qt]|dead|retry|error|fail|parking/gi
-
-interface Fingerprints {
-  readonly exact: string
-  /** Null for a record that cannot be a retry. */
-  readonly likeness: string | null
+interface Content {
+  readonly key: string
+  readonly value: string
 }
 
 interface Inputs {
@@ -36,12 +33,17 @@ export class RejectedWrite {
   readonly #request: ArrivedRequest
   readonly #isInput: (topic: string) => boolean
   readonly #inputKeys: InputKeys
-  readonly #rejected: readonly { readonly key: string; readonly value: string }[]
+  readonly #clientId: string
+  readonly #rejected: readonly Content[]
+  /** The rejected records for which no dead letter has the same key or value. */
+  #unmatched: readonly Content[]
   /** Whether every rejected record has the key of an input. */
   readonly #keepsKeys: boolean
   readonly #isProducerShared: boolean
   /** The records that have not been written again byte for byte. */
   readonly #missing: Fingerprints[]
+  /** The exact fingerprints of the rejected records. */
+  readonly #sent: ReadonlySet<string>
   readonly #present: Set<string>
   #held: readonly HeldRange[]
   /** The records that the groups held at the rejection or have received since. */
@@ -49,14 +51,15 @@ export class RejectedWrite {
   /** The records that were written to the topic of the rejected batch since. */
   #outputs = 0
   #deadLetters = 0
-  /** The topic of a dead letter that may belong to the rejected batch or to another input. */
-  #unclearTopic: string | undefined
+  /** How many of the outputs have the bytes of a rejected record. */
+  #copies = 0
+  /** The inputs that have not been delivered again since the rejection. */
+  #notReread: number
   #hasNewInput = false
   #mayBeSaved = false
   /** Whether a group has committed any of the records that it held at the rejection. */
   #hasAdvanced = false
-  /** The writes in open transactions, which count only when their transaction commits. */
-  #pending: { readonly transactionalId: string; readonly count: () => void }[] = []
+  readonly #writes = new StoredWrites()
 
   constructor(
     event: OpenEvent,
@@ -70,20 +73,34 @@ export class RejectedWrite {
     this.#inputKeys = keys
     this.#isProducerShared = isProducerShared
     this.#rejected = write.records().map(contentOf)
+    this.#unmatched = this.#rejected
+    this.#clientId = write.clientId
     this.#keepsKeys = write.records().every((record) => keys.has(record))
     this.#held = held
     this.#present = new Set(held.map(({ group }) => group))
     this.groups = [...this.#present]
     this.#inputs = recordsIn(held)
+    this.#notReread = this.#inputs
     this.#missing = write.records().map(fingerprintsOf)
+    this.#sent = new Set(this.#missing.map(({ exact }) => exact))
   }
 
-  delivered(group: string, topic: string, count: number): void {
-    if (count === 0 || topic === this.#event.rejected?.topic) return
+  get time(): number {
+    return this.#event.time
+  }
+
+  /** Called if the rejected batch may have been a test's input, so that no verdict applies. */
+  withdraw(): void {
+    this.#decide('undecided')
+  }
+
+  delivered(group: string, topic: string, counts: { fresh: number; again: number }): void {
+    if (this.groups.includes(group) && !this.#hasNewInput) this.#notReread -= counts.again
+    if (counts.fresh === 0 || topic === this.#event.rejected?.topic) return
     // A later test may send the same input, so its output must not count as a late retry.
     if (this.#held.length === 0) this.isFinal = true
     if (!this.groups.includes(group)) return
-    this.#inputs += count
+    this.#inputs += counts.fresh
     this.#hasNewInput = true
   }
 
@@ -109,9 +126,7 @@ export class RejectedWrite {
   }
 
   transactionEnded(id: string, isCommitted: boolean): void {
-    const ended = this.#pending.filter(({ transactionalId }) => transactionalId === id)
-    this.#pending = this.#pending.filter(({ transactionalId }) => transactionalId !== id)
-    for (const { count } of ended) if (isCommitted && !this.isFinal) count()
+    this.#writes.transactionEnded(id, isCommitted && !this.isFinal)
     this.#checkForLoss()
   }
 
@@ -129,41 +144,35 @@ export class RejectedWrite {
   #checkForLoss(): void {
     if (this.isFinal || this.#mayBeSaved || this.#held.length > 0) return
     // The outcome is not final yet, because an outbox or a callback may retry after the commit.
-    this.#event.outcome = this.#pending.length === 0 ? 'lost' : 'undecided'
+    this.#event.outcome = this.#writes.isIncomplete ? 'undecided' : 'lost'
   }
 
-  /** Calls `count` when the write has taken effect. The broker may reject it, or a client abort it. */
   #whenStored(write: PartitionWrite, count: () => void): void {
-    if (write.source.acks === 0) return count()
-    if (write.batch()?.isTransactional !== true) return write.onAcknowledged(count)
-    const { transactionalId } = write.source.arrived.request as { readonly transactionalId: string }
-    write.onAcknowledged(() => {
-      if (this.#pending.length < MAX_TRACKED) this.#pending.push({ transactionalId, count })
-      else this.#mayBeSaved = true
-      this.#checkForLoss()
-    })
+    this.#writes.whenStored(write, count)
+    write.onAcknowledged(() => this.#checkForLoss())
   }
 
   /** Tests often send a malformed input too, whose dead letter does not save the rejected batch. */
   #writtenAsDeadLetter(write: PartitionWrite): void {
+    const { topic } = write
     const records = write.records()
-    const isMatch = records
-      .map(contentOf)
-      .some(({ key, value }) =>
-        this.#rejected.some((one) => one.value === value || (key !== '' && one.key === key)),
-      )
+    const letters = records.map(contentOf)
     const isForOthers = records.every((record) => this.#belongsToOtherInput(record))
-    const [{ topic }, { length }] = [write, records]
+    // After the commit, another service may write a dead letter because the output is missing.
+    const isOwn = this.#held.length > 0 || write.clientId === this.#clientId
     this.#whenStored(write, () => {
       if (this.#isSafe()) return
-      this.#deadLetters += length
-      if (isMatch || this.#inputs <= this.#rejected.length || this.#hasWriteForEachInput()) {
-        return this.#decideDeadLettered(topic)
-      }
-      if (isForOthers) return
-      this.#unclearTopic = topic
-      this.#mayBeSaved = true
-      this.#event.outcome = 'undecided'
+      this.#deadLetters += letters.length
+      const unmatched = this.#unmatched.filter(
+        ({ key, value }) =>
+          !letters.some((one) => one.value === value || (key !== '' && one.key === key)),
+      )
+      const hasMatch = unmatched.length < this.#unmatched.length
+      this.#unmatched = unmatched
+      if (isOwn && (unmatched.length === 0 || this.#deadLetters >= this.#inputs)) {
+        this.#event.deadLetterTopic = topic
+        this.#decide('dead-lettered')
+      } else if (hasMatch || !isForOthers) this.#leaveUndecided()
     })
   }
 
@@ -190,20 +199,11 @@ export class RejectedWrite {
     return this.#rejected.some(({ key }) => key === own || text.includes(key))
   }
 
-  #hasWriteForEachInput(): boolean {
-    return this.#outputs + this.#deadLetters >= this.#inputs
-  }
-
-  #decideDeadLettered(topic: string): void {
-    this.#event.deadLetterTopic = topic
-    this.#decide('dead-lettered')
-  }
-
   #writtenToSameTopic(write: PartitionWrite): void {
     // Masking would make the output for another input look like a retry if the keys are IDs.
     const records = write.records().map((record) => ({
       ...fingerprintsOf(record),
-      ...(this.#belongsToOtherInput(record) && { likeness: null }),
+      ...(this.#belongsToOtherInput(record) && { likeness: '' }),
     }))
     if (write.source.arrived === this.#request) this.#outputs += records.length
     else this.#whenStored(write, () => this.#appended(records))
@@ -212,22 +212,35 @@ export class RejectedWrite {
   #appended(records: readonly Fingerprints[]): void {
     if (this.#isSafe()) return
     this.#outputs += records.length
+    // A similar record is a retry only if the application has started again with the same input.
+    const isReprocessed = this.#notReread <= 0 && !this.#hasNewInput
     let isSimilar = false
     for (const { exact, likeness } of records) {
-      const index = this.#missing.findIndex((one) => one.exact === exact)
+      if (this.#sent.has(exact)) this.#copies++
+      const index = this.#missing.findIndex(
+        (one) => one.exact === exact || (isReprocessed && one.likeness === likeness),
+      )
       if (index === -1) isSimilar ||= this.#missing.some((one) => one.likeness === likeness)
       else this.#missing.splice(index, 1)
     }
-    // An equal record may also be the output for another input, unless each input has an output.
-    const isComplete = this.#hasWriteForEachInput()
+    const isComplete = this.#outputs + this.#deadLetters >= this.#inputs
     const isResent = this.#missing.length === 0
-    if (isComplete && (isResent || (isSimilar && !this.#hasNewInput))) this.#decide('resent')
-    else if (isComplete && this.#unclearTopic !== undefined)
-      this.#decideDeadLettered(this.#unclearTopic)
-    else if (isResent || isSimilar || isComplete) {
-      this.#mayBeSaved = true
-      this.#event.outcome = 'undecided'
-    }
+    if (isResent && isComplete && (isReprocessed || !this.#mayRepeatItself()))
+      this.#decide('resent')
+    else if (isResent || isSimilar || isComplete) this.#leaveUndecided()
+  }
+
+  /** Whether the copies may be the output for another input. */
+  #mayRepeatItself(): boolean {
+    if (this.#inputs === 1) return false
+    if (this.#copies > this.#rejected.length) return true
+    const isWholeBatch = !this.#hasAdvanced && this.#sent.size === this.#inputs
+    return this.#copies === this.#outputs && !isWholeBatch
+  }
+
+  #leaveUndecided(): void {
+    this.#mayBeSaved = true
+    this.#event.outcome = 'undecided'
   }
 
   #decide(outcome: HazardOutcome): void {
@@ -240,19 +253,6 @@ function recordsIn(ranges: readonly HeldRange[]): number {
   return ranges.reduce((sum, { offset, end }) => sum + end - offset, 0)
 }
 
-function contentOf({ key, value }: DecodedRecord): { key: string; value: string } {
+function contentOf({ key, value }: DecodedRecord): Content {
   return { key: key === null ? '' : latin1(key), value: exactFingerprint({ key: null, value }) }
-}
-
-/** Topics are often named after their test, so a word that the input has too proves nothing. */
-function isDeadLetterTopic(topic: string, input: string): boolean {
-  const wordsIn = (name: string): number => name.match(DEAD_LETTER_WORDS)?.length ?? 0
-  return wordsIn(topic) > wordsIn(input)
-}
-
-/** A retry may have a new ID or time. Masking cannot find those in a binary value. */
-function fingerprintsOf({ key, value }: DecodedRecord): Fingerprints {
-  const isText = value !== null && isUtf8(value) && !value.includes(0)
-  const likeness = maskedFingerprint({ key, value: isText ? value : null })
-  return { exact: exactFingerprint({ key, value }), likeness }
 }

@@ -1,8 +1,8 @@
 // Remembers the keys of the latest inputs. No request says which input a write belongs to, but an
 // application that keeps the keys shows it.
-import type { DecodedRecord } from '../../../protocol/records/index.ts'
-import { exactFingerprint } from '../output/fingerprint.ts'
-import { MAX_TRACKED } from './behavior.ts'
+import type { DecodedRecord } from '../../../../protocol/records/index.ts'
+import { exactFingerprint } from '../../output/fingerprint.ts'
+import { MAX_TRACKED } from '../behavior.ts'
 
 export class InputKeys {
   readonly #keys = new Set<string>()

@@ -1,0 +1,26 @@
+// Recognizes the writes that may save a rejected record: retries and dead letters.
+import { isUtf8 } from 'node:buffer'
+import type { DecodedRecord } from '../../../../protocol/records/index.ts'
+import { exactFingerprint, maskedFingerprint } from '../../output/fingerprint.ts'
+
+const DEAD_LETTER_WORDS = /dl[qt]|dead|retry|error|fail|parking/gi
+
+export interface Fingerprints {
+  readonly exact: string
+  /** Equal for records that differ only in IDs and times, as a retry may. */
+  readonly likeness: string
+  /** Masking cannot find the IDs in a binary value, so `likeness` then covers only the key. */
+  readonly isBinary: boolean
+}
+
+export function fingerprintsOf({ key, value }: DecodedRecord): Fingerprints {
+  const isBinary = value !== null && (!isUtf8(value) || value.includes(0))
+  const likeness = maskedFingerprint({ key, value: isBinary ? null : value })
+  return { exact: exactFingerprint({ key, value }), likeness, isBinary }
+}
+
+/** Topics are often named after their test, so a word that the input has too proves nothing. */
+export function isDeadLetterTopic(topic: string, input: string): boolean {
+  const wordsIn = (name: string): number => name.match(DEAD_LETTER_WORDS)?.length ?? 0
+  return wordsIn(topic) > wordsIn(input)
+}

@@ -1,0 +1,30 @@
+// Reports when a write takes effect. The broker may reject it, or its transaction may be aborted.
+import { MAX_TRACKED } from '../behavior.ts'
+import type { PartitionWrite } from '../partition-write.ts'
+
+export class StoredWrites {
+  /** Whether a write went unreported, because too many were in open transactions. */
+  hasOverflowed = false
+  #pending: { readonly transactionalId: string; readonly stored: () => void }[] = []
+
+  /** Whether a write may have taken effect, or may still do so, without having been reported. */
+  get isIncomplete(): boolean {
+    return this.hasOverflowed || this.#pending.length > 0
+  }
+
+  whenStored(write: PartitionWrite, stored: () => void): void {
+    if (write.source.acks === 0) return stored()
+    if (write.batch()?.isTransactional !== true) return write.onAcknowledged(stored)
+    const { transactionalId } = write.source.arrived.request as { readonly transactionalId: string }
+    write.onAcknowledged(() => {
+      if (this.#pending.length < MAX_TRACKED) this.#pending.push({ transactionalId, stored })
+      else this.hasOverflowed = true
+    })
+  }
+
+  transactionEnded(id: string, isCommitted: boolean): void {
+    const ended = this.#pending.filter(({ transactionalId }) => transactionalId === id)
+    this.#pending = this.#pending.filter(({ transactionalId }) => transactionalId !== id)
+    if (isCommitted) for (const { stored } of ended) stored()
+  }
+}

@@ -1,0 +1,231 @@
+// Tests the round 'failed-send' from its calm round to its verdicts, with scripted applications on
+// real brokers.
+import { randomUUID } from 'node:crypto'
+import { expect, test } from 'vitest'
+import { chaosPlan } from '../../../src/cli/run/chaos/chaos-options.ts'
+import { ChaosRounds } from '../../../src/cli/run/chaos/chaos-rounds.ts'
+import { resultsText } from '../../../src/cli/run/chaos/results-text.ts'
+import { runDeclaration } from '../../../src/cli/run/command.ts'
+import { parseArguments } from '../../../src/cli/shared/arguments.ts'
+import { withStandingHazards } from '../../../src/testing/hazards/standing-hazards.ts'
+import { startKafka, type TestKafka } from '../../../src/testing/index.ts'
+import { NO_TESTS } from '../../../src/testing/runners/test-run.ts'
+import { observationsOf, standingHazardsOf } from '../../../src/testing/setup/enclosing-round.ts'
+import { closeAll, eventually, startConsumer, startSender } from '../../testing/hazards/clients.ts'
+import { fakeContext } from '../fake-context.ts'
+
+/** `execution` is 0 in the calm round. */
+type Suite = (kafka: TestKafka, execution: number) => Promise<unknown>
+type Send = Awaited<ReturnType<typeof startSender>>
+type Handler = (send: Send, input: string, execution: number) => Promise<unknown>
+
+async function play(suite: Suite, flags = '--chaos-only failed-send') {
+  let [results, executions] = [[], 0]
+  const rounds = new ChaosRounds(fakeContext(), {
+    plan: chaosPlan(parseArguments({ ...runDeclaration, operands: [] }, flags.split(' ')).options),
+    repeatCommand: () => 'samsa run',
+    progressed: (all) => (results = [...all]),
+    async attempt(setup) {
+      const hazards = standingHazardsOf(setup)
+      const kafka = await startKafka(
+        withStandingHazards({ topics: { orders: 1, bills: 1 } }, hazards),
+      )
+      try {
+        if (setup.rules[0]?.kind !== 'redeliver') await suite(kafka, executions)
+      } finally {
+        await closeAll()
+        await kafka.stop()
+      }
+      executions++
+      const ending = { exitCode: 0, durationMs: 1, isUnused: false, tests: NO_TESTS }
+      return { ...ending, ...structuredClone(observationsOf(hazards, [])) }
+    },
+  })
+  const summary = await rounds.run()
+  const text = resultsText(results, { ...summary, program: 'samsa', warnings: [] })
+  const verdicts = results.at(-1).brokerVerdicts.map(({ verdict, topic }) => `${verdict} ${topic}`)
+  return { text, executions, verdicts: verdicts.join(', ') }
+}
+
+/** Returns a suite that feeds each batch once the application has committed the previous one. */
+function relay(handle: Handler, batchesOf = (_execution: number) => ['ab']): Suite {
+  return async (kafka, execution) => {
+    const [app, send] = [await startConsumer(kafka, { commit: false }), await startSender(kafka)]
+    for (const batch of batchesOf(execution)) {
+      await kafka.produce('orders', ...batch.split(''))
+      await eventually(() => app.values.length === batch.length)
+      for (const input of app.values.splice(0)) await handle(send, input, execution)
+      await app.consumer.commit()
+    }
+  }
+}
+
+const twice = (send: () => Promise<unknown>) => send().catch(send)
+const swallowing: Handler = (send, input) => send('bills', input).catch(String)
+const rebuilding: Handler = (send, input) => twice(() => send('bills', `${input} ${randomUUID()}`))
+
+test.each<[string, string, Handler]>([
+  [
+    'loses two binary records',
+    'lost bills',
+    (send, input) => send('bills', `\0pick ${input}`, `\0pack ${input}`).catch(String),
+  ],
+  [
+    'loses one of several equal records',
+    'lost bills',
+    (send) => send('bills', 'tick', 'tick').catch(String),
+  ],
+  [
+    'retries one of several equal records',
+    'safe bills',
+    (send) => twice(() => send('bills', 'tick')),
+  ],
+  ['retries with a new ID', 'safe bills', rebuilding],
+  [
+    'retries with another text',
+    'undecided bills',
+    (send, input) => send('bills', input).catch(() => send('bills', 'again')),
+  ],
+  [
+    'writes a dead letter',
+    'safe bills',
+    (send, input) => send('bills', input).catch(() => send('dlq', 'error')),
+  ],
+  [
+    'writes to a spare topic',
+    'undecided bills',
+    (send, input) => send('bills', input).catch(() => send('later', input)),
+  ],
+  [
+    'loses one of two outputs',
+    'safe audit, lost bills',
+    async (send, input) => {
+      await twice(() => send('audit', input))
+      await swallowing(send, input, 0)
+    },
+  ],
+  [
+    'always writes to a topic with "error" in its name',
+    'lost bills, safe error-rates',
+    async (send, input) => {
+      await swallowing(send, input, 0)
+      await twice(() => send('error-rates', input))
+    },
+  ],
+  [
+    'records the failure in place of its usual record',
+    'undecided bills, safe audit',
+    async (send, input) => {
+      const status = await send('bills', input).then(
+        () => 'sent',
+        () => 'pending',
+      )
+      await twice(() => send('audit', `${input} ${status}`))
+    },
+  ],
+  [
+    'rebuilds a varying number of binary records',
+    'undecided bills',
+    async (send, _, execution) => {
+      for (let i = execution === 0 ? 3 : 2; i > 0; i--)
+        await twice(() => send('bills', `\0${randomUUID()}`))
+    },
+  ],
+  [
+    'loses a record in a topic with random letters',
+    'lost out-y',
+    (send, input, execution) => send(`out-${'xyz'[execution]}`, input).catch(String),
+  ],
+])('an application that %s gets the verdicts "%s"', async (_, verdicts, handle) => {
+  expect(await play(relay(handle))).toMatchObject({ verdicts })
+})
+
+test.each<[string, string, Handler, string[]]>([
+  ['stops early', 'safe bills', rebuilding, ['a']],
+  ['sends more input', 'lost bills', swallowing, ['a', 'b', 'c']],
+  ['sends its input again', 'undecided bills', swallowing, ['a', 'a']],
+  ['shares no checkpoint', 'undecided bills', swallowing, ['abc']],
+])('a test that %s gets the verdict "%s"', async (_, verdicts, handle, batches) => {
+  const suite = relay(handle, (execution) => (execution === 0 ? ['a', 'b'] : batches))
+  expect(await play(suite)).toMatchObject({ verdicts })
+})
+
+test('tries an output after a readiness record', async () => {
+  const { verdicts } = await play(async (kafka, execution) => {
+    await (
+      await startSender(kafka)
+    )('bills', 'ready?')
+    await relay(swallowing)(kafka, execution)
+  })
+  expect(verdicts).toBe('lost bills')
+})
+
+test('tries a send that began before the commit, however late it arrives', async () => {
+  const { verdicts } = await play(async (kafka) => {
+    const [app, send] = [await startConsumer(kafka, { commit: false }), await startSender(kafka)]
+    await kafka.produce('orders', 'a')
+    await eventually(() => app.values.length === 1)
+    const timestamp = Date.now()
+    await eventually(() => Date.now() > timestamp)
+    await app.consumer.commit()
+    await send('bills', { key: 'a', value: 'bill', timestamp: String(timestamp) }).catch(String)
+  })
+  expect(verdicts).toBe('lost bills')
+})
+
+test('does not call a consumer safe that never commits anyway', async () => {
+  const { verdicts } = await play(async (kafka) => {
+    const [app, send] = [await startConsumer(kafka, { commit: false }), await startSender(kafka)]
+    await kafka.produce('orders', 'a')
+    await eventually(() => app.values.length === 1)
+    await swallowing(send, 'a', 0)
+  })
+  expect(verdicts).toBe('undecided bills')
+})
+
+test('rejects no input of overlapping tests', async () => {
+  const { text, executions } = await play(async (kafka) => {
+    for (const topic of [`input-${randomUUID()}`, `input-${randomUUID()}`]) {
+      await (
+        await startSender(kafka)
+      )(topic, 'hello')
+      const sink = await startConsumer(kafka, { groupId: topic, topics: [topic], commit: false })
+      await eventually(() => sink.values.length === 1)
+    }
+  })
+  expect(text).toMatch(/not tried\s+Similar clients wrote to several topics named input-\*/)
+  expect(executions).toBe(1)
+})
+
+test("does not take a test's next input for an output of the test's reader", async () => {
+  const { text } = await play(async (kafka) => {
+    const [app, send] = [
+      await startConsumer(kafka, { commit: false }),
+      await startSender(kafka, 'app'),
+    ]
+    const reader = await startConsumer(kafka, { groupId: 'test', topics: ['bills'], commit: false })
+    for (const count of [1, 2]) {
+      await (
+        await startSender(kafka)
+      )('orders', String(count))
+      await eventually(() => app.values.length === count)
+      await twice(() => send('bills', String(count)))
+      await app.consumer.commit()
+      await eventually(() => reader.values.length === count)
+    }
+  })
+  expect(text).toMatch(/tried 1 of 1 output\s+safe +bills/)
+  expect(text).not.toMatch(/LOST|--spare-readers orders/)
+})
+
+test.each([
+  ['--chaos-basic', 6, 'tried 2 of 3 outputs'],
+  ['--chaos-only failed-send', 7, 'tried 3 of 3 outputs'],
+])('%s takes %i executions for three lost outputs', async (flags, count, summary) => {
+  const suite = relay(async (send, input) => {
+    for (const topic of ['bills', 'mails', 'parcels']) await send(topic, input).catch(String)
+  })
+  const { text, executions } = await play(suite, flags)
+  expect(text).toContain(summary)
+  expect(executions).toBe(count)
+})
