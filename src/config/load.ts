@@ -34,6 +34,7 @@ import {
   type SecurityProtocol,
 } from './listeners.ts'
 import { nearest } from './nearest.ts'
+import { nodeRoleEntries } from './node-role.ts'
 import { CONTAINER_VALUES, DEVELOPMENT_VALUES } from './profile.ts'
 import { parseProperties } from './properties.ts'
 import { validateBrokerRules } from './rules.ts'
@@ -115,6 +116,7 @@ export function loadConfig(input: ConfigInput = {}): BrokerConfig {
     gatherProperty(state, entry, 'command line', input.strict ?? false)
   }
   for (const assignment of input.set ?? []) gatherAssignment(state, assignment)
+  if (isInContainer(state)) gatherNodeRole(state, input)
   if (input.defaultListeners !== undefined && !state.settings.has('listeners')) {
     state.settings.set('listeners', { text: input.defaultListeners, source: 'default' })
   }
@@ -212,6 +214,11 @@ function gatherEnvironment(state: LoadState, input: ConfigInput): void {
     'Ignoring environment variables that match no supported configuration key: ' +
       `${ignored.join(', ')}.`,
   )
+}
+
+function gatherNodeRole(state: LoadState, input: ConfigInput): void {
+  const entries = nodeRoleEntries(input.environment ?? {}, (name) => state.settings.get(name)?.text)
+  for (const entry of entries) gatherVariable(state, entry, input)
 }
 
 function gatherVariable(
