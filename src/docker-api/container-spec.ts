@@ -42,8 +42,7 @@ export function parseContainerSpec(body: Fields, kafkaImages: readonly string[])
   // The reaper asks for the Docker socket, which Samsa's stand-in for it does not need.
   if (image.kind !== 'reaper') rejectHostAccess(host)
   const endpoints = objectIn(objectIn(body, 'NetworkingConfig'), 'EndpointsConfig')
-  const mode = textIn(host, 'NetworkMode').replace(/^default$/, '')
-  const network = Object.keys(endpoints)[0] ?? (mode || 'bridge')
+  const network = Object.keys(endpoints)[0] ?? textIn(host, 'NetworkMode')
   const aliasesIn = (name: string) => textsIn(objectIn(endpoints, name), 'Aliases')
   return {
     image,
@@ -52,12 +51,18 @@ export function parseContainerSpec(body: Fields, kafkaImages: readonly string[])
     labels: labelsIn(body),
     script: awaitedScript([...textsIn(body, 'Entrypoint'), ...textsIn(body, 'Cmd')]),
     ports: publishedPorts(body, host),
-    network,
-    networks: new Map([network, ...Object.keys(endpoints)].map((name) => [name, aliasesIn(name)])),
+    network: resolveDefault(network),
+    networks: new Map(
+      [network, ...Object.keys(endpoints)].map((name) => [resolveDefault(name), aliasesIn(name)]),
+    ),
     hasTty: body['Tty'] === true,
     hasHealthCheck: textsIn(objectIn(body, 'Healthcheck'), 'Test').length > 1,
     removesOnExit: host['AutoRemove'] === true,
   }
+}
+
+function resolveDefault(network: string): string {
+  return network === '' || network === 'default' ? 'bridge' : network
 }
 
 function rejectHostAccess(host: Fields): void {

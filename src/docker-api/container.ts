@@ -55,6 +55,7 @@ export class Container {
   readonly aliases = new Map<string, readonly string[]>()
   readonly presence: Presence | undefined
   readonly #host: ContainerHost
+  readonly #waiters = { exit: new Set<() => void>(), removal: new Set<() => void>() }
   #status: 'created' | 'running' | 'paused' | 'exited' = 'created'
   #service: Service | undefined
   #error = ''
@@ -83,7 +84,8 @@ export class Container {
 
   get state() {
     const [startedAt, finishedAt] = [this.#startedAt, this.#finishedAt]
-    return { status: this.#status, error: this.#error, startedAt, finishedAt }
+    const exitCode = this.#error === '' ? 0 : 1
+    return { status: this.#status, error: this.#error, exitCode, startedAt, finishedAt }
   }
 
   /** Undefined until the server is ready, and after it has stopped. */
@@ -171,6 +173,24 @@ export class Container {
     return this.#change(() => this.#exit())
   }
 
+  /** Calls `run` after the event. Returns a function that cancels the wait. */
+  waitFor(event: 'exit' | 'removal', run: () => void): () => void {
+    this.#waiters[event].add(run)
+    return () => void this.#waiters[event].delete(run)
+  }
+
+  /** Ends all waits. The engine calls this method when it has removed the container. */
+  markRemoved(): void {
+    this.#endWaits('exit')
+    this.#endWaits('removal')
+  }
+
+  #endWaits(event: 'exit' | 'removal'): void {
+    const waiters = [...this.#waiters[event]]
+    this.#waiters[event].clear()
+    for (const run of waiters) run()
+  }
+
   #store({ path: file, bytes }: ArchivedFile): void {
     if (/\/(server|kafka|schema-registry)\.properties$/.test(file)) {
       throw new RestError(
@@ -222,6 +242,7 @@ export class Container {
     this.#status = 'exited'
     this.#finishedAt = this.#host.clock.now()
     this.log.end()
+    this.#endWaits('exit')
   }
 
   #change(run: () => Promise<void>): Promise<void> {

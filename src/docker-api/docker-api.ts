@@ -3,6 +3,7 @@ import { dockerApi } from './docker-routes.ts'
 import type { DockerServerOptions } from './docker-server.ts'
 import { Engine, type EngineSettings } from './engine.ts'
 import { proxyRequest, proxyUpgrade } from './forwarding/proxy.ts'
+import { type HostOverride, PublishedPorts } from './forwarding/published-ports.ts'
 import type { RealEngine } from './forwarding/real-engine.ts'
 import { Relay } from './forwarding/relay.ts'
 import { Router, type RouterSettings } from './forwarding/router.ts'
@@ -17,6 +18,7 @@ export interface DockerApi extends Pick<DockerServerOptions, 'serve' | 'proxy'> 
 interface ForwardingSettings extends Pick<RouterSettings, 'forwarded'> {
   readonly real: RealEngine
   readonly relayImage: string
+  readonly override: HostOverride | undefined
 }
 
 const SLOW_CLEANUP_MS = 10_000
@@ -28,7 +30,7 @@ export function standaloneApi(settings: EngineSettings): DockerApi {
 
 export function forwardingApi(settings: EngineSettings, forwarding: ForwardingSettings): DockerApi {
   const { clock, notify } = settings
-  const { real } = forwarding
+  const { real, override } = forwarding
   const watchdog = new Watchdog(real, notify)
   const closing = new AbortController()
   const shared = { ...forwarding, watchdog, clock, notify, signal: closing.signal }
@@ -37,7 +39,8 @@ export function forwardingApi(settings: EngineSettings, forwarding: ForwardingSe
     presenceOf: (container) => new Relay(shared, container),
     sessionEnded: (filters) => watchdog.remove(filters),
   })
-  const router = new Router(engine, shared)
+  const ports = override && new PublishedPorts(override, notify)
+  const router = new Router(engine, { ...shared, ports })
   return {
     engine,
     serve: (request) => router.serve(request),
@@ -52,6 +55,7 @@ export function forwardingApi(settings: EngineSettings, forwarding: ForwardingSe
         notify("Waiting for the container engine to remove this run's containers.")
       })
       try {
+        await ports?.close()
         await engine.close()
       } finally {
         await watchdog.close()

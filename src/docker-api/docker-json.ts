@@ -125,7 +125,7 @@ function stateJson({ state, spec, health, isRunning }: Container): object {
     Restarting: false,
     OOMKilled: false,
     Dead: false,
-    ExitCode: state.error === '' ? 0 : 1,
+    ExitCode: state.exitCode,
     Error: state.error,
     StartedAt: timeOf(state.startedAt),
     FinishedAt: timeOf(state.finishedAt),

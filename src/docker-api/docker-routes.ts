@@ -1,4 +1,4 @@
-// The endpoints of the Docker Engine API that the Testcontainers libraries call.
+// The endpoints of the Docker Engine API that the Testcontainers libraries and `docker run` call.
 import { RestError } from '../net/rest/exchange.ts'
 import { router } from '../net/rest/routes.ts'
 import { composeRejection, isComposeAgent } from './compose.ts'
@@ -17,7 +17,15 @@ import type { DockerReply, DockerRequest } from './docker-server.ts'
 import type { Engine } from './engine.ts'
 import { matchesContainer, matchesNetwork, parseFilters } from './filters.ts'
 import { type Image, imageNamed } from './images.ts'
-import { type Fields, labelsIn, objectIn, parseFields, textIn, textsIn } from './json-fields.ts'
+import {
+  type Fields,
+  invalid,
+  labelsIn,
+  objectIn,
+  parseFields,
+  textIn,
+  textsIn,
+} from './json-fields.ts'
 
 interface Call extends DockerRequest {
   readonly engine: Engine
@@ -61,6 +69,10 @@ const ROUTES: Readonly<Record<string, Handler>> = {
     await engine.container(id).start()
     return NO_CONTENT
   },
+  'POST /containers/{id}/attach': ({ engine, id, query }) => attach(engine.container(id), query),
+  // The log does not depend on the size of a terminal.
+  'POST /containers/{id}/resize': () => ({ text: '' }),
+  'POST /containers/{id}/wait': ({ engine, id, query }) => wait(engine.container(id), query),
   'POST /containers/{id}/stop': stopContainer,
   'POST /containers/{id}/kill': (call) => {
     const signal = call.query.get('signal') || 'KILL'
@@ -178,7 +190,7 @@ function joinImageName(path: readonly string[]): readonly string[] {
 }
 
 async function stopContainer({ engine, id }: Call): Promise<DockerReply> {
-  await engine.stopContainer(engine.container(id))
+  await engine.container(id).stop()
   return NO_CONTENT
 }
 
@@ -212,6 +224,44 @@ function logsOf(container: Container, query: URLSearchParams): DockerReply {
       lines.slice(Math.max(0, lines.length - tail)).forEach(line)
       if (!isSet(query, 'follow') || !container.isRunning) return output.end()
       output.onClose(container.log.follow({ line, end: () => output.end() }))
+    },
+  }
+}
+
+function attach(container: Container, query: URLSearchParams): DockerReply {
+  const { log, spec } = container
+  // The container can start before the stream does.
+  const skipped = isSet(query, 'logs') ? 0 : log.lines.length
+  return {
+    hasTty: spec.hasTty,
+    stream: (output) => {
+      const line = ({ text }: LogLine): void => {
+        if (!isSet(query, 'stdout')) return
+        output.write('stdout', spec.hasTty ? text.replaceAll('\n', '\r\n') : text)
+      }
+      log.lines.slice(skipped).forEach(line)
+      if (!isSet(query, 'stream') || container.state.status === 'exited') return output.end()
+      output.onClose(log.follow({ line, end: () => output.end() }))
+    },
+  }
+}
+
+/** The response is an unframed stream, because `docker run` needs its headers before the start. */
+function wait(container: Container, query: URLSearchParams): DockerReply {
+  const condition = query.get('condition') || 'not-running'
+  if (!['not-running', 'next-exit', 'removed'].includes(condition)) {
+    throw invalid('condition', 'not-running, next-exit or removed')
+  }
+  return {
+    hasTty: true,
+    isJson: true,
+    stream: (output) => {
+      const end = (): void => {
+        output.write('stdout', `${JSON.stringify({ StatusCode: container.state.exitCode })}\n`)
+        output.end()
+      }
+      if (condition === 'not-running' && !container.isRunning) return end()
+      output.onClose(container.waitFor(condition === 'removed' ? 'removal' : 'exit', end))
     },
   }
 }

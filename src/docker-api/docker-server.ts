@@ -30,7 +30,11 @@ export type DockerReply =
       readonly text?: string
       readonly isJson?: boolean
     }
-  | { readonly hasTty: boolean; readonly stream: (output: Output) => void }
+  | {
+      readonly hasTty: boolean
+      readonly isJson?: boolean
+      readonly stream: (output: Output) => void
+    }
 
 /** The output of a container or an exec. */
 export interface Output {
@@ -123,7 +127,8 @@ async function respond(
   }
   response.setHeader('api-version', API_VERSION).setHeader('ostype', 'linux')
   if ('stream' in reply) {
-    response.writeHead(200, { 'content-type': STREAM_TYPE }).flushHeaders()
+    const type = reply.isJson ? 'application/json' : STREAM_TYPE
+    response.writeHead(200, { 'content-type': type }).flushHeaders()
     return reply.stream(outputTo(response, reply.hasTty))
   }
   const { status = 200, json, text = '', isJson = json !== undefined } = reply

@@ -102,6 +102,7 @@ export class Engine {
       container.aliases.set(this.network(reference).name, aliases)
     }
     this.#containers.set(id, container)
+    if (spec.removesOnExit) container.waitFor('exit', () => this.#forget(container))
     this.#hasHadContainer ||= spec.image.kind !== 'reaper'
     return container
   }
@@ -131,13 +132,14 @@ export class Engine {
     return container.upload(archive, directory, MAX_UPLOADED_BYTES - used)
   }
 
-  async stopContainer(container: Container): Promise<void> {
-    await (container.spec.removesOnExit ? this.removeContainer(container) : container.stop())
-  }
-
   async removeContainer(container: Container): Promise<void> {
     await container.stop()
+    this.#forget(container)
+  }
+
+  #forget(container: Container): void {
     this.#containers.delete(container.id)
+    container.markRemoved()
     for (const exec of this.#execs.values()) {
       if (exec.container === container) this.#execs.delete(exec.id)
     }

@@ -19,6 +19,7 @@ import {
   type Host,
   mountVariables,
 } from '../../docker-api/forwarding/discovery.ts'
+import { hostOverride } from '../../docker-api/forwarding/published-ports.ts'
 import type { RealEngine } from '../../docker-api/forwarding/real-engine.ts'
 import { brokerImageHint } from '../../docker-api/images.ts'
 import { notice } from '../shared/notice.ts'
@@ -157,7 +158,8 @@ export class Testcontainers {
       this.#hasForwarded = true
       this.#notify(`Passed ${image} to the engine at ${real.socketPath}. ${brokerImageHint(image)}`)
     }
-    const api = forwardingApi(settings, { real, relayImage, forwarded })
+    const override = hostOverride(this.#context)
+    const api = forwardingApi(settings, { real, relayImage, override, forwarded })
     return { api, ofEngine: mountVariables(real, this.#host()) }
   }
 

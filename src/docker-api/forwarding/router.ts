@@ -17,6 +17,7 @@ import {
   textIn,
 } from '../json-fields.ts'
 import { withoutHeaders } from './proxy.ts'
+import type { PublishedPorts } from './published-ports.ts'
 import type { EngineRequest, EngineResponse, RealEngine } from './real-engine.ts'
 import { RELAY_LABEL } from './relay.ts'
 import type { Creation } from './watchdog-program.ts'
@@ -25,6 +26,8 @@ import type { Watchdog } from './watchdog.ts'
 export interface RouterSettings {
   readonly real: RealEngine
   readonly watchdog: Watchdog
+  /** Set if the engine publishes ports on another host than localhost. */
+  readonly ports: PublishedPorts | undefined
   /** Receives the image of each container that goes to the engine. */
   readonly forwarded: (image: string) => void
 }
@@ -60,7 +63,7 @@ export class Router {
 
   /** Whether the request is streamed to the engine. All other requests are for `serve`. */
   isProxied(request: RequestHead): boolean {
-    if (isExamined(request)) return false
+    if (isExamined(request) || this.#inspectsForwardedPorts(request)) return false
     const { path, query } = request
     const [kind, id = ''] = path
     if (kind === 'containers') return !this.#isServed(id)
@@ -75,6 +78,7 @@ export class Router {
 
   /** Rejects with RestError. */
   async serve(request: DockerRequest): Promise<DockerReply> {
+    if (this.#inspectsForwardedPorts(request)) return this.#inspect(request)
     if (!isExamined(request)) return this.#serveLocally(request)
     if (request.method === 'GET') return this.#listContainers(request)
     const [kind, id = '', action] = request.path
@@ -132,8 +136,22 @@ export class Router {
       // A library would reuse a real Kafka container or another session's Ryuk instead of Samsa's.
       return !image && !(RELAY_LABEL in labels) && !('org.testcontainers.ryuk' in labels)
     })
+    if (isForCompose) for (const other of others) await this.#settings.ports?.forwardListed(other)
     const { json: served } = (await this.#serveLocally(request)) as { json: object[] }
     return { json: [...served, ...others] }
+  }
+
+  #inspectsForwardedPorts({ method, path }: RequestHead): boolean {
+    const isInspect = method === 'GET' && path[0] === 'containers' && path[2] === 'json'
+    return isInspect && this.#settings.ports !== undefined && !this.#isServed(path[1]!)
+  }
+
+  async #inspect(request: DockerRequest): Promise<DockerReply> {
+    const response = await this.#send(request)
+    if (response.status !== 200) return replyOf(response)
+    const json = parseFields(response.text, 'response')
+    await this.#settings.ports?.forwardInspected(json)
+    return { json }
   }
 
   /** Copies the record of a real network, so that a served container can join it. */

@@ -6,7 +6,7 @@ import path from 'node:path'
 import type { RunReport } from '../../../src/cli/run/report-file.ts'
 import { logTail, type Program, runProgram, startProgram } from '../../support/program.ts'
 import { until } from '../../support/until.ts'
-import { privateEngine } from '../container-engine/beside-engine.ts'
+import { type EngineName, privateEngine } from '../container-engine/beside-engine.ts'
 import {
   goSuite,
   javaSuite,
@@ -24,6 +24,8 @@ export interface Installed extends Omit<Suite, 'install'> {
 interface Check {
   suite(): Suite
   readonly options?: readonly string[]
+  readonly environment?: Readonly<Record<string, string>>
+  readonly onlyOn?: EngineName
   /** Whether the cleanup may finish after Samsa has exited. */
   readonly cleansUpLater?: boolean
   verify(samsa: Program, cwd: string): Promise<void>
@@ -71,6 +73,12 @@ export const CHECKS: Readonly<Record<string, Check>> = {
     cleansUpLater: true,
     verify: abandoned((pid) => process.kill(-pid, 'SIGKILL')),
   },
+  'docker-run': { suite: node('docker-run.mjs'), onlyOn: 'docker', verify: abandoned() },
+  'host-override': {
+    suite: node('host-override.mjs'),
+    environment: { TESTCONTAINERS_HOST_OVERRIDE: '127.0.0.2' },
+    verify: abandoned(),
+  },
   'no-relay': {
     suite: node('abandon.mjs', 'exit'),
     options: ['--relay-image', 'redis:7'],
@@ -102,7 +110,7 @@ export async function runChecks(suites: readonly Installed[]): Promise<void> {
 }
 
 async function runCheck({ name, cwd, command, variables }: Installed, logFile: string) {
-  const { options = [], cleansUpLater, verify } = CHECKS[name]
+  const { options = [], environment, cleansUpLater, verify } = CHECKS[name]
   const before = inventory()
   assert.match(before, /bystander Up/)
   const words = [
@@ -115,7 +123,7 @@ async function runCheck({ name, cwd, command, variables }: Installed, logFile: s
     ...command,
   ]
   // Samsa leads a process group, as it does in a terminal.
-  const env = { ...process.env, ...variables }
+  const env = { ...process.env, ...variables, ...environment }
   const samsa = startProgram('setsid', [process.execPath, ...words], { cwd, env, logFile })
   const timeout = setTimeout(() => void samsa.stop(), TIMEOUT_MS)
   try {

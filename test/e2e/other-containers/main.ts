@@ -29,7 +29,8 @@ function installAndRun(engine: EngineName, names: readonly string[]): number {
   process.env['MAVEN_OPTS'] ??= '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC'
   const directory = mkdtempSync('/tmp/samsa-suites-')
   try {
-    const suites = names.map((name): Installed => {
+    const runnable = names.filter((name) => (CHECKS[name].onlyOn ?? engine) === engine)
+    const suites = runnable.map((name): Installed => {
       const suite = CHECKS[name].suite()
       const cwd = path.join(directory, name)
       mkdirSync(cwd)
