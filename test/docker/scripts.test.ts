@@ -1,5 +1,5 @@
 // Tests the image's scripts without building an image. The programs that they start are replaced by
-// stubs that print their arguments. main.ts runs the scripts in containers.
+// stubs that print their arguments. test/e2e/container-image/ runs the scripts in containers.
 import { spawnSync } from 'node:child_process'
 import { appendFileSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -102,6 +102,10 @@ test.each([
   writeFileSync(file, 'bootstrap.servers = c:3\r\n')
   const { stdout } = run(path.join(bin, 'cub'), line.replace('FILE', file).split(' '))
   expect(stdout).toBe(`ready ${expected.replace('FILE', file)}\n`)
+})
+
+test('cub zk-ready succeeds without a ZooKeeper', () => {
+  expect(run(path.join(bin, 'cub'), ['zk-ready', 'zookeeper:2181', '40']).status).toBe(0)
 })
 
 test('the REST proxy of a container waits for its broker', () => {

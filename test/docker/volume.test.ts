@@ -1,5 +1,5 @@
 // Tests which data directory docker/bin/samsa-volume selects, in a folder that stands in for the
-// container's file system. scenarios.ts runs such layouts in containers.
+// container's file system. The `container` stage runs such layouts in containers.
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -49,10 +49,19 @@ describe('the data directory of a container', () => {
     ['/var/lib/kafka/data', '/var/lib/kafka/data'],
     ['/tmp/kraft-combined-logs', '/tmp/kraft-combined-logs'],
     ['/tmp/kafka-logs', '/tmp/kafka-logs'],
+    ['/kafka', '/kafka/data/1'],
+    ['/kafka/data', '/kafka/data/1'],
+    ['/kafka/kafka-logs-broker', '/kafka/kafka-logs-broker'],
+    ['/kafka/logs', '/data'],
     ['/bitnami/kafka/config', '/data'],
     ['/tmp', '/data'],
   ])('with a new volume at %s is %s', (mount, directory) => {
     expect(select({ mounts: [mount] })).toEqual({ directory, warning: '' })
+  })
+
+  test.each(['NODE_ID', 'KAFKA_BROKER_ID'])('is named after %s on a volume at /kafka', (name) => {
+    const selected = select({ mounts: ['/kafka'], variables: { [name]: '2' } })
+    expect(selected.directory).toBe('/kafka/data/2')
   })
 
   test("is data/ on a volume that has Bitnami's data/ and config/", () => {

@@ -11,6 +11,12 @@ import { warnOfOtherAddress } from '../shared/background-nearby.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { DEFAULT_ADDRESS, localAddress } from '../shared/hints.ts'
 
+/**
+ * The image's health check sets this variable. The output then also names the request that
+ * docker/bin/samsa-probe can repeat, unless the listener uses TLS.
+ */
+const HEALTH_CHECK_VARIABLE = 'HEALTH_CHECK_OF_SAMSA'
+
 export const readyDeclaration = {
   name: 'ready',
   summary:
@@ -56,7 +62,7 @@ export async function ready(context: CommandContext, words: readonly string[]): 
   const { options, operands } = parseArguments(readyDeclaration, words)
   const seconds = secondsOf(options.wait ?? '0')
   const minBrokers = brokerCountOf(options.brokers ?? '1')
-  const asked =
+  const asked: Asked =
     options['bootstrap-server'] === undefined
       ? await configured(context, operands[0], options)
       : {
@@ -76,8 +82,11 @@ export async function ready(context: CommandContext, words: readonly string[]): 
   for (;;) {
     try {
       return await withClient(asked.context, servers, async (client) => {
-        if (!isGuest) await requireBrokers(client, servers, minBrokers)
-        context.out(`ready at ${servers}\n`)
+        // A controller does not serve Metadata, so it counts as ready when it responds.
+        const request = isGuest || (await client.isAtControllers()) ? 'ApiVersions' : 'Metadata'
+        if (request === 'Metadata') await requireBrokers(client, servers, minBrokers)
+        const namesRequest = context.environment[HEALTH_CHECK_VARIABLE] && !asked.usesTls
+        context.out(`ready at ${servers}${namesRequest ? ` ${request}` : ''}\n`)
         return 0
       })
     } catch (error) {
@@ -87,12 +96,8 @@ export async function ready(context: CommandContext, words: readonly string[]): 
   }
 }
 
-/**
- * Throws StartFailure if fewer than `min` brokers are live. A controller does not serve Metadata,
- * so it counts as ready when it responds.
- */
+/** Throws StartFailure if fewer than `min` brokers are live. */
 async function requireBrokers(client: Client, servers: string, min: number): Promise<void> {
-  if (await client.isAtControllers()) return
   const count = (await client.metadata([])).brokers.length
   if (count === 0)
     throw new StartFailure(`The server at ${servers} is responding, but no broker is ready yet.`)
@@ -107,6 +112,7 @@ interface Asked {
    * The command has no credentials for this listener, so it only checks that the broker responds.
    */
   readonly isGuest: boolean
+  readonly usesTls?: boolean
 }
 
 /** Finds the local broker's address from the properties file, the options and the environment. */
@@ -132,7 +138,12 @@ async function configured(
   if (!listener.protocol.endsWith('SSL')) return { servers, context, isGuest: true }
   const { readyNetwork } = await import('./network.ts')
   const network = await readyNetwork(context, config, listener)
-  return { servers, context: { ...context, network: async () => network }, isGuest: true }
+  return {
+    servers,
+    context: { ...context, network: async () => network },
+    isGuest: true,
+    usesTls: true,
+  }
 }
 
 function brokerCountOf(text: string): number {
