@@ -28,6 +28,9 @@ jobs:
         with:
           go-version: stable
           cache: false
+      - uses: mamba-org/setup-micromamba@v2 # for the Docker CLI and Compose
+        with:
+          init-shell: none
       - name: Install
         run: |
           git config --global --add safe.directory "$PWD"

@@ -41,6 +41,7 @@ export function startContainer(
   const mounts = [
     `mount -t proc proc ${root}/proc`,
     `mount --rbind /dev ${root}/dev`,
+    `mount -t tmpfs shm ${root}/dev/shm`,
     ...(service.volumes ?? []).map((folder) => `mount -t tmpfs volume ${root}${folder}`),
     ...(service.binds ?? []).map(
       ({ from, to }) => `mkdir -p ${root}${to} && mount --bind ${from} ${root}${to}`,

@@ -1,19 +1,19 @@
-// `npx tsx test/e2e/container-image/main.ts [NAME...]` builds docker/Dockerfile, runs it on Podman,
-// and tests the image as a replacement for other Kafka images. It starts the broker service of
-// typical Compose files and replays the steps of the Testcontainers modules. kcat connects to each
-// broker from the host and from another container. Requires root, buildah, debootstrap, iproute2,
-// kcat and python3-yaml.
+// `npx tsx test/e2e/container-image/main.ts [NAME...]` builds docker/Dockerfile, runs it on Podman
+// and Docker Engine, and tests the image as a replacement for other Kafka images. It starts the
+// broker service of typical Compose files and replays the steps of the Testcontainers modules. kcat
+// connects to each broker from the host and from another container. Requires root, buildah,
+// debootstrap, iproute2, kcat, micromamba and python3-yaml.
 import assert from 'node:assert/strict'
-import { execFileSync } from 'node:child_process'
 import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
+import { ENGINES, runBesideEngine } from '../container-engine/beside-engine.ts'
 import { pythonOf } from '../real-clients/matrix/clients/python.ts'
 import { type Service, readCompose } from './compose.ts'
 import { type Container, startContainer } from './container.ts'
 import { buildImage, IMAGE } from './image.ts'
 import { Networks } from './networks.ts'
-import { type Engine, SCENARIOS } from './scenarios.ts'
+import { type Engine, HEALTHY_WITHOUT_NODE, SCENARIOS } from './scenarios.ts'
 import { MODULES } from './testcontainers.ts'
 
 /** The port on which other containers reach `broker`, by Compose file (default: 9092). */
@@ -99,13 +99,13 @@ for (const [name, scenario] of Object.entries(SCENARIOS)) {
   ofScenarios.length = 0
   done(name, 'passed')
 }
-if (isWanted('engine')) {
+for (const name of ENGINES.filter(isWanted)) {
   const archive = path.join(engine.scratch, 'samsa.tar')
-  image.save(archive)
-  const launcher = ['test/e2e/container-engine/engine.sh', '--keep', engine.scratch, '--']
+  if (!existsSync(archive)) image.save(archive)
   const checks = [process.execPath, '--import=tsx', 'test/e2e/container-image/on-engine.ts']
-  execFileSync('bash', [...launcher, ...checks, archive, IMAGE], { stdio: 'inherit' })
-  done('engine', 'passed')
+  const settings = { engine: name, images: [], keep: [engine.scratch] }
+  assert.equal(runBesideEngine([...checks, archive, IMAGE], settings), 0, `failed on ${name}`)
+  done(name, 'passed')
 }
 process.stdout.write(`${passed} passed, 0 failed\n`)
 
@@ -121,7 +121,8 @@ async function check(
   await running.line(READY)
   await reached(name, service, inside)
   if (service.healthcheck !== undefined) await running.run(service.healthcheck)
-  await running.run('samsa-health')
+  const usesTls = LOGINS[name]?.includes(TLS[0]!)
+  await running.run(usesTls ? 'samsa-health && samsa-health' : HEALTHY_WITHOUT_NODE)
   if (beside !== undefined) await servesSchemas(name, beside)
   if (name in TYPED) await running.run(TYPED[name]!)
   assert.equal(await running.stop(), 0, `${name} did not stop cleanly`)

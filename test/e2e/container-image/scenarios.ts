@@ -27,14 +27,36 @@ const READY = /Transitioning from RECOVERY to RUNNING/
 const RELEASED_DATA = path.resolve(import.meta.dirname, '../../release/5f1cce0/clean')
 const WRITE = 'echo kept | samsa produce survivor'
 const READ = 'samsa consume survivor --from-beginning | grep -x kept'
+/** The second check passes only if it starts no Node.js. */
+export const HEALTHY_WITHOUT_NODE = 'samsa-health && NODE_OPTIONS=--invalid samsa-health'
 
 export const SCENARIOS: Readonly<Record<string, (engine: Engine) => Promise<void>>> = {
   async 'new-volumes'(engine) {
     const mountPoints = ['/bitnami', '/bitnami/kafka', '/bitnami/kafka/data', '/var/lib/kafka']
-    for (const to of [...mountPoints, '/tmp/kraft-combined-logs']) {
+    for (const to of [...mountPoints, '/tmp/kraft-combined-logs', '/kafka', '/kafka/data']) {
       const binds = [namedVolume(engine, to)]
       for (const command of [WRITE, READ]) await runAndRemove(engine, { binds }, command)
     }
+  },
+
+  async 'mount-point-as-log-dir'(engine) {
+    for (const to of ['/kafka', '/var/lib/kafka']) {
+      const service = { binds: [namedVolume(engine, to)], environment: { KAFKA_LOG_DIRS: to } }
+      for (const command of [WRITE, READ]) await runAndRemove(engine, service, command)
+    }
+  },
+
+  async 'setup-jobs'(engine) {
+    const jobs = [
+      ...['./opt/kafka/bin', './bin', '/kafka/bin'].map(
+        (folder) => `${folder}/kafka-topics.sh --list --bootstrap-server localhost:9092`,
+      ),
+      'cub zk-ready zookeeper:2181 1',
+      `curl -f --retry 5 --retry-connrefused -H 'Content-Type: application/json' ` +
+        String.raw`-d '{"schema":"\"int\""}' localhost:8081/subjects/a/versions`,
+    ]
+    const command = ['start', '--schema-registry-port', '8081']
+    await runAndRemove(engine, { command }, jobs.join(' && '))
   },
 
   async 'volume-with-config'(engine) {
@@ -120,7 +142,7 @@ export const SCENARIOS: Readonly<Record<string, (engine: Engine) => Promise<void
       KAFKA_CONTROLLER_LISTENER_NAMES: 'CONTROLLER',
       KAFKA_CONTROLLER_QUORUM_VOTERS: '1@broker:9093',
     }
-    await runAndRemove(engine, { environment }, 'samsa-health')
+    await runAndRemove(engine, { environment }, HEALTHY_WITHOUT_NODE)
   },
 
   async 'rest-proxy'(engine) {
