@@ -339,6 +339,14 @@ export const STAGES: readonly Stage[] = [
     fullNeeds: [...JAVA, 'go', 'openssl'],
   },
   {
+    name: 'compose',
+    covers: 'replaces Kafka in Compose projects on Docker Engine, from the installed package',
+    command: tsx('test/e2e/compose-projects/main.ts'),
+    short: tsx('test/e2e/compose-projects/main.ts old-volume'),
+    sources: ['docker/', 'src/cli/compose/', 'test/e2e/container-engine/'],
+    needs: ['root', 'apt-get', 'unshare', 'micromamba', 'buildah', 'debootstrap', 'kcat'],
+  },
+  {
     name: 'container',
     covers: 'runs the image on Podman and Docker Engine, and as a replacement for other images',
     command: tsx('test/e2e/container-image/main.ts'),

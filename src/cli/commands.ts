@@ -79,6 +79,13 @@ export const COMMANDS: readonly Command[] = [
     declaration: async () => (await import('./run/command.ts')).runDeclaration,
   },
   {
+    name: 'compose',
+    group: 'broker',
+    summary: 'Replace Kafka with Samsa in a Docker Compose project',
+    run: async (context, words) => (await import('./compose/command.ts')).compose(context, words),
+    declaration: async () => (await import('./compose/command.ts')).composeDeclaration,
+  },
+  {
     name: 'embed',
     group: 'broker',
     summary: 'Run a temporary broker that test code starts as a subprocess',

@@ -96,7 +96,7 @@ example, \`KAFKA_NUM_PARTITIONS=3\` sets \`num.partitions=3\`.
   variable is an error.
 - If you set \`KAFKA_ADVERTISED_LISTENERS\` but not \`listeners\`, Samsa listens on the advertised ports on all interfaces.
 
-See [Docker](../guides/docker.md) for the variables and defaults of the container image.
+The [container image](container-image.md) has further variables and defaults.
 
 ### In a properties file
 

@@ -3,8 +3,8 @@ import type { Server } from 'node:net'
 import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
 
 /** The default port, chosen to resemble Kafka's 9092. */
-const CONSOLE_PORT = 8092
-const MAX_PORT_ATTEMPTS = 100
+export const CONSOLE_PORT = 8092
+export const MAX_PORT_ATTEMPTS = 100
 
 /**
  * Listens on `port` and returns the bound port. If `port` is undefined, uses the first free port

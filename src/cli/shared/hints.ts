@@ -20,7 +20,7 @@ export function withProgramName(text: string, program: string): string {
 const COMMANDS =
   'start|status|logs|stop|cluster|run|embed|ready|topics|produce|consume|groups|transactions|' +
   'export|schema-registry|rest-proxy|console|learn|completion|mqtt|mirror|config|protocol|log|' +
-  'kafka|storage|seed|example|exercise|findings|flow'
+  'kafka|storage|seed|example|exercise|findings|flow|compose'
 const COMMAND = new RegExp(`(?<![\\w/.-])samsa(?= (?:${COMMANDS})\\b)`, 'g')
 
 /** Returns a hint if the error says that the replication factor exceeds the number of brokers. */

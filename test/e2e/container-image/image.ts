@@ -1,5 +1,6 @@
 // Builds docker/Dockerfile with buildah. The base image is a cached substitute for the official
 // Node image, made from Debian's packages and this machine's Node and npm.
+import { createHash } from 'node:crypto'
 import {
   existsSync,
   mkdtempSync,
@@ -30,6 +31,7 @@ export interface Image {
 const MINUTES = 60_000
 const BASE = `localhost/samsa-base:${process.version}`
 export const IMAGE = 'localhost/samsa'
+const ONLINE = ['--network', 'host', '--volume', '/etc/ssl/certs:/etc/ssl/certs:ro']
 const EDITED = [
   '/etc/confluent/docker/configure',
   '/etc/confluent/docker/ensure',
@@ -39,21 +41,9 @@ const EDITED = [
 
 /** Builds the image. The base image stays in the cache between runs. */
 export function buildImage(): Image {
-  const scratch = mkdtempSync(path.join(tmpdir(), 'samsa-container-'))
-  const settings = path.join(scratch, 'storage.conf')
-  const store = path.join(cacheDir(), 'containers')
-  const folders = `runroot = "${scratch}/run"\ngraphroot = "${store}"\n`
-  writeFileSync(settings, `[storage]\ndriver = "vfs"\n${folders}`)
-  process.env['CONTAINERS_STORAGE_CONF'] = settings
-  process.env['BUILDAH_ISOLATION'] = 'chroot'
-  if (!buildah('images', '--format', '{{.Name}}:{{.Tag}}').includes(BASE)) {
-    const recipe = path.join(scratch, 'Dockerfile')
-    writeFileSync(recipe, 'FROM scratch\nCOPY . /\n')
-    buildah('bud', '-q', '-t', BASE, '-f', recipe, debian())
-  }
+  const scratch = prepareBase()
   step('docker/Dockerfile is built')
-  const certificates = ['--volume', '/etc/ssl/certs:/etc/ssl/certs:ro']
-  const network = ['--network', 'host', ...certificates, '--build-arg', `NODE_IMAGE=${BASE}`]
+  const network = [...ONLINE, '--build-arg', `NODE_IMAGE=${BASE}`]
   const recipe = ['-f', 'docker/Dockerfile', '.']
   buildah('bud', '-q', '--format', 'docker', ...network, '-t', IMAGE, ...recipe)
   const container = buildah('from', IMAGE)
@@ -82,6 +72,55 @@ export function buildImage(): Image {
       rmSync(scratch, { recursive: true, force: true })
     },
   }
+}
+
+/**
+ * Returns an archive for `docker import`: a base image on which an installed package builds without
+ * a network. It has tini, and Samsa's dependencies in npm's cache.
+ */
+export function offlineBaseImage(): string {
+  const manifest = JSON.parse(readFileSync('package.json', 'utf8')) as Record<string, object>
+  const dependencies = { ...manifest['dependencies'], ...manifest['optionalDependencies'] }
+  const packages = Object.entries(dependencies).map((entry) => entry.join('@'))
+  const script = [
+    'apt-get update',
+    'apt-get install --yes --no-install-recommends tini',
+    `(mkdir /tmp/fetched && cd /tmp/fetched && npm install --no-audit ${packages.join(' ')})`,
+    'npm config set --global offline=true',
+    'rm -r /tmp/fetched /etc/apt/sources.list /var/lib/apt/lists/* /var/cache/apt/*',
+  ].join(' && ')
+  const digest = createHash('sha256').update(`${BASE} ${script}`).digest('hex').slice(0, 12)
+  const archive = path.join(cacheDir(), `offline-base-${digest}`, 'base.tar')
+  if (existsSync(archive)) return archive
+  const scratch = prepareBase()
+  const container = buildah('from', '--pull-never', BASE)
+  try {
+    buildah('run', ...ONLINE, container, 'sh', '-c', script)
+    mkdirSync(path.dirname(archive), { recursive: true })
+    runProgram('tar', ['-cf', `${archive}.${process.pid}`, '-C', buildah('mount', container), '.'])
+    renameSync(`${archive}.${process.pid}`, archive)
+    return archive
+  } finally {
+    buildah('rm', container)
+    rmSync(scratch, { recursive: true, force: true })
+  }
+}
+
+/** Points buildah to the cache, and creates the base image there. Returns a temporary folder. */
+function prepareBase(): string {
+  const scratch = mkdtempSync(path.join(tmpdir(), 'samsa-container-'))
+  const settings = path.join(scratch, 'storage.conf')
+  const store = path.join(cacheDir(), 'containers')
+  const folders = `runroot = "${scratch}/run"\ngraphroot = "${store}"\n`
+  writeFileSync(settings, `[storage]\ndriver = "vfs"\n${folders}`)
+  process.env['CONTAINERS_STORAGE_CONF'] = settings
+  process.env['BUILDAH_ISOLATION'] = 'chroot'
+  if (!buildah('images', '--format', '{{.Name}}:{{.Tag}}').includes(BASE)) {
+    const recipe = path.join(scratch, 'Dockerfile')
+    writeFileSync(recipe, 'FROM scratch\nCOPY . /\n')
+    buildah('bud', '-q', '-t', BASE, '-f', recipe, debian())
+  }
+  return scratch
 }
 
 interface Inspected {

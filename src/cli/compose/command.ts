@@ -1,0 +1,105 @@
+// `samsa compose` writes an override file that replaces Kafka in a Docker Compose project.
+import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
+import type { CommandContext } from '../shared/context.ts'
+import { packageRoot } from '../shared/project/samsa-dependency.ts'
+import { type Capture, captureWith, findCompose, readProject } from './compose-program.ts'
+import { publishConsoles } from './console-ports.ts'
+import { imageBuild } from './image-build.ts'
+import { readOverride, writeOverride } from './override-file.ts'
+import { type Plan, planOverride } from './plan.ts'
+import { findProjectFiles } from './project-files.ts'
+import { reportOf, reportText } from './report.ts'
+
+export const composeDeclaration = {
+  name: 'compose',
+  summary:
+    'Write an override file that replaces Kafka with Samsa in a Docker Compose project. Your ' +
+    'own files stay unchanged, and no container is started or removed',
+  operands: [],
+  options: {
+    file: {
+      type: 'string',
+      short: 'f',
+      multiple: true,
+      value: 'FILE',
+      doc: 'Read this Compose file (repeatable, default: the files that Compose finds)',
+    },
+    'env-file': {
+      type: 'string',
+      multiple: true,
+      value: 'FILE',
+      doc: 'Read variables from FILE (repeatable, default: .env)',
+    },
+    profile: {
+      type: 'string',
+      multiple: true,
+      value: 'NAME',
+      doc: 'Enable this profile in the printed commands (repeatable)',
+    },
+    'project-name': {
+      type: 'string',
+      short: 'p',
+      value: 'NAME',
+      doc: 'Pass this project name to Compose',
+    },
+    'project-directory': {
+      type: 'string',
+      value: 'DIR',
+      doc: 'Pass this project directory to Compose',
+    },
+    json: { type: 'boolean', doc: 'Print the result as JSON' },
+  },
+  examples: ['samsa compose', 'samsa compose -f compose.yaml -f compose.dev.yaml'],
+} as const satisfies CommandDeclaration
+
+const UNREAD_PROFILES =
+  'Compose cannot read all profiles together, so only the active ones are covered.'
+
+export async function compose(
+  context: CommandContext,
+  words: readonly string[],
+  capture: Capture = captureWith(context.environment),
+  packageFolder?: string,
+): Promise<number> {
+  const { options } = parseArguments(composeDeclaration, words)
+  const root = packageFolder ?? packageRoot(context, 'the Dockerfile')
+  const { sources, envFiles, override, isAutomatic } = findProjectFiles(context, options)
+  const previous = readOverride(context, override)
+  const program = [
+    ...(await findCompose(capture)),
+    ...repeated('-p', options['project-name']),
+    ...repeated('--project-directory', options['project-directory']),
+    ...repeated('--env-file', envFiles),
+    ...repeated('--profile', options.profile),
+  ]
+  const original = [...program, ...repeated('-f', sources)]
+  const { project, hasAllProfiles } = await readProject(capture, original)
+  const plan = planOverride(context.fs, project)
+  await publishConsoles(await context.network(), project, plan.replacements, previous)
+  writeOverride(context, override, overrideOf(plan, root))
+
+  const unread = hasAllProfiles ? [] : [{ service: null, message: UNREAD_PROFILES }]
+  const report = reportOf({ ...plan, warnings: [...plan.warnings, ...unread] }, override, {
+    withSamsa: isAutomatic ? program : [...original, '-f', override],
+    original: isAutomatic ? program : original,
+  })
+  context.out(
+    options.json ? `${JSON.stringify(report, null, 2)}\n` : reportText(report, context.program),
+  )
+  return 0
+}
+
+function overrideOf({ replacements }: Plan, root: string): object {
+  const imageOf = imageBuild(root)
+  const services = replacements.map(
+    (one) => [one.name, { ...imageOf(one.name), ...one.attributes() }] as const,
+  )
+  const volumes = replacements
+    .flatMap(({ mounts }) => mounts)
+    .flatMap(({ type, source }) => (type === 'volume' && source ? [[source, {}] as const] : []))
+  return { services: Object.fromEntries(services), volumes: Object.fromEntries(volumes) }
+}
+
+function repeated(option: string, values: string | readonly string[] = []): string[] {
+  return [values].flat().flatMap((value) => [option, value])
+}

@@ -1,0 +1,55 @@
+// Publishes the console of each broker on a free loopback port.
+import { codeOf } from '../../../storage/fs/fs-error.ts'
+import type { Network } from '../../net/network.ts'
+import { CONSOLE_PORT, MAX_PORT_ATTEMPTS } from '../process/free-port.ts'
+import { type Project, replicasOf, usesPort } from './project.ts'
+import type { Replacement } from './replacement.ts'
+
+/** `previous` is the text of the last override file, whose containers may hold their ports now. */
+export async function publishConsoles(
+  network: Network,
+  project: Project,
+  replacements: readonly Replacement[],
+  previous: string,
+): Promise<void> {
+  const range = Array.from({ length: MAX_PORT_ATTEMPTS }, (_, i) => CONSOLE_PORT + i)
+  const unused = range.filter((port) => !usesPort(project, port))
+  const earlier = unused.filter((port) => previous.includes(`"127.0.0.1:${port}:`))
+  const candidates = unused.filter((port) => !earlier.includes(port))
+  for (const node of replacements.filter(({ role }) => role === 'broker')) {
+    const obstacle = obstacleOf(node)
+    const published = obstacle
+      ? undefined
+      : (earlier.shift() ?? (await takeFree(network, candidates)))
+    if (published === undefined) {
+      node.warnings.push(`The console is not published, because ${obstacle ?? 'no port is free'}.`)
+      continue
+    }
+    // With the same port on both sides, the address in the broker's log works on the host.
+    node.console = { published, target: node.keepsCommand ? CONSOLE_PORT : published }
+    node.startOptions.push(`--console-port=${published}`)
+  }
+}
+
+function obstacleOf(node: Replacement): string | undefined {
+  const { network_mode: mode = '' } = node.service
+  if (/^(host$|none$|service:|container:)/.test(mode)) return `network_mode is ${mode}`
+  if (replicasOf(node.service) > 1) return 'the service has replicas'
+  const quorum =
+    node.get('controller.quorum.voters') ?? node.get('controller.quorum.bootstrap.servers')
+  return node.keepsCommand && quorum?.includes(',')
+    ? 'a cluster node needs --console-port, and the service has its own command'
+    : undefined
+}
+
+async function takeFree(network: Network, ports: number[]): Promise<number | undefined> {
+  for (let port = ports.shift(); port !== undefined; port = ports.shift()) {
+    try {
+      await (await network.listen({ host: '127.0.0.1', port }, () => undefined)).close()
+      return port
+    } catch (error) {
+      if (codeOf(error) === '') throw error
+    }
+  }
+  return undefined
+}

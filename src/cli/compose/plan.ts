@@ -1,0 +1,87 @@
+// Decides what changes in a project, and what the user must know about the other services.
+import type { FileSystem } from '../../../storage/fs/fs.ts'
+import { wrapped } from '../../../base/wrap.ts'
+import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
+import { formClusters } from './clusters.ts'
+import { applyImageSettings } from './image-settings.ts'
+import { commandLineOf, type Project, replicasOf, type Service } from './project.ts'
+import { familyOf, roleOf } from './recognize.ts'
+import { adminApiWarning, applyRedpandaFlags } from './redpanda.ts'
+import { Replacement } from './replacement.ts'
+import { separateData } from './volumes.ts'
+
+export interface Plan {
+  readonly replacements: readonly Replacement[]
+  readonly clusters: readonly (readonly string[])[]
+  /** The services that have a Kafka image and keep it, such as jobs. */
+  readonly kept: readonly string[]
+  /** Warnings about services that are not replaced. */
+  readonly warnings: readonly Warning[]
+}
+
+export interface Warning {
+  /** Null if the warning is about the whole project. */
+  readonly service: string | null
+  readonly message: string
+}
+
+/** Throws StartFailure if there is nothing to replace. */
+export function planOverride(fs: FileSystem, project: Project): Plan {
+  const replacements = project.services.flatMap((service) => {
+    const family = familyOf(service)
+    const role = family && roleOf(project, service, family)
+    return family && role ? [new Replacement(service, family, role)] : []
+  })
+  if (replacements.length === 0) throw noKafka(project)
+  const nodes = replacements.filter(({ isNode }) => isNode)
+  const volumeNames = new Set(project.volumeNames)
+  for (const node of nodes) {
+    separateData(fs, node, volumeNames)
+    if (node.family === 'redpanda') applyRedpandaFlags(node)
+    else applyImageSettings(node)
+    if (node.service.build)
+      node.warnings.push(
+        'Its Dockerfile is not used, so the files and variables that it adds are missing.',
+      )
+    if (replicasOf(node.service) > 1) {
+      node.warnings.push(
+        "Each replica is a separate cluster, and loses its data at 'down'. For one cluster, " +
+          'declare a service for each broker.',
+      )
+    }
+  }
+  const others = project.services.filter(
+    (one) => !replacements.some(({ service }) => service === one),
+  )
+  const warnings: Warning[] = others.flatMap((service) => {
+    const message = warningFor(service, nodes)
+    return message === undefined ? [] : [{ service: service.name, message }]
+  })
+  if (nodes.length === 0) warnings.push({ service: null, message: 'Found no broker to replace.' })
+  const kept = others.filter((service) => (familyOf(service) ?? 'other') !== 'other')
+  return {
+    replacements,
+    clusters: formClusters(project, nodes),
+    kept: kept.map(({ name }) => name),
+    warnings,
+  }
+}
+
+function warningFor(service: Service, nodes: readonly Replacement[]): string | undefined {
+  if (nodes.length > 0 && /--zookeeper\b|\/brokers\/ids/.test(commandLineOf(service))) {
+    return 'Its command uses ZooKeeper, which Samsa never contacts. Use --bootstrap-server.'
+  }
+  if (!nodes.some(({ family }) => family === 'redpanda')) return undefined
+  return adminApiWarning(service, familyOf(service) === 'redpanda')
+}
+
+function noKafka({ services }: Project): StartFailure {
+  const names = services.map(({ name }) => name).join(', ') || 'none'
+  const lines = [
+    'Found no Kafka broker, schema registry or REST proxy to replace.',
+    ...wrapped(`The project's services: ${names}.`),
+    'If Kafka is in another file, name it with -f. docs/reference/compose.md lists',
+    'the images that Samsa replaces.',
+  ]
+  return new StartFailure(lines.join('\n'), EXIT_FAILURE)
+}

@@ -1,0 +1,113 @@
+// Finds a project's files as Compose does, and chooses the name of the override file.
+import path from 'node:path'
+import { parseEnv } from 'node:util'
+import type { Environment } from '../../config/environment.ts'
+import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { type CommandContext, readText } from '../shared/context.ts'
+import { isGenerated } from './override-file.ts'
+import { listOf } from './project.ts'
+
+export interface FileOptions {
+  readonly file: readonly string[]
+  readonly 'env-file': readonly string[]
+  readonly 'project-directory': string | undefined
+}
+
+export interface ProjectFiles {
+  /** The user's Compose files, in the order in which they are merged. */
+  readonly sources: readonly string[]
+  readonly envFiles: readonly string[]
+  readonly override: string
+  /** Whether Compose finds all files, including the override, without -f. */
+  readonly isAutomatic: boolean
+}
+
+/** Both lists are in Compose's order of preference. It loads one file from each. */
+const BASE_NAMES = ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml']
+const OVERRIDE_NAMES = [
+  'compose.override.yml',
+  'compose.override.yaml',
+  'docker-compose.override.yml',
+  'docker-compose.override.yaml',
+]
+
+/** Throws StartFailure. */
+export function findProjectFiles(context: CommandContext, options: FileOptions): ProjectFiles {
+  const { file, 'env-file': given, 'project-directory': directory } = options
+  if (file.length > 0) return { ...namedFiles(context, file), envFiles: given }
+  const chosen = given.length > 0 ? given : listOf(context.environment['COMPOSE_ENV_FILES'])
+  const local = existing(context, directory ?? '.', ['.env'])
+  const listed = filesInEnvironment(context, chosen.length > 0 ? chosen : local)
+  const files = listed ? namedFiles(context, listed) : defaultFiles(context, directory ?? '.')
+  const home = directory ?? path.dirname(files.sources[0]!)
+  if (chosen.length > 0 || local.length === 0 || path.relative(home, directory ?? '.') === '') {
+    return { ...files, envFiles: given }
+  }
+  // With -f, Compose would no longer read the .env file in the working directory.
+  return { ...files, envFiles: [...existing(context, home, ['.env']), ...local] }
+}
+
+type ComposeFiles = Omit<ProjectFiles, 'envFiles'>
+
+function filesInEnvironment(
+  context: CommandContext,
+  envFiles: readonly string[],
+): string[] | undefined {
+  const fromFiles = parseEnv(envFiles.map((file) => readText(context, file)).join('\n'))
+  const variables: Environment = { ...fromFiles, ...context.environment }
+  const list = variables['COMPOSE_FILE']
+  if (!list) return undefined
+  if (list.includes('$') && !context.environment['COMPOSE_FILE']) {
+    throw usageFailure('COMPOSE_FILE refers to other variables. Name the files with -f.')
+  }
+  return list.split(variables['COMPOSE_PATH_SEPARATOR'] || path.delimiter)
+}
+
+function namedFiles(context: CommandContext, files: readonly string[]): ComposeFiles {
+  if (files.includes('-')) throw usageFailure("Invalid value '-' for --file: expected a file name.")
+  const generated = files.filter((file) => isGenerated(readText(context, file)))
+  const sources = files.filter((file) => !generated.includes(file))
+  if (sources.length === 0) {
+    throw usageFailure(`Samsa wrote ${files[0]}. Name your own Compose file with -f.`)
+  }
+  return { sources, override: generated[0] ?? withInfix(sources[0]!, 'samsa'), isAutomatic: false }
+}
+
+function defaultFiles(context: CommandContext, directory: string): ComposeFiles {
+  const [base] = existing(context, directory, BASE_NAMES)
+  if (base === undefined) {
+    const parent = path.join(directory, '..')
+    if (path.resolve(parent) !== path.resolve(directory)) return defaultFiles(context, parent)
+    throw usageFailure(
+      'Found no compose.yaml or docker-compose.yml here or in a parent folder.\n' +
+        'Run this command in your project, or name the file with -f.',
+    )
+  }
+  const overrides = existing(context, directory, OVERRIDE_NAMES)
+  const generated = overrides.find((file) => isGenerated(readText(context, file)))
+  const own = overrides.find((file) => file !== generated)
+  if (own === undefined) {
+    return {
+      sources: [base],
+      override: generated ?? withInfix(base, 'override'),
+      isAutomatic: true,
+    }
+  }
+  if (generated === undefined) return namedFiles(context, [base, own])
+  throw new StartFailure(
+    `Compose loads only one override file, and you now have ${own}.\n` +
+      `Delete Samsa's ${generated}, and run this command again.`,
+    EXIT_FAILURE,
+  )
+}
+
+function existing({ fs }: CommandContext, directory: string, names: readonly string[]): string[] {
+  return names
+    .map((name) => path.join(directory, name))
+    .filter((file) => fs.stat(file)?.kind === 'file')
+}
+
+function withInfix(file: string, infix: string): string {
+  const { dir, name, ext } = path.parse(file)
+  return path.join(dir, `${name}.${infix}${ext === '.yml' ? ext : '.yaml'}`)
+}

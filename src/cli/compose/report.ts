@@ -1,0 +1,106 @@
+// The result of `samsa compose`, as data for --json and as text.
+import { printableLines } from '../../../base/printable.ts'
+import { TERMINAL_COLUMNS, wrapped } from '../../../base/wrap.ts'
+import { shellWord, withProgramName } from '../shared/hints.ts'
+import type { Plan, Warning } from './plan.ts'
+import type { Role } from './recognize.ts'
+
+export interface Report extends Pick<Plan, 'clusters' | 'kept' | 'warnings'> {
+  readonly file: string
+  readonly replaced: readonly Replaced[]
+  readonly commands: Readonly<Record<'start' | 'logs' | 'undo', readonly string[]>>
+}
+
+interface Replaced {
+  readonly service: string
+  readonly role: Role
+  /** The old image. Null if the service has only a `build`. */
+  readonly image: string | null
+  readonly like: string | null
+  readonly volume: string | null
+  readonly consoleUrl: string | null
+  readonly profiles: readonly string[]
+}
+
+/** `compose` has the words that run Compose with and without the override file. */
+export function reportOf(
+  { replacements, clusters, kept, warnings }: Plan,
+  file: string,
+  compose: Readonly<Record<'withSamsa' | 'original', readonly string[]>>,
+): Report {
+  const replaced = replacements.map((one) => ({
+    service: one.name,
+    role: one.role,
+    image: one.service.image ?? null,
+    like: one.get('samsa.like') ?? null,
+    volume: one.dataVolume ?? null,
+    consoleUrl: one.console ? `http://localhost:${one.console.published}` : null,
+    profiles: one.service.profiles ?? [],
+  }))
+  const own = replacements.flatMap((one) =>
+    one.warnings.map((message) => ({ service: one.name, message })),
+  )
+  const withConsole = replaced.filter((one) => one.consoleUrl).map(({ service }) => service)
+  const commands = {
+    // `--wait` would report a failure when a job exits, even with code 0.
+    start: [...compose.withSamsa, 'up', '-d'],
+    logs: [...compose.withSamsa, 'logs', ...withConsole],
+    // `down` would also discard the anonymous volumes of the other services.
+    undo: [...compose.original, 'up', '-d'],
+  }
+  return { file, replaced, clusters, kept, warnings: [...own, ...warnings], commands }
+}
+
+export function reportText(report: Report, program: string): string {
+  const { file, replaced, clusters, kept, warnings, commands } = report
+  const paragraphs = [
+    wrapped(`Wrote ${file}. It is for this machine, so do not commit it.`),
+    replaced.flatMap(serviceLines),
+    clusters.flatMap((names) => wrapped(`One KRaft cluster: ${names.join(', ')}`)),
+    kept.length > 0 ? wrapped(`Jobs and tools that keep their image: ${kept.join(', ')}`) : [],
+    ...warningTexts(warnings).map((text) => wrapped(withProgramName(text, program))),
+    ['Start the project (the first start builds the image):', commandText(commands.start)],
+    replaced.some(({ consoleUrl }) => consoleUrl)
+      ? [
+          "The console's password is in the log, unless the service sets SAMSA_TOKEN:",
+          commandText(commands.logs),
+        ]
+      : [],
+    [...wrapped(`To undo, delete ${file} and run:`), commandText(commands.undo)],
+  ]
+  const texts = paragraphs.filter((lines) => lines.length > 0).map((lines) => lines.join('\n'))
+  return printableLines(`${texts.join('\n\n')}\n`)
+}
+
+function serviceLines(one: Replaced): string[] {
+  const details = Object.entries({
+    replaces: one.image?.split('@')[0] ?? 'its own build',
+    like: one.like && `Apache Kafka ${one.like}`,
+    volume: one.volume,
+    console: one.consoleUrl,
+    profiles: one.profiles.join(', '),
+  })
+  const lines = details.flatMap(([label, value]) =>
+    value ? [`  ${label.padEnd(10)}${value}`] : [],
+  )
+  return [`${one.service} (${one.role})`, ...lines]
+}
+
+/** Services with the same warning share one paragraph. */
+function warningTexts(warnings: readonly Warning[]): string[] {
+  return [...new Set(warnings.map(({ message }) => message))].map((message) => {
+    const names = warnings.flatMap((one) => (one.message === message ? (one.service ?? []) : []))
+    return `Warning${names.length > 0 ? ` for ${names.join(', ')}` : ''}: ${message}`
+  })
+}
+
+/** The shells on Windows have no continuation character in common, so there it is one line. */
+function commandText(words: readonly string[]): string {
+  const width = process.platform === 'win32' ? Infinity : TERMINAL_COLUMNS - ' \\'.length
+  const lines = [' ']
+  for (const word of words.map(shellWord)) {
+    if (`${lines.at(-1)} ${word}`.length > width) lines.push(`    ${word}`)
+    else lines[lines.length - 1] += ` ${word}`
+  }
+  return lines.join(' \\\n')
+}

@@ -1,0 +1,185 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import {
+  type Capture,
+  captureWith,
+  findCompose,
+  readProject,
+} from '../../../src/cli/compose/compose-program.ts'
+import { imageBuild } from '../../../src/cli/compose/image-build.ts'
+import { readText } from '../../../src/cli/shared/context.ts'
+import { fakeContext } from '../fake-context.ts'
+import { KAFKA, PACKAGE, projectWith } from './harness.ts'
+
+describe('the override file', () => {
+  test('is loaded automatically, and a second run neither reads nor changes it', async () => {
+    const { apply, calls } = projectWith()
+    const first = await apply()
+    expect(first.report.file).toBe('compose.override.yaml')
+    expect(first.report.commands.start.join(' ')).toBe('docker compose up -d')
+    expect(await apply()).toEqual(first)
+    expect([...new Set(calls)]).toEqual([
+      'docker compose version --short',
+      'docker compose -f compose.yaml --profile * config --format json',
+    ])
+  })
+
+  test.each(['compose.override.yaml', 'docker-compose.override.yml'])(
+    "comes after the user's %s",
+    async (own) => {
+      const { apply, context } = projectWith()
+      context.addFile(own, 'mine')
+      const { start, undo } = (await apply()).report.commands
+      expect(start.join(' ')).toBe(
+        `docker compose -f compose.yaml -f ${own} -f compose.samsa.yaml up -d`,
+      )
+      expect(undo.join(' ')).toBe(`docker compose -f compose.yaml -f ${own} up -d`)
+      expect(readText(context, own)).toBe('mine')
+    },
+  )
+
+  test('must be deleted if the user adds an override later', async () => {
+    const { apply, context } = projectWith()
+    await apply()
+    context.addFile('docker-compose.override.yml', 'mine')
+    await expect(apply()).rejects.toThrow("Delete Samsa's compose.override.yaml")
+  })
+
+  test('never replaces a file that the user wrote or edited', async () => {
+    const { apply, context } = projectWith()
+    const { text, report } = await apply()
+    context.addFile(report.file, `${text}# mine\n`)
+    await expect(apply()).rejects.toThrow('was edited after Samsa wrote it')
+    expect(readText(context, report.file)).toContain('# mine')
+    context.addFile('compose.samsa.yaml', '')
+    await expect(apply('-f', 'compose.yaml')).rejects.toThrow('was not written by Samsa')
+  })
+
+  test('is recognized with CRLF line endings, and among the -f files', async () => {
+    const { apply, context } = projectWith()
+    const first = await apply('-f', 'compose.yaml')
+    context.addFile(first.report.file, first.text.replaceAll('\n', '\r\n'))
+    expect(await apply('-f', 'compose.yaml', '-f', first.report.file)).toEqual(first)
+  })
+
+  test('follows -f, then COMPOSE_FILE, then .env', async () => {
+    const environment: Record<string, string> = {}
+    const { apply, context } = projectWith(undefined, { environment })
+    for (const name of ['a.yml', 'b.yml']) context.addFile(name, '')
+    context.addFile('.env', 'COMPOSE_PATH_SEPARATOR=,\nCOMPOSE_FILE="a.yml,b.yml"\n')
+    expect((await apply('-p', 'shop')).report.commands.start.join(' ')).toBe(
+      'docker compose -p shop -f a.yml -f b.yml -f a.samsa.yml up -d',
+    )
+    environment['COMPOSE_FILE'] = 'b.yml'
+    expect((await apply()).report.file).toBe('b.samsa.yml')
+    expect((await apply('-f', 'compose.yaml')).report.file).toBe('compose.samsa.yaml')
+  })
+
+  test('copies no secret', async () => {
+    const environment = { KAFKA_SSL_KEY_PASSWORD: 'hunter2', KAFKA_ZOOKEEPER_CONNECT: 'zk' }
+    const { apply } = projectWith({
+      a: { ...KAFKA, environment, command: ['echo hunter2; /etc/kafka/docker/run'] },
+      b: { ...KAFKA, environment, healthcheck: { test: ['CMD', 'kcat', 'hunter2'] } },
+      c: { image: 'redpanda', command: ['redpanda start --set password=hunter2'] },
+      d: { image: 'redpanda', command: ['acl user create me -p hunter2'] },
+    })
+    expect(JSON.stringify(await apply())).not.toContain('hunter2')
+  })
+})
+
+describe('the image', () => {
+  test('is built from the package, whose path is escaped, and is never pulled', async () => {
+    const { kafka, text } = await projectWith().apply()
+    expect(text).toContain('build: !override\n')
+    expect(kafka).toMatchObject({
+      pull_policy: 'never',
+      build: { context: PACKAGE.split('$').join('$$') },
+    })
+    expect(kafka['image']).toMatch(/^localhost\/samsa:/)
+  })
+
+  test('gets a new tag when the package changes', () => {
+    const root = mkdtempSync(path.join(tmpdir(), 'samsa-package-'))
+    onTestFinished(() => rmSync(root, { recursive: true }))
+    const before = imageBuild(root)('kafka')
+    expect(imageBuild(root)('kafka')).toEqual(before)
+    writeFileSync(path.join(root, 'package.json'), '{}')
+    expect(imageBuild(root)('kafka')).not.toEqual(before)
+  })
+
+  test("cannot be built from Yarn's archive", () => {
+    expect(() => imageBuild('/cache/samsa.zip/node_modules/samsa')).toThrow('yarn unplug samsa')
+  })
+})
+
+describe('the console', () => {
+  test('avoids ports in use, and keeps its port while its container runs', async () => {
+    const network = await fakeContext().network()
+    const occupy = (port: number) => network.listen({ host: '127.0.0.1', port }, () => undefined)
+    const web = { image: 'web', ports: [{ target: 80, published: '8090-8093' }] }
+    const { apply } = projectWith({ kafka: KAFKA, web }, { network: async () => network })
+    await occupy(8094)
+    expect((await apply()).kafka['ports']).toEqual(['127.0.0.1:8095:8095'])
+    await occupy(8095)
+    expect((await apply()).kafka['ports']).toEqual(['127.0.0.1:8095:8095'])
+  })
+
+  test.each([{ network_mode: 'host' }, { network_mode: 'service:app' }, { scale: 2 }])(
+    'is not published with %j',
+    async (more) => {
+      const { kafka, warnings } = await projectWith({ kafka: { ...KAFKA, ...more } }).apply()
+      expect(kafka['ports']).toBeUndefined()
+      expect(warnings).toContain('The console is not published')
+    },
+  )
+})
+
+test('prints what it replaced, and how to start and undo, in 80 columns', async () => {
+  const text = await projectWith().print()
+  expect(text).toContain('kafka (broker)\n  replaces  apache/kafka:3.9.1\n')
+  expect(text).toContain('builds the image):\n  docker compose up -d\n')
+  expect(text).toContain('To undo, delete compose.override.yaml')
+  expect(text).not.toMatch(/.{81}/)
+})
+
+describe('errors', () => {
+  const printing =
+    (text: string, isOk = true): Capture =>
+    async () => ({ isOk, text })
+
+  test('writes nothing for a project without Kafka', async () => {
+    const { apply, context } = projectWith({ db: { image: 'postgres' } })
+    await expect(apply()).rejects.toThrow(/Found no Kafka broker.*\n.*services: db\./)
+    expect(context.fs.stat('compose.override.yaml')).toBeUndefined()
+  })
+
+  test('reports a missing Compose file', async () => {
+    const { apply, context } = projectWith()
+    context.fs.unlink('compose.yaml')
+    await expect(apply()).rejects.toThrow('Found no compose.yaml')
+    await expect(apply('-f', 'x.yml')).rejects.toThrow('Cannot read x.yml: no such file.')
+  })
+
+  test('reports a missing Compose', async () => {
+    const missing = () => captureWith({})([path.join(PACKAGE, 'missing')])
+    await expect(findCompose(missing)).rejects.toThrow("Cannot run 'docker compose'")
+  })
+
+  test.each(['1.29.2', '2.9.0', 'v2.24.3-desktop.1'])('rejects Compose %s', async (version) => {
+    await expect(findCompose(printing(version))).rejects.toThrow('too old for the !override tag')
+  })
+
+  test('falls back to docker-compose', async () => {
+    const capture: Capture = async ([program]) => ({ isOk: program !== 'docker', text: '5.0.1' })
+    expect(await findCompose(capture)).toEqual(['docker-compose'])
+  })
+
+  test("passes on Compose's error, unless only an unused profile is invalid", async () => {
+    await expect(readProject(printing('bad key', false), [])).rejects.toThrow('project:\nbad key')
+    await expect(readProject(printing('name: x'), [])).rejects.toThrow('as JSON')
+    const capture: Capture = async (words) => ({ isOk: !words.includes('*'), text: '{}' })
+    expect((await readProject(capture, [])).hasAllProfiles).toBe(false)
+  })
+})

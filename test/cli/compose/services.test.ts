@@ -1,0 +1,215 @@
+import { describe, expect, test } from 'vitest'
+import { loadConfig } from '../../../src/config/load.ts'
+import { KAFKA, projectWith, type Services } from './harness.ts'
+
+const apply = (services: Services) => projectWith(services).apply()
+const environment = { KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://kafka:9092' }
+
+describe('images', () => {
+  test.each([
+    ['apache/kafka-native:4.1.0@sha256:00', 'broker', '4.1'],
+    ['mirror.example:5000/bitnamilegacy/kafka:3.7.1-debian-12', 'broker', '3.7'],
+    ['mirror.example:5000/apache/kafka', 'broker', null],
+    ['confluentinc/cp-server:7.8.0', 'broker', '3.8'],
+    ['wurstmeister/kafka:2.13-2.8.1', 'broker', '3.6'],
+    ['quay.io/debezium/kafka:3.0', 'broker', null],
+    ['acme/kafka:3.7', 'broker', null],
+    ['confluentinc/cp-schema-registry:7.8.0', 'schema-registry', null],
+    ['confluentinc/cp-kafka-rest', 'rest-proxy', null],
+  ])('replaces %s with a %s like %s', async (image, role, like) => {
+    const { report } = await apply({ kafka: { image, environment } })
+    expect(report.replaced).toMatchObject([{ image, role, like }])
+  })
+
+  test("keeps applications, even if they share the broker's variables", async () => {
+    const { services } = await apply({
+      kafka: { build: {}, environment },
+      app: { build: {}, environment },
+      broker: { image: 'acme/mqtt-broker' },
+      connect: { image: 'confluentinc/cp-kafka-connect', environment },
+    })
+    expect(Object.keys(services)).toEqual(['kafka'])
+  })
+
+  test.each([
+    'sh -c kafka-topics.sh --create',
+    'connect-distributed.sh connect.properties',
+    'sleep infinity',
+    '/bin/bash',
+  ])('keeps the image of a service that runs %s', async (line) => {
+    const { report } = await apply({
+      kafka: KAFKA,
+      job: { ...KAFKA, environment, command: [line] },
+    })
+    expect(report.kept).toEqual(['job'])
+  })
+
+  test("tells a broker's script from a job's script", async () => {
+    const script = { ...KAFKA, command: ['/scripts/run.sh'] }
+    const { kafka, report } = await apply({ kafka: { ...script, environment }, job: script })
+    expect(kafka['command']).toBeUndefined()
+    expect(report.kept).toEqual(['job'])
+  })
+
+  test('converts the old host and port variables, and a generated ID', async () => {
+    const old = {
+      KAFKA_ADVERTISED_HOST_NAME: 'box',
+      KAFKA_ADVERTISED_PORT: '99',
+      KAFKA_BROKER_ID: '-1',
+    }
+    const { kafka } = await apply({ kafka: { image: 'wurstmeister/kafka', environment: old } })
+    const config = loadConfig({ environment: { ...old, ...kafka.environment } })
+    expect(config.listeners).toMatchObject([{ port: 9092, advertised: { host: 'box', port: 99 } }])
+  })
+
+  test.each([
+    ['nc -vz localhost 9092', false],
+    ['kafka-topics --list', false],
+    ['ps ax | grep Kafka', true],
+  ])('replaces the health check %s: %s', async (line, isReplaced) => {
+    const { kafka } = await apply({
+      kafka: { ...KAFKA, healthcheck: { test: ['CMD-SHELL', line] } },
+    })
+    expect('healthcheck' in kafka).toBe(isReplaced)
+  })
+})
+
+describe('data', () => {
+  const at = (target: string) => [{ type: 'volume', source: 'old', target }]
+
+  test.each([
+    ['bitnami/kafka', at('/bitnami'), false],
+    ['bitnami/kafka', [{ type: 'volume', target: '/bitnami' }], true],
+    ['confluentinc/cp-kafka', at('/var/lib/kafka/data'), false],
+    ['confluentinc/cp-kafka', at('/var/lib/kafka'), true],
+    ['apache/kafka', at('/var/lib/kafka/data'), true],
+    ['wurstmeister/kafka', at('/kafka'), false],
+  ])('displaces the mount of %s, %j, and warns: %s', async (image, volumes, warns) => {
+    const { kafka, warnings } = await apply({ kafka: { image, volumes } })
+    expect(kafka.volumes.map(({ target }) => target)).toEqual(['/data', volumes[0]!.target])
+    expect(warnings.includes('no named volume or bind mount')).toBe(warns)
+  })
+
+  test('keeps a mount at /data that is not the log directory', async () => {
+    const { kafka } = await apply({ kafka: { ...KAFKA, volumes: at('/data/fixtures') } })
+    expect(kafka.volumes).toMatchObject([{ target: '/var/lib/kafka/data' }])
+    expect(kafka.environment['KAFKA_LOG_DIRS']).toBe('/var/lib/kafka/data')
+  })
+
+  test("overrides both directories, also in Bitnami's spelling", async () => {
+    const own = { KAFKA_CFG_LOG_DIRS: '/data', KAFKA_METADATA_LOG_DIR: '/meta' }
+    const { kafka } = await apply({ kafka: { ...KAFKA, environment: own, volumes: at('/data') } })
+    expect(kafka.volumes).toMatchObject([{ source: 'samsa-kafka-data', target: '/data' }])
+    expect(kafka.environment).toMatchObject({ ...own, KAFKA_METADATA_LOG_DIR: '/data' })
+  })
+
+  test("keeps the configuration in Bitnami's data folder, read-only", async () => {
+    const volumes = [{ type: 'bind', source: '/shop', target: '/bitnami/kafka' }]
+    const project = projectWith({ kafka: { image: 'bitnami/kafka', volumes } })
+    project.context.addFile('/shop/config/server.properties', '')
+    expect((await project.apply()).kafka.volumes.at(-1)).toMatchObject({
+      target: '/bitnami/kafka/config',
+      read_only: true,
+    })
+  })
+
+  test('warns about a server.properties that the image does not read', async () => {
+    const volumes = [
+      ...at('/etc/kafka/server.properties'),
+      ...at('/mnt/shared/config/server.properties'),
+    ]
+    const { warnings } = await apply({ kafka: { ...KAFKA, volumes } })
+    expect(warnings.match(/does not read \S+/g)).toEqual([
+      'does not read /etc/kafka/server.properties.',
+    ])
+  })
+
+  test('gives each replica an anonymous volume', async () => {
+    const { kafka } = await apply({ kafka: { ...KAFKA, deploy: { replicas: 2 } } })
+    expect(kafka.volumes).toEqual([{ type: 'volume', target: '/data' }])
+  })
+})
+
+describe('ZooKeeper', () => {
+  const on = (connect: string, more = {}) => ({
+    ...KAFKA,
+    environment: { KAFKA_ZOOKEEPER_CONNECT: connect, ...more },
+  })
+
+  test('joins only the brokers with a common server and chroot', async () => {
+    const { report, kafka } = await apply({
+      zk: { image: 'zookeeper', container_name: 'keeper' },
+      kafka: on('zk:2181,zk2:2181'),
+      b: on('keeper', { KAFKA_BROKER_ID: '1001' }),
+      c: on('zk:2181/other'),
+      d: on('localhost:2181'),
+      e: on('localhost:2181'),
+    })
+    expect(report.clusters).toEqual([['kafka', 'b']])
+    expect(loadConfig(kafka).text('controller.quorum.voters')).toBe('1002@kafka:29900,1001@b:29901')
+  })
+
+  test('leaves brokers out of the quorum if they start later or may not start', async () => {
+    const { services } = await apply({
+      a: on('zk'),
+      b: { ...on('zk'), depends_on: { a: { condition: 'service_healthy' } } },
+      c: { ...on('zk'), depends_on: { b: { condition: 'service_started' } } },
+      d: { ...on('zk'), profiles: ['large'] },
+    })
+    const roles = Object.values(services).map((one) => loadConfig(one).text('process.roles'))
+    expect(roles).toEqual(['broker,controller', 'broker', 'broker', 'broker'])
+  })
+
+  test('does not join the brokers of unrelated profiles', async () => {
+    const { report } = await apply({
+      a: { ...on('zk'), profiles: ['plain'] },
+      b: { ...on('zk'), profiles: ['tls'] },
+    })
+    expect(report.clusters).toEqual([])
+  })
+
+  test('warns about the added super user, and about jobs that use ZooKeeper', async () => {
+    const broker = on('zk', { KAFKA_AUTHORIZER_CLASS_NAME: 'x', KAFKA_SUPER_USERS: 'User:a$$b' })
+    const job = { ...KAFKA, command: ['kafka-topics', '--zookeeper', 'zk'] }
+    const { kafka, warnings } = await apply({ kafka: broker, b: broker, job })
+    expect(kafka.environment['KAFKA_SUPER_USERS']).toBe('User:a$$b;User:ANONYMOUS')
+    expect(warnings).toContain('kafka: User:ANONYMOUS is now a super user')
+    expect(warnings).toContain('job: Its command uses ZooKeeper')
+  })
+})
+
+describe('Redpanda', () => {
+  const image = 'docker.redpanda.com/redpandadata/redpanda:v24.1.1'
+
+  test('converts the listeners, and redirects the second registry port', async () => {
+    const command = [
+      'redpanda',
+      'start',
+      '--kafka-addr=out://0.0.0.0:19092',
+      '--kafka-addr',
+      'in://0.0.0.0:9092',
+      '--advertise-kafka-addr "out://localhost:19092, in://kafka:9092"',
+      '--schema-registry-addr in://0.0.0.0:8081,out://0.0.0.0:18081',
+    ]
+    const { kafka } = await apply({
+      kafka: { image, command, ports: [{ target: 18_081, published: '18081' }] },
+    })
+    expect(loadConfig(kafka).listeners).toMatchObject([
+      { name: 'OUT', port: 19_092, advertised: { host: 'localhost' } },
+      { name: 'IN', port: 9092, advertised: { host: 'kafka' } },
+    ])
+    expect(kafka['ports']).toContainEqual({ target: 8081, published: '18081' })
+  })
+
+  test('names the rpk jobs that may fail', async () => {
+    const { warnings } = await apply({
+      kafka: { image },
+      topics: { image, command: ['topic', 'create', 'start'] },
+      users: { image, entrypoint: ['sh', '-c', 'rpk security user create me'] },
+      script: { image, entrypoint: ['/setup.sh'] },
+    })
+    expect(warnings).toContain("users: 'rpk security user' may fail")
+    expect(warnings).toContain('script: This job may fail')
+    expect(warnings).not.toContain('topics:')
+  })
+})

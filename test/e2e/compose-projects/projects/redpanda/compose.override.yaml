@@ -1,0 +1,3 @@
+services:
+  second:
+    ports: ['29092:29092']

@@ -1,0 +1,5 @@
+services:
+  kafka:
+    ports: ['${PORT}:${PORT}']
+    environment:
+      SAMSA_TOKEN: ${TOKEN}
