@@ -50,7 +50,9 @@ case ${name%%:*} in
     install -d -o 999 "$root"/var/{run/postgresql,lib/postgresql}
     install "$(dirname "$0")/postgres-entrypoint.sh" "$root/usr/bin/docker-entrypoint.sh"
     path+=:$home/bin
-    changes=('USER 999' 'ENTRYPOINT ["docker-entrypoint.sh"]' 'CMD ["postgres"]' 'EXPOSE 5432' 'STOPSIGNAL SIGINT')
+    changes=('USER 999' 'ENTRYPOINT ["docker-entrypoint.sh"]' 'CMD ["postgres"]' 'EXPOSE 5432')
+    # Docker Engine 20.10 cannot set the signal in an import.
+    [[ $PRIVATE_ENGINE != podman ]] || changes+=('STOPSIGNAL SIGINT')
     ;;
   *)
     echo "Cannot build $image: expected node, postgres, redis or kcat." >&2
