@@ -30,6 +30,8 @@ export async function findCompose(capture: Capture): Promise<string[]> {
   let tooOld: string | undefined
   for (const program of [['docker', 'compose'], ['docker-compose']]) {
     const { isOk, text } = await capture([...program, 'version', '--short'])
+    // Some distributions build Compose without a version number.
+    if (isOk && text.trim() === 'dev') return program
     const version = isOk ? /\d+\.\d+\.\d+/.exec(text)?.[0] : undefined
     if (version === undefined) continue
     if (version.localeCompare(MIN_VERSION, 'en', { numeric: true }) >= 0) return program

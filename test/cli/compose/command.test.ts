@@ -171,6 +171,10 @@ describe('errors', () => {
     await expect(findCompose(printing(version))).rejects.toThrow('too old for the !override tag')
   })
 
+  test('accepts a Compose that was built without a version number', async () => {
+    expect(await findCompose(printing('dev'))).toEqual(['docker', 'compose'])
+  })
+
   test('falls back to docker-compose', async () => {
     const capture: Capture = async ([program]) => ({ isOk: program !== 'docker', text: '5.0.1' })
     expect(await findCompose(capture)).toEqual(['docker-compose'])
