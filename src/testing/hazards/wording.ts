@@ -170,7 +170,7 @@ function describeFailedSend(event: EventFacts): Wording {
     message:
       `Samsa rejected ${records === 1 ? 'a record' : `${records} records`}${keyed} that ` +
       `${clientName(event.clientId)} sent to ${topic}-${partition}, while group ${event.group} ` +
-      `had uncommitted input from ${positionText(event)} on. ${endings[event.outcome] ?? undecided}`,
+      `had uncommitted input starting at ${positionText(event)}. ${endings[event.outcome] ?? undecided}`,
     advice:
       'Wait for the result of each send before its input is committed. If the send fails, retry ' +
       'it, write a dead letter, or stop without committing. After aborting a transaction, seek ' +

@@ -183,6 +183,30 @@ test('does not call a consumer safe that never commits anyway', async () => {
   expect(verdicts).toBe('undecided bills')
 })
 
+test('reports no loss if the input is processed again, and then needs no write', async () => {
+  const { verdicts } = await play(async (kafka) => {
+    const [app, send] = [await startConsumer(kafka, { commit: false }), await startSender(kafka)]
+    await kafka.produce('orders', 'a')
+    await eventually(() => app.values.length === 1)
+    await send('dlq', 'a').catch(() => {
+      app.consumer.seek({ topic: 'orders', partition: 0 }, 0)
+      return eventually(() => app.values.length === 2)
+    })
+    await app.consumer.commit()
+  })
+  expect(verdicts).toBe('undecided dlq')
+})
+
+test('does not suggest sparing the group that has lost a record', async () => {
+  const { text } = await play(async (kafka, execution) => {
+    const reader = await startConsumer(kafka, { groupId: 'test', topics: ['bills'] })
+    await relay(swallowing)(kafka, execution)
+    await eventually(() => reader.values.includes('b'))
+  })
+  expect(text).toContain('LOST')
+  expect(text).not.toMatch(/--spare-(readers|group)/)
+})
+
 test('rejects no input of overlapping tests', async () => {
   const { text, executions } = await play(async (kafka) => {
     for (const topic of [`input-${randomUUID()}`, `input-${randomUUID()}`]) {

@@ -95,7 +95,7 @@ function screenText(
   const hasFailed = results.some(({ failure }) => failure !== undefined)
   return [
     `\n${notice('Results')}${lines.join('\n')}\n`,
-    outputText(options, detail),
+    outputText(options, detail, lines),
     observedText(findings, options.warnings, detail),
     acceptanceText(options, detail),
     notesText(hasFailed ? { ...options, nonIdempotentProducers: [] } : options),
@@ -133,7 +133,7 @@ function nextStepText(results: readonly RoundResult[], { plan }: ResultsOptions)
   const isOpen = results.some(({ outcome }) =>
     ['failed', 'inconclusive', 'interrupted'].includes(outcome),
   )
-  if (plan?.isBasic !== true || isOpen) return ''
+  if (plan?.isBasic !== true || isOpen || !hasTried(results)) return ''
   return notice(
     'Next step: try --chaos-only gaps if your code calculates with offsets, or if a topic has a ' +
       'transactional producer in production.',
@@ -285,7 +285,12 @@ function newFindings({ findings }: Attempt, calm: readonly Finding[], detail: De
   return [`${INDENT}Findings in this round:`, ...list]
 }
 
-function outputText({ outputWarnings, plan }: ResultsOptions, detail: Detail): string {
+/** Omits the options that the lines `above` have suggested. */
+function outputText(
+  { outputWarnings, plan }: ResultsOptions,
+  detail: Detail,
+  above: readonly string[],
+): string {
   if (outputWarnings.length === 0) return ''
   const items = outputWarnings.map(({ round, message }) =>
     wrapped(printable(message), TERMINAL_COLUMNS - 14)
@@ -296,6 +301,7 @@ function outputText({ outputWarnings, plan }: ResultsOptions, detail: Detail): s
   const flags = outputWarnings
     .filter(({ mayBeCopies, topic }) => mayBeCopies && !isDeclared(topic))
     .map(({ topic }) => `  ${flagText('--may-repeat', topic)}`)
+    .filter((flag) => !above.some((line) => line.endsWith(flag)))
   const hint = notice("If these are copies that the topic's consumers tolerate, add:")
   return (
     notice('Warning: hazards changed what the application wrote') +
@@ -349,7 +355,7 @@ function totalsText(results: readonly RoundResult[], { accepted }: ChaosSummary)
   if (!hasTried(results)) {
     const hasFired = results.some(({ attempts }) => attempts.some(({ fired }) => fired > 0))
     return notice(
-      `${total} No hazard ${hasFired ? 'took effect' : 'fired'}, so this run shows nothing about them.`,
+      `${total} No hazard ${hasFired ? 'took effect' : 'fired'}, so this run proves nothing.`,
     )
   }
   const failed = results

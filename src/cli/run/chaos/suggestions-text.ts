@@ -15,7 +15,8 @@ export function suggestionLines(
   { items, hasBackground } = FULL_DETAIL,
 ): string[] {
   const { groups: hit = [], repeatedTopics = [], isOnlyGroup } = suggestions ?? {}
-  const groups = isOnlyGroup ? [] : hit
+  // Sparing the group that has lost a record would only hide the loss.
+  const groups = isOnlyGroup || hazard === 'failed-send' ? [] : hit
   const sections: string[][] = []
   if (groups.length > 0)
     sections.push(

@@ -61,7 +61,9 @@ function judge(event: HazardEvent, own: SendRecording, calm: SendRecording): Fin
   if (letter !== undefined) return { outcome: 'dead-lettered', deadLetterTopic: letter.topic }
   if (!own.isCommitted) return withoutCheckpoint(event, own, calm)
   const isLost =
-    points.every((point) => isShort(own, point)) && !mayBeSavedElsewhere(own, calm, points)
+    !own.isReread &&
+    points.every((point) => isShort(own, point)) &&
+    !mayBeSavedElsewhere(own, calm, points)
   return isLost ? { outcome: 'lost', isCommitted: true } : { ...UNDECIDED, isCommitted: true }
 }
 

@@ -65,6 +65,7 @@ export class FailedSend implements Behavior {
       for (const record of records) this.#inputKeys.add(record)
       const counts = this.#held.deliver(group, read)
       for (const trial of this.#trials) trial.delivered(group, read.topic, counts)
+      if (counts.again > 0) this.#run?.recorder.redelivered(group)
       if (counts.fresh > 0) this.#run?.recorder.delivered(group, records.slice(-counts.fresh))
     }
   }

@@ -96,6 +96,8 @@ export class RejectedWrite {
 
   delivered(group: string, topic: string, counts: { fresh: number; again: number }): void {
     if (this.groups.includes(group) && !this.#hasNewInput) this.#notReread -= counts.again
+    // The second processing of an input may rightly write nothing, as after a transient failure.
+    if (counts.again > 0 && this.#held.some((one) => one.group === group)) this.#mayBeSaved = true
     if (counts.fresh === 0 || topic === this.#event.rejected?.topic) return
     // A later test may send the same input, so its output must not count as a late retry.
     if (this.#held.length === 0) this.isFinal = true

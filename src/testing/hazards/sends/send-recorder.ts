@@ -113,6 +113,12 @@ export class SendRecorder {
     }
   }
 
+  redelivered(group: string): void {
+    for (const { held, recording } of this.#open) {
+      if (held.some((one) => one.group === group)) recording.isReread = true
+    }
+  }
+
   written(write: PartitionWrite): void {
     const { topic, clientId } = write
     const records = write.records().map((one) => ({ ...fingerprintsOf(one), topic, clientId }))

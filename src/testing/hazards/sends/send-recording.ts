@@ -37,6 +37,8 @@ export interface SendRecording extends TopicPair {
   readonly checkpoints: Checkpoint[]
   /** Whether every group has committed what it held, because any of them may be the writer. */
   isCommitted: boolean
+  /** Set if a group has read its input again before committing it. */
+  isReread?: true
   /** Why the write may have been test input. */
   doubt?: string
   /** The `time` of the event, if the write was rejected. */
