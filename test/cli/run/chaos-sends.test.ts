@@ -173,28 +173,116 @@ test('tries a send that began before the commit, however late it arrives', async
   expect(verdicts).toBe('lost bills')
 })
 
-test('does not call a consumer safe that never commits anyway', async () => {
-  const { verdicts } = await play(async (kafka) => {
+/** Each application starts with the uncommitted inputs a and b. */
+test.each<[string, string, (given) => Promise<unknown>]>([
+  ['never commits anyway', 'undecided bills', ({ send }) => send('bills', 'a').catch(String)],
+  [
+    'stops without committing',
+    'safe bills',
+    ({ send, commit }) => send('bills', 'a').then(commit, String),
+  ],
+  [
+    'continues, and is closed before its periodic commit',
+    'undecided bills',
+    async ({ send, commit, execution }) => {
+      for (const input of 'ab') await swallowing(send, input, execution)
+      if (execution === 0) await commit()
+    },
+  ],
+  [
+    'reaches its periodic commit only in the failing test',
+    'lost bills',
+    async ({ send, commit, execution }) => {
+      for (const input of 'ab') await swallowing(send, input, execution)
+      if (execution > 0) await commit()
+    },
+  ],
+  [
+    'skips the input after a restart',
+    'undecided bills',
+    ({ kafka, app, send, commit }) =>
+      send('bills', 'a').then(commit, async () => {
+        await app.stop()
+        const next = await startConsumer(kafka, { commit: false })
+        await eventually(() => next.values.length === 2)
+        await next.consumer.commit()
+      }),
+  ],
+  [
+    'reads the input again, and then needs no write',
+    'undecided dlq',
+    ({ send, reread, commit }) => send('dlq', 'a').catch(reread).then(commit),
+  ],
+  [
+    'seeks back after its commit',
+    'undecided bills',
+    ({ send, reread, commit }) => {
+      const bill = () => send('bills', `a ${randomUUID()}`)
+      return bill()
+        .catch(() => commit().then(reread).then(bill))
+        .then(commit)
+    },
+  ],
+  [
+    'writes one dead letter for two records',
+    'undecided bills',
+    ({ send, commit }) =>
+      send('bills', 'a', 'b')
+        .catch(() => send('dlq', 'a'))
+        .then(commit),
+  ],
+  [
+    'makes another service write dead letters',
+    'undecided bills',
+    async ({ kafka, send, commit }) => {
+      const other = await startSender(kafka, 'shipping')
+      await send('bills', 'a')
+        .catch(() => other('errors', 'no bill', 'no bill'))
+        .then(commit)
+    },
+  ],
+  [
+    'merges the retry into its next record',
+    'undecided bills',
+    ({ send, commit }) =>
+      send('bills', 'a')
+        .then(
+          () => send('bills', 'b'),
+          () => send('bills', 'a,b'),
+        )
+        .then(commit),
+  ],
+  [
+    'gives the next input the number of the lost one',
+    'undecided bills',
+    async ({ send, commit }) => {
+      const next = await send('bills', '1').then(
+        () => '2',
+        () => '1',
+      )
+      await send('bills', next).then(commit)
+    },
+  ],
+  [
+    'repeats its records beyond the limit of a recording',
+    'undecided bills',
+    ({ send, commit }) => {
+      const catalog = () => send('bills', ...Array.from({ length: 600 }, (_, i) => `item ${i}`))
+      return catalog().then(catalog, catalog).then(commit)
+    },
+  ],
+])('a consumer that %s gets the verdict "%s"', async (_, verdicts, react) => {
+  const result = await play(async (kafka, execution) => {
     const [app, send] = [await startConsumer(kafka, { commit: false }), await startSender(kafka)]
-    await kafka.produce('orders', 'a')
-    await eventually(() => app.values.length === 1)
-    await swallowing(send, 'a', 0)
-  })
-  expect(verdicts).toBe('undecided bills')
-})
-
-test('reports no loss if the input is processed again, and then needs no write', async () => {
-  const { verdicts } = await play(async (kafka) => {
-    const [app, send] = [await startConsumer(kafka, { commit: false }), await startSender(kafka)]
-    await kafka.produce('orders', 'a')
-    await eventually(() => app.values.length === 1)
-    await send('dlq', 'a').catch(() => {
+    await kafka.produce('orders', 'a', 'b')
+    await eventually(() => app.values.length === 2)
+    const reread = () => {
       app.consumer.seek({ topic: 'orders', partition: 0 }, 0)
-      return eventually(() => app.values.length === 2)
-    })
-    await app.consumer.commit()
+      return eventually(() => app.values.length === 4)
+    }
+    await react({ kafka, app, send, execution, reread, commit: () => app.consumer.commit() })
   })
-  expect(verdicts).toBe('undecided dlq')
+  expect(result).toMatchObject({ verdicts })
 })
 
 test('does not suggest sparing the group that has lost a record', async () => {

@@ -5,16 +5,18 @@ import { maskedTopic } from '../../output/masking.ts'
 import type { HazardEvent } from '../hazard.ts'
 import { describeEvent } from '../wording.ts'
 import type { Fingerprints } from './rescues.ts'
-import type { SendRecording, StoredRecord } from './send-recording.ts'
+import type { Checkpoint, SendRecording, StoredRecord } from './send-recording.ts'
 
 type Finding = Pick<HazardEvent, 'outcome' | 'deadLetterTopic' | 'isCommitted'>
 
 /** The records that each execution had stored at one point. */
 interface Stored {
+  readonly inputs: number
   readonly own: readonly StoredRecord[]
   readonly calm: readonly StoredRecord[]
 }
 
+const LOST: Finding = { outcome: 'lost', isCommitted: true }
 const UNDECIDED: Finding = { outcome: 'undecided' }
 
 /** Returns the event with its final outcome. `calm` has the calm recordings of the same output. */
@@ -42,29 +44,54 @@ export function comparedWithCalm(
 }
 
 function judge(event: HazardEvent, own: SendRecording, calm: SendRecording): Finding {
-  if (hasUniqueBytes(own.sent, calm) && (event.outcome === 'resent' || isResentAtOnce(own))) {
-    return { outcome: 'resent' }
+  const points = sharedPoints(own, calm, calm.checkpoints)
+  const hasSameBytes = event.outcome === 'resent' || isResentAtOnce(own)
+  const hasAll = points.length === 0 || deficitAt(points.at(-1)!) <= 0
+  if (hasSameBytes && hasAll && hasUniqueBytes(own.sent, calm)) return { outcome: 'resent' }
+  if (points.length === 0) {
+    // A passing test may end before its auto-commit. Its output is then still a lower bound.
+    const ends = sharedPoints(own, calm, [{ inputs: calm.inputs, stored: calm.stored.length }])
+    return ends.length > 0 && isLost(own, calm, ends) ? LOST : withoutCheckpoint(event, own, calm)
   }
-  const shared = own.checkpoints.flatMap(({ inputs, stored }): Stored[] => {
-    const other = calm.checkpoints.find((one) => one.inputs === inputs)
-    return other
-      ? [{ own: own.stored.slice(0, stored), calm: calm.stored.slice(0, other.stored) }]
-      : []
-  })
-  const [first] = shared
-  if (first === undefined) return withoutCheckpoint(event, own, calm)
-  const points = [first, shared.at(-1)!]
   if (points.every((point) => isComplete(own.sent, point))) return { outcome: 'resent' }
-  const letter = first.own.find(
-    (one) => one.role === 'dead-letter' && points.every((point) => hasGrown(one, point)),
-  )
-  if (letter !== undefined) return { outcome: 'dead-lettered', deadLetterTopic: letter.topic }
+  const deadLetterTopic = grownDeadLetterTopic(event, own, points)
+  if (deadLetterTopic !== undefined) return { outcome: 'dead-lettered', deadLetterTopic }
   if (!own.isCommitted) return withoutCheckpoint(event, own, calm)
-  const isLost =
-    !own.isReread &&
-    points.every((point) => isShort(own, point)) &&
-    !mayBeSavedElsewhere(own, calm, points)
-  return isLost ? { outcome: 'lost', isCommitted: true } : { ...UNDECIDED, isCommitted: true }
+  return isLost(own, calm, points) ? LOST : { ...UNDECIDED, isCommitted: true }
+}
+
+/** Returns the first and the last checkpoint that both executions have, or none. */
+function sharedPoints(
+  own: SendRecording,
+  calm: SendRecording,
+  ofCalm: readonly Checkpoint[],
+): Stored[] {
+  const shared = own.checkpoints.flatMap(({ inputs, stored }): Stored[] => {
+    const other = ofCalm.find((one) => one.inputs === inputs)
+    if (other === undefined) return []
+    return [{ inputs, own: own.stored.slice(0, stored), calm: calm.stored.slice(0, other.stored) }]
+  })
+  return shared.filter((_, index) => index === 0 || index === shared.length - 1)
+}
+
+/** Unless the dead letters match the rejected records, there must be enough of them. */
+function grownDeadLetterTopic(
+  event: HazardEvent,
+  own: SendRecording,
+  points: readonly Stored[],
+): string | undefined {
+  const { inputs, own: stored } = points[0]!
+  const matched = stored.find(({ topic }) => topic === event.deadLetterTopic)
+  const letter = matched ?? stored.findLast(({ role }) => role === 'dead-letter')
+  const needed = matched ? 1 : Math.min(own.sent.length, inputs)
+  return letter && points.every((point) => growthOf(letter, point) >= needed)
+    ? letter.topic
+    : undefined
+}
+
+function isLost(own: SendRecording, calm: SendRecording, points: readonly Stored[]): boolean {
+  if (!own.isCommitted || own.isReread) return false
+  return points.every((point) => isShort(own, point)) && !mayBeSavedElsewhere(own, calm, points)
 }
 
 /** Keeps the outcome that the requests alone show, unless the calm round explains it otherwise. */
@@ -79,8 +106,7 @@ function withoutCheckpoint(event: HazardEvent, own: SendRecording, calm: SendRec
   // A group that does not commit in the calm round either may not have noticed the error.
   if (outcome === 'stopped' && calm.checkpoints.length > 0) return { outcome }
   const since = own.stored.slice(own.storedBefore, own.checkpoints[0]?.stored)
-  const isLost = outcome === 'lost' && since.every(({ role }) => role === 'input')
-  return isLost ? { outcome } : UNDECIDED
+  return outcome === 'lost' && since.every(({ role }) => role === 'input') ? LOST : UNDECIDED
 }
 
 /** Whether equal bytes can only be a retry, because the calm round never repeats such a record. */
@@ -88,7 +114,7 @@ function hasUniqueBytes(sent: readonly Fingerprints[], calm: SendRecording): boo
   const all = outputsIn(calm.stored)
   const alike = all.filter(({ likeness }) => sent.some((one) => one.likeness === likeness))
   const compared = alike.length > 0 ? alike : all
-  return new Set(compared.map(({ exact }) => exact)).size === compared.length
+  return !calm.isTruncated && new Set(compared.map(({ exact }) => exact)).size === compared.length
 }
 
 /** A later copy may be the output for an input that the test has sent again. */
@@ -115,10 +141,11 @@ function isComplete(sent: readonly Fingerprints[], point: Stored): boolean {
 function isShort({ sent, storedBefore }: SendRecording, point: Stored): boolean {
   const deficit = deficitAt(point)
   const [own, calm] = [outputsIn(point.own), outputsIn(point.calm)]
-  // An unfamiliar record may be a retry that masking cannot recognize. The numbers must then match
-  // exactly, because the number of outputs for an input may vary.
+  // An unfamiliar record may be a retry. If the records differ in every execution, only their
+  // number can tell, and it must match exactly, because the outputs per input may vary.
   const hasUnfamiliar = outputsIn(point.own.slice(storedBefore)).some((one) => !isAmong(one, calm))
-  if (deficit <= 0 || (hasUnfamiliar && deficit !== sent.length)) return false
+  const isCountable = deficit === sent.length && !sent.some((one) => isAmong(one, calm))
+  if (deficit <= 0 || (hasUnfamiliar && !isCountable)) return false
   return sent.some((one) => copiesOf(one, own) < Math.max(1, copiesOf(one, calm)))
 }
 
@@ -130,31 +157,33 @@ function mayBeSavedElsewhere(
   const [first, last] = [points[0]!, points.at(-1)!]
   const since = (point: Stored): StoredRecord[] =>
     point.own.slice(own.storedBefore).filter(({ role }) => role !== 'output')
+  const topics = [...new Map(since(last).map((one) => [one.topic, one])).values()]
   // The next input of a test is stored just before it ends a checkpoint, in batches of any size.
-  const hasMore = points.some((point) =>
-    since(point).some(
-      (one) => hasGrown(one, point) && (one.role !== 'input' || hasGrown(one, last)),
-    ),
+  const hasMore = topics.some(
+    (one) => growthOf(one, last) > 0 || (one.role !== 'input' && growthOf(one, first) > 0),
   )
   // The application may have recorded the failure in place of its usual record.
   const hasOther = since(first).some(
     (one) => one.role !== 'input' && copiesOf(one, calm.stored) === 0,
   )
   const later = outputsIn(own.stored.slice(last.own.length))
-  const isResentLater =
-    hasUniqueBytes(own.sent, calm) &&
-    later.some((one) => own.sent.some(({ exact }) => exact === one.exact))
+  const isResentLater = own.sent.some(
+    (one) =>
+      later.some(({ exact }) => exact === one.exact) ||
+      (copiesOf(one, later) > 0 &&
+        copiesOf(one, outputsIn(calm.stored)) <= copiesOf(one, own.sent)),
+  )
   return hasMore || hasOther || isResentLater
 }
 
-function hasGrown({ topic, role }: StoredRecord, { own, calm }: Stored): boolean {
+function growthOf({ topic, role }: StoredRecord, { own, calm }: Stored): number {
   // A name may be random, so topics with a role are counted together.
   const name = maskedTopic(topic)
   const names = new Set([...own, ...calm].map((one) => one.topic))
   const same = new Set([...names].filter((one) => maskedTopic(one) === name))
   const isSame = (one: StoredRecord): boolean =>
     (one.role === role && role !== 'other') || (one.role !== 'output' && same.has(one.topic))
-  return own.filter(isSame).length > calm.filter(isSame).length
+  return own.filter(isSame).length - calm.filter(isSame).length
 }
 
 function isAmong(

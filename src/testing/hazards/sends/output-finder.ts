@@ -8,6 +8,7 @@ import type { HeldRange, HeldRecords } from '../held-records.ts'
 import type { PartitionWrite } from '../partition-write.ts'
 import { readerName } from '../wording.ts'
 import type { RecentCommits } from './recent-commits.ts'
+import { stemOf } from './rescues.ts'
 
 export interface Output {
   readonly write: PartitionWrite
@@ -103,8 +104,12 @@ export class OutputFinder {
     const overtaking = this.#recent.heldAt(write.batch()?.baseTimestamp ?? -1)
     const isLate = overtaking.length === 0 && this.#ofCurrentTest(write, open).length === 0
     const recent = isLate ? this.#recent.unanswered() : overtaking
+    // The timestamp may be inherited from an earlier stage, as in Kafka Streams, so the groups
+    // that have not committed are more likely.
+    const rank = ({ group }: HeldRange): number =>
+      Number(recent.some(({ commit }) => commit.group === group))
     return {
-      held: [...recent.flatMap(({ ranges }) => ranges), ...open],
+      held: [...recent.flatMap(({ ranges }) => ranges), ...open].sort((a, b) => rank(a) - rank(b)),
       commits: recent.map(({ commit }) => commit),
       isLate,
     }
@@ -175,11 +180,6 @@ export class OutputFinder {
     if (!isSubscribed || !isProducerShared) return undefined
     return { reason, message: possibleInput(wroteBoth(write, inputs[0]!), topic) }
   }
-}
-
-/** Libraries number their default client IDs, as in producer-1. */
-function stemOf(clientId: string): string {
-  return maskedTopic(clientId).replace(/\d+$/, '')
 }
 
 function wroteBoth({ clientId, topic }: PartitionWrite, input: HeldRange): string {

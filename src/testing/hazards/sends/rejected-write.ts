@@ -10,7 +10,7 @@ import type { HazardOutcome } from '../hazard.ts'
 import { type HeldRange, uncommitted } from '../held-records.ts'
 import type { PartitionWrite } from '../partition-write.ts'
 import type { InputKeys } from './input-keys.ts'
-import { type Fingerprints, fingerprintsOf, isDeadLetterTopic } from './rescues.ts'
+import { type Fingerprints, fingerprintsOf, isDeadLetterTopic, stemOf } from './rescues.ts'
 import { StoredWrites } from './stored-writes.ts'
 
 interface Content {
@@ -56,6 +56,8 @@ export class RejectedWrite {
   /** The inputs that have not been delivered again since the rejection. */
   #notReread: number
   #hasNewInput = false
+  /** Whether a later request has stored records in the topic of the rejected batch. */
+  #hasContinued = false
   #mayBeSaved = false
   /** Whether a group has committed any of the records that it held at the rejection. */
   #hasAdvanced = false
@@ -108,6 +110,11 @@ export class RejectedWrite {
 
   written(write: PartitionWrite): void {
     const { topic, source } = write
+    if (this.#event.outcome === 'stopped') {
+      this.isFinal ||=
+        topic === this.#event.rejected?.topic || isDeadLetterTopic(topic, this.#event.topic)
+      return
+    }
     if (topic === this.#event.rejected?.topic) return this.#writtenToSameTopic(write)
     if (source.arrived === this.#request) return
     if (isDeadLetterTopic(topic, this.#event.topic)) return this.#writtenAsDeadLetter(write)
@@ -122,6 +129,8 @@ export class RejectedWrite {
     const before = recordsIn(this.#held)
     this.#held = uncommitted(this.#held, commit)
     this.#hasAdvanced ||= recordsIn(this.#held) < before
+    // After a restart, the application may skip the input as a duplicate.
+    if (this.#hasAdvanced && this.#event.outcome === 'stopped') this.#decide('undecided')
     if (this.#held.length > 0) return
     this.#event.isCommitted = true
     this.#checkForLoss()
@@ -139,8 +148,11 @@ export class RejectedWrite {
     // The group's next consumer may belong to another test.
     this.#mayBeSaved = true
     this.#present.delete(group)
-    // A partial commit may include the input of the rejected batch.
-    if (this.#present.size === 0) this.#decide(this.#hasAdvanced ? 'undecided' : 'stopped')
+    if (this.#present.size > 0) return
+    // A partial commit may include the input of the rejected batch, and further output shows that
+    // the error has not stopped the application.
+    if (this.#hasAdvanced || this.#hasContinued) this.#decide('undecided')
+    else this.#event.outcome = 'stopped'
   }
 
   #checkForLoss(): void {
@@ -160,8 +172,9 @@ export class RejectedWrite {
     const records = write.records()
     const letters = records.map(contentOf)
     const isForOthers = records.every((record) => this.#belongsToOtherInput(record))
-    // After the commit, another service may write a dead letter because the output is missing.
-    const isOwn = this.#held.length > 0 || write.clientId === this.#clientId
+    // Another service may write a dead letter because the output is missing.
+    const isOwn = stemOf(write.clientId) === stemOf(this.#clientId)
+    const mayBeOwn = isOwn || this.#held.length > 0
     this.#whenStored(write, () => {
       if (this.#isSafe()) return
       this.#deadLetters += letters.length
@@ -171,7 +184,7 @@ export class RejectedWrite {
       )
       const hasMatch = unmatched.length < this.#unmatched.length
       this.#unmatched = unmatched
-      if (isOwn && (unmatched.length === 0 || this.#deadLetters >= this.#inputs)) {
+      if ((mayBeOwn && unmatched.length === 0) || (isOwn && this.#deadLetters >= this.#inputs)) {
         this.#event.deadLetterTopic = topic
         this.#decide('dead-lettered')
       } else if (hasMatch || !isForOthers) this.#leaveUndecided()
@@ -214,6 +227,7 @@ export class RejectedWrite {
   #appended(records: readonly Fingerprints[]): void {
     if (this.#isSafe()) return
     this.#outputs += records.length
+    this.#hasContinued = true
     // A similar record is a retry only if the application has started again with the same input.
     const isReprocessed = this.#notReread <= 0 && !this.#hasNewInput
     let isSimilar = false

@@ -2,6 +2,7 @@
 import { isUtf8 } from 'node:buffer'
 import type { DecodedRecord } from '../../../../protocol/records/index.ts'
 import { exactFingerprint, maskedFingerprint } from '../../output/fingerprint.ts'
+import { maskedTopic } from '../../output/masking.ts'
 
 const DEAD_LETTER_WORDS = /dl[qt]|dead|retry|error|fail|parking/gi
 
@@ -23,4 +24,9 @@ export function fingerprintsOf({ key, value }: DecodedRecord): Fingerprints {
 export function isDeadLetterTopic(topic: string, input: string): boolean {
   const wordsIn = (name: string): number => name.match(DEAD_LETTER_WORDS)?.length ?? 0
   return wordsIn(topic) > wordsIn(input)
+}
+
+/** Libraries number their default client IDs, as in producer-1. */
+export function stemOf(clientId: string): string {
+  return maskedTopic(clientId).replace(/\d+$/, '')
 }

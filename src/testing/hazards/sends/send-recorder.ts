@@ -6,7 +6,7 @@ import type { Commit } from '../commits.ts'
 import { type HeldRange, type HeldRecords, uncommitted } from '../held-records.ts'
 import type { PartitionWrite } from '../partition-write.ts'
 import type { Output } from './output-finder.ts'
-import { type Fingerprints, fingerprintsOf, isDeadLetterTopic } from './rescues.ts'
+import { type Fingerprints, fingerprintsOf, isDeadLetterTopic, stemOf } from './rescues.ts'
 import type { Checkpoint, SendRecording, StoredRecord } from './send-recording.ts'
 import { StoredWrites } from './stored-writes.ts'
 
@@ -32,7 +32,6 @@ interface OpenRecording {
   readonly input: HeldRange
   readonly write: Pick<Written, 'topic' | 'clientId'>
   readonly time: number
-  inputs: number
   /** The possible inputs of the write that have not been committed. */
   held: readonly HeldRange[]
   /** Present while the group holds nothing. */
@@ -50,6 +49,7 @@ export class SendRecorder {
   /** The last MAX_RECORDS of the `#total` stored records. */
   readonly #latest: Written[] = []
   #total = 0
+  #latestEpisodeStart = -Infinity
 
   constructor(cluster: ClusterView, held: HeldRecords) {
     this.#cluster = cluster
@@ -75,10 +75,11 @@ export class SendRecorder {
       sent: sent.slice(0, MAX_RECORDS).map(fingerprintsOf),
       stored: [],
       storedBefore,
+      inputs: episode.inputs,
       checkpoints: [],
       isCommitted: false,
     }
-    if (storedBefore + sent.length > MAX_RECORDS) return recording
+    if (storedBefore + sent.length > MAX_RECORDS) return { ...recording, isTruncated: true }
     const { topic, clientId } = write
     const time = this.#cluster.realTime()
     const open = {
@@ -86,7 +87,6 @@ export class SendRecorder {
       input,
       write: { topic, clientId },
       time,
-      inputs: episode.inputs,
       held,
     }
     this.#open.add(open)
@@ -101,15 +101,16 @@ export class SendRecorder {
     if ((this.#episodes.get(group)?.time ?? -1) < testStart && this.#episodes.size < MAX_TRACKED) {
       const firstInput = fingerprintsOf(records[0]!).likeness
       const time = this.#cluster.realTime()
+      this.#latestEpisodeStart = this.#total
       this.#episodes.set(group, { time, firstInput, start: this.#total, inputs: 0 })
     }
     const episode = this.#episodes.get(group)
     if (episode !== undefined) episode.inputs += records.length
     for (const open of this.#openOf(group)) {
-      open.inputs += records.length
+      open.recording.inputs += records.length
       open.checkpoint = undefined
       open.recording.storedBeforeNextInput ??= open.recording.stored.length
-      if (open.recording.checkpoints.length >= MAX_CHECKPOINTS) this.#truncate(open)
+      if (open.recording.checkpoints.length >= MAX_CHECKPOINTS) this.#open.delete(open)
     }
   }
 
@@ -120,6 +121,8 @@ export class SendRecorder {
   }
 
   written(write: PartitionWrite): void {
+    // No recording could include these records, and fingerprints are expensive.
+    if (this.#total - this.#latestEpisodeStart > MAX_RECORDS) return
     const { topic, clientId } = write
     const records = write.records().map((one) => ({ ...fingerprintsOf(one), topic, clientId }))
     this.writes.whenStored(write, () => {
@@ -139,7 +142,7 @@ export class SendRecorder {
     }
     for (const open of this.#openOf(group)) {
       if (open.checkpoint || this.#held.all().some((one) => one.group === group)) continue
-      open.checkpoint = { inputs: open.inputs, stored: open.recording.stored.length }
+      open.checkpoint = { inputs: open.recording.inputs, stored: open.recording.stored.length }
       open.recording.checkpoints.push(open.checkpoint)
     }
   }
@@ -176,15 +179,16 @@ export class SendRecorder {
 
   /** Ends a recording at a limit, and keeps only its complete checkpoints. */
   #truncate(open: OpenRecording): void {
+    open.recording.isTruncated = true
     if (open.checkpoint) open.recording.checkpoints.pop()
     this.#open.delete(open)
   }
 
   #roleOf(topic: string, clientId: string, open: OpenRecording): StoredRecord['role'] {
-    const { write, input, checkpoint } = open
+    const { write, input } = open
     if (topic === write.topic) return 'output'
-    // After the commit, another service may write a dead letter because the output is missing.
-    const isOwn = checkpoint === undefined || clientId === write.clientId
+    // Another service may write a dead letter because the output is missing.
+    const isOwn = stemOf(clientId) === stemOf(write.clientId)
     if (isOwn && isDeadLetterTopic(topic, input.topic)) return 'dead-letter'
     return this.#cluster.members.topicsOf(input.group).has(topic) ? 'input' : 'other'
   }

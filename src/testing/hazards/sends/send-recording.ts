@@ -33,6 +33,10 @@ export interface SendRecording extends TopicPair {
   readonly storedBefore: number
   /** The length of `stored` when the group next received a new record, if it has. */
   storedBeforeNextInput?: number
+  /** The number of records that the group had received by the end. */
+  inputs: number
+  /** Set if `stored` has reached its limit. */
+  isTruncated?: true
   /** The checkpoints since the write. */
   readonly checkpoints: Checkpoint[]
   /** Whether every group has committed what it held, because any of them may be the writer. */
