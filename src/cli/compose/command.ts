@@ -1,4 +1,6 @@
 // `samsa compose` writes an override file that replaces Kafka in a Docker Compose project.
+import { removeFile } from '../../../storage/fs/whole-file.ts'
+import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
 import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { packageRoot } from '../shared/project/samsa-dependency.ts'
@@ -76,7 +78,21 @@ export async function compose(
   const { project, hasAllProfiles } = await readProject(capture, original)
   const plan = planOverride(context.fs, project)
   await publishConsoles(await context.network(), project, plan.replacements, previous)
-  writeOverride(context, override, overrideOf(plan, root))
+  const profiles = hasAllProfiles ? ['--profile', '*'] : []
+  const writeAndValidate = (listsAllMounts: boolean) => {
+    writeOverride(context, override, overrideOf(plan, root, listsAllMounts))
+    return capture([...original, '-f', override, ...profiles, 'config', '--quiet'])
+  }
+  // Compose merges mounts by the target as written, such as `/data/`, but prints it normalized.
+  const merged = await writeAndValidate(false)
+  const { isOk, text } = merged.isOk ? merged : await writeAndValidate(true)
+  if (!isOk) {
+    removeFile(context.fs, override)
+    throw new StartFailure(
+      `Compose rejects ${override}, so Samsa removed it:\n${text}`,
+      EXIT_FAILURE,
+    )
+  }
 
   const unread = hasAllProfiles ? [] : [{ service: null, message: UNREAD_PROFILES }]
   const report = reportOf({ ...plan, warnings: [...plan.warnings, ...unread] }, override, {
@@ -89,10 +105,10 @@ export async function compose(
   return 0
 }
 
-function overrideOf({ replacements }: Plan, root: string): object {
+function overrideOf({ replacements }: Plan, root: string, listsAllMounts: boolean): object {
   const imageOf = imageBuild(root)
   const services = replacements.map(
-    (one) => [one.name, { ...imageOf(one.name), ...one.attributes() }] as const,
+    (one) => [one.name, { ...imageOf(one.name), ...one.attributes(listsAllMounts) }] as const,
   )
   const volumes = replacements
     .flatMap(({ mounts }) => mounts)

@@ -17,6 +17,17 @@ export async function publishConsoles(
   const earlier = unused.filter((port) => previous.includes(`"127.0.0.1:${port}:`))
   const candidates = unused.filter((port) => !earlier.includes(port))
   for (const node of replacements.filter(({ role }) => role === 'broker')) {
+    if (node.service.network_mode === 'host') {
+      // In a container, the console listens on all interfaces.
+      node.startOptions.push('--no-console')
+      if (node.keepsCommand) {
+        node.warnings.push(
+          'The console may listen on all interfaces of the host. To disable it, pass ' +
+            '--no-console to the start script in its command.',
+        )
+        continue
+      }
+    }
     const obstacle = obstacleOf(node)
     const published = obstacle
       ? undefined

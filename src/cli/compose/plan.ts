@@ -8,7 +8,7 @@ import { commandLineOf, type Project, replicasOf, type Service } from './project
 import { familyOf, roleOf } from './recognize.ts'
 import { adminApiWarning, applyRedpandaFlags } from './redpanda.ts'
 import { Replacement } from './replacement.ts'
-import { separateData } from './volumes.ts'
+import { separateData, warnOfMountedData } from './volumes.ts'
 
 export interface Plan {
   readonly replacements: readonly Replacement[]
@@ -50,6 +50,7 @@ export function planOverride(fs: FileSystem, project: Project): Plan {
       )
     }
   }
+  warnOfMountedData(project, nodes)
   const others = project.services.filter(
     (one) => !replacements.some(({ service }) => service === one),
   )

@@ -47,6 +47,12 @@ export class Replacement {
     return commandLineOf(this.service) !== '' && !WITHOUT_SCRIPTS.includes(this.family)
   }
 
+  /** The user's mounts that no new mount displaces. */
+  get keptMounts(): Mount[] {
+    const { volumes = [] } = this.service
+    return volumes.filter(({ target }) => !this.mounts.some((mount) => mount.target === target))
+  }
+
   /** Returns the value of a configuration key, including the changes so far. */
   get(key: string): string | undefined {
     const environment = { ...this.service.environment, ...this.environment }
@@ -65,7 +71,7 @@ export class Replacement {
   }
 
   /** Returns the service's attributes in the override file, except for its image. */
-  attributes(): object {
+  attributes(listsAllMounts: boolean): object {
     const { service, environment, mounts, console } = this
     const check = service.healthcheck?.test?.join(' ')
     const replacesCheck =
@@ -79,7 +85,9 @@ export class Replacement {
       ...(replacesCheck && { healthcheck: { test: ['CMD', 'samsa-health'] } }),
       ...(console && { ports: added }),
       ...(this.ports && { ports: new Tagged('!override', [...this.ports, ...added]) }),
-      ...(mounts.length > 0 && { volumes: mounts }),
+      ...(mounts.length > 0 && {
+        volumes: listsAllMounts ? new Tagged('!override', [...this.keptMounts, ...mounts]) : mounts,
+      }),
     }
   }
 

@@ -23,6 +23,7 @@ describe('the override file', () => {
     expect([...new Set(calls)]).toEqual([
       'docker compose version --short',
       'docker compose -f compose.yaml --profile * config --format json',
+      'docker compose -f compose.yaml -f compose.override.yaml --profile * config --quiet',
     ])
   })
 
@@ -77,6 +78,25 @@ describe('the override file', () => {
     expect((await apply('-f', 'compose.yaml')).report.file).toBe('compose.samsa.yaml')
   })
 
+  test('lists all mounts if Compose cannot merge them', async () => {
+    const certs = { type: 'bind', source: '/certs', target: '/certs' }
+    const volumes = [certs, { type: 'volume', source: 'old', target: '/tmp/kafka-logs' }]
+    const { kafka } = await projectWith({ kafka: { ...KAFKA, volumes } }, {}, (text) =>
+      text.includes('volumes: !override'),
+    ).apply()
+    expect(kafka.volumes.map(({ source }) => source)).toEqual([
+      '/certs',
+      'samsa-kafka-data',
+      'samsa-kafka-tmp-kafka-logs',
+    ])
+  })
+
+  test('is removed if Compose rejects it', async () => {
+    const { apply, context } = projectWith(undefined, {}, () => false)
+    await expect(apply()).rejects.toThrow(/Compose rejects .*\nconflict/)
+    expect(context.fs.stat('compose.override.yaml')).toBeUndefined()
+  })
+
   test('copies no secret', async () => {
     const environment = { KAFKA_SSL_KEY_PASSWORD: 'hunter2', KAFKA_ZOOKEEPER_CONNECT: 'zk' }
     const { apply } = projectWith({
@@ -124,6 +144,14 @@ describe('the console', () => {
     expect((await apply()).kafka['ports']).toEqual(['127.0.0.1:8095:8095'])
     await occupy(8095)
     expect((await apply()).kafka['ports']).toEqual(['127.0.0.1:8095:8095'])
+  })
+
+  test("is disabled on the host's network, or else gets a warning", async () => {
+    const host = { ...KAFKA, network_mode: 'host' }
+    const own = { ...host, command: ['/etc/kafka/docker/run'] }
+    const { kafka, warnings } = await projectWith({ kafka: host, own }).apply()
+    expect(kafka['command']).toContain('--no-console')
+    expect(warnings).toContain('own: The console may listen on all interfaces')
   })
 
   test.each([{ network_mode: 'host' }, { network_mode: 'service:app' }, { scale: 2 }])(

@@ -20,12 +20,17 @@ export const KAFKA = { image: 'apache/kafka:3.9.1' }
 export function projectWith(
   services: Services = { kafka: KAFKA },
   more: Partial<CommandContext> = {},
+  acceptsOverride: (text: string) => boolean = () => true,
 ) {
   const context = fakeContext(more)
   context.addFile('compose.yaml', '')
   const calls: string[] = []
   const capture: Capture = async (words) => {
     calls.push(words.join(' '))
+    if (words.includes('--quiet')) {
+      const override = readText(context, words[words.lastIndexOf('-f') + 1]!)
+      return { isOk: acceptsOverride(override), text: 'conflict' }
+    }
     return {
       isOk: true,
       text: words.includes('version') ? '2.24.4\n' : JSON.stringify({ services }),

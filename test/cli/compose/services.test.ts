@@ -84,10 +84,51 @@ describe('data', () => {
     ['confluentinc/cp-kafka', at('/var/lib/kafka'), true],
     ['apache/kafka', at('/var/lib/kafka/data'), true],
     ['wurstmeister/kafka', at('/kafka'), false],
+    ['redpandadata/redpanda', at('/var/lib/redpanda'), true],
   ])('displaces the mount of %s, %j, and warns: %s', async (image, volumes, warns) => {
     const { kafka, warnings } = await apply({ kafka: { image, volumes } })
     expect(kafka.volumes.map(({ target }) => target)).toEqual(['/data', volumes[0]!.target])
     expect(warnings.includes('no named volume or bind mount')).toBe(warns)
+  })
+
+  test.each([
+    ['apache/kafka', '/var/lib/kafka'],
+    ['debezium/kafka', '/kafka'],
+  ])('warns if the anonymous volume of %s covers the mount at %s', async (image, target) => {
+    const { warnings } = await apply({
+      kafka: { image, environment: { KAFKA_LOG_DIRS: `${target}/data` }, volumes: at(target) },
+    })
+    expect(warnings).toContain('no named volume or bind mount')
+  })
+
+  test("keeps the user's files that are mounted in the data folder", async () => {
+    const volumes = ['/kafka/jaas.conf', '/kafka/certs', '/kafka/kafka-logs-a'].flatMap(at)
+    const { kafka } = await apply({ kafka: { image: 'wurstmeister/kafka', volumes } })
+    expect(kafka.volumes.map(({ target }) => target)).toEqual(['/data', '/kafka/kafka-logs-a'])
+  })
+
+  test.each([
+    'kafka-server-start.sh k.properties --override log.dirs=/mnt/logs',
+    'kafka-server-start.sh k.properties --override metadata.log.dir="/mnt/meta"',
+    'export KAFKA_LOG_DIRS=/other,/mnt/logs; /etc/kafka/docker/run',
+  ])('rejects a command that would start Samsa on the old data: %s', async (line) => {
+    await expect(
+      apply({ kafka: { ...KAFKA, command: [line], volumes: at('/mnt') } }),
+    ).rejects.toThrow(/would write to the\sold broker's data/)
+  })
+
+  test('overrides a metadata.log.dir in a mounted server.properties', async () => {
+    const { kafka } = await apply({ kafka: { ...KAFKA, volumes: at('/mnt/shared/config') } })
+    expect(kafka.environment['KAFKA_METADATA_LOG_DIR']).toBe('/data')
+  })
+
+  test('warns if the old data stays mounted in any service', async () => {
+    const kafka = { ...KAFKA, environment: { KAFKA_LOG_DIRS: '/mnt/a' }, volumes: at('/mnt/a') }
+    expect((await apply({ kafka })).warnings).toBe('')
+    const withJob = await apply({ kafka, init: { image: 'busybox', volumes: at('/x') } })
+    expect(withJob.warnings).toMatch(/stays mounted in init.*down --volumes/)
+    const withParent = await apply({ kafka: { ...kafka, volumes: at('/mnt') } })
+    expect(withParent.warnings).toContain('stays mounted in kafka')
   })
 
   test('keeps a mount at /data that is not the log directory', async () => {
@@ -121,6 +162,16 @@ describe('data', () => {
     const { warnings } = await apply({ kafka: { ...KAFKA, volumes } })
     expect(warnings.match(/does not read \S+/g)).toEqual([
       'does not read /etc/kafka/server.properties.',
+    ])
+  })
+
+  test('gives replicas no anonymous volume at a path that the old container mounted', async () => {
+    const { kafka } = await apply({
+      kafka: { ...KAFKA, scale: 2, environment: { KAFKA_LOG_DIRS: '/data' }, volumes: at('/data') },
+    })
+    expect(kafka.volumes).toEqual([
+      { type: 'volume', target: '/tmp/kafka-logs' },
+      { type: 'volume', source: 'samsa-kafka-data', target: '/data' },
     ])
   })
 
