@@ -10,11 +10,12 @@ const MODULE = pathToFileURL('bin/young-generation.cjs').href
  * capacity for a few ticks while it marks the heap. Each tick allocates 1 MB, a fifth of which
  * survives until the next tick.
  */
-function megabytesDuring(turns: number): number {
+function megabytesDuring(turns: number, setup = ''): number {
   const program = `
     import { getHeapSpaceStatistics } from 'node:v8'
-    import { limitYoungGeneration } from ${JSON.stringify(MODULE)}
+    import { limitYoungGeneration, releaseYoungGeneration, whileLimited } from ${JSON.stringify(MODULE)}
     limitYoungGeneration(0)
+    ${setup}
     let kept = []
     const capacities = []
     for (let turn = 0; turn < ${turns}; turn++) {
@@ -38,4 +39,8 @@ test('each semi-space stays at 1 MB if there is little garbage', () => {
 
 test('each semi-space grows once, to 2 MB, if there is a lot of garbage', () => {
   expect(megabytesDuring(300)).toBe(2)
+})
+
+test('each semi-space grows further once the limit is lifted', () => {
+  expect(megabytesDuring(300, 'releaseYoungGeneration(); whileLimited(String)')).toBeGreaterThan(2)
 })

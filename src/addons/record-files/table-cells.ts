@@ -29,7 +29,7 @@ export function cellConverter(
   { kind, empty }: ColumnType,
   style: { readonly decimal: RecordForm['decimal']; readonly separator: string },
 ): CellConverter {
-  if (kind === 'text') return (text) => (text === '' ? EMPTY[empty] : JSON.stringify(text))
+  if (kind === 'text') return (text) => (text === '' ? EMPTY[empty] : quoted(text))
   const reject = (text: string, why: string, fix?: RecordForm): never => {
     throw new ImportFormatError(
       `${excerpt(text)} in the column ${excerpt(name)} ${why}`,
@@ -51,6 +51,7 @@ export function cellConverter(
       return numberIn(text, decimal ?? '.') ?? reject(text, 'is not a number')
     },
     boolean: (text: string): string => {
+      if (text === 'true' || text === 'false') return text
       if (/^(true|t|yes|y|1)$/i.test(text)) return 'true'
       return /^(false|f|no|n|0)$/i.test(text) ? 'false' : reject(text, 'is not true or false')
     },
@@ -61,7 +62,19 @@ export function cellConverter(
       return compactJson(text)
     },
   }[kind]
-  return (text) => (text.trim() === '' ? EMPTY[empty] : convert(text.trim()))
+  return (written) => {
+    const text = written.trim()
+    return text === '' ? EMPTY[empty] : convert(text)
+  }
+}
+
+/** Equal to JSON.stringify, which takes much longer for a short text without escapes. */
+function quoted(text: string): string {
+  for (let i = 0; i < text.length; i++) {
+    const code = text.charCodeAt(i)
+    if (code < 0x20 || code === 0x22 || code === 0x5c || code >= 0xd800) return JSON.stringify(text)
+  }
+  return `"${text}"`
 }
 
 function numberIn(text: string, decimal: '.' | ','): string | undefined {

@@ -32,7 +32,7 @@ export function tableRows(head: TableHead, options: TableOptions): Parser {
   const entryOf = rowConverter(head, options)
   const rows = new CsvRows(separator, head.line, options.maxCharacters)
   let isFirst = true
-  let totalLine: number | undefined
+  let [lastLabel, lastLine] = ['', 0]
   return function* (piece, isLast) {
     const text = isFirst ? fromLine(piece, head.line) : piece
     isFirst = false
@@ -42,11 +42,12 @@ export function tableRows(head: TableHead, options: TableOptions): Parser {
       const isHeader = titles?.every((title, i) => title === written[i]?.text.trim())
       if (isHeader && (line === head.line || titles!.length > 1)) continue
       const cells = head.isPadded ? written.map(trimmedCell) : written
-      totalLine = isTotalLabel(cells[0]!.text) ? line : undefined
+      lastLabel = cells[0]!.text
+      lastLine = line
       yield orError(line, () => entryOf(cells, line))
     }
-    if (isLast && totalLine !== undefined) {
-      options.warn('The last row looks like a total, but is read as a record.', totalLine)
+    if (isLast && isTotalLabel(lastLabel)) {
+      options.warn('The last row looks like a total, but is read as a record.', lastLine)
     }
   }
 }
@@ -69,21 +70,26 @@ function rowConverter(
     const empty = title === '' ? 'omitted' : (inferred?.empty ?? (kind ? 'null' : 'text'))
     const type = { kind: kind ?? inferred?.kind ?? 'text', empty }
     const convert = cellConverter(name, type, { decimal: form.decimal, separator })
-    return { prefix: `${JSON.stringify(name)}:`, convert }
+    // `join` returns flat strings, which are cheaper to copy into each record.
+    const [opening, following] = ['{', ','].map((mark) =>
+      [mark, JSON.stringify(name), ':'].join(''),
+    )
+    return { opening: opening!, following: following!, convert }
   })
   return (cells, line) => {
     if (cells.length !== names.length) checkWidth(cells, head)
     let members = ''
     for (let i = 0; i < columns.length; i++) {
-      const json = columns[i]!.convert(cells[i]!.text)
-      if (json !== undefined) members += `${members && ','}${columns[i]!.prefix}${json}`
+      const { opening, following, convert } = columns[i]!
+      const json = convert(cells[i]!.text)
+      if (json !== undefined) members = (members === '' ? opening : members + following) + json
     }
     const key = keyAt === undefined ? '' : cells[keyAt]!.text
     const timestamp = timeAt === undefined ? undefined : cells[timeAt]!.text
     return {
       line,
       key: key === '' ? null : { text: key },
-      value: { json: `{${members}}` },
+      value: { json: `${members || '{'}}` },
       timestamp,
     }
   }

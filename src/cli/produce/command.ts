@@ -1,7 +1,6 @@
 // `samsa produce TOPIC` sends each line of standard input as a record. Each chunk of input is sent
 // immediately, so typed lines arrive at once. The next chunk is read only after the brokers have
 // acknowledged it, so a large file needs little memory.
-import { isError } from '../../../base/built-in-types.ts'
 import type { Clock } from '../../../base/clock.ts'
 import { printableLines } from '../../../base/printable.ts'
 import { describeBinary } from '../../addons/record-files/file-format.ts'
@@ -139,11 +138,7 @@ export async function produce(context: CommandContext, words: readonly string[])
       }
       try {
         for await (const batch of batches) {
-          await sender.send(
-            batch.map(({ line, record }) => {
-              return { line, record: record && !isError(record) ? applyOptions(record) : record }
-            }),
-          )
+          await sender.send(batch, applyOptions)
           if (form !== undefined) sender.showProgress()
         }
       } finally {

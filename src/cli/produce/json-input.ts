@@ -1,6 +1,5 @@
 // Converts the lines of `samsa produce --json` to records.
 import { isUtf8 } from 'node:buffer'
-import { isError } from '../../../base/built-in-types.ts'
 import type { Clock } from '../../../base/clock.ts'
 import { membersOf } from '../../../base/exact-json.ts'
 import { before1970 } from '../../addons/record-files/fields.ts'
@@ -77,9 +76,9 @@ export function encodedRecord(
   const { partition = null } = record
   const { timestamp } = encoding
   const key = encodeField('key', record.key, encoding)
-  if (isError(key)) return key
+  if (typeof key === 'string') return new Error(key)
   const value = encodeField('value', record.value, encoding)
-  if (isError(value)) return value
+  if (typeof value === 'string') return new Error(value)
   if (record.headers.length === 0) return { partition, timestamp, key, value }
   // A schema ID header describes the original bytes, so it is wrong for a re-encoded field.
   const outdated: readonly string[] = (['key', 'value'] as const)
@@ -89,18 +88,19 @@ export function encodedRecord(
   return { partition, timestamp, key, value, headers }
 }
 
+/** Returns the reason if the field cannot be encoded. */
 function encodeField(
   name: 'key' | 'value',
   field: ParsedField,
   { writers, isText }: Encoding,
-): Uint8Array | null | Error {
+): Uint8Array | null | string {
   const writer = writers?.[name]
   if (writer === undefined && field.isDecoded) {
     const options = `--schema-registry URL${name === 'key' ? ' and --key-schema latest' : ''}`
-    return new Error(
+    return (
       `The record's ${name} was decoded to JSON by 'samsa consume' and must be encoded again. ` +
-        `Pass ${options}, or run 'samsa consume' without ` +
-        '--schema-registry to copy the original bytes.',
+      `Pass ${options}, or run 'samsa consume' without ` +
+      '--schema-registry to copy the original bytes.'
     )
   }
   const json = writer && field.json
@@ -114,7 +114,5 @@ function encodeField(
     }
   }
   const result = isText ? encodeJson(json, true, encode) : encode(json)
-  return typeof result === 'string'
-    ? new Error(`The ${name} does not match its schema. ${result}`)
-    : result
+  return typeof result === 'string' ? `The ${name} does not match its schema. ${result}` : result
 }

@@ -1,6 +1,5 @@
 // Sends the records of `samsa produce`. A rejected record is reported and does not affect the
 // others. If a broker is unavailable, the sender retries.
-import { isError } from '../../../base/built-in-types.ts'
 import type { Alarm } from '../../../base/clock.ts'
 import { printableLines } from '../../../base/printable.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -31,10 +30,19 @@ export interface InputRecord {
 const DELIVERY_TIMEOUT_MS = 120_000
 /** Further lines wait while this much is pending. This is the default of Kafka's buffer.memory. */
 const MAX_PENDING_BYTES = 32 * 1024 * 1024
+/** One block of an Avro file can hold many more records than a chunk of text. */
+const MAX_PENDING_RECORDS = 65_536
 const MAX_REPORTED_LINES = 10
 const PROGRESS_INTERVAL_MS = 5000
 /** A wait without any result or error is reported after this time. */
 const SILENCE_MS = 5000
+
+/** The fields that the advice for a rejected record needs. */
+type KeptFields = Pick<ProducerRecord, 'partition' | 'value'>
+
+const NO_FIELDS: KeptFields = { value: null }
+/** A shorter value is not worth splitting, and keeping it would slow the garbage collector down. */
+const MIN_KEPT_BYTES = 512
 
 interface SenderOptions extends Omit<ProducerOptions, 'client' | 'trouble'> {
   /**
@@ -87,26 +95,37 @@ export class Sender {
   }
 
   /** Resolves when every record has been acknowledged or rejected. Rejects on a fatal error. */
-  async send(records: readonly InputRecord[]): Promise<void> {
+  async send(
+    records: Iterable<InputRecord>,
+    applyOptions = (record: ProducerRecord): ProducerRecord => record,
+  ): Promise<void> {
     let pending = 0
     let wake: (() => void) | undefined
     const settled = (): Promise<void> | undefined =>
       pending === 0 ? undefined : this.#watch(new Promise((resolve) => (wake = resolve)))
-    for (const { line, record } of records) {
-      if (isError(record)) this.#refuse(line, record)
-      if (record === undefined || isError(record)) continue
-      if (!this.#producer.hasRoom()) {
-        await settled()
-        if (this.#failure !== undefined) break
-      }
-      this.#warnOfTimestamp(line, record)
-      pending++
-      this.#producer.send(this.#topic, record, (error) => {
-        this.#onResult(line, record, error)
-        if (--pending === 0) wake?.()
-      })
+    const deliveredOf = (line: number, kept: KeptFields) => (error: Error | null) => {
+      this.#onResult(line, kept, error)
+      if (--pending === 0) wake?.()
     }
-    await settled()
+    try {
+      for (const { line, record: read } of records) {
+        if (read === undefined) continue
+        if ('message' in read) {
+          this.#refuse(line, read)
+          continue
+        }
+        if (pending >= MAX_PENDING_RECORDS || !this.#producer.hasRoom()) {
+          await settled()
+          if (this.#failure !== undefined) break
+        }
+        const record = applyOptions(read)
+        this.#warnOfTimestamp(line, record)
+        pending++
+        this.#producer.send(this.#topic, record, deliveredOf(line, keptFieldsOf(record)))
+      }
+    } finally {
+      await settled()
+    }
     if (this.#failure !== undefined) throw this.#failure
   }
 
@@ -161,7 +180,7 @@ export class Sender {
     this.#context.error(`samsa: line ${line}: ${warning}\n`)
   }
 
-  #onResult(line: number, record: ProducerRecord, error: Error | null): void {
+  #onResult(line: number, record: KeptFields, error: Error | null): void {
     if (error === null) {
       this.#sent++
       return
@@ -173,7 +192,7 @@ export class Sender {
   }
 
   /** Returns the text to append to the error, or undefined if the error affects all lines. */
-  #adviceFor({ partition, value }: ProducerRecord, error: Error): string | undefined {
+  #adviceFor({ partition, value }: KeptFields, error: Error): string | undefined {
     if (hasCode(error, errors.MESSAGE_TOO_LARGE)) {
       return `. The record exceeds the topic's max.message.bytes${innerArrayAdvice(value)}.`
     }
@@ -235,4 +254,8 @@ export class Sender {
     this.#failure ??= error
     this.#producer.close()
   }
+}
+
+function keptFieldsOf(record: ProducerRecord): KeptFields {
+  return record.partition || (record.value?.length ?? 0) >= MIN_KEPT_BYTES ? record : NO_FIELDS
 }
