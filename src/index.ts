@@ -27,6 +27,13 @@ export { createLogger, type Logger, type LogOptions, silentLogger } from '../bas
  *
  * The broker keeps the process alive until you call `stop()` or `unref()`. In a test runner it does
  * not, so that a forgotten `stop()` cannot hang the run.
+ *
+ * @example
+ * ```js
+ * const broker = await startBroker({ memory: true, port: 0 })
+ * const { port } = broker.listeners[0] // clients connect to this port on localhost
+ * await broker.stop()
+ * ```
  */
 export async function startBroker(options: StartBrokerOptions = {}): Promise<RunningBroker> {
   try {

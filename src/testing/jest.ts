@@ -23,6 +23,16 @@ interface JestGlobals {
  *
  * Call this after you have registered any hooks that disconnect clients. Hooks run in order, and
  * the broker should stop last.
+ *
+ * @example
+ * ```js
+ * const kafka = useKafka({ topics: { orders: 3 } })
+ *
+ * test('publishes the order', async () => {
+ *   await placeOrder(kafka.bootstrapServers, '7') // the code under test
+ *   await kafka.waitFor('orders', ({ key }) => key === '7')
+ * })
+ * ```
  */
 export function useKafka(options: UseKafkaOptions = {}): TestKafka {
   const { beforeAll, beforeEach, afterEach, afterAll, expect } = globalThis as JestGlobals

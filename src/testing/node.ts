@@ -15,6 +15,16 @@ export type { UseKafkaOptions } from './index.ts'
  *
  * Call this after you have registered any hooks that disconnect clients. Hooks run in order, and
  * the broker should stop last.
+ *
+ * @example
+ * ```js
+ * const kafka = useKafka({ topics: { orders: 3 } })
+ *
+ * test('publishes the order', async () => {
+ *   await placeOrder(kafka.bootstrapServers, '7') // the code under test
+ *   await kafka.waitFor('orders', ({ key }) => key === '7')
+ * })
+ * ```
  */
 export function useKafka(options: UseKafkaOptions = {}): TestKafka {
   const kafka = kafkaInHooks({ first: before, each: beforeEach, last: after }, options)

@@ -56,6 +56,12 @@ const ANY_RECORD = (): boolean => true
 /**
  * Connects to the broker that `samsa run -- COMMAND` started for these tests. Throws if neither the
  * options nor the environment name a broker.
+ *
+ * @example
+ * ```js
+ * const kafka = remoteKafka()
+ * beforeEach(() => kafka.reset())
+ * ```
  */
 export function remoteKafka(options: RemoteKafkaOptions = {}): RemoteKafka {
   const controlUrl = options.controlUrl ?? process.env['SAMSA_CONTROL_URL']

@@ -10,6 +10,16 @@ export type { UseKafkaOptions } from './index.ts'
  * Provides a Kafka broker for the tests of this file or describe block. The broker starts before
  * the first test and, by default, is reset before each one. Use the result only inside tests and
  * hooks.
+ *
+ * @example
+ * ```js
+ * const kafka = useKafka({ topics: { orders: 3 } })
+ *
+ * test('publishes the order', async () => {
+ *   await placeOrder(kafka.bootstrapServers, '7') // the code under test
+ *   await kafka.waitFor('orders', ({ key }) => key === '7')
+ * })
+ * ```
  */
 export function useKafka(options: UseKafkaOptions = {}): TestKafka {
   const kafka = kafkaInHooks({ first: beforeAll, each: beforeEach, last: afterAll }, options)

@@ -104,7 +104,19 @@ interface Running {
   readonly watch: TopicWatch
 }
 
-/** One running instance of a streams application. */
+/**
+ * One running instance of a streams application.
+ *
+ * @example
+ * ```js
+ * const streams = new KafkaStreams(topology, {
+ *   applicationId: 'error-filter',
+ *   bootstrapServers: 'localhost:9092',
+ * })
+ * await streams.start()
+ * process.once('SIGINT', () => streams.close())
+ * ```
+ */
 export class KafkaStreams {
   readonly #topology: Topology
   readonly #options: KafkaStreamsOptions

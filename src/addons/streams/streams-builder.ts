@@ -29,7 +29,17 @@ export interface ConsumedTable<K, V> extends Consumed<K, V> {
   readonly as?: string
 }
 
-/** Builds a topology with the operators of the Kafka Streams DSL. */
+/**
+ * Builds a topology with the operators of the Kafka Streams DSL.
+ *
+ * @example
+ * ```js
+ * const text = { key: Serdes.string, value: Serdes.string }
+ * const builder = new StreamsBuilder()
+ * builder.stream('logs', text).filter((key, line) => line.includes('ERROR')).to('errors', text)
+ * const topology = builder.build()
+ * ```
+ */
 export class StreamsBuilder {
   readonly #graph = new Graph({
     stream: (stage) => new KStream(stage),

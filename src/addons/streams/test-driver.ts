@@ -44,7 +44,18 @@ export interface TestOutputTopic<K, V> {
 
 type SentRecord = Omit<RawRecord, 'partition' | 'offset'>
 
-/** Runs a topology in a test, without a broker. */
+/**
+ * Runs a topology in a test, without a broker.
+ *
+ * @example
+ * ```js
+ * const driver = new TopologyTestDriver(topology)
+ * const logs = driver.createInputTopic('logs', Serdes.string, Serdes.string)
+ * const errors = driver.createOutputTopic('errors', Serdes.string, Serdes.string)
+ * logs.pipeInput('web', 'ERROR disk full')
+ * errors.readKeyValuesToList() // [['web', 'ERROR disk full']]
+ * ```
+ */
 export class TopologyTestDriver {
   readonly #task: Task
   readonly #topology: Topology

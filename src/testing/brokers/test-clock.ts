@@ -14,6 +14,14 @@ export interface AdvanceOptions {
   readonly sessions?: boolean
 }
 
+/**
+ * The broker's clock, available as `kafka.clock`. It does not affect the test's own timers.
+ *
+ * @example
+ * ```js
+ * await kafka.clock.advance('8d') // past the default retention of seven days
+ * ```
+ */
 export class TestClock {
   readonly #running: () => Started
   readonly #sessionsEnded: () => Promise<void>

@@ -47,6 +47,7 @@ export interface Fault {
   readonly rule: FaultRule
   /** The number of requests that the rule has affected. */
   readonly fired: number
+  /** Removes the rule, so that it affects no further requests. */
   remove(): void
 }
 
@@ -57,6 +58,14 @@ interface Active {
 
 const RULE_FIELDS = ['api', 'topic', 'partition', 'group', 'clientId', 'nth', 'times', 'then']
 
+/**
+ * The rules that make requests fail, available as `kafka.faults`.
+ *
+ * @example
+ * ```js
+ * kafka.faults.add({ api: 'Produce', nth: 2, then: { error: 'NOT_ENOUGH_REPLICAS' } })
+ * ```
+ */
 export class Faults {
   readonly #active = new Map<number, Active>()
   #nextId = 1
@@ -74,10 +83,12 @@ export class Faults {
     return active.fault
   }
 
+  /** Returns the active rules, oldest first. */
   list(): readonly Fault[] {
     return Array.from(this.#active.values(), ({ fault }) => fault)
   }
 
+  /** Removes all rules. */
   clear(): void {
     this.#active.clear()
   }

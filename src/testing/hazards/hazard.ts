@@ -181,9 +181,19 @@ export interface Hazard extends HazardReport {
   remove(): void
 }
 
+/**
+ * Causes events that an application must tolerate, available as `kafka.hazards`.
+ *
+ * @example
+ * ```js
+ * kafka.hazards.add('redeliver', { group: 'billing' })
+ * ```
+ */
 export interface Hazards {
   /** Turns a hazard on until the next reset. Throws StartFailure if an argument is invalid. */
   add(kind: HazardKind, options?: HazardOptions): Hazard
+  /** Returns the hazards that are turned on, oldest first. */
   list(): readonly Hazard[]
+  /** Turns off all hazards that `list()` returns. */
   clear(): void
 }

@@ -3,6 +3,7 @@ import type { ConsumedRecord } from '../../client/consume.ts'
 import type { Partitioner } from '../../client/partitioner.ts'
 import type { OutgoingRecord } from '../../client/produce.ts'
 
+/** A record in a topic, with its key, value and headers decoded as text. */
 export class KafkaRecord {
   readonly topic: string
   readonly partition: number
@@ -45,10 +46,12 @@ export class KafkaRecord {
     }
   }
 
+  /** Returns the undecoded key, or null if the record has none. */
   keyBytes(): Uint8Array | null {
     return this.#record.key
   }
 
+  /** Returns the undecoded value, or null for a tombstone. */
   valueBytes(): Uint8Array | null {
     return this.#record.value
   }
@@ -70,8 +73,11 @@ function text(bytes: Uint8Array | null): string | null {
  */
 export type Content = string | Uint8Array | null | object | number | boolean
 
+/** A record for `kafka.produce()`. */
 export interface RecordToSend {
+  /** The key. Default: no key. */
   readonly key?: Content
+  /** The value, or null for a tombstone. */
   readonly value: Content
   readonly headers?: Readonly<Record<string, string | Uint8Array>>
   /** The target partition. Default: chosen by the key's hash, or round-robin without a key. */

@@ -21,8 +21,12 @@ export interface Hooks {
 }
 
 /**
- * Works like `useKafka` for other test runners, such as Mocha: `kafkaInHooks({ first: before, each:
- * beforeEach, last: after }, options)`.
+ * Works like `useKafka` for other test runners, such as Mocha.
+ *
+ * @example
+ * ```js
+ * const kafka = kafkaInHooks({ first: before, each: beforeEach, last: after })
+ * ```
  */
 export function kafkaInHooks(hooks: Hooks, options: UseKafkaOptions = {}): TestKafka {
   checkFields('hooks for kafkaInHooks', hooks, ['first', 'each', 'last'])

@@ -89,6 +89,15 @@ export const OPTION_NAMES = Object.keys(OPTIONS)
  * Starts an in-memory Kafka broker in this process and creates the declared topics. Resolves when
  * clients can connect, and rejects with a StartFailure whose message says what to change. A broker
  * that is never stopped does not keep the test runner alive.
+ *
+ * @example
+ * ```js
+ * const kafka = await startKafka({ topics: { orders: 3 } })
+ * await kafka.produce('orders', { key: '7', value: { paid: true } })
+ * const order = await kafka.waitFor('orders', ({ key }) => key === '7')
+ * order.json() // { paid: true }
+ * await kafka.stop()
+ * ```
  */
 export async function startKafka(options: SeededKafkaOptions = {}): Promise<TestKafka> {
   const kafka = createKafka(options)
@@ -97,8 +106,14 @@ export async function startKafka(options: SeededKafkaOptions = {}): Promise<Test
 }
 
 /**
- * Like `startKafka`, but does not start the broker. Use it with hooks: `beforeAll(() =>
- * kafka.start())` and `afterAll(() => kafka.stop())`.
+ * Like `startKafka`, but does not start the broker. Use it with a test runner's hooks.
+ *
+ * @example
+ * ```js
+ * const kafka = createKafka({ topics: { orders: 3 } })
+ * beforeAll(() => kafka.start())
+ * afterAll(() => kafka.stop())
+ * ```
  */
 export function createKafka(options: SeededKafkaOptions = {}): TestKafka {
   return createKafkaOn(startBrokers, options)

@@ -11,6 +11,7 @@ export class WaitTimeout extends Error {
   readonly code = 'WAIT_TIMEOUT'
 }
 
+/** Options of the methods that wait, such as `kafka.waitFor()` and `kafka.waitForNoLag()`. */
 export interface WaitOptions {
   /**
    * The timeout in milliseconds. Default: 4000, so that the wait fails with a useful message before
