@@ -590,6 +590,13 @@ export const STAGES: readonly Stage[] = [
     fullNeeds: ['firefox-esr'],
   },
   {
+    name: 'site',
+    covers: 'builds the documentation site below a path prefix, and uses it in Chromium',
+    command: `npm run docs -- --build-only --base /samsa/ && ${tsx('test/e2e/site/main.ts')}`,
+    sources: ['site/', 'docs/', 'README.md'],
+    needs: ['chromium'],
+  },
+  {
     name: 'lessons',
     covers: 'runs the lessons with 200 simulated learners, and their commands in a terminal',
     command: `SEEDS=200 npx vitest run test/addons/lab/learner.test.ts && ${tsx('test/e2e/lab/terminal.ts')}`,

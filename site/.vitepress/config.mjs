@@ -1,0 +1,57 @@
+// The configuration of VitePress. ../build.mjs generates its input.
+import { readFileSync } from 'node:fs'
+import { slug } from 'github-slugger'
+import { githubMarkdown } from '../markdown.mjs'
+import { GENERATED, MANIFEST, OUTPUT } from '../paths.mjs'
+
+const manifest = JSON.parse(readFileSync(MANIFEST, 'utf8'))
+
+export default {
+  title: 'Samsa',
+  description: 'The Kafka-compatible broker that developers run, test against and learn from',
+  base: manifest.base,
+  srcDir: GENERATED,
+  srcExclude: ['public/**'],
+  outDir: OUTPUT,
+  metaChunk: true,
+  // Without an icon, browsers request /favicon.ico, which is outside the path prefix.
+  head: [['link', { rel: 'icon', href: 'data:,' }]],
+  markdown: {
+    anchor: { slugify: (heading) => slug(heading) },
+    theme: { light: 'github-light', dark: 'github-dark-default' },
+    attrs: { disable: true },
+    emoji: { shortcuts: {} },
+    config: (md) => md.use(githubMarkdown, manifest),
+  },
+  // The search index is one large chunk, which is loaded only for a search.
+  vite: { build: { chunkSizeWarningLimit: 3000 } },
+  themeConfig: {
+    nav: [
+      { text: 'Docs', link: '/docs/', activeMatch: '^/docs/(?!course)' },
+      { text: 'Examples', link: '/examples/', activeMatch: '^/examples/' },
+      { text: 'Course', link: '/docs/course/', activeMatch: '^/docs/course/' },
+      // The lab is a separate application. A target keeps VitePress's router from loading it.
+      { text: 'Lab', link: '/lab/', target: '_self' },
+      { text: 'API', link: '/api/', activeMatch: '^/api/' },
+    ],
+    sidebar: manifest.sidebar,
+    outline: [2, 3],
+    notFound: { quote: 'Search the documentation, or start from the home page.' },
+    search: {
+      provider: 'local',
+      options: {
+        _render: renderForSearch,
+        // With the default tolerance for typos, "lag" also finds "log" and "lab".
+        miniSearch: { searchOptions: { fuzzy: 0.1 } },
+      },
+    },
+  },
+}
+
+function renderForSearch(text, env, md) {
+  if (env.relativePath.startsWith('source/')) return ''
+  const html = md.render(text, { ...env, isForSearch: true })
+  if (!env.relativePath.startsWith('api/')) return html
+  // Without this, "Parameters" and "Returns" of every method would be separate results.
+  return html.replaceAll(/<h[4-6].*?<\/h\d>|<h2 id="(parameters|returns|example)".*?<\/h2>/g, '')
+}

@@ -1,0 +1,58 @@
+// Uses the built documentation site as a reader would. Run it with `npm run verify -- site`.
+import { equal, match } from 'node:assert/strict'
+import type { Page } from 'playwright-core'
+import { open, search, visitSite } from './visit.ts'
+
+/** Each check starts on the home page. */
+const CHECKS: Record<string, (page: Page) => Promise<void>> = {
+  async 'the home page is the README, with its pictures'(page) {
+    await waitForTitle(page, 'Samsa')
+    const loaded = 'document.images.length > 0 && [...document.images].every((i) => i.naturalWidth)'
+    equal(await page.evaluate(loaded), true)
+  },
+  async 'search finds a section of a guide'(page) {
+    await search(page, 'compaction without waiting')
+    await page.locator('a.result[href*="guides/embedding.html#"]').first().click()
+    await waitForTitle(page, 'Embedding a broker')
+  },
+  async "the lab's first lesson replicates a record"(page) {
+    await page.locator('.VPNavBarMenu').getByText('Lab').click()
+    await page.locator('.lesson[data-done="false"]').waitFor()
+    await page.locator('[name="value"]').fill('coffee')
+    await page.getByRole('button', { name: 'Write', exact: true }).click()
+    await page.locator('.lesson[data-done="true"]').waitFor()
+  },
+  async 'a course page links into the source'(page) {
+    await page.locator('.VPNavBarMenu').getByText('Course').click()
+    await page.locator('.VPSidebar').getByText('Stage 1').click()
+    await waitForTitle(page, 'Stage 1')
+    await page.locator('main a[href*="src/net/connection.ts"]').first().click()
+    await waitForTitle(page, 'src/net/connection.ts')
+    match(await page.locator('main pre').innerText(), /export class/)
+  },
+  async 'an API page shows its example'(page) {
+    await page.locator('.VPNavBarMenu').getByText('API').click()
+    await waitForTitle(page, 'API reference')
+    for (const name of ['samsa/testing', 'startKafka']) {
+      await page.locator('main').getByRole('link', { name, exact: true }).click()
+      await waitForTitle(page, name)
+    }
+    match(await page.locator('main').innerText(), /Promise<TestKafka>[^]*await startKafka\(/)
+  },
+  async "a heading has GitHub's anchor"(page) {
+    await open(page, 'docs/contributing/source-tour.html')
+    equal(await page.locator('[id="2-the-connection-srcnetconnectionts"]').count(), 1)
+  },
+}
+
+await visitSite(async (page) => {
+  for (const [name, check] of Object.entries(CHECKS)) {
+    await open(page, '.')
+    await check(page)
+    console.log(`ok ${name}`)
+  }
+})
+
+function waitForTitle(page: Page, hasText: string) {
+  return page.locator('main h1', { hasText }).waitFor()
+}
