@@ -232,6 +232,15 @@ export const STAGES: readonly Stage[] = [
     fullNeeds: [...JAVA, 'go', 'python3'],
   },
   {
+    name: 'guides',
+    covers: 'follows the Node.js, Python, Java and Testcontainers guides as printed',
+    command: tsx('test/e2e/guides/main.ts'),
+    short: tsx('test/e2e/guides/main.ts nodejs python'),
+    sources: [...FIXTURE, 'sdks/', 'src/broker/findings/', 'src/docker-api/'],
+    needs: ['timeout', 'python:ensurepip'],
+    fullNeeds: [...JAVA, 'unshare', 'ip'],
+  },
+  {
     name: 'spring',
     covers: 'tests @SamsaKafka and @EmbeddedKafka on Spring Boot 2 to 4, and runs the example',
     command: 'bash sdks/java/spring-tests/run.sh && bash examples/testing/play.sh spring',

@@ -87,7 +87,11 @@ function callable(code: string): string {
   )
 }
 
-const PAGES = ['docs/guides/nodejs.md', 'docs/guides/control-port.md', 'docs/reference/fixture.md']
+const PAGES = [
+  'docs/reference/nodejs.md',
+  'docs/guides/control-port.md',
+  'docs/reference/fixture.md',
+]
 
 const all = [
   ...PAGES.flatMap((file) => snippets(file, 'js').map((code) => ({ code, file }))),
@@ -120,9 +124,9 @@ test.each(all)('$file: $code', async ({ code }) => {
   await kafka.stop()
 })
 
-test("the guide's kafkajs example also works with three brokers", async () => {
+test("the reference's kafkajs example also works with three brokers", async () => {
   const { modules, runAll } = runner({ brokers: 3 })
-  const code = snippets('docs/guides/nodejs.md', 'js').find((one) => one.includes('new Kafka('))
+  const code = snippets('docs/reference/nodejs.md', 'js').find((one) => one.includes('new Kafka('))
   await new AsyncFunction('modules', callable(code))(modules)
   expect(await runAll()).toBe(1)
 })

@@ -1,15 +1,15 @@
-"""Runs the snippets of docs/guides/python.md, and the example project."""
+"""Runs the snippets of docs/reference/python.md, and the example project."""
 
 import re
 
 from support import CHECKOUT, PYTEST, Project
 
-GUIDE = (CHECKOUT / "docs" / "guides" / "python.md").read_text()
+PAGE = (CHECKOUT / "docs" / "reference" / "python.md").read_text()
 EXAMPLE = CHECKOUT / "examples" / "testing" / "pytest"
 
 
 def snippets(language: str) -> list[str]:
-    return re.findall(rf"^```{language}\n(.*?)^```", GUIDE, re.MULTILINE | re.DOTALL)
+    return re.findall(rf"^```{language}\n(.*?)^```", PAGE, re.MULTILINE | re.DOTALL)
 
 
 def test_the_snippets_pass(project: Project) -> None:

@@ -88,8 +88,8 @@ async function pasted(): Promise<void> {
   await installed(home, packages)
 
   const example = snippetWith('README.md', 'samsa/testing')
-  const withJest = snippetWith('docs/guides/nodejs.md', 'samsa/testing/jest')
-  const withNode = snippetWith('docs/guides/nodejs.md', 'samsa/testing/node')
+  const withJest = snippetWith('docs/reference/nodejs.md', 'samsa/testing/jest')
+  const withNode = snippetWith('docs/reference/nodejs.md', 'samsa/testing/node')
   const files = {
     'vitest/orders.test.js': example,
     'vitest/orders.test.ts': example,

@@ -30,7 +30,7 @@ export interface Finished {
 }
 
 const here = import.meta.dirname
-const ISOLATE = path.join(here, 'isolate.sh')
+export const ISOLATE = path.join(here, 'isolate.sh')
 export const SAMSA = path.resolve(here, '../../../bin/samsa')
 const EXIT_SKIPPED = 77
 const TIMEOUT_MS = 900_000

@@ -267,7 +267,7 @@ class BundledRuntimeTest {
   @ParameterizedTest
   @ValueSource(strings = {
     "docs/guides/java.md", "examples/testing/junit/pom.xml", "examples/testing/spring/pom.xml",
-    "sdks/java/embedded-kafka/pom.xml"
+    "sdks/java/embedded-kafka/pom.xml", "docs/reference/java.md"
   })
   void theGuideAndTheExamplesNameThisVersion(String file) throws IOException {
     Pattern version =

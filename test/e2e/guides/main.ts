@@ -1,0 +1,104 @@
+// Follows the testing guides as printed, each in an empty folder next to this clone: installs,
+// writes the files, runs the test, plants the bug and runs the test again.
+// Usage: npx tsx test/e2e/guides/main.ts [--verbose] [nodejs] [python] [java] [testcontainers]
+import assert from 'node:assert/strict'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { parseArgs, stripVTControlCharacters } from 'node:util'
+import { runProgram } from '../../support/program.ts'
+import { Subprocess } from '../../support/subprocess.ts'
+import { ISOLATE, requireIsolation } from '../testcontainers/suites.ts'
+import { missingLine, stepsOf } from './page.ts'
+
+const PAGES: Readonly<Record<string, string>> = {
+  nodejs: 'docs/guides/nodejs.md',
+  python: 'docs/guides/python.md',
+  java: 'docs/guides/java.md',
+  testcontainers: 'docs/guides/testcontainers.md',
+}
+const TIMEOUT_SECONDS = 600
+/** Keeps Node.js and npx visible if they are installed in the home directory. */
+const ISOLATED = ['bash', ISOLATE, '--keep', path.resolve(process.execPath, '../..'), '--']
+
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: { verbose: { type: 'boolean' } },
+})
+const names = positionals.length > 0 ? positionals : Object.keys(PAGES)
+for (const name of names) assert.ok(name in PAGES, `${name} is none of ${Object.keys(PAGES)}`)
+if (names.includes('testcontainers')) requireIsolation()
+
+const scratch = mkdtempSync(path.join(tmpdir(), 'samsa-guides-'))
+process.on('exit', () => rmSync(scratch, { recursive: true, force: true }))
+symlinkSync(process.cwd(), path.join(scratch, 'samsa'))
+const runtime = path.join(scratch, 'runtime')
+if (names.includes('python')) runProgram(process.execPath, ['scripts/stage-runtime.mjs', runtime])
+
+for (const name of names) {
+  try {
+    await follow(name)
+    console.log(`ok      ${name}`)
+  } catch (error) {
+    console.log(`FAILED  ${name}: ${String(error)}`)
+    process.exitCode = 1
+  }
+}
+
+async function follow(name: string): Promise<void> {
+  const project = path.join(scratch, name)
+  mkdirSync(project)
+  const exitCodes: (number | null)[] = []
+  for (const step of stepsOf(readFileSync(PAGES[name], 'utf8'))) {
+    if (step.kind === 'install') {
+      const { exitCode, output } = await shell(project, step.script)
+      assert.equal(exitCode, 0, output)
+    } else if (step.kind === 'file') {
+      const file = path.join(project, step.name)
+      mkdirSync(path.dirname(file), { recursive: true })
+      writeFileSync(file, step.text)
+    } else if (step.kind === 'edit') {
+      const file = path.join(project, step.name)
+      const parts = readFileSync(file, 'utf8').split(step.from)
+      assert.equal(parts.length, 2, `${step.name} must contain this once:\n${step.from}`)
+      writeFileSync(file, parts.join(step.to))
+    } else {
+      const wrapper = name === 'testcontainers' ? ISOLATED : []
+      const { exitCode, output } = await shell(project, step.command, wrapper)
+      const missing = missingLine(step.output, output)
+      assert.ok(missing === undefined, `${output}\nThe output above lacks this line:\n${missing}`)
+      exitCodes.push(exitCode)
+    }
+  }
+  assert.deepEqual(exitCodes, [0, 1], 'the test must pass, and then fail with the bug')
+}
+
+async function shell(cwd: string, script: string, wrapper: readonly string[] = []) {
+  const [program, ...words] = [...wrapper, 'timeout', `${TIMEOUT_SECONDS}`, 'bash', '-ec', script]
+  let output = ''
+  const child = new Subprocess(program, words, {
+    cwd,
+    env: {
+      MAVEN_OPTS: '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC',
+      ...process.env,
+      // The reader's virtual environment stays active between commands.
+      PATH: [path.join(cwd, '.venv/bin'), process.env['PATH']].join(path.delimiter),
+      // The examples must never reset a broker that the developer's shell points to.
+      SAMSA_CONTROL_URL: undefined,
+      // pip packages the current build instead of rebuilding it.
+      SAMSA_RUNTIME_DIR: names.includes('python') ? runtime : undefined,
+      // Installing is not isolated from Docker, so it must not run a library's code.
+      npm_config_ignore_scripts: 'true',
+      npm_config_audit: 'false',
+      npm_config_prefer_offline: 'true',
+      npm_config_update_notifier: 'false',
+      NO_COLOR: '1',
+    },
+    stdio: ['ignore', 'pipe', 'pipe'],
+    onStdout: (text) => (output += text),
+    onStderr: (text) => (output += text),
+  })
+  const exitCode = await child.closed
+  if (values.verbose) console.log(`$ ${script}\n${output}`)
+  return { exitCode, output: stripVTControlCharacters(output) }
+}

@@ -1,0 +1,49 @@
+// Reads the example of a guide from its code blocks, and compares printed output with real output.
+import assert from 'node:assert/strict'
+
+export type Step =
+  | { readonly kind: 'install'; readonly script: string }
+  | { readonly kind: 'file'; readonly name: string; readonly text: string }
+  | { readonly kind: 'edit'; readonly name: string; readonly from: string; readonly to: string }
+  | { readonly kind: 'run'; readonly command: string; readonly output: string }
+
+/**
+ * Returns a step for each code block above "Next steps". `sh` installs, `console` is a command with
+ * its output, `diff` edits a file, and any other block is a file that its first line names.
+ */
+export function stepsOf(page: string): Step[] {
+  const [example] = page.split('\n## Next steps\n')
+  return [...example.matchAll(/^```(\w*)\n(.*?)^```/gms)].map(([, language, text]): Step => {
+    const [first, ...rest] = text.trimEnd().split('\n')
+    if (language === 'sh') return { kind: 'install', script: text }
+    if (language === 'console') {
+      return { kind: 'run', command: first.replace(/^\$ /, ''), output: rest.join('\n') }
+    }
+    const name = /^ ?(?:\/\/|#|<!--) (\S+\.\w+)(?: -->)?$/.exec(first)?.[1]
+    assert.ok(name, `This block does not name its file: ${first}`)
+    if (language !== 'diff') return { kind: 'file', name, text }
+    const without = (sign: string) =>
+      rest.flatMap((line) => (line.startsWith(sign) ? [] : `${line.slice(1)}\n`)).join('')
+    return { kind: 'edit', name, from: without('+'), to: without('-') }
+  })
+}
+
+/** Returns the first printed line that `actual` lacks or has out of order. `...` is an omission. */
+export function missingLine(printed: string, actual: string): string | undefined {
+  const lines = actual.split('\n').map(comparable)
+  let next = 0
+  for (const line of printed.split('\n')) {
+    if (['', '...'].includes(line.trim())) continue
+    next = lines.indexOf(comparable(line), next) + 1
+    if (next === 0) return line
+  }
+  return undefined
+}
+
+/** Removes the padding, times of day and measured durations, which differ between runs. */
+function comparable(line: string): string {
+  return line
+    .replaceAll(/\d\d:\d\d:\d\d(\.\d+)?|\d+\.\d+ ?s\b/g, 'TIME')
+    .replaceAll(/\s+/g, ' ')
+    .trim()
+}
