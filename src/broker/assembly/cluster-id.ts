@@ -3,9 +3,6 @@
 // controller.quorum.voters. In Apache Kafka, the ID is set in advance with `kafka-storage.sh
 // format`.
 import { createHash } from 'node:crypto'
-import { isError } from '../../../base/built-in-types.ts'
-import type { Clock } from '../../../base/clock.ts'
-import type { Deadlines } from '../../../base/deadlines.ts'
 import type { Uuid } from '../../../base/uuid.ts'
 import { DescribeCluster } from '../../../protocol/api/60-describe-cluster.ts'
 import type { BrokerConfig } from '../../config/load.ts'
@@ -14,12 +11,13 @@ import { Link } from '../../net/link.ts'
 import { BufferPool } from '../../net/buffer-pool.ts'
 import type { Address, Network } from '../../net/network.ts'
 import { PeerError } from '../../net/peer.ts'
+import { formatControllers, WAITING_NOTICE_MS, waitingMessage } from './cluster.ts'
 import {
-  type Controllers,
-  formatControllers,
-  WAITING_NOTICE_MS,
-  waitingMessage,
-} from './cluster.ts'
+  describeUnreachable,
+  probeAddress,
+  type ProbeDeps,
+  warnOfUnreachable,
+} from './unreachable-controllers.ts'
 
 /** The DescribeCluster endpoint type for a request sent to a controller listener. */
 const CONTROLLERS = 2
@@ -31,15 +29,10 @@ const MAX_REPLY_BYTES = 1024 * 1024
 const PROBE_TIMEOUT_MS = 1000
 const RETRY_MS = 200
 
-export interface ClusterIdDeps {
+export interface ClusterIdDeps extends ProbeDeps {
   readonly config: BrokerConfig
-  readonly controllers: Controllers
   readonly nodeId: number
-  /** The plain network, without TLS or SASL. */
-  readonly network: Network
   readonly toControllers: Network
-  readonly clock: Clock
-  readonly deadlines: Deadlines
   note(line: string): void
 }
 
@@ -56,6 +49,7 @@ export async function discoverClusterId(deps: ClusterIdDeps): Promise<Uuid | und
   const waiting = deadlines.set(clock.monotonic() + WAITING_NOTICE_MS, () =>
     deps.note(waitingMessage(controllers)),
   )
+  const cancelWarning = warnOfUnreachable(deps)
   const until = clock.monotonic() + config.get('initial.broker.registration.timeout.ms')
   try {
     for (;;) {
@@ -67,11 +61,14 @@ export async function discoverClusterId(deps: ClusterIdDeps): Promise<Uuid | und
     }
   } finally {
     deadlines.cancel(waiting)
+    cancelWarning()
   }
+  const advice =
+    (await describeUnreachable(deps)) ||
+    `Start the controllers ${formatControllers(controllers)}, or correct their addresses.`
   throw new StartFailure(
     `Cannot format the new metadata directory ${config.metadataDirectory}, because no ` +
-      'controller responded with the cluster ID. Start the controllers ' +
-      `${formatControllers(controllers)}, or correct their addresses.`,
+      `controller responded with the cluster ID. ${advice}`,
   )
 }
 
@@ -112,33 +109,14 @@ function ask(
         }
         if (!(result instanceof PeerError)) return count(false)
         const isOverdue = result.code === 'CONNECT_FAILED' && result.cause === undefined
-        if (isOverdue && network !== deps.network) return findListener(deps, address, count)
+        if (isOverdue && network !== deps.network) {
+          // A new node does not complete TLS or SASL handshakes, so only a plain TCP connection can
+          // distinguish it from an unreachable address.
+          return probeAddress(deps, address, (failure) => count(failure === undefined))
+        }
         count(result.code === 'REQUEST_TIMED_OUT')
       })
     }
-  })
-}
-
-/**
- * Checks whether anything listens at the address. A new node does not complete TLS or SASL
- * handshakes, so only a plain TCP connection can distinguish it from an unreachable address.
- */
-function findListener(
-  { network, clock, deadlines }: ClusterIdDeps,
-  address: Address,
-  done: (isThere: boolean) => void,
-): void {
-  let isOver = false
-  const end = (isThere: boolean): void => {
-    if (!isOver) done(isThere)
-    isOver = true
-  }
-  const timeout = deadlines.set(clock.monotonic() + PROBE_TIMEOUT_MS, () => end(false))
-  const deaf = { bytes: () => undefined, drained: () => undefined, closed: () => undefined }
-  network.connect(address, deaf, (result) => {
-    deadlines.cancel(timeout)
-    if (!isError(result)) result.destroy()
-    end(!isError(result))
   })
 }
 

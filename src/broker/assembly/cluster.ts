@@ -158,11 +158,21 @@ function quorumNetwork(deps: ClusterDeps, addresses: Map<number, Address>): Quor
   }
 }
 
-export function formatControllers({ voters, bootstrap }: Controllers): string {
+/** Returns each controller's address, with the name that messages use for it. */
+export function namedControllers({
+  voters,
+  bootstrap,
+}: Controllers): (readonly [string, Address])[] {
   return [
-    ...[...voters].map(([id, { host, port }]) => `${id}@${host}:${port}`),
-    ...bootstrap.map(({ host, port }) => `${host}:${port}`),
-  ].join(', ')
+    ...[...voters].map(([id, at]) => [`${id}@${at.host}:${at.port}`, at] as const),
+    ...bootstrap.map((at) => [`${at.host}:${at.port}`, at] as const),
+  ]
+}
+
+export function formatControllers(controllers: Controllers): string {
+  return namedControllers(controllers)
+    .map(([name]) => name)
+    .join(', ')
 }
 
 /** Returns the log message that lists the controllers that this node is waiting for. */

@@ -9,17 +9,14 @@ import type { Metadata } from '../controller/metadata.ts'
 import type { SelfRegistration } from '../controller/own-registrations.ts'
 import type { EndpointImage } from '../controller/image.ts'
 import { BrokerLifecycleManager } from '../controller/broker-lifecycle.ts'
-import type { Clock } from '../../../base/clock.ts'
-import type { Deadlines } from '../../../base/deadlines.ts'
 import type { TickScheduler } from '../partition/tick-scheduler.ts'
-import {
-  type Controllers,
-  isBroker,
-  startedAsSoleVoter,
-  WAITING_NOTICE_MS,
-  waitingMessage,
-} from './cluster.ts'
+import { isBroker, startedAsSoleVoter, WAITING_NOTICE_MS, waitingMessage } from './cluster.ts'
 import { registrationFailure } from './start-failures.ts'
+import {
+  describeUnreachable,
+  type ProbeDeps,
+  warnOfUnreachable,
+} from './unreachable-controllers.ts'
 
 /**
  * The timeout for a controlled shutdown. The broker must not wait forever, because its leaderships
@@ -40,15 +37,12 @@ const RETRY_BACKOFF_MS = 10
  */
 const YIELD_DELAY_MS = 30_000
 
-export interface MembershipOptions {
+export interface MembershipOptions extends ProbeDeps {
   readonly metadata: Metadata
   readonly scheduler: TickScheduler
-  readonly clock: Clock
-  readonly deadlines: Deadlines
   readonly config: BrokerConfig
   /** The endpoints at which clients and other brokers reach this broker. */
   readonly endpoints: readonly EndpointImage[]
-  readonly controllers: Controllers
   note(level: 'info', line: string): void
   /** Whether this broker is unable to write a partition that has replicas on other brokers. */
   readonly lacksReplica: () => boolean
@@ -206,7 +200,7 @@ function controllerOnlyMembership({ metadata }: MembershipOptions): Membership {
  * already registered.
  */
 function heartbeatMembership(options: MembershipOptions, epoch?: number): Membership {
-  const { metadata, clock, deadlines, config, controllerFailure, replaced } = options
+  const { metadata, clock, deadlines, config, replaced } = options
   const { brokerId } = metadata.self
   const request = epoch === undefined ? metadata.self.registration(selfOf(options)) : undefined
   const shouldYield = yieldCheck(options)
@@ -239,10 +233,12 @@ function heartbeatMembership(options: MembershipOptions, epoch?: number): Member
         const waiting = deadlines.set(clock.monotonic() + WAITING_NOTICE_MS, () =>
           options.note('info', waitingMessage(options.controllers)),
         )
+        const cancelWarning = warnOfUnreachable(options)
         lifecycle.register((errorCode) => {
           deadlines.cancel(waiting)
+          cancelWarning()
           if (errorCode !== errors.NONE) {
-            reject(registrationFailure(errorCode, controllerFailure()))
+            void explainedFailure(options, errorCode).then(reject, reject)
             return
           }
           metadata.self.registered(lifecycle.epoch)
@@ -265,6 +261,14 @@ function heartbeatMembership(options: MembershipOptions, epoch?: number): Member
     fitnessChanged: () => lifecycle.beatNow(),
     stop: () => lifecycle.stop(),
   }
+}
+
+/** Names the unreachable controllers if no active controller responded to the registration. */
+async function explainedFailure(options: MembershipOptions, errorCode: number): Promise<Error> {
+  const cause = options.controllerFailure()
+  const lacksLeader = errorCode === errors.NOT_CONTROLLER || errorCode === errors.REQUEST_TIMED_OUT
+  const advice = lacksLeader && !cause ? await describeUnreachable(options) : ''
+  return registrationFailure(errorCode, cause, advice)
 }
 
 /**

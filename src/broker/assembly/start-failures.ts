@@ -40,9 +40,10 @@ export function bindFailure(
 }
 
 /** `cause` is the error that made the local controller fail, if any. */
-export function registrationFailure(errorCode: number, cause: unknown): StartFailure {
+export function registrationFailure(errorCode: number, cause: unknown, advice = ''): StartFailure {
   const why = isError(cause) ? `the controller failed with ${cause.message}` : errorName(errorCode)
-  return new StartFailure(`Could not register this broker with the controller: ${why}.`, 1, cause)
+  const message = `Could not register this broker with the controller: ${why}. ${advice}`
+  return new StartFailure(message.trimEnd(), 1, cause)
 }
 
 /**

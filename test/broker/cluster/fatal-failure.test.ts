@@ -1,4 +1,4 @@
-// Tests a broker that fails for good while its controller is down.
+// Tests a broker that fails for good while a controller is down or unreachable.
 import { expect, test } from 'vitest'
 import { silentLogger } from '../../../base/logger.ts'
 import { seededRandom } from '../../../base/random.ts'
@@ -8,21 +8,23 @@ import { loadConfig } from '../../../src/config/load.ts'
 import { memoryNetwork } from '../../../src/net/memory-network.ts'
 import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
 
-function machine() {
+function machine(hasClusterId = true) {
   const clock = new VirtualClock()
   const defer = (run) => clock.endOfTurn(run)
   const fs = new MemoryFileSystem({ defer, now: () => clock.now(), isShared: true })
   const network = memoryNetwork(clock)
+  const warnings: string[] = []
+  const log = { ...silentLogger, warn: (line: string) => void warnings.push(line) }
   const start = (id: number, set: string[], failed?) => {
     const common = [
       `node.id=${id}`,
-      'samsa.cluster.id=Xb3u5nTGQMK2y4bZfW9gKA',
+      ...(hasClusterId ? ['samsa.cluster.id=Xb3u5nTGQMK2y4bZfW9gKA'] : []),
       'controller.listener.names=CONTROLLER',
       'controller.quorum.voters=1@127.0.0.1:9501',
     ]
     const config = loadConfig({ set: [...common, ...set] })
     const host = { clock, fs, network, random: seededRandom(id) }
-    return startBrokerOn(host, { config, log: silentLogger, ...(failed && { failed }) })
+    return startBrokerOn(host, { config, log, ...(failed && { failed }) })
   }
   /** Lets `ms` pass. Returns the promise's value or error, or 'pending'. */
   const after = async (ms: number, promise?: Promise<unknown>) => {
@@ -35,7 +37,7 @@ function machine() {
     }
     return outcome
   }
-  return { fs, start, after }
+  return { warnings, fs, start, after }
 }
 
 const CONTROLLER = ['process.roles=controller', 'listeners=CONTROLLER://:9501', 'log.dirs=/c1']
@@ -74,4 +76,22 @@ test('fails a start that is waiting for the controller if its directory is lost'
     /failed while it was starting.*\/a was removed/,
   )
   expect(await fs.isHeld('/a')).toBe(false)
+})
+
+test.each([true, false])('names a voter with a wrong port (cluster ID set: %s)', async (hasId) => {
+  const { start, after, warnings } = machine(hasId)
+  const failures = [1, 2, 3].map((id) =>
+    start(id, [
+      'process.roles=broker,controller',
+      `log.dirs=/node${id}`,
+      'controller.quorum.voters=1@127.0.0.1:9999,2@127.0.0.1:9502,3@127.0.0.1:9503',
+      `listeners=PLAINTEXT://127.0.0.1:940${id},CONTROLLER://127.0.0.1:950${id}`,
+      `initial.broker.registration.timeout.ms=${id === 2 ? 15_000 : 70_000}`,
+    ]).catch(String),
+  )
+  const named = /Cannot connect to 1@127.0.0.1:9999 \(ECONNREFUSED\)\. .*needs all voters/
+  expect(await after(14_000, failures[1])).toBe('pending')
+  expect(warnings.filter((line) => named.test(line))).toHaveLength(3)
+  expect(await after(50_000, failures[1])).toMatch(named)
+  await after(60_000, Promise.all(failures))
 })
