@@ -204,8 +204,10 @@ function gatherEnvironment(state: LoadState, input: ConfigInput): void {
       state.debugMessages.push(
         `Ignoring environment variable ${variable}, which is not a configuration key.`,
       )
+    } else if (namesZooKeeper(name, value)) {
+      state.zooKeeperSetting = variable
+      state.warnings.push(`Ignoring ${variable}${ignoredBecause(name)}.`)
     } else {
-      if (namesZooKeeper(name, value)) state.zooKeeperSetting = variable
       ignored.push(`${variable}${ignoredBecause(name)}`)
     }
   }
@@ -241,8 +243,13 @@ function gatherVariable(
 function ignoredBecause(name: string): string {
   const advice = removedAdvice(name)
   if (advice !== undefined) return ` (${advice})`
-  const near = nearest(name, brokerKeyNames())
+  const near = intendedKey(name)
   return near === undefined ? '' : ` (did you mean ${variableOf(near)}?)`
+}
+
+/** Confluent Platform's own keys resemble Apache Kafka's, but are not misspellings of them. */
+function intendedKey(name: string): string | undefined {
+  return name.startsWith('confluent.') ? undefined : nearest(name, brokerKeyNames())
 }
 
 function splitAssignment(assignment: string, option: string): { name: string; value: string } {
@@ -283,7 +290,7 @@ function removedAdvice(name: string): string | undefined {
 }
 
 function unknownKeyMessage(name: string, origin: string): string {
-  const near = nearest(name, brokerKeyNames())
+  const near = intendedKey(name)
   const hint =
     near === undefined ? "Run 'samsa config' to list the valid keys." : `Did you mean ${near}?`
   return `Unknown configuration key ${name} (from ${origin}). ${hint}`

@@ -51,6 +51,13 @@ export function zooKeeperNotice(config: BrokerConfig): ZooKeeperNotice | undefin
   return { level: 'error', lines }
 }
 
+/** Returns the configuration's warnings, except the one that `zooKeeperNotice` would repeat. */
+export function warningsExceptNotice(config: BrokerConfig): readonly string[] {
+  const { warnings, zooKeeperSetting } = config
+  if (zooKeeperNotice(config) === undefined) return warnings
+  return warnings.filter((warning) => !warning.startsWith(`Ignoring ${zooKeeperSetting} (`))
+}
+
 /**
  * Returns a function that spells a key in the same style as `setting`: as a property name or as an
  * environment variable.

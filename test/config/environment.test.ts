@@ -38,10 +38,10 @@ test('lists ignored KAFKA_ variables in one warning', () => {
     },
   })
   expect(config.warnings).toEqual([
-    'Ignoring environment variables that match no supported configuration key: KAFKA_ENABLE_KRAFT, ' +
-      'KAFKA_NUM_PARTITION (did you mean KAFKA_NUM_PARTITIONS?), ' +
-      'KAFKA_CFG_ZOOKEEPER_CONNECT (Samsa does not use ZooKeeper; ' +
+    'Ignoring KAFKA_CFG_ZOOKEEPER_CONNECT (Samsa does not use ZooKeeper; ' +
       'brokers form a cluster through controller.quorum.voters).',
+    'Ignoring environment variables that match no supported configuration key: KAFKA_ENABLE_KRAFT, ' +
+      'KAFKA_NUM_PARTITION (did you mean KAFKA_NUM_PARTITIONS?).',
   ])
 })
 
@@ -136,4 +136,13 @@ test('an advertised listener without a host uses the address the client connecte
     KAFKA_CFG_ADVERTISED_LISTENERS: 'PLAINTEXT://:9092',
   }
   expect(loadConfig({ environment }).listeners[0]!.advertised).toBeNull()
+})
+
+test.each(['LICENSE', 'BALANCER'])("suggests no other key for Confluent's %s topic", (topic) => {
+  const { warnings } = loadConfig({
+    environment: { [`KAFKA_CONFLUENT_${topic}_TOPIC_REPLICATION_FACTOR`]: '1' },
+    overrides: [`confluent.${topic.toLowerCase()}.topic.replication.factor=1`],
+  })
+  expect(warnings).toHaveLength(2)
+  expect(warnings.join()).not.toMatch(/did you mean/i)
 })

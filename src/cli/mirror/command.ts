@@ -121,10 +121,11 @@ async function withBroker(run: Run, localBroker: LocalBroker, clusterId: string)
     made = new MirrorTarget(parts)
     for (const name of memory.topics.keys()) if (wishes.topics.has(name)) made.guarded.add(name)
   })
+  const log = logOf(context, config)
   const broker = await here.startBroker({
     config,
     memory: options.memory,
-    log: logOf(context, config),
+    log,
     failed: () => ended.abort('failure'),
     telemetry: telemetryOf(context, config, shown),
   })
@@ -139,7 +140,7 @@ async function withBroker(run: Run, localBroker: LocalBroker, clusterId: string)
     local = await connectClient({ network: here.network, clock, bootstrap, clientId: CLIENT_ID })
     const token = portToken(config, context.random)
     if (!wishes.isOnce) {
-      console = await consoleOf({ context, config, token }, options, broker, undefined)
+      console = await consoleOf({ context, config, log, token }, options, broker, undefined)
     }
     const password = token?.isNew === true && console !== undefined ? token.text : undefined
     announce(run, broker, { consolePort: console?.port, password })

@@ -6,7 +6,7 @@ import { brokerKey } from '../../config/keys/index.ts'
 import type { BrokerConfig } from '../../config/load.ts'
 import { EXIT_FAILURE } from '../../config/start-failure.ts'
 import { rejectUnsupported } from '../../config/supported.ts'
-import { zooKeeperNotice } from '../../config/zookeeper.ts'
+import { warningsExceptNotice, zooKeeperNotice } from '../../config/zookeeper.ts'
 import { NEWEST_RELEASED_LEVEL } from '../../broker/controller/releases.ts'
 import type { RequestObserver } from '../../broker/handlers/observer.ts'
 import type { Question, Reports } from '../../telemetry/report.ts'
@@ -199,7 +199,8 @@ async function runBroker(
   rejectUnsupported(config)
   writeClientFiles(context, log)
   const token = portToken(config, context.random)
-  const ports = await OtherPorts.take({ context, config, log, token, seeding }, parsed.options)
+  const environment = { context, config, log, token }
+  const ports = await OtherPorts.take({ ...environment, seeding }, parsed.options)
   const stopSignal = context.stopSignal()
   let fail: (reason: 'failure') => void
   const failure = new Promise<'failure'>((resolve) => {
@@ -211,7 +212,7 @@ async function runBroker(
     given = signal
   })
   const { telemetry, observer } = watchersOf(context, config, parsed.options, ports)
-  const diagnostics = new Diagnostics({ context, config, log, token }, observer && telemetry)
+  const diagnostics = new Diagnostics(environment, observer && telemetry)
   const { inquire } = diagnostics
   const wishes = { config, memory, log, failed, givenUp, telemetry, observer, inquire }
   let broker: RunningBroker
@@ -226,7 +227,7 @@ async function runBroker(
   let console: ConsolePort | undefined
   try {
     await ports.serve(forClients(config, broker))
-    console = await consoleOf({ context, config, token }, parsed.options, broker, ports.registry)
+    console = await consoleOf(environment, parsed.options, broker, ports.registry)
   } catch (error) {
     await ports.stop()
     await broker.stop()
@@ -286,7 +287,7 @@ async function loadSeeding(
   { config, secure }: Awaited<ReturnType<typeof loadSettings>>,
 ) {
   const { options } = parsed
-  const log = logOf(context, config)
+  const log = logOf(context, config, warningsExceptNotice(config))
   const hasTopics = options.topic.length > 0 || Boolean(context.environment['KAFKA_CREATE_TOPICS'])
   const seeding =
     options.seed === undefined && !hasTopics
@@ -331,7 +332,7 @@ async function reportOf(
  * console is loaded on the first visit.
  */
 export function consoleOf(
-  { context, config, token }: Omit<PortEnvironment, 'log'>,
+  { context, config, log, token }: PortEnvironment,
   options: ConsoleFlags,
   broker: RunningBroker,
   registry: string | undefined,
@@ -342,9 +343,15 @@ export function consoleOf(
     return protocol === 'PLAINTEXT' && !isController
   })
   const found = listeners.find(({ name }) => open.some((one) => one.name === name))
-  // The built-in console has no credentials, so it needs a PLAINTEXT listener. Without one, the
-  // user must run `samsa console` with --command-config.
-  if (found === undefined) return undefined
+  if (found === undefined) {
+    const isControllerOnly = config.listeners.every(({ isController }) => isController)
+    if (isControllerOnly || options['no-console']) return undefined
+    log.info(
+      'The console is disabled, because it has no credentials and needs a PLAINTEXT listener. ' +
+        `For TLS or SASL, run '${context.program} console --command-config FILE'.`,
+    )
+    return undefined
+  }
   return openConsole(context, options, {
     addresses: [found],
     ...(registry !== undefined && { registry }),
@@ -358,14 +365,18 @@ export function consoleOf(
 }
 
 /** Creates the broker's logger and logs the configuration warnings. */
-export function logOf(context: CommandContext, config: BrokerConfig): Logger {
+export function logOf(
+  context: CommandContext,
+  config: BrokerConfig,
+  warnings = config.warnings,
+): Logger {
   const log = createLogger({
     level: config.get('samsa.log.level') as LogLevel,
     format: config.get('samsa.log.format') as 'text' | 'json',
     clock: context.clock,
     write: context.log,
   })
-  for (const warning of config.warnings) log.warn(withProgramName(warning, context.program))
+  for (const warning of warnings) log.warn(withProgramName(warning, context.program))
   return log
 }
 

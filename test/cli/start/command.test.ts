@@ -161,11 +161,18 @@ test('--override only warns about removed and unknown keys, and rejects invalid 
   context.signal('SIGTERM')
   expect(await start(context, words, startBroker)).toBe(0)
   expect(seen.options!.config.get('num.partitions')).toBe(3)
-  expect(context.printed.out).toMatch(/WARN +Ignoring zookeeper.connect \(from --override\)/)
+  expect(context.printed.out).toMatch(/WARN +zookeeper.connect is ignored/)
   expect(context.printed.out).toMatch(
     /WARN +Unknown configuration key confluent.x \(from --override\)/,
   )
   await expect(start(context, ['--override', 'num.partitions=x'], startBroker)).rejects.toThrow(
     "Invalid value 'x' for num.partitions (from --override)",
   )
+})
+
+test('warns once about KAFKA_ZOOKEEPER_CONNECT', async () => {
+  const context = fakeContext({ environment: { KAFKA_ZOOKEEPER_CONNECT: 'zookeeper:2181' } })
+  context.signal('SIGTERM')
+  await start(context, [], fakeBroker(9092).startBroker)
+  expect(context.printed.out.match(/KAFKA_ZOOKEEPER_CONNECT/g)).toHaveLength(1)
 })

@@ -79,3 +79,16 @@ test('requires a password if the console is reachable remotely, and prints it on
   expect(own.doors).toMatchObject([{ token: 'geheim' }])
   expect(own.out).not.toContain('geheim')
 })
+
+test.each(['SASL_PLAINTEXT', 'SSL'])('logs why a %s broker has no console', async (protocol) => {
+  const environment = {
+    KAFKA_LISTENERS: `${protocol}://localhost:7000`,
+    KAFKA_INTER_BROKER_LISTENER_NAME: protocol,
+    KAFKA_SASL_ENABLED_MECHANISMS: 'PLAIN',
+    KAFKA_SASL_MECHANISM_INTER_BROKER_PROTOCOL: 'PLAIN',
+  }
+  const { doors, out } = await started([], { environment })
+  expect(doors).toEqual([])
+  expect(out).toMatch(/needs a PLAINTEXT listener.*console --command-config/)
+  expect((await started(['--no-console'], { environment })).out).not.toContain('console')
+})
