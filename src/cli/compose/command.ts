@@ -9,7 +9,7 @@ import { publishConsoles } from './console-ports.ts'
 import { imageBuild } from './image-build.ts'
 import { readOverride, writeOverride } from './override-file.ts'
 import { type Plan, planOverride } from './plan.ts'
-import { findProjectFiles } from './project-files.ts'
+import { findGenerated, findProjectFiles } from './project-files.ts'
 import { reportOf, reportText } from './report.ts'
 
 export const composeDeclaration = {
@@ -65,7 +65,9 @@ export async function compose(
 ): Promise<number> {
   const { options } = parseArguments(composeDeclaration, words)
   const root = packageFolder ?? packageRoot(context, 'the Dockerfile')
-  const { sources, envFiles, override, isAutomatic } = findProjectFiles(context, options)
+  const files = findProjectFiles(context, options)
+  const { sources, envFiles, override, isAutomatic } = files
+  const generated = findGenerated(context, files)
   const previous = readOverride(context, override)
   const program = [
     ...(await findCompose(capture)),
@@ -76,7 +78,7 @@ export async function compose(
   ]
   const original = [...program, ...repeated('-f', sources)]
   const { project, hasAllProfiles } = await readProject(capture, original)
-  const plan = planOverride(context.fs, project)
+  const plan = planOverride(context.fs, project, generated)
   await publishConsoles(await context.network(), project, plan.replacements, previous)
   const profiles = hasAllProfiles ? ['--profile', '*'] : []
   const writeAndValidate = (listsAllMounts: boolean) => {
@@ -95,7 +97,8 @@ export async function compose(
   }
 
   const unread = hasAllProfiles ? [] : [{ service: null, message: UNREAD_PROFILES }]
-  const report = reportOf({ ...plan, warnings: [...plan.warnings, ...unread] }, override, {
+  const written = { file: override, earlierFiles: generated.filter((file) => file !== override) }
+  const report = reportOf({ ...plan, warnings: [...plan.warnings, ...unread] }, written, {
     withSamsa: isAutomatic ? program : [...original, '-f', override],
     original: isAutomatic ? program : original,
   })

@@ -1,8 +1,9 @@
 // Publishes the console of each broker on a free loopback port.
 import { codeOf } from '../../../storage/fs/fs-error.ts'
+import { SECURITY_PROTOCOLS } from '../../config/listeners.ts'
 import type { Network } from '../../net/network.ts'
 import { CONSOLE_PORT, MAX_PORT_ATTEMPTS } from '../process/free-port.ts'
-import { type Project, replicasOf, usesPort } from './project.ts'
+import { listOf, type Project, replicasOf, usesPort } from './project.ts'
 import type { Replacement } from './replacement.ts'
 
 /** `previous` is the text of the last override file, whose containers may hold their ports now. */
@@ -46,11 +47,27 @@ function obstacleOf(node: Replacement): string | undefined {
   const { network_mode: mode = '' } = node.service
   if (/^(host$|none$|service:|container:)/.test(mode)) return `network_mode is ${mode}`
   if (replicasOf(node.service) > 1) return 'the service has replicas'
+  if (hasOnlySecuredListeners(node)) {
+    return "it needs a PLAINTEXT listener. For TLS or SASL, run 'samsa console --command-config FILE'"
+  }
   const quorum =
     node.get('controller.quorum.voters') ?? node.get('controller.quorum.bootstrap.servers')
   return node.keepsCommand && quorum?.includes(',')
     ? 'a cluster node needs --console-port, and the service has its own command'
     : undefined
+}
+
+/** Returns false if the service's variables do not show the protocol of every client listener. */
+function hasOnlySecuredListeners(node: Replacement): boolean {
+  const entriesOf = (text = '') =>
+    listOf(text.toUpperCase()).map((entry) => entry.split(':').map((part) => part.trim()))
+  const controllers = entriesOf(node.get('controller.listener.names')).flat()
+  const map = entriesOf(node.get('listener.security.protocol.map'))
+  const protocols = entriesOf(node.get('listeners') ?? node.get('advertised.listeners'))
+    .filter(([name]) => !controllers.includes(name!))
+    .map(([name]) => map.find(([mapped]) => mapped === name)?.[1] ?? name!)
+  const isSecured = (one: string) => one !== 'PLAINTEXT' && SECURITY_PROTOCOLS.includes(one)
+  return protocols.length > 0 && protocols.every(isSecured)
 }
 
 async function takeFree(network: Network, ports: number[]): Promise<number | undefined> {

@@ -25,14 +25,14 @@ export interface Warning {
   readonly message: string
 }
 
-/** Throws StartFailure if there is nothing to replace. */
-export function planOverride(fs: FileSystem, project: Project): Plan {
+/** Throws StartFailure if there is nothing to replace. `generated` lists Samsa's existing files. */
+export function planOverride(fs: FileSystem, project: Project, generated: readonly string[]): Plan {
   const replacements = project.services.flatMap((service) => {
     const family = familyOf(service)
     const role = family && roleOf(project, service, family)
     return family && role ? [new Replacement(service, family, role)] : []
   })
-  if (replacements.length === 0) throw noKafka(project)
+  if (replacements.length === 0) throw noKafka(project, generated)
   const nodes = replacements.filter(({ isNode }) => isNode)
   const volumeNames = new Set(project.volumeNames)
   for (const node of nodes) {
@@ -76,7 +76,7 @@ function warningFor(service: Service, nodes: readonly Replacement[]): string | u
   return adminApiWarning(service, familyOf(service) === 'redpanda')
 }
 
-function noKafka({ services }: Project): StartFailure {
+function noKafka({ services }: Project, generated: readonly string[]): StartFailure {
   const names = services.map(({ name }) => name).join(', ') || 'none'
   const lines = [
     'Found no Kafka broker, schema registry or REST proxy to replace.',
@@ -84,5 +84,10 @@ function noKafka({ services }: Project): StartFailure {
     'If Kafka is in another file, name it with -f. docs/reference/compose.md lists',
     'the images that Samsa replaces.',
   ]
+  if (generated.length > 0) {
+    const stale =
+      "Samsa's override from an earlier run still defines the services that it replaced."
+    lines.push('', wrapped(`${stale} Delete ${generated.join(' and ')}.`).join('\n'))
+  }
   return new StartFailure(lines.join('\n'), EXIT_FAILURE)
 }

@@ -47,6 +47,25 @@ export function findProjectFiles(context: CommandContext, options: FileOptions):
   return { ...files, envFiles: [...existing(context, home, ['.env']), ...local] }
 }
 
+/** Returns the override files that earlier runs wrote for these sources, with or without -f. */
+export function findGenerated(
+  context: CommandContext,
+  { sources, override }: ProjectFiles,
+): string[] {
+  const candidates = sources.flatMap((source) => {
+    const directory = path.dirname(source)
+    const isBase = existing(context, directory, BASE_NAMES)[0] === path.normalize(source)
+    return [
+      withInfix(source, 'samsa'),
+      ...(isBase ? existing(context, directory, OVERRIDE_NAMES) : []),
+    ]
+  })
+  const others = candidates.filter((file) => path.relative(file, override) !== '')
+  return [override, ...new Set(others)].filter(
+    (file) => context.fs.stat(file)?.kind === 'file' && isGenerated(readText(context, file)),
+  )
+}
+
 type ComposeFiles = Omit<ProjectFiles, 'envFiles'>
 
 function filesInEnvironment(

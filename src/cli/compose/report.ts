@@ -7,6 +7,8 @@ import type { Role } from './recognize.ts'
 
 export interface Report extends Pick<Plan, 'clusters' | 'kept' | 'warnings'> {
   readonly file: string
+  /** Other override files that Samsa wrote for the project. They are not updated. */
+  readonly earlierFiles: readonly string[]
   readonly replaced: readonly Replaced[]
   readonly commands: Readonly<Record<'start' | 'logs' | 'undo', readonly string[]>>
 }
@@ -25,7 +27,7 @@ interface Replaced {
 /** `compose` has the words that run Compose with and without the override file. */
 export function reportOf(
   { replacements, clusters, kept, warnings }: Plan,
-  file: string,
+  files: Pick<Report, 'file' | 'earlierFiles'>,
   compose: Readonly<Record<'withSamsa' | 'original', readonly string[]>>,
 ): Report {
   const replaced = replacements.map((one) => ({
@@ -48,13 +50,14 @@ export function reportOf(
     // `down` would also discard the anonymous volumes of the other services.
     undo: [...compose.original, 'up', '-d'],
   }
-  return { file, replaced, clusters, kept, warnings: [...own, ...warnings], commands }
+  return { ...files, replaced, clusters, kept, warnings: [...own, ...warnings], commands }
 }
 
 export function reportText(report: Report, program: string): string {
-  const { file, replaced, clusters, kept, warnings, commands } = report
+  const { file, earlierFiles, replaced, clusters, kept, warnings, commands } = report
   const paragraphs = [
     wrapped(`Wrote ${file}. It is for this machine, so do not commit it.`),
+    earlierFiles.flatMap((one) => wrapped(`${one} is from an earlier run, and was not updated.`)),
     replaced.flatMap(serviceLines),
     clusters.flatMap((names) => wrapped(`One KRaft cluster: ${names.join(', ')}`)),
     kept.length > 0 ? wrapped(`Jobs and tools that keep their image: ${kept.join(', ')}`) : [],
@@ -66,7 +69,10 @@ export function reportText(report: Report, program: string): string {
           commandText(commands.logs),
         ]
       : [],
-    [...wrapped(`To undo, delete ${file} and run:`), commandText(commands.undo)],
+    [
+      ...wrapped(`To undo, delete ${[file, ...earlierFiles].join(' and ')} and run:`),
+      commandText(commands.undo),
+    ],
   ]
   const texts = paragraphs.filter((lines) => lines.length > 0).map((lines) => lines.join('\n'))
   return printableLines(`${texts.join('\n\n')}\n`)
@@ -98,9 +104,18 @@ function warningTexts(warnings: readonly Warning[]): string[] {
 function commandText(words: readonly string[]): string {
   const width = process.platform === 'win32' ? Infinity : TERMINAL_COLUMNS - ' \\'.length
   const lines = [' ']
-  for (const word of words.map(shellWord)) {
+  for (const word of withValuesJoined(words.map(shellWord))) {
     if (`${lines.at(-1)} ${word}`.length > width) lines.push(`    ${word}`)
     else lines[lines.length - 1] += ` ${word}`
   }
   return lines.join(' \\\n')
+}
+
+/** Joins each option with the word after it, so that no line break separates them. */
+function withValuesJoined(words: readonly string[]): string[] {
+  const joined: string[] = []
+  for (const word of words) {
+    joined.push(/^-\S+$/.test(joined.at(-1) ?? '') ? `${joined.pop()} ${word}` : word)
+  }
+  return joined
 }

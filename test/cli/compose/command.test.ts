@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
@@ -11,7 +11,7 @@ import {
 import { imageBuild } from '../../../src/cli/compose/image-build.ts'
 import { readText } from '../../../src/cli/shared/context.ts'
 import { fakeContext } from '../fake-context.ts'
-import { KAFKA, PACKAGE, projectWith } from './harness.ts'
+import { KAFKA, PACKAGE, projectWith, type Services } from './harness.ts'
 
 describe('the override file', () => {
   test('is loaded automatically, and a second run neither reads nor changes it', async () => {
@@ -214,4 +214,59 @@ describe('errors', () => {
     const capture: Capture = async (words) => ({ isOk: !words.includes('*'), text: '{}' })
     expect((await readProject(capture, [])).hasAllProfiles).toBe(false)
   })
+})
+
+describe('files from earlier runs', () => {
+  test('are named if the project no longer has Kafka', async () => {
+    const services: Services = { kafka: KAFKA, db: { image: 'postgres' } }
+    const { apply } = projectWith(services)
+    await apply()
+    delete services['kafka']
+    for (const words of [[], ['-f', 'compose.yaml']]) {
+      await expect(apply(...words)).rejects.toThrow(/still.*Delete\scompose.override.yaml\./s)
+    }
+  })
+
+  test('are part of the undo, unless they belong to another Compose file', async () => {
+    const { apply, print, context } = projectWith()
+    await apply()
+    expect(await print('-f', 'compose.yaml')).toContain(
+      'To undo, delete compose.samsa.yaml and compose.override.yaml and run:',
+    )
+    expect((await apply()).report.earlierFiles).toEqual(['compose.samsa.yaml'])
+    context.addFile('other.yaml', '')
+    expect((await apply('-f', 'other.yaml')).report.earlierFiles).toEqual([])
+  })
+})
+
+test('keeps an option and its value on one line', async () => {
+  const { print, context } = projectWith()
+  const file = 'docker-compose.with-a-long-name.yml'
+  context.addFile(file, '')
+  expect(await print('-f', file)).not.toContain('-f \\\n')
+})
+
+test.each([
+  [{ KAFKA_LISTENERS: 'SASL_PLAINTEXT://:9092' }, false],
+  [{ KAFKA_ADVERTISED_LISTENERS: 'SSL://kafka:9092' }, false],
+  [{ KAFKA_LISTENERS: 'SSL://:9092, PLAINTEXT://:9094' }, true],
+  [{ KAFKA_LISTENERS: 'UNMAPPED://:9092' }, true],
+  [
+    {
+      KAFKA_LISTENERS: 'plaintext://:9092,QUORUM://:9093',
+      KAFKA_CONTROLLER_LISTENER_NAMES: 'quorum',
+      KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: 'PLAINTEXT:SASL_SSL, QUORUM:PLAINTEXT',
+    },
+    false,
+  ],
+])('publishes no console if all listeners are secured: %j', async (environment, isPublished) => {
+  const { report, warnings } = await projectWith({ kafka: { ...KAFKA, environment } }).apply()
+  expect(report.replaced[0]!.consoleUrl !== null).toBe(isPublished)
+  expect(warnings.includes('needs a PLAINTEXT listener')).toBe(!isPublished)
+})
+
+test('the Docker guide starts the project with the printed command', async () => {
+  const guide = readFileSync(new URL('../../../docs/guides/docker.md', import.meta.url), 'utf8')
+  const { report } = await projectWith().apply()
+  expect(/^docker compose up.*/m.exec(guide)?.[0]).toBe(report.commands.start.join(' '))
 })
