@@ -70,6 +70,15 @@ export function uncommitted(ranges: readonly HeldRange[], commit: Commit): HeldR
   })
 }
 
+/** Returns how many records of a group's read are in the ranges. */
+export function countIn(ranges: readonly HeldRange[], group: string, read: PartitionRead): number {
+  const key = keyOf({ group, topic: read.topic, partition: read.partition })
+  const own = ranges.filter((range) => keyOf(range) === key)
+  return read
+    .visibleRecords()
+    .filter(({ offset }) => own.some((one) => one.offset <= offset && offset < one.end)).length
+}
+
 function keyOf({ group, topic, partition }: Omit<Commit, 'offset'>): string {
   return `${topic}-${partition}:${group}`
 }

@@ -63,10 +63,11 @@ export class FailedSend implements Behavior {
     for (const group of groups) {
       const records = read.visibleRecords()
       for (const record of records) this.#inputKeys.add(record)
-      const counts = this.#held.deliver(group, read)
-      for (const trial of this.#trials) trial.delivered(group, read.topic, counts)
-      if (counts.again > 0) this.#run?.recorder.redelivered(group)
-      if (counts.fresh > 0) this.#run?.recorder.delivered(group, records.slice(-counts.fresh))
+      const { fresh, again } = this.#held.deliver(group, read)
+      if (again > 0)
+        for (const one of [...this.#trials, this.#run?.recorder]) one?.redelivered(group, read)
+      for (const trial of this.#trials) trial.delivered(group, read.topic, fresh)
+      if (fresh > 0) this.#run?.recorder.delivered(group, records.slice(-fresh))
     }
   }
 

@@ -7,7 +7,8 @@ import { exactFingerprint, latin1 } from '../../output/fingerprint.ts'
 import type { Commit } from '../commits.ts'
 import type { OpenEvent } from '../hazard-log.ts'
 import type { HazardOutcome } from '../hazard.ts'
-import { type HeldRange, uncommitted } from '../held-records.ts'
+import { countIn, type HeldRange, uncommitted } from '../held-records.ts'
+import type { PartitionRead } from '../partition-read.ts'
 import type { PartitionWrite } from '../partition-write.ts'
 import type { InputKeys } from './input-keys.ts'
 import { type Fingerprints, fingerprintsOf, isDeadLetterTopic, stemOf } from './rescues.ts'
@@ -96,15 +97,19 @@ export class RejectedWrite {
     this.#decide('undecided')
   }
 
-  delivered(group: string, topic: string, counts: { fresh: number; again: number }): void {
-    if (this.groups.includes(group) && !this.#hasNewInput) this.#notReread -= counts.again
+  redelivered(group: string, read: PartitionRead): void {
+    const count = countIn(this.#held, group, read)
+    this.#notReread -= count
     // The second processing of an input may rightly write nothing, as after a transient failure.
-    if (counts.again > 0 && this.#held.some((one) => one.group === group)) this.#mayBeSaved = true
-    if (counts.fresh === 0 || topic === this.#event.rejected?.topic) return
+    this.#mayBeSaved ||= count > 0
+  }
+
+  delivered(group: string, topic: string, count: number): void {
+    if (count === 0 || topic === this.#event.rejected?.topic) return
     // A later test may send the same input, so its output must not count as a late retry.
     if (this.#held.length === 0) this.isFinal = true
     if (!this.groups.includes(group)) return
-    this.#inputs += counts.fresh
+    this.#inputs += count
     this.#hasNewInput = true
   }
 

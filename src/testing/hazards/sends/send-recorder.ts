@@ -3,7 +3,8 @@ import type { DecodedRecord } from '../../../../protocol/records/index.ts'
 import { maskedTopic } from '../../output/masking.ts'
 import { type ClusterView, MAX_TRACKED } from '../behavior.ts'
 import type { Commit } from '../commits.ts'
-import { type HeldRange, type HeldRecords, uncommitted } from '../held-records.ts'
+import { countIn, type HeldRange, type HeldRecords, uncommitted } from '../held-records.ts'
+import type { PartitionRead } from '../partition-read.ts'
 import type { PartitionWrite } from '../partition-write.ts'
 import type { Output } from './output-finder.ts'
 import { type Fingerprints, fingerprintsOf, isDeadLetterTopic, stemOf } from './rescues.ts'
@@ -114,9 +115,9 @@ export class SendRecorder {
     }
   }
 
-  redelivered(group: string): void {
+  redelivered(group: string, read: PartitionRead): void {
     for (const { held, recording } of this.#open) {
-      if (held.some((one) => one.group === group)) recording.isReread = true
+      if (countIn(held, group, read) > 0) recording.isReread = true
     }
   }
 
