@@ -601,7 +601,7 @@ export const STAGES: readonly Stage[] = [
   {
     name: 'site',
     covers: 'builds the documentation site below a path prefix, and uses it in Chromium',
-    command: `npm run docs -- --build-only --base /samsa/ && ${tsx('test/e2e/site/main.ts')}`,
+    command: `npm run docs -- --build-only --base /samsa/ && npm --prefix site run check && ${tsx('test/e2e/site/main.ts')}`,
     sources: ['site/', 'docs/', 'README.md'],
     needs: ['chromium'],
   },

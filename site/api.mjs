@@ -1,9 +1,12 @@
 // Generates the API reference with TypeDoc, from the type declarations that the package ships.
+/** @import { NavigationItem } from 'typedoc-plugin-markdown' */
+/** @import { DefaultTheme } from 'vitepress' */
 import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { Application, Comment, Converter } from 'typedoc'
+import { Application, Comment, Converter, TypeScript } from 'typedoc'
 import { GENERATED, ROOT } from './paths.mjs'
 
+/** @type {Record<string, string>} */
 const SUMMARIES = {
   samsa: 'Run a broker inside a Node.js process.',
   'samsa/streams': 'Process streams with the operators of Kafka Streams.',
@@ -22,7 +25,8 @@ export async function writeApi() {
   const navigationJson = path.join(GENERATED, 'api.json')
   const compilerOptions = { module: 'preserve', lib: ['es2023'], types: ['node'], strict: true }
   writeFileSync(tsconfig, JSON.stringify({ compilerOptions, files }))
-  const app = await Application.bootstrapWithPlugins({
+  /** @type {import('typedoc').TypeDocOptions & import('typedoc-plugin-markdown').PluginOptions} */
+  const options = {
     name: 'API reference',
     plugin: [import.meta.resolve('typedoc-plugin-markdown')],
     entryPoints: files,
@@ -41,21 +45,26 @@ export async function writeApi() {
     expandParameters: true,
     indexFormat: 'table',
     parametersFormat: 'table',
-  })
+  }
+  const app = await Application.bootstrapWithPlugins(options)
   app.converter.on(Converter.EVENT_CREATE_DECLARATION, (context, reflection) => {
-    const file = context.getSymbolFromReflection(reflection)?.declarations?.[0]?.fileName
-    if (!entries.has(file)) return
-    reflection.name = entries.get(file)
-    reflection.comment = new Comment([{ kind: 'text', text: SUMMARIES[reflection.name] }])
+    const node = context.getSymbolFromReflection(reflection)?.declarations?.[0]
+    const name = node && TypeScript.isSourceFile(node) ? entries.get(node.fileName) : undefined
+    if (name === undefined) return
+    reflection.name = name
+    reflection.comment = new Comment([{ kind: 'text', text: SUMMARIES[name] ?? '' }])
   })
   const project = await app.convert()
   if (project !== undefined) await app.generateOutputs(project)
   if (app.logger.hasErrors()) throw new Error('TypeDoc failed with the errors above')
-  return JSON.parse(readFileSync(navigationJson, 'utf8')).map(sidebarItem)
+  /** @type {NavigationItem[]} */
+  const navigation = JSON.parse(readFileSync(navigationJson, 'utf8'))
+  return navigation.map(sidebarItem)
 }
 
 /** Maps each declaration file to its import name. TypeDoc needs forward slashes on all systems. */
 function readEntries() {
+  /** @type {{ name: string, exports: Record<string, { require: { types: string } }> }} */
   const { name, exports } = JSON.parse(readFileSync(path.join(ROOT, 'package.json'), 'utf8'))
   return new Map(
     Object.entries(exports)
@@ -67,10 +76,14 @@ function readEntries() {
   )
 }
 
+/**
+ * @param {NavigationItem} item
+ * @returns {DefaultTheme.SidebarItem}
+ */
 function sidebarItem({ title, path: page, children }) {
   return {
     text: title,
     ...(page && { link: `/api/${page.replace(/index\.md$/, '')}` }),
-    ...(children?.length > 0 && { collapsed: true, items: children.map(sidebarItem) }),
+    ...(children && children.length > 0 && { collapsed: true, items: children.map(sidebarItem) }),
   }
 }

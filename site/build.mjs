@@ -10,6 +10,10 @@ import { writePages } from './pages.mjs'
 import { GENERATED, MANIFEST, OUTPUT, PUBLIC, ROOT, SITE } from './paths.mjs'
 import { BASE_FILE } from './serve.mjs'
 
+/**
+ * @param {string} base
+ * @param {(message: string) => void} report
+ */
 export async function buildSite(base, report) {
   report('[1/4] collecting the pages and the lab')
   rmSync(GENERATED, { recursive: true, force: true })

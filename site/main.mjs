@@ -19,14 +19,14 @@ Build the documentation site in site/dist, and serve it on 127.0.0.1.
 try {
   await main()
 } catch (error) {
-  console.error(`docs: ${error.message}`)
+  console.error(`docs: ${error instanceof Error ? error.message : String(error)}`)
   process.exitCode = 1
 }
 
 async function main() {
   const { values } = parseArgs({
     options: {
-      base: { type: 'string', default: '/' },
+      base: { type: 'string' },
       port: { type: 'string', default: '4173' },
       'build-only': { type: 'boolean' },
       'serve-only': { type: 'boolean' },
@@ -34,7 +34,7 @@ async function main() {
     },
   })
   if (values.help) return console.log(HELP)
-  const base = path.posix.join('/', values.base, '/')
+  const base = path.posix.join('/', values.base ?? '', '/')
   if (!/^[\w./~-]+$/.test(base)) {
     throw new Error(`Invalid value '${values.base}' for --base: expected a path such as /samsa/`)
   }
@@ -43,6 +43,9 @@ async function main() {
   }
   if (values['build-only'] && values['serve-only']) {
     throw new Error('Use either --build-only or --serve-only')
+  }
+  if (values['serve-only'] && values.base !== undefined) {
+    throw new Error('--base needs a new build. Remove --base or --serve-only.')
   }
   if (!values['serve-only']) {
     prepare()
@@ -64,6 +67,10 @@ function prepare() {
   copyFileSync(lock, installed)
 }
 
+/**
+ * @param {string} folder
+ * @param {string} what
+ */
 function install(folder, what) {
   // On Windows, the command `npm` needs a shell, but npm's script does not.
   const npm = process.env.npm_execpath
@@ -72,11 +79,16 @@ function install(folder, what) {
   run([npm, 'ci', '--include=dev', '--prefer-offline', '--no-audit', '--no-fund'], folder)
 }
 
+/**
+ * @param {string[]} args
+ * @param {string} cwd
+ */
 function run(args, cwd) {
   const { status } = spawnSync(process.execPath, args, { cwd, stdio: 'inherit' })
   if (status !== 0) throw new Error(`Command failed in ${cwd}: node ${args.join(' ')}`)
 }
 
+/** @param {string} message */
 function report(message) {
   console.log(`docs: ${message}`)
 }

@@ -1,4 +1,5 @@
 // Makes VitePress read Markdown as GitHub does, and points repository links at the site's pages.
+import { unescapeAll } from 'markdown-it/lib/common/utils.mjs'
 import htmlBlock from 'markdown-it/lib/rules_block/html_block.mjs'
 import { replaceLinks, resolveLink } from './links.mjs'
 
@@ -8,22 +9,31 @@ const TAGS = `a b blockquote br code dd del details div dl dt em h[1-6] hr i img
 const OTHER_TAG = new RegExp(`<(?!!--|/?(?:${TAGS.replaceAll(/\s+/g, '|')})[\\s/>])`, 'g')
 const SOURCE_PATH = /<code>((?:base|protocol|src|storage)\/[\w/-]+\.ts)<\/code>(?!<\/a>)/g
 
-/** Turns the file names in the source tour into links. */
+/**
+ * Turns the file names in the source tour into links.
+ * @param {string} html
+ * @param {string | undefined} origin
+ */
 export function linkSourcePaths(html, origin) {
   if (origin !== 'docs/contributing/source-tour.md') return html
   return html.replaceAll(SOURCE_PATH, '<a href="/$1">$&</a>')
 }
 
-/** A markdown-it plugin that must run after the plugins of VitePress. */
+/**
+ * A markdown-it plugin that must run after the plugins of VitePress.
+ * @param {import('vitepress').MarkdownRenderer} md
+ * @param {import('./paths.mjs').Manifest} manifest
+ */
 export function githubMarkdown(md, { base, routes, origins }) {
   md.disable(['snippet', 'toc'])
   md.block.ruler.at('html_block', htmlBlock, { alt: ['paragraph', 'reference', 'blockquote'] })
   const { rules } = md.renderer
   delete rules.link_open
-  rules.html_inline = (tokens, index) => tokens[index].content.replaceAll(OTHER_TAG, '&lt;')
+  rules.html_inline = (tokens, index) => tokens[index]?.content.replaceAll(OTHER_TAG, '&lt;') ?? ''
   rules.html_block = rules.html_inline
 
   const render = md.render.bind(md)
+  /** @param {{ relativePath: string, isForSearch?: boolean }} env */
   md.render = (text, env) => {
     let html = render(text, env)
     if (env.isForSearch) return html
@@ -42,4 +52,15 @@ export function githubMarkdown(md, { base, routes, origins }) {
     // Vue would compile the page as a template, and fail on `{{` or on a tag that is not closed.
     return `<div v-html="${md.utils.escapeHtml(JSON.stringify(html))}"></div>`
   }
+}
+
+/**
+ * Returns the text for a heading's anchor. VitePress leaves entities such as `&amp;` encoded.
+ * @param {{ type: string, content: string }[]} tokens
+ */
+export function headingText(tokens) {
+  return tokens
+    .filter(({ type }) => type === 'text' || type === 'code_inline')
+    .map(({ type, content }) => (type === 'text' ? unescapeAll(content) : content))
+    .join('')
 }

@@ -20,7 +20,9 @@ const markdown = new MarkdownIt({ html: true })
 export function writePages() {
   const files = listFiles()
   const queue = new Set(files.filter((file) => DOCUMENTATION.test(file)))
+  /** @type {Record<string, string>} */
   const routes = {}
+  /** @type {Record<string, string>} */
   const origins = {}
   const dead = []
   // The iteration also visits the targets that are added during it.
@@ -47,7 +49,10 @@ export function writePages() {
   return { routes, origins }
 }
 
-/** Returns the first heading of a Markdown file. */
+/**
+ * Returns the first heading of a Markdown file.
+ * @param {string} file
+ */
 export function titleOf(file) {
   return /^# (.*)/m.exec(read(file))?.[1] ?? path.basename(file)
 }
@@ -59,6 +64,7 @@ function listFiles() {
   return names.filter((name) => name !== '' && existsSync(path.join(ROOT, name))).toSorted()
 }
 
+/** @param {string} origin */
 function filePage(origin) {
   const text = read(origin)
   if (origin.endsWith('.md')) {
@@ -72,6 +78,10 @@ function filePage(origin) {
   return { origin, page: `source/${origin}.md`, text: `${head}\n\n${code}\n` }
 }
 
+/**
+ * @param {string} folder
+ * @param {string[]} files
+ */
 function folderPage(folder, files) {
   const origin = path.posix.join(folder, 'README.md')
   if (files.includes(origin)) return filePage(origin)
@@ -84,10 +94,15 @@ function folderPage(folder, files) {
   return { origin, page: `source/${folder}/index.md`, text: `# \`${folder}\`\n\n${items.join('')}` }
 }
 
+/** @param {string} file */
 function read(file) {
   return readFileSync(path.join(ROOT, file), 'utf8')
 }
 
+/**
+ * @param {string} file
+ * @param {string | Buffer} content
+ */
 function write(file, content) {
   mkdirSync(path.dirname(file), { recursive: true })
   writeFileSync(file, content)

@@ -2,6 +2,14 @@
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 
+/**
+ * @typedef {object} Manifest
+ * @property {string} base
+ * @property {Record<string, string>} routes
+ * @property {Record<string, string>} origins
+ * @property {import('vitepress').DefaultTheme.Sidebar} sidebar
+ */
+
 export const SITE = path.dirname(fileURLToPath(import.meta.url))
 export const ROOT = path.dirname(SITE)
 /** The input of VitePress, which every build recreates. */

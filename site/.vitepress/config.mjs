@@ -1,11 +1,13 @@
 // The configuration of VitePress. ../build.mjs generates its input.
 import { readFileSync } from 'node:fs'
 import { slug } from 'github-slugger'
-import { githubMarkdown } from '../markdown.mjs'
+import { githubMarkdown, headingText } from '../markdown.mjs'
 import { GENERATED, MANIFEST, OUTPUT } from '../paths.mjs'
 
+/** @type {import('../paths.mjs').Manifest} */
 const manifest = JSON.parse(readFileSync(MANIFEST, 'utf8'))
 
+/** @type {import('vitepress').UserConfig<import('vitepress').DefaultTheme.Config>} */
 export default {
   title: 'Samsa',
   description: 'The Kafka-compatible broker that developers run, test against and learn from',
@@ -17,7 +19,7 @@ export default {
   // Without an icon, browsers request /favicon.ico, which is outside the path prefix.
   head: [['link', { rel: 'icon', href: 'data:,' }]],
   markdown: {
-    anchor: { slugify: (heading) => slug(heading) },
+    anchor: { slugify: (heading) => slug(heading), getTokensText: headingText },
     theme: { light: 'github-light', dark: 'github-dark-default' },
     attrs: { disable: true },
     emoji: { shortcuts: {} },
@@ -48,6 +50,11 @@ export default {
   },
 }
 
+/**
+ * @param {string} text
+ * @param {import('vitepress').MarkdownEnv} env
+ * @param {Pick<import('vitepress').MarkdownRenderer, 'render'>} md
+ */
 function renderForSearch(text, env, md) {
   if (env.relativePath.startsWith('source/')) return ''
   const html = md.render(text, { ...env, isForSearch: true })

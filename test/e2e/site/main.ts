@@ -39,6 +39,16 @@ const CHECKS: Record<string, (page: Page) => Promise<void>> = {
     }
     match(await page.locator('main').innerText(), /Promise<TestKafka>[^]*await startKafka\(/)
   },
+  async 'the server redirects the root and folders without a trailing slash'(page) {
+    const home = page.url()
+    for (const [from, to] of [
+      ['/', home],
+      [home.slice(0, -1), home],
+      ['lab?a=1', `${home}lab/?a=1`],
+    ]) {
+      equal((await page.request.get(from)).url(), to)
+    }
+  },
   async "a heading has GitHub's anchor"(page) {
     await open(page, 'docs/contributing/source-tour.html')
     equal(await page.locator('[id="2-the-connection-srcnetconnectionts"]').count(), 1)
