@@ -30,6 +30,8 @@ export { createLogger, type Logger, type LogOptions, silentLogger } from '../bas
  *
  * @example
  * ```js
+ * import { startBroker } from 'samsa'
+ *
  * const broker = await startBroker({ memory: true, port: 0 })
  * const { port } = broker.listeners[0] // clients connect to this port on localhost
  * await broker.stop()

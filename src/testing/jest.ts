@@ -26,10 +26,13 @@ interface JestGlobals {
  *
  * @example
  * ```js
+ * const { useKafka } = require('samsa/testing/jest')
+ *
  * const kafka = useKafka({ topics: { orders: 3 } })
  *
  * test('publishes the order', async () => {
- *   await placeOrder(kafka.bootstrapServers, '7') // the code under test
+ *   // Replace the next line with your own code, connected to kafka.bootstrapServers.
+ *   await kafka.produce('orders', { key: '7', value: 'paid' })
  *   await kafka.waitFor('orders', ({ key }) => key === '7')
  * })
  * ```

@@ -18,10 +18,14 @@ export type { UseKafkaOptions } from './index.ts'
  *
  * @example
  * ```js
+ * import { test } from 'node:test'
+ * import { useKafka } from 'samsa/testing/node'
+ *
  * const kafka = useKafka({ topics: { orders: 3 } })
  *
  * test('publishes the order', async () => {
- *   await placeOrder(kafka.bootstrapServers, '7') // the code under test
+ *   // Replace the next line with your own code, connected to kafka.bootstrapServers.
+ *   await kafka.produce('orders', { key: '7', value: 'paid' })
  *   await kafka.waitFor('orders', ({ key }) => key === '7')
  * })
  * ```

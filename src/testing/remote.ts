@@ -59,8 +59,18 @@ const ANY_RECORD = (): boolean => true
  *
  * @example
  * ```js
+ * // Run with: npx samsa run --topic orders -- node --test
+ * import { beforeEach, test } from 'node:test'
+ * import { remoteKafka } from 'samsa/testing/remote'
+ *
  * const kafka = remoteKafka()
  * beforeEach(() => kafka.reset())
+ *
+ * test('publishes the order', async () => {
+ *   // Replace the next line with your own code, connected to kafka.bootstrapServers.
+ *   await kafka.produce('orders', { key: '7', value: 'paid' })
+ *   await kafka.waitFor('orders', ({ key }) => key === '7')
+ * })
  * ```
  */
 export function remoteKafka(options: RemoteKafkaOptions = {}): RemoteKafka {

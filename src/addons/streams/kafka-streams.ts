@@ -109,7 +109,14 @@ interface Running {
  *
  * @example
  * ```js
- * const streams = new KafkaStreams(topology, {
+ * // First start a broker, and create the source topic: npx samsa topics create logs
+ * import { KafkaStreams, Serdes, StreamsBuilder } from 'samsa/streams'
+ *
+ * const text = { key: Serdes.string, value: Serdes.string }
+ * const builder = new StreamsBuilder()
+ * builder.stream('logs', text).filter((key, line) => line.includes('ERROR')).to('errors', text)
+ *
+ * const streams = new KafkaStreams(builder.build(), {
  *   applicationId: 'error-filter',
  *   bootstrapServers: 'localhost:9092',
  * })

@@ -34,6 +34,9 @@ export interface ConsumedTable<K, V> extends Consumed<K, V> {
  *
  * @example
  * ```js
+ * // Before you run this topology, create its source topic: npx samsa topics create logs
+ * import { Serdes, StreamsBuilder } from 'samsa/streams'
+ *
  * const text = { key: Serdes.string, value: Serdes.string }
  * const builder = new StreamsBuilder()
  * builder.stream('logs', text).filter((key, line) => line.includes('ERROR')).to('errors', text)

@@ -25,7 +25,16 @@ export interface Hooks {
  *
  * @example
  * ```js
+ * import { after, before, beforeEach, it } from 'mocha'
+ * import { kafkaInHooks } from 'samsa/testing'
+ *
  * const kafka = kafkaInHooks({ first: before, each: beforeEach, last: after })
+ *
+ * it('publishes the order', async () => {
+ *   // Replace the next line with your own code, connected to kafka.bootstrapServers.
+ *   await kafka.produce('orders', { key: '7', value: 'paid' })
+ *   await kafka.waitFor('orders', ({ key }) => key === '7')
+ * })
  * ```
  */
 export function kafkaInHooks(hooks: Hooks, options: UseKafkaOptions = {}): TestKafka {

@@ -92,6 +92,8 @@ export const OPTION_NAMES = Object.keys(OPTIONS)
  *
  * @example
  * ```js
+ * import { startKafka } from 'samsa/testing'
+ *
  * const kafka = await startKafka({ topics: { orders: 3 } })
  * await kafka.produce('orders', { key: '7', value: { paid: true } })
  * const order = await kafka.waitFor('orders', ({ key }) => key === '7')
@@ -110,9 +112,19 @@ export async function startKafka(options: SeededKafkaOptions = {}): Promise<Test
  *
  * @example
  * ```js
+ * import { createKafka } from 'samsa/testing'
+ * import { afterAll, beforeAll, beforeEach, test } from 'vitest'
+ *
  * const kafka = createKafka({ topics: { orders: 3 } })
  * beforeAll(() => kafka.start())
+ * beforeEach(() => kafka.reset())
  * afterAll(() => kafka.stop())
+ *
+ * test('publishes the order', async () => {
+ *   // Replace the next line with your own code, connected to kafka.bootstrapServers.
+ *   await kafka.produce('orders', { key: '7', value: 'paid' })
+ *   await kafka.waitFor('orders', ({ key }) => key === '7')
+ * })
  * ```
  */
 export function createKafka(options: SeededKafkaOptions = {}): TestKafka {
