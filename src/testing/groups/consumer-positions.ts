@@ -220,6 +220,8 @@ export class ConsumerPositions {
       readers.push(reader)
       const outdated = this.#outdated.get(key) ?? []
       const old = indexOfReader(outdated, connection)
+      // Offset 0 stays valid, and neither a waiting Fetch nor a fetch session asks for it again.
+      if (outdated[old]?.connection === connection && outdated[old].to === 0) reader.first = 0
       if (old !== -1) outdated.splice(old, 1)
     } else readers[known] = reader
   }
