@@ -1,7 +1,7 @@
 // Generates the API reference with TypeDoc, from the type declarations that the package ships.
 /** @import { NavigationItem } from 'typedoc-plugin-markdown' */
 /** @import { DefaultTheme } from 'vitepress' */
-import { readFileSync, writeFileSync } from 'node:fs'
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { Application, Comment, Converter, TypeScript } from 'typedoc'
 import { GENERATED, ROOT } from './paths.mjs'
@@ -16,6 +16,11 @@ const SUMMARIES = {
   'samsa/testing/remote': 'Control the broker that `samsa run` started.',
   'samsa/testing/vitest': 'Use the test fixture with Vitest.',
 }
+
+const OTHER_ENTRIES = `
+For \`samsa/protocol\` and \`samsa/storage\`, see
+[Protocol and storage libraries](../docs/reference/protocol-and-storage.md).
+`
 
 /** Writes the pages, and resolves with their sidebar. */
 export async function writeApi() {
@@ -57,6 +62,7 @@ export async function writeApi() {
   const project = await app.convert()
   if (project !== undefined) await app.generateOutputs(project)
   if (app.logger.hasErrors()) throw new Error('TypeDoc failed with the errors above')
+  appendFileSync(path.join(GENERATED, 'api', 'index.md'), OTHER_ENTRIES)
   /** @type {NavigationItem[]} */
   const navigation = JSON.parse(readFileSync(navigationJson, 'utf8'))
   return navigation.map(sidebarItem)

@@ -40,7 +40,7 @@ export function githubMarkdown(md, { base, routes, origins }) {
     const origin = origins[env.relativePath]
     html = replaceLinks(linkSourcePaths(html, origin), (link) => {
       if (link.startsWith('#')) return link
-      // The API pages have no origin in the repository, and link only to each other.
+      // The API pages have no origin in the repository, and link directly to pages.
       if (origin === undefined) return link.replace(/\.md(?=#|$)/, '.html')
       const { target, hash } = resolveLink(link, origin)
       return base + encodeURI(routes[target] ?? target) + hash.replace(/^(#L\d+)-L\d+$/, '$1')

@@ -43,8 +43,15 @@ export default {
       provider: 'local',
       options: {
         _render: renderForSearch,
-        // With the default tolerance for typos, "lag" also finds "log" and "lab".
-        miniSearch: { searchOptions: { fuzzy: 0.1 } },
+        miniSearch: {
+          searchOptions: {
+            // With the default tolerance for typos, "lag" also finds "log" and "lab".
+            fuzzy: 0.1,
+            // Ranks API members below the guides. VitePress sends this function to the browser as
+            // text, so it cannot use other names from this file.
+            boostDocument: (id) => (String(id).includes('/api/') ? 0.3 : 1),
+          },
+        },
       },
     },
   },
