@@ -19,7 +19,7 @@ interface Written extends Fingerprints {
   readonly clientId: string
 }
 
-/** What a group has received in one test. */
+/** The input that a group has received in one test. */
 interface Episode {
   readonly time: number
   readonly firstInput: string

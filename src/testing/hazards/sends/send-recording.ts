@@ -1,5 +1,5 @@
-// What the clients stored around one write to an output. A recording starts with the first record
-// that the input's group received in the test, because the writes for one input race each other.
+// Describes the records that clients stored around one write to an output. A recording starts with
+// the first input of the test, because the writes for one input race each other.
 import type { Fingerprints } from './rescues.ts'
 
 /** An output, by the masked names of its topics. Group names are often random. */
