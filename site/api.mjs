@@ -30,6 +30,7 @@ export async function writeApi() {
   const navigationJson = path.join(GENERATED, 'api.json')
   const compilerOptions = { module: 'preserve', lib: ['es2023'], types: ['node'], strict: true }
   writeFileSync(tsconfig, JSON.stringify({ compilerOptions, files }))
+  // oxlint-disable-next-line typescript/no-redundant-type-constituents -- the linter runs without TypeDoc
   /** @type {import('typedoc').TypeDocOptions & import('typedoc-plugin-markdown').PluginOptions} */
   const options = {
     name: 'API reference',

@@ -1,0 +1,2 @@
+// vitepress/client declares this too, but the linter runs without the site's dependencies.
+declare module '*.css'
