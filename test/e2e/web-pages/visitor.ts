@@ -3,6 +3,7 @@
 import { type Browser, type BrowserContext, chromium, type Page } from 'playwright-core'
 import type { Cluster } from '../apache-kafka/cluster.ts'
 import { startProgram } from '../../support/program.ts'
+import { until } from '../../support/until.ts'
 
 const WAIT_MS = 60_000
 
@@ -87,10 +88,15 @@ export class Visitor {
   /** Waits until the list has at least `least` rows, and returns the texts of column `at`. */
   async column(at: number, least = 1): Promise<string[]> {
     const rows = this.page.locator('.rows [role=rowgroup] [role=row]')
-    await rows.nth(least - 1).waitFor()
-    return rows.evaluateAll((all, column) => {
-      return all.map((row) => row.querySelectorAll('[role=cell]')[column]?.textContent ?? '')
-    }, at)
+    let texts: string[] = []
+    // The list can reload at any time, so the rows are counted and read in one step.
+    await until(`${least} rows`, WAIT_MS, async () => {
+      texts = await rows.evaluateAll((all, column) => {
+        return all.map((row) => row.querySelectorAll('[role=cell]')[column]?.textContent ?? '')
+      }, at)
+      return texts.length >= least
+    })
+    return texts
   }
 
   async button(name: string | RegExp): Promise<void> {
