@@ -1,8 +1,9 @@
 // Compares the development profile, with its console closed, with that of another built checkout:
 // startup time, CPU time, and memory after many records and clients. Needs Linux, gcc and a build.
 // Usage: BENCH_BEFORE=DIR npx tsx bench/development/main.ts [start] [cpu] [memory] [--rounds N]
+// `--profile kafka` compares that profile instead.
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { parseArgs } from 'node:util'
@@ -10,7 +11,9 @@ import type { Cluster } from '../../test/e2e/apache-kafka/cluster.ts'
 import { batch } from '../../test/e2e/kafka-responses/batch.ts'
 import { RawClient } from '../../test/e2e/kafka-responses/raw-client.ts'
 import { list } from '../../test/e2e/real-clients/ask.ts'
+import { runProgram } from '../../test/support/program.ts'
 import { countLoad, type Load, runLoad } from '../method/load.ts'
+import { recyclePages } from '../method/pages.ts'
 import { createTopics, removeTopics, untilProduced } from '../method/raw.ts'
 import { median, percentile, summary } from '../method/statistics.ts'
 import { residentMegabytes } from '../method/usage.ts'
@@ -40,7 +43,10 @@ const LOADS: Readonly<Record<string, Load>> = {
 }
 
 const { values, positionals } = parseArgs({
-  options: { rounds: { type: 'string', default: '30' } },
+  options: {
+    rounds: { type: 'string', default: '30' },
+    profile: { type: 'string', default: 'development' },
+  },
   allowPositionals: true,
 })
 const rounds = Number(values.rounds)
@@ -56,7 +62,7 @@ for (const [name, compare] of Object.entries(parts)) {
   if (positionals.length === 0 || positionals.includes(name)) await compare()
 }
 
-function placeOf(side: 'samsa' | 'samsa-before', profile = 'development') {
+function placeOf(side: 'samsa' | 'samsa-before', profile = values.profile) {
   return samsaPlace(side, { 'samsa.profile': profile })
 }
 
@@ -92,6 +98,13 @@ async function withBrokers(use: (brokers: readonly Cluster[]) => Promise<void>):
   }
 }
 
+/** Restricts all threads of a process to the first core that it may use. */
+function pinToOneCore(pid: number): void {
+  const [, core] = /Cpus_allowed_list:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))!
+  runProgram('taskset', ['--all-tasks', '--cpu-list', '--pid', core, `${pid}`])
+}
+
+/** Both brokers work at the same time on one core, so that changes of its speed affect both. */
 async function compareCpu(): Promise<void> {
   const times = new Map(Object.keys(LOADS).map((name) => [name, [[], []] as number[][]]))
   const shape = { partitions: 1, settings: { ...TOPIC_SETTINGS, 'file.delete.delay.ms': '0' } }
@@ -99,16 +112,19 @@ async function compareCpu(): Promise<void> {
   for (let done = 0; done < rounds; done += ROUNDS_PER_PROCESS) {
     console.error(`Measuring CPU time: ${done} of ${rounds} rounds`)
     await withBrokers(async (brokers) => {
+      for (const { pid } of brokers) pinToOneCore(pid)
       for (let round = -1; round < ROUNDS_PER_PROCESS; round++) {
         for (const broker of brokers) await createTopics(broker.bootstrap, topics, shape)
         for (const [name, load] of Object.entries(LOADS)) {
           const options = { ...load.options, topic: load.program }
-          const bytes = load.mode === 'produce' && load.options === LARGE ? 2e8 : 0
+          if (load.mode === 'produce' && load.options === LARGE) recyclePages(4e8)
           const order = (done + round) % 2 === 0 ? [0, 1] : [1, 0]
-          const length = load.mode === 'consume' ? READS_PER_ROUND : 1
-          for (const i of Array.from({ length }, () => order).flat()) {
-            const { serverCpuSeconds } = await countLoad(brokers[i], { ...load, options }, bytes)
+          const measure = async (i: number): Promise<void> => {
+            const { serverCpuSeconds } = await countLoad(brokers[i], { ...load, options }, 0)
             if (round >= 0) times.get(name)![i].push(serverCpuSeconds * 1000)
+          }
+          for (let left = load.mode === 'consume' ? READS_PER_ROUND : 1; left > 0; left--) {
+            await Promise.all(order.map(measure))
           }
         }
         await Promise.all(brokers.map((broker) => removeTopics(broker, topics)))
