@@ -8,7 +8,7 @@ import { type Capture, captureWith, findCompose, readProject } from './compose-p
 import { publishConsoles } from './console-ports.ts'
 import { imageBuild } from './image-build.ts'
 import { readOverride, writeOverride } from './override-file.ts'
-import { type Plan, planOverride } from './plan.ts'
+import { type Plan, planOverride, profileWarnings } from './plan.ts'
 import { findGenerated, findProjectFiles } from './project-files.ts'
 import { reportOf, reportText } from './report.ts'
 
@@ -54,9 +54,6 @@ export const composeDeclaration = {
   examples: ['samsa compose', 'samsa compose -f compose.yaml -f compose.dev.yaml'],
 } as const satisfies CommandDeclaration
 
-const UNREAD_PROFILES =
-  'Compose cannot read all profiles together, so only the active ones are covered.'
-
 export async function compose(
   context: CommandContext,
   words: readonly string[],
@@ -77,7 +74,7 @@ export async function compose(
     ...repeated('--profile', options.profile),
   ]
   const original = [...program, ...repeated('-f', sources)]
-  const { project, hasAllProfiles } = await readProject(capture, original)
+  const { project, hasAllProfiles, warnings } = await readProject(capture, original)
   const plan = planOverride(context.fs, project, generated)
   await publishConsoles(await context.network(), project, plan.replacements, previous)
   const profiles = hasAllProfiles ? ['--profile', '*'] : []
@@ -96,9 +93,12 @@ export async function compose(
     )
   }
 
-  const unread = hasAllProfiles ? [] : [{ service: null, message: UNREAD_PROFILES }]
+  const general = [...warnings, ...profileWarnings(plan, options.profile)].map((message) => ({
+    service: null,
+    message,
+  }))
   const written = { file: override, earlierFiles: generated.filter((file) => file !== override) }
-  const report = reportOf({ ...plan, warnings: [...plan.warnings, ...unread] }, written, {
+  const report = reportOf({ ...plan, warnings: [...plan.warnings, ...general] }, written, {
     withSamsa: isAutomatic ? program : [...original, '-f', override],
     original: isAutomatic ? program : original,
   })

@@ -1,6 +1,7 @@
 // Reads and writes the override file. A checksum in its first line shows that Samsa wrote the
 // file, and that nobody has edited it since.
 import { createHash } from 'node:crypto'
+import path from 'node:path'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { removeFile, writeFile } from '../../../storage/fs/whole-file.ts'
 import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
@@ -28,8 +29,10 @@ export function isGenerated(text: string): boolean {
 
 /** Returns '' if the file does not exist. Throws StartFailure if it must not be overwritten. */
 export function readOverride(context: CommandContext, file: string): string {
-  if (context.fs.stat(file) === undefined) return ''
-  const text = readText(context, file).replaceAll('\r\n', '\n')
+  const exists = context.fs.stat(file) !== undefined
+  // A symbolic link whose target is missing appears only in its directory.
+  if (!exists && !context.fs.readdir(path.dirname(file)).includes(path.basename(file))) return ''
+  const text = exists ? readText(context, file).replaceAll('\r\n', '\n') : ''
   if (text === withChecksum(text.slice(text.indexOf('\n') + 1))) return text
   const problem = isGenerated(text) ? 'was edited after Samsa wrote it' : 'was not written by Samsa'
   throw new StartFailure(

@@ -4,11 +4,12 @@ import { wrapped } from '../../../base/wrap.ts'
 import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
 import { formClusters } from './clusters.ts'
 import { applyImageSettings } from './image-settings.ts'
+import { warnOfMountedData } from './old-data.ts'
 import { commandLineOf, type Project, replicasOf, type Service } from './project.ts'
 import { familyOf, roleOf } from './recognize.ts'
 import { adminApiWarning, applyRedpandaFlags } from './redpanda.ts'
 import { Replacement } from './replacement.ts'
-import { separateData, warnOfMountedData } from './volumes.ts'
+import { separateData } from './volumes.ts'
 
 export interface Plan {
   readonly replacements: readonly Replacement[]
@@ -39,10 +40,6 @@ export function planOverride(fs: FileSystem, project: Project, generated: readon
     separateData(fs, node, volumeNames)
     if (node.family === 'redpanda') applyRedpandaFlags(node)
     else applyImageSettings(node)
-    if (node.service.build)
-      node.warnings.push(
-        'Its Dockerfile is not used, so the files and variables that it adds are missing.',
-      )
     if (replicasOf(node.service) > 1) {
       node.warnings.push(
         "Each replica is a separate cluster, and loses its data at 'down'. For one cluster, " +
@@ -50,13 +47,18 @@ export function planOverride(fs: FileSystem, project: Project, generated: readon
       )
     }
   }
+  for (const { warnings } of replacements.filter(({ service }) => service.build)) {
+    warnings.push(
+      'Its Dockerfile is not used, so the files and variables that it adds are missing.',
+    )
+  }
   warnOfMountedData(project, nodes)
   const others = project.services.filter(
     (one) => !replacements.some(({ service }) => service === one),
   )
   const warnings: Warning[] = others.flatMap((service) => {
-    const message = warningFor(service, nodes)
-    return message === undefined ? [] : [{ service: service.name, message }]
+    const messages = [warningFor(service, nodes), buildWarningFor(service, replacements)]
+    return messages.flatMap((message) => (message ? [{ service: service.name, message }] : []))
   })
   if (nodes.length === 0) warnings.push({ service: null, message: 'Found no broker to replace.' })
   const kept = others.filter((service) => (familyOf(service) ?? 'other') !== 'other')
@@ -66,6 +68,27 @@ export function planOverride(fs: FileSystem, project: Project, generated: readon
     kept: kept.map(({ name }) => name),
     warnings,
   }
+}
+
+/** Warns if every replaced service is in a profile that the printed commands do not name. */
+export function profileWarnings({ replacements }: Plan, enabled: readonly string[]): string[] {
+  const needed = replacements.map(({ service }) => service.profiles ?? [])
+  const starts = (profiles: readonly string[]): boolean =>
+    profiles.length === 0 || enabled.some((name) => name === '*' || profiles.includes(name))
+  if (needed.some(starts)) return []
+  return [`Samsa starts only if its profile is enabled, as with '--profile ${needed[0]![0]}'.`]
+}
+
+function buildWarningFor(
+  { image, build }: Service,
+  replacements: readonly Replacement[],
+): string | undefined {
+  const builder = replacements.find(({ service }) => service.build && service.image === image)
+  if (build || builder === undefined) return undefined
+  return (
+    `${builder.name} no longer builds the image ${image}. Build it without Samsa's override ` +
+    'first, or Compose tries to pull it.'
+  )
 }
 
 function warningFor(service: Service, nodes: readonly Replacement[]): string | undefined {
@@ -81,8 +104,8 @@ function noKafka({ services }: Project, generated: readonly string[]): StartFail
   const lines = [
     'Found no Kafka broker, schema registry or REST proxy to replace.',
     ...wrapped(`The project's services: ${names}.`),
-    'If Kafka is in another file, name it with -f. docs/reference/compose.md lists',
-    'the images that Samsa replaces.',
+    'If Kafka is in another file or profile, name it with -f or --profile.',
+    'docs/reference/compose.md lists the images that Samsa replaces.',
   ]
   if (generated.length > 0) {
     const stale =

@@ -30,6 +30,7 @@ const OVERRIDE_NAMES = [
   'docker-compose.override.yml',
   'docker-compose.override.yaml',
 ]
+const COMPOSE_ENTRY = /^[ \t]*(?:export[ \t]+)?(COMPOSE_\w+)[ \t]*[=:][ \t]*(.*)/gm
 
 /** Throws StartFailure. */
 export function findProjectFiles(context: CommandContext, options: FileOptions): ProjectFiles {
@@ -72,7 +73,9 @@ function filesInEnvironment(
   context: CommandContext,
   envFiles: readonly string[],
 ): string[] | undefined {
-  const fromFiles = parseEnv(envFiles.map((file) => readText(context, file)).join('\n'))
+  // Node's parser skips entries after some lines that Compose accepts, such as an indented comment.
+  const entries = envFiles.flatMap((file) => [...readText(context, file).matchAll(COMPOSE_ENTRY)])
+  const fromFiles = parseEnv(entries.map(([, name, value]) => `${name}=${value}\n`).join(''))
   const variables: Environment = { ...fromFiles, ...context.environment }
   const list = variables['COMPOSE_FILE']
   if (!list) return undefined

@@ -19,6 +19,7 @@ export interface Service {
   readonly healthcheck?: { readonly test?: readonly string[] }
   readonly ports?: readonly Port[]
   readonly volumes?: readonly Mount[]
+  readonly volumes_from?: readonly string[]
   readonly tmpfs?: readonly string[]
   readonly profiles?: readonly string[]
   readonly depends_on?: Readonly<Record<string, { readonly condition?: string }>>
@@ -64,6 +65,14 @@ export function settingOf({ environment = {} }: Service, key: string): string | 
 /** Returns '' if the service runs its image's default command. */
 export function commandLineOf({ entrypoint, command }: Service): string {
   return [...(entrypoint ?? []), ...(command ?? [])].join(' ').trim()
+}
+
+/** Replaces the variables that the service's environment defines, and keeps the others. */
+export function expandedCommandLineOf(service: Service): string {
+  return commandLineOf(service).replaceAll(
+    /\$\{?(\w+)\}?/g,
+    (text, name: string) => service.environment?.[name] ?? text,
+  )
 }
 
 export function replicasOf({ deploy, scale }: Service): number {

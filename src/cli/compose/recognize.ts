@@ -21,6 +21,7 @@ export type Family = (typeof FAMILIES)[number][0] | 'other'
 
 const BROKER_NAME = /(kafka|broker)(-(native|server|kraft))?[-_]?\d*$/
 const BROKER_KEYS = ['listeners', 'advertised.listeners', 'advertised.host.name', 'process.roles']
+const IDENTITY_KEYS = ['node.id', 'broker.id', 'advertised.listeners', 'advertised.host.name']
 const SERVER_COMMANDS = [
   /docker\/(run|launch)\b/,
   /(^|\s|scripts\/kafka)\/run\.sh/,
@@ -60,5 +61,16 @@ function runsServer({ services }: Project, service: Service, family: Family): bo
   if (SERVER_COMMANDS.some((pattern) => pattern.test(line))) return true
   if (TOOL_COMMANDS.some((pattern) => pattern.test(line))) return false
   // The command is the user's own script.
+  if (services.some((other) => isJobOf(other, service))) return false
   return hasBrokerKeys || (service.ports ?? []).length > 0
+}
+
+/** A job that extends a broker has the broker's ID and address, but another command. */
+function isJobOf(broker: Service, service: Service): boolean {
+  return (
+    service.depends_on?.[broker.name] !== undefined &&
+    commandLineOf(service) !== commandLineOf(broker) &&
+    IDENTITY_KEYS.some((key) => settingOf(service, key) !== undefined) &&
+    IDENTITY_KEYS.every((key) => settingOf(service, key) === settingOf(broker, key))
+  )
 }

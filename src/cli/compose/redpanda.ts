@@ -1,5 +1,5 @@
 // Converts the flags of `redpanda start`, and finds the rpk commands that need Redpanda itself.
-import { commandLineOf, listOf, type Service } from './project.ts'
+import { commandLineOf, expandedCommandLineOf, listOf, type Service } from './project.ts'
 import type { Replacement } from './replacement.ts'
 
 const HTTP_SERVERS = [
@@ -32,9 +32,7 @@ export function applyRedpandaFlags(node: Replacement): void {
 /** Returns the comma-separated values of every use of a flag. */
 export function flagValues(service: Service, flag: string): string[] {
   const pattern = new RegExp(`--${flag}[\\s=\\\\]+((?:,\\s*|[^\\s;&\\\\])+)`, 'g')
-  const line = commandLineOf(service)
-    .replaceAll(/["']/g, '')
-    .replaceAll(/\$\{?(\w+)\}?/g, (text, name: string) => service.environment?.[name] ?? text)
+  const line = expandedCommandLineOf(service).replaceAll(/["']/g, '')
   return [...line.matchAll(pattern)].flatMap((match) => listOf(match[1]))
 }
 

@@ -3,44 +3,27 @@ import path from 'node:path'
 import { wrapped } from '../../../base/wrap.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
-import {
-  commandLineOf,
-  listOf,
-  type Mount,
-  type Project,
-  replicasOf,
-  settingOf,
-} from './project.ts'
-import type { Family } from './recognize.ts'
+import { contains, DECLARED_VOLUMES, mountOf, oldDirectories, warnOfLostData } from './old-data.ts'
+import { commandLineOf, expandedCommandLineOf, listOf, type Mount, replicasOf } from './project.ts'
 import type { Replacement } from './replacement.ts'
 
-const DEFAULT_DIRECTORIES: Partial<Record<Family, string>> = {
-  bitnami: '/bitnami/kafka/data',
-  confluent: '/var/lib/kafka/data',
-  'confluent-local': '/tmp/kraft-combined-logs',
-  debezium: '/kafka/data',
-  redpanda: '/var/lib/redpanda/data',
-  wurstmeister: '/kafka',
-}
-/** The anonymous volume that an image declares covers part of a mount further up. */
-const DECLARED_VOLUMES: Partial<Record<Family, string>> = {
-  apache: '/var/lib/kafka/data',
-  confluent: '/var/lib/kafka/data',
-  debezium: '/kafka/data',
-  redpanda: '/var/lib/redpanda/data',
-}
 /** Folders of a node or partition. Other mounts in a data folder are the user's own files. */
 const DATA_FOLDER = /\/(kafka-logs[^/]*|([^/]+-)?\d+)\/?$/
 /** Settings in a command that take precedence over the override's variables. */
 const FORCED_DIRECTORIES =
-  /(?:--override[\s=\\"']+(?:metadata\.)?log\.dirs?|\bKAFKA_\w*LOG_DIRS?)=["']?(\/[^\s"';]+)/g
+  /(?:--override[\s=\\"']+(?:metadata\.)?log\.dirs?|\bKAFKA_\w*LOG_DIRS?)=["']?([/$][^\s"';]+)/g
 const DATA_MOUNTS = [
   /^\/bitnami(\/kafka(\/data)?)?\/?$/,
   /^\/var\/lib\/(kafka|redpanda)(\/data)?\/?$/,
   /^\/(tmp\/(kraft-combined|kafka)-logs|kafka\/data)\/?$/,
 ]
 /** A new volume at one of these paths of Samsa's image is writable for the broker. */
-const WRITABLE_DIRECTORIES = ['/data', '/var/lib/kafka/data', '/tmp/kafka-logs']
+const WRITABLE_MOUNT =
+  /^\/(data|bitnami|(bitnami\/|var\/lib\/)?kafka(\/data)?|(kafka|tmp)\/kafka-logs|tmp\/kraft-combined-logs)\/?$/
+/** The choices for Samsa's data directory, which are all writable. */
+const NEW_DIRECTORIES = ['/data', '/var/lib/kafka/data', '/tmp/kafka-logs']
+/** Scripts, certificates and JAAS files. */
+const USER_FILES = /\/[\w./-]+\.(sh|jks|p12|pem|conf)\b/g
 const BITNAMI_CONFIG = '/bitnami/kafka/config'
 
 /** Adds the names of the new volumes to `names`. Throws StartFailure. */
@@ -63,7 +46,7 @@ export function separateData(fs: FileSystem, node: Replacement, names: Set<strin
     ? [...old.map(({ target }) => target), ...listOf(DECLARED_VOLUMES[node.family])]
     : []
   const taken = [...others, ...reused, ...tmpfs.map((entry) => entry.split(':')[0]!)]
-  const directory = WRITABLE_DIRECTORIES.find((one) => !taken.some((other) => contains(one, other)))
+  const directory = NEW_DIRECTORIES.find((one) => !taken.some((other) => contains(one, other)))
   if (directory === undefined) {
     const message = `Cannot add a volume to ${node.name}. Move its mount at /data to another path.`
     throw new StartFailure(message, EXIT_FAILURE)
@@ -79,79 +62,63 @@ export function separateData(fs: FileSystem, node: Replacement, names: Set<strin
   }
   node.dataVolume = node.mounts[0]!.source
   if (!taken.includes(BITNAMI_CONFIG)) keepBitnamiConfig(fs, node, old)
+  warnOfHiddenFiles(node, old)
   node.set('log.dirs', directory)
   const forced = forcedDirectories(node)
-  for (const one of forced) rejectOldDirectory(node, one)
+  for (const one of forced) checkForcedDirectory(node, one)
   // A mounted server.properties may name the old metadata directory.
   if (node.get('metadata.log.dir') || (others.length > 0 && forced.length === 0)) {
     node.set('metadata.log.dir', directory)
   }
 }
 
-/** Call this after `separateData` has run for all nodes, which may share a volume. */
-export function warnOfMountedData({ services }: Project, nodes: readonly Replacement[]): void {
-  for (const node of nodes) {
-    const mounts = oldDirectories(node).flatMap((one) => mountOf(node.service.volumes, one) ?? [])
-    for (const { type, source } of new Set(mounts)) {
-      const users = services.filter((service) => {
-        const kept = nodes.find((one) => one.service === service)?.keptMounts ?? service.volumes
-        return source && kept?.some((mount) => mount.source === source)
-      })
-      if (users.length === 0) continue
-      node.warnings.push(
-        `The old broker's data (${source}) stays mounted in ${users.map(({ name }) => name).join(', ')}. ` +
-          `Scripts there can change it${type === 'volume' ? ", and 'down --volumes' can delete it" : ''}.`,
-      )
-    }
-  }
-}
-
-function forcedDirectories({ keepsCommand, service }: Replacement): string[] {
+function forcedDirectories({ keepsCommand, service, environment }: Replacement): string[] {
   if (!keepsCommand) return []
-  return [...commandLineOf(service).matchAll(FORCED_DIRECTORIES)].flatMap((match) =>
-    listOf(match[1]),
-  )
+  const line = expandedCommandLineOf({
+    ...service,
+    environment: { ...service.environment, ...environment },
+  })
+  return [...line.matchAll(FORCED_DIRECTORIES)].flatMap((match) => listOf(match[1]))
 }
 
-function rejectOldDirectory(node: Replacement, directory: string): void {
-  const mount = mountOf(node.service.volumes, directory)
-  if (!mount?.source || !node.keptMounts.includes(mount)) return
+function checkForcedDirectory(node: Replacement, directory: string): void {
+  const problem = problemWith(node, directory)
+  if (problem === undefined) return
   const message =
-    `The command of ${node.name} sets the directory ${directory}, so Samsa would write to the ` +
-    "old broker's data. Set it with KAFKA_LOG_DIRS or KAFKA_METADATA_LOG_DIR in the service's " +
-    'environment instead.'
+    `The command of ${node.name} sets the directory ${directory}, ${problem}. Set it with ` +
+    "KAFKA_LOG_DIRS or KAFKA_METADATA_LOG_DIR in the service's environment instead."
   throw new StartFailure(wrapped(message).join('\n'), EXIT_FAILURE)
 }
 
-/** Returns the innermost mount that contains the directory. */
-function mountOf(mounts: readonly Mount[] | undefined, directory: string): Mount | undefined {
-  return mounts
-    ?.toSorted((a, b) => b.target.length - a.target.length)
-    .find(({ target }) => contains(target, directory))
+function problemWith(
+  { service, mounts, keptMounts }: Replacement,
+  directory: string,
+): string | undefined {
+  const mount = mountOf([...mounts, ...keptMounts], directory)
+  if (mount === undefined) {
+    const isUnknown = service.volumes_from || (directory.startsWith('$') && keptMounts.length > 0)
+    return isUnknown ? "which may hold the old broker's data" : undefined
+  }
+  if (keptMounts.includes(mount))
+    return mount.source && "so Samsa would write to the old broker's data"
+  const isRoot = /^(0|root)(:|$)/.test(service.user ?? '')
+  return isRoot || WRITABLE_MOUNT.test(mount.target) ? undefined : 'to which Samsa cannot write'
 }
 
-function oldDirectories({ service, family }: Replacement): string[] {
-  const inCommand = /\blog\.dirs?=(\/[^\s"';]+)/.exec(commandLineOf(service))?.[1]
-  // Apache's image drops its default server.properties if variables configure the broker.
-  const ofApache =
-    family === 'apache' && !settingOf(service, 'process.roles')
-      ? '/tmp/kraft-combined-logs'
-      : '/tmp/kafka-logs'
-  const logs = inCommand ?? settingOf(service, 'log.dirs') ?? settingOf(service, 'log.dir')
-  return [
-    ...listOf(logs ?? DEFAULT_DIRECTORIES[family] ?? ofApache),
-    ...listOf(settingOf(service, 'metadata.log.dir')),
-  ]
-}
-
-function warnOfLostData({ service, family, warnings }: Replacement, directories: string[]): void {
-  const target = DECLARED_VOLUMES[family]
-  const mounts = [...(service.volumes ?? []), ...(target ? [{ type: 'volume', target }] : [])]
-  const lost = directories.filter((one) => !mountOf(mounts, one)?.source)
-  if (lost.length === 0) return
-  warnings.push(
-    `The old broker's data is in no named volume or bind mount (${lost.join(', ')}). It is lost ` +
-      "when Compose recreates the container. To keep the records, run 'samsa export' first.",
+/** Call this when the node's mounts are complete. */
+function warnOfHiddenFiles(node: Replacement, old: readonly Mount[]): void {
+  const { service, keepsCommand, mounts, keptMounts } = node
+  const text = [
+    keepsCommand ? commandLineOf(service) : '',
+    ...Object.values(service.environment ?? {}),
+  ].join(' ')
+  const hidden = [...new Set(text.match(USER_FILES))].filter((file) => {
+    const target = mountOf([...mounts, ...keptMounts], file)?.target
+    return old.some((mount) => mount.target === target)
+  })
+  if (hidden.length === 0) return
+  node.warnings.push(
+    `An empty volume takes the place of the old data, and hides ${hidden.join(', ')}. Give such files their own mount.`,
   )
 }
 
@@ -166,8 +133,4 @@ function keepBitnamiConfig(fs: FileSystem, node: Replacement, old: readonly Moun
     return void node.warnings.push(`Cannot read ${source}, so Samsa does not use the files in it.`)
   }
   node.mounts.push({ type: 'bind', source, target: BITNAMI_CONFIG, read_only: true })
-}
-
-function contains(directory: string, file: string): boolean {
-  return `${file}/`.startsWith(path.posix.join(directory, '/'))
 }

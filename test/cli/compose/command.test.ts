@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { describe, expect, onTestFinished, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import {
   type Capture,
   captureWith,
@@ -76,6 +76,38 @@ describe('the override file', () => {
     environment['COMPOSE_FILE'] = 'b.yml'
     expect((await apply()).report.file).toBe('b.samsa.yml')
     expect((await apply('-f', 'compose.yaml')).report.file).toBe('compose.samsa.yaml')
+  })
+
+  test.each([
+    ' \nCOMPOSE_FILE=a.yml',
+    '  # files\nCOMPOSE_FILE=a.yml',
+    'NAME\r\n  export COMPOSE_FILE = a.yml\r\n',
+    'COMPOSE_FILE: a.yml # own',
+  ])('finds COMPOSE_FILE in %j', async (text) => {
+    const { apply, context } = projectWith()
+    context.addFile('a.yml', '')
+    context.addFile('.env', `A=1\n${text}`)
+    expect((await apply()).report.file).toBe('a.samsa.yml')
+  })
+
+  test('does not overwrite a link whose target is missing', async () => {
+    const { apply, context } = projectWith()
+    vi.spyOn(context.fs, 'readdir').mockReturnValue(['compose.yaml', 'compose.override.yaml'])
+    await expect(apply()).rejects.toThrow('was not written by Samsa')
+  })
+
+  test('names the variables that Compose replaced with empty text', async () => {
+    const errors =
+      'level=warning msg="The \\"HOST_IP\\" variable is not set. Defaulting to a blank string."\n'
+    const capture: Capture = async () => ({ isOk: true, text: '{}', errors: errors.repeat(2) })
+    const { warnings } = await readProject(capture, [])
+    expect(warnings).toEqual([expect.stringContaining('not set: HOST_IP. ')])
+  })
+
+  test('says how to start a broker that is in a profile', async () => {
+    const { apply } = projectWith({ kafka: { ...KAFKA, profiles: ['infra'] } })
+    expect((await apply()).warnings).toContain("'--profile infra'")
+    expect((await apply('--profile', 'infra')).warnings).not.toContain('--profile')
   })
 
   test('lists all mounts if Compose cannot merge them', async () => {

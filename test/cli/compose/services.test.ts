@@ -6,6 +6,32 @@ const apply = (services: Services) => projectWith(services).apply()
 const environment = { KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://kafka:9092' }
 
 describe('images', () => {
+  test("keeps a job that inherits the broker's variables", async () => {
+    const kafka = { ...KAFKA, environment }
+    const init = { ...kafka, command: ['/create-topics.sh'], depends_on: { kafka: {} } }
+    const second = {
+      ...init,
+      environment: { KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://second:9092' },
+    }
+    expect((await apply({ kafka, init, second })).report.kept).toEqual(['init'])
+  })
+
+  test('replaces brokers whose shared script sets their IDs and addresses', async () => {
+    const kafka = { ...KAFKA, environment, command: ['/start.sh'] }
+    const second = { ...kafka, depends_on: { kafka: {} } }
+    expect((await apply({ kafka, second })).report.kept).toEqual([])
+  })
+
+  test('warns about images that are no longer built', async () => {
+    const { warnings } = await apply({
+      kafka: { image: 'shop/kafka', build: {}, environment },
+      init: { image: 'shop/kafka', command: ['kafka-topics --list'] },
+      registry: { image: 'shop/cp-schema-registry', build: {} },
+    })
+    expect(warnings).toContain('init: kafka no longer builds the image shop/kafka')
+    expect(warnings).toContain('registry: Its Dockerfile is not used')
+  })
+
   test.each([
     ['apache/kafka-native:4.1.0@sha256:00', 'broker', '4.1'],
     ['mirror.example:5000/bitnamilegacy/kafka:3.7.1-debian-12', 'broker', '3.7'],
@@ -115,6 +141,70 @@ describe('data', () => {
     await expect(
       apply({ kafka: { ...KAFKA, command: [line], volumes: at('/mnt') } }),
     ).rejects.toThrow(/would write to the\sold broker's data/)
+  })
+
+  const onDirectory = (directory: string) => ({
+    ...KAFKA,
+    command: [`kafka-server-start.sh k.properties --override log.dirs=${directory}`],
+  })
+
+  test.each([
+    [
+      'a variable',
+      { ...onDirectory('${DIR}'), environment: { DIR: '/mnt/a' }, volumes: at('/mnt') },
+    ],
+    ['an unknown variable', { ...onDirectory('$DIR'), volumes: at('/mnt') }],
+    ['volumes_from', { ...onDirectory('/mnt'), volumes_from: ['store'] }],
+    ['a mount that Samsa could not write to', { ...onDirectory('/mnt'), volumes: at('/mnt') }],
+  ])('rejects a command that selects its directory through %s', async (_, kafka) => {
+    await expect(apply({ kafka })).rejects.toThrow(/Set\sit\swith\sKAFKA_LOG_DIRS/)
+  })
+
+  test.each(['$KAFKA_LOG_DIRS', '/var/lib/kafka/data/a'])(
+    'accepts the directory %s in a command',
+    async (directory) => {
+      const volumes = at('/var/lib/kafka/data')
+      const own = { KAFKA_LOG_DIRS: '/var/lib/kafka/data/a' }
+      const { warnings } = await apply({
+        kafka: { ...onDirectory(directory), environment: own, volumes },
+      })
+      expect(warnings).toBe('')
+    },
+  )
+
+  test('finds the old directory in a sed expression', async () => {
+    const command = ["sed -i 's|log.dirs=/a|log.dirs=/mnt|' k; kafka-server-start.sh k"]
+    expect((await apply({ kafka: { ...KAFKA, command, volumes: at('/mnt') } })).warnings).toBe('')
+  })
+
+  test('warns if a new volume hides a script or a certificate', async () => {
+    const own = {
+      ...environment,
+      KAFKA_LOG_DIRS: '/var/lib/kafka/logs',
+      KAFKA_SSL_KEYSTORE_LOCATION: '/var/lib/kafka/k.jks',
+    }
+    const kafka = {
+      ...KAFKA,
+      environment: own,
+      command: ['/var/lib/kafka/start.sh'],
+      volumes: at('/var/lib/kafka'),
+    }
+    expect((await apply({ kafka })).warnings).toContain(
+      'hides /var/lib/kafka/start.sh, /var/lib/kafka/k.jks. ',
+    )
+  })
+
+  test('warns if a service can write to a folder that contains the old data', async () => {
+    const bind = (source: string, read_only = false) => [
+      { type: 'bind', source, target: '/bitnami', read_only },
+    ]
+    const { warnings } = await apply({
+      kafka: { image: 'bitnami/kafka', volumes: bind('/shop/data/kafka') },
+      cleaner: { volumes: bind('/shop/data') },
+      reader: { volumes: bind('/shop', true) },
+      other: { volumes: bind('/shop/da') },
+    })
+    expect(warnings).toContain('stays mounted in cleaner. ')
   })
 
   test('overrides a metadata.log.dir in a mounted server.properties', async () => {
