@@ -33,6 +33,8 @@ export interface Behavior {
    * Called before a Produce request is handled, for each of its partitions that the broker leads.
    */
   write?(write: PartitionWrite): void
+  /** Called for each response to a consumer. In a fetch session, it may have no partitions. */
+  fetched?(arrived: ArrivedRequest): void
   /** Called for each partition in a response to a consumer, before all filters. */
   preview?(read: PartitionRead): void
   /** Called for each partition in a response to a consumer. It may change the records. */

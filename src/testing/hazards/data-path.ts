@@ -99,6 +99,7 @@ export class DataPath {
     let delayMs = 0
     const reply: ReplyChange = (given) => {
       if (this.#behaviors().length === 0) return given
+      for (const behavior of this.#behaviors()) behavior.fetched?.(arrived)
       const reply = given as FetchReply
       const reads = this.#readsIn(arrived, isInside, reply)
       const all = [...reads.values()]

@@ -28,7 +28,7 @@ async function play(suite: Suite, flags = '--chaos-only failed-send') {
     async attempt(setup) {
       const hazards = standingHazardsOf(setup)
       const kafka = await startKafka(
-        withStandingHazards({ topics: { orders: 1, bills: 1 } }, hazards),
+        withStandingHazards({ topics: { orders: 1, bills: 1, parcels: 2 } }, hazards),
       )
       try {
         if (setup.rules[0]?.kind !== 'redeliver') await suite(kafka, executions)
@@ -232,6 +232,57 @@ test.each<[string, string, (given) => Promise<unknown>]>([
         .then(commit),
   ],
   [
+    'writes one dead letter, and drops the rest of its poll',
+    'undecided bills',
+    ({ send, commit }) =>
+      send('bills', 'a')
+        .then(
+          () => send('bills', 'b'),
+          () => send('dlq', 'a'),
+        )
+        .then(commit),
+  ],
+  [
+    'reuses the sequence number of an accepted batch',
+    'undecided parcels',
+    async ({ kafka, commit }) => {
+      // After an error, kafkajs rolls back the sequence numbers of all partitions in the request.
+      const send = await startSender(kafka, 'sender', true)
+      for (const value of 'ab') {
+        await send('parcels', { partition: 0, value }, { partition: 1, value }).catch(() =>
+          send('dlq', value),
+        )
+      }
+      await commit()
+    },
+  ],
+  [
+    'only audits the input of a writer with manual assignment',
+    'undecided bills',
+    async ({ kafka, send, commit }) => {
+      const assign = [{ topic: 'orders', partition: 0 }]
+      const writer = await startConsumer(kafka, {
+        clientId: 'sender',
+        groupId: 'writer',
+        assign,
+        commit: false,
+      })
+      await eventually(() => writer.values.length === 2)
+      await send('bills', 'a').then(commit, commit)
+    },
+  ],
+  [
+    'withholds its commit, and merges the retry into its next binary record',
+    'undecided bills',
+    async ({ kafka, app, send, commit }) => {
+      const flush = () => send('bills', `\0${randomUUID()}`).then(commit, String)
+      await flush()
+      await kafka.produce('orders', 'c')
+      await eventually(() => app.values.length === 3)
+      await flush()
+    },
+  ],
+  [
     'makes another service write dead letters',
     'undecided bills',
     async ({ kafka, send, commit }) => {
@@ -335,7 +386,7 @@ test.each([
   ['--chaos-only failed-send', 7, 'tried 3 of 3 outputs'],
 ])('%s takes %i executions for three lost outputs', async (flags, count, summary) => {
   const suite = relay(async (send, input) => {
-    for (const topic of ['bills', 'mails', 'parcels']) await send(topic, input).catch(String)
+    for (const topic of ['bills', 'mails', 'labels']) await send(topic, input).catch(String)
   })
   const { text, executions } = await play(suite, flags)
   expect(text).toContain(summary)

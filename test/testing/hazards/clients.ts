@@ -117,10 +117,11 @@ export async function startConsumer(
   return { values, offsets, consumer, stop }
 }
 
-/** Returns a function that writes one batch, without idempotence. */
+/** Returns a function that writes one batch, by default without idempotence. */
 export async function startSender(
   { bootstrapServers }: Pick<TestKafka, 'bootstrapServers'>,
   clientId = 'sender',
+  idempotent = false,
 ) {
   const client = new Kafka({
     brokers: [bootstrapServers],
@@ -128,7 +129,10 @@ export async function startSender(
     logLevel: logLevel.NOTHING,
     retry: { initialRetryTime: 10 },
   })
-  const producer = client.producer({ createPartitioner: Partitioners.DefaultPartitioner })
+  const producer = client.producer({
+    createPartitioner: Partitioners.DefaultPartitioner,
+    idempotent,
+  })
   await producer.connect()
   onClose(() => producer.disconnect())
   return (topic: string, ...values: (string | Message)[]) =>

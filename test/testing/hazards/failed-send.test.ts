@@ -30,8 +30,7 @@ async function startTransactions() {
   onClose(() => producer.disconnect())
   return async (topic: string, value: string, end: 'commit' | 'abort') => {
     const transaction = await producer.transaction()
-    await transaction.send({ topic, messages: [{ value }] })
-    await transaction[end]()
+    await transaction.send({ topic, messages: [{ value }] }).finally(() => transaction[end]())
   }
 }
 
@@ -84,6 +83,51 @@ describe('failed-send', () => {
     await app.stop()
     expect(outcome()).toBe(expected)
   })
+
+  test('a consumer that keeps polling until it is closed has not stopped', async () => {
+    await kafka.produce('orders', 'a')
+    const { app, outcome } = await rejectBill(1)
+    await kafka.clock.advance('2s', { sessions: true })
+    for (const value of 'bcde') {
+      await kafka.produce('orders', value)
+      await eventually(() => app.values.includes(value))
+    }
+    await app.stop()
+    expect(outcome()).toBe('undecided')
+  })
+
+  test('a dead letter does not cover the other inputs of an aborted transaction', async () => {
+    const hazard = kafka.hazards.add('failed-send')
+    await kafka.produce('orders', 'a', 'b')
+    const [app, transact] = [
+      await startConsumer(kafka, { commit: false }),
+      await startTransactions(),
+    ]
+    await eventually(() => app.values.length === 2)
+    await transact('bills', 'a', 'abort').catch(() => transact('orders.DLT', 'a', 'commit'))
+    expect(hazard.events).toMatchObject([{ outcome: 'undecided' }])
+    await transact('bills', 'b', 'commit')
+    expect(hazard.events).toMatchObject([{ outcome: 'dead-lettered' }])
+  })
+
+  test.each([
+    ['alice', 'undecided'],
+    ['bob', 'dead-lettered'],
+  ])(
+    'with inputs of alice and %s, one dead letter for two outputs is %s',
+    async (other, outcome) => {
+      const hazard = kafka.hazards.add('failed-send')
+      const key = 'alice'
+      await kafka.produce('orders', { key, value: 'a' }, { key: other, value: 'b' })
+      const [app, send] = [await startConsumer(kafka, { commit: false }), await startSender(kafka)]
+      await eventually(() => app.values.length === 2)
+      await send('bills', { key, value: '1' }, { key, value: '2' }).catch(() =>
+        send('orders.DLT', { key, value: 'a' }),
+      )
+      await app.consumer.commit()
+      expect(hazard.events).toMatchObject([{ outcome }])
+    },
+  )
 
   test('counts a late retry after another group has read the output', async () => {
     await kafka.produce('orders', 'a', 'b')

@@ -45,6 +45,9 @@ export function comparedWithCalm(
 
 function judge(event: HazardEvent, own: SendRecording, calm: SendRecording): Finding {
   const points = sharedPoints(own, calm, calm.checkpoints)
+  if (own.hasDiscardedRecord && !(points.length > 0 && isLost(own, calm, points))) {
+    return { ...UNDECIDED, ...(own.isCommitted && { isCommitted: true }) }
+  }
   const hasSameBytes = event.outcome === 'resent' || isResentAtOnce(own)
   const hasAll = points.length === 0 || deficitAt(points.at(-1)!) <= 0
   if (hasSameBytes && hasAll && hasUniqueBytes(own.sent, calm)) return { outcome: 'resent' }
@@ -84,14 +87,26 @@ function grownDeadLetterTopic(
   const matched = stored.find(({ topic }) => topic === event.deadLetterTopic)
   const letter = matched ?? stored.findLast(({ role }) => role === 'dead-letter')
   const needed = matched ? 1 : Math.min(own.sent.length, inputs)
-  return letter && points.every((point) => growthOf(letter, point) >= needed)
-    ? letter.topic
-    : undefined
+  const hasEnough = (point: Stored): boolean =>
+    growthOf(letter!, point) >= Math.max(needed, inputsWithoutOutput(own, point))
+  return letter && points.every(hasEnough) ? letter.topic : undefined
+}
+
+/** Returns 0 if only the rejected records are missing. An aborted transaction loses others too. */
+function inputsWithoutOutput({ sent }: SendRecording, point: Stored): number {
+  const deficit = deficitAt(point)
+  const outputsPerInput = Math.ceil(outputsIn(point.calm).length / point.inputs)
+  return deficit > sent.length ? Math.ceil(deficit / outputsPerInput) : 0
 }
 
 function isLost(own: SendRecording, calm: SendRecording, points: readonly Stored[]): boolean {
-  if (!own.isCommitted || own.isReread) return false
-  return points.every((point) => isShort(own, point)) && !mayBeSavedElsewhere(own, calm, points)
+  if (!own.isCommitted || own.isReread || own.hasUngroupedReader) return false
+  // An application that withholds its commit may merge the retry into its next record.
+  const mayHaveMerged = calm.checkpoints.some(({ inputs }) => inputs < own.checkpoints[0]!.inputs)
+  return (
+    points.every((point) => isShort(own, point, mayHaveMerged)) &&
+    !mayBeSavedElsewhere(own, calm, points)
+  )
 }
 
 /** Keeps the outcome that the requests alone show, unless the calm round explains it otherwise. */
@@ -138,14 +153,18 @@ function isComplete(sent: readonly Fingerprints[], point: Stored): boolean {
   })
 }
 
-function isShort({ sent, storedBefore }: SendRecording, point: Stored): boolean {
+function isShort(
+  { sent, storedBefore }: SendRecording,
+  point: Stored,
+  mayHaveMerged: boolean,
+): boolean {
   const deficit = deficitAt(point)
   const [own, calm] = [outputsIn(point.own), outputsIn(point.calm)]
   // An unfamiliar record may be a retry. If the records differ in every execution, only their
   // number can tell, and it must match exactly, because the outputs per input may vary.
   const hasUnfamiliar = outputsIn(point.own.slice(storedBefore)).some((one) => !isAmong(one, calm))
   const isCountable = deficit === sent.length && !sent.some((one) => isAmong(one, calm))
-  if (deficit <= 0 || (hasUnfamiliar && !isCountable)) return false
+  if (deficit <= 0 || (hasUnfamiliar && (mayHaveMerged || !isCountable))) return false
   return sent.some((one) => copiesOf(one, own) < Math.max(1, copiesOf(one, calm)))
 }
 

@@ -11,6 +11,7 @@ import { type HeldRange, HeldRecords } from '../held-records.ts'
 import type { PartitionRead } from '../partition-read.ts'
 import type { PartitionWrite } from '../partition-write.ts'
 import { InputKeys } from './input-keys.ts'
+import { InputReaders } from './input-readers.ts'
 import { type Output, OutputFinder } from './output-finder.ts'
 import { COMMIT_DELAY_MS, RecentCommits } from './recent-commits.ts'
 import { RejectedWrite } from './rejected-write.ts'
@@ -21,6 +22,7 @@ export class FailedSend implements Behavior {
   readonly #context: HazardContext
   readonly #held: HeldRecords
   readonly #recent: RecentCommits
+  readonly #readers: InputReaders
   readonly #finder: OutputFinder
   /** Present in a chaos run. */
   readonly #run: { readonly plan: SendPlan; readonly recorder: SendRecorder } | undefined
@@ -38,6 +40,7 @@ export class FailedSend implements Behavior {
     this.#context = context
     this.#held = new HeldRecords(context.cluster)
     this.#recent = new RecentCommits(context.cluster)
+    this.#readers = new InputReaders(context)
     this.#finder = new OutputFinder(context, this.#held, this.#recent)
     this.#run = plan && { plan, recorder: new SendRecorder(context.cluster, this.#held) }
   }
@@ -46,6 +49,11 @@ export class FailedSend implements Behavior {
   end(): void {
     this.#trials = []
     this.#run?.recorder.end()
+  }
+
+  fetched({ connection }: ArrivedRequest): void {
+    const groups = this.#readers.groupsOn(connection)
+    for (const trial of this.#trials) trial.fetched(groups, this.#context.cluster.now())
   }
 
   served(read: PartitionRead): void {
@@ -57,6 +65,7 @@ export class FailedSend implements Behavior {
       this.#doubts = this.#doubts.filter(({ topic }) => topic !== read.topic)
     }
     if (read.isEmpty) return
+    this.#readers.add(read)
     if (context.selectsReader(read)) this.#finder.wasRead(read.topic)
     const { shareGroup } = read.source
     if (shareGroup !== undefined) return context.skipShareGroup(shareGroup, 'which has no commits')
@@ -142,6 +151,7 @@ export class FailedSend implements Behavior {
     const recording = chosen && recorder.start(output, chosen.input, chosen.index)
     if (!chosen || !recording) return
     plan.recordings.push(recording)
+    if (this.#readers.hasUngrouped(chosen.input.topic)) recording.hasUngroupedReader = true
     const trial = plan.setup.observed ? undefined : this.#reject(output, chosen.input)
     if (trial !== undefined) recording.rejectedAt = trial.time
     if (doubt === undefined) return
@@ -167,8 +177,13 @@ export class FailedSend implements Behavior {
     const { members } = this.#context.cluster
     const isInput = (name: string): boolean =>
       held.some((one) => members.topicsOf(one.group).has(name))
-    const keys = this.#inputKeys
-    const trial = new RejectedWrite(event, write, held, { isInput, keys, isProducerShared })
+    const trial = new RejectedWrite(event, write, held, {
+      isInput,
+      keys: this.#inputKeys,
+      isProducerShared,
+      hasUngroupedReader: this.#readers.hasUngrouped(topic),
+      now: this.#context.cluster.now(),
+    })
     for (const commit of commits) trial.committed(commit)
     this.#trials.push(trial)
     return trial

@@ -14,16 +14,24 @@ import type { InputKeys } from './input-keys.ts'
 import { type Fingerprints, fingerprintsOf, isDeadLetterTopic, stemOf } from './rescues.ts'
 import { StoredWrites } from './stored-writes.ts'
 
+/** Clients fetch ahead, and take a moment to close. A consumer that exceeds both has not stopped. */
+const STOPPING_MS = 1000
+const MAX_LATE_FETCHES = 2
+
 interface Content {
   readonly key: string
   readonly value: string
 }
 
-interface Inputs {
+interface Circumstances {
   readonly isInput: (topic: string) => boolean
   readonly keys: InputKeys
   /** Whether the rejected producer has written input too, as when tests use its KafkaTemplate. */
   readonly isProducerShared: boolean
+  /** Whether a consumer whose commits are not followed may be the writer. */
+  readonly hasUngroupedReader: boolean
+  /** The broker's monotonic time. */
+  readonly now: number
 }
 
 export class RejectedWrite {
@@ -59,7 +67,12 @@ export class RejectedWrite {
   #hasNewInput = false
   /** Whether a later request has stored records in the topic of the rejected batch. */
   #hasContinued = false
-  #mayBeSaved = false
+  readonly #stopsBy: number
+  #lateFetches = 0
+  #mayBeSaved: boolean
+  readonly #isTransactional: boolean
+  /** Set when the dead letters in this topic cover the rejected records. */
+  #deadLetterTopic: string | undefined
   /** Whether a group has committed any of the records that it held at the rejection. */
   #hasAdvanced = false
   readonly #writes = new StoredWrites()
@@ -68,13 +81,16 @@ export class RejectedWrite {
     event: OpenEvent,
     write: PartitionWrite,
     held: readonly HeldRange[],
-    { isInput, keys, isProducerShared }: Inputs,
+    { isInput, keys, isProducerShared, hasUngroupedReader, now }: Circumstances,
   ) {
     this.#event = event
     this.#request = write.source.arrived
     this.#isInput = isInput
     this.#inputKeys = keys
     this.#isProducerShared = isProducerShared
+    this.#stopsBy = now + STOPPING_MS
+    this.#mayBeSaved = hasUngroupedReader
+    this.#isTransactional = write.batch()?.isTransactional === true
     this.#rejected = write.records().map(contentOf)
     this.#unmatched = this.#rejected
     this.#clientId = write.clientId
@@ -95,6 +111,10 @@ export class RejectedWrite {
   /** Called if the rejected batch may have been a test's input, so that no verdict applies. */
   withdraw(): void {
     this.#decide('undecided')
+  }
+
+  fetched(groups: readonly string[], now: number): void {
+    if (now > this.#stopsBy && groups.includes(this.#event.group!)) this.#lateFetches++
   }
 
   redelivered(group: string, read: PartitionRead): void {
@@ -154,9 +174,10 @@ export class RejectedWrite {
     this.#mayBeSaved = true
     this.#present.delete(group)
     if (this.#present.size > 0) return
-    // A partial commit may include the input of the rejected batch, and further output shows that
+    // A partial commit may include the input of the rejected batch, and further requests show that
     // the error has not stopped the application.
-    if (this.#hasAdvanced || this.#hasContinued) this.#decide('undecided')
+    const hasContinued = this.#hasContinued || this.#lateFetches > MAX_LATE_FETCHES
+    if (this.#hasAdvanced || hasContinued) this.#decide('undecided')
     else this.#event.outcome = 'stopped'
   }
 
@@ -175,7 +196,10 @@ export class RejectedWrite {
   #writtenAsDeadLetter(write: PartitionWrite): void {
     const { topic } = write
     const records = write.records()
-    const letters = records.map(contentOf)
+    const letters = records.map((one) => ({
+      ...contentOf(one),
+      isUnique: this.#inputKeys.isUnique(one),
+    }))
     const isForOthers = records.every((record) => this.#belongsToOtherInput(record))
     // Another service may write a dead letter because the output is missing.
     const isOwn = stemOf(write.clientId) === stemOf(this.#clientId)
@@ -183,17 +207,27 @@ export class RejectedWrite {
     this.#whenStored(write, () => {
       if (this.#isSafe()) return
       this.#deadLetters += letters.length
-      const unmatched = this.#unmatched.filter(
-        ({ key, value }) =>
-          !letters.some((one) => one.value === value || (key !== '' && one.key === key)),
-      )
+      const unmatched = letters.reduce(withoutMatches, this.#unmatched)
       const hasMatch = unmatched.length < this.#unmatched.length
       this.#unmatched = unmatched
       if ((mayBeOwn && unmatched.length === 0) || (isOwn && this.#deadLetters >= this.#inputs)) {
-        this.#event.deadLetterTopic = topic
-        this.#decide('dead-lettered')
-      } else if (hasMatch || !isForOthers) this.#leaveUndecided()
+        this.#deadLetterTopic = topic
+      }
+      if (hasMatch || !isForOthers) this.#leaveUndecided()
+      this.#checkDeadLetters()
     })
+  }
+
+  #checkDeadLetters(): void {
+    // An abort also discards the output for the transaction's other inputs.
+    if (this.#deadLetterTopic === undefined || (this.#isTransactional && !this.#isComplete()))
+      return
+    this.#event.deadLetterTopic = this.#deadLetterTopic
+    this.#decide('dead-lettered')
+  }
+
+  #isComplete(): boolean {
+    return this.#outputs + this.#deadLetters >= this.#inputs
   }
 
   #isSafe(): boolean {
@@ -225,14 +259,16 @@ export class RejectedWrite {
       ...fingerprintsOf(record),
       ...(this.#belongsToOtherInput(record) && { likeness: '' }),
     }))
-    if (write.source.arrived === this.#request) this.#outputs += records.length
-    else this.#whenStored(write, () => this.#appended(records))
+    if (write.source.arrived !== this.#request)
+      this.#whenStored(write, () => this.#appended(records))
+    else if (!this.#isTransactional) this.#outputs += records.length
   }
 
   #appended(records: readonly Fingerprints[]): void {
     if (this.#isSafe()) return
     this.#outputs += records.length
     this.#hasContinued = true
+    if (this.#deadLetterTopic !== undefined) return this.#checkDeadLetters()
     // A similar record is a retry only if the application has started again with the same input.
     const isReprocessed = this.#notReread <= 0 && !this.#hasNewInput
     let isSimilar = false
@@ -244,7 +280,7 @@ export class RejectedWrite {
       if (index === -1) isSimilar ||= this.#missing.some((one) => one.likeness === likeness)
       else this.#missing.splice(index, 1)
     }
-    const isComplete = this.#outputs + this.#deadLetters >= this.#inputs
+    const isComplete = this.#isComplete()
     const isResent = this.#missing.length === 0
     if (isResent && isComplete && (isReprocessed || !this.#mayRepeatItself()))
       this.#decide('resent')
@@ -268,6 +304,17 @@ export class RejectedWrite {
     this.#event.outcome = outcome
     this.isFinal = true
   }
+}
+
+/** A dead letter covers several records only if their key belongs to a single input. */
+function withoutMatches(
+  records: readonly Content[],
+  letter: Content & { readonly isUnique: boolean },
+): readonly Content[] {
+  const withKey = records.filter(({ key }) => key !== '' && key === letter.key)
+  if (letter.isUnique && withKey.length > 0) return records.filter(({ key }) => key !== letter.key)
+  const match = records.find(({ value }) => value === letter.value) ?? withKey[0]
+  return records.filter((one) => one !== match)
 }
 
 function recordsIn(ranges: readonly HeldRange[]): number {

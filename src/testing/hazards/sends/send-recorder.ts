@@ -16,6 +16,7 @@ const MAX_CHECKPOINTS = 100
 
 interface Written extends Fingerprints {
   readonly topic: string
+  readonly partition: number
   readonly clientId: string
 }
 
@@ -124,15 +125,27 @@ export class SendRecorder {
   written(write: PartitionWrite): void {
     // No recording could include these records, and fingerprints are expensive.
     if (this.#total - this.#latestEpisodeStart > MAX_RECORDS) return
-    const { topic, clientId } = write
-    const records = write.records().map((one) => ({ ...fingerprintsOf(one), topic, clientId }))
-    this.writes.whenStored(write, () => {
+    const { topic, partition, clientId } = write
+    const records = write
+      .records()
+      .map((one) => ({ ...fingerprintsOf(one), topic, partition, clientId }))
+    const stored = (): void => {
       if (this.#open.size > 0) this.#closeFinishedTests()
       for (const open of this.#open) this.#append(open, records)
       this.#total += records.length
       for (const record of records) this.#latest.push(record)
       this.#latest.splice(0, this.#latest.length - MAX_RECORDS)
-    })
+    }
+    this.writes.whenStored(write, stored, () => this.#discarded(records))
+  }
+
+  #discarded(records: readonly Written[]): void {
+    const isRetry = records.every(({ exact, topic, partition }) =>
+      this.#latest.some(
+        (one) => one.exact === exact && one.topic === topic && one.partition === partition,
+      ),
+    )
+    if (!isRetry) for (const { recording } of this.#open) recording.hasDiscardedRecord = true
   }
 
   committed(commit: Commit): void {
@@ -172,7 +185,7 @@ export class SendRecorder {
   #append(open: OpenRecording, records: readonly Written[]): void {
     const { stored } = open.recording
     if (stored.length + records.length > MAX_RECORDS) return this.#truncate(open)
-    for (const { clientId, ...record } of records) {
+    for (const { clientId, partition: _, ...record } of records) {
       stored.push({ ...record, role: this.#roleOf(record.topic, clientId, open) })
     }
     if (open.checkpoint) open.checkpoint.stored = stored.length

@@ -43,6 +43,10 @@ export interface SendRecording extends TopicPair {
   isCommitted: boolean
   /** Set if a group has read its input again before committing it. */
   isReread?: true
+  /** Set if a consumer whose commits are not followed reads the input too, and may be the writer. */
+  hasUngroupedReader?: true
+  /** Set if the broker discarded a new record, because its producer reused a sequence number. */
+  hasDiscardedRecord?: true
   /** Why the write may have been test input. */
   doubt?: string
   /** The `time` of the event, if the write was rejected. */

@@ -12,12 +12,16 @@ export class StoredWrites {
     return this.hasOverflowed || this.#pending.length > 0
   }
 
-  whenStored(write: PartitionWrite, stored: () => void): void {
+  /** Calls `discarded` instead if the broker acknowledges the batch as a duplicate. */
+  whenStored(write: PartitionWrite, stored: () => void, discarded?: () => void): void {
     if (write.source.acks === 0) return stored()
-    if (write.batch()?.isTransactional !== true) return write.onAcknowledged(stored)
+    const isTransactional = write.batch()?.isTransactional === true
+    const { logEndOffset } = write.source.target.log
     const { transactionalId } = write.source.arrived.request as { readonly transactionalId: string }
-    write.onAcknowledged(() => {
-      if (this.#pending.length < MAX_TRACKED) this.#pending.push({ transactionalId, stored })
+    write.onAcknowledged((baseOffset) => {
+      if (baseOffset < logEndOffset) discarded?.()
+      else if (!isTransactional) stored()
+      else if (this.#pending.length < MAX_TRACKED) this.#pending.push({ transactionalId, stored })
       else this.hasOverflowed = true
     })
   }
