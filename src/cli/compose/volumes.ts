@@ -18,8 +18,19 @@ const DATA_MOUNTS = [
   /^\/(tmp\/(kraft-combined|kafka)-logs|kafka\/data)\/?$/,
 ]
 /** A new volume at one of these paths of Samsa's image is writable for the broker. */
-const WRITABLE_MOUNT =
-  /^\/(data|bitnami|(bitnami\/|var\/lib\/)?kafka(\/data)?|(kafka|tmp)\/kafka-logs|tmp\/kraft-combined-logs)\/?$/
+const WRITABLE_MOUNTS = [
+  '/data',
+  '/bitnami',
+  '/bitnami/kafka',
+  '/bitnami/kafka/data',
+  '/kafka',
+  '/kafka/data',
+  '/kafka/kafka-logs',
+  '/tmp/kafka-logs',
+  '/tmp/kraft-combined-logs',
+  '/var/lib/kafka',
+  '/var/lib/kafka/data',
+]
 /** The choices for Samsa's data directory, which are all writable. */
 const NEW_DIRECTORIES = ['/data', '/var/lib/kafka/data', '/tmp/kafka-logs']
 /** Scripts, certificates and JAAS files. */
@@ -102,7 +113,9 @@ function problemWith(
   if (keptMounts.includes(mount))
     return mount.source && "so Samsa would write to the old broker's data"
   const isRoot = /^(0|root)(:|$)/.test(service.user ?? '')
-  return isRoot || WRITABLE_MOUNT.test(mount.target) ? undefined : 'to which Samsa cannot write'
+  return isRoot || WRITABLE_MOUNTS.includes(mount.target)
+    ? undefined
+    : 'to which Samsa cannot write'
 }
 
 /** Call this when the node's mounts are complete. */

@@ -14,7 +14,7 @@ import type { InputKeys } from './input-keys.ts'
 import { type Fingerprints, fingerprintsOf, isDeadLetterTopic, stemOf } from './rescues.ts'
 import { StoredWrites } from './stored-writes.ts'
 
-/** Clients fetch ahead, and take a moment to close. A consumer that exceeds both has not stopped. */
+/** Clients fetch ahead, and take time to close. A consumer past both limits has not stopped. */
 const STOPPING_MS = 1000
 const MAX_LATE_FETCHES = 2
 

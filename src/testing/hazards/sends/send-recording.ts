@@ -43,7 +43,7 @@ export interface SendRecording extends TopicPair {
   isCommitted: boolean
   /** Set if a group has read its input again before committing it. */
   isReread?: true
-  /** Set if a consumer whose commits are not followed reads the input too, and may be the writer. */
+  /** Set if a consumer without a group reads the input too, and may be the writer. */
   hasUngroupedReader?: true
   /** Set if the broker discarded a new record, because its producer reused a sequence number. */
   hasDiscardedRecord?: true
