@@ -21,7 +21,7 @@ from confluent_kafka.admin import (AdminClient, AlterConfigOpType, ConfigEntry, 
                                    ResourceType)
 
 checkout, port = os.path.abspath(sys.argv[1]), int(sys.argv[2])
-commit = subprocess.check_output(["git", "-C", checkout, "rev-parse", "--short=7", "HEAD"], text=True).strip()
+commit = subprocess.check_output(["git", "-C", checkout, "rev-parse", "--short=8", "HEAD"], text=True).strip()
 target = os.path.join(os.path.dirname(os.path.abspath(__file__)), commit)
 address = "localhost:%d" % port
 CLUSTER_ID = "c2Ftc2EtcmVsZWFzZS10ZQ"
