@@ -18,6 +18,7 @@ import type { PacketFormat, ReceivedPacket } from './packets.ts'
 import { NEVER_EXPIRES, type Properties } from './properties.ts'
 import type { Publish, Version } from './publish.ts'
 import { isFailure, REASONS, reasonText } from './reasons.ts'
+import { RetainedRepeats } from './retained-repeats.ts'
 import { isShared } from './topic-filter.ts'
 import { VersionChoice } from './version-choice.ts'
 import { WebSocketClient, type WebSocketClientOptions } from './web-socket.ts'
@@ -70,6 +71,9 @@ const SHORT_CONNECTION_MS = 2 * RECONNECT.maxMs
  * connection breaks may be delivered twice.
  */
 const RECEIVE_MAXIMUM = 1000
+/** Values of the Retain Handling option of MQTT 5. */
+const RETAINED_IF_NEW = 1
+const NO_RETAINED = 2
 const ENDED_BY_PEER = /alert|closed the connection|disconnected|ECONNRESET|EPIPE/
 const VERSION_NAMES = { 4: '3.1.1', 5: '5' } as const
 /** The CONNACK codes for an unsupported protocol version in MQTT 3.1.1 and MQTT 5. */
@@ -118,6 +122,9 @@ export class RemoteBroker {
   #hasIds = false
   /** Whether an earlier run of the bridge has created the session. */
   #isSessionInherited = false
+  /** Whether this run has had all filters confirmed in the current session. */
+  #isSessionSubscribed = false
+  #repeats = new RetainedRepeats()
   #old!: OldSubscriptions
   #copies!: MessageCopies
   readonly #choice: VersionChoice
@@ -288,6 +295,8 @@ export class RemoteBroker {
   }
 
   #take(packet: Publish): void {
+    if (this.#link!.version === 4 && this.#repeats.isRepeat(packet))
+      return this.#intake!.pass(packet)
     const kind = this.#copies.classify(packet)
     if (kind === 'copy') this.#intake!.pass(packet)
     else this.#intake!.take(packet)
@@ -328,23 +337,33 @@ export class RemoteBroker {
     if (link.version === 5) link.useMqtt5(properties)
     this.#hasIds = link.version === 5 && properties.subscriptionIdsAvailable !== 0
     if (!this.#hasSubscribed) this.#isSessionInherited = sessionPresent
+    if (!sessionPresent) {
+      this.#isSessionSubscribed = false
+      this.#repeats = new RetainedRepeats()
+    }
     this.#keepAliveSeconds = properties.serverKeepAliveSeconds || KEEPALIVE_SECONDS
     if (outbound !== undefined && properties.maximumQos === 0)
       this.#fail('does not support QoS 1, which routes with <= require.')
     else if (retains && properties.retainAvailable === 0)
       this.#fail("does not support retained messages. Remove 'retain' from the routes.")
-    // Avoid resubscribing: in MQTT 3.1.1 it makes the broker resend every retained message.
-    else if (filters.length === 0 || (sessionPresent && this.#hasSubscribed)) this.#ready()
+    else if (filters.length === 0) this.#ready()
     else this.#subscribe()
   }
 
-  /** Sends one packet for each filter, because a packet has only one Subscription Identifier. */
+  /**
+   * Subscribes on every connection. A session that is present may have lost its subscriptions in a
+   * crash of the broker, or to another client with the same ID. Each filter has its own packet,
+   * because a packet has only one Subscription Identifier.
+   */
   #subscribe(): void {
     const { filters } = this.#options
+    const rh = this.#isSessionSubscribed ? NO_RETAINED : RETAINED_IF_NEW
+    if (this.#isSessionSubscribed) this.#repeats.renewed()
+    this.#copies.isSubscribed = this.#isSessionSubscribed
     this.#unconfirmed = new Map(filters.map((filter, index) => [index + 1, filter]))
     for (const [messageId, topic] of this.#unconfirmed) {
       // Without Retain As Published, the broker clears the flag of live messages.
-      const subscriptions = [{ topic, qos: 1 as const, nl: !isShared(topic), rap: true, rh: 1 }]
+      const subscriptions = [{ topic, qos: 1 as const, nl: !isShared(topic), rap: true, rh }]
       const properties = this.#hasIds ? { subscriptionIdentifier: subscriptionIdOf(topic) } : {}
       this.#link!.send({ cmd: 'subscribe', messageId, subscriptions, properties })
     }
@@ -368,6 +387,7 @@ export class RemoteBroker {
       say('warn', `Ignoring incoming messages on ${filter}: ${why}`)
     }
     this.#hasSubscribed = true
+    this.#isSessionSubscribed = true
     this.#copies.isSubscribed = true
     this.#old.subscribed()
     this.#state = 'connected'

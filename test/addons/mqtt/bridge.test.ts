@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { startBridge } from '../../../src/addons/mqtt/bridge.ts'
 import { parseRoute } from '../../../src/addons/mqtt/routes.ts'
 import type { Listening } from '../../../src/net/network.ts'
@@ -154,9 +154,6 @@ test('unacknowledged messages are redelivered in order after a lost connection',
   const values = (await texts('t')).map(({ value }) => Number(value))
   const once = [...new Set(values)]
   expect(once).toEqual(Array.from({ length: 300 }, (_, i) => i))
-  // The bridge subscribes only once, because subscribing again would redeliver all retained
-  // messages.
-  expect(mqtt.subscriptions()).toEqual(['a/+'])
   expect(said.filter((line) => line.startsWith('Cannot reach the MQTT broker'))).toHaveLength(3)
 })
 
@@ -232,4 +229,47 @@ test('a live retained message gets the header mqtt.retain in MQTT 5', async () =
     ['mqtt.topic=a'],
     ['mqtt.topic=a', 'mqtt.retain=1'],
   ])
+})
+
+describe.each(['speaks', 'refuses'])('with a broker that %s MQTT 5, a reconnect', (five) => {
+  async function withRetained(window = Infinity) {
+    const { bench, mqtt, texts } = await start(['a/+ => t key=k'], (broker) => {
+      Object.assign(broker, { five, window, needsSubscription: true })
+      broker.publish('a/1', 'first', {}, true)
+    })
+    const client = await clientOf(bench)
+    const pass = () => passing(bench, client.sleep(1000))
+    await pass()
+    return { mqtt, pass, values: async () => (await texts('t')).map(({ value }) => value) }
+  }
+
+  test('restores a lost subscription, and repeats no retained message', async () => {
+    const { mqtt, pass, values } = await withRetained()
+    mqtt.publish('a/2', 'live', {}, true)
+    await pass()
+    mqtt.cut()
+    mqtt.publish('a/3', 'queued', {}, true)
+    await pass()
+    mqtt.crash({ keepsSession: true })
+    await pass()
+    mqtt.publish('a/1', 'later', {}, true)
+    await pass()
+    expect(await values()).toEqual(['first', 'live', 'queued', 'later'])
+  })
+
+  test('keeps a retained message that the first connection did not receive', async () => {
+    const { mqtt, pass, values } = await withRetained(0)
+    mqtt.cut()
+    mqtt.window = Infinity
+    await pass()
+    expect(await values()).toEqual(['first'])
+  })
+
+  test('reads the retained messages again if the whole session was lost', async () => {
+    const { mqtt, pass, values } = await withRetained()
+    mqtt.crash()
+    mqtt.publish('a/1', 'missed', {}, true)
+    await pass()
+    expect(await values()).toEqual(['first', 'missed'])
+  })
 })

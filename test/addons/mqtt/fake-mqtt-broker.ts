@@ -41,6 +41,11 @@ export class FakeMqttBroker {
     properties: object
     retain: boolean
   }[] = []
+  /** Ignores all packets, like a frozen process. */
+  isFrozen = false
+  /** Drops messages even if the session has no subscription at all. */
+  needsSubscription = false
+  readonly #retained = new Map<string, string>()
   #link: PacketLink | null = null
   #nextId = 1
   readonly #ids = new Map<string, number>()
@@ -68,16 +73,35 @@ export class FakeMqttBroker {
     const levels = topic.split('/')
     const isWanted = (filter: string) =>
       matchTopic(filter.replace(/^\$share\/\w+\//, '').split('/'), levels) !== undefined
-    if (this.subscribed.size > 0 && ![...this.subscribed].some(isWanted)) return
+    if (isRetained) this.#retained.set(topic, payload)
+    const isFiltered = this.needsSubscription || this.subscribed.size > 0
+    if (isFiltered && ![...this.subscribed].some(isWanted)) return
     const retain = isRetained && this.#keepsRetainFlag
     const filters = this.sendsCopies ? [...this.subscribed].filter(isWanted) : ['']
-    for (const filter of filters.toSorted()) {
-      const id = this.#ids.get(filter)
-      const own = { ...properties, ...(id && { subscriptionIdentifier: id }) }
-      const message = { messageId: this.#nextId++, topic, payload, properties: own, retain }
-      this.waiting.push(message)
-      if (this.#link !== null && this.waiting.length <= this.window) this.#send(message, false)
+    for (const filter of filters.toSorted()) this.#queue(filter, topic, payload, properties, retain)
+  }
+
+  #queue(filter, topic, payload, properties, retain): void {
+    const id = this.#ids.get(filter)
+    const own = { ...properties, ...(id && { subscriptionIdentifier: id }) }
+    const message = { messageId: this.#nextId++, topic, payload, properties: own, retain }
+    this.waiting.push(message)
+    if (this.#link !== null && this.waiting.length <= this.window) this.#send(message, false)
+  }
+
+  #sendRetained(filter: string): void {
+    for (const [topic, payload] of this.#retained) {
+      if (matchTopic(filter.split('/'), topic.split('/')))
+        this.#queue(filter, topic, payload, {}, true)
     }
+  }
+
+  /** Restarts without the subscriptions and queued messages, and by default without the session. */
+  crash({ keepsSession = false } = {}): void {
+    this.cut()
+    this.subscribed.clear()
+    this.waiting.length = 0
+    this.#hasSession &&= keepsSession
   }
 
   /** Widens the window, and sends the messages that now fit into it. */
@@ -104,6 +128,7 @@ export class FakeMqttBroker {
   }
 
   #receive(link: PacketLink, packet: Packet): void {
+    if (this.isFrozen) return
     if (packet.cmd === 'connect') {
       this.levels.push(packet.protocolVersion!)
       const isFive = packet.protocolVersion === 5
@@ -125,6 +150,7 @@ export class FakeMqttBroker {
         sessionPresent: this.#hasSession,
       })
       if (returnCode !== 0) return
+      this.cut()
       this.#link = link
       if (this.#hasSession)
         for (const message of this.waiting.slice(0, this.window)) this.#send(message, true)
@@ -137,6 +163,9 @@ export class FakeMqttBroker {
       if (this.subscribed.size > 0) this.publish(packet.topic, payload, packet.properties)
     } else if (packet.cmd === 'subscribe') {
       const { messageId } = packet
+      const replayed = packet.subscriptions.filter(
+        ({ topic, rh = 0 }) => rh === 0 || (rh === 1 && !this.subscribed.has(topic)),
+      )
       for (const { topic } of packet.subscriptions) {
         this.subscribed.add(topic)
         this.#ids.set(topic, packet.properties?.subscriptionIdentifier)
@@ -144,6 +173,7 @@ export class FakeMqttBroker {
       this.#keepsRetainFlag = packet.subscriptions.some(({ rap }) => rap)
       const granted = packet.subscriptions.map(() => this.granted)
       link.send({ cmd: 'suback', messageId: messageId!, granted })
+      for (const { topic } of replayed) this.#sendRetained(topic)
     } else if (packet.cmd === 'unsubscribe') {
       const granted = packet.unsubscriptions.map((filter) =>
         this.subscribed.delete(filter) ? 0 : 0x11,
@@ -160,6 +190,6 @@ export class FakeMqttBroker {
   }
 
   #send(message: (typeof this.waiting)[number], dup: boolean): void {
-    this.#link!.send({ cmd: 'publish', ...message, qos: 1, dup })
+    if (!this.isFrozen) this.#link!.send({ cmd: 'publish', ...message, qos: 1, dup })
   }
 }
