@@ -12,6 +12,7 @@ import { IS_FULL } from './test/support/sample.ts'
 const ISOLATED = [
   'test/protocol/records/without-native.test.ts',
   'test/index.test.ts',
+  'test/addons/mqtt/many-subscriptions.test.ts',
   'test/storage/fs/node-pin.test.ts',
 ]
 /** These files use the native module, and run a second time without it. */

@@ -167,6 +167,10 @@ export class Device implements CountedConnection {
     return !this.link.isClosed()
   }
 
+  isPaused(): boolean {
+    return this.#intake.isPaused()
+  }
+
   refuse(reason: string): void {
     this.#disconnect(REASONS.SERVER_BUSY, reason)
   }
@@ -393,9 +397,8 @@ export class Device implements CountedConnection {
    * Adds the client ID as a header to this client's messages while it has a No Local subscription.
    * Messages pass through Kafka, so only a header can identify their publisher.
    */
-  #nameIfNoLocal({ subscriptions, clientId }: Session): void {
-    const isNamed = [...subscriptions.values()].some(({ noLocal }) => noLocal)
-    this.#intake.publisher = isNamed
+  #nameIfNoLocal({ hasNoLocal, clientId }: Session): void {
+    this.#intake.publisher = hasNoLocal
       ? { key: PUBLISHER_HEADER, value: Buffer.from(clientId) }
       : undefined
   }
@@ -555,7 +558,7 @@ export class Device implements CountedConnection {
       this.link.version === 4 && isFailure(code) ? 0x80 : code,
     )
     this.link.send({ cmd: 'suback', messageId: packet.messageId!, granted: returnCodes })
-    session.progress()
+    session.progress(sessions.sharesOf(granted.keys()))
   }
 
   /** Handles UNSUBSCRIBE. Never rejects. */

@@ -8,6 +8,7 @@ import { propertiesOf } from './headers.ts'
 import type { OutgoingMessage, FeedPartition, Subscription } from './inbox.ts'
 import type { RetainedEntry, RecordPosition, RetainedWrites } from './retained.ts'
 import { matchTopic } from './topic-filter.ts'
+import type { TopicMap } from './topic-map.ts'
 
 /**
  * A source of the initial messages for a new subscription: retained messages, or the statistics
@@ -38,8 +39,8 @@ export interface ReplayRequest {
 }
 
 export interface ReplayStore {
-  readonly messages: ReadonlyMap<string, RetainedEntry>
-  readonly writes: ReadonlyMap<string, RetainedWrites>
+  readonly messages: TopicMap<RetainedEntry>
+  readonly writes: TopicMap<RetainedWrites>
   /** The version of the newest retained message when the subscription was made. */
   readonly version: number
   readonly originOf: (topic: string) => Pick<OutgoingMessage, 'kafkaTopic' | 'isForged'>
@@ -70,11 +71,8 @@ export class Replay implements RetainedReplay {
 
   start(): void {
     const { messages, writes: allWrites } = this.#store
-    const isWide = this.#levels.some((level) => level === '+' || level === '#')
-    const candidates = (all: ReadonlyMap<string, unknown>): IterableIterator<string> =>
-      isWide ? all.keys() : [this.#request.subscription.filter].values()
-    this.#topics = candidates(messages)
-    for (const topic of candidates(allWrites)) {
+    this.#topics = messages.candidates(this.#levels)
+    for (const topic of allWrites.candidates(this.#levels)) {
       const writes = allWrites.get(topic)
       if (writes === undefined || !this.#matches(topic)) continue
       this.#deferred.set(topic, { writes, started: writes.started })

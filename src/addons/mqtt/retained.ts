@@ -12,6 +12,7 @@ import { MAX_RETAINED_BYTES, MAX_RETAINED_MESSAGES } from './limits.ts'
 import { Replay, type ReplayRequest, type ReplayStore } from './replay.ts'
 import { RETAINED_TOPIC } from './own-topics.ts'
 import { textOf } from './topic-filter.ts'
+import { TopicMap } from './topic-map.ts'
 
 export interface RetainedOptions {
   readonly clock: Clock
@@ -94,8 +95,8 @@ const SWEEP_MS = 60_000
 
 export class RetainedMessages {
   readonly #options: RetainedOptions
-  readonly #messages = new Map<string, RetainedEntry>()
-  readonly #writes = new Map<string, RetainedWrites>()
+  readonly #messages = new TopicMap<RetainedEntry>()
+  readonly #writes = new TopicMap<RetainedWrites>()
   #version = 0
   #bytes = 0
   #hasWarned = false
@@ -212,7 +213,7 @@ export class RetainedMessages {
         `Topic ${RETAINED_TOPIC} was deleted. Recreating it with the retained messages ` +
           'that are held in memory',
       )
-      for (const { message } of this.#messages.values()) this.#write(message, () => undefined)
+      for (const [, { message }] of this.#messages.entries()) this.#write(message, () => undefined)
     }
     return true
   }
@@ -251,7 +252,7 @@ export class RetainedMessages {
         headers: [],
         timestamp: clock.now(),
       } as const
-      for (const [topic, { message }] of this.#messages) {
+      for (const [topic, { message }] of this.#messages.entries()) {
         if (!hasExpiry(message.headers)) continue
         const ageMs = ending.timestamp - message.timestamp
         if (isExpired(propertiesOf(message.headers), ageMs))

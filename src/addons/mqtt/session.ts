@@ -12,6 +12,7 @@ import { lowerQos, type Qos } from './publish.ts'
 import { Qos2Sender } from './qos2-sender.ts'
 import { isFailure, REASONS } from './reasons.ts'
 import { type RetainedReplay, wasReplayed } from './replay.ts'
+import { ReplayQueue } from './replay-queue.ts'
 import { QOS_2_IDS, SendWindow } from './send-window.ts'
 import type { Share } from './share.ts'
 
@@ -32,8 +33,6 @@ export interface SessionOptions {
 
 /** How long a full subscriber may block the feed for all other subscribers. */
 const MAX_FEED_BLOCK_MS = 2000
-/** How often a replay checks on retained messages that are still being written to Kafka. */
-const REPLAY_RETRY_MS = 100
 
 export class Session implements Subscriber {
   readonly clientId: string
@@ -77,12 +76,9 @@ export class Session implements Subscriber {
   #discarded: WeakSet<Delivery> | undefined
   readonly #qos2: Qos2Sender
   #hasWarnedOfQos1 = false
-  /** Retained messages that new subscriptions still have to get, by filter. */
-  readonly #replays = new Map<
-    string,
-    { readonly replay: RetainedReplay; readonly subscription: Subscription }
-  >()
-  #replayRetry: Alarm | null = null
+  /** Retained messages that new subscriptions still have to get. Created on first use. */
+  #replays: ReplayQueue | undefined
+  #noLocalCount = 0
   #isFull = false
   /**
    * True if the session was full for too long or has records to reread from Kafka. It does not
@@ -102,6 +98,11 @@ export class Session implements Subscriber {
     this.user = user
     this.inbox = new Inbox(options.memory, () => this.isConnected())
     this.#qos2 = new Qos2Sender(options.clock, this.#window.items, () => this.progress())
+  }
+
+  /** Whether any subscription has the No Local option. */
+  get hasNoLocal(): boolean {
+    return this.#noLocalCount > 0
   }
 
   isConnected(): boolean {
@@ -140,8 +141,6 @@ export class Session implements Subscriber {
     this.#link = null
     this.#throttle?.cancel()
     this.#throttle = null
-    this.#replayRetry?.cancel()
-    this.#replayRetry = null
     this.#qos2.disconnect()
     // Return unacknowledged QoS 1 messages to their shared subscriptions. A QoS 2 message stays
     // with the member that it was sent to [MQTT-4.8.2-4].
@@ -174,7 +173,7 @@ export class Session implements Subscriber {
     this.#discarded = new WeakSet(this.#window.items.values())
     this.inbox.clear()
     this.#queuedAtMostOnce = 0
-    this.#replays.clear()
+    this.#replays?.clear()
     for (const { replayed } of this.subscriptions.values()) replayed.clear()
     this.stored = undefined
     this.#updateFullness()
@@ -182,6 +181,8 @@ export class Session implements Subscriber {
 
   /** Adds a subscription, or replaces the one with the same filter. */
   subscribe(subscription: Subscription): void {
+    if (this.subscriptions.get(subscription.filter)?.noLocal === true) this.#noLocalCount--
+    if (subscription.noLocal) this.#noLocalCount++
     this.subscriptions.set(subscription.filter, subscription)
     if (subscription.qos !== 2 || !this.mayHoldOldIds) return
     this.mayHoldOldIds = false
@@ -189,16 +190,18 @@ export class Session implements Subscriber {
   }
 
   /**
-   * Registers the retained messages of a subscription. From the next call of `progress`, they are
-   * sent as fast as the client accepts them.
+   * Registers the retained messages of a subscription. After the returned function has been called,
+   * `progress` sends them as fast as the client accepts them.
    */
-  replay(subscription: Subscription, replay: RetainedReplay): void {
-    this.#replays.set(subscription.filter, { replay, subscription })
+  replay(subscription: Subscription, replay: RetainedReplay): () => void {
+    this.#replays ??= new ReplayQueue(this.#options.clock, () => this.progress())
+    return this.#replays.add(subscription, replay)
   }
 
   unsubscribe(filter: string): void {
+    if (this.subscriptions.get(filter)?.noLocal === true) this.#noLocalCount--
     this.subscriptions.delete(filter)
-    this.#replays.delete(filter)
+    this.#replays?.delete(filter)
   }
 
   offer(message: OutgoingMessage, matching: readonly Subscription[]): void {
@@ -206,10 +209,11 @@ export class Session implements Subscriber {
     const isOwn = message.publisher === this.clientId
     let wanting = isOwn ? matching.filter(({ noLocal }) => !noLocal) : matching
     if (wanting.length === 0) return
-    for (const { replay, subscription } of this.#replays.values()) {
-      const older = replay.take(message)
+    for (const { filter } of matching) {
+      const pending = this.#replays?.get(filter)
+      const older = pending?.replay.take(message)
       if (older !== undefined && this.mayGet(older))
-        this.#deliver(deliveryOf(older, [subscription], true))
+        this.#deliver(deliveryOf(older, [pending!.subscription], true))
     }
     if (wanting.some(({ replayed }) => replayed.size > 0)) {
       wanting = wanting.filter((subscription) => !wasReplayed(subscription, message))
@@ -304,13 +308,13 @@ export class Session implements Subscriber {
     this.#qos2.flush(this.#link!)
   }
 
-  /** Sends more messages. Called when the client may have room for them. */
-  progress(): void {
+  /** Sends more messages. Called when the client may have room for them, or has joined `shares`. */
+  progress(shares: Iterable<Share> = this.shares): void {
     this.stored = undefined
     this.#sendQueued()
     this.#updateFullness()
     if (this.inbox.needsCatchUp()) this.#options.onNeedsCatchUp(this)
-    for (const share of this.shares) share.progress()
+    for (const share of shares) share.progress()
   }
 
   #sendQueued(): void {
@@ -337,26 +341,10 @@ export class Session implements Subscriber {
    * make a subscriber count as slow.
    */
   #sendRetained(link: PacketLink): void {
-    for (const [filter, { replay, subscription }] of this.#replays) {
-      while (this.#throttle === null && link.unsent() < MAX_UNSENT_BYTES / 2) {
-        if (!this.hasRoom(subscription.qos)) break
-        const message = replay.next()
-        if (message === undefined) {
-          if (replay.isWaiting?.() === true) this.#retryReplayLater()
-          else this.#replays.delete(filter)
-          break
-        }
-        this.transmit(deliveryOf(message, [subscription], true))
-      }
-    }
-  }
-
-  #retryReplayLater(): void {
-    const { clock } = this.#options
-    this.#replayRetry ??= clock.at(clock.monotonic() + REPLAY_RETRY_MS, () => {
-      this.#replayRetry = null
-      this.progress()
-    })
+    this.#replays?.drain(
+      (qos) => link.unsent() < MAX_UNSENT_BYTES / 2 && this.hasRoom(qos),
+      (message, subscription) => this.transmit(deliveryOf(message, [subscription], true)),
+    )
   }
 
   /**

@@ -248,7 +248,7 @@ export class Sessions {
     const owed = [...session.owed().keys()]
     const here =
       owed.length === 0 ? NO_OFFSETS : new Map(owed.map((source) => [source, source.next]))
-    const replays: RetainedReplay[] = []
+    const startReplays: (() => void)[] = []
     const made = Array.from(grants, ([filter, { retainHandling, ...options }]) => {
       const old = session.subscriptions.get(filter)
       const { since = here, isRestored = false, replayed = new Map() } = old ?? {}
@@ -258,13 +258,12 @@ export class Sessions {
       const getsRetained = retainHandling === 0 || (retainHandling === 1 && old === undefined)
       if (getsRetained && !isShared(filter)) {
         const retained = replay({ subscription, clientId, isNew: old === undefined })
-        session.replay(subscription, retained)
-        replays.push(retained)
+        startReplays.push(session.replay(subscription, retained))
       }
       return subscription
     })
     await feed.subscribed([...grants.keys()].map(withoutShare))
-    for (const retained of replays) retained.start?.()
+    for (const start of startReplays) start()
     for (const subscription of made) this.#unsettled.delete(subscription)
     await this.#changed(session)
   }
@@ -276,6 +275,11 @@ export class Sessions {
   unsubscribe(session: Session, filters: readonly string[]): Promise<void> {
     for (const filter of filters) this.#remove(session, filter)
     return this.#changed(session)
+  }
+
+  /** Returns the shared subscriptions among these filters. */
+  sharesOf(filters: Iterable<string>): Share[] {
+    return [...filters].flatMap((filter) => this.#shares.get(filter) ?? [])
   }
 
   async #changed(session: Session): Promise<void> {
