@@ -75,6 +75,9 @@ export class PacketLink implements SocketEvents {
   #linger: Alarm | null = null
   /** The number of packets received. Used for keep-alive checks. */
   receivedCount = 0
+  receivedBytes = 0
+  /** False if bytes have arrived since the last write to the socket. */
+  hasSentLast = true
   version: Version = 4
   /** The peer's Receive Maximum: how many unacknowledged QoS 1 and QoS 2 messages it accepts. */
   receiveMaximum = Infinity
@@ -218,6 +221,8 @@ export class PacketLink implements SocketEvents {
   bytes(chunk: Buffer): void {
     if (this.#isClosed) return
     this.#isSilent = false
+    this.receivedBytes += chunk.length
+    this.hasSentLast = false
     try {
       this.#splitter.offer(chunk, (bytes) => {
         this.receivedCount++
@@ -273,6 +278,7 @@ export class PacketLink implements SocketEvents {
     }
     this.#outgoing = []
     this.#outgoingBytes = 0
+    this.hasSentLast = true
     this.#socket.send(parts)
     // The socket reports `drained` only if it had to buffer data.
     if (this.#socket.unsent === 0) this.drained()

@@ -21,6 +21,7 @@ import { loadPacketFormat } from './packets.ts'
 import type { ReplayRequest, RetainedReplay } from './replay.ts'
 import { RetainedMessages } from './retained.ts'
 import { RETAINED_TOPIC, SESSIONS_TOPIC } from './own-topics.ts'
+import { receiveSentPackets } from './sent-packets.ts'
 import { type Opened, Sessions, type SessionRequest } from './sessions.ts'
 import { type ClientCounts, Statistics } from './statistics.ts'
 import { SubscriptionTree } from './subscription-tree.ts'
@@ -62,8 +63,6 @@ export interface RunningMqttPort {
 }
 
 const STOP_TIMEOUT_MS = 5000
-/** The ticks in which a client in this process sends, and the port sees the data and the close. */
-const READ_TICKS = 4
 
 /**
  * Opens the MQTT port and resolves when devices can connect. Rejects if the stored state cannot be
@@ -276,8 +275,7 @@ class MqttPort implements RunningMqttPort {
   async #reset<Result>(restore: () => Promise<Result>): Promise<Result> {
     try {
       await this.#feed.suspend()
-      // Read the sockets first, because a test does not wait for a QoS 0 message or a disconnect.
-      for (let tick = 0; tick < READ_TICKS; tick++) await this.#kafka.client.pause()
+      await receiveSentPackets(this.#kafka.client, this.#devices)
       await this.#sessions.suspend([...this.#devices].flatMap(({ session }) => session ?? []))
       await this.#kafka.suspend()
       this.#retained.clear()
