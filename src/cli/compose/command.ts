@@ -7,6 +7,7 @@ import { packageRoot } from '../shared/project/samsa-dependency.ts'
 import { type Capture, captureWith, findCompose, readProject } from './compose-program.ts'
 import { publishConsoles } from './console-ports.ts'
 import { imageBuild } from './image-build.ts'
+import { warnOfDownWithoutOverride } from './old-data.ts'
 import { readOverride, writeOverride } from './override-file.ts'
 import { type Plan, planOverride, profileWarnings } from './plan.ts'
 import { findGenerated, findProjectFiles } from './project-files.ts'
@@ -63,7 +64,9 @@ export async function compose(
   const { options } = parseArguments(composeDeclaration, words)
   const root = packageFolder ?? packageRoot(context, 'the Dockerfile')
   const files = findProjectFiles(context, options)
-  const { sources, envFiles, override, isAutomatic } = files
+  const { sources, envFiles, override } = files
+  // With -p and no -f, `down` reads no file, and selects every volume that has the project's label.
+  const namesFiles = !files.isAutomatic || options['project-name'] !== undefined
   const generated = findGenerated(context, files)
   const previous = readOverride(context, override)
   const program = [
@@ -76,6 +79,7 @@ export async function compose(
   const original = [...program, ...repeated('-f', sources)]
   const { project, hasAllProfiles, warnings } = await readProject(capture, original)
   const plan = planOverride(context.fs, project, generated)
+  if (namesFiles) warnOfDownWithoutOverride(plan.replacements)
   await publishConsoles(await context.network(), project, plan.replacements, previous)
   const profiles = hasAllProfiles ? ['--profile', '*'] : []
   const writeAndValidate = (listsAllMounts: boolean) => {
@@ -99,8 +103,8 @@ export async function compose(
   }))
   const written = { file: override, earlierFiles: generated.filter((file) => file !== override) }
   const report = reportOf({ ...plan, warnings: [...plan.warnings, ...general] }, written, {
-    withSamsa: isAutomatic ? program : [...original, '-f', override],
-    original: isAutomatic ? program : original,
+    withSamsa: namesFiles ? [...original, '-f', override] : program,
+    original: namesFiles ? original : program,
   })
   context.out(
     options.json ? `${JSON.stringify(report, null, 2)}\n` : reportText(report, context.program),

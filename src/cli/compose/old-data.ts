@@ -79,6 +79,20 @@ export function warnOfMountedData({ services }: Project, nodes: readonly Replace
   }
 }
 
+/** The override protects the volumes that it displaces only in commands that read it. */
+export function warnOfDownWithoutOverride(replacements: readonly Replacement[]): void {
+  for (const { service, keptMounts, warnings } of replacements) {
+    const names = (service.volumes ?? [])
+      .filter((mount) => mount.type === 'volume' && !keptMounts.includes(mount))
+      .flatMap(({ source }) => source ?? [])
+    if (names.length === 0) continue
+    warnings.push(
+      "Pass the -f options of the start command to every Compose command. Without them, 'down " +
+        `--volumes' deletes the old broker's data (${names.join(', ')}).`,
+    )
+  }
+}
+
 /** Whether the mount is that volume or folder of the host, or a writable parent folder. */
 function exposes({ type, source, read_only }: Mount, data: string): boolean {
   return (

@@ -302,3 +302,25 @@ test('the Docker guide starts the project with the printed command', async () =>
   const { report } = await projectWith().apply()
   expect(/^docker compose up.*/m.exec(guide)?.[0]).toBe(report.commands.start.join(' '))
 })
+
+describe("the old broker's volume", () => {
+  const withData = (type: string) => {
+    const volumes = [{ type, source: 'data', target: '/bitnami/kafka' }]
+    return projectWith({ kafka: { image: 'bitnami/kafka:3.7', volumes } })
+  }
+
+  test('is protected by naming the files in every command that has -p', async () => {
+    const { commands } = (await withData('volume').apply('-p', 'shop')).report
+    expect(Object.values(commands).map((words) => words.join(' '))).toEqual([
+      'docker compose -p shop -f compose.yaml -f compose.override.yaml up -d',
+      'docker compose -p shop -f compose.yaml -f compose.override.yaml logs kafka',
+      'docker compose -p shop -f compose.yaml up -d',
+    ])
+  })
+
+  test.each(['-p shop', '-f compose.yaml'])('gets a warning with %s', async (line) => {
+    const words = line.split(' ')
+    expect((await withData('volume').apply(...words)).warnings).toMatch(/down --volumes.*\(data\)/)
+    expect((await withData('bind').apply(...words)).warnings).toBe('')
+  })
+})
