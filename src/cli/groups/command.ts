@@ -5,6 +5,7 @@ import { deleteGroup } from '../../client/admin.ts'
 import type { Client } from '../../client/index.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
+import { rejectOptions } from '../shared/action-options.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
 import { CONNECTION_OPTIONS, withClient } from '../shared/connection.ts'
@@ -130,12 +131,10 @@ function checkUsage(action: string, names: readonly string[], options: Options):
   // An empty name usually comes from an unset shell variable, and must not create a group.
   if (action === 'reset' && names.includes(''))
     throw usageFailure('The group name must not be empty.')
-  for (const name of Object.values(ACTION_OPTIONS).flat()) {
-    const isGiven = [options[name]].flat().some((value) => value !== undefined && value !== false)
-    if (isGiven && !allowed.includes(name)) {
-      throw usageFailure(`'samsa groups ${action}' does not take --${name}.`)
-    }
-  }
+  const ofOthers = Object.values(ACTION_OPTIONS)
+    .flat()
+    .filter((name) => !allowed.includes(name))
+  rejectOptions(`groups ${action}`, options, ofOthers)
 }
 
 async function describe(client: Client, names: readonly string[]): Promise<GroupReport[]> {

@@ -2,7 +2,7 @@
 // checks, match Apache Kafka's tool.
 import { ToolFailure, type ToolOptions } from './options.ts'
 import { checkSingleTarget } from './reset-targets.ts'
-import { rejectCombination } from './tool-client.ts'
+import { rejectCombination, rejectUnavailable } from './tool-client.ts'
 
 const SCOPES = ['all-groups', 'group']
 const INPUTS = ['all-input-topics', 'input-topic']
@@ -14,13 +14,10 @@ const VIEWS = ['members', 'offsets', 'state']
  */
 export function checkDependentOptions(options: ToolOptions): void {
   const isShown = options.has('describe')
-  const wrong = [...VIEWS, 'verbose'].filter((name) => {
-    return options.has(name) && !isShown && !(name === 'state' && options.has('list'))
-  })
-  if (wrong.length > 0) {
-    const why = 'are unavailable given other options on the command line'
-    throw new ToolFailure(`Option(s) [${wrong.join(', ')}] ${why}`)
-  }
+  const unavailable = [...VIEWS, 'verbose'].filter(
+    (name) => !isShown && !(name === 'state' && options.has('list')),
+  )
+  rejectUnavailable(options, unavailable)
   options.number('timeout')
 }
 

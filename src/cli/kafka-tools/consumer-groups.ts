@@ -10,6 +10,7 @@ import { CONSUMER_TYPES, groupNames, listedText, filterValuesOf } from './list-g
 import { type ToolDeclaration, ToolFailure, type ToolOptions } from './options.ts'
 import { RESET_OPTIONS, resetOffsets } from './reset-offsets.ts'
 import {
+  checkGroupChange,
   groupToolTimeoutMs,
   onlyAction,
   rejectCombination,
@@ -81,6 +82,7 @@ export async function consumerGroups(
   checkWords(options)
   const names = ACTIONS.map((name) => `--${name}`).join(', ')
   const action = onlyAction(options, ACTIONS, `Command must include exactly one action: ${names}`)
+  checkGroupChange(options)
   if (action === 'validate-regex') {
     context.out(regexText(options.one(action)!))
     return 0

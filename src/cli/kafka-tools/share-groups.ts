@@ -9,7 +9,13 @@ import { failureOf } from './group-failure.ts'
 import { listedGroups, filterValuesOf } from './list-groups.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions } from './options.ts'
 import { checkSingleTarget } from './reset-targets.ts'
-import { groupToolTimeoutMs, onlyAction, serversOf, withToolClient } from './tool-client.ts'
+import {
+  checkGroupChange,
+  groupToolTimeoutMs,
+  onlyAction,
+  serversOf,
+  withToolClient,
+} from './tool-client.ts'
 
 export const shareGroupsTool = {
   name: 'kafka-share-groups',
@@ -72,6 +78,7 @@ export async function shareGroups(context: CommandContext, options: ToolOptions)
     'Command must include exactly one action: --list, --describe, --delete, --reset-offsets, ' +
     '--delete-offsets.'
   const action = onlyAction(options, ACTIONS, message)
+  checkGroupChange(options)
   const states = filterValuesOf(options, 'state', ['Dead', 'Empty', 'Stable'])
   const timeoutMs = groupToolTimeoutMs(options)
   return withToolClient(context, { servers, timeoutMs }, async (client) => {

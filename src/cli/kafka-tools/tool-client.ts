@@ -129,3 +129,20 @@ export function rejectCombination(
   if (wrong === undefined) return
   throw new ToolFailure(`Option "[${used}]" can't be used with option "[${wrong}]"`)
 }
+
+/** Throws ToolFailure if one of the options is given. The message is that of Kafka's option parser. */
+export function rejectUnavailable(options: ToolOptions, names: readonly string[]): void {
+  const wrong = names.filter((name) => options.has(name))
+  if (wrong.length === 0) return
+  const why = 'are unavailable given other options on the command line'
+  throw new ToolFailure(`Option(s) [${wrong.join(', ')}] ${why}`)
+}
+
+/** Throws ToolFailure if an action that changes groups would ignore a filter or --dry-run. */
+export function checkGroupChange(options: ToolOptions): void {
+  const deletions = ['delete', 'delete-offsets']
+  if (![...deletions, 'reset-offsets'].some((action) => options.has(action))) return
+  rejectUnavailable(options, ['members', 'offsets', 'state', 'type'])
+  // Apache Kafka's tools ignore --dry-run here, and delete.
+  rejectCombination(options, 'dry-run', deletions)
+}

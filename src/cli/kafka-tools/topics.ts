@@ -9,7 +9,7 @@ import { type Client, ClientError, type TopicMetadata } from '../../client/index
 import type { CommandContext } from '../shared/context.ts'
 import { inHashMapOrder, stringHash } from '../../../base/java-map.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions } from './options.ts'
-import { onlyAction, serversOf, withToolClient } from './tool-client.ts'
+import { onlyAction, rejectCombination, serversOf, withToolClient } from './tool-client.ts'
 
 export const topicsTool = {
   name: 'kafka-topics',
@@ -53,6 +53,17 @@ export const topicsTool = {
 } as const satisfies ToolDeclaration
 
 const ACTIONS = { list, alter, describe, create, delete: remove }
+const NOT_FOR_DELETE = [
+  'config',
+  'partitions',
+  'replication-factor',
+  'replica-assignment',
+  'under-replicated-partitions',
+  'unavailable-partitions',
+  'topics-with-overrides',
+  'if-not-exists',
+  'exclude-internal',
+]
 
 export async function topics(context: CommandContext, options: ToolOptions): Promise<number> {
   const servers = serversOf(options, '--bootstrap-server must be specified')
@@ -65,6 +76,7 @@ export async function topics(context: CommandContext, options: ToolOptions): Pro
   if (action !== 'list' && action !== 'describe' && !options.has('topic')) {
     throw new ToolFailure('Missing required argument "[topic]"')
   }
+  for (const name of NOT_FOR_DELETE) rejectCombination(options, name, ['delete'])
   return withToolClient(context, servers, async (client) => {
     try {
       await ACTIONS[action](client, options, context.out)

@@ -3,6 +3,7 @@
 // running. In that case a notice is printed, because the newest files are still being written.
 import { ownValue } from '../../../base/own-value.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
+import { rejectOptions } from '../shared/action-options.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { dump } from './dump.ts'
 import { printIndex } from './indexes.ts'
@@ -106,6 +107,7 @@ export async function log(context: CommandContext, words: readonly string[]): Pr
     throw usageFailure("Option --cut applies only to 'samsa log repair'.")
   if (options['segments-only'] && action !== 'verify')
     throw usageFailure("Option --segments-only applies only to 'samsa log verify'.")
+  if (action === 'repair') rejectOptions('log repair', options, ['from', 'max'])
   const place = resolveLogPath(context.fs, path, { topic: options.topic, partition })
   const isLive = await isHeld(context, place.dataDirectory)
   if (isLive) {

@@ -11,6 +11,7 @@ import { type Client, EARLIEST, LATEST, listOffsets } from '../../client/index.t
 import { nearest } from '../../config/nearest.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
+import { rejectOptions } from '../shared/action-options.ts'
 import { CONNECTION_OPTIONS, unknownTopic, withClient } from '../shared/connection.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { replicationFactorHint } from '../shared/hints.ts'
@@ -65,6 +66,14 @@ export const topicsDeclaration = {
 
 type Options = Arguments<typeof topicsDeclaration>['options']
 
+const NOT_FOR_DELETE = [
+  'partitions',
+  'replication-factor',
+  'config',
+  'if-not-exists',
+  'internal',
+] as const
+
 export async function topics(context: CommandContext, words: readonly string[]): Promise<number> {
   const { options, operands } = parseArguments(topicsDeclaration, words)
   const [action = 'list', ...names] = operands
@@ -79,6 +88,7 @@ export async function topics(context: CommandContext, words: readonly string[]):
     throw usageFailure(`The ${action} action requires a topic name.`)
   }
   checkAlterOptions(action, options)
+  if (action === 'delete') rejectOptions('topics delete', options, NOT_FOR_DELETE)
   const settings = topicOptionsOf(options)
   return withClient(
     withCommandConfig(context, options['command-config']),

@@ -1,0 +1,49 @@
+// A destructive action must reject an option that it would ignore, because the user may expect the
+// option to limit the damage. No broker runs here, so each command must fail before it connects.
+import { expect, test } from 'vitest'
+import { runCommand } from '../../src/cli/commands.ts'
+import { fakeContext } from './fake-context.ts'
+
+const SERVER = '--bootstrap-server localhost:9092'
+const OF_GROUPS = ['dry-run', 'state=Empty', 'offsets', 'members']
+const IGNORED: Record<string, string[]> = {
+  'topics delete t': [
+    'partitions=1',
+    'replication-factor=1',
+    'config=a=b',
+    'if-not-exists',
+    'internal',
+  ],
+  'log repair data --cut': ['from=5', 'max=1'],
+  'cluster stop': ['nodes=2', 'port=9093'],
+  'cluster kill 1': ['nodes=2', 'port=9093'],
+  'cluster hand-over --to kafka': ['nodes=2'],
+  [`kafka topics ${SERVER} --delete --topic .*`]: [
+    'partitions=1',
+    'replication-factor=1',
+    'replica-assignment=1',
+    'config=a=b',
+    'if-not-exists',
+    'exclude-internal',
+    'topics-with-overrides',
+    'unavailable-partitions',
+    'under-replicated-partitions',
+  ],
+  [`kafka consumer-groups ${SERVER} --delete --all-groups`]: [...OF_GROUPS, 'type=classic'],
+  [`kafka consumer-groups ${SERVER} --delete-offsets --group g --topic t`]: OF_GROUPS,
+  [`kafka consumer-groups ${SERVER} --reset-offsets --all-groups --all-topics --to-latest --execute`]:
+    ['state=Empty', 'type=classic'],
+  [`kafka share-groups ${SERVER} --delete --all-groups`]: OF_GROUPS,
+  [`kafka share-groups ${SERVER} --delete-offsets --group g --topic t`]: OF_GROUPS,
+  [`kafka streams-groups ${SERVER} --delete --all-groups`]: OF_GROUPS,
+}
+const cases = Object.entries(IGNORED).flatMap(([line, options]) =>
+  options.map((one) => [line, one]),
+)
+
+test.each(cases)('%s rejects --%s', async (line, option) => {
+  const context = fakeContext({ network: () => Promise.reject(new Error('The command connected')) })
+  const code = await runCommand(context, [...line.split(' '), `--${option}`])
+  expect(context.printed.error).toMatch(new RegExp(`(--|\\[)${option.split('=')[0]}`))
+  expect(code).toBe(line.startsWith('kafka') ? 1 : 2)
+})
