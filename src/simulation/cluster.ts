@@ -111,7 +111,8 @@ export class Cluster {
   /** Starts a node from the contents of its disk. Its state becomes 'running' when it is ready. */
   boot(id: number): void {
     const disk = this.#disks.get(id) ?? this.#firstDisk(id)
-    const clock = new NodeClock(this.clock)
+    // As in a real process, monotonic time starts at zero.
+    const clock = new NodeClock(this.clock, this.clock.monotonic())
     const network = new NodeNetwork(this.wires, id, clock)
     const files = new FaultyFileSystem(disk)
     const start = (this.#starts.get(id) ?? 0) + 1
@@ -264,6 +265,11 @@ export class Cluster {
     return [...(this.#newest?.topicsById.values() ?? [])].flatMap(({ partitions }) => partitions)
   }
 
+  /** Returns one partition from the latest metadata. */
+  partition(topic: string, index = 0): PartitionImage | undefined {
+    return this.#newest?.topicsByName.get(topic)?.partitions[index]
+  }
+
   /** Returns the epoch of the broker's latest registration, or -1 if it has never registered. */
   brokerEpoch(id: number): number {
     return this.#newest?.brokers.get(id)?.epoch ?? -1
@@ -276,6 +282,17 @@ export class Cluster {
   wellSince(id: number): number {
     const node = this.#nodes.get(id)
     return node?.state === 'running' ? node.wellSince : Infinity
+  }
+
+  /** Like `wellSince`, for two nodes and both directions of the link between them. */
+  linkedSince(a: number, b: number): number {
+    const link = Math.max(this.wires.wholeSince(a, b), this.wires.wholeSince(b, a))
+    return Math.max(this.wellSince(a), this.wellSince(b), link)
+  }
+
+  /** Prefixes a line of a timeline with the virtual time in seconds. */
+  withTime(line: string): string {
+    return `${(this.clock.monotonic() / 1000).toFixed(3).padStart(8)} ${line}`
   }
 
   /** The number of events processed so far. */

@@ -5,10 +5,15 @@ import type { Alarm, Clock } from '../../base/clock.ts'
 
 export class NodeClock implements Clock {
   readonly #shared: Clock
+  readonly #origin: number
+  /** The latest deadline that has fired. Rounding must not make the time appear earlier. */
+  #reached = 0
   #state: 'running' | 'paused' | 'killed' = 'running'
   #held: (() => void)[] = []
 
-  constructor(shared: Clock) {
+  /** `origin` is the shared time at which this clock's monotonic time is zero. */
+  constructor(shared: Clock, origin = 0) {
+    this.#origin = origin
     this.#shared = shared
   }
 
@@ -25,13 +30,14 @@ export class NodeClock implements Clock {
   }
 
   monotonic(): number {
-    return this.#shared.monotonic()
+    return Math.max(this.#shared.monotonic() - this.#origin, this.#reached)
   }
 
   at(deadline: number, run: () => void): Alarm {
     let isCancelled = false
-    const alarm = this.#shared.at(deadline, () =>
+    const alarm = this.#shared.at(deadline + this.#origin, () =>
       this.#run(() => {
+        this.#reached = Math.max(this.#reached, deadline)
         if (!isCancelled) run()
       }),
     )

@@ -164,7 +164,6 @@ class ShortRun {
   }
 
   #note(line: string): void {
-    const seconds = (this.#cluster.clock.monotonic() / 1000).toFixed(3)
-    this.timeline.push(`${seconds.padStart(8)} ${line}`)
+    this.timeline.push(this.#cluster.withTime(line))
   }
 }

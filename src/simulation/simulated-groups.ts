@@ -31,19 +31,33 @@ export interface SimulatedGroupsOptions extends Omit<GroupEnvironment, 'random' 
   readonly partitions: number
 }
 
+export const GROUP_TYPES = ['classic', 'consumer', 'share', 'streams'] as const
+export type GroupType = (typeof GROUP_TYPES)[number]
+
 export function simulatedGroups(options: SimulatedGroupsOptions): readonly SimulatedGroup[] {
+  return GROUP_TYPES.map((type) => simulatedGroup(type, options))
+}
+
+export function simulatedGroup(type: GroupType, options: SimulatedGroupsOptions): SimulatedGroup {
   const { seed } = options
   const environment = (group: string, firstId: number) => {
     return { ...options, group, firstId, random: randomOf(seed, group) }
   }
   const sessionTimeoutMs = SESSION_TIMEOUT_MS
-  return [
-    new SimulatedReaders({ ...environment('readers', 1000), protocol: 'classic' }),
-    new SimulatedReaders({
-      ...environment('readers-of-the-consumer-protocol', 2000),
-      protocol: 'consumer',
-    }),
-    new SimulatedShareGroup({ ...environment(SHARE_GROUP, 3000), rules: shareRulesOf(seed) }),
-    new SimulatedStreamsGroup({ ...environment('streams', 4000), sessionTimeoutMs }),
-  ]
+  switch (type) {
+    case 'classic':
+      return new SimulatedReaders({ ...environment('readers', 1000), protocol: type })
+    case 'consumer':
+      return new SimulatedReaders({
+        ...environment('readers-of-the-consumer-protocol', 2000),
+        protocol: type,
+      })
+    case 'share':
+      return new SimulatedShareGroup({
+        ...environment(SHARE_GROUP, 3000),
+        rules: shareRulesOf(seed),
+      })
+    case 'streams':
+      return new SimulatedStreamsGroup({ ...environment('streams', 4000), sessionTimeoutMs })
+  }
 }

@@ -431,7 +431,6 @@ class Simulation {
   }
 
   #note(line: string): void {
-    const seconds = (this.#cluster.clock.monotonic() / 1000).toFixed(3)
-    this.timeline.push(`${seconds.padStart(8)} ${line}`)
+    this.timeline.push(this.#cluster.withTime(line))
   }
 }

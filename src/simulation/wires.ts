@@ -296,7 +296,7 @@ class NodeSocket implements Socket, SocketEvents {
       isRequest,
       // Copy the bytes, because the receiver may modify its buffer.
       bytes: Buffer.from(bytes),
-      due: delay < 0 ? Infinity : this.#clock.monotonic() + delay,
+      due: delay < 0 ? Infinity : wires.clock.monotonic() + delay,
     }
     wires.track(parcel, () => this.#socket!.destroy())
     return parcel
@@ -347,7 +347,7 @@ class NodeSocket implements Socket, SocketEvents {
 
   #deliver(delay: number, tell: () => void, parcel?: Packet): void {
     if (delay === 0 && this.#late.length === 0) return tell()
-    this.#late.push({ at: this.#clock.monotonic() + Math.max(0, delay), tell, parcel })
+    this.#late.push({ at: this.#wires.clock.monotonic() + Math.max(0, delay), tell, parcel })
     this.#deliverPending()
   }
 
@@ -361,7 +361,8 @@ class NodeSocket implements Socket, SocketEvents {
     const isLost = wires.isCut(other, this.#own)
     wires.whenWhole(other, this.#own, () => {
       const at = isLost ? Math.max(next.at, wires.resentAt(other, this.#own)) : next.at
-      this.#clock.at(at, () => {
+      const origin = wires.clock.monotonic() - this.#clock.monotonic()
+      this.#clock.at(at - origin, () => {
         this.#isWaiting = false
         if (this.#isClosed || this.#isPaused) return
         // The link may have been cut again in the meantime.

@@ -88,16 +88,6 @@ export class LivenessChecker {
     )
   }
 
-  #troubledAt(a: number, b: number): number {
-    const { wires } = this.#cluster
-    return Math.max(
-      this.#cluster.wellSince(a),
-      this.#cluster.wellSince(b),
-      wires.wholeSince(a, b),
-      wires.wholeSince(b, a),
-    )
-  }
-
   /**
    * Checks that a serving broker does not become fenced while the controller stays the same and
    * the cluster is healthy.
@@ -117,7 +107,7 @@ export class LivenessChecker {
     // A controller that cannot commit delays its heartbeat responses, so a fault on any node
     // excuses the fencing.
     const isTroubled = this.#nodes.some((a) =>
-      this.#nodes.some((b) => this.#troubledAt(a, b) >= before.since),
+      this.#nodes.some((b) => this.#cluster.linkedSince(a, b) >= before.since),
     )
     if (isTroubled) return
     const why = `controller ${controller} stayed active and all processes and links were healthy`

@@ -51,6 +51,14 @@ export class SimulatedClient {
     )
   }
 
+  /** Like `call`, but returns a promise. */
+  ask<Q extends Shape, R extends Shape>(
+    node: number,
+    call: LinkCall<Q, R>,
+  ): Promise<Read<R> | undefined> {
+    return new Promise((resolve) => this.call(node, call, resolve))
+  }
+
   /** Returns a broker id, rotating through all brokers. */
   anyNode(): number {
     return this.#nodes[this.#turn++ % this.#nodes.length]!

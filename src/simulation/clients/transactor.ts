@@ -237,7 +237,7 @@ export class SimulatedTransactor {
     const { to, tries = MAX_TRIES } = question
     for (let left = tries; left > 0; left--) {
       const node = await this.#find(to)
-      const reply = node < 0 ? undefined : await this.#call(node, question)
+      const reply = node < 0 ? undefined : await this.#client.ask(node, question)
       const errorCode = reply === undefined ? undefined : question.errorOf(reply)
       if (errorCode === errors.NONE) return reply
       await new Promise<void>((resolve) => this.#client.later(resolve))
@@ -254,17 +254,10 @@ export class SimulatedTransactor {
     const known = this.#coordinators.get(to)
     if (known !== undefined) return known
     const draft = () => ({ keyType: to, coordinatorKeys: [this.id] })
-    const reply = await this.#call(this.#client.anyNode(), { api: FindCoordinator, draft })
+    const reply = await this.#client.ask(this.#client.anyNode(), { api: FindCoordinator, draft })
     const node = reply?.coordinators[0]?.nodeId ?? -1
     this.#coordinators.set(to, node)
     return node
-  }
-
-  #call<Q extends Shape, R extends Shape>(
-    node: number,
-    call: LinkCall<Q, R>,
-  ): Promise<Read<R> | undefined> {
-    return new Promise((resolve) => this.#client.call(node, call, resolve))
   }
 }
 

@@ -11,12 +11,14 @@
 //   --open           Show the run in the lab, event by event
 //   --quorum         Run random schedules of only the quorum's rules (thousands per second)
 //   --groups         Run short simulations of coordinators and clients, rotating through the scenes
-//   --scene NAME     With --groups, use this scene for every seed
+//   --lasting        Check progress under faults that never end, rotating through their scenes
+//   --scene NAME     With --groups or --lasting, use this scene for every seed
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { setImmediate } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { type Played, playQuorum } from '../../simulation/quorum-seeds.ts'
-import type { Scene } from '../../../src/simulation/scenes/scene.ts'
+import { playLastingRun } from '../../../src/simulation/lasting/lasting-run.ts'
+import { lastingScenes } from '../../../src/simulation/lasting/scenes.ts'
 import { scenes } from '../../../src/simulation/scenes/scenes.ts'
 import { playShortRun } from '../../../src/simulation/short-run.ts'
 import { simulate } from '../../../src/simulation/simulation.ts'
@@ -24,14 +26,15 @@ import type { SimulationSetup } from '../../../src/addons/lab/events.ts'
 import { servePage } from '../lab/browsers.ts'
 
 const LOGS = 'logs/sim'
-const USAGE = `npm run sim -- --seed N | --seeds FROM-TO [--nodes 3|5] [--minutes M] [--moves] [--elr] [--voters] [--dirs] [--open | --quorum | --groups [--scene ${scenes.map(({ name }) => name).join('|')}]]`
+const USAGE = `npm run sim -- --seed N | --seeds FROM-TO [--nodes 3|5] [--minutes M] [--moves] [--elr] [--voters] [--dirs] [--open | --quorum | --groups [--scene ${namesOf(scenes)}] | --lasting [--scene ${namesOf(lastingScenes)}]]`
 
 interface Asked extends Required<Omit<SimulationSetup, 'seed'>> {
   readonly from: number
   readonly to: number
   readonly isQuorum: boolean
   readonly isShort: boolean
-  readonly scene: Scene | undefined
+  readonly isLasting: boolean
+  readonly scene: string | undefined
   readonly isOpened: boolean
 }
 
@@ -45,7 +48,11 @@ async function main(args: readonly string[]): Promise<number> {
   }
   if (asked.isOpened) return open(asked)
   if (asked.from < asked.to || asked.isQuorum) return playAll(asked)
-  return asked.isShort ? showShort(asked) : show(asked)
+  return asked.isShort || asked.isLasting ? showShort(asked) : show(asked)
+}
+
+function namesOf(known: readonly { readonly name: string }[]): string {
+  return known.map(({ name }) => name).join('|')
 }
 
 function read(args: readonly string[]): Asked | undefined {
@@ -57,6 +64,7 @@ function read(args: readonly string[]): Asked | undefined {
     minutes: { ...text, default: '2' },
     quorum: { type: 'boolean', default: false },
     groups: { type: 'boolean', default: false },
+    lasting: { type: 'boolean', default: false },
     scene: text,
     moves: { type: 'boolean', default: false },
     elr: { type: 'boolean', default: false },
@@ -70,11 +78,13 @@ function read(args: readonly string[]): Asked | undefined {
     const [from, to] = [Number(range?.[1]), Number(range?.[2] ?? range?.[1])]
     const [nodes, minutes] = [Number(values.nodes), Number(values.minutes)]
     const { quorum: isQuorum, groups: isShort, open: isOpened, moves, elr, voters, dirs } = values
-    const scene = scenes.find(({ name }) => isShort && name === values.scene)
-    if (values.scene !== scene?.name || (isShort && (isQuorum || isOpened))) return undefined
+    const { lasting: isLasting, scene } = values
+    const known = isLasting ? lastingScenes : isShort ? scenes : []
+    if (scene !== undefined && !known.some(({ name }) => name === scene)) return undefined
+    if ([isLasting, isShort, isQuorum || isOpened].filter(Boolean).length > 1) return undefined
     const isGood = from <= to && (nodes === 3 || nodes === 5) && minutes > 0
     const kind = { nodes, minutes, moves, elr, voters, dirs }
-    return isGood ? { ...kind, from, to, isQuorum, isShort, scene, isOpened } : undefined
+    return isGood ? { ...kind, from, to, isQuorum, isShort, isLasting, scene, isOpened } : undefined
   } catch {
     return undefined
   }
@@ -89,10 +99,11 @@ async function show({ from: seed, ...settings }: Asked): Promise<number> {
   return failure === undefined ? 0 : 1
 }
 
-async function showShort({ from: seed, scene }: Asked): Promise<number> {
-  const { failure, timeline } = await playShortRun(seed, scene)
+async function showShort(asked: Asked): Promise<number> {
+  const seed = asked.from
+  const { failure, timeline } = await play(seed, asked)
   process.stdout.write(`${timeline.join('\n')}\n\n`)
-  process.stdout.write(`seed ${seed}: ${failure?.stack ?? 'everything has recovered'}\n`)
+  process.stdout.write(`seed ${seed}: ${failure?.stack ?? 'all checks passed'}\n`)
   return failure === undefined ? 0 : 1
 }
 
@@ -107,7 +118,9 @@ async function open({ from: seed, nodes, minutes, ...kinds }: Asked): Promise<nu
 
 async function play(seed: number, asked: Asked): Promise<Played> {
   if (asked.isQuorum) return playQuorum(seed)
-  return asked.isShort ? playShortRun(seed, asked.scene) : simulate({ ...asked, seed })
+  const isNamed = ({ name }: { readonly name: string }): boolean => name === asked.scene
+  if (asked.isLasting) return playLastingRun(seed, lastingScenes.find(isNamed))
+  return asked.isShort ? playShortRun(seed, scenes.find(isNamed)) : simulate({ ...asked, seed })
 }
 
 async function playAll(asked: Asked): Promise<number> {
@@ -126,7 +139,7 @@ async function playAll(asked: Asked): Promise<number> {
     if (failure !== undefined) {
       failures++
       mkdirSync(LOGS, { recursive: true })
-      const file = `${LOGS}/${asked.isShort ? 'groups' : 'seed'}-${seed}.log`
+      const file = `${LOGS}/${asked.isLasting ? 'lasting' : asked.isShort ? 'groups' : 'seed'}-${seed}.log`
       writeFileSync(file, `${timeline.join('\n')}\n${failure.stack}\n`)
       process.stdout.write(`seed ${seed}: ${failure.message.slice(0, 200)} (${file})\n`)
     }
