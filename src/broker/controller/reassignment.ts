@@ -1,5 +1,5 @@
 // Pure functions that compute a partition's replicas during a reassignment (KIP-455). The replica
-// list holds both the old and the new replicas, marked by `removing` and `adding`, until all target
+// list holds both the old and the new replicas, marked by `removing` and `adding`, until the new
 // replicas are in sync.
 import type { PartitionImage } from './image.ts'
 
@@ -54,8 +54,9 @@ export function reverted(partition: PartitionImage): {
 }
 
 /**
- * Returns the final assignment and ISR if all target replicas are in `isr`. Otherwise returns the
- * arguments unchanged.
+ * Returns the final assignment and ISR if the new replicas are in `isr`. Otherwise returns the
+ * arguments unchanged. A move to fewer replicas waits for all that remain, so that it does not
+ * shrink the ISR needlessly (KAFKA-19975).
  */
 export function completed(
   assignment: Assignment,
@@ -65,7 +66,8 @@ export function completed(
   const replicas = without(assignment.replicas, removing)
   const remaining = without(isr, removing)
   const isInProgress = adding.length + removing.length > 0
-  const isComplete = remaining.length > 0 && replicas.every((id) => remaining.includes(id))
+  const awaited = adding.length < removing.length ? replicas : without(adding, removing)
+  const isComplete = remaining.length > 0 && awaited.every((id) => remaining.includes(id))
   if (!isInProgress || !isComplete) return { assignment, isr }
   return { assignment: { replicas, adding: [], removing: [] }, isr: remaining }
 }

@@ -68,6 +68,24 @@ function moving(topics: { name: string; partitionIndexes: number[] }[] | null = 
   )
 }
 
+test('does not wait for an old replica that is out of sync', () => {
+  controller.createAssigned('t', [1, 2])
+  inSync('t', 1)
+  reassign('t', [3, 2])
+  inSync('t', 1, 3)
+  expect(partition('t')).toMatch(/^3 2, in sync 3, led by 3/)
+})
+
+test('a move to fewer replicas waits for all that remain', () => {
+  controller.createAssigned('t', [1, 2, 3])
+  inSync('t', 1, 2)
+  reassign('t', [3, 4])
+  inSync('t', 1, 2, 4)
+  expect(moving()).toHaveLength(1)
+  inSync('t', 1, 2, 3, 4)
+  expect(moving()).toEqual([])
+})
+
 test('completes when all new replicas are in sync, and notifies the old leader', () => {
   controller.createAssigned('t', [1, 2])
   expect(reassign('t', [3, 4])).toBe('0 null')
