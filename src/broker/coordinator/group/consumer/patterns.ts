@@ -105,7 +105,7 @@ function hasNewTopics({ environment, state }: GroupContext, since: number): bool
   const { soft } = state
   if (soft.topics.image !== topicsByName) {
     const before = soft.topics.image
-    const isNew = (name: string): boolean => before?.has(name) !== true
+    const isNew = (name: string): boolean => before?.get(name)?.id !== topicsByName.get(name)!.id
     const hasGrown = before === null || [...topicsByName.keys()].some(isNew)
     soft.topics = {
       image: topicsByName,

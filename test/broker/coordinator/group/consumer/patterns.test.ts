@@ -40,6 +40,28 @@ test('a new topic is matched once ten seconds have passed since the last refresh
   expect(topicsOf(alone)).toEqual(['orders', 'orders-us'])
 })
 
+test('a topic that is deleted and created again is matched again', () => {
+  const alone = new ConsumerClient(bench, 'a', { pattern: 'orders.*' })
+  settle(bench, [alone])
+  settle(bench, [alone])
+  // A second pattern causes a refresh while the topic does not exist.
+  bench.cluster = clusterOf({ payments: 1 }, 2)
+  const other = new ConsumerClient(bench, 'b', { pattern: 'pay.*' })
+  other.heartbeat()
+  bench.clock.advance(1)
+  const recreated = clusterOf({ orders: 1, payments: 1 }, 3)
+  const topics = [...recreated.topicsByName.values()].map((topic) =>
+    topic.name === 'orders' ? { ...topic, id: topicId('again') } : topic,
+  )
+  bench.cluster = {
+    ...recreated,
+    topicsByName: new Map(topics.map((topic) => [topic.name, topic])),
+    topicsById: new Map(topics.map((topic) => [topic.id, topic])),
+  }
+  settle(bench, [alone, other])
+  expect([...alone.owned]).toEqual([`${topicId('again')}:0`])
+})
+
 test('an unused pattern is deleted', () => {
   const [first, second] = [
     new ConsumerClient(bench, 'a', { pattern: 'orders.*' }),
