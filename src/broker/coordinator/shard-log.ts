@@ -10,7 +10,7 @@ import { decodeRecords } from '../../../protocol/records/decode.ts'
 import { MalformedFrame } from '../../../protocol/wire/reader.ts'
 import { endTxnMarker } from '../../../storage/producers/producers.ts'
 import type { TxnMarker } from '../../../storage/producers/txn-marker.ts'
-import type { AppendFailure, Appended, StateMachineLog } from '../machine/host.ts'
+import type { AppendFailure, Appended, Replication, StateMachineLog } from '../machine/host.ts'
 
 /** Encodes and decodes the records of one state machine. */
 export interface ShardCodec<Stored> {
@@ -38,6 +38,7 @@ export interface ShardLog {
   flush(): void
   highWatermark(): number
   leaderEpoch(): number
+  replication(): Replication
   startOffset(): number
   /** Returns the offset after the last readable record. */
   endOffset(): number
@@ -69,6 +70,7 @@ export function machineLog<Stored>(options: ShardLogOptions<Stored>): StateMachi
     append: (records) => log.append(codec.encode(records, clock.now())),
     highWatermark: () => log.highWatermark(),
     leaderEpoch: () => log.leaderEpoch(),
+    replication: () => log.replication(),
     replay(visit, done) {
       // Flush first, so that a replay that starts in the middle of a tick also sees that tick's
       // records.

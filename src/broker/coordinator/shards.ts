@@ -214,6 +214,7 @@ const ERROR_CODES: { readonly [Why in RejectionReason]: number } = {
   loading: errors.COORDINATOR_LOAD_IN_PROGRESS,
   'not-leader': errors.NOT_COORDINATOR,
   full: errors.COORDINATOR_NOT_AVAILABLE,
+  'below-min-isr': errors.COORDINATOR_NOT_AVAILABLE,
   late: errors.COORDINATOR_NOT_AVAILABLE,
 }
 

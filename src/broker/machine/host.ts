@@ -1,12 +1,14 @@
 // Runs one replicated state machine on its log, like Apache Kafka's CoordinatorRuntime (see
 // docs/contributing/internals.md). The records from each `decide` call are appended as one atomic
-// batch and applied immediately. Every response, even to a read, is held until the high watermark
-// has passed all records that its `decide` call saw. If an append fails, or the leader epoch
-// changes without a call to `goOn`, the held responses fail and the state is rebuilt from the log.
+// batch and applied immediately. Each response is held until the high watermark has passed all
+// records that its `decide` call saw. Reads do not wait for followers: they see the committed state.
+// If an append fails, or the leader epoch changes without a call to `goOn`, the held responses fail
+// and the state is rebuilt from the log.
 import { assert } from '../../../base/assert.ts'
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
 import type { Random } from '../../../base/random.ts'
+import { CommittedState } from './committed-state.ts'
 import type {
   Effect,
   HostInput,
@@ -24,6 +26,9 @@ export interface AppendFailure {
   readonly failure: string
 }
 
+/** What a commit waits for: only the local write, the followers too, or a larger ISR. */
+export type Replication = 'local' | 'replicated' | 'below-min-isr'
+
 /** The log of one state machine. It is implemented on top of the Raft client or of a partition. */
 export interface StateMachineLog<RecordType> {
   /** Appends the records as one atomic batch with consecutive offsets. */
@@ -31,6 +36,8 @@ export interface StateMachineLog<RecordType> {
   /** The offset after the last committed record. */
   highWatermark(): number
   leaderEpoch(): number
+  /** Needed only for state machines that have `read` or `isWrite`. */
+  replication?(): Replication
   /**
    * Visits every record in the log, then calls `done` with the end offset. The replay may be spread
    * over several ticks or finish synchronously. It may stop without calling `done` if it fails or
@@ -46,7 +53,7 @@ export interface StateMachineLog<RecordType> {
  * The reason that a request fails without a response from the state machine. The host's owner maps
  * it to an error code.
  */
-export type RejectionReason = 'loading' | 'not-leader' | 'full' | 'late'
+export type RejectionReason = 'loading' | 'not-leader' | 'full' | 'late' | 'below-min-isr'
 
 export interface HostOptions<T extends StateMachineTypes> {
   readonly machine: StateMachine<T>
@@ -89,10 +96,22 @@ interface Held<T extends StateMachineTypes> {
   readonly heldAt: number
 }
 
+/**
+ * A new leader's high watermark may be below records that the previous leader acknowledged. Reads
+ * are rejected as 'loading' until it has caught up, but for no longer than this.
+ */
+const MAX_CATCH_UP_MS = 2000
+/** With this many records waiting for replication, only reads are accepted. */
+const MAX_UNCOMMITTED_RECORDS = 1_000_000
+
 export class StateMachineHost<T extends StateMachineTypes> {
   readonly #options: HostOptions<T>
   #phase: 'idle' | 'loading' | 'leading' | 'broken' = 'idle'
   #state: T['state']
+  /** Kept only for a state machine that has `read`. */
+  #committed: CommittedState<T> | undefined
+  /** The end offset and the monotonic time at which the last load finished. */
+  #loaded = { endOffset: 0, at: -Infinity }
   /** The offset after the last record applied. */
   #endOffset = 0
   #leaderEpoch = -1
@@ -176,7 +195,9 @@ export class StateMachineHost<T extends StateMachineTypes> {
       return
     }
     if (token !== undefined) {
-      if (this.#open.size >= maxOpenRequests) {
+      if (this.#settleAtOnce(input, token)) return
+      const uncommitted = this.#committed?.lag ?? 0
+      if (this.#open.size >= maxOpenRequests || uncommitted >= MAX_UNCOMMITTED_RECORDS) {
         this.#refuse(token, 'full')
         return
       }
@@ -205,6 +226,41 @@ export class StateMachineHost<T extends StateMachineTypes> {
     if (due === 0) return
     const leaving = this.#held.splice(0, due)
     for (const { effect } of leaving) this.#release(effect)
+  }
+
+  /** Responds to a read, or rejects a write that cannot be committed. Otherwise returns false. */
+  #settleAtOnce(input: T['input'], token: T['token']): boolean {
+    const { machine, log } = this.#options
+    const replication = log.replication?.() ?? 'local'
+    const highWatermark = log.highWatermark()
+    this.#committed?.advanceTo(highWatermark)
+    if (replication === 'local' || log.leaderEpoch() !== this.#leaderEpoch) return false
+    if (replication === 'replicated' && highWatermark >= this.#endOffset) return false
+    if (this.#read(input, token)) return true
+    if (replication !== 'below-min-isr' || machine.isWrite?.(input) !== true) return false
+    this.#refuse(token, replication)
+    return true
+  }
+
+  #read(input: T['input'], token: T['token']): boolean {
+    if (this.#committed === undefined) return false
+    const { machine, log } = this.#options
+    const context = this.#context()
+    const views = { committed: this.#committed.state, latest: this.#state }
+    let read
+    try {
+      read = machine.read?.(views, input, context)
+    } catch (error) {
+      this.#open.add(token)
+      this.#break(error)
+      return true
+    }
+    if (read === undefined) return false
+    const { endOffset, at } = this.#loaded
+    if (log.highWatermark() < endOffset && context.monotonic - at < MAX_CATCH_UP_MS) {
+      this.#refuse(token, 'loading')
+    } else this.#deliver({ kind: 'answer', token, reply: read.reply })
+    return true
   }
 
   #refuseNew(token: T['token']): void {
@@ -256,11 +312,15 @@ export class StateMachineHost<T extends StateMachineTypes> {
       'the offsets in a batch must be consecutive',
     )
     assert(firstOffset >= this.#endOffset, 'log offsets must increase')
-    for (let i = 0; i < records.length; i++) {
-      this.#options.machine.apply(this.#state, records[i]!, firstOffset + i)
-    }
+    for (let i = 0; i < records.length; i++) this.#apply(records[i]!, firstOffset + i)
     this.#endOffset = lastOffset + 1
     return true
+  }
+
+  #apply(record: T['record'], offset: number): void {
+    this.#options.machine.apply(this.#state, record, offset)
+    this.#committed?.add(record, offset)
+    this.#committed?.advanceTo(this.#options.log.highWatermark())
   }
 
   #execute(effect: EffectOf<T>, now: number): void {
@@ -324,7 +384,10 @@ export class StateMachineHost<T extends StateMachineTypes> {
 
   /** Delivers an effect. A response is dropped if its request was already answered or rejected. */
   #release(effect: Outgoing<T>): void {
-    if (effect.kind === 'answer' && !this.#open.delete(effect.token)) return
+    if (effect.kind === 'send' || this.#open.delete(effect.token)) this.#deliver(effect)
+  }
+
+  #deliver(effect: Outgoing<T>): void {
     try {
       if (effect.kind === 'answer') this.#options.answer(effect.token, effect.reply)
       else this.#options.send?.(effect.message)
@@ -354,16 +417,16 @@ export class StateMachineHost<T extends StateMachineTypes> {
   #load(): void {
     const { machine, log } = this.#options
     const build = ++this.#build
-    const state = machine.create()
     this.#phase = 'loading'
-    this.#state = state
+    this.#state = machine.create()
+    if (machine.read !== undefined) this.#committed = new CommittedState(machine)
     this.#endOffset = 0
     this.#leaderEpoch = log.leaderEpoch()
     log.replay(
       (record, offset) => {
         if (build !== this.#build) return
         try {
-          machine.apply(state, record, offset)
+          this.#apply(record, offset)
         } catch (error) {
           this.#break(error)
         }
@@ -371,6 +434,7 @@ export class StateMachineHost<T extends StateMachineTypes> {
       (endOffset) => {
         if (build !== this.#build) return
         this.#endOffset = endOffset
+        this.#loaded = { endOffset, at: this.#options.clock.monotonic() }
         this.#phase = 'leading'
         const early = this.#deferredInputs
         this.#deferredInputs = []

@@ -55,6 +55,12 @@ export type HostInput =
   | { readonly kind: 'timer'; readonly key: string }
   | { readonly kind: 'loaded' }
 
+export interface StateViews<State> {
+  /** The result of applying only the committed records. It has no unreplicated state. */
+  readonly committed: State
+  readonly latest: State
+}
+
 export interface StateMachine<T extends StateMachineTypes> {
   readonly name: string
   create(): T['state']
@@ -65,4 +71,16 @@ export interface StateMachine<T extends StateMachineTypes> {
   ): Decision<T>
   /** Applies a record to the state. `offset` is the record's offset in the log. */
   apply(state: T['state'], record: T['record'], offset: number): void
+  /**
+   * Responds to a request without waiting for replication, or returns undefined if the request
+   * needs `decide`. It must not change either state or reveal an uncommitted record. The host calls
+   * it only while records wait for followers, or the log is below its minimum ISR.
+   */
+  read?(
+    views: StateViews<T['state']>,
+    input: T['input'],
+    context: DecisionContext<T['image']>,
+  ): { readonly reply: T['reply'] } | undefined
+  /** Whether a request exists only to write, so that it is rejected below the minimum ISR. */
+  isWrite?(input: T['input']): boolean
 }

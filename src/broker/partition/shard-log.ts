@@ -6,7 +6,9 @@ import type { Part } from '../../../protocol/wire/part.ts'
 import { whileInOrder } from '../../../storage/log/batch-order.ts'
 import type { LogSlice } from '../../../storage/log/log-slice.ts'
 import { FileRegion } from '../../../storage/segment/file-region.ts'
+import type { Replication } from '../machine/host.ts'
 import type { Partition } from './partition.ts'
+import { lacksReplicas } from './settings.ts'
 import type { TickScheduler } from './tick-scheduler.ts'
 
 /**
@@ -41,6 +43,12 @@ export class PartitionShardLog {
 
   leaderEpoch(): number {
     return this.#partition.leaderEpoch
+  }
+
+  replication(): Replication {
+    const { replicas, settings } = this.#partition
+    if (replicas === undefined) return 'local'
+    return lacksReplicas(replicas.assignment, settings) ? 'below-min-isr' : 'replicated'
   }
 
   startOffset(): number {

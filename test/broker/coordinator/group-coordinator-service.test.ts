@@ -72,6 +72,17 @@ function fetch(coordinator: GroupCoordinatorService, groupId: string, requireSta
   return settled
 }
 
+function list(coordinator: GroupCoordinatorService): string[] {
+  const listed: string[] = []
+  coordinator.list(
+    { caller: CALLER, request: { statesFilter: [], typesFilter: [] } },
+    ({ reply }) => {
+      for (const { groupId, groupState } of reply!) listed.push(`${groupId} ${groupState}`)
+    },
+  )
+  return listed
+}
+
 function offsetIn(outcome: Outcome<OffsetFetchResponseGroup> | undefined): number | undefined {
   return outcome?.reply?.topics[0]?.partitions[0]?.committedOffset
 }
@@ -110,19 +121,73 @@ test('writes each group to the log of its own partition', () => {
   expect(logs.map((log) => log.batches.length)).toEqual([0, 1, 1, 0])
 })
 
-test('a write, and a read that follows it, wait until the record is committed', () => {
+test('a write, and a read of stable offsets that follows it, wait until the record is committed', () => {
   const { coordinator } = setUp()
   const log = new MemoryShardLog()
   log.committed = 0
   coordinator.elect(coordinator.partitionOf('g'), log)
   const settled = commit(coordinator, 'g', 7)
-  const read = fetch(coordinator, 'g')
+  const read = fetch(coordinator, 'g', true)
   coordinator.committed()
   expect([settled, read]).toEqual([[], []])
   log.committed = log.endOffset()
   coordinator.committed()
   expect(settled).toEqual([errors.NONE])
   expect(offsetIn(read[0])).toBe(7)
+})
+
+test('reads see the committed state while a write waits for replication', () => {
+  const { coordinator } = setUp()
+  const log = new MemoryShardLog()
+  coordinator.elect(coordinator.partitionOf('a'), log)
+  commit(coordinator, 'a', 1)
+  log.committed = log.endOffset()
+  // Both groups are in the same partition.
+  commit(coordinator, 'a', 2)
+  commit(coordinator, 'e', 3)
+  expect(offsetIn(fetch(coordinator, 'a')[0])).toBe(1)
+  expect(list(coordinator)).toEqual(['a Empty'])
+  log.committed++
+  expect(offsetIn(fetch(coordinator, 'a')[0])).toBe(2)
+  expect(list(coordinator)).toEqual(['a Empty'])
+})
+
+test('a classic group is not stable until its assignment is committed', () => {
+  const { coordinator, clock } = setUp()
+  const log = new MemoryShardLog()
+  coordinator.elect(coordinator.partitionOf('g'), log)
+  join(coordinator, 'g')
+  clock.advance(3000)
+  const member = () => {
+    const found = []
+    const call = { caller: CALLER, request: { groups: ['g'] } }
+    coordinator.submit('describe', 'g', call, ({ reply }) => found.push(reply![0]!.members[0]))
+    return found[0]
+  }
+  const { memberId } = member()
+  log.committed = log.endOffset()
+  const assignments = [{ memberId, assignment: Buffer.from('mine') }]
+  const unset = { groupInstanceId: null, protocolType: null, protocolName: null }
+  const request = { groupId: 'g', generationId: 1, memberId, assignments, ...unset }
+  coordinator.submit('sync', 'g', { caller: CALLER, request }, () => undefined)
+  const seen = () => [...list(coordinator), String(member().memberAssignment)]
+  expect(seen()).toEqual(['g CompletingRebalance', ''])
+  log.committed = log.endOffset()
+  commit(coordinator, 'c', 1)
+  expect(seen()).toEqual(['g Stable', 'mine'])
+})
+
+test('a new coordinator gives its high watermark two seconds to catch up before it serves reads', () => {
+  const { coordinator, clock } = setUp()
+  const log = new MemoryShardLog()
+  coordinator.elect(coordinator.partitionOf('g'), log)
+  commit(coordinator, 'g', 1)
+  log.committed = log.endOffset()
+  commit(coordinator, 'g', 2)
+  coordinator.elect(coordinator.partitionOf('g'), log)
+  expect(fetch(coordinator, 'g')[0]!.errorCode).toBe(errors.COORDINATOR_LOAD_IN_PROGRESS)
+  clock.advance(2000)
+  expect(offsetIn(fetch(coordinator, 'g')[0])).toBe(1)
 })
 
 test('committed offsets survive a restart', () => {

@@ -2,7 +2,8 @@
 // docs/contributing/internals.md). It injects random append failures, delayed commits and lost log
 // tails, and checks that the hard state always equals a replay of the log, that no response is sent
 // before the records that its `decide` call saw are committed, and that every request is answered
-// or rejected.
+// or rejected. A read must see exactly the committed records, and a write below the minimum ISR
+// must append nothing.
 import { describe, expect, test } from 'vitest'
 import { Deadlines } from '../../../base/deadlines.ts'
 import { below, seededRandom, type Random } from '../../../base/random.ts'
@@ -54,6 +55,7 @@ class UnreliableLog<RecordType> implements StateMachineLog<RecordType> {
   end = 0
   committed = 0
   epoch = 0
+  isBelowMinIsr = false
   appendedTo = (_endOffset: number): void => undefined
   readonly #random: Random
 
@@ -79,6 +81,10 @@ class UnreliableLog<RecordType> implements StateMachineLog<RecordType> {
 
   leaderEpoch(): number {
     return this.epoch
+  }
+
+  replication() {
+    return this.isBelowMinIsr ? ('below-min-isr' as const) : ('replicated' as const)
   }
 
   replay(
@@ -121,6 +127,12 @@ function playSchedule<T extends StateMachineTypes>(
   const host = new StateMachineHost<T>({
     machine: {
       ...machine,
+      read(views, input, around) {
+        const read = machine.read?.(views, input, around)
+        expect(subject.hard(views.committed)).toEqual(replayed(log.committed))
+        if (read !== undefined) seenEnd.set([...waiting].at(-1), log.committed)
+        return read
+      },
       decide(state, input, around) {
         const decision = machine.decide(state, input, around)
         deciding = []
@@ -152,10 +164,10 @@ function playSchedule<T extends StateMachineTypes>(
     },
     maxOpenRequests: 100,
   })
-  function replayed(): unknown {
+  function replayed(end = Infinity): unknown {
     const state = machine.create()
     log.replay(
-      (record, offset) => machine.apply(state, record, offset),
+      (record, offset) => offset < end && machine.apply(state, record, offset),
       () => undefined,
     )
     return subject.hard(state)
@@ -167,7 +179,12 @@ function playSchedule<T extends StateMachineTypes>(
       const token = subject.token(step)
       const next = subject.input(random, token, host.state())
       if (next.token !== undefined) waiting.add(next.token)
+      const { end } = log
+      log.isBelowMinIsr = step % 10 === 9
       host.submit(next.input, next.token)
+      if (log.isBelowMinIsr && next.token !== undefined && machine.isWrite?.(next.input)) {
+        expect([log.end, waiting.has(next.token)]).toEqual([end, false])
+      }
     } else if (dice < 16) {
       log.commitSome()
       host.committed(log.highWatermark())

@@ -25,6 +25,7 @@ import {
 } from './classic/rebalance.ts'
 import { renewSession } from './classic/session.ts'
 import { syncGroup } from './classic/sync.ts'
+import { committedView } from './committed-view.ts'
 import {
   heartbeatToConsumerGroup,
   joinConsumerGroup,
@@ -83,7 +84,27 @@ export const groupMachine: StateMachine<GroupTypes> = {
     return context
   },
   apply,
+  read(views, input, environment) {
+    if (!('token' in input) || input.kind === 'join' || input.kind === 'sync') return undefined
+    const state = committedView(views, input)
+    if (state === undefined) return undefined
+    const context: GroupContext = { state, environment, records: [], bytes: 0, effects: [] }
+    return { reply: handleImmediateRequest(context, input) }
+  },
+  isWrite: ({ kind }) => WRITES.has(kind),
 }
+
+/** Joins and heartbeats are not listed, because they must keep their members' sessions alive. */
+const WRITES: ReadonlySet<GroupInput['kind']> = new Set([
+  'offset-commit',
+  'txn-offset-commit',
+  'end-transaction',
+  'offset-delete',
+  'delete',
+  'share-offsets-alter',
+  'share-offsets-delete',
+  'share-group-delete',
+] as const)
 
 function route(context: GroupContext, input: GroupInput | HostInput): void {
   switch (input.kind) {

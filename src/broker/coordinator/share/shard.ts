@@ -54,6 +54,7 @@ export const shareMachine: StateMachine<ShareTypes> = {
     if (value === null) partitions.delete(key)
     else partitions.set(key, afterSnapshot(partitions.get(key), of, value, offset))
   },
+  isWrite: ({ kind }) => kind === 'initialize' || kind === 'write' || kind === 'delete',
 }
 
 function route(context: ShareContext, input: ShareInput | HostInput): void {

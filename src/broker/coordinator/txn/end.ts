@@ -35,10 +35,27 @@ export function endTransaction(context: TxnContext, request: Request): OrProduce
       ? validateEndV2(context, known, request)
       : validateEndV1(known, request)
   if (typeof verdict === 'number') return errorReply(verdict)
-  const { producerId, producerEpoch } = known
-  if (verdict === 'is repeated') return { errorCode: errors.NONE, producerId, producerEpoch }
+  if (verdict === 'is repeated') return currentProducer(context, known, request)
   const end = request.clientVersion >= 2 ? prepareEndV2 : prepareEndV1
   return end(context, known, request)
+}
+
+/**
+ * Returns the id and epoch with which the producer continues. A timeout may have used up the last
+ * epoch, which could not be fenced again, so the producer then gets a new id (KAFKA-20090).
+ */
+function currentProducer(
+  context: TxnContext,
+  known: Transaction,
+  { transactionalId, freshProducerId, clientVersion }: Request,
+): OrProducerId<ProducerReply> {
+  const { producerId, producerEpoch } = known
+  if (producerEpoch < LAST_EPOCH || clientVersion < 2)
+    return { errorCode: errors.NONE, producerId, producerEpoch }
+  if (freshProducerId === undefined) return 'needs a producer id'
+  const to = { producerId: freshProducerId, producerEpoch: 0 }
+  change(context, transactionalId, { from: known, to })
+  return { errorCode: errors.NONE, ...to }
 }
 
 function validateEndV1(
@@ -125,14 +142,17 @@ function epochAfter(producerEpoch: number): number {
 }
 
 /**
- * Aborts an open transaction on behalf of its producer, and fences that producer with an epoch that
- * is never handed out.
+ * Aborts an open transaction on behalf of its producer, and fences that producer by bumping its
+ * epoch. With `nextProducerId`, the producer id changes when the abort is complete.
  */
 export function abortAndFence(
   context: TxnContext,
   transactionalId: string,
   known: Transaction,
-  exceededTimeoutMs?: number,
+  {
+    exceededTimeoutMs,
+    nextProducerId = NO_PRODUCER_ID,
+  }: { readonly exceededTimeoutMs?: number; readonly nextProducerId?: number },
 ): void {
   const { transactionVersion } = context.environment.image
   const raisesEpochs = transactionVersion >= 2
@@ -141,7 +161,7 @@ export function abortAndFence(
     to: {
       state: 'PrepareAbort',
       producerEpoch: epochAfter(known.producerEpoch),
-      nextProducerId: NO_PRODUCER_ID,
+      nextProducerId,
       clientVersion: raisesEpochs ? transactionVersion : 0,
     },
     epochBefore: raisesEpochs ? known.producerEpoch : NO_EPOCH,

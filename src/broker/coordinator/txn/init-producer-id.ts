@@ -11,7 +11,14 @@ import {
   errorReply,
 } from './messages.ts'
 import { change, previousProducer, type TxnContext } from './shard-state.ts'
-import { isEnding, isExhausted, NO_EPOCH, NO_PRODUCER_ID, type Transaction } from './transaction.ts'
+import {
+  isEnding,
+  isExhausted,
+  LAST_EPOCH,
+  NO_EPOCH,
+  NO_PRODUCER_ID,
+  type Transaction,
+} from './transaction.ts'
 
 type Request = InitRequest & { readonly freshProducerId: number | undefined }
 
@@ -32,8 +39,12 @@ export function initProducerId(context: TxnContext, request: Request): OrProduce
     return errorReply(errors.PRODUCER_FENCED)
   }
   if (known.state === 'Ongoing') {
-    // The fencing epoch is never handed out. When the request is retried, it gets the next epoch.
-    abortAndFence(context, transactionalId, known)
+    const endsId =
+      isExhausted(known.producerEpoch) && context.environment.image.transactionVersion >= 2
+    const nextProducerId = endsId ? freshProducerId : NO_PRODUCER_ID
+    if (nextProducerId === undefined) return 'needs a producer id'
+    // When the request is retried, it gets the epoch after the fencing epoch.
+    abortAndFence(context, transactionalId, known, { nextProducerId })
     return errorReply(errors.CONCURRENT_TRANSACTIONS)
   }
   return bumpEpoch(context, request, known)
@@ -50,9 +61,11 @@ function bumpEpoch(
     const before = previousProducer(context, transactionalId).epoch
     if (expected.producerEpoch !== before) return errorReply(errors.PRODUCER_FENCED)
     // This is a retry. The producer was already given the current epoch, but missed the response.
-    return writeEmptyTransaction(context, request, { from: known, producerId, producerEpoch })
+    if (producerEpoch < LAST_EPOCH) {
+      return writeEmptyTransaction(context, request, { from: known, producerId, producerEpoch })
+    }
   }
-  const epochBefore = expected === null ? NO_EPOCH : producerEpoch
+  const epochBefore = expected?.producerEpoch ?? NO_EPOCH
   if (!isExhausted(producerEpoch)) {
     const next = { producerId, producerEpoch: producerEpoch + 1 }
     return writeEmptyTransaction(context, request, { from: known, ...next, epochBefore })

@@ -4,7 +4,7 @@
 import { errors } from '../../../../protocol/errors.ts'
 import type { PartitionsRequest } from './messages.ts'
 import { arm, change, fits, type TxnContext } from './shard-state.ts'
-import { hasPartition, isEnding, type Transaction, union } from './transaction.ts'
+import { hasPartition, isEnding, LAST_EPOCH, type Transaction, union } from './transaction.ts'
 
 /** Adds partitions to the transaction, and returns one error code for all of them. */
 export function addPartitions(context: TxnContext, request: PartitionsRequest): number {
@@ -14,6 +14,8 @@ export function addPartitions(context: TxnContext, request: PartitionsRequest): 
   const errorCode = validateProducer(known, request)
   if (known === undefined || errorCode !== errors.NONE) return errorCode
   const isOpen = known.state === 'Ongoing'
+  // Earlier releases could hand out the last epoch, whose transactions a timeout cannot fence.
+  if (!isOpen && known.producerEpoch === LAST_EPOCH) return errors.PRODUCER_FENCED
   const isKnown = partitions.every((one) =>
     one.partitions.every((partition) => hasPartition(known.partitions, one.topic, partition)),
   )

@@ -1,7 +1,7 @@
 // A transaction coordinator shard is the state machine for one partition of __transaction_state. It
 // routes inputs, aborts transactions that time out, removes expired transactional ids and applies
 // records from the log.
-import type { HostInput, StateMachine } from '../../machine/machine.ts'
+import type { HostInput, StateMachine, StateViews } from '../../machine/machine.ts'
 import { abortAndFence, complete, endTransaction } from './end.ts'
 import { initProducerId } from './init-producer-id.ts'
 import type { EndedTransaction, ListedTransaction, TxnReply, TxnRequest } from './messages.ts'
@@ -46,6 +46,33 @@ export const txnMachine: StateMachine<TxnTypes> = {
     if (value === null) hard.transactions.delete(transactionalId)
     else hard.transactions.set(transactionalId, value)
   },
+  read(views, input, environment) {
+    if (input.kind === 'marked') return undefined
+    const state = committedView(views, input)
+    if (state === undefined) return undefined
+    const context: TxnContext = { state, environment, records: [], bytes: 0, effects: [] }
+    const reply = replyTo(context, input)
+    return context.records.length === 0 ? { reply } : undefined
+  },
+  // A request that `read` cannot serve either writes, or depends on an uncommitted write.
+  isWrite: () => true,
+}
+
+/**
+ * Returns a state on which the request can be tried without any effect. A producer's request has
+ * none while a change of its own transactional id is uncommitted, but never waits for other ids.
+ */
+function committedView(
+  { committed, latest }: StateViews<TxnState>,
+  { kind, request }: TxnRequest,
+): TxnState | undefined {
+  if (kind === 'list' || kind === 'describe') return committed
+  const id = request.transactionalId
+  if (committed.hard.transactions.get(id) !== latest.hard.transactions.get(id)) return undefined
+  const { soft } = createTxnState()
+  const before = latest.soft.before.get(id)
+  if (before !== undefined) soft.before.set(id, before)
+  return { hard: committed.hard, soft }
 }
 
 function route(context: TxnContext, input: TxnInput | HostInput): void {
@@ -104,7 +131,9 @@ function abortTimedOut(context: TxnContext): void {
     if (transaction.startTimestamp + transaction.timeoutMs >= environment.now)
       scheduleTimeoutCheck(context)
     else if (fits(context, transactionalId, transaction.partitions)) {
-      abortAndFence(context, transactionalId, transaction, transaction.timeoutMs)
+      abortAndFence(context, transactionalId, transaction, {
+        exceededTimeoutMs: transaction.timeoutMs,
+      })
     } else if (context.records.length > 0) {
       state.soft.isTimeoutCheckScheduled = true
       return arm(context, 'timeouts', 0)

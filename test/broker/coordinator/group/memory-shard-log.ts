@@ -36,6 +36,10 @@ export class MemoryShardLog implements ShardLog {
     return this.epoch
   }
 
+  replication() {
+    return this.committed === null ? ('local' as const) : ('replicated' as const)
+  }
+
   startOffset(): number {
     return 0
   }
