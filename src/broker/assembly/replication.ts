@@ -2,6 +2,7 @@
 // to their leaders. A standalone node has no replication.
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadlines } from '../../../base/deadlines.ts'
+import type { Logger } from '../../../base/logger.ts'
 import type { ConfigLayers } from '../../config/layers.ts'
 import type { BrokerConfig } from '../../config/load.ts'
 import type { MetadataImage } from '../controller/image.ts'
@@ -27,6 +28,7 @@ export interface ReplicationDeps {
   readonly network: Network
   readonly scheduler: TickScheduler
   readonly layers: () => ConfigLayers
+  readonly log: Logger
   note(line: string): void
 }
 
@@ -62,7 +64,7 @@ export function replication(deps: ReplicationDeps): ReplicationManager | undefin
     settleSoon: (partition) => scheduler.dirty(partition),
     truncate: (partition, offset, removed) =>
       partitions.truncations.add(partition, offset, removed),
-    note: (line) => deps.note(line),
+    log: deps.log,
     image: () => metadata.image(),
     connect(brokerId) {
       const endpoints = metadata.image().brokers.get(brokerId)?.endpoints

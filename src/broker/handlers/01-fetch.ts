@@ -10,6 +10,7 @@ import type { AbortedTxn } from '../../../storage/segment/txn-index.ts'
 import { fetchKey, type FetchContext, type FetchPartition } from '../partition/fetch-session.ts'
 import type { Isolation, Partition } from '../partition/partition.ts'
 import type { ReadWaiter } from '../partition/purgatory.ts'
+import { hasDeletedRecords } from '../partition/replica-tracker.ts'
 import type { Telemetry } from '../../telemetry/telemetry.ts'
 import type { ReplicationQuotaManager } from '../quotas/replication-throttle.ts'
 import { type Mutable, handle, type DeferredResponse, type RequestContext } from './handler.ts'
@@ -109,6 +110,8 @@ class PendingFetch implements ReadWaiter {
   readonly #isolation: Isolation
   /** The broker ID of the fetching follower, or a negative number for a consumer. */
   readonly #replicaId: number
+  /** True if the request comes from an earlier process of a broker that has since restarted. */
+  readonly #isStaleFollower: boolean = false
   /** True for consumers whose Fetch version allows reading from followers (KIP-392). */
   readonly #readsFollowers: boolean
   /**
@@ -138,7 +141,11 @@ class PendingFetch implements ReadWaiter {
     this.#readsFollowers = this.#replicaId < 0 && context.version >= 11
     if (this.#replicaId >= 0) {
       context.meter?.exempt()
-      const { leaderThrottle } = context.node
+      const { leaderThrottle, metadata } = context.node
+      const { replicaEpoch } = request.replicaState
+      const broker = metadata.image().brokers.get(this.#replicaId)
+      this.#isStaleFollower =
+        replicaEpoch !== -1 && broker?.fenced === false && broker.epoch > replicaEpoch
       if (leaderThrottle.isSet()) this.#throttle = leaderThrottle
     }
     this.#maxBytes = Math.min(
@@ -298,11 +305,13 @@ class PendingFetch implements ReadWaiter {
     if (isUnknown) return failed(errors[isNew ? 'UNKNOWN_LEADER_EPOCH' : 'NOT_LEADER_OR_FOLLOWER'])
     if (asked.lastFetchedEpoch >= 0) {
       const end = partition.log.endOffsetForEpoch(asked.lastFetchedEpoch)
-      if (end === undefined) return failed(errors.OFFSET_OUT_OF_RANGE)
+      const isDeleted = asked.fetchOffset < partition.log.logStartOffset
+      if (end === undefined || isDeleted) return failed(errors.OFFSET_OUT_OF_RANGE)
       if (end.epoch < asked.lastFetchedEpoch || end.endOffset < asked.fetchOffset) {
         return { asked, reply: diverging(asked.partition, partition, end), records: null }
       }
     }
+    if (this.#isStaleFollower) return failed(errors.NOT_LEADER_OR_FOLLOWER)
     const empty =
       this.#redirectedResult(partition, asked) ?? this.#throttledResult(partition, asked)
     if (empty !== undefined) return empty
@@ -380,10 +389,11 @@ class PendingFetch implements ReadWaiter {
     if (this.#initialHighWatermarks?.some((previous, i) => read[i]!.reply.highWatermark > previous))
       return true
     let bytes = 0
-    for (const { reply, records, isUnknown, hasLaterSegments } of read) {
+    for (const { asked, reply, records, isUnknown, hasLaterSegments } of read) {
       if (isUnknown) continue
       if (hasLaterSegments) return true
       if (reply.errorCode !== errors.NONE || mustSend(reply)) return true
+      if (this.#replicaId >= 0 && movesStart(asked, reply)) return true
       bytes += records?.byteLength ?? 0
     }
     return bytes >= Math.min(this.#request.minBytes, this.#maxBytes)
@@ -513,6 +523,16 @@ function refused(partitionIndex: number, errorCode: number, version: number): Pa
  */
 function mustSend({ divergingEpoch, preferredReadReplica }: PartitionReply): boolean {
   return divergingEpoch !== undefined || preferredReadReplica !== undefined
+}
+
+/**
+ * Whether the response advances a follower's log start offset. DeleteRecords and the follower's
+ * return to the ISR wait for that.
+ */
+function movesStart(asked: FetchPartition, { logStartOffset = -1 }: PartitionReply): boolean {
+  return (
+    asked.fetchOffset >= logStartOffset && hasDeletedRecords(asked.logStartOffset, logStartOffset)
+  )
 }
 
 /**

@@ -4,7 +4,6 @@
 // flight at a time. The fetch offset tells the leader what this replica has, so records are synced
 // first if flush.messages requires it.
 import { minOf } from '../../../base/arrays.ts'
-import type { Clock } from '../../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
 import { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
@@ -15,12 +14,12 @@ import type { Truncated } from '../../../storage/log/log.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import type { Link } from '../../net/link.ts'
 import type { ReplicationQuotaManager } from '../quotas/replication-throttle.ts'
+import { FetcherLog, type FetcherLogOptions } from './fetcher-log.ts'
 import type { Partition } from './partition.ts'
 
 type PartitionResponse = ResponseOf<typeof Fetch>['responses'][number]['partitions'][number]
 
-export interface FetcherOptions {
-  readonly clock: Clock
+export interface FetcherOptions extends FetcherLogOptions {
   readonly deadlines: Deadlines
   readonly nodeId: number
   brokerEpoch(): number
@@ -42,7 +41,6 @@ export interface FetcherOptions {
    * is done.
    */
   truncate(partition: Partition, offset: number, removed?: Truncated): void
-  note(line: string): void
 }
 
 interface Followed {
@@ -52,6 +50,7 @@ interface Followed {
   notBefore: number
   /** The backoff to apply after the next error. */
   waitMs: number
+  readonly log: FetcherLog
 }
 
 /**
@@ -66,6 +65,12 @@ const FIRST_WAIT_MS = 20
  */
 const MAX_SYNC_WAIT_MS = 20
 
+/**
+ * How long after a partition is added the requests use a short wait. More partitions are likely to
+ * follow, and the leader may not know the new one yet.
+ */
+const CHANGING_MS = 500
+
 /** ListOffsets timestamps for the leader's log start offset and log end offset. */
 const EARLIEST = -2
 const LATEST = -1
@@ -76,12 +81,24 @@ export class ReplicaFetcher {
   /** The number of Fetch requests sent. */
   fetches = 0
   readonly #options: FetcherOptions
-  readonly #link: Link
-  /** Keyed by object, not by name, because a deleted topic's name may be reused immediately. */
+  readonly #leader: number
+  readonly #log: FetcherLog
+  #link: Link
+  /**
+   * The partitions in fetch order. One that returned records moves to the end, because only the
+   * first with records may exceed the size limits. Keyed by object, not by name, because a deleted
+   * topic's name may be reused immediately.
+   */
   readonly #followed = new Map<Partition, Followed>()
   #state: 'idle' | 'asking' | 'stopped' = 'idle'
   /** True if partitions were added since the last request. */
   #hasNew = false
+  /** The monotonic time at which a partition was last added to a running fetcher. */
+  #addedAt = -Infinity
+  /** The monotonic time until which the leader may hold the request in flight. */
+  #heldUntil = -Infinity
+  /** True if this fetcher has closed the connection of the request in flight. */
+  #isInterrupted = false
   /** The partitions whose fsync the next request is waiting for. */
   #syncing: readonly Partition[] = []
   /** The monotonic time until which the next request waits for those fsyncs. */
@@ -90,7 +107,9 @@ export class ReplicaFetcher {
   #waitMs = FIRST_WAIT_MS
   #retry: Deadline | undefined
 
-  constructor(options: FetcherOptions, link: Link) {
+  constructor(options: FetcherOptions, leader: number, link: Link) {
+    this.#leader = leader
+    this.#log = new FetcherLog(options, `from broker ${leader}`)
     this.#options = options
     this.#link = link
   }
@@ -100,7 +119,9 @@ export class ReplicaFetcher {
   }
 
   add(partition: Partition): void {
-    this.#followed.set(partition, { isCaughtUp: false, notBefore: 0, waitMs: FIRST_WAIT_MS })
+    const log = new FetcherLog(this.#options, `${partition.name} from broker ${this.#leader}`)
+    this.#followed.set(partition, { isCaughtUp: false, notBefore: 0, waitMs: FIRST_WAIT_MS, log })
+    if (this.fetches > 0) this.#addedAt = this.#options.clock.monotonic()
     // A power loss may have left a gap in the middle of the log. Truncating there is safe: the
     // leader has the records, and this broker left the ISR when it registered.
     const { gapFrom, logStartOffset } = partition.log
@@ -112,14 +133,32 @@ export class ReplicaFetcher {
   }
 
   /**
-   * Fetches newly added partitions now, because acks=all writes are waiting for them. The leader
-   * may hold the request in flight for replica.fetch.wait.max.ms, so the fetcher reconnects instead
-   * of waiting for its response.
+   * Fetches newly added partitions now, because acks=all writes are waiting for them. If the leader
+   * may still hold the request in flight for long, the fetcher reconnects instead of waiting. The
+   * requests after that have a short wait, so a series of new partitions interrupts only one.
    */
   #fetchNewPartitions(): void {
-    if (!this.#hasNew || this.#state === 'stopped') return
-    if (this.#state === 'asking' && this.#retry === undefined) this.#link.close(false)
+    if (!this.#hasNew) return
+    const isHeld = this.#heldUntil - this.#options.clock.monotonic() > 2 * FIRST_WAIT_MS
+    if (!this.#isInFlight) this.#next()
+    else if (isHeld) {
+      this.#isInterrupted = true
+      this.#link.close(false)
+    }
+  }
+
+  get #isInFlight(): boolean {
+    return this.#state === 'asking' && this.#retry === undefined
+  }
+
+  /** Continues on another connection to the same leader. */
+  reconnect(link: Link): void {
+    const previous = this.#link
+    this.#link = link
+    this.#waitMs = FIRST_WAIT_MS
+    if (this.#isInFlight) this.#isInterrupted = true
     else this.#next()
+    previous.close()
   }
 
   remove(partition: Partition): void {
@@ -164,12 +203,26 @@ export class ReplicaFetcher {
       this.#later(Math.max(this.#syncsUntil - now, FIRST_WAIT_MS))
       return
     }
+    this.#fetch(partitions, now)
+  }
+
+  /** Shortens the wait if partitions that this request leaves out are waiting for the next one. */
+  #maxWaitMs(now: number): number {
+    let waitMs = now - this.#addedAt < CHANGING_MS ? 0 : Infinity
+    for (const [partition, { notBefore }] of this.#followed) {
+      if (partition.state === 'truncating' || isSyncing(partition)) waitMs = 0
+      else if (notBefore > now) waitMs = Math.min(waitMs, Math.ceil(notBefore - now))
+    }
+    return Math.min(this.#options.maxWaitMs, Math.max(waitMs, FIRST_WAIT_MS))
+  }
+
+  #fetch(partitions: readonly Partition[], now: number): void {
+    const { nodeId, minBytes, maxBytes } = this.#options
+    const maxWaitMs = this.#maxWaitMs(now)
     this.#state = 'asking'
     this.#hasNew = false
-    const { nodeId, minBytes, maxBytes } = this.#options
-    // Keep the wait short if partitions that were left out are waiting for the next request.
-    const isBusy = followed.some(([one]) => one.state === 'truncating' || isSyncing(one))
-    const maxWaitMs = Math.min(this.#options.maxWaitMs, isBusy ? FIRST_WAIT_MS : Infinity)
+    this.#isInterrupted = false
+    this.#heldUntil = now + maxWaitMs
     const draft = () => ({
       replicaState: { replicaId: nodeId, replicaEpoch: this.#options.brokerEpoch() },
       maxWaitMs,
@@ -184,7 +237,10 @@ export class ReplicaFetcher {
     // The response buffer is borrowed. The logs copy the batches before the callback returns.
     this.#link.call({ api: Fetch, draft }, (result) => {
       if (this.#state === 'stopped') return
-      if (!('reply' in result)) return this.#hasNew ? this.#next() : this.#failed()
+      this.#heldUntil = -Infinity
+      if (!('reply' in result)) {
+        return this.#isInterrupted ? this.#next() : this.#failed('no response', now, result.message)
+      }
       for (const { topicId, partitions: responses } of result.reply.responses) {
         for (const response of responses) {
           const partition = asked.get(`${topicId} ${response.partitionIndex}`)
@@ -192,7 +248,9 @@ export class ReplicaFetcher {
           this.#handleResponse(partition, response)
         }
       }
-      if (result.reply.errorCode !== errors.NONE) return this.#failed()
+      const { errorCode } = result.reply
+      if (errorCode !== errors.NONE) return this.#failed(rejectedWith(errorCode), now)
+      this.#log.succeeded()
       this.#waitMs = FIRST_WAIT_MS
       const { clock } = this.#options
       this.#syncsUntil = clock.monotonic() + MAX_SYNC_WAIT_MS
@@ -202,14 +260,15 @@ export class ReplicaFetcher {
     })
   }
 
+  /** Groups adjacent partitions by topic. A topic may appear twice, which preserves the order. */
   #topicsOf(partitions: readonly Partition[]) {
-    const byTopic = new Map<string, Partition[]>()
+    const runs: [string, Partition[]][] = []
     for (const partition of partitions) {
-      const known = byTopic.get(partition.topicId)
-      if (known === undefined) byTopic.set(partition.topicId, [partition])
-      else known.push(partition)
+      const last = runs.at(-1)
+      if (last?.[0] === partition.topicId) last[1].push(partition)
+      else runs.push([partition.topicId, [partition]])
     }
-    return [...byTopic].map(([topicId, ofTopic]) => ({
+    return runs.map(([topicId, ofTopic]) => ({
       topicId,
       partitions: ofTopic.map(({ index, log, leaderEpoch }) => ({
         partition: index,
@@ -249,14 +308,20 @@ export class ReplicaFetcher {
   #append(partition: Partition, response: PartitionResponse): void {
     const { log } = partition
     const bytes = response.records ?? EMPTY
-    const end = wholeBatches(bytes)
-    if (end < 0) {
-      this.#options.note(`${partition.name}: the leader sent a corrupt batch; fetching it again`)
-      return this.#delay(partition)
+    const end = wholeBatches(bytes, partition.leaderEpoch)
+    if (end < 0) return this.#delay(partition, 'the leader sent a corrupt batch', false)
+    if (end === 0 && nextBatch(bytes, 0, bytes.length) > 0) {
+      return this.#delay(partition, "the leader's records are from a later leader epoch")
     }
-    const isBehind = end > 0 && batch.at(bytes, 0).baseOffset < log.logEndOffset
-    const isEmpty = log.logStartOffset === log.logEndOffset
-    if (isBehind && !isEmpty) return this.#delay(partition)
+    const { logStartOffset, logEndOffset } = log
+    const isBehind = end > 0 && batch.at(bytes, 0).baseOffset < logEndOffset
+    if (isBehind && logStartOffset < logEndOffset) {
+      // The logs diverged below the leader's log start offset, so no local record is needed.
+      const isObsolete = logEndOffset <= response.logStartOffset
+      if (isObsolete) return this.#options.truncate(partition, logEndOffset, 'all')
+      const overlap = `the leader's batch at offset ${batch.baseOffset} overlaps the local log`
+      return this.#delay(partition, `${overlap}, which ends at ${logEndOffset}`, false)
+    }
     if (isBehind) {
       // This empty log starts at the leader's log start offset, which is inside the first batch.
       const failure = log.truncateFullyAndStartAt(batch.baseOffset)
@@ -270,8 +335,12 @@ export class ReplicaFetcher {
     if (start > log.logStartOffset) log.moveStartTo(start)
     const followed = this.#followed.get(partition)
     if (followed === undefined) return
+    followed.log.succeeded()
     followed.waitMs = FIRST_WAIT_MS
     followed.isCaughtUp = log.logEndOffset >= response.highWatermark
+    if (end === 0) return
+    this.#followed.delete(partition)
+    this.#followed.set(partition, followed)
   }
 
   #truncateToLeader(
@@ -288,7 +357,7 @@ export class ReplicaFetcher {
    * Handles OFFSET_OUT_OF_RANGE: the leader's log starts after this one ends, or ends before it.
    */
   #findRange(partition: Partition): void {
-    this.#delay(partition)
+    this.#delay(partition, rejectedWith(errors.OFFSET_OUT_OF_RANGE))
     const { leaderEpoch } = partition
     const offsetAt = (timestamp: number, found: (offset: number) => void): void => {
       const asked = { partitionIndex: partition.index, currentLeaderEpoch: leaderEpoch, timestamp }
@@ -321,24 +390,22 @@ export class ReplicaFetcher {
       errorCode === errors.UNKNOWN_LEADER_EPOCH ||
       errorCode === errors.FENCED_LEADER_EPOCH ||
       errorCode === errors.UNKNOWN_TOPIC_ID
-    if (!isUsual) {
-      this.#options.note(
-        `${partition.name}: the leader rejected a fetch with ${errorName(errorCode)}`,
-      )
-    }
-    this.#delay(partition)
+    this.#delay(partition, rejectedWith(errorCode), isUsual)
   }
 
-  #delay(partition: Partition): void {
+  #delay(partition: Partition, cause: string, isUsual = true): void {
     const followed = this.#followed.get(partition)
     const { clock, backoffMs } = this.#options
     if (followed === undefined) return
+    if (isUsual) followed.log.failed(cause)
+    else followed.log.failedUnexpectedly(cause)
     followed.notBefore = clock.monotonic() + followed.waitMs
     followed.waitMs = Math.min(followed.waitMs * 2, backoffMs)
   }
 
   /** Backs off after a request has failed as a whole. */
-  #failed(): void {
+  #failed(cause: string, since: number, detail = cause): void {
+    this.#log.failed(cause, since, detail)
     const waitMs = this.#waitMs
     this.#waitMs = Math.min(waitMs * 2, this.#options.backoffMs)
     this.#later(waitMs)
@@ -361,6 +428,10 @@ export class ReplicaFetcher {
 
 const EMPTY = Buffer.alloc(0)
 
+function rejectedWith(errorCode: number): string {
+  return `the leader rejected a fetch with ${errorName(errorCode)}`
+}
+
 /** Whether flush.messages requires an fsync that has not finished yet. */
 function isSyncing({ state, log }: Partition): boolean {
   const isOpen = state === 'follower' && log.state === 'open'
@@ -369,14 +440,16 @@ function isSyncing({ state, log }: Partition): boolean {
 
 /**
  * Returns the position at which the complete batches end, or -1 if a CRC check fails. A partial
- * batch at the end is ignored.
+ * batch at the end is ignored. So are the batches from a leader epoch after `leaderEpoch`, because
+ * this log has not been compared with that leader's yet (KAFKA-18723).
  */
-function wholeBatches(bytes: Uint8Array): number {
+function wholeBatches(bytes: Uint8Array, leaderEpoch: number): number {
   let at = 0
   while (at < bytes.length) {
     const size = nextBatch(bytes, at, bytes.length)
     if (size === 0) return at
     if (!batch.at(bytes, at).verifyCrc()) return -1
+    if (batch.partitionLeaderEpoch > leaderEpoch) return at
     at += size
   }
   return at

@@ -11,7 +11,7 @@ interface Follower {
   readonly logStartOffset: number
   /**
    * The last monotonic time at which the follower was caught up, meaning that it has now fetched
-   * every record that the leader had at that time.
+   * every record that the leader had at that time. It is -Infinity if that never happened.
    */
   readonly caughtUpAt: number
   readonly fetchedAt: number
@@ -34,6 +34,13 @@ export interface FollowerFetch {
 export interface IsrMember {
   readonly brokerId: number
   readonly brokerEpoch: number
+}
+
+interface LeaderOffsets {
+  readonly start: number
+  readonly epochStart: number
+  readonly highWatermark: number
+  readonly end: number
 }
 
 export interface IsrLimits {
@@ -65,6 +72,12 @@ export class ReplicaTracker {
    */
   readonly #proposed = new Set<number>()
   #isProposalInFlight = false
+  /**
+   * The followers outside the ISR that have fetched since the last proposal. Only they can join,
+   * because a silent follower stays level with a high watermark that does not move.
+   */
+  readonly #applicants = new Set<number>()
+  #isLagCheckDue = false
 
   constructor(ownId: number, assignment: Assignment, now: number) {
     this.#ownId = ownId
@@ -82,6 +95,7 @@ export class ReplicaTracker {
     if (assignment.partitionEpoch <= before.partitionEpoch) return
     this.#assignment = assignment
     this.clearProposal()
+    for (const id of assignment.isr) this.#applicants.delete(id)
     if (assignment.leaderEpoch > before.leaderEpoch) this.#begin(now)
   }
 
@@ -125,9 +139,18 @@ export class ReplicaTracker {
       ? now
       : reachedPreviousEnd
         ? before.fetchedAt
-        : (before?.caughtUpAt ?? -1)
+        : (before?.caughtUpAt ?? -Infinity)
     const progress = { endOffset: offset, logStartOffset, caughtUpAt, fetchedAt: now, leaderEnd }
     this.#followers.set(replicaId, { ...progress, brokerEpoch })
+    if (!this.#assignment.isr.includes(replicaId)) this.#applicants.add(replicaId)
+  }
+
+  /**
+   * Makes proposals drop the followers that lag, until none is left. At other times they stay, so
+   * that a follower that has just joined at the high watermark has time to reach the log end.
+   */
+  requestLagCheck(): void {
+    this.#isLagCheckDue = true
   }
 
   /**
@@ -157,18 +180,15 @@ export class ReplicaTracker {
    * Returns the ISR to propose. Returns undefined if a proposal is in flight, or if the ISR is
    * unchanged and no earlier proposal may have added a member.
    */
-  proposeIsr(
-    log: { readonly end: number; readonly highWatermark: number; readonly epochStart: number },
-    limits: IsrLimits,
-    now: number,
-  ): readonly IsrMember[] | undefined {
+  proposeIsr(log: LeaderOffsets, limits: IsrLimits, now: number): readonly IsrMember[] | undefined {
     if (this.#isProposalInFlight) return undefined
     const { replicas, isr } = this.#assignment
-    const joinsFrom = Math.max(log.highWatermark, log.epochStart)
     // Sorted by broker id, which is the order that Apache Kafka's leaders send.
     const proposedIsr = replicas
       .toSorted((a, b) => a - b)
-      .filter((id) => this.#isInSync(id, { end: log.end, joinsFrom }, limits, now))
+      .filter((id) => this.#isInSync(id, log, limits, now))
+    this.#applicants.clear()
+    if (isr.every((id) => proposedIsr.includes(id))) this.#isLagCheckDue = false
     const isSame = proposedIsr.length === isr.length && proposedIsr.every((id) => isr.includes(id))
     // If a proposal got no response and its follower has since gone, that follower blocks the high
     // watermark until the controller confirms that the ISR is unchanged.
@@ -182,20 +202,20 @@ export class ReplicaTracker {
     }))
   }
 
-  #isInSync(
-    id: number,
-    log: { readonly end: number; readonly joinsFrom: number },
-    limits: IsrLimits,
-    now: number,
-  ): boolean {
+  #isInSync(id: number, log: LeaderOffsets, limits: IsrLimits, now: number): boolean {
     if (id === this.#ownId) return true
     const follower = this.#followers.get(id)
     if (follower === undefined) return false
     if (this.#assignment.isr.includes(id)) {
+      if (!this.#isLagCheckDue) return true
       return follower.endOffset >= log.end || now - follower.caughtUpAt <= limits.lagMaxMs
     }
+    const hasApplied = this.#applicants.has(id) || this.#proposed.has(id)
+    if (!hasApplied || now - follower.fetchedAt > limits.lagMaxMs) return false
+    // As the next leader, such a follower would serve the deleted records again.
+    if (hasDeletedRecords(follower.logStartOffset, log.start)) return false
     const isSameProcess = limits.liveEpoch(id) === follower.brokerEpoch
-    return isSameProcess && follower.endOffset >= log.joinsFrom
+    return isSameProcess && follower.endOffset >= Math.max(log.highWatermark, log.epochStart)
   }
 
   /** Clears the pending proposal, so that a new one can be made. */
@@ -220,6 +240,11 @@ export class ReplicaTracker {
       this.#followers.set(id, { ...nothing, fetchedAt: now, caughtUpAt: now })
     }
   }
+}
+
+/** Compares log start offsets. A follower reports -1 if it does not know its own. */
+export function hasDeletedRecords(followerStart: number, leaderStart: number): boolean {
+  return followerStart >= 0 && followerStart < leaderStart
 }
 
 function couldJoin(id: number, follower: Follower, limits: IsrLimits, now: number): boolean {

@@ -27,13 +27,18 @@ export interface ReplicationOptions extends FetcherOptions {
   readonly lagMaxMs: number
 }
 
+/** The delay before a failed AlterPartition request is sent again. */
+const RETRY_MS = 200
+
 export class ReplicationManager {
   readonly #options: ReplicationOptions
   readonly #fetchers = new Map<number, ReplicaFetcher>()
   /** Which broker each followed partition is fetched from. */
   readonly #sources = new Map<Partition, { readonly leader: number; readonly epoch: number }>()
-  /** Partitions with an incomplete ISR that a follower has fetched since the last check. */
-  readonly #maybeJoined = new Set<Partition>()
+  /** The broker epoch of the leader's process for which each fetcher's connection was made. */
+  readonly #connectedTo = new WeakMap<ReplicaFetcher, number | undefined>()
+  /** Partitions whose ISR is checked as soon as no AlterPartition request is in flight. */
+  readonly #toCheck = new Set<Partition>()
   #isAlterInFlight = false
   #isStopped = false
 
@@ -56,14 +61,21 @@ export class ReplicationManager {
     for (const partition of this.#sources.keys()) {
       if (partition.state === 'deleted') this.#leave(partition)
     }
+    for (const [leader, fetcher] of this.#fetchers) {
+      // A leader that has restarted may have another address, and the old connection may hang.
+      if (this.#connectedTo.get(fetcher) !== image.brokers.get(leader)?.epoch) this.#connect(leader)
+    }
     for (const name of topics) {
       for (const assignment of image.topicsByName.get(name)?.partitions ?? []) {
         const { index, leader, leaderEpoch } = assignment
         const partition = this.#options.partitions.held(name, index)
         if (partition === undefined) continue
         this.#source(partition, leader, leaderEpoch)
+        // A check that was due during the previous proposal can run now.
+        if (partition.replicas !== undefined) this.#toCheck.add(partition)
       }
     }
+    this.#checkInSync()
   }
 
   /**
@@ -86,20 +98,19 @@ export class ReplicationManager {
   /** Notes that a follower has fetched, so it may be ready to join the ISR. */
   fetched(partition: Partition): void {
     const { isr, replicas } = partition.replicas?.assignment ?? { isr: [], replicas: [] }
-    if (isr.length < replicas.length) this.#maybeJoined.add(partition)
+    if (isr.length < replicas.length) this.#toCheck.add(partition)
   }
 
   /** Runs at the end of a tick, after the high watermarks have advanced. */
   endTick(): void {
     for (const fetcher of this.#fetchers.values()) fetcher.endTick()
-    if (this.#maybeJoined.size === 0 || this.#isAlterInFlight) return
-    const partitions = [...this.#maybeJoined]
-    this.#maybeJoined.clear()
-    this.#checkInSync(partitions)
+    this.#checkInSync()
   }
 
-  #checkInSync(partitions: Iterable<Partition>): void {
-    if (this.#isAlterInFlight || this.#isStopped) return
+  #checkInSync(): void {
+    if (this.#toCheck.size === 0 || this.#isAlterInFlight || this.#isStopped) return
+    const partitions = [...this.#toCheck]
+    this.#toCheck.clear()
     const asked = new Map<Uuid, { partition: Partition; isr: readonly IsrMember[] }[]>()
     for (const partition of partitions) {
       const isr = this.#proposeIsr(partition)
@@ -139,13 +150,19 @@ export class ReplicationManager {
   }
 
   #fetcherOf(leader: number): ReplicaFetcher | undefined {
+    if (!this.#fetchers.has(leader)) this.#connect(leader)
+    return this.#fetchers.get(leader)
+  }
+
+  /** Connects the leader's fetcher to the leader's current process, and creates it if needed. */
+  #connect(leader: number): void {
+    const link = this.#isStopped ? undefined : this.#options.connect(leader)
+    if (link === undefined) return
     const known = this.#fetchers.get(leader)
-    if (known !== undefined) return known
-    const link = this.#options.connect(leader)
-    if (link === undefined) return undefined
-    const fetcher = new ReplicaFetcher(this.#options, link)
+    known?.reconnect(link)
+    const fetcher = known ?? new ReplicaFetcher(this.#options, leader, link)
     this.#fetchers.set(leader, fetcher)
-    return fetcher
+    this.#connectedTo.set(fetcher, this.#options.image().brokers.get(leader)?.epoch)
   }
 
   #proposeIsr(partition: Partition): readonly IsrMember[] | undefined {
@@ -153,7 +170,12 @@ export class ReplicationManager {
     if (replicas === undefined || partition.state !== 'leader') return undefined
     const { clock, lagMaxMs } = this.#options
     const liveEpoch = liveEpochIn(this.#options.image().brokers)
-    const state = { end: log.promisedEndOffset, highWatermark, epochStart }
+    const state = {
+      start: log.logStartOffset,
+      end: log.promisedEndOffset,
+      highWatermark,
+      epochStart,
+    }
     return replicas.proposeIsr(state, { lagMaxMs, liveEpoch }, clock.monotonic())
   }
 
@@ -180,16 +202,26 @@ export class ReplicationManager {
     this.#options.alterPartition(request, (reply) => {
       this.#isAlterInFlight = false
       if (this.#isStopped) return
+      const failed: Partition[] = []
       const answers = 'refused' in reply ? [] : reply.topics
       for (const [topicId, partitions] of asked) {
         const ofTopic = answers.find((topic) => topic.topicId === topicId)?.partitions
         for (const { partition } of partitions) {
           const answer = ofTopic?.find((one) => one.partitionIndex === partition.index)
-          settleIsr(partition, answer)
+          if (settleIsr(partition, answer) === 'retry') failed.push(partition)
           // A follower that was not admitted to the ISR no longer holds back the high watermark.
           this.#options.settleSoon(partition)
         }
       }
+      if (failed.length > 0) this.#retry(failed)
+    })
+  }
+
+  #retry(partitions: readonly Partition[]): void {
+    const { clock, deadlines } = this.#options
+    deadlines.set(clock.monotonic() + RETRY_MS, () => {
+      for (const partition of partitions) this.#toCheck.add(partition)
+      this.#checkInSync()
     })
   }
 
@@ -198,7 +230,12 @@ export class ReplicationManager {
     const { clock, deadlines, lagMaxMs, partitions } = this.#options
     deadlines.set(clock.monotonic() + lagMaxMs / 2, () => {
       if (this.#isStopped) return
-      this.#checkInSync(partitions.opened())
+      for (const partition of partitions.opened()) {
+        if (partition.replicas === undefined) continue
+        partition.replicas.requestLagCheck()
+        this.#toCheck.add(partition)
+      }
+      this.#checkInSync()
       this.settleWaiting()
       this.#watchLag()
     })
@@ -211,7 +248,10 @@ type PartitionResponse = ReplyTo<'alterPartition'>['topics'][number]['partitions
  * Handles an AlterPartition response. An accepted ISR takes effect only through the metadata, and
  * no new proposal is made until that arrives.
  */
-function settleIsr({ replicas }: Partition, answer: PartitionResponse | undefined): void {
+function settleIsr(
+  { replicas }: Partition,
+  answer: PartitionResponse | undefined,
+): 'retry' | undefined {
   if (replicas === undefined) return
   switch (answer?.errorCode) {
     case errors.NONE:
@@ -231,5 +271,6 @@ function settleIsr({ replicas }: Partition, answer: PartitionResponse | undefine
       return
     default:
       replicas.allowProposalRetry()
+      return 'retry'
   }
 }

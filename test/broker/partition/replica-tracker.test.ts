@@ -22,7 +22,7 @@ function fetched(replicaId: number, offset: number): void {
 
 function asked(): number[] | undefined {
   const limits = { lagMaxMs: 1000, liveEpoch: (id: number) => (live.has(id) ? 1 : undefined) }
-  const log = { end: END, highWatermark: 8, epochStart: 0 }
+  const log = { start: 0, end: END, highWatermark: 8, epochStart: 0 }
   return replicas.proposeIsr(log, limits, 200)?.map(({ brokerId }) => brokerId)
 }
 
@@ -74,7 +74,28 @@ test('a caught-up follower that could join the ISR holds back the high watermark
 
 test("ignores the progress of a follower's previous incarnation", () => {
   const limits = { lagMaxMs: 1000, liveEpoch: (id: number) => (id === 3 ? 2 : 1) }
-  const log = { end: END, highWatermark: 8, epochStart: 0 }
+  const log = { start: 0, end: END, highWatermark: 8, epochStart: 0 }
   expect(replicas.proposeIsr(log, limits, 200)).toBeUndefined()
   expect(replicas.replicatedEnd(END, 2, limits, 200)).toBe(END)
+})
+
+test('a follower that has never caught up holds nothing back, even just after the start', () => {
+  expect(replicas.replicatedEnd(END, 2, { lagMaxMs: 1000, liveEpoch: () => 1 }, 200)).toBe(END)
+})
+
+test('a follower that was removed from the ISR rejoins only after another fetch', () => {
+  live.delete(3)
+  replicas.assign({ ...ASSIGNMENT, isr: [1], partitionEpoch: 8 }, 150)
+  expect(asked()).toBeUndefined()
+  fetched(2, END)
+  expect(asked()).toEqual([1, 2])
+})
+
+test('a follower that joined behind the log end stays until the next periodic check', () => {
+  replicas.assign({ ...ASSIGNMENT, isr: [1, 2, 3], partitionEpoch: 8 }, 150)
+  expect(asked()).toBeUndefined()
+  replicas.requestLagCheck()
+  expect(asked()).toEqual([1, 2])
+  replicas.allowProposalRetry()
+  expect(asked()).toEqual([1, 2])
 })

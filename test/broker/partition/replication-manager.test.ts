@@ -56,3 +56,12 @@ test('rechecks the high watermark periodically in case a follower has stopped fe
   alarms.shift()()
   expect(looked).toHaveLength(1)
 })
+
+test('retries a failed AlterPartition request without waiting for a fetch', () => {
+  const { partition, replication, answers, alarms } = leading()
+  replication.fetched(partition as never)
+  replication.endTick()
+  answers[0]({ refused: errors.REQUEST_TIMED_OUT })
+  alarms.shift()()
+  expect(answers).toHaveLength(2)
+})
