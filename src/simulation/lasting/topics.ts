@@ -94,7 +94,7 @@ export function probeWrites(stage: Stage, topic: string, bytes = 10): void {
       const isNew = previous.partitionEpoch !== before.partitionEpoch
       previous = before
       const errorCode = await write(stage, client, { index, bytes })
-      // A leader learns of a change a moment after the controller, and may reject a write until then.
+      // A leader learns of a change after the controller, and may reject a write until then.
       if (errorCode === errors.NONE || (isNew && stage.now === since)) return
       const isSame = cluster.partition(topic, index)!.partitionEpoch === before.partitionEpoch
       if (!isSame || !stage.isWritable(before, since)) return

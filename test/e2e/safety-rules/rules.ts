@@ -334,10 +334,98 @@ const storedRecords: readonly Rule[] = [
   },
 ]
 
+/** The same runs as `npm run sim -- --lasting`, from a seed whose scene is likely to find the bug. */
+function byLastingRuns(first: number) {
+  return { found: ['test/simulation/lasting.test.ts'], seeds: `${first}-${first + 200}` }
+}
+
+/** One bug for each rule of the runs with lasting faults. */
+const lastingFaults: readonly Rule[] = [
+  {
+    name: 'lasting faults: partitions take turns in a fetch',
+    file: 'src/broker/partition/replica-fetcher.ts',
+    text: 'if (end === 0) return',
+    broken: 'return',
+    ...byLastingRuns(27),
+  },
+  {
+    name: 'lasting faults: a silent follower does not rejoin the ISR',
+    file: 'src/broker/partition/replica-tracker.ts',
+    text: '!hasApplied || now - follower.fetchedAt > limits.lagMaxMs',
+    broken: 'false',
+    ...byLastingRuns(0),
+  },
+  {
+    name: 'lasting faults: a reassignment does not wait for an old replica',
+    file: 'src/broker/controller/reassignment.ts',
+    text: 'adding.length < removing.length',
+    broken: 'true',
+    ...byLastingRuns(26),
+  },
+  {
+    name: 'lasting faults: a heartbeat renews the session',
+    file: 'src/broker/controller/broker-heartbeat-manager.ts',
+    text: 'Infinity : now + sessionMs',
+    broken: 'Infinity : now + (now > 20_000 ? 1000 : sessionMs)',
+    ...byLastingRuns(4),
+  },
+  {
+    name: 'lasting faults: a follower logs each cause once',
+    file: 'src/broker/partition/fetcher-log.ts',
+    text: 'causes.has(cause) || ',
+    broken: '',
+    ...byLastingRuns(0),
+  },
+  {
+    name: "lasting faults: a follower joins the ISR with the leader's log start offset",
+    file: 'src/broker/partition/replica-tracker.ts',
+    text: 'if (hasDeletedRecords(follower.logStartOffset, log.start)) return false',
+    broken: '',
+    ...byLastingRuns(16),
+  },
+  {
+    name: 'lasting faults: reads do not wait for followers',
+    file: 'src/broker/machine/host.ts',
+    text: 'if (this.#read(input, token)) return true',
+    broken: '',
+    ...byLastingRuns(0),
+  },
+  {
+    name: 'lasting faults: reads see only committed records',
+    file: 'src/broker/machine/committed-state.ts',
+    text: 'if (offset >= highWatermark) break',
+    broken: '',
+    ...byLastingRuns(0),
+  },
+  {
+    name: 'lasting faults: coordinators reject writes below the minimum ISR',
+    file: 'src/broker/partition/shard-log.ts',
+    text: "? 'below-min-isr' :",
+    broken: "? 'replicated' :",
+    ...byLastingRuns(15),
+  },
+  {
+    name: 'lasting faults: a marker needs only the minimum ISR',
+    file: 'src/broker/handlers/append-replicated.ts',
+    text: 'lacksReplicas(replicas.assignment, settings)',
+    broken: 'replicas.assignment.isr.length < 3',
+    ...byLastingRuns(4),
+  },
+  {
+    name: 'lasting faults: consumers need no complete ISR',
+    file: 'src/broker/partition/partition.ts',
+    text: "if (isolation === 'log_end') return this.log.writtenEndOffset",
+    broken:
+      "if (isolation === 'log_end') return this.log.writtenEndOffset; if (this.#replicas?.assignment.isr.length === 2) return 0",
+    ...byLastingRuns(4),
+  },
+]
+
 export const rules: readonly Rule[] = [
   ...voters,
   ...eligibleLeaders,
   ...mixedGroups,
   ...absentCoordinators,
   ...storedRecords,
+  ...lastingFaults,
 ]
