@@ -59,6 +59,8 @@ export interface ConfigInput {
   readonly port?: number
   /** The default for `listeners`. It takes precedence over the profile's default. */
   readonly defaultListeners?: string | undefined
+  /** Further defaults, which count as the profile's and not as the user's. */
+  readonly profileValues?: Partial<Record<BrokerKeyName, string>>
   /** Makes an unknown key in the file or in `overrides` an error instead of a warning. */
   readonly strict?: boolean
   /** Ignores an invalid variable that may be a client's. For commands that start no broker. */
@@ -109,6 +111,9 @@ interface LoadState {
 /** Loads and validates the configuration. Throws StartFailure (exit code 2) for the first error. */
 export function loadConfig(input: ConfigInput = {}): BrokerConfig {
   const state: LoadState = { settings: new Map(), warnings: [], debugMessages: [] }
+  for (const [name, text] of Object.entries(input.profileValues ?? {})) {
+    state.settings.set(name, { text, source: 'profile' })
+  }
   if (input.file) gatherFile(state, input.file, input.strict ?? false)
   gatherEnvironment(state, input)
   for (const text of input.overrides ?? []) {

@@ -43,6 +43,9 @@ export const WARNING_KINDS = [
   'removed-version',
 ] as const
 
+/** The warnings about requests that Apache Kafka rejects by default. */
+export const LENIENCY_KINDS = ['future-timestamp', 'short-session-timeout'] as const
+
 export type WarningKind = (typeof WARNING_KINDS)[number]
 
 /**
@@ -50,7 +53,7 @@ export type WarningKind = (typeof WARNING_KINDS)[number]
  * fail at most `samsa run --strict`.
  */
 export interface Warning extends Omit<Finding, 'kind'> {
-  readonly kind: WarningKind
+  readonly kind: WarningKind | (typeof LENIENCY_KINDS)[number]
 }
 
 /** Returns false for the warnings about behaviour that an application may intend. */

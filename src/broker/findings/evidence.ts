@@ -21,7 +21,7 @@ export class Evidence {
   /** Whether `samsa.findings.ignore` silences a finding or a warning. */
   isIgnored: (subject: Subject) => boolean = () => false
   readonly #findings = new Map<string, Finding>()
-  readonly #warnings = new Map<string, Warning>()
+  readonly #warnings = new Map<string, Warning & { readonly kind: WarningKind }>()
   /** The wall-clock time at which a finding last happened again. */
   readonly repeatedAt = new WeakMap<object, number>()
   #disturbedAt = -Infinity

@@ -28,6 +28,7 @@ export const joinGroup = handle(JoinGroup, '0-9', (context, request) => {
   if (!allowsSessionTimeout(node.groups.settings(), sessionTimeoutMs)) {
     return failure(version, errors.INVALID_SESSION_TIMEOUT, memberId)
   }
+  node.leniencies?.joins(context, groupId, sessionTimeoutMs)
   const later = context.later()
   const question = { caller: callerOf(context), request }
   const isDelayed = memberId === '' && needsTimeForMetadata(context)

@@ -41,7 +41,7 @@ import type { ReplicationQuotaManager } from '../quotas/replication-throttle.ts'
 import type { SharePersister } from '../share/persister.ts'
 import type { ImageCache } from './image-cache.ts'
 import type { Notices } from './notices.ts'
-import type { RequestObserver } from './observer.ts'
+import type { LeniencyObserver, RequestObserver } from './observer.ts'
 import type { ProducerIds } from './producer-ids.ts'
 import type { Handler } from './handler.ts'
 import type { LinkPurpose, ReleaseCap } from './release-cap.ts'
@@ -213,4 +213,5 @@ export interface Node {
   readonly inquire?: Inquire | undefined
   /** Undefined if findings are off. */
   readonly observer?: RequestObserver | undefined
+  readonly leniencies?: LeniencyObserver | undefined
 }

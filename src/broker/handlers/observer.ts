@@ -72,3 +72,9 @@ export interface RequestObserver {
   problems?(node: Node): Promise<Diagnosis>
   recordWay?(node: Node, place: RecordPlace): Promise<RecordWayReport>
 }
+
+/** Sees the accepted requests that Apache Kafka may reject by default. */
+export interface LeniencyObserver {
+  joins(exchange: Exchange, groupId: string, sessionTimeoutMs: number): void
+  appended(exchange: Exchange, topic: string, batch: Uint8Array): void
+}

@@ -1,5 +1,7 @@
 // Runs the user's command once, with new brokers, and collects what the brokers observed.
 import { ignoredBy } from '../../broker/findings/ignored.ts'
+import { isAcceptedBy, isLeniency, LENIENCIES } from '../../config/leniencies.ts'
+import type { Warning } from '../../telemetry/finding.ts'
 import { Clusters } from '../../testing/control-port/clusters.ts'
 import { type ControlTarget, openControlPort } from '../../testing/control-port/control-port.ts'
 import {
@@ -127,14 +129,20 @@ function offersOwnBroker({ variables, kafkaOptions }: RunSettings): boolean {
   return variables.length > 0 || Boolean(kafkaOptions.port)
 }
 
-/** Applies the run's `samsa.findings.ignore` to the fixtures that the command started. */
+/** Applies the run's settings that silence findings to the fixtures that the command started. */
 function withoutIgnored(observed: Observations, { kafkaOptions }: RunSettings): Observations {
-  const rules = kafkaOptions.config?.['samsa.findings.ignore'] ?? ''
+  const { config = {} } = kafkaOptions
+  const rules = config['samsa.findings.ignore'] ?? ''
   const isIgnored = ignoredBy(rules.split(',').map((rule) => rule.trim()))
+  const isShown = ({ kind }: Warning, index: number, all: readonly Warning[]): boolean => {
+    if (!isLeniency(kind)) return true
+    if (LENIENCIES[kind].key in config || isAcceptedBy(config['samsa.like'], kind)) return false
+    return all.findIndex((one) => one.kind === kind) === index
+  }
   return {
     ...observed,
     findings: observed.findings.filter((one) => !isIgnored(one)),
-    warnings: (observed.warnings ?? []).filter((one) => !isIgnored(one)),
+    warnings: (observed.warnings ?? []).filter((one) => !isIgnored(one)).filter(isShown),
   }
 }
 

@@ -71,6 +71,7 @@ export type StartBroker = (options: {
   readonly telemetry?: Telemetry | undefined
   readonly observer?: RequestObserver | undefined
   readonly inquire?: Inquire
+  readonly onLeniency?: Diagnostics['onLeniency']
 }) => Promise<RunningBroker>
 
 export const startDeclaration = {
@@ -213,8 +214,8 @@ async function runBroker(
   })
   const { telemetry, observer } = watchersOf(context, config, parsed.options, ports)
   const diagnostics = new Diagnostics(environment, observer && telemetry)
-  const { inquire } = diagnostics
-  const wishes = { config, memory, log, failed, givenUp, telemetry, observer, inquire }
+  const { inquire, onLeniency } = diagnostics
+  const wishes = { config, memory, log, failed, givenUp, telemetry, observer, inquire, onLeniency }
   let broker: RunningBroker
   try {
     broker = await startWithTimeline(context.clock, ports.startBroker ?? startBroker, wishes)

@@ -1,5 +1,7 @@
 // Connects the broker of `samsa start` to its problem log, and to `samsa findings` and `samsa flow`.
 // The code for both is loaded on first use, so that it does not delay the startup.
+import { isLogged } from '../../../base/logger.ts'
+import { formatFinding, type Warning } from '../../telemetry/finding.ts'
 import type { Inquire } from '../../telemetry/inquiry.ts'
 import type { Question, Reports } from '../../telemetry/report.ts'
 import type { Telemetry } from '../../telemetry/telemetry.ts'
@@ -40,6 +42,17 @@ export class Diagnostics {
     // In a container, the console's port may be published under another number.
     const hasLinks = about === 'problems' && !config.get('samsa.container')
     return hasLinks ? { ...report, consoleUrl: broker.consoleUrl } : report
+  }
+
+  readonly onLeniency = (warning: Warning): void => {
+    const { context, config, log } = this.#environment
+    const { message, ...facts } = warning
+    if (config.get('samsa.log.format') === 'json') log.warn(message, facts)
+    else if (isLogged('warn', log.level ?? 'info')) {
+      const [heading, ...details] = formatFinding(warning, '').split('\n')
+      log.warn(heading!)
+      context.log(`${details.join('\n')}\n`)
+    }
   }
 
   /** Call this after the banner. In the development profile, it starts printing problems. */

@@ -18,6 +18,8 @@ const FINDING_KINDS = [
   'commit-never-advances',
   'key-in-several-partitions',
   'removed-version',
+  'future-timestamp',
+  'short-session-timeout',
   'client-error',
   'missing-topic',
   'topic-auto-created',

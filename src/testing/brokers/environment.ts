@@ -17,6 +17,7 @@ import type { Network } from '../../net/network.ts'
 import { tcpNetwork } from '../../net/tcp-network.ts'
 import { createLogger, type Logger } from '../../../base/logger.ts'
 import { InsideNetwork } from '../../net/inside-network.ts'
+import type { Warning } from '../../telemetry/finding.ts'
 import { AdjustableClock } from './adjustable-clock.ts'
 import { FoldedLines } from '../waits/timeout-report.ts'
 import { TestInterceptor } from '../requests/interceptor.ts'
@@ -44,6 +45,8 @@ export class TestEnvironment {
   readonly lines = new FoldedLines()
   /** The components of each broker from its latest start, by broker ID. */
   readonly internals = new Map<number, BrokerInternals>()
+  /** The first warning of each kind about Samsa's lenient defaults. A reset keeps them. */
+  readonly leniencies = new Map<string, Warning>()
   readonly #configSources: ConfigSources
 
   /** `network` carries the connections from other processes. */
@@ -73,6 +76,10 @@ export class TestEnvironment {
   ): Promise<RunningBroker> {
     const { clock, network, traffic, detectors } = this
     const observer = options.config.get('samsa.findings.enable') ? detectors : undefined
+    const onLeniency = (warning: Warning): void => {
+      if (this.leniencies.has(warning.kind)) return
+      this.leniencies.set(warning.kind, { ...warning, timestamp: this.machineClock.now() })
+    }
     const broker = await startBrokerOn(
       {
         clock,
@@ -84,7 +91,13 @@ export class TestEnvironment {
         security: () => import('../../broker/assembly/listener-security.ts'),
         reports: () => import('../../broker/assembly/node-report.ts'),
       },
-      { observer, ...options, interceptor: traffic, log: this.recordingLogger(options.log) },
+      {
+        observer,
+        onLeniency,
+        ...options,
+        interceptor: traffic,
+        log: this.recordingLogger(options.log),
+      },
       (parts) => {
         traffic.shares.brokerStarts(parts)
         traffic.hazards.brokerStarts(parts)

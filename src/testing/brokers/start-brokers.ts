@@ -30,9 +30,9 @@ const DEFAULTS = [
   // Age records by their arrival, because advancing the broker's clock does not change the clients'
   // timestamps.
   'samsa.record.age=arrival',
-  // Accept timestamps far in the future, which clients write under fake timers.
-  'log.message.timestamp.after.max.ms=9223372036854775807',
 ]
+/** Accepts timestamps far in the future, which clients write under fake timers. */
+const LENIENT_VALUES = { 'log.message.timestamp.after.max.ms': '9223372036854775807' }
 
 /**
  * Starts the brokers, and the add-ons that are requested. Clients connect through `network`
@@ -95,7 +95,11 @@ async function startCluster(
   const configOf = (more: readonly string[], port?: number, own = options.config): BrokerConfig => {
     const given = Object.entries(own ?? {}).map(([name, value]) => `${name}=${value}`)
     const set = [...DEFAULTS, ...id, ...more, ...given]
-    const config = loadConfig(port === undefined ? { set } : { set, port })
+    const config = loadConfig({
+      set,
+      profileValues: LENIENT_VALUES,
+      ...(port !== undefined && { port }),
+    })
     rejectUnsupported(config)
     for (const warning of config.warnings) warn(warning)
     return config

@@ -164,11 +164,14 @@ export function createKafkaOn(
  * joins the round of the `samsa run` that started this process, if there is one.
  */
 function joinRound(started: Started, hazards: StandingHazards | undefined): Started {
-  const { traffic, detectors } = started.instruments
+  const { traffic, detectors, leniencies } = started.instruments
   const round = hazards === undefined ? enclosingRound() : undefined
   const member = round && new RoundMember(round, () => detectors.findingsSinceStart())
   traffic.hazards.standing = hazards ?? member?.hazards
-  const unwatch = traffic.hazards.standing?.warnings.watch(() => detectors.warningsSinceStart())
+  const unwatch = traffic.hazards.standing?.warnings.watch(() => [
+    ...detectors.warningsSinceStart(),
+    ...leniencies.values(),
+  ])
   const onStopped = (): void => {
     unwatch?.()
     member?.leave()

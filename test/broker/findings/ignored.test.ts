@@ -1,7 +1,7 @@
 // Tests samsa.findings.ignore.
 import { expect, test } from 'vitest'
 import { brokerKeys } from '../../../src/config/keys/index.ts'
-import { FINDING_KINDS, WARNING_KINDS } from '../../../src/telemetry/finding.ts'
+import { FINDING_KINDS, LENIENCY_KINDS, WARNING_KINDS } from '../../../src/telemetry/finding.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 import { Wire } from './wire.ts'
 import { PROBLEM_KINDS } from '../../../src/telemetry/problem.ts'
@@ -35,7 +35,9 @@ test('silences warnings', () => {
 test('the key accepts every kind', () => {
   const { pattern } = brokerKeys['samsa.findings.ignore']
   expect(
-    [...FINDING_KINDS, ...WARNING_KINDS, ...PROBLEM_KINDS].filter((kind) => !pattern.test(kind)),
+    [...FINDING_KINDS, ...WARNING_KINDS, ...LENIENCY_KINDS, ...PROBLEM_KINDS].filter(
+      (kind) => !pattern.test(kind),
+    ),
   ).toEqual([])
 })
 
