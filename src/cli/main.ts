@@ -65,8 +65,8 @@ function contextOfProcess(): CommandContext {
     openConsole: async (options) => {
       return (await import('./process/console-port.ts')).openConsolePort(options)
     },
-    run: async (words, environment, stop) =>
-      (await import('./process/child.ts')).runProgram(words, environment, stop),
+    run: async (words, environment, stop, options) =>
+      (await import('./process/child.ts')).runProgram(words, environment, stop, options),
     programs: async () => (await import('../platform/programs.ts')).programsHere(),
     services: async () => (await import('./process/services.ts')).localServices(),
     stopSignal: process.env[CLUSTER_NODE_VARIABLE] === undefined ? stopSignal : stopSignalOfNode,

@@ -73,3 +73,17 @@ test("the command gets SIGTERM when npm's shell exits without passing it on", as
   shell.kill('SIGTERM')
   expect(await printed).toBe('143')
 })
+
+test('a program that ends with its parent gets SIGTERM when the parent is killed', async (context) => {
+  skipWithout(context, 'signals')
+  const source = new URL('../../src/cli/process/child.ts', import.meta.url)
+  const program = `process.on('SIGTERM', () => (console.log('ended'), process.exit()))
+    process.kill(process.ppid, 'SIGUSR2')
+    setTimeout(() => {}, 60_000)`
+  const words = JSON.stringify([process.execPath, '-e', program])
+  const code = `process.on('SIGUSR2', () => process.kill(process.pid, 'SIGKILL'))
+    import(${JSON.stringify(source)})
+      .then(({ runProgram }) => runProgram(${words}, process.env, undefined, { endsWithParent: true }))`
+  const parent = spawn(process.execPath, ['--import', 'tsx', '-e', code])
+  expect(await text(parent.stdout)).toBe('ended\n')
+})

@@ -57,7 +57,7 @@ test('on Windows, runs a single argument that is not a program as a shell comman
 })
 
 test('on Windows a line break in an argument of a batch file is reported', async () => {
-  await expect(runProgram([batchFile, 'a\nb'], {}, undefined, 'win32')).rejects.toThrow(
-    /Cannot run .*npm\.cmd: .*line breaks/,
-  )
+  await expect(
+    runProgram([batchFile, 'a\nb'], {}, undefined, { platform: 'win32' }),
+  ).rejects.toThrow(/Cannot run .*npm\.cmd: .*line breaks/)
 })

@@ -69,13 +69,15 @@ async function run(
   words: readonly string[],
 ): Promise<number> {
   const root = packageRoot(context, 'the examples')
+  const start = (command: readonly string[]): Promise<number> =>
+    context.run(command, context.environment, undefined, { endsWithParent: true })
   if (script === undefined) {
     const node = 'bun' in process.versions || 'deno' in process.versions ? 'node' : process.execPath
     // Newer releases of Node warn about a timer in kafkajs, and about url.parse() in MQTT.js.
     const quiet = ['--disable-warning=TimeoutNegativeWarning', '--disable-warning=DEP0169']
     const bundle = path.join(root, 'dist', 'examples', `${name}.js`)
     const options = words[0] === '--' ? words.slice(1) : words
-    return context.run([node, ...quiet, bundle, ...options], context.environment)
+    return start([node, ...quiet, bundle, ...options])
   }
   const needsBash = (advice: string) =>
     new StartFailure(
@@ -86,7 +88,7 @@ async function run(
   if (process.platform === 'win32') throw needsBash('Run it in WSL')
   try {
     const file = path.join(root, 'examples', name, script)
-    return await context.run(['bash', file, ...words], context.environment)
+    return await start(['bash', file, ...words])
   } catch (error) {
     throw error instanceof StartFailure ? needsBash('Add bash to the PATH') : error
   }

@@ -7,6 +7,7 @@ import tty from 'node:tty'
 import { isError } from '../../../base/built-in-types.ts'
 import type { Environment } from '../../config/environment.ts'
 import { StartFailure } from '../../config/start-failure.ts'
+import { endWithThisProcess } from '../../platform/orphan-guard.ts'
 import { forwardSignals } from '../../platform/signals.ts'
 import { commandSpawner } from '../../platform/spawn.ts'
 import { whenNpmExits } from './process-life.ts'
@@ -23,13 +24,13 @@ const EXIT_SIGNAL = 128
 /**
  * Resolves with the exit code, or 128 plus the signal number, as a shell does. Rejects with
  * StartFailure if the program cannot be started. Aborting `stop` ends the program and its
- * descendants.
+ * descendants. With `endsWithParent`, the program gets SIGTERM if this process is killed.
  */
 export async function runProgram(
   words: readonly string[],
   environment: Environment,
   stop?: AbortSignal,
-  platform = process.platform,
+  { platform = process.platform, endsWithParent = false } = {},
 ): Promise<number> {
   const spawn = await commandSpawner(platform)
   const failure = (error: NodeJS.ErrnoException): StartFailure => {
@@ -49,6 +50,7 @@ export async function runProgram(
     stopWatchingNpm()
     throw isError(error) ? failure(error) : error
   }
+  if (endsWithParent) endWithThisProcess(child, platform)
   const reportWait = (): void => {
     process.stderr.write(
       `samsa: Waiting for ${words[0]} to exit. Repeat the signal to send it to all of its processes.\n`,

@@ -61,12 +61,13 @@ export interface CommandContext {
   /**
    * Runs a program on this terminal, forwards signals to it, and resolves with its exit code.
    * Rejects with StartFailure if the program does not exist. Aborting `stop` ends the program and
-   * the processes that it has started.
+   * the processes that it has started. `endsWithParent` ends it even if this process is killed.
    */
   readonly run: (
     words: readonly string[],
     environment: Environment,
     stop?: AbortSignal,
+    options?: { readonly endsWithParent: boolean },
   ) => Promise<number>
   /** Loads the lookup that finds which local process opened a connection to this one. */
   readonly programs?: () => Promise<Programs>

@@ -56,6 +56,7 @@ test('run passes on the options and returns the exit code', async () => {
   expect((await example(['run', 'smart-meter', '--mqtt', 'a b'], { run })).code).toBe(7)
   const bundle = path.join(root, 'dist/examples/smart-meter.js')
   expect(run.mock.calls[0]![0].slice(-3)).toEqual([bundle, '--mqtt', 'a b'])
+  expect(run.mock.calls[0]!.at(-1)).toEqual({ endsWithParent: true })
 })
 
 test('run says that bash is missing', async () => {

@@ -8,7 +8,7 @@ test.each([
   [['no-such-program'], /^Cannot run no-such-program: command not found\.$/],
   [['./no such folder/tests'], /command not found\.$/],
 ])('explains why %j was not found', async (words, message) => {
-  await expect(runProgram(words, {}, undefined, 'linux')).rejects.toMatchObject({
+  await expect(runProgram(words, {}, undefined, { platform: 'linux' })).rejects.toMatchObject({
     exitCode: 127,
     message: expect.stringMatching(message),
   })

@@ -1,0 +1,19 @@
+// Ends a child process when this process dies without a chance to do so, as with SIGKILL.
+import { type ChildProcess, spawn } from 'node:child_process'
+import { hasSignals } from './signals.ts'
+
+/**
+ * Starts a guard that reads a pipe from this process, and sends SIGTERM to the child when the kernel
+ * closes that pipe. On Windows, Node.js already ends the children of a process together with it.
+ */
+export function endWithThisProcess(child: ChildProcess, platform: NodeJS.Platform): void {
+  if (child.pid === undefined || !hasSignals(platform)) return
+  const guard = spawn('/bin/sh', ['-c', `read line; kill ${child.pid}`], {
+    stdio: ['pipe', 'ignore', 'ignore'],
+    // Ctrl-C must not reach the guard.
+    detached: true,
+  })
+  // On a system without a shell, the child runs unguarded.
+  guard.on('error', () => undefined)
+  child.once('exit', () => guard.kill('SIGKILL'))
+}
