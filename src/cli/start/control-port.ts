@@ -2,7 +2,7 @@
 import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
 import type { RunningBroker } from '../../broker/assembly/running.ts'
 import type { BrokerInternals } from '../../broker/broker.ts'
-import { FlowObserver } from '../../broker/flow/observer.ts'
+import type { FlowObserver } from '../../broker/flow/observer.ts'
 import type { Address } from '../../net/network.ts'
 import { Clusters } from '../../testing/control-port/clusters.ts'
 import {
@@ -33,10 +33,11 @@ export interface Controlled extends ControlPort, OwnBroker {
  */
 export async function openControlled(
   address: Address,
+  detectors: FlowObserver,
   token?: string,
   seeding?: Seeding,
 ): Promise<Controlled> {
-  const instruments = new TestEnvironment(seeding?.network(), undefined, FlowObserver)
+  const instruments = new TestEnvironment(seeding?.network(), undefined, detectors)
   let broker: RunningBroker
   let parts: BrokerInternals | undefined
   let clusters: Clusters | undefined
@@ -60,7 +61,7 @@ export async function openControlled(
     startBroker: async (options) => {
       // Use the test environment's finding detectors, so that the console and the control port
       // report the same findings and a reset clears them for both.
-      const observer = options.observer && instruments.detectors
+      const observer = options.observer && detectors
       broker = await instruments.startBroker({ ...options, observer }, undefined, (made) => {
         parts = made
       })

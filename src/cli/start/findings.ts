@@ -1,6 +1,5 @@
 // Decides whether the broker of `samsa start` looks for findings, and loads the detectors when the
 // first client needs them.
-import type { Clock } from '../../../base/clock.ts'
 import type { FlowObserver } from '../../broker/flow/observer.ts'
 import type { RequestObserver } from '../../broker/handlers/observer.ts'
 import type { BrokerConfig } from '../../config/load.ts'
@@ -8,6 +7,8 @@ import { NOT_WATCHED_IN_CLUSTER, whyConfigForbidsWatching } from '../../config/w
 import type { ServiceLookup } from '../../telemetry/services.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { CLUSTER_NODE_VARIABLE } from '../process/process-life.ts'
+
+type ObserverContext = Pick<CommandContext, 'clock' | 'services'>
 
 /** Returns the reason why findings, the map and the timeline are off, if they are. */
 export function whyNotWatched(
@@ -20,29 +21,38 @@ export function whyNotWatched(
 
 /** Returns undefined if findings are off. */
 export function findingsObserver(
-  { clock, environment, services }: Pick<CommandContext, 'clock' | 'environment' | 'services'>,
+  context: ObserverContext & Pick<CommandContext, 'environment'>,
   config: BrokerConfig,
 ): RequestObserver | undefined {
-  return whyNotWatched(config, environment) === undefined
-    ? lazyDetectors(clock, services)
+  return whyNotWatched(config, context.environment) === undefined
+    ? lazyDetectors(context)
     : undefined
+}
+
+/** Returns a function that creates the observer of `samsa start`, with or without a control port. */
+export function flowObserverLoader({
+  clock,
+  services,
+}: ObserverContext): () => Promise<FlowObserver> {
+  const since = clock.now()
+  let loadingLookup: Promise<ServiceLookup> | undefined
+  const lookUp: ServiceLookup | undefined =
+    services && (async (connections) => (await (loadingLookup ??= services()))(connections))
+  return async () => {
+    const loaded = await import('../../broker/flow/observer.ts')
+    return new loaded.FlowObserver(clock, since, lookUp)
+  }
 }
 
 /**
  * Returns an observer that loads the detectors on the first request other than ApiVersions. Clients
  * ask for metadata before they produce or fetch, which leaves time for loading.
  */
-function lazyDetectors(clock: Clock, services: CommandContext['services']): RequestObserver {
-  const since = clock.now()
+function lazyDetectors(context: ObserverContext): RequestObserver {
+  const create = flowObserverLoader(context)
   let detectors: FlowObserver | undefined
   let loading: Promise<FlowObserver> | undefined
-  let loadingLookup: Promise<ServiceLookup> | undefined
-  const lookUp: ServiceLookup | undefined =
-    services && (async (connections) => (await (loadingLookup ??= services()))(connections))
-  const load = (): Promise<FlowObserver> =>
-    (loading ??= import('../../broker/flow/observer.ts').then(
-      (loaded) => (detectors = new loaded.FlowObserver(clock, since, lookUp)),
-    ))
+  const load = (): Promise<FlowObserver> => (loading ??= create().then((one) => (detectors = one)))
   return {
     arrived(exchange, api, request) {
       if (detectors !== undefined) return detectors.arrived(exchange, api, request)

@@ -7,6 +7,7 @@ import type { Address } from '../../net/network.ts'
 import type { Logger } from '../../../base/logger.ts'
 import { portNumber } from '../shared/configuration.ts'
 import type { CommandContext } from '../shared/context.ts'
+import { flowObserverLoader } from './findings.ts'
 import type { Controlled } from './control-port.ts'
 import type { RouteOptions } from '../shared/servers/mqtt-routes.ts'
 import type { OwnBroker } from './own-broker.ts'
@@ -177,12 +178,13 @@ async function takeMqtt(
 }
 
 async function takeControl(
-  { config, token, seeding }: PortEnvironment,
+  { context, config, token, seeding }: PortEnvironment,
   port: string | undefined,
 ): Promise<Controlled | undefined> {
   if (port === undefined) return undefined
   const { openControlled } = await import('./control-port.ts')
   // Listen on all interfaces in a container, whose loopback cannot be reached from outside.
   const host = config.get('samsa.container') ? '' : '127.0.0.1'
-  return openControlled({ host, port: portNumber('--control-port', port) }, token?.text, seeding)
+  const address = { host, port: portNumber('--control-port', port) }
+  return openControlled(address, await flowObserverLoader(context)(), token?.text, seeding)
 }

@@ -53,9 +53,9 @@ export class TestEnvironment {
   constructor(
     network: Network = tcpNetwork(),
     configSources: ConfigSources = { configFiles: nodeFileSystem(), fetchText },
-    Detectors = FindingDetectors,
+    detectors = new FindingDetectors(systemClock()),
   ) {
-    this.detectors = new Detectors(this.machineClock)
+    this.detectors = detectors
     this.#configSources = configSources
     this.network = new InsideNetwork(network, this.machineClock)
   }

@@ -12,6 +12,7 @@ import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import type { ProblemsReport } from '../../../src/telemetry/problem.ts'
 import type { ClientsReport } from '../../../src/telemetry/report.ts'
 import { Telemetry } from '../../../src/telemetry/telemetry.ts'
+import { begin, run } from '../../release/6f18e020/command-line.ts'
 
 const clock = systemClock()
 
@@ -59,5 +60,27 @@ test('a development broker reports findings to the console', async () => {
   } finally {
     await client.close()
     await broker.stop()
+  }
+})
+
+test('the flow names the services of a broker with a control port', async () => {
+  let stop
+  const stopped = new Promise((resolve) => (stop = resolve))
+  const { context, ended } = begin(['start', '--memory', '--port=0', '--control-port=0'], {
+    stopSignal: () => stopped,
+    services: async () => async (all) => all.map(() => ({ id: 'service:1', name: 'billing' })),
+  })
+  const port = await vi.waitFor(() => /listening +\S+:(\d+)/.exec(context.printed.out)![1], 60_000)
+  const bootstrap = [{ host: 'localhost', port: Number(port) }]
+  const client = await connectClient({ network: tcpNetwork(), clock, bootstrap, clientId: 'shop' })
+  try {
+    await client.topic('bills', true)
+    await produce(client, 'bills', [{ key: null, value: null }])
+    const { clients } = JSON.parse(await run(['flow', '--json', '-b', `localhost:${port}`]))
+    expect(clients).toMatchObject([{ service: { name: 'billing' } }])
+  } finally {
+    await client.close()
+    stop('SIGTERM')
+    await ended
   }
 })
