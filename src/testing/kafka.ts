@@ -189,7 +189,10 @@ export class TestKafka {
     await this.#call(`stopBroker(${id})`, () => this.#brokers().stop(id))
   }
 
-  /** Stops a broker if it is running, and starts it again with its existing data. */
+  /**
+   * Stops a broker if it is running, and starts it again with its existing data.
+   * While most brokers of a cluster are stopped, it serves clients only once a majority is back.
+   */
   async restartBroker(id: number): Promise<void> {
     checkInteger('broker ID', id)
     this.#trace.action(`restartBroker(${id})`)
@@ -459,6 +462,7 @@ export class TestKafka {
           if (isDisconnect(error)) return undefined
           throw error
         }),
+      hasLibrdkafka: () => seen.members.hasLibrdkafka(name),
       isSurvivor: this.#survivors.has(name),
     }
     const report = async (): Promise<string> => {
@@ -582,7 +586,9 @@ export class TestKafka {
 
   /** Like `#call`, for a call that needs a running broker now. */
   #request<Result>(call: string, run: () => Promise<Result>): Promise<Result> {
-    const { single } = this.#running()
+    const { single, nodes } = this.#running()
+    const outage = nodes?.whyUnavailable()
+    if (outage !== undefined) throw usageFailure(`${call} failed: ${outage}.`)
     if (single?.isStopped !== true) return this.#call(call, run)
     throw usageFailure(
       `${call} failed: the only broker is stopped. Call restartBroker(${single.id}) first.`,

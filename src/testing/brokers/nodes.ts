@@ -38,6 +38,9 @@ export interface NodesOptions {
 export class Nodes {
   readonly #options: NodesOptions
   readonly #nodes = new Map<number, Node>()
+  /** The nodes that were restarted without a majority. They start as soon as there is one. */
+  readonly #awaitingQuorum = new Set<number>()
+  readonly #starting = new Map<number, Promise<void>>()
 
   private constructor(options: NodesOptions) {
     this.#options = options
@@ -74,16 +77,46 @@ export class Nodes {
   }
 
   async stop(id: number): Promise<void> {
+    this.#awaitingQuorum.delete(id)
+    if (this.#starting.has(id)) await this.#starting.get(id)
     const node = this.#node(id)
     const { broker } = node
     node.broker = undefined
     await broker?.stop()
   }
 
+  /** Without a majority the node cannot become ready, so a later restart completes this one. */
   async restart(id: number): Promise<void> {
-    const { files, port } = this.#node(id)
     await this.stop(id)
-    await this.#start(id, files, port)
+    this.#awaitingQuorum.add(id)
+    if (this.#missingForQuorum() > 0) return
+    for (const waiting of this.#awaitingQuorum) {
+      const { files, port } = this.#node(waiting)
+      const starting = this.#start(waiting, files, port)
+      this.#starting.set(
+        waiting,
+        starting.finally(() => this.#starting.delete(waiting)),
+      )
+    }
+    this.#awaitingQuorum.clear()
+    await Promise.all(this.#starting.values())
+  }
+
+  /** Returns the reason why no broker can serve a request, if that is so. */
+  whyUnavailable(): string | undefined {
+    if (this.running().length + this.#starting.size > 0) return undefined
+    return (
+      'no broker is running, because the controller quorum needs a majority. Call restartBroker ' +
+      `for ${this.#missingForQuorum()} more of the ${this.#options.count} brokers first`
+    )
+  }
+
+  #missingForQuorum(): number {
+    const up = [...this.#nodes].filter(
+      ([id, { broker }]) =>
+        broker !== undefined || this.#starting.has(id) || this.#awaitingQuorum.has(id),
+    )
+    return Math.floor(this.#options.count / 2) + 1 - up.length
   }
 
   async restartStopped(): Promise<void> {

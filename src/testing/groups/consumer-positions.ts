@@ -11,6 +11,7 @@ import { errors } from '../../../protocol/errors.ts'
 import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
 import type { Connection } from '../../net/connection.ts'
 import { rejectPartitions } from '../faults/topic-fields.ts'
+import type { Sweep } from './sweep.ts'
 
 interface Reader {
   connection: Connection
@@ -108,6 +109,22 @@ export class ConsumerPositions {
     this.#current = new Map()
     this.#returnedOffsets = new Map()
     this.#joined = new Set()
+  }
+
+  /** Forgets old fetches of closed connections and deleted topics, and members that are gone. */
+  sweep({ before, image }: Sweep, isMember: (memberId: string) => boolean): void {
+    for (const [key, readers] of this.#current) {
+      const exists = image.topicsByName.has(key.split(':')[1]!)
+      const left = readers.filter(
+        (one) => one.at > before || (exists && one.connection.isServing()),
+      )
+      if (left.length > 0) this.#current.set(key, left)
+      else this.#current.delete(key)
+    }
+    for (const offsets of this.#returnedOffsets.values()) {
+      for (const [offset, at] of offsets) if (at <= before) offsets.delete(offset)
+    }
+    for (const memberId of this.#joined) if (!isMember(memberId)) this.#joined.delete(memberId)
   }
 
   /** Returns the last fetch of each open connection on which the client reads the partition. */
@@ -231,6 +248,7 @@ export class ConsumerPositions {
     for (const topic of [...(reply.topics ?? []), ...ofGroups]) {
       for (const { partitionIndex, offset, committedOffset = offset } of topic.partitions) {
         const key = keyOf(arrived, topic, partitionIndex)
+        if (!this.#outdated.has(key)) continue
         const told = this.#returnedOffsets.get(key) ?? new Map<number, number>()
         this.#returnedOffsets.set(key, told.set(committedOffset!, this.#requests))
       }

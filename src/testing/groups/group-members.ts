@@ -8,6 +8,7 @@ import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
 import type { DescribedMember } from '../../client/describe-groups.ts'
 import type { Connection } from '../../net/connection.ts'
 import { readerKey, type ConsumerPositions } from './consumer-positions.ts'
+import type { Sweep } from './sweep.ts'
 
 /** A member with one assignment. The next assignment replaces it. */
 export interface GroupMember {
@@ -44,6 +45,9 @@ interface Read extends ClientPartition {
 }
 
 type Fetches = ReturnType<ConsumerPositions['fetchesOf']>
+
+/** Beyond this many groups, the oldest subscriptions without members are forgotten. */
+const MAX_GROUPS = 10_000
 
 export class GroupMembers {
   /** It is not the tracker of the findings, which a test may turn off. */
@@ -93,6 +97,26 @@ export class GroupMembers {
 
   #connected(): GroupMember[] {
     return Array.from(this.#members.values()).filter(({ connection }) => connection.isServing())
+  }
+
+  /** Forgets members that vanished long ago, and empty groups whose topics were deleted. */
+  sweep({ image }: Sweep): void {
+    const { byId } = this.tracker.members
+    for (const [id, { connection }] of this.#members) {
+      if (!byId.has(id) && !connection.isServing()) this.#members.delete(id)
+    }
+    const active = new Set(Array.from(byId.values(), ({ group }) => group))
+    for (const [group, topics] of this.#subscribed) {
+      if (active.has(group)) continue
+      const hasTopic = [...topics].some((topic) => image.topicsByName.has(topic))
+      if (!hasTopic || this.#subscribed.size > MAX_GROUPS) this.#subscribed.delete(group)
+    }
+  }
+
+  /** Whether a connected member of the group uses librdkafka. */
+  hasLibrdkafka(group: string): boolean {
+    const { byId } = this.tracker.members
+    return this.inGroup(group).some((one) => byId.get(one.memberId)?.peer.library === 'librdkafka')
   }
 
   /** Forgets groups that were deleted. */

@@ -21,6 +21,7 @@ export interface AwaitedGroup {
   readonly allGroups: () => Promise<readonly ListedGroup[] | undefined>
   /** Whether the group had members during the last reset. */
   readonly isSurvivor: boolean
+  readonly hasLibrdkafka: () => boolean
 }
 
 /** Returns the group's lag once it is not rebalancing, or an error message on timeout. */
@@ -80,19 +81,30 @@ export async function untilUpToDate(
     if (record !== undefined) return recordLine(record)
     return `  ${lag.topic}-${lag.partition}: blocked by an open transaction`
   })
-  const hasSkippedCommit = behind.some(
-    ({ committed, isFetched }) => committed === null && isFetched,
-  )
   return [
     `The group ${group.name} still has lag in ${fields.join(', ')}.`,
     `The first record that the group has not ${isSharing ? 'acknowledged' : 'committed'}:`,
     ...(await Promise.all(next)),
-    ...(group.isSurvivor && hasSkippedCommit ? [SKIPPED_COMMIT_HINT] : []),
+    ...commitHints(group, behind),
   ].join('\n')
+}
+
+/** Explains why a client may have fetched records without committing them. */
+function commitHints(group: AwaitedGroup, behind: readonly PartitionLag[]): string[] {
+  const fetched = behind.filter(({ isFetched }) => isFetched)
+  if (fetched.length > 0 && group.hasLibrdkafka()) return [LIBRDKAFKA_HINT]
+  const isSkipped = group.isSurvivor && fetched.some(({ committed }) => committed === null)
+  return isSkipped ? [SKIPPED_COMMIT_HINT] : []
 }
 
 const MAX_NEXT_RECORDS = 10
 const MAX_GROUPS_LISTED = 20
+
+const LIBRDKAFKA_HINT =
+  "The group's consumers use librdkafka, and have fetched these records. With auto commit, set " +
+  'auto.commit.interval.ms=100, because the default is 5000, and start a new consumer in each ' +
+  'test, because librdkafka does not commit an offset again after a reset. Or set ' +
+  'enable.auto.commit=false and commit explicit offsets.'
 
 const SKIPPED_COMMIT_HINT =
   "The group's consumers have fetched these records, but have not committed any offsets " +

@@ -9,6 +9,7 @@ import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
 import type { Connection } from '../../net/connection.ts'
 import { partitionKey } from '../../broker/share/share-sessions.ts'
 import { startOffsetFor } from '../../broker/share/start-offset.ts'
+import type { Sweep } from './sweep.ts'
 
 /** The partitions in a member's share sessions. A member has one session per broker connection. */
 type Sessions = Map<Connection, Set<string>>
@@ -39,11 +40,21 @@ export class ShareReaders {
    * The leaders' in-memory share state, by partition and group. A reference is kept here because a
    * broker drops that state when the last member leaves.
    */
-  readonly #states = new Map<string, { readonly startOffset: number }>()
+  readonly #states = new Map<string, { topicId: Uuid; state: { readonly startOffset: number } }>()
 
   /** Called on a reset. */
   markOutdated(): void {
     this.#states.clear()
+  }
+
+  /** Forgets closed sessions and deleted topics. */
+  sweep({ image }: Sweep): void {
+    for (const memberId of this.#sessions.keys()) {
+      if (this.#openSessions(memberId).size === 0) this.#sessions.delete(memberId)
+    }
+    for (const [key, { topicId }] of this.#states) {
+      if (!image.topicsById.has(topicId)) this.#states.delete(key)
+    }
   }
 
   brokerStarts(parts: BrokerInternals): void {
@@ -119,14 +130,14 @@ export class ShareReaders {
   /** Returns the start offset that the leader last had, even if the group's members have left. */
   lastStartOf({ groupId, topicId, partition }: SharePartitionKey): number | undefined {
     this.#rememberState(groupId, topicId, partition)
-    return this.#states.get(`${partitionKey(topicId, partition)} ${groupId}`)?.startOffset
+    return this.#states.get(`${partitionKey(topicId, partition)} ${groupId}`)?.state.startOffset
   }
 
   #rememberState(groupId: string, topicId: Uuid, partition: number): void {
     for (const node of this.#nodes.values()) {
       const state = node.shares.find(groupId, topicId, partition)?.records
       if (state === undefined) continue
-      this.#states.set(`${partitionKey(topicId, partition)} ${groupId}`, state)
+      this.#states.set(`${partitionKey(topicId, partition)} ${groupId}`, { topicId, state })
     }
   }
 

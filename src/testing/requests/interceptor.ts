@@ -16,6 +16,7 @@ import { LateAcknowledgements } from '../reset/late-acknowledgements.ts'
 import { ConsumerPositions } from '../groups/consumer-positions.ts'
 import { RequestLog } from './request-log.ts'
 import { ShareReaders } from '../groups/share-readers.ts'
+import { SweepSchedule } from '../groups/sweep.ts'
 import { rejectPartitions } from '../faults/topic-fields.ts'
 import type { RequestTracer } from '../trace/request-tracer.ts'
 
@@ -46,6 +47,7 @@ export class TestInterceptor implements Interceptor {
   /** Takes the place of the fault rules while `samsa exercise check` plays a scenario. */
   script: Interceptor | undefined
   readonly #late = new LateAcknowledgements()
+  readonly #sweeps = new SweepSchedule()
   /** Whether a request since the last reset may have deleted, extended or reconfigured a topic. */
   hasChangedTopics = false
   /** Whether a client other than the fixture has ever sent a request. */
@@ -85,6 +87,7 @@ export class TestInterceptor implements Interceptor {
       return this.tracer?.inside(request, effect) ?? effect ?? null
     }
     this.hasHadClients = true
+    this.#sweepIfDue(request)
     const answered = this.requests.add(request)
     const traced = this.tracer?.arrived(request)
     const seen = this.members.observe(request)
@@ -110,6 +113,16 @@ export class TestInterceptor implements Interceptor {
         return sent
       },
     }
+  }
+
+  #sweepIfDue(request: ArrivedRequest): void {
+    const sweep = this.#sweeps.next(request, this.readers.moment)
+    if (sweep === undefined) return
+    const isMember = (memberId: string): boolean => this.members.tracker.members.byId.has(memberId)
+    this.readers.sweep(sweep, isMember)
+    this.members.sweep(sweep)
+    this.shares.sweep(sweep)
+    this.#late.sweep(isMember)
   }
 
   /**

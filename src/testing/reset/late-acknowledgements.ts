@@ -30,6 +30,13 @@ export class LateAcknowledgements {
     this.#given = new Map()
   }
 
+  /** Forgets the members that are gone. */
+  sweep(isMember: (memberId: string) => boolean): void {
+    for (const members of [this.#given, this.#outdated]) {
+      for (const memberId of members.keys()) if (!isMember(memberId)) members.delete(memberId)
+    }
+  }
+
   /**
    * Observes a request before it is handled. For ShareFetch and ShareAcknowledge, returns a
    * function that rewrites the response.

@@ -105,3 +105,15 @@ test('the fixture uses a stopped broker again after it restarts', async () => {
   await kafka.produce('orders', 'c')
   expect(await waited).toMatchObject({ offset: 2 })
 })
+
+test('brokers restart one by one after a full outage', async () => {
+  await using kafka = await startKafka({ brokers: 3, topics: { orders: 1 } })
+  await kafka.produce('orders', 'before')
+  for (const id of [1, 2, 3]) await kafka.stopBroker(id)
+  await kafka.restartBroker(1)
+  await expect(kafka.records('orders')).rejects.toThrow('restartBroker for 1 more of the 3 brokers')
+  await kafka.restartBroker(2)
+  await kafka.restartBroker(3)
+  await kafka.produce('orders', 'after')
+  expect((await kafka.records('orders')).map(({ value }) => value)).toEqual(['before', 'after'])
+})

@@ -20,10 +20,15 @@ afterAll(() => kafka.stop())
 async function consume(
   groupId,
   topic,
-  { fromBeginning = true, work = async () => undefined, ...options } = {},
+  { fromBeginning = true, work = async () => undefined, clientId = 'kafkajs', ...options } = {},
 ) {
   const retry = { initialRetryTime: 10, retries: 8 }
-  const client = new Kafka({ brokers: [kafka.bootstrapServers], logLevel: logLevel.NOTHING, retry })
+  const client = new Kafka({
+    clientId,
+    brokers: [kafka.bootstrapServers],
+    logLevel: logLevel.NOTHING,
+    retry,
+  })
   const consumer = client.consumer({ groupId, heartbeatInterval: 50, retry, ...options })
   open.push(consumer)
   const values: string[] = []
@@ -157,4 +162,12 @@ test('a group whose first member has not finished joining does not count as up t
   await (await consume('joining', 'orders')).run()
   expect(fault.fired).toBe(1)
   await expect(kafka.waitForNoLag('joining', { timeoutMs: 50 })).rejects.toThrow(WaitTimeout)
+})
+
+test('a timeout names the commit settings of librdkafka', async () => {
+  const { consumer } = await consume('slow-commits', 'orders', { clientId: 'rdkafka' })
+  await consumer.run({ autoCommit: false, eachMessage: async () => {} })
+  await kafka.produce('orders', 'a')
+  const report = () => kafka.waitForNoLag('slow-commits', { timeoutMs: 50 }).catch(String)
+  await expect.poll(report, { timeout: 30_000 }).toContain('auto.commit.interval.ms=100')
 })
