@@ -2,14 +2,14 @@
 // writes the files, runs the test, plants the bug and runs the test again.
 // Usage: npx tsx test/e2e/guides/main.ts [--verbose] [nodejs] [python] [java] [testcontainers]
 import assert from 'node:assert/strict'
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { parseArgs, stripVTControlCharacters } from 'node:util'
 import { runProgram } from '../../support/program.ts'
 import { Subprocess } from '../../support/subprocess.ts'
 import { ISOLATE, requireIsolation } from '../testcontainers/suites.ts'
-import { missingLine, stepsOf } from './page.ts'
+import { applyToFiles, missingLine, stepsOf } from './page.ts'
 
 const PAGES: Readonly<Record<string, string>> = {
   nodejs: 'docs/guides/nodejs.md',
@@ -53,15 +53,8 @@ async function follow(name: string): Promise<void> {
     if (step.kind === 'install') {
       const { exitCode, output } = await shell(project, step.script)
       assert.equal(exitCode, 0, output)
-    } else if (step.kind === 'file') {
-      const file = path.join(project, step.name)
-      mkdirSync(path.dirname(file), { recursive: true })
-      writeFileSync(file, step.text)
-    } else if (step.kind === 'edit') {
-      const file = path.join(project, step.name)
-      const parts = readFileSync(file, 'utf8').split(step.from)
-      assert.equal(parts.length, 2, `${step.name} must contain this once:\n${step.from}`)
-      writeFileSync(file, parts.join(step.to))
+    } else if (step.kind !== 'run') {
+      applyToFiles(project, step)
     } else {
       const wrapper = name === 'testcontainers' ? ISOLATED : []
       const { exitCode, output } = await shell(project, step.command, wrapper)

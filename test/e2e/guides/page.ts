@@ -1,5 +1,7 @@
 // Reads the example of a guide from its code blocks, and compares printed output with real output.
 import assert from 'node:assert/strict'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
 
 export type Step =
   | { readonly kind: 'install'; readonly script: string }
@@ -26,6 +28,17 @@ export function stepsOf(page: string): Step[] {
       rest.flatMap((line) => (line.startsWith(sign) ? [] : `${line.slice(1)}\n`)).join('')
     return { kind: 'edit', name, from: without('+'), to: without('-') }
   })
+}
+
+/** Writes or edits a file in the project. */
+export function applyToFiles(project: string, step: Step): void {
+  assert.ok(step.kind === 'file' || step.kind === 'edit')
+  const file = path.join(project, step.name)
+  mkdirSync(path.dirname(file), { recursive: true })
+  if (step.kind === 'file') return writeFileSync(file, step.text)
+  const parts = readFileSync(file, 'utf8').split(step.from)
+  assert.equal(parts.length, 2, `${step.name} must contain this once:\n${step.from}`)
+  writeFileSync(file, parts.join(step.to))
 }
 
 /** Returns the first printed line that `actual` lacks or has out of order. `...` is an omission. */
