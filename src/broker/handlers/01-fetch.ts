@@ -271,11 +271,7 @@ class PendingFetch implements ReadWaiter {
   }
 
   #readOne(asked: FetchPartition, maxBytes: number, minOneMessage: boolean): ReadPartition {
-    const failed = (errorCode: number): ReadPartition => ({
-      asked,
-      reply: refused(asked.partition, errorCode, this.#context.version),
-      records: null,
-    })
+    const failed = (errorCode: number): ReadPartition => this.#failed(asked, errorCode)
     const unknown = (errorCode: number): ReadPartition => markUnknown(failed(errorCode))
     const refusal = this.#refusal(asked.topic)
     if (asked.topic === null || refusal !== errors.NONE) return unknown(refusal)
@@ -314,21 +310,37 @@ class PendingFetch implements ReadWaiter {
     if (this.#isStaleFollower) return failed(errors.NOT_LEADER_OR_FOLLOWER)
     const empty =
       this.#redirectedResult(partition, asked) ?? this.#throttledResult(partition, asked)
-    if (empty !== undefined) return empty
-    if (maxBytes < 0) return failed(errors.UNKNOWN_SERVER_ERROR)
+    return empty ?? this.#readRecords(partition, asked, maxBytes, minOneMessage)
+  }
+
+  #failed(asked: FetchPartition, errorCode: number): ReadPartition {
+    return {
+      asked,
+      reply: refused(asked.partition, errorCode, this.#context.version),
+      records: null,
+    }
+  }
+
+  #readRecords(
+    partition: Partition,
+    asked: FetchPartition,
+    maxBytes: number,
+    minOneMessage: boolean,
+  ): ReadPartition {
+    if (maxBytes < 0) return this.#failed(asked, errors.UNKNOWN_SERVER_ERROR)
     const read = partition.read({
       offset: asked.fetchOffset,
       maxBytes,
       minOneMessage,
       isolation: this.#isolation,
     })
-    if (read.errorCode !== errors.NONE) return failed(read.errorCode)
+    if (read.errorCode !== errors.NONE) return this.#failed(asked, read.errorCode)
     const { highWatermark, lastStableOffset, logStartOffset, records } = read
     const committed = this.#isolation === 'read_committed'
     const abortedTransactions = committed ? aborted(partition, asked.fetchOffset, records) : null
     if (typeof abortedTransactions === 'number') {
       records?.release()
-      return failed(abortedTransactions)
+      return this.#failed(asked, abortedTransactions)
     }
     const reply: PartitionReply = {
       partitionIndex: asked.partition,
