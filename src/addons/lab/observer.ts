@@ -182,7 +182,7 @@ export class Observer {
     if ('votes' in role) this.#rounds.set(id, role.until)
     const votes = 'votes' in role ? role.votes : before?.votes
     if (votes === undefined) return {}
-    const hasFailed = round !== undefined && this.#cluster.clock.monotonic() >= round
+    const hasFailed = round !== undefined && this.#cluster.node(id)!.clock.monotonic() >= round
     const failedVotes = (before?.failedVotes ?? 0) + Number(hasFailed && role.name !== 'candidate')
     const isPreVote = 'votes' in role ? role.name === 'prospective' : before?.isPreVote === true
     return { votes, isPreVote, failedVotes }
