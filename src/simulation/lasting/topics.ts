@@ -6,6 +6,7 @@ import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
 import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { AlterPartitionReassignments } from '../../../protocol/api/45-alter-partition-reassignments.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
+import type { PartitionImage } from '../../broker/controller/image.ts'
 import { batchOf } from '../clients/batches.ts'
 import type { SimulatedClient } from '../clients/client.ts'
 import type { Stage } from './stage.ts'
@@ -93,15 +94,27 @@ export function probeWrites(stage: Stage, topic: string, bytes = 10): void {
       const [before, since] = [cluster.partition(topic, index)!, stage.now]
       const isNew = previous.partitionEpoch !== before.partitionEpoch
       previous = before
+      const joiners = possibleJoiners(stage, before)
       const errorCode = await write(stage, client, { index, bytes })
       // A leader learns of a change after the controller, and may reject a write until then.
       if (errorCode === errors.NONE || (isNew && stage.now === since)) return
       const isSame = cluster.partition(topic, index)!.partitionEpoch === before.partitionEpoch
       if (!isSame || !stage.isWritable(before, since)) return
+      if (joiners.some((id) => cluster.linkedSince(id, before.leader) > since)) return
       const state = `leader ${before.leader}, ISR ${before.isr.join()}`
       stage.fail('acknowledges', `${topic}-${index} (${state}): ${errorName(errorCode)}`)
     })
   }
+}
+
+/**
+ * Returns the replicas that may be about to join the ISR. As in Apache Kafka, the high watermark
+ * waits for such a replica if it is cut off just then, until it is fenced or counts as lagging.
+ */
+function possibleJoiners(stage: Stage, { replicas, isr }: PartitionImage): number[] {
+  if (stage.now >= stage.settledAt) return []
+  const { brokers } = stage.cluster.metadata!
+  return replicas.filter((id) => !isr.includes(id) && !brokers.get(id)!.fenced)
 }
 
 async function write(
