@@ -9,7 +9,7 @@ import { Notifier } from './notifier.ts'
 import type { Client } from './client.ts'
 import type { PollBudget } from './completed-fetch.ts'
 import { asError, ClientError, hasCode, KafkaError } from './errors.ts'
-import type { Position } from './fetch-state.ts'
+import type { FetchStatus, Position } from './fetch-state.ts'
 import { Fetcher, type FetcherOptions, type Polled } from './fetcher.ts'
 import {
   commitOffsetsAndMetadata,
@@ -234,6 +234,11 @@ export class Consumer {
    */
   hasBacklog(): boolean {
     return this.#fetcher.hasBacklog()
+  }
+
+  /** Returns the status of each assigned partition, for a caller that reports stalls. */
+  statuses(): FetchStatus[] {
+    return this.#fetcher.statuses()
   }
 
   /** Returns the offset up to which a partition is known to have records, even before a poll. */

@@ -133,7 +133,7 @@ export class FetchLookups {
     }
     if (known.topicId === leader.topicId || place === undefined) return
     // The topic was recreated, so the old offsets and leader epochs do not apply to its log.
-    state.readableEnd = 0
+    state.readableEnd = state.highWatermark = 0
     if (this.reset(state)) state.hasJumped = true
     else moveTo(state, { offset: place.offset, leaderEpoch: NO_EPOCH })
   }

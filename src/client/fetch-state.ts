@@ -56,8 +56,39 @@ export interface PartitionState extends TopicPartition {
   isEndUnknown: boolean
   /** Set from a failure until a Fetch succeeds. Partitions that fail together share it. */
   backoff: Backoff | undefined
+  /** The latest retriable error since the last successful Fetch. */
+  error: Error | undefined
+  /** The number of Fetch responses without an error. */
+  responses: number
+  highWatermark: number
   /** True during the delay before a retry. */
   isWaiting: boolean
+}
+
+/** Shows whether a partition is being read. */
+export interface FetchStatus extends TopicPartition {
+  /** Increases with each Fetch response without an error, even if it has no records. */
+  readonly responses: number
+  /** True while the partition waits for a response or a retry, and not for the owner. */
+  readonly isPending: boolean
+  /** The latest error since the last successful Fetch. */
+  readonly error: Error | undefined
+  /** The position, if an open transaction hides the records that follow it. */
+  readonly blockedAt: number | undefined
+}
+
+/** `isRequested` is true while the partition's Fetch or a lookup that it needs is in flight. */
+export function statusOf(state: PartitionState, isRequested: boolean): FetchStatus {
+  const { topic, partition, responses, error, place, readableEnd, highWatermark } = state
+  const isBlocked = place?.offset === readableEnd && readableEnd < highWatermark
+  return {
+    topic,
+    partition,
+    responses,
+    isPending: (isRequested || error !== undefined) && !(state.isPaused && state.hasLeader),
+    error,
+    blockedAt: isBlocked ? readableEnd : undefined,
+  }
 }
 
 /**

@@ -14,8 +14,8 @@ import { CompletedFetch, type PollBudget } from './completed-fetch.ts'
 import { asError, isRetriableError, KafkaError } from './errors.ts'
 import { FetchLookups, type LookupOptions, type LookupOwner } from './fetch-lookups.ts'
 import { hasBuffered, hasUnfetched, isAtEnd, isFetchable, moveTo } from './fetch-state.ts'
-import { lastFetchedEpochOf, PartitionErrors, takeFrom } from './fetch-state.ts'
-import type { PartitionState, Position } from './fetch-state.ts'
+import { lastFetchedEpochOf, PartitionErrors, statusOf, takeFrom } from './fetch-state.ts'
+import type { FetchStatus, PartitionState, Position } from './fetch-state.ts'
 import { type OffsetAndMetadata, NO_EPOCH } from './group-offsets.ts'
 import type { Notifier } from './notifier.ts'
 import type { ConsumedRecord } from './record-view.ts'
@@ -82,6 +82,8 @@ type PartitionResponse = ResponseOf<typeof Fetch>['responses'][number]['partitio
 const FETCH_WAIT_MS = 500
 /** The wait of a Fetch that would otherwise delay a merge. */
 const MERGE_WAIT_MS = 5
+/** While a merge is stuck, that wait grows to this share of the time without progress. */
+const STUCK_MERGE_SHARE = 1 / 8
 const FETCH_BYTES = 50 * 1024 * 1024
 const PARTITION_BYTES = 1024 * 1024
 /**
@@ -112,6 +114,8 @@ export class Fetcher {
   /** The partitions that caused `#failure`. */
   #failed: readonly PartitionState[] = []
   #leadersAt: number
+  /** When `take` last returned something, in monotonic time. */
+  #takenAt: number
 
   constructor(owner: FetcherOwner, options: FetcherOptions) {
     this.#client = owner.client
@@ -122,11 +126,20 @@ export class Fetcher {
       isCurrent: (state) => this.#isCurrent(state),
       fail: (states, cause) => this.#fail(states, cause),
     })
-    this.#leadersAt = owner.client.clock.monotonic()
+    this.#leadersAt = this.#takenAt = owner.client.clock.monotonic()
   }
 
   partitions(): TopicPartition[] {
     return Array.from(this.#states.values(), ({ topic, partition }) => ({ topic, partition }))
+  }
+
+  statuses(): FetchStatus[] {
+    return Array.from(this.#states.values(), (state) => {
+      const { hasLeader, leader, place, start } = state
+      const lookup = start === 'committed' ? start : 'starts'
+      const job = !hasLeader ? 'leaders' : place === undefined ? lookup : leader!.nodeId
+      return statusOf(state, this.#jobs.has(job))
+    })
   }
 
   has(partition: TopicPartition): boolean {
@@ -156,6 +169,9 @@ export class Fetcher {
       readableEnd: 0,
       isEndUnknown: this.#options.mergesPartitions === true,
       backoff: undefined,
+      error: undefined,
+      responses: 0,
+      highWatermark: 0,
       isWaiting: false,
     })
   }
@@ -308,6 +324,7 @@ export class Fetcher {
       polled.push({ topic, topicId: leader!.topicId, partition, records, ...offsets })
       this.#moveToBack(state)
     }
+    if (polled.length > 0) this.#takenAt = this.#client.clock.monotonic()
     return polled
   }
 
@@ -427,6 +444,7 @@ export class Fetcher {
     if (states.every(({ isWaiting }) => isWaiting)) return
     for (const state of states) {
       state.backoff = backoff
+      state.error = error
       state.isWaiting = true
     }
     const { clock } = this.#client
@@ -462,13 +480,24 @@ export class Fetcher {
     this.#fail(failures.states, failures.worst)
   }
 
-  async #send(to: number, states: readonly PartitionState[]): Promise<ResponseOf<typeof Fetch>> {
-    const { fetchMaxWaitMs = FETCH_WAIT_MS, onlyCommitted = false } = this.#options
+  #maxWaitMs(to: number, states: readonly PartitionState[]): number {
+    const { fetchMaxWaitMs = FETCH_WAIT_MS } = this.#options
+    if (states.some(({ isEndUnknown }) => isEndUnknown)) return MERGE_WAIT_MS
     // A paused partition counts too, because it cannot be fetched until this request returns.
     const isUrgent = this.#some(
       (one) => one.isEndUnknown && one.hasLeader && one.leader!.nodeId === to,
     )
-    const maxWaitMs = isUrgent ? MERGE_WAIT_MS : fetchMaxWaitMs
+    if (!isUrgent) return fetchMaxWaitMs
+    const stuckMs = this.#client.clock.monotonic() - this.#takenAt
+    return Math.max(
+      MERGE_WAIT_MS,
+      Math.min(fetchMaxWaitMs, Math.floor(stuckMs * STUCK_MERGE_SHARE)),
+    )
+  }
+
+  async #send(to: number, states: readonly PartitionState[]): Promise<ResponseOf<typeof Fetch>> {
+    const { onlyCommitted = false } = this.#options
+    const maxWaitMs = this.#maxWaitMs(to, states)
     const { fetchMinBytes: minBytes = 1, fetchMaxBytes: maxBytes = FETCH_BYTES } = this.#options
     const { partitionMaxBytes = PARTITION_BYTES } = this.#options
     // The broker fills its response in the order of the request, so the order must be kept.
@@ -530,6 +559,9 @@ export class Fetcher {
     const { highWatermark } = answer
     const bytes = answer.records ?? new Uint8Array(0)
     state.readableEnd = this.#options.onlyCommitted ? answer.lastStableOffset : highWatermark
+    state.highWatermark = highWatermark
+    state.responses++
+    state.error = undefined
     state.hasJumped ||= state.isEndUnknown
     state.isEndUnknown = false
     if (bytes.length === 0) {

@@ -11,9 +11,15 @@ const INITIAL_BYTES = 1024
 
 /**
  * Called once for each record, with null if Kafka has accepted it or with the error if delivery has
- * failed. The offset is -1 or undefined if the broker did not report one.
+ * failed. The offset is -1 or undefined if the broker did not report one. `rejectedTag` is the
+ * record's `tag` if the broker has rejected this very record for its size, timestamp or validity.
  */
-export type Delivered = (error: Error | null, offset?: number, partition?: number) => void
+export type Delivered = (
+  error: Error | null,
+  offset?: number,
+  partition?: number,
+  rejectedTag?: number,
+) => void
 
 export interface Routing {
   /** The target partition. Default: chosen by the key's hash, or round-robin if there is no key. */
@@ -25,6 +31,11 @@ export interface Routing {
    * A rejected promise is treated as a failed topic lookup.
    */
   readonly mayCreate?: ((topic: string) => boolean | Promise<boolean>) | undefined
+  /**
+   * A 32-bit integer that identifies the record among those that share a callback. A record with a
+   * tag can be reported as rejected before the records ahead of it are acknowledged.
+   */
+  readonly tag?: number | undefined
 }
 
 export interface ProducerRecord extends NewRecord, Routing {}
@@ -36,7 +47,9 @@ export interface QueuedRecord {
 }
 
 /** Consecutive records of a batch that have the same callback and routing. */
-interface Run extends Required<Routing> {
+interface Run extends Required<Omit<Routing, 'tag'>> {
+  /** The tag of each record, followed by spare room. Null if the records have no tags. */
+  tags: Int32Array | null
   readonly delivered: Delivered
   count: number
 }
@@ -57,27 +70,38 @@ export class ProducerBatch {
   }
 
   append(record: BinaryRecord & Routing, delivered: Delivered): void {
-    const { partition = null, keySuffixBytes = 0, mayCreate } = record
+    const { partition = null, keySuffixBytes = 0, mayCreate, tag } = record
     this.builder.append(record)
     const last = this.runs.at(-1)
     const isSame =
       last?.delivered === delivered &&
       last.partition === partition &&
       last.keySuffixBytes === keySuffixBytes &&
-      last.mayCreate === mayCreate
-    if (isSame) last.count++
-    else this.runs.push({ delivered, partition, keySuffixBytes, mayCreate, count: 1 })
+      last.mayCreate === mayCreate &&
+      (last.tags === null) === (tag === undefined)
+    if (isSame) {
+      if (tag !== undefined) appendTag(last, tag)
+      last.count++
+      return
+    }
+    const tags = tag === undefined ? null : Int32Array.of(tag)
+    this.runs.push({ delivered, partition, keySuffixBytes, mayCreate, tags, count: 1 })
+  }
+
+  get isTagged(): boolean {
+    return this.runs.every(({ tags }) => tags !== null)
   }
 
   appendAll(other: ProducerBatch): void {
     this.builder.appendAll(other.builder)
-    for (const run of other.runs) this.runs.push({ ...run })
+    for (const run of other.runs)
+      this.runs.push({ ...run, tags: run.tags?.slice(0, run.count) ?? null })
   }
 
   /** Decodes the records, so that they can be put into other batches. */
   *records(): IterableIterator<QueuedRecord> {
     const cursor = this.builder.cursor()
-    for (const { delivered, partition, keySuffixBytes, mayCreate, count } of this.runs) {
+    for (const { delivered, partition, keySuffixBytes, mayCreate, tags, count } of this.runs) {
       for (let i = 0; i < count && cursor.next(); i++) {
         const record = {
           timestamp: this.builder.timestampAt(cursor),
@@ -87,10 +111,22 @@ export class ProducerBatch {
           partition,
           keySuffixBytes,
           mayCreate,
+          ...(tags !== null && { tag: tags[i] }),
         }
         yield { record, delivered }
       }
     }
+  }
+
+  /** Returns the records at these indexes, and a new batch with all others. */
+  without(indexes: ReadonlySet<number>): { removed: QueuedRecord[]; rest: ProducerBatch } {
+    const removed: QueuedRecord[] = []
+    const rest = new ProducerBatch(this.placement)
+    for (const queued of this.records()) {
+      if (indexes.has(removed.length + rest.count)) removed.push(queued)
+      else rest.append(queued.record, queued.delivered)
+    }
+    return { removed, rest }
   }
 
   /** Calls the callback of each record. `baseOffset` is -1 if it is unknown. */
@@ -100,6 +136,15 @@ export class ProducerBatch {
       for (let i = 0; i < count; i++) delivered(error, baseOffset < 0 ? -1 : offset++, partition)
     }
   }
+}
+
+function appendTag(run: Run, tag: number): void {
+  const tags = run.tags!
+  if (run.count === tags.length) {
+    run.tags = new Int32Array(Math.max(16, 4 * run.count))
+    run.tags.set(tags)
+  }
+  run.tags![run.count] = tag
 }
 
 /**

@@ -89,6 +89,7 @@ interface PartitionResponse {
   readonly errorCode: number
   readonly errorMessage?: string | null
   readonly baseOffset?: number
+  readonly recordErrors?: readonly { readonly batchIndex: number }[]
 }
 
 /** Errors that may be caused by a single record in a batch. */
@@ -484,7 +485,7 @@ export class Producer {
 
   #handleResponse(
     partitionQueue: PartitionQueue,
-    { errorCode, errorMessage, baseOffset = -1 }: PartitionResponse,
+    { errorCode, errorMessage, baseOffset = -1, recordErrors = [] }: PartitionResponse,
   ): void {
     if (partitionQueue.batch === null) return this.#release(partitionQueue)
     partitionQueue.isSent = false
@@ -518,7 +519,30 @@ export class Producer {
     const isNeverAppended =
       partitionQueue.backoff.failures === 0 && PRE_APPEND_ERRORS.includes(errorCode)
     if (!isNeverAppended) this.#resetProducerId(partitionQueue)
-    if (RECORD_ERRORS.includes(errorCode) && records.count > 1) {
+    if (!RECORD_ERRORS.includes(errorCode)) return this.#finish(partitionQueue, error)
+    if (records.isTagged && !isNeverAppended && this.#transactions !== undefined) {
+      // The transaction cannot continue without the record, because its sequence number is in doubt.
+      const why = `${error.message}, after an attempt with an unknown outcome`
+      return this.#finish(partitionQueue, new KafkaError(errors.TRANSACTION_ABORTABLE, why))
+    }
+    const named = records.count === 1 ? [0] : recordErrors.map(({ batchIndex }) => batchIndex)
+    this.#isolate(
+      partitionQueue,
+      error,
+      named.filter((i) => i >= 0 && i < records.count),
+    )
+  }
+
+  /** Fails the `named` records of a rejected batch, or halves the batch to find them. */
+  #isolate(partitionQueue: PartitionQueue, error: Error, named: readonly number[]): void {
+    const { records } = partitionQueue.batch!
+    if (records.isTagged && named.length > 0) {
+      const { removed, rest } = records.without(new Set(named))
+      if (rest.count > 0) partitionQueue.queue.unshift(rest)
+      this.#endBatch(partitionQueue, error)
+      for (const { record, delivered } of removed)
+        delivered(error, -1, partitionQueue.partition, record.tag)
+    } else if (records.count > 1) {
       partitionQueue.most = Math.ceil(records.count / 2)
       unbatch(partitionQueue)
       this.#wake(partitionQueue)
@@ -537,13 +561,17 @@ export class Producer {
 
   #finish(partitionQueue: PartitionQueue, error: Error | null, baseOffset = -1): void {
     const { records } = partitionQueue.batch!
+    this.#endBatch(partitionQueue, error)
+    records.complete(error, baseOffset, partitionQueue.partition)
+  }
+
+  #endBatch(partitionQueue: PartitionQueue, error: Error | null): void {
     partitionQueue.batch = null
     this.#hasShrunk = true
     this.#failing.delete(partitionQueue)
     const isAnswer = error === null || isRecordError(error)
     if (isAnswer && this.#failing.size === 0 && !this.#topics.isFailing) this.#recovered()
     if (partitionQueue.queue.length > 0) this.#wake(partitionQueue)
-    records.complete(error, baseOffset, partitionQueue.partition)
   }
 
   /** Schedules a retry after a backoff, to whichever broker leads the partition by then. */

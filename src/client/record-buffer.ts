@@ -25,6 +25,7 @@ export class RecordBuffer {
   #failure: Error | null = null
   #done: Delivered = () => undefined
   #failed: (error: Error) => void = () => undefined
+  #rejected: (error: Error, tag: number) => Error | null = (error) => error
 
   /** Internal: use `createBuffer` of a producer. `metadata` is null if it is not known yet. */
   constructor(topic: string, metadata: TopicMetadata | null, partitioning: Partitioning) {
@@ -35,6 +36,11 @@ export class RecordBuffer {
 
   get isEmpty(): boolean {
     return this.queues.size === 0
+  }
+
+  /** True when all records are delivered, without a failure. */
+  get isWritten(): boolean {
+    return this.#pending === 0 && this.#failure === null
   }
 
   /** The highest partition number that a record has specified explicitly, or 0. */
@@ -86,14 +92,24 @@ export class RecordBuffer {
     this.#failed = failed
   }
 
+  /**
+   * Sets a function to call when the broker rejects a record with a `tag` for its size, timestamp or
+   * validity. It returns the error that the buffer fails with, or null to continue without the
+   * record. A transaction then stays open.
+   */
+  whenRejected(rejected: (error: Error, tag: number) => Error | null): void {
+    this.#rejected = rejected
+  }
+
   /** Returns the offset after a partition's last acknowledged record, or NaN if it is unknown. */
   endOffset(partition: number): number {
     const offset = this.#lastOffsets[partition] ?? -1
     return offset < 0 ? NaN : offset + 1
   }
 
-  readonly #delivered: Delivered = (error, offset, partition) => {
-    if (partition !== undefined) this.#lastOffsets[partition] = offset
+  readonly #delivered: Delivered = (cause, offset, partition, rejectedTag) => {
+    const error = rejectedTag === undefined ? cause : this.#rejected(cause!, rejectedTag)
+    if (partition !== undefined && cause === null) this.#lastOffsets[partition] = offset
     if (error !== null && this.#failure === null) this.#failed((this.#failure = error))
     if (--this.#pending === 0) this.#done(this.#failure, offset)
   }

@@ -107,6 +107,21 @@ test('a busy partition does not starve another, and a paused one is not read', a
   expect(await poll(reader)).toEqual(['a2', 'a3'])
 })
 
+test.each([{ partitionMaxBytes: 1000 }, { fetchMaxBytes: 1000 }])(
+  'a backlog does not starve a record that exceeds %o',
+  async (limit) => {
+    const { consumer, send, poll } = await start()
+    for (let i = 0; i < 50; i++) await send(0, 'a'.repeat(600))
+    const reader = consumer(limit)
+    reader.assign([T0, T1])
+    await poll(reader)
+    await send(1, 'b'.repeat(5000))
+    const values = []
+    while (values.length < 8) values.push(...(await poll(reader)))
+    expect(values).toContain('b'.repeat(5000))
+  },
+)
+
 test('a seek discards buffered and in-flight fetches', async () => {
   const { bench, consumer, send, poll } = await start()
   await send(0, 'a', 'b')
