@@ -4,7 +4,7 @@
 // test for it, so the operators that read a stream use `isMissing`. Tables contain only null.
 import { tagOf } from '../../../base/built-in-types.ts'
 import { kindOf } from './arguments.ts'
-import type { StreamRecord } from './record.ts'
+import type { ForwardedRecord, StreamRecord } from './record.ts'
 
 export function isMissing(value: unknown): value is null | undefined {
   return value === null || value === undefined
@@ -47,7 +47,10 @@ export function timestampOf(value: unknown): number {
 }
 
 /** Completes a record that a custom processor forwards. `timestamp` is its default timestamp. */
-export function recordOf<K, V>(record: StreamRecord<K, V>, timestamp: number): StreamRecord<K, V> {
+export function recordOf<K, V>(
+  record: ForwardedRecord<K, V>,
+  timestamp: number,
+): StreamRecord<K, V> {
   if (typeof record !== 'object' || record === null || !('key' in record || 'value' in record)) {
     throw wrongType('forward() expects a record such as { ...record, value }', record)
   }

@@ -1,9 +1,10 @@
 // Implements the `unreadableRecords` and `failedRecords` error policies, and builds dead letters.
 import { BrokenInvariant } from '../../../base/assert.ts'
 import { isError } from '../../../base/built-in-types.ts'
+import { isoTime } from '../../../base/clock.ts'
 import { messageOf, StreamsError, type StreamsErrorCode } from './errors.ts'
 import type { HeldResult } from './processor.ts'
-import type { Headers } from './record.ts'
+import type { Headers, RecordMetadata } from './record.ts'
 import type { RawRecord } from './record-queue.ts'
 
 /**
@@ -41,7 +42,7 @@ export function punctuatorOrigin(timestamp: number): Origin {
 }
 
 export function unreadableError(raw: RawRecord, cause: unknown): StreamsError {
-  const what = `${describeRecord(raw)} cannot be read: ${messageOf(cause)}`
+  const what = `${describeRecord(raw)} cannot be read: ${messageOf(cause)}${tombstoneHint(raw)}`
   return new StreamsError('UNREADABLE_RECORD', what, cause)
 }
 
@@ -51,7 +52,16 @@ export function processingError(task: string, raw: RawRecord | null, cause: unkn
     raw === null
       ? `a punctuator of task ${task}, or an operator after it, failed`
       : `${describeRecord(raw)} could not be processed`
-  return new StreamsError('PROCESSING_FAILED', `${what}: ${messageOf(cause)}`, cause)
+  const message = `${what}: ${messageOf(cause)}${tombstoneHint(raw)}`
+  return new StreamsError('PROCESSING_FAILED', message, cause)
+}
+
+/** The record cache passes this as the value of an input record whose content it did not keep. */
+export const UNKNOWN_VALUE = new Uint8Array(0)
+
+function tombstoneHint(raw: RawRecord | null): string {
+  if (raw === null || raw.value !== null) return ''
+  return '. The record is a tombstone: its value is null. Handle null, or filter such records out'
 }
 
 /**
@@ -62,7 +72,7 @@ export function processingError(task: string, raw: RawRecord | null, cause: unkn
 export function deadLetter(
   topic: string,
   origin: Origin,
-  error: StreamsError,
+  error: Error,
   held?: HeldResult,
 ): DeadLetter {
   const { key, value, timestamp } = origin
@@ -90,6 +100,13 @@ function headersOf({ serializeKey, timestamp }: HeldResult): Headers {
   ]
 }
 
-function describeRecord({ topic, partition, offset }: RawRecord): string {
+export function describeRecord({ topic, partition, offset }: RecordMetadata): string {
   return `the record at offset ${offset} of ${topic}-${partition}`
+}
+
+/** The highest time that a Date can hold. */
+const MAX_DATE_MS = 8.64e15
+
+export function describeTime(timestamp: number): string {
+  return Math.abs(timestamp) <= MAX_DATE_MS ? isoTime(timestamp) : String(timestamp)
 }

@@ -10,10 +10,12 @@ export type {
 export type {
   AnyRecord,
   Change,
+  ForwardedRecord,
   Headers,
   Receive,
   RecordMetadata,
   StreamRecord,
+  Timestamp,
   Window,
   Windowed,
 } from './record.ts'
@@ -59,6 +61,7 @@ export {
 } from './state/window-store.ts'
 export type { ErrorPolicy } from './failure-policy.ts'
 export {
+  type TestInputRecord,
   type TestInputTopic,
   type TestOutputTopic,
   TopologyTestDriver,

@@ -5,6 +5,7 @@ import { setMaxListeners } from 'node:events'
 import { isError } from '../../../base/built-in-types.ts'
 import { type Alarm, type Clock, keepProcessAlive, systemClock } from '../../../base/clock.ts'
 import { sleep } from '../../../base/retry.ts'
+import { Warnings } from '../../../base/warnings.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import {
@@ -16,31 +17,37 @@ import {
   REBALANCE_ERRORS,
   Producer,
 } from '../../client/index.ts'
+import type { Network } from '../../net/network.ts'
 import { tcpNetwork } from '../../net/tcp-network.ts'
 import { invalid, kindOf } from './arguments.ts'
 import { CacheBudget } from './cache-budget.ts'
 import { StreamsError } from './errors.ts'
-import { addressOf, checkOptions, type KafkaStreamsOptions, optionWarnings } from './options.ts'
-import type { DropReason } from './processor.ts'
 import {
-  DelayedWarnings,
-  isCoordinatorPending,
-  isLeaderPending,
-} from './runtime/delayed-warnings.ts'
-import { needsAssignment, retryOnRetriableError } from './runtime/failures.ts'
+  addressOf,
+  checkOptions,
+  type KafkaStreamsOptions,
+  NETWORK,
+  optionWarnings,
+} from './options.ts'
+import type { DropReason } from './processor.ts'
+import { diagnosisOf } from './runtime/diagnosis.ts'
+import { DropWarnings } from './runtime/drop-warnings.ts'
+import { addPermissionHint, needsAssignment, retryOnRetriableError } from './runtime/failures.ts'
 import { removeCrashedMember, type Group, groupOf } from './runtime/group.ts'
-import { LateWarnings } from './runtime/late-warnings.ts'
 import { addAuthenticationHint, secureNetwork } from './runtime/login.ts'
 import { atLeastOnce, exactlyOnce } from './runtime/output-writers.ts'
-import { Names } from './runtime/plan.ts'
+import { inputsOf, Names } from './runtime/plan.ts'
 import { Planner } from './runtime/planner.ts'
 import { preparation, type Prepare } from './runtime/preparation.ts'
 import { fetchTopicOffsets, Replicas } from './runtime/replicas.ts'
 import { follow, type GlobalUpdates } from './runtime/restore.ts'
+import { StallMonitor } from './runtime/stall-monitor.ts'
 import { Standbys } from './runtime/standbys.ts'
 import { StateDirectory } from './runtime/state-directory.ts'
+import { warnOfNewStores } from './runtime/state-warnings.ts'
 import { TopicWatch } from './runtime/topic-watch.ts'
 import { subscriptionOf } from './runtime/topics.ts'
+import * as waits from './runtime/waits.ts'
 import { Worker } from './runtime/worker.ts'
 import type { Serde } from './serdes.ts'
 import type { ReadOnlyKeyValueStore } from './state/key-value-store.ts'
@@ -89,13 +96,13 @@ const POLL_MS = 30_000
 const POLL_LIMITS = { maxBytes: 1024 * 1024, maxRecords: 1000, asViews: true } as const
 
 interface Prepared {
-  readonly names: Names
   readonly planner: Planner
   readonly replicas: Replicas
   readonly watch: TopicWatch
 }
 
 interface Running {
+  readonly planner: Planner
   readonly consumer: Consumer
   readonly producer: Producer
   readonly worker: Worker
@@ -131,13 +138,12 @@ export class KafkaStreams {
   readonly #codecs = new Codecs()
   readonly #stopped = new AbortController()
   readonly #globalStores = new Map<string, StateStore>()
-  readonly #delayedWarnings: DelayedWarnings
-  readonly #lateWarnings: LateWarnings
+  readonly #names: Names
+  readonly #warnings: Warnings
+  readonly #monitor: StallMonitor
+  readonly #drops: DropWarnings
+  readonly #prepare: Prepare
   #state: KafkaStreamsState = 'CREATED'
-  /** True once the state has been RUNNING. */
-  #hasRun = false
-  /** How many times a producer has recovered from an error. */
-  #recoveries = 0
   #client: Client | null = null
   #directory: StateDirectory | null = null
   #replicas: Replicas | null = null
@@ -159,8 +165,21 @@ export class KafkaStreams {
     this.#topology = topology
     this.#options = options
     this.#clock = options.clock ?? systemClock()
-    this.#delayedWarnings = new DelayedWarnings(this.#clock, (message) => this.#warn(message, null))
-    this.#lateWarnings = new LateWarnings(this.#clock, options.warn)
+    this.#names = new Names(topology, options.applicationId)
+    this.#warnings = new Warnings((message) =>
+      options.warn ? options.warn(message) : process.emitWarning(message, 'SamsaWarning'),
+    )
+    this.#monitor = new StallMonitor(this.#clock, this.#warnings)
+    this.#drops = new DropWarnings({
+      clock: this.#clock,
+      warnings: this.#warnings,
+      names: this.#names,
+      newestInputs: () => this.#running?.worker.tasks().map(({ task }) => task.newestInput()) ?? [],
+    })
+    this.#prepare = preparation(this.#monitor, async (error) => {
+      if (this.#stopped.signal.aborted) throw error
+      await this.#pause()
+    })
     for (const warning of optionWarnings(topology, options)) this.#warn(warning, null)
   }
 
@@ -190,6 +209,7 @@ export class KafkaStreams {
     } catch (error) {
       const wasClosed = this.#stopped.signal.aborted
       await this.close()
+      addPermissionHint(error)
       if (!wasClosed) throw error
     }
   }
@@ -208,17 +228,17 @@ export class KafkaStreams {
     this.#stopped.abort()
     this.#interrupt.abort()
     this.#watching?.cancel()
+    this.#monitor.stop()
     try {
       await this.#leaveInTime()
     } finally {
       await this.#disconnect()
-      this.#delayedWarnings.cancel()
       this.#replicas?.close()
       this.#directory?.close()
       this.#running = null
       this.#state = hasFailed ? 'ERROR' : 'NOT_RUNNING'
       this.#started?.()
-      this.#lateWarnings.report({ hasBacklog: false })
+      this.#drops.reportLate()
     }
   }
 
@@ -326,11 +346,12 @@ export class KafkaStreams {
     return sums
   }
 
-  async #open(): Promise<void> {
+  async #connect(): Promise<Client> {
     const { applicationId, bootstrapServers, security } = this.#options
-    const [clock, topology] = [this.#clock, this.#topology]
+    const { [NETWORK]: plain = tcpNetwork() } = this.#options as { [NETWORK]?: Network }
+    const clock = this.#clock
     const bootstrap = bootstrapServers.split(',').map((each) => addressOf(each.trim()))
-    const network = await secureNetwork(tcpNetwork(), security, clock)
+    const network = await secureNetwork(plain, security, clock)
     this.#stopped.signal.throwIfAborted()
     const client = new Client({
       network,
@@ -340,7 +361,27 @@ export class KafkaStreams {
       setupTimeoutMs: SETUP_MS,
     })
     this.#client = client
-    const names = new Names(topology, applicationId)
+    const diagnose = diagnosisOf(client, (topic) => this.#names.isOwn(topic))
+    this.#monitor.start(diagnose, () => this.#polledWaits())
+    return client
+  }
+
+  #polledWaits(): waits.Wait[] {
+    if (this.#running === null) return []
+    const { consumer, planner, standbys, worker } = this.#running
+    return [
+      ...waits.fetchWaits(consumer),
+      ...waits.patternWaits(this.#topology, this.#names, planner.plan()),
+      ...standbys.waits(),
+      ...worker.callWaits(),
+    ]
+  }
+
+  async #open(): Promise<void> {
+    const { applicationId: groupId } = this.#options
+    const [clock, topology, names] = [this.#clock, this.#topology, this.#names]
+    const client = await this.#connect()
+    this.#monitor.begin(waits.startWait(topology, names))
     const warn = this.#warn.bind(this)
     const planning = () =>
       Planner.open({ client, topology, names, warn }).catch(addAuthenticationHint)
@@ -351,15 +392,22 @@ export class KafkaStreams {
     ]
     const watch = await this.#retryDuringStartup(() => TopicWatch.open(client, watched))
     const replicas = await this.#openState(client)
+    // Joining the group reports the same errors, and retries them.
+    await warnOfNewStores(
+      { clock, warnings: this.#warnings, names, planner },
+      { client, topology, groupId },
+    ).catch(() => undefined)
     await this.#followGlobalTables(client, replicas)
     this.#stopped.signal.throwIfAborted()
-    const running = this.#assemble(client, { names, planner, replicas, watch })
+    const running = this.#assemble(client, { planner, replicas, watch })
     this.#running = running
-    const topics = new Set([...planner.plan().tasks.values()].flatMap((task) => task.topics))
-    const wanted = topology.hasPatterns() ? subscriptionOf(topology, names) : [...topics]
+    const wanted = topology.hasPatterns()
+      ? subscriptionOf(topology, names)
+      : inputsOf(planner.plan())
     running.consumer.subscribe(wanted, {
       revoked: () => {
         running.worker.suspend()
+        this.#monitor.begin(waits.joinWait(groupId, inputsOf(planner.plan())))
         if (this.#state === 'RUNNING') this.#state = 'REBALANCING'
       },
       // Interrupt the poll so that the tasks are opened before the consumer fetches. They determine
@@ -386,7 +434,7 @@ export class KafkaStreams {
     this.#watching = null
     this.#running.watch.check().then(
       () => this.#watchLater(),
-      // An unreachable cluster is already reported by the consumer and the producer.
+      // An unreachable cluster is reported by the stall monitor.
       (error: unknown) => (error instanceof StreamsError ? this.#abort(error) : this.#watchLater()),
     )
   }
@@ -422,16 +470,17 @@ export class KafkaStreams {
     return (this.#replicas = new Replicas({ directory: this.#directory, clock, warn }))
   }
 
-  #assemble(client: Client, { names, planner, replicas, watch }: Prepared): Running {
+  #assemble(client: Client, { planner, replicas, watch }: Prepared): Running {
+    const [names, monitor] = [this.#names, this.#monitor]
     const { applicationId, stateStoreCacheMaxBytes: maxBytes = 0 } = this.#options
     const isExactlyOnce = this.#options.processingGuarantee === 'exactly_once_v2'
     const [topology, codecs, warn] = [this.#topology, this.#codecs, this.#warn.bind(this)]
     const metadataMaxAgeMs = this.#metadataMaxAgeMs()
     const owned = () => worker.owned()
     const instance = { topology, names, planner, replicas, owned, warn }
-    const group = groupOf(this.#options, { ...instance, delayedWarnings: this.#delayedWarnings })
+    const group = groupOf(this.#options, { ...instance, monitor })
     const fail = this.#fail.bind(this)
-    const standbys = new Standbys({ client, codecs, names, replicas, warn, fail })
+    const standbys = new Standbys({ client, codecs, names, replicas, fail })
     const consumer: Consumer = new Consumer({
       client,
       groupId: applicationId,
@@ -448,7 +497,7 @@ export class KafkaStreams {
       // A source's `reset` applies only if there is no committed offset. Applying it to an
       // out-of-range offset could skip existing records.
       reset: () => 'earliest',
-      trouble: (error) => this.#warn('Retrying consuming', error),
+      trouble: (error) => monitor.noteError(error, 'open'),
     })
     const producing = { client, metadataMaxAgeMs, trouble: this.#onProducerError.bind(this) }
     const producer = new Producer({ ...producing, client: client.fork() })
@@ -462,7 +511,9 @@ export class KafkaStreams {
       replicas,
       standbys,
       watch,
-      lateWarnings: this.#lateWarnings,
+      monitor,
+      warnings: this.#warnings,
+      drops: this.#drops,
       standbyTasks: group.standbyTasks,
       clock: this.#clock,
       globalStores: this.#globalStores,
@@ -473,11 +524,11 @@ export class KafkaStreams {
       openWriter: isExactlyOnce
         ? exactlyOnce(producing, consumer, applicationId)
         : atLeastOnce(producer, consumer),
-      prepare: this.#prepare(),
+      prepare: this.#prepare,
       persist: this.#retry.bind(this),
       warn,
     })
-    return { consumer, producer, worker, standbys, group, watch }
+    return { planner, consumer, producer, worker, standbys, group, watch }
   }
 
   /** Runs the processing loop until the application stops. Never rejects. */
@@ -488,23 +539,22 @@ export class KafkaStreams {
         await this.#round(running)
       } catch (error) {
         if (signal.aborted) return
+        this.#monitor.noteError(error, 'open', 'write')
         if (needsAssignment(error)) {
           running.consumer.rejoin()
-          this.#warn('Rejoining the group', error)
           if (!hasCode(error, ...REBALANCE_ERRORS)) await this.#pause()
-        } else if (isRetriableError(error)) {
-          this.#warn('Retrying processing', error)
-          await this.#pause()
-        } else this.#fail(error)
+        } else if (isRetriableError(error)) await this.#pause()
+        else this.#fail(error)
       }
     }
   }
 
   async #round({ consumer, worker }: Running): Promise<void> {
     const { signal } = (this.#interrupt = new AbortController())
-    if ((await worker.open()) && this.#state === 'REBALANCING') {
+    const isOpen = await worker.open()
+    if (isOpen) this.#monitor.end(waits.OPENING)
+    if (isOpen && this.#state === 'REBALANCING') {
       this.#state = 'RUNNING'
-      this.#hasRun = true
       this.#started?.()
     }
     const timeoutMs = Math.min(POLL_MS, Math.max(1, worker.nextWork() - this.#clock.now()))
@@ -522,14 +572,9 @@ export class KafkaStreams {
    */
   #onProducerError(error: Error | null): void {
     if (error instanceof StreamsError) return this.#abort(error)
-    if (error === null) this.#recoveries++
     if (error === null || this.#stopped.signal.aborted) return
     if (error instanceof KafkaError || isRetriableError(error)) {
-      const recoveries = this.#recoveries
-      if (isLeaderPending(error)) {
-        const message = `Retrying producing: ${error.message}`
-        this.#delayedWarnings.add(message, () => this.#recoveries > recoveries)
-      } else this.#warn('Retrying producing', error)
+      this.#monitor.noteError(error, 'open', 'write')
       this.#watchNow()
       return
     }
@@ -542,7 +587,7 @@ export class KafkaStreams {
    * returns retriable errors.
    */
   #retryDuringStartup<T>(work: () => Promise<T>): Promise<T> {
-    return this.#retry('startup', work, START_MS)
+    return this.#retry(work, START_MS)
   }
 
   #metadataMaxAgeMs(): number {
@@ -550,19 +595,11 @@ export class KafkaStreams {
   }
 
   /** Retries an operation on retriable errors until the application stops. */
-  #retry<T>(what: string, work: () => Promise<T>, timeoutMs?: number): Promise<T> {
+  #retry<T>(work: () => Promise<T>, timeoutMs?: number): Promise<T> {
     const { signal } = this.#stopped
-    const onRetry = (error: Error) => this.#warn(`Retrying ${what}`, error)
+    const onRetry = (error: Error) => this.#monitor.noteError(error, 'open', 'request', 'write')
     const options = { initialMs: RETRY_MS, maxMs: RETRY_MS, timeoutMs, signal, onRetry }
     return retryOnRetriableError(this.#clock, work, options)
-  }
-
-  #prepare(): Prepare {
-    return preparation(async (error) => {
-      if (this.#stopped.signal.aborted) throw error
-      this.#warn('Cannot deserialize a record yet, retrying: serde.prepare() failed', error)
-      await this.#pause()
-    })
   }
 
   #pause(): Promise<void> {
@@ -571,6 +608,8 @@ export class KafkaStreams {
 
   async #followGlobalTables(client: Client, replicas: Replicas): Promise<void> {
     for (const { source, store: builder } of this.#topology.globalTables) {
+      this.#monitor.begin(waits.restoreWait(source.topics))
+      const id = `global ${builder.name}`
       const extent = await this.#retryDuringStartup(() =>
         fetchTopicOffsets(client, source.topics[0]!, null),
       )
@@ -582,9 +621,12 @@ export class KafkaStreams {
         signal: this.#stopped.signal,
         metadataMaxAgeMs: this.#metadataMaxAgeMs(),
         kept: { store, replica },
-        prepare: this.#prepare(),
+        prepare: this.#prepare,
         fail: (error) => this.#fail(error),
-        warn: (error) => this.#warn(`Retrying reading ${source.topics[0]}`, error),
+        trouble: (error) =>
+          error === null
+            ? this.#monitor.end(id)
+            : this.#monitor.begin(waits.readWait(id, source.topics, error)),
       }
       // Use separate connections. Responses arrive in order, so a fetch that waits for records
       // would block other requests.
@@ -598,6 +640,7 @@ export class KafkaStreams {
     this.#state = 'ERROR'
     // Applications written for earlier releases read the name of the Kafka error code from `type`.
     if (error instanceof KafkaError) Object.assign(error, { type: error.code })
+    addPermissionHint(error)
     const { failed } = this.#options
     void this.close().then(() => {
       if (failed === undefined) throw error
@@ -607,9 +650,7 @@ export class KafkaStreams {
 
   #warn(message: string, error: unknown): void {
     const why = isError(error) ? `: ${error.message}` : ''
-    if (!this.#hasRun && (isLeaderPending(error) || isCoordinatorPending(error))) {
-      this.#delayedWarnings.add(message + why, () => this.#hasRun)
-    } else this.#options.warn?.(message + why)
+    this.#warnings.raise(message, message + why)
   }
 }
 

@@ -1,5 +1,6 @@
 // The options of KafkaStreams, and their validation.
 import type { Clock } from '../../../base/clock.ts'
+import { nearest } from '../../config/nearest.ts'
 import { invalid, kindOf, requirePolicies } from './arguments.ts'
 import { StreamsError } from './errors.ts'
 import type { ErrorPolicy } from './failure-policy.ts'
@@ -21,7 +22,10 @@ export interface KafkaStreamsOptions {
   readonly security?: Readonly<Record<string, string>>
   /** How to handle a record that a serde cannot deserialize. Default: 'fail'. */
   readonly unreadableRecords?: ErrorPolicy
-  /** How to handle a record for which your code throws. Default: 'fail'. */
+  /**
+   * How to handle a record for which your code throws, or whose result the broker rejects for its
+   * timestamp, size or validity. Default: 'fail'.
+   */
   readonly failedRecords?: ErrorPolicy
   /**
    * 'exactly_once_v2' commits results, changelogs and offsets in one transaction, so that no record
@@ -72,13 +76,15 @@ export interface KafkaStreamsOptions {
    */
   readonly failed?: (error: unknown) => void
   /**
-   * Receives warnings, such as a message for each failure that is retried. Errors from topics and
-   * coordinators that are still being created are reported only if they last for ten seconds.
-   * Default: warnings about late records go to `process.emitWarning`, and the others are discarded.
+   * Receives warnings about input that waits or gives no result, and about lost state. Each cause
+   * is reported once, and a wait again when it ends. Default: `process.emitWarning`.
    */
   readonly warn?: (message: string) => void
   readonly clock?: Clock
 }
+
+/** Internal: the key of an option that replaces TCP, to run on a simulated cluster. */
+export const NETWORK = Symbol('network')
 
 const OPTION_NAMES: Readonly<Record<keyof KafkaStreamsOptions, true>> = {
   applicationId: true,
@@ -103,7 +109,7 @@ const OPTION_NAMES: Readonly<Record<keyof KafkaStreamsOptions, true>> = {
 export function optionWarnings(topology: Topology, options: KafkaStreamsOptions): string[] {
   const warnings = Object.keys(options)
     .filter((name) => !Object.hasOwn(OPTION_NAMES, name))
-    .map((name) => `Ignoring the unknown option ${name}`)
+    .map((name) => `Ignoring the unknown option ${name}. ${suggestionFor(name)}`)
   for (const policy of new Set([options.failedRecords, options.unreadableRecords])) {
     if (typeof policy !== 'object' || policy === null) continue
     const topic = policy.deadLetterTopic
@@ -112,6 +118,12 @@ export function optionWarnings(topology: Topology, options: KafkaStreamsOptions)
     warnings.push(`the dead letter topic ${topic} is also a source topic: ${loop}`)
   }
   return warnings
+}
+
+function suggestionFor(unknown: string): string {
+  const known = Object.keys(OPTION_NAMES)
+  const meant = nearest(unknown, known)
+  return meant === undefined ? `The options are: ${known.join(', ')}` : `Did you mean ${meant}?`
 }
 
 /**

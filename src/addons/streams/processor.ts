@@ -1,7 +1,7 @@
 // The Processor API. A processor receives one record at a time. It can forward records, keep state
 // in stores and schedule punctuators. Processors are synchronous: use mapValuesAsync or
 // foreachAsync for requests and other asynchronous work.
-import type { RecordMetadata, StreamRecord } from './record.ts'
+import type { ForwardedRecord, RecordMetadata, StreamRecord } from './record.ts'
 import type { DeferredRow } from './deferred-joins.ts'
 import type { RowUpdate, TableCache } from './record-cache.ts'
 import type { StateStore, StoreBuilder } from './state/state-store.ts'
@@ -36,7 +36,7 @@ export interface ProcessorContext<KOut = unknown, VOut = unknown> {
    * Sends a record to all child processors, or only to the one named `childName`. An error in a
    * child is thrown to the caller only if it stops the application.
    */
-  forward(record: StreamRecord<KOut, VOut>, childName?: string): void
+  forward(record: ForwardedRecord<KOut, VOut>, childName?: string): void
   /** Returns a store that was connected to this processor. */
   getStateStore<S extends StateStore>(store: StoreBuilder<S>): S
   /** Calls `punctuate` every `intervalMs` milliseconds of stream time or wall-clock time. */
@@ -71,6 +71,11 @@ export interface ObservedTime {
   ms: number
 }
 
+/** The position of an input record, and its event time. */
+export interface TimedInput extends RecordMetadata {
+  readonly timestamp: number
+}
+
 /** Identifies a result that a join or `suppress` held back. */
 export interface HeldResult {
   readonly serializeKey: () => Uint8Array
@@ -83,6 +88,7 @@ export interface OperatorContext<KOut = unknown, VOut = unknown> extends Process
   VOut
 > {
   readonly partition: number
+  forward(record: StreamRecord<KOut, VOut>, childName?: string): void
   /** Returns the timestamp of the current input record, or the time of the current punctuation. */
   timestamp(): number
   /**
@@ -102,7 +108,13 @@ export interface OperatorContext<KOut = unknown, VOut = unknown> extends Process
     isFull: (calls: number) => boolean,
   ): Promise<void>
   /** Reports, once for each record, that it missed windows of a store because they had closed. */
-  readonly reportLate: (store: string, behindMs: number) => void
+  readonly reportLate: (store: string, timestamp: number, streamTime: number) => void
+  /** Like `drop`, for a record without a key or a value. A missing key also causes a warning. */
+  dropIncomplete(key: unknown, reason?: DropReason): void
+  /** Returns a record that waits for one of these source nodes, because it has a later timestamp. */
+  laterInput(sources: ReadonlySet<string>): TimedInput | null
+  /** Reports that the current record found a table empty, although `row` is in its topic. */
+  reportEarlyJoin(row: TimedInput): void
   /** Calls `run` once after `ms`, outside the processing of any record. */
   after(ms: number, run: () => void): Cancellable
   /**

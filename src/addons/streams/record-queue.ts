@@ -81,6 +81,11 @@ export class RecordQueue {
     return this.#records[this.#next]?.offset
   }
 
+  /** The record that `peek` has returned, until it is dropped. */
+  get head(): QueuedRecord | null {
+    return this.#head
+  }
+
   /** Appends records. The queue may keep the array, so the caller must not modify it. */
   add(records: readonly InputRecord[]): void {
     if (this.length === 0) {

@@ -12,6 +12,19 @@ export interface StreamRecord<K, V> {
   readonly headers: Headers
 }
 
+/** Milliseconds since the epoch, also as a `bigint` or a numeric string, or a `Date`. */
+export type Timestamp = number | bigint | string | Date
+
+/** A record that a custom processor forwards. */
+export interface ForwardedRecord<K, V> {
+  readonly key: K
+  readonly value: V
+  /** Default: the timestamp of the current input record, or the time of the punctuation. */
+  readonly timestamp?: Timestamp | null | undefined
+  /** Default: none. */
+  readonly headers?: Headers | undefined
+}
+
 /** The position of the current record in its input topic. */
 export interface RecordMetadata {
   readonly topic: string

@@ -298,3 +298,8 @@ function readVarint(from: Uint8Array): [value: number, next: number] {
   }
   throw new RangeError('a serialized table update does not start with a valid length')
 }
+
+export function hasSameBytes<K>(serde: Serde<K>, one: K, other: K): boolean {
+  if (one === other) return true
+  return Buffer.compare(serde.serialize(one), serde.serialize(other)) === 0
+}

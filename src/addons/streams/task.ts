@@ -13,6 +13,7 @@ import {
   isFatal,
   processingError,
   punctuatorOrigin,
+  UNKNOWN_VALUE,
   unreadableError,
 } from './failure-policy.ts'
 import type {
@@ -22,8 +23,9 @@ import type {
   ObservedTime,
   OperatorContext,
   PunctuationType,
+  TimedInput,
 } from './processor.ts'
-import type { AnyRecord, Headers, Receive } from './record.ts'
+import type { AnyRecord, Headers, Receive, RecordMetadata } from './record.ts'
 import { binarySerdeOf } from './binary-serde.ts'
 import type { CacheBudget } from './cache-budget.ts'
 import { isMissing, wrongType } from './callback-results.ts'
@@ -51,6 +53,22 @@ export interface OutgoingRecord {
   readonly headers: Headers
 }
 
+/** Is notified of records that give no result. `input` is null in a punctuator. */
+export interface DropListener {
+  late(
+    store: string,
+    timestamp: number,
+    streamTime: number,
+    input: () => RecordMetadata | null,
+  ): void
+  /** Called once for each node. */
+  keyless(node: string, input: RecordMetadata | null): void
+  /** A record found a table empty, because the table's first `row` has a later timestamp. */
+  earlyJoin(input: TimedInput, row: TimedInput): void
+  /** Called for the first record of each topic that a policy skips. */
+  skipped(option: 'unreadableRecords' | 'failedRecords', error: Error, topic: string): void
+}
+
 export interface TaskOptions {
   readonly topology: Topology
   readonly part: SubTopology
@@ -58,6 +76,8 @@ export interface TaskOptions {
   readonly now: () => number
   readonly after: (ms: number, run: () => void) => Cancellable
   readonly send: (record: OutgoingRecord) => void
+  /** Default: `send`. */
+  readonly sendDeadLetter?: (record: OutgoingRecord, source: UpdateSource) => void
   readonly log: StoreContext['log']
   readonly entries?: StoreContext['entries']
   /** Used instead of `log` by the built-in stores. Its writers must be closed with the task. */
@@ -66,7 +86,7 @@ export interface TaskOptions {
   readonly cache?: CacheBudget | undefined
   /** Default: the task has its own queues. */
   readonly asyncQueues?: SharedQueues
-  readonly late?: OperatorContext['reportLate']
+  readonly drops?: DropListener
   /** Default: false. */
   readonly isExactlyOnce?: boolean
   readonly globalStores: ReadonlyMap<string, StateStore>
@@ -78,7 +98,7 @@ export interface TaskOptions {
  * The context for processing one input record or punctuation, including all records derived from
  * it.
  */
-interface RecordContext extends UpdateSource {
+export interface RecordContext extends UpdateSource {
   readonly streamTime: number
   /** The timestamp of the record, or the time that the punctuator is called with. */
   readonly timestamp: number
@@ -123,6 +143,11 @@ export class Task {
   readonly #joins: DeferredJoins<RecordContext>
   #recordContext: RecordContext | null = null
   #streamTime = -1
+  /** The position of the record whose timestamp is the stream time. */
+  #newestTopic = ''
+  #newestOffset = -1
+  /** The policies and topics for which `drops.skipped` was called. */
+  readonly #skipped = new Set<string>()
 
   constructor(options: TaskOptions) {
     const { part, partition, log, entries, changelog, cache } = options
@@ -160,6 +185,22 @@ export class Task {
       this.stores.set(store.name, store.build(isDirect ? { ...context, changelog } : context))
     }
     for (const topic of part.topics) this.queueOf(topic)
+  }
+
+  /** The input record or punctuation that is being processed, if there is one. */
+  get recordContext(): RecordContext | null {
+    return this.#recordContext
+  }
+
+  /** Returns the record that last advanced the stream time. Its timestamp is -1 if there is none. */
+  newestInput(): TimedInput {
+    const { partition } = this.#options
+    return {
+      topic: this.#newestTopic,
+      partition,
+      offset: this.#newestOffset,
+      timestamp: this.#streamTime,
+    }
   }
 
   /** Returns the record queue of a topic, or undefined if the task does not read it. */
@@ -204,8 +245,11 @@ export class Task {
     }
     if (first === null || head === null) return false
     first.queue.drop()
-    if (head.timestamp > this.#streamTime) this.#streamTime = head.timestamp
-    else head.streamTime = this.#streamTime
+    if (head.timestamp > this.#streamTime) {
+      this.#streamTime = head.timestamp
+      this.#newestTopic = head.topic
+      this.#newestOffset = head.input.offset
+    } else head.streamTime = this.#streamTime
     first.forwarders ??= this.#forwardersOf(first.queue)
     this.#forwardInput(head, first.forwarders)
     if (this.#streamPunctuations.size > 0) this.#punctuateStreamTime()
@@ -253,7 +297,9 @@ export class Task {
     const { partition } = this.#options
     const input =
       entry.input ??
-      (offset < 0 ? null : { partition, offset, timestamp, key: null, value: null, headers })
+      (offset < 0
+        ? null
+        : { partition, offset, timestamp, key: null, value: UNKNOWN_VALUE, headers })
     this.#run({ input, topic, streamTime: this.#streamTime, timestamp }, () => entry.emit(entry))
     return true
   }
@@ -419,10 +465,7 @@ export class Task {
       currentStreamTimeMs: () => this.#currentStreamTime(),
       currentSystemTimeMs: now,
       recordMetadata: () => this.#currentInput(),
-      drop: (reason) => {
-        this.dropped[reason]++
-      },
-      reportLate: (store, behindMs) => this.#options.late?.(store, behindMs),
+      ...this.#dropReports(node.name),
       reportFailure: (error) => this.#reportFailure(error),
       ignoreFailure: (error) => this.#throwUnlessTolerated(error),
       emitHeldResult: (held, emit) => this.#runNested({ ...this.#recordContext!, held }, emit),
@@ -432,6 +475,44 @@ export class Task {
       cachedUpdates: (store) => this.#cache?.rowsOf(store) ?? null,
     }
     return node.supplier(context)
+  }
+
+  #dropReports(
+    node: string,
+  ): Pick<
+    OperatorContext,
+    'drop' | 'dropIncomplete' | 'reportLate' | 'laterInput' | 'reportEarlyJoin'
+  > {
+    const { drops } = this.#options
+    let hasKeyless = false
+    return {
+      drop: (reason) => {
+        this.dropped[reason]++
+      },
+      dropIncomplete: (key, reason = 'null-key-or-value') => {
+        this.dropped[reason]++
+        if (hasKeyless || !isMissing(key)) return
+        hasKeyless = true
+        drops?.keyless(node, this.#currentInput())
+      },
+      reportLate: (store, timestamp, streamTime) =>
+        drops?.late(store, timestamp, streamTime, () => this.#currentInput()),
+      laterInput: (sources) => this.#laterInput(sources),
+      reportEarlyJoin: (row) => {
+        const input = this.#currentInput()
+        if (input !== null) drops?.earlyJoin({ ...input, timestamp: this.#timestamp() }, row)
+      },
+    }
+  }
+
+  #laterInput(sources: ReadonlySet<string>): TimedInput | null {
+    for (const { queue } of this.#inputs) {
+      const { head, topic } = queue
+      if (head === null || topic === this.#recordContext?.topic) continue
+      if (head.timestamp > this.#timestamp() && queue.sources.some(({ name }) => sources.has(name)))
+        return { ...rawOf(topic, head.input), timestamp: head.timestamp }
+    }
+    return null
   }
 
   /** Runs work in another context, in the middle of processing a record. */
@@ -499,11 +580,23 @@ export class Task {
 
   #refuse(raw: RawRecord, cause: unknown): void {
     if (isFatal(cause)) throw cause
-    const { unreadable: policy, send } = this.#options
+    const { unreadable: policy, send, sendDeadLetter = send } = this.#options
     const error = unreadableError(raw, cause)
     if (policy === 'fail') throw error
-    if (policy !== 'skip') send(deadLetter(policy.deadLetterTopic, raw, error))
+    const source = { input: raw, topic: raw.topic, timestamp: raw.timestamp }
+    if (policy === 'skip') this.#reportSkipped('unreadableRecords', raw.topic, () => error)
+    else sendDeadLetter(deadLetter(policy.deadLetterTopic, raw, error), source)
     this.dropped.unreadable++
+  }
+
+  #reportSkipped(
+    option: 'unreadableRecords' | 'failedRecords',
+    topic: string,
+    error: () => Error,
+  ): void {
+    if (this.#skipped.has(`${option} ${topic}`)) return
+    this.#skipped.add(`${option} ${topic}`)
+    this.#options.drops?.skipped(option, error(), topic)
   }
 
   /**
@@ -512,13 +605,16 @@ export class Task {
    */
   #reportFailure(cause: unknown): void {
     this.#throwUnlessTolerated(cause)
-    const { failed: policy, send } = this.#options
+    const { failed: policy, send, sendDeadLetter = send } = this.#options
     if (typeof policy === 'object') {
       const { timestamp, held } = this.#recordContext!
       const raw = this.#currentInput()
       const error = processingError(this.id, raw, cause)
       const origin = raw ?? punctuatorOrigin(timestamp)
-      send(deadLetter(policy.deadLetterTopic, origin, error, held))
+      sendDeadLetter(deadLetter(policy.deadLetterTopic, origin, error, held), this.#recordContext!)
+    } else {
+      const error = () => processingError(this.id, this.#currentInput(), cause)
+      this.#reportSkipped('failedRecords', this.#recordContext?.topic ?? '', error)
     }
     this.dropped.failed++
   }

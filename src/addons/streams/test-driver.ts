@@ -1,8 +1,8 @@
 // TopologyTestDriver runs a topology in memory, one record at a time, without a broker. Records
 // that the topology writes to its own input topics are fed back in, as they would be by a broker.
-import { bytesOf } from '../../../protocol/records/binary.ts'
+import { binaryString, bytesOf } from '../../../protocol/records/binary.ts'
 import { requirePolicies } from './arguments.ts'
-import { isMissing } from './callback-results.ts'
+import { isMissing, pairOf, wrongType } from './callback-results.ts'
 import type { ErrorPolicy } from './failure-policy.ts'
 import type { ReadOnlyKeyValueStore } from './state/key-value-store.ts'
 import { keyValueReader, sessionReader, windowReader } from './state/readers.ts'
@@ -26,10 +26,33 @@ export interface TopologyTestDriverOptions {
   readonly failedRecords?: ErrorPolicy
 }
 
+/** A record for `pipeRecordList`. */
+export interface TestInputRecord<K, V> {
+  /** Default: null. */
+  readonly key?: K | null
+  readonly value: V | null
+  /** Default: the driver's wall-clock time. */
+  readonly timestamp?: number
+  readonly headers?: Headers
+}
+
 /** Sends records to a topic of the topology. */
 export interface TestInputTopic<K, V> {
   /** Sends one record and processes it. Default timestamp: the driver's wall-clock time. */
   pipeInput(key: K | null, value: V | null, timestamp?: number, headers?: Headers): void
+  /**
+   * Sends [key, value] pairs, and processes each before the next. Their timestamps start at
+   * `startTimestamp` (default: the driver's wall-clock time) and grow by `advanceMs` (default: 0).
+   */
+  pipeKeyValueList(
+    pairs: readonly (readonly [K | null, V | null])[],
+    startTimestamp?: number,
+    advanceMs?: number,
+  ): void
+  /** Like `pipeKeyValueList`, for records without keys. */
+  pipeValueList(values: readonly (V | null)[], startTimestamp?: number, advanceMs?: number): void
+  /** Sends records with their own timestamps and headers, and processes each before the next. */
+  pipeRecordList(records: readonly TestInputRecord<K, V>[]): void
 }
 
 /** Reads the records that the topology wrote to a topic. */
@@ -39,6 +62,12 @@ export interface TestOutputTopic<K, V> {
   /** Removes and returns all remaining records. */
   readRecordsToList(): StreamRecord<K | null, V | null>[]
   readKeyValuesToList(): [K | null, V | null][]
+  readValuesToList(): (V | null)[]
+  /**
+   * Removes all remaining records, and returns the last value of each key, which is null after a
+   * tombstone. Keys with the same bytes are one entry.
+   */
+  readKeyValuesToMap(): Map<K | null, V | null>
   isEmpty(): boolean
 }
 
@@ -93,13 +122,31 @@ export class TopologyTestDriver {
   }
 
   createInputTopic<K, V>(name: string, key: Serde<K>, value: Serde<V>): TestInputTopic<K, V> {
-    return {
+    const topic: TestInputTopic<K, V> = {
       pipeInput: (k, v, timestamp = this.#now, headers = []) => {
         const keyBytes = isMissing(k) ? null : key.serialize(k)
         const valueBytes = isMissing(v) ? null : value.serialize(v)
         this.pipeBytes(name, { key: keyBytes, value: valueBytes, timestamp, headers })
       },
+      pipeKeyValueList: (pairs, start = this.#now, advanceMs = 0) => {
+        for (const [i, pair] of pairs.entries()) {
+          const [k, v] = pairOf('pipeKeyValueList', pair)
+          topic.pipeInput(k, v, start + i * advanceMs)
+        }
+      },
+      pipeValueList(values, start, advanceMs) {
+        const pairs = values.map((v) => [null, v] as const)
+        topic.pipeKeyValueList(pairs, start, advanceMs)
+      },
+      pipeRecordList(records) {
+        for (const one of records) {
+          if (one?.key === undefined && one?.value === undefined)
+            throw wrongType('pipeRecordList expects records such as { key, value }', one)
+          topic.pipeInput(one.key ?? null, one.value, one.timestamp, one.headers)
+        }
+      },
     }
+    return topic
   }
 
   createOutputTopic<K, V>(name: string, key: Serde<K>, value: Serde<V>): TestOutputTopic<K, V> {
@@ -119,6 +166,12 @@ export class TopologyTestDriver {
         return read(next)
       },
       readKeyValuesToList: () => readRecordsToList().map((record) => [record.key, record.value]),
+      readValuesToList: () => readRecordsToList().map((record) => record.value),
+      readKeyValuesToMap() {
+        const sent = queue().splice(0)
+        const latest = new Map(sent.map((one) => [one.key && binaryString(one.key), read(one)]))
+        return new Map(Array.from(latest.values(), (record) => [record.key, record.value]))
+      },
       isEmpty: () => queue().length === 0,
     }
   }

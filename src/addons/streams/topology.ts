@@ -3,11 +3,16 @@
 import { type DescribedNode, describeParts } from './describe.ts'
 import { StreamsError } from './errors.ts'
 import type { OperatorSupplier } from './processor.ts'
-import type { RecordMetadata } from './record.ts'
+import type { RecordMetadata, Timestamp } from './record.ts'
 import type { Serde } from './serdes.ts'
 import type { StoreBuilder } from './state/state-store.ts'
 
-export type TimestampExtractor<K, V> = (key: K, value: V, timestamp: number) => number
+/** Returns the event time of a record. With null or undefined, its Kafka timestamp applies. */
+export type TimestampExtractor<K, V> = (
+  key: K,
+  value: V,
+  timestamp: number,
+) => Timestamp | null | undefined
 
 export interface SourceNode {
   readonly kind: 'source'

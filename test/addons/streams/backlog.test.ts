@@ -120,7 +120,9 @@ test('a partition that is far ahead is paused, and its later records are not ove
 })
 
 describe('late records', () => {
-  const late = [100, 1, 2, 3].map((ms) => ({ key: 'a', value: 'a', timestamp: START + ms }))
+  // Older events would also cause the warning about their changelog's retention.
+  const recent = Math.floor(Date.now() / 60_000 - 1) * 60_000
+  const late = [100, 1, 2, 3].map((ms) => ({ key: 'a', value: 'a', timestamp: recent + ms }))
 
   test.each([
     WINDOWS,
@@ -147,7 +149,7 @@ describe('late records', () => {
     const near = JoinWindows.ofTimeDifferenceAndGrace(5, 0)
     builder.stream('in', text).join(builder.stream('in', text), String, near, { name: 'pairs' })
     await kafka.produce('in', ...late)
-    const streams = await run(builder)
+    const streams = await run(builder, { warn: undefined })
     await vi.waitUntil(() => streams.dropped().late === 3, WAIT)
     await streams.close()
     const operators = emitWarning.mock.calls.map(([message]) => /pairs|views/.exec(`${message}`)[0])

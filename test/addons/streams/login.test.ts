@@ -7,6 +7,7 @@ import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { KafkaStreams, Serdes, StreamsBuilder } from '../../../src/addons/streams/index.ts'
 import { secureNetwork } from '../../../src/addons/streams/runtime/login.ts'
 import { startKafka } from '../../../src/testing/index.ts'
+import { impatientClock } from './stage.ts'
 
 const text = { key: Serdes.string, value: Serdes.string }
 
@@ -94,7 +95,7 @@ test('survives a disconnect during authentication', async () => {
 
 test('an application without credentials gets a hint that authentication may be required', async () => {
   const { kafka } = await withUser()
-  const real = systemClock()
+  const real = impatientClock()
   let skipped = 0
   const monotonic = () => real.monotonic() + skipped
   const clock = { ...real, monotonic, at: (deadline, run) => real.at(deadline - skipped, run) }

@@ -3,7 +3,7 @@ import { describe, expect, test, vi } from 'vitest'
 import { StreamsBuilder } from '../../../src/addons/streams/index.ts'
 import { deleteTopics } from '../../../src/client/admin.ts'
 import { commitOffsets } from '../../../src/client/index.ts'
-import { GUARANTEES, PATIENT, stage, text } from './stage.ts'
+import { GUARANTEES, impatientClock, PATIENT, stage, text } from './stage.ts'
 
 const WAIT = { timeout: 100_000 }
 const START = Date.now()
@@ -146,8 +146,11 @@ test('a topic that is deleted while it is paused is read again when it is recrea
     .mapValuesAsync(deleteOther, text)
     .to('out')
   const warn = vi.fn()
-  await run(builder, { warn })
-  await vi.waitUntil(() => warn.mock.calls.some(([message]) => message.includes('other-0')), WAIT)
+  await run(builder, { warn, clock: impatientClock() })
+  await vi.waitUntil(
+    () => warn.mock.calls.some(([message]) => message.includes('other does not exist')),
+    WAIT,
+  )
   await kafka.createTopic('other', 1)
   await kafka.produce('other', at(6000, 'last'))
   expect(await results(2)).toEqual(['key=3500', 'key=last'])

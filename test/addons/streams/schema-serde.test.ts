@@ -106,9 +106,9 @@ test('a failed prepare of a serde is retried, for both values of a change', asyn
     asked.push(bytes[0]) === 1 ? Promise.reject(new Error('away')) : undefined
   const value = changeSerde({ ...Serdes.bytes, prepare })
   const change = value.serialize({ newValue: Uint8Array.of(7), oldValue: Uint8Array.of(8) })
-  await preparation(async (error) => void waits.push(error))({ key: Serdes.string, value }, [
-    { key: null, value: change },
-  ])
+  const monitor = { during: (_wait, work) => work, noteError() {} } as never
+  const prepareAll = preparation(monitor, async (error) => void waits.push(error))
+  await prepareAll({ key: Serdes.string, value }, [{ key: null, value: change }], 'in')
   expect([asked, waits.length]).toEqual([[7, 8, 7, 8], 1])
 })
 

@@ -3,7 +3,7 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { Serdes, StreamsBuilder } from '../../../src/addons/streams/index.ts'
 import { TransactionalProducer } from '../../../src/client/index.ts'
-import { PATIENT, stage, text } from './stage.ts'
+import { PATIENT, impatientClock, stage, text } from './stage.ts'
 
 const WAIT = { timeout: 100_000 }
 const EXACTLY_ONCE = { processingGuarantee: 'exactly_once_v2' } as const
@@ -41,7 +41,7 @@ test('a task is not restored while the transaction of another task has its chang
   await (await run(concatenating(), EXACTLY_ONCE)).close()
   const former = await formerOwner(client, 'elsewhere', 'a')
   const warn = vi.fn()
-  const starting = run(concatenating(), { ...EXACTLY_ONCE, warn })
+  const starting = run(concatenating(), { ...EXACTLY_ONCE, warn, clock: impatientClock() })
   const isWaiting = () => warn.mock.calls.some(([message]) => message.includes('open transaction'))
   await Promise.race([starting, vi.waitUntil(isWaiting, WAIT)])
   await former.commit()

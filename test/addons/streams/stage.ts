@@ -31,6 +31,8 @@ export async function stage(topics: Record<string, number>, options = {}) {
       applicationId: 'app',
       bootstrapServers,
       failed,
+      // Many tests use small timestamps, which cause the warning about old events.
+      warn: () => undefined,
       ...more,
     })
     onTestFinished(async () => {
@@ -64,4 +66,12 @@ export function skippingClock() {
     for (const [ring] of due) ring()
   }
   return { ...real, at, skip }
+}
+
+/** Returns a real clock on which the checks for stalls, which run once per second, come sooner. */
+export function impatientClock() {
+  const real = systemClock()
+  const at = (deadline, run) =>
+    real.at(Math.abs(deadline - real.monotonic() - 1000) < 20 ? deadline - 900 : deadline, run)
+  return { ...real, at }
 }

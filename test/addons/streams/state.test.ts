@@ -391,7 +391,9 @@ test('reports a misspelled option, and a store that is not in the topology', () 
   const warn = vi.fn()
   const options = { applicationId: 'a', bootstrapServers: 'a:1', statedir: '/s', warn }
   const streams = new KafkaStreams(counting().build(), options)
-  expect(warn.mock.calls).toEqual([['Ignoring the unknown option statedir']])
+  expect(warn.mock.calls).toEqual([
+    ['Ignoring the unknown option statedir. Did you mean stateDir?'],
+  ])
   expect(countsOf(streams)).toEqual({})
   expect(() => streams.getKeyValueStore('count', Serdes.string, Serdes.long)).toThrow(
     "there is no store named 'count'; the stores of the topology are: counts",

@@ -74,3 +74,29 @@ test('a processor takes its types from its serdes', () => {
   })
   expectTypeOf(fresh).toEqualTypeOf<KStream<string, string>>()
 })
+
+test('timestamps have the types that the reference allows', () => {
+  const dated = builder.stream('dated', {
+    ...text,
+    timestamp: (_key, line) => (line === '' ? null : new Date(line)),
+  })
+  const lengths = dated.processValues(
+    (context) =>
+      ({ key, value }) =>
+        context.forward({ key, value: value.length }),
+    { value: Serdes.integer },
+  )
+  expectTypeOf(lengths).toEqualTypeOf<KStream<string, number>>()
+})
+
+test('a source can declare its tombstones, and a filter removes them from the type', () => {
+  const rows = builder.stream<string, string | null>('rows', text)
+  expectTypeOf(rows.filter((_key, value) => value !== null)).toEqualTypeOf<
+    KStream<string, string>
+  >()
+})
+
+test('a table join with a store takes its type from the joiner', () => {
+  const joined = table.join(table, (line) => ({ line }), { as: 'joined', value: Serdes.json() })
+  expectTypeOf(joined).toEqualTypeOf<KTable<string, Wrapped>>()
+})

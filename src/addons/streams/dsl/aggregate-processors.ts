@@ -74,7 +74,7 @@ export function aggregateStream<K, V, VR>(
     const cache = tableCache(context, kept, flags)
     return (record) => {
       const { key, value, headers } = record
-      if (isMissing(key) || isMissing(value)) return context.drop('null-key-or-value')
+      if (isMissing(key) || isMissing(value)) return context.dropIncomplete(key)
       const id = codec.idOf(key)
       const before = kept.read(id)
       const newValue = fold(key, value, codec.valueOrNull(before))
@@ -116,13 +116,13 @@ export function aggregateWindows<K, V, VR>(
       context.forward({ key: { key, window }, value: { newValue, oldValue }, timestamp, headers })
     }
     return (record) => {
-      if (isMissing(record.key)) return context.drop('null-key-or-value')
+      if (isMissing(record.key)) return context.dropIncomplete(record.key)
       // This throws for an invalid timestamp, which must not close the open windows.
       const containing = windows.windowsFor(record.timestamp)
       time.ms = Math.max(time.ms, record.timestamp)
       const attempt = windowUpdater(context)
       const isLate = (containing[0]?.end ?? Infinity) <= time.ms - windows.graceMs
-      if (isLate) context.reportLate(store.name, time.ms - record.timestamp)
+      if (isLate) context.reportLate(store.name, record.timestamp, time.ms)
       for (const window of containing) {
         if (window.end <= time.ms - windows.graceMs || window.start < expired) context.drop('late')
         else attempt(() => update(record, window))
@@ -146,7 +146,7 @@ export function aggregateSessions<K, V, VR>(
     const cache = windowedCache(context, codec, flags)
     return (record) => {
       const { key, value, timestamp, headers } = record
-      if (isMissing(key)) return context.drop('null-key-or-value')
+      if (isMissing(key)) return context.dropIncomplete(key)
       time.ms = Math.max(time.ms, timestamp)
       let window: Window = { start: timestamp, end: timestamp }
       let aggregate: VR | null = null
@@ -156,7 +156,7 @@ export function aggregateSessions<K, V, VR>(
         window = spanning(window, session.window)
       }
       const isLate = window.end < time.ms - graceMs - gapMs
-      if (isLate) context.reportLate(store.name, time.ms - timestamp)
+      if (isLate) context.reportLate(store.name, timestamp, time.ms)
       if (isLate || window.end < expired) return context.drop('late')
       const id = codec.idOf(key)
       const update = (of: Window, after: Stored | null, change: Change<VR>) => {

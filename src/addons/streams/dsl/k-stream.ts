@@ -1,8 +1,8 @@
 // KStream: a stream of records and its operators. An operator that can change keys marks the
 // stream; the next aggregation or join then sends the records through a repartition topic first.
 import { callable, invalid, kindOf, synchronous } from '../arguments.ts'
-import { isMissing, pairOf, recordOf, requireIterable } from '../callback-results.ts'
-import type { OperatorSupplier, ProcessorContext, ProcessorSupplier } from '../processor.ts'
+import { pairOf, requireIterable } from '../callback-results.ts'
+import type { OperatorContext, OperatorSupplier, ProcessorSupplier } from '../processor.ts'
 import { type StreamRecord, withKeyValue, withValue } from '../record.ts'
 import { type Serde, windowBytesOf } from '../serdes.ts'
 import type { StoreBuilder } from '../state/state-store.ts'
@@ -10,6 +10,7 @@ import type { TopicNameExtractor } from '../topology.ts'
 import type { JoinWindows } from '../windows.ts'
 import { type AsyncCall, asyncCalls, type AsyncOptions } from './async-calls.ts'
 import { Branches } from './branches.ts'
+import { customProcessor, withFixedKeys } from './custom-processor.ts'
 import type { GlobalKTable } from './global-k-table.ts'
 import { KGroupedStream } from './k-grouped-stream.ts'
 import type { KTable } from './k-table.ts'
@@ -24,12 +25,13 @@ import {
   valueSerde,
 } from './stage.ts'
 import { joinStreams, type StreamJoined } from './stream-join.ts'
+import { earlyJoinCheck, joinRecords } from './stream-table-join.ts'
 import type { JoinKind } from './table-join.ts'
 import { TableSource } from './table-source.ts'
 import type { ValueGetter } from './table-view.ts'
 
 /** The function with which an operator processes one record. */
-type Handle<K, V, KR, VR> = (record: StreamRecord<K, V>, context: ProcessorContext<KR, VR>) => void
+type Handle<K, V, KR, VR> = (record: StreamRecord<K, V>, context: OperatorContext<KR, VR>) => void
 
 /** Options of KStream.repartition. */
 export interface Repartitioned<K, V> extends SerdeOptions<K, V> {
@@ -350,14 +352,24 @@ export class KStream<K, V> {
   ): KStream<KR, VR> {
     const { graph } = this.#stage
     const name = graph.newName('KSTREAM-PROCESSOR-')
-    const create = synchronous('process', supplier)
-    const checked: OperatorSupplier<K, V, KR, VR> = (context) =>
-      create({
-        ...context,
-        forward: (record, child) => context.forward(recordOf(record, context.timestamp()), child),
-      })
+    const checked = customProcessor(synchronous('process', supplier))
     graph.process(name, checked, [this.#stage.name], options.stores)
     return new KStream({ ...withNewKeysAndValues(this.#stage, options), name })
+  }
+
+  /**
+   * Like `process`, for a processor that keeps the keys, so that a later aggregation or join needs
+   * no repartition topic. Forwarding another key than that of the current record fails the record.
+   */
+  processValues<VR>(
+    supplier: ProcessorSupplier<K, V, K, VR>,
+    options: Omit<Processed<K, VR>, 'key'> = {},
+  ): KStream<K, VR> {
+    const { graph, key } = this.#stage
+    const name = graph.newName('KSTREAM-PROCESSVALUES-')
+    const checked = withFixedKeys(customProcessor(synchronous('processValues', supplier)), key)
+    graph.process(name, checked, [this.#stage.name], options.stores)
+    return new KStream({ ...this.#stage, name, value: options.value ?? null })
   }
 
   #joinStream(how: readonly unknown[], kind: JoinKind): KStream<K, unknown> {
@@ -392,7 +404,10 @@ export class KStream<K, V> {
     const supplier: OperatorSupplier<K, V, K> = (context) => {
       const get =
         'source' in table ? table.source.view.getter(context, 'latest') : table.getter(context)
-      return joinRecords(context, get as ValueGetter<unknown, unknown>, { select, joiner, isLeft })
+      const missed =
+        'source' in table ? earlyJoinCheck(context, table.source.stage.sources, stores) : null
+      const join = { select, joiner, isLeft, missed }
+      return joinRecords(context, get as ValueGetter<unknown, unknown>, join)
     }
     graph.process(name, supplier, [from.name], stores)
     if (isLeft) graph.keepNullKeysBefore(name)
@@ -449,25 +464,4 @@ function withNewKeysAndValues<KR, VR>(
   serdes: SerdeOptions<KR, VR>,
 ): Stage<KR, VR> {
   return { ...from, key: serdes.key ?? null, value: serdes.value ?? null, isMisplaced: true }
-}
-
-function joinRecords<K, V>(
-  context: ProcessorContext<K>,
-  get: ValueGetter<unknown, unknown>,
-  how: {
-    select: (key: K, value: V) => unknown
-    joiner: (value: V, other: unknown, key: K) => unknown
-    isLeft: boolean
-  },
-): (record: StreamRecord<K, V>) => void {
-  return (record) => {
-    const { key, value } = record
-    const of = isMissing(value) ? null : (how.select(key, value) ?? null)
-    if (isMissing(value) || (of === null && !how.isLeft)) {
-      return context.drop('null-key-or-value')
-    }
-    const other = of === null ? null : (get(of)?.value ?? null)
-    if (other === null && !how.isLeft) return
-    context.forward(withValue(record, how.joiner(value, other, key)))
-  }
 }

@@ -1,7 +1,7 @@
 // KTable: a table with the latest value of each key, and its operators.
 import { invalid, kindOf, synchronous } from '../arguments.ts'
 import { isMissing, pairOf } from '../callback-results.ts'
-import { changeSerde, type Serde } from '../serdes.ts'
+import { changeSerde, hasSameBytes, type Serde } from '../serdes.ts'
 import { type Change, withValue } from '../record.ts'
 import { joinByForeignKey, type TableJoined } from './foreign-key-join.ts'
 import { KGroupedTable } from './k-grouped-table.ts'
@@ -9,7 +9,7 @@ import type { KStream } from './k-stream.ts'
 import { copartition, type SerdeOptions, type Stage } from './stage.ts'
 import { suppress, type Suppressed } from './suppress.ts'
 import { mapChange } from './table-changes.ts'
-import { type JoinKind, joinTables } from './table-join.ts'
+import { type JoinKind, joinTables, materializeJoin } from './table-join.ts'
 import { MappedTable } from './table-operators.ts'
 import type { TableParts, TableView } from './table-view.ts'
 
@@ -75,11 +75,14 @@ export class KTable<K, V> {
     return suppress(this.source, suppressed)
   }
 
-  /** Joins the rows whose key is in both tables. */
+  /**
+   * Joins the rows whose key is in both tables. `result` is the serde of the joined values, or
+   * `{ as, value }` to keep them in a store that can be queried.
+   */
   join<VO, VR>(
     other: KTable<K, VO>,
     joiner: (value: V, other: VO) => VR,
-    value?: Serde<VR>,
+    result?: Serde<VR> | Omit<TableJoined<VR>, 'name'>,
   ): KTable<K, VR>
   /** Joins each row with the row of the other table whose key `foreignKey` returns. */
   join<KO, VO, VR>(
@@ -96,7 +99,7 @@ export class KTable<K, V> {
   leftJoin<VO, VR>(
     other: KTable<K, VO>,
     joiner: (value: V, other: VO | null) => VR,
-    value?: Serde<VR>,
+    result?: Serde<VR> | Omit<TableJoined<VR>, 'name'>,
   ): KTable<K, VR>
   /** Like the foreign-key `join`, but keeps rows that have no match. For those, `other` is null. */
   leftJoin<KO, VO, VR>(
@@ -113,9 +116,9 @@ export class KTable<K, V> {
   outerJoin<VO, VR>(
     other: KTable<K, VO>,
     joiner: (value: V | null, other: VO | null) => VR,
-    value?: Serde<VR>,
+    result?: Serde<VR> | Omit<TableJoined<VR>, 'name'>,
   ): KTable<K, VR> {
-    return this.#join(other, joiner, 'outer', value)
+    return this.#join(other, joiner, 'outer', result)
   }
 
   /** Groups the rows by another key, for an aggregation. `selector` returns the new key and
@@ -140,7 +143,7 @@ export class KTable<K, V> {
         const [oldKey = null, old = null] = pairs?.oldValue ?? []
         const hasNew = newKey !== null && fresh !== null
         const hasOld = oldKey !== null && old !== null
-        if (hasNew && hasOld && isSame(grouped.key, oldKey, newKey)) {
+        if (hasNew && hasOld && hasSameBytes(grouped.key, oldKey, newKey)) {
           context.forward({ ...record, key: newKey, value: { newValue: fresh, oldValue: old } })
           return
         }
@@ -204,13 +207,13 @@ export class KTable<K, V> {
     other: KTable<K, VO>,
     joiner: (value: V | null, other: VO | null) => VR,
     kind: JoinKind,
-    value: Serde<VR> | undefined,
+    result: Serde<VR> | TableJoined<VR> | undefined,
   ): KTable<K, VR> {
     const operator = kind === 'inner' ? 'join' : `${kind}Join`
     if (!(other instanceof KTable)) {
       throw invalid(`${operator} on a table expects another KTable, but got ${kindOf(other)}`)
     }
-    if (typeof value === 'function') {
+    if (typeof result === 'function') {
       throw invalid(`${operator} does not support a foreign key. Use join or leftJoin`)
     }
     const { graph } = this.#stage
@@ -221,11 +224,11 @@ export class KTable<K, V> {
     const table = joinTables(this.source, right, { name, kind, joiner: join })
     const graces = [this.#stage, right.stage].flatMap(({ closesAfterMs }) => closesAfterMs ?? [])
     const closesAfterMs = graces.length === 0 ? undefined : Math.max(...graces)
-    return new KTable({ ...this.#stage, name, value: value ?? null, sources, closesAfterMs }, table)
+    const { as, value }: TableJoined<VR> =
+      result && 'serialize' in result ? { value: result } : (result ?? {})
+    const stage = { ...this.#stage, name, value: value ?? null, sources, closesAfterMs }
+    const joined = { stage, view: table }
+    const parts = as === undefined ? joined : materializeJoin(joined, as)
+    return new KTable(parts.stage, parts.view)
   }
-}
-
-function isSame<K>(serde: Serde<K>, one: K, other: K): boolean {
-  if (one === other) return true
-  return Buffer.compare(serde.serialize(one), serde.serialize(other)) === 0
 }

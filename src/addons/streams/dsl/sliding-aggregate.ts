@@ -95,19 +95,19 @@ export function aggregateSliding<K, V, VR>(
         copy(start, base) {
           // A record that failed in every window does not create a right window.
           if (hasFailed && !hasAdded) return
-          const latest = before.get(base)!.timestamp
-          attempt(() => write(start, { value: read(base), timestamp: latest }))
+          attempt(() => write(start, { value: read(base), timestamp: before.get(base)!.timestamp }))
         },
         log: () => logWindows(kept, id, written),
       }
     }
     return (record) => {
-      if (isMissing(record.key) || isMissing(record.value)) return context.drop('null-key-or-value')
-      time.ms = Math.max(time.ms, record.timestamp)
+      const { key, value, timestamp } = record
+      if (isMissing(key) || isMissing(value)) return context.dropIncomplete(key)
+      time.ms = Math.max(time.ms, timestamp)
       // The window that ends at the record is the first to close.
-      const isLate = Math.max(record.timestamp, sizeMs) < time.ms - graceMs
-      if (isLate) context.reportLate(store.name, time.ms - record.timestamp)
-      if (record.timestamp + sizeMs < time.ms - graceMs) return context.drop('late')
+      const isLate = Math.max(timestamp, sizeMs) < time.ms - graceMs
+      if (isLate) context.reportLate(store.name, timestamp, time.ms)
+      if (timestamp + sizeMs < time.ms - graceMs) return context.drop('late')
       updateWindows(movesOf(record))
     }
   }

@@ -145,11 +145,10 @@ export function addRepartition<K, V>(
   return { ...stage, name, key, value, sources: new Set([name]), isMisplaced: false }
 }
 
-function withKey(passage: {
-  readonly keepsNullKeys: boolean
-}): ProcessorSupplier<unknown, unknown> {
+function withKey(passage: { readonly keepsNullKeys: boolean }): OperatorSupplier<unknown, unknown> {
   return (context) => (record) => {
-    if (isMissing(record.key) && !passage.keepsNullKeys) context.drop('null-key-before-repartition')
+    if (isMissing(record.key) && !passage.keepsNullKeys)
+      context.dropIncomplete(null, 'null-key-before-repartition')
     else context.forward(record)
   }
 }

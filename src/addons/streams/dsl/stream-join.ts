@@ -143,9 +143,10 @@ function sideOf<K>(parts: Parts<K>, side: 'left' | 'right'): OperatorSupplier<K,
       const { key, value, timestamp } = record
       time.ms = Math.max(time.ms, timestamp)
       if (isMissing(key) && !isMissing(value) && !needsPartner) return send(record, null, timestamp)
-      if (isMissing(key) || isMissing(value)) return context.drop('null-key-or-value')
+      if (isMissing(key) || isMissing(value)) return context.dropIncomplete(key)
       const behindMs = time.ms - timestamp
-      if (behindMs > aheadMs + windows.graceMs) context.reportLate(stores.left.name, behindMs)
+      if (behindMs > aheadMs + windows.graceMs)
+        context.reportLate(stores.left.name, timestamp, time.ms)
       // Store the record first, so that later records still find it if a downstream operator fails.
       const id = mine.codec.idOf(key)
       mine.write(id, timestamp, mine.codec.storedOf(value, timestamp), timestamp)

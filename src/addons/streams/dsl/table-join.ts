@@ -1,14 +1,16 @@
-// Joins two tables by their primary key. The result has no store, so a lookup computes the value
-// from both tables.
+// Joins two tables by their primary key. Unless the result has a named store, a lookup computes
+// the value from both tables.
 import { binaryString } from '../../../../protocol/records/binary.ts'
 import type { DeferredRow } from '../deferred-joins.ts'
 import type { OperatorContext, OperatorSupplier } from '../processor.ts'
-import type { Change, StreamRecord } from '../record.ts'
+import { type Change, type StreamRecord, withValue } from '../record.ts'
 import type { Serde } from '../serdes.ts'
 import type { StoreBuilder, ValueAndTimestamp } from '../state/state-store.ts'
 import type { TableJoin } from '../topology.ts'
+import { tableStore } from './materialized.ts'
 import { forwardAll, keySerde } from './stage.ts'
 import { type ChangeNeeds, computeRow, mapChange, tolerantGetter } from './table-changes.ts'
+import { TableSource } from './table-source.ts'
 import type { RowVersion, TableParts, TableView, ValueGetter } from './table-view.ts'
 
 export type JoinKind = 'inner' | 'left' | 'outer'
@@ -43,6 +45,23 @@ export function joinTables<K, V, VO, VR>(
     for (const node of topology.upstreamOf(how.name)) topology.uncached.add(node)
   }
   return table
+}
+
+/** Keeps the result of a join in a store. It uses no node number, so other stores keep their names. */
+export function materializeJoin<K, V>(
+  { stage, view }: TableParts<K, V>,
+  as: string,
+): TableParts<K, V> {
+  const name = `${stage.name}-store`
+  const store = tableStore(as, stage, {}, stage.value)
+  const table = new TableSource(stage.graph.topology, name, () => store, true)
+  const supplier: OperatorSupplier<K, Change<V>, K, Change<V>> = (context) => {
+    const put = table.supplier(context)
+    return (record) => put(withValue(record, record.value.newValue))
+  }
+  view.retractFailedRows?.()
+  stage.graph.process(name, supplier, [stage.name], [store])
+  return { stage: { ...stage, name }, view: table }
 }
 
 function tablesOf<K, V, VO>(left: TableParts<K, V>, right: TableParts<K, VO>): TableJoin {

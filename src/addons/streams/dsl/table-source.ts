@@ -58,7 +58,7 @@ export class TableSource<K, V> implements TableView<K, V> {
     return (record) => {
       const { key, timestamp, headers } = record
       const value = record.value ?? null
-      if (isMissing(key)) return context.drop('null-key-or-value')
+      if (isMissing(key)) return context.dropIncomplete(key)
       if (cache !== null) {
         const id = store!.codec.idOf(key)
         const [before, after] = [store!.read(id), store!.codec.storedOf(value, timestamp)]

@@ -1,6 +1,7 @@
 // An active task on a cluster. It restores its stores from their changelogs and tracks its position
 // in each input topic. To process records in timestamp order, it waits while an input partition has
 // no queued records but is known to have more on the broker.
+import { maxOf } from '../../../../base/arrays.ts'
 import { assert } from '../../../../base/assert.ts'
 import { errors } from '../../../../protocol/errors.ts'
 import type { Codecs } from '../../../../protocol/records/index.ts'
@@ -17,10 +18,11 @@ import {
 } from '../../../client/index.ts'
 import type { RecordQueue } from '../record-queue.ts'
 import type { Task } from '../task.ts'
-import type { Names, PlannedTask } from './plan.ts'
+import { ADDITIONAL_RETENTION_MS, type Names, type PlannedTask } from './plan.ts'
 import type { Prepare } from './preparation.ts'
 import type { Replica } from './replicas.ts'
 import { type Changelog, endOf, restore } from './restore.ts'
+import type { StateWarnings } from './state-warnings.ts'
 
 /** The task's position in one input partition. */
 interface InputPosition {
@@ -59,6 +61,14 @@ export interface ActiveTaskOptions {
   readonly prepare: Prepare
   /** The local state of each store, by store name. */
   readonly replicas: ReadonlyMap<string, Replica>
+  readonly stateWarnings: StateWarnings
+}
+
+/** The metadata of a committed offset. */
+interface CommittedTimes {
+  readonly times: readonly (readonly [string, number])[]
+  /** Set if the events were so old that retention may delete their open windows. */
+  readonly isOld?: true
 }
 
 /**
@@ -106,10 +116,14 @@ export class ActiveTask {
   /** Restores the stores, determines the offsets to resume from and creates the processors. */
   async open(): Promise<void> {
     const { planned, names, client, task } = this.#options
+    /** The oldest restored timestamp of each store whose changelog has lost records. */
+    const partial = new Map<string, number>()
     for (const [name, store] of task.stores) {
       const changelog = this.#changelog(name)
       const replica = this.#options.replicas.get(name)!
-      const end = await restore(this.#options, changelog, { store, replica })
+      const isPartial = replica.isPartial && replica.offsets.size === 0
+      const { end, oldestTimestamp } = await restore(this.#options, changelog, { store, replica })
+      if (isPartial) partial.set(name, oldestTimestamp)
       this.#changelogEnds.set(changelog.topic, end)
     }
     const ids = await this.#topicIds()
@@ -131,6 +145,15 @@ export class ActiveTask {
       const position = { queue, topicId: ids.get(topic)!, ...offsets }
       this.positions.set(topic, position)
       this.#inputs.push(position)
+    }
+    const wasOld = [...committed.values()].some(({ metadata }) => timesOf(metadata).isOld === true)
+    for (const store of planned.part.stores.filter(({ name }) => partial.has(name))) {
+      const found = {
+        oldestTimestamp: partial.get(store.name)!,
+        streamTime: this.#streamTime(),
+        wasOld,
+      }
+      this.#options.stateWarnings.restored(store, found)
     }
     task.start()
   }
@@ -189,18 +212,22 @@ export class ActiveTask {
    */
   #observedTimes(): string {
     const times = Array.from(this.task.observedTimes, ([name, { ms }]) => [name, ms])
-    const text = times.length === 0 ? '' : JSON.stringify({ times })
+    if (times.length === 0) return ''
+    const oldBefore = this.#options.client.clock.now() - ADDITIONAL_RETENTION_MS
+    const text = JSON.stringify({ times, ...(this.#streamTime()! < oldBefore && { isOld: true }) })
     return Buffer.byteLength(text) > MAX_METADATA_BYTES ? '' : text
   }
 
-  /**
-   * Restores the observed times from offset metadata. Ignores other metadata, which tools and other
-   * releases may have committed.
-   */
+  /** Returns the highest time that an operator has observed, or null if none keeps a time. */
+  #streamTime(): number | null {
+    const times = Array.from(this.task.observedTimes.values(), ({ ms }) => ms)
+    return times.length === 0 ? null : maxOf(times)
+  }
+
+  /** Restores the observed times from offset metadata. */
   #observe(metadata: string | undefined): void {
-    if (metadata?.startsWith('{"times":') !== true) return
     const { observedTimes } = this.task
-    for (const [name, ms] of (JSON.parse(metadata) as { times: [string, number][] }).times) {
+    for (const [name, ms] of timesOf(metadata).times) {
       observedTimes.set(name, { ms: Math.max(ms, observedTimes.get(name)?.ms ?? 0) })
     }
   }
@@ -230,7 +257,7 @@ export class ActiveTask {
   /** Lets the serdes of the topic fetch what they need to deserialize these records. */
   async prepare({ topic, records }: Polled): Promise<void> {
     for (const source of this.positions.get(topic)!.queue.sources) {
-      await this.#options.prepare(source, records)
+      await this.#options.prepare(source, records, topic)
     }
   }
 
@@ -353,6 +380,13 @@ export class ActiveTask {
   #changelog(store: string): Changelog {
     return { topic: this.#options.names.changelog(store), partition: this.partition }
   }
+}
+
+/** Ignores other metadata, which tools and other releases may have committed. */
+function timesOf(metadata: string | undefined): CommittedTimes {
+  return metadata?.startsWith('{"times":')
+    ? (JSON.parse(metadata) as CommittedTimes)
+    : { times: [] }
 }
 
 function nextToProcess({ queue, next }: InputPosition): number {

@@ -12,12 +12,14 @@ const KEY = 'retention.ms'
 const UNLIMITED = -1
 
 /** Raises retention.ms where it is too low, and never lowers it. Rejects on retriable errors. Other
- * errors, such as a missing permission, are passed to `warn`. */
+ * errors, such as a missing permission, are passed to `warn`. Returns the retention of the topics
+ * that already had enough, with Infinity for no limit. */
 export async function raiseRetention(
   client: Client,
   topics: readonly InternalTopic[],
   warn: (message: string, error: unknown) => void,
-): Promise<void> {
+): Promise<Map<string, number>> {
+  const longer = new Map<string, number>()
   for (const { name, configs } of topics) {
     const neededMs = Number(configs[KEY] ?? UNLIMITED)
     if (neededMs === UNLIMITED) continue
@@ -25,6 +27,7 @@ export async function raiseRetention(
       const presentMs = await retentionOf(client, name)
       if (presentMs !== UNLIMITED && presentMs < neededMs)
         await setRetention(client, name, neededMs)
+      else longer.set(name, presentMs === UNLIMITED ? Infinity : presentMs)
     } catch (error) {
       if (isRetriableError(error)) throw error
       warn(
@@ -33,6 +36,7 @@ export async function raiseRetention(
       )
     }
   }
+  return longer
 }
 
 async function retentionOf(client: Client, resourceName: string): Promise<number> {

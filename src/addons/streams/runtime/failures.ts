@@ -42,3 +42,32 @@ export function retryOnRetriableError<T>(
 ): Promise<T> {
   return keepProcessAlive(() => retry(clock, work, { ...options, isRetriable: isRetriableError }))
 }
+
+const NEEDED_ACLS: ReadonlyMap<number, string> = new Map([
+  [
+    errors.TOPIC_AUTHORIZATION_FAILED,
+    'Read on its input topics, Write on its output topics, and All on its internal topics',
+  ],
+  [errors.GROUP_AUTHORIZATION_FAILED, 'Read on the group that is named like its applicationId'],
+  [
+    errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
+    'Write on the transactional IDs that start with its applicationId',
+  ],
+])
+
+/** Adds the remedy to the message of an authorization error. Leaves other errors unchanged. */
+export function addPermissionHint(error: unknown): void {
+  if (!hasCode(error, ...NEEDED_ACLS.keys())) return
+  setMessage(
+    error,
+    `${error.message}. The application needs ACLs for ${NEEDED_ACLS.get(error.errorCode)}`,
+  )
+}
+
+/** Replaces the message in the stack too, because Node prints the stack of an uncaught error. */
+export function setMessage<E extends Error>(error: E, message: string): E {
+  return Object.assign(error, {
+    stack: error.stack?.replace(error.message, () => message),
+    message,
+  })
+}

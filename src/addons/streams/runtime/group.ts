@@ -15,10 +15,10 @@ import { leaveGroup } from '../../../client/group-member.ts'
 import { LEAVING } from '../../../client/member-epochs.ts'
 import type { Topology } from '../topology.ts'
 import { taskAssignor } from './assignor.ts'
-import type { DelayedWarnings } from './delayed-warnings.ts'
 import type { Names, Plan } from './plan.ts'
 import type { Planner } from './planner.ts'
 import type { Replicas } from './replicas.ts'
+import type { StallMonitor } from './stall-monitor.ts'
 import type { Membership } from './state-directory.ts'
 
 export interface Group {
@@ -40,7 +40,7 @@ interface Instance {
   readonly replicas: Replicas
   readonly owned: () => readonly string[]
   readonly warn: (message: string, error: unknown) => void
-  readonly delayedWarnings: DelayedWarnings
+  readonly monitor: StallMonitor
 }
 
 const SESSION_TIMEOUT_MS = 30_000
@@ -67,7 +67,7 @@ export function groupOf(options: GroupOptions, instance: Instance): Group {
         // Delay the warning about missing internal topics. This instance has created them, but the
         // coordinator may not know about them yet.
         if (!detail.startsWith('Internal topics are missing')) return warn(message, null)
-        instance.delayedWarnings.add(message, () => owned().length > 0)
+        instance.monitor.noteError(message, 'open')
       },
     }
     return { protocol, standbyTasks }

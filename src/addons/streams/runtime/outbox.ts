@@ -5,10 +5,13 @@ import type { Binary } from '../../../../protocol/records/binary.ts'
 import type { RecordBuffer } from '../../../client/index.ts'
 import { invalid, kindOf } from '../arguments.ts'
 import type { Headers } from '../record.ts'
+import { rawOf } from '../record-queue.ts'
 import { keyScratch, valueScratch } from '../scratch-bytes.ts'
 import type { ChangelogWriter } from '../state/state-store.ts'
 import type { OutgoingRecord } from '../task.ts'
+import { Origins, type OutputSource } from './origins.ts'
 import type { Names } from './plan.ts'
+import type { StateWarnings } from './state-warnings.ts'
 import type { TopicWatch } from './topic-watch.ts'
 
 export interface OutboxOptions {
@@ -22,6 +25,7 @@ export interface OutboxOptions {
   readonly createBuffer: (topic: string) => RecordBuffer
   /** Called before a store is changed for the first time since the last `take`. */
   readonly changing: (store: string) => void
+  readonly stateWarnings?: StateWarnings
 }
 
 interface Target {
@@ -43,12 +47,28 @@ export class SharedOutput {
   bytes = 0
   /** The buffers of the sink topics, by their names in the topology. */
   readonly targets = new Map<string, Target>()
+  origins: Origins
+  readonly #keepsInputs: boolean
+
+  constructor({ keepsInputs = false } = {}) {
+    this.#keepsInputs = keepsInputs
+    this.origins = new Origins(keepsInputs)
+  }
+
+  /** Returns the origins of the records that were just taken from all outboxes. */
+  takeOrigins(): Origins {
+    const { origins } = this
+    this.origins = new Origins(this.#keepsInputs)
+    return origins
+  }
 }
 
 export class Outbox {
   /** The estimated memory that the buffered records take. It is 0 only if there are none. */
   bytes = 0
   isClosed = false
+  /** The task that fills this outbox, once it is created. */
+  task: { readonly recordContext: OutputSource | null } | null = null
   readonly options: OutboxOptions
   readonly #shared: SharedOutput
   readonly #changelogs = new Map<string, ChangelogBuffer>()
@@ -61,12 +81,30 @@ export class Outbox {
 
   /** Buffers an output record. Throws StreamsError. */
   add(record: OutgoingRecord): void {
-    let target = this.#shared.targets.get(record.topic)
+    const tag = this.#shared.origins.tagOf(this.task?.recordContext ?? null, this.options.partition)
+    this.addTo(this.#sinkFor(record.topic), record, tag)
+  }
+
+  addDeadLetter(record: OutgoingRecord, source: OutputSource): void {
+    const tag = this.#shared.origins.tagOfDeadLetter(source, this.options.partition)
+    this.addTo(this.#sinkFor(record.topic), record, tag)
+  }
+
+  /** Returns the tag for a change that the current input record makes to a store. */
+  changeTag(): number {
+    return this.#shared.origins.positionTagOf(
+      this.task?.recordContext ?? null,
+      this.options.partition,
+    )
+  }
+
+  #sinkFor(topic: string): Target {
+    let target = this.#shared.targets.get(topic)
     if (target === undefined) {
-      target = this.targetFor(this.options.names.topic(record.topic))
-      this.#shared.targets.set(record.topic, target)
+      target = this.targetFor(this.options.names.topic(topic))
+      this.#shared.targets.set(topic, target)
     }
-    this.addTo(target, record)
+    return target
   }
 
   /** Returns the writer for the changelog of a store. Its methods throw StreamsError. */
@@ -94,7 +132,7 @@ export class Outbox {
     }
   }
 
-  addTo({ buffer, mayCreate }: Target, record: Omit<OutgoingRecord, 'topic'>): void {
+  addTo({ buffer, mayCreate }: Target, record: Omit<OutgoingRecord, 'topic'>, tag: number): void {
     const { partition, keySuffixBytes = 0, headers } = record
     // The key is read twice, for its partition and for the batch.
     const key = typeof record.key === 'string' ? keyScratch.of(record.key) : record.key
@@ -102,7 +140,7 @@ export class Outbox {
       typeof record.value === 'string' ? valueScratch.ifKnown(record.value) : record.value
     const timestamp = checkedTimestamp(buffer.topic, record.timestamp)
     if (headers.length !== 0) checkHeaders(buffer.topic, headers)
-    buffer.add({ partition, keySuffixBytes, key, value, timestamp, headers, mayCreate })
+    buffer.add({ partition, keySuffixBytes, key, value, timestamp, headers, mayCreate, tag })
     const bytes = (key?.length ?? 0) + (value?.length ?? 0) + RECORD_BYTES
     this.#count(buffer.isPartitioned ? bytes : UNPARTITIONED_WEIGHT * bytes)
   }
@@ -125,6 +163,7 @@ class ChangelogBuffer implements ChangelogWriter {
   readonly #store: string
   /** Null if the store has not changed since the last `take`. */
   #target: Target | null = null
+  #checkedBefore = -Infinity
 
   constructor(outbox: Outbox, store: string) {
     this.#outbox = outbox
@@ -137,7 +176,17 @@ class ChangelogBuffer implements ChangelogWriter {
 
   put(key: string, value: Binary | null, timestamp: number): void {
     const { partition } = this.#outbox.options
-    this.#outbox.addTo(this.#begin(), { partition, key, value, timestamp, headers: NO_HEADERS })
+    const record = { partition, key, value, timestamp, headers: NO_HEADERS }
+    this.#outbox.addTo(this.#begin(), record, this.#outbox.changeTag())
+    if (timestamp < this.#checkedBefore && value !== null) this.#checkOld(timestamp)
+  }
+
+  #checkOld(timestamp: number): void {
+    const { names, stateWarnings } = this.#outbox.options
+    const source = this.#outbox.task?.recordContext
+    const input = source?.input ? rawOf(names.topic(source.topic), source.input) : null
+    stateWarnings!.changed(this.#store, timestamp, input)
+    this.#checkedBefore = stateWarnings!.checkedBefore(this.#store)
   }
 
   /** Returns the buffered changes, or null if there are none. */
@@ -149,8 +198,9 @@ class ChangelogBuffer implements ChangelogWriter {
 
   #begin(): Target {
     if (this.#target !== null) return this.#target
-    const { names, changing } = this.#outbox.options
+    const { names, changing, stateWarnings } = this.#outbox.options
     changing(this.#store)
+    this.#checkedBefore = stateWarnings?.checkedBefore(this.#store) ?? -Infinity
     return (this.#target = this.#outbox.targetFor(names.changelog(this.#store)))
   }
 }

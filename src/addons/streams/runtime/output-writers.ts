@@ -16,6 +16,8 @@ interface Delivery {
   readonly results: readonly RecordBuffer[]
   /** Each task's changelog records, with each store before the stores that are upstream of it. */
   readonly changes: readonly (readonly RecordBuffer[])[]
+  /** Called when the results are written. Returns the dead letters for those that were rejected. */
+  readonly deadLetters: () => Promise<readonly RecordBuffer[]>
   readonly offsets: readonly TopicPartitionOffset[]
   /**
    * Called once when all records are written and, if transactional, committed. `markers` is the
@@ -39,10 +41,11 @@ export type OpenOutputWriter = (task: string) => Promise<OutputWriter>
 export function atLeastOnce(producer: Producer, consumer: Consumer): OpenOutputWriter {
   const writer: OutputWriter = {
     createBuffer: (topic) => producer.createBuffer(topic),
-    async deliver({ results, changes, offsets, wrote }) {
+    async deliver({ results, changes, deadLetters, offsets, wrote }) {
       // Write from downstream to upstream, so that a store does not forget a buffered record or an
       // expired window before everything that was derived from it is written.
       await sendAll(producer, results)
+      await sendAll(producer, await deadLetters())
       for (let i = 0; changes.some((stores) => i < stores.length); i++) {
         const buffers = changes.flatMap((stores) => stores[i] ?? [])
         await sendAll(producer, buffers)
@@ -66,9 +69,10 @@ export function exactlyOnce(
     const producer = await TransactionalProducer.open({ ...options, transactionalId })
     return {
       createBuffer: (topic) => producer.createBuffer(topic),
-      async deliver({ results, changes, offsets, wrote }) {
+      async deliver({ results, changes, deadLetters, offsets, wrote }) {
         try {
           await sendAll(producer, results.concat(changes.flat()))
+          await sendAll(producer, await deadLetters())
           if (offsets.length > 0) await producer.sendOffsets(group, offsets, consumer.committer())
           await producer.commit()
           wrote(1)

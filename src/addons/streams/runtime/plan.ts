@@ -25,7 +25,8 @@ export interface Plan {
   readonly internalTopics: readonly InternalTopic[]
 }
 
-const DAY_MS = 86_400_000
+/** How much longer than its store a changelog keeps windows. */
+export const ADDITIONAL_RETENTION_MS = 86_400_000
 const CREATE_TIME = { 'message.timestamp.type': 'CreateTime' }
 const REPARTITION_CONFIGS = {
   ...CREATE_TIME,
@@ -75,6 +76,12 @@ export class Names {
 
   changelog(store: string): string {
     return `${this.#applicationId}-${store}-changelog`
+  }
+
+  /** The inverse of `changelog`, also for stores of earlier topologies. Null for other topics. */
+  storeOf(topic: string): string | null {
+    const store = topic.slice(this.#applicationId.length + 1, -'-changelog'.length)
+    return this.changelog(store) === topic ? store : null
   }
 }
 
@@ -134,6 +141,16 @@ export function planOf(
   )
 }
 
+/** Returns the input topics of all tasks. */
+export function inputsOf({ tasks }: Plan): string[] {
+  return [...new Set([...tasks.values()].flatMap(({ topics }) => topics))]
+}
+
+/** Returns the input topics and the internal topics. */
+export function allTopicsOf(plan: Plan): string[] {
+  return [...new Set([...inputsOf(plan), ...plan.internalTopics.map(({ name }) => name)])]
+}
+
 /** Returns the topics on the cluster that the source nodes among `nodes` read. */
 type TopicsOf = (nodes: readonly TopologyNode[]) => string[]
 
@@ -146,7 +163,7 @@ interface Layout {
 
 function changelogConfigs(retentionMs: number | null): Record<string, string> {
   if (retentionMs === null) return { ...CREATE_TIME, 'cleanup.policy': 'compact' }
-  const kept = String(retentionMs + DAY_MS)
+  const kept = String(retentionMs + ADDITIONAL_RETENTION_MS)
   return { ...CREATE_TIME, 'cleanup.policy': 'compact,delete', 'retention.ms': kept }
 }
 

@@ -19,6 +19,8 @@ export class Planner {
   readonly #options: PlannerOptions
   #counts: ReadonlyMap<string, number>
   #plan: Plan
+  readonly #created = new Set<string>()
+  readonly #retentionsMs = new Map<string, number>()
 
   private constructor(options: PlannerOptions, counts: ReadonlyMap<string, number>) {
     const { topology, names } = options
@@ -35,8 +37,23 @@ export class Planner {
     const { client, topology, names } = options
     const planner = new Planner(options, await countPartitions(client, topology, names))
     const existing = await createInternalTopics(client, planner.#plan.internalTopics, topology)
-    await raiseRetention(client, existing, options.warn)
+    const longer = await raiseRetention(client, existing, options.warn)
+    for (const topic of planner.#plan.internalTopics) {
+      if (!existing.includes(topic)) planner.#created.add(topic.name)
+      const plannedMs = Number(topic.configs['retention.ms'] ?? -1)
+      if (plannedMs >= 0) planner.#retentionsMs.set(topic.name, longer.get(topic.name) ?? plannedMs)
+    }
     return planner
+  }
+
+  /** Returns true for an internal topic that did not exist when this instance started. */
+  hasCreated(topic: string): boolean {
+    return this.#created.has(topic)
+  }
+
+  /** Returns the retention.ms of an internal topic at startup, or Infinity if it has no limit. */
+  retentionMs(topic: string): number {
+    return this.#retentionsMs.get(topic) ?? Infinity
   }
 
   plan(): Plan {

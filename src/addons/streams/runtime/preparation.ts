@@ -2,6 +2,8 @@
 // They therefore see the bytes of each batch in advance, and the batch waits for them before it
 // reaches a task or a store.
 import type { Serialized, StateStore } from '../state/state-store.ts'
+import type { StallMonitor } from './stall-monitor.ts'
+import { prepareWait } from './waits.ts'
 
 /**
  * Prepares the serdes for a batch. Returns undefined if neither serde has a `prepare` method.
@@ -10,13 +12,18 @@ import type { Serialized, StateStore } from '../state/state-store.ts'
 export type Prepare = (
   serdes: StateStore['serdes'],
   records: readonly Serialized[],
+  topic: string,
 ) => Promise<void> | undefined
 
 /**
  * Creates a Prepare function that retries after failures. `wait` is called between attempts and can
  * end them by throwing.
  */
-export function preparation(wait: (error: unknown) => Promise<void>): Prepare {
+export function preparation(
+  monitor: StallMonitor,
+  wait: (error: unknown) => Promise<void>,
+): Prepare {
+  let calls = 0
   const prepareAll = async (
     serdes: NonNullable<StateStore['serdes']>,
     records: readonly Serialized[],
@@ -29,13 +36,14 @@ export function preparation(wait: (error: unknown) => Promise<void>): Prepare {
           if (pending !== undefined) await pending
           i++
         } catch (error) {
+          monitor.noteError(error, 'prepare')
           await wait(error)
         }
       }
     }
   }
-  return (serdes, records) => {
+  return (serdes, records, topic) => {
     if (serdes?.key.prepare === undefined && serdes?.value.prepare === undefined) return undefined
-    return prepareAll(serdes, records)
+    return monitor.during(prepareWait(calls++, topic), prepareAll(serdes, records))
   }
 }

@@ -23,28 +23,30 @@ export interface LocalStore {
 
 /**
  * Applies a changelog to a store, from the position of its local state to the end. Returns the end
- * offset.
+ * offset, and the lowest timestamp of the applied records or Infinity.
  */
 export async function restore(
   { client, codecs, prepare }: { client: Client; codecs: Codecs; prepare: Prepare },
   { topic, partition }: Changelog,
   kept: LocalStore,
-): Promise<number> {
+): Promise<{ end: number; oldestTimestamp: number }> {
+  let oldestTimestamp = Infinity
   const { store, replica } = kept
-  await prepareKept(prepare, store)
+  await prepareKept(prepare, store, topic)
   let end = await endOf(client, { topic, partition })
   const from = replica.offsets.has(partition) ? new Map(replica.offsets) : 'earliest'
   const reset = () => 'earliest' as const
   const options = { codecs, partitions: [partition], committed: true, from, reset } as const
   for await (const records of consume(client, topic, options)) {
-    await prepare(store.serdes, records)
+    await prepare(store.serdes, records, topic)
     if (records.length === 0) continue
+    for (const { timestamp } of records) oldestTimestamp = Math.min(oldestTimestamp, timestamp)
     const next = records.at(-1)!.offset + 1
     end = Math.max(end, next)
     await apply(kept, records, partition, next)
   }
   replica.advance(partition, Math.max(end, replica.offsets.get(partition) ?? 0))
-  return end
+  return { end, oldestTimestamp }
 }
 
 /**
@@ -76,13 +78,14 @@ export function apply(
  * Prepares the serdes for entries that came from disk or from a standby. Serdes that fetch schemas
  * have not seen those yet.
  */
-async function prepareKept(prepare: Prepare, store: StateStore): Promise<void> {
+async function prepareKept(prepare: Prepare, store: StateStore, topic: string): Promise<void> {
   if (store.serdes?.key.prepare === undefined && store.serdes?.value.prepare === undefined) return
   const entries: Serialized[] = []
   for (const entry of store.serialized?.() ?? []) {
-    if (entries.push(entry) === PREPARED_ENTRIES) await prepare(store.serdes, entries.splice(0))
+    if (entries.push(entry) === PREPARED_ENTRIES)
+      await prepare(store.serdes, entries.splice(0), topic)
   }
-  await prepare(store.serdes, entries)
+  await prepare(store.serdes, entries, topic)
 }
 
 export async function endOf(client: Client, { topic, partition }: Changelog): Promise<number> {
@@ -98,7 +101,8 @@ export interface GlobalUpdates {
   readonly prepare: Prepare
   /** Called when the store fails, which stops the updates. */
   fail(error: unknown): void
-  warn(error: unknown): void
+  /** Called with the error when reading stalls, and with null when it resumes. */
+  trouble(error: unknown): void
 }
 
 /**
@@ -108,13 +112,26 @@ export interface GlobalUpdates {
 export async function follow(client: Client, topic: string, to: GlobalUpdates): Promise<void> {
   const { store, replica } = to.kept
   const positions = new Map(replica.offsets)
-  await prepareKept(to.prepare, store)
+  await prepareKept(to.prepare, store, topic)
+  let isStalled = false
+  const trouble = (error: unknown) => {
+    isStalled = error !== null
+    to.trouble(error)
+  }
   const read = async (follow: boolean, signal: AbortSignal) => {
     const from = new Map(positions)
     const reset = () => 'earliest' as const
-    const options = { codecs: to.codecs, signal, follow, from, reset, committed: true }
+    const options = {
+      codecs: to.codecs,
+      signal,
+      follow,
+      from,
+      reset,
+      committed: true,
+      ...(follow && { trouble }),
+    }
     for await (const records of consume(client, topic, options)) {
-      await to.prepare(store.serdes, records)
+      await to.prepare(store.serdes, records, topic)
       for (const partition of new Set(records.map((record) => record.partition))) {
         if (to.signal.aborted) return
         const own = records.filter((record) => record.partition === partition)
@@ -132,12 +149,13 @@ export async function follow(client: Client, topic: string, to: GlobalUpdates): 
       const alarm = client.clock.at(client.clock.monotonic() + to.metadataMaxAgeMs, end)
       to.signal.addEventListener('abort', end)
       try {
+        if (isStalled) await read(false, to.signal).then(() => trouble(null))
         await read(true, round.signal)
         await addNew(client, topic, positions)
       } catch (error) {
         if (to.signal.aborted) return
         if (error instanceof StreamsError) return to.fail(error)
-        to.warn(error)
+        trouble(error)
         await client.sleep(RETRY_MS)
       } finally {
         alarm.cancel()

@@ -7,13 +7,13 @@ import type { StoreBuilder } from '../state/state-store.ts'
 import type { Names, PlannedTask } from './plan.ts'
 import { fetchTopicOffsets, type Replicas } from './replicas.ts'
 import { apply, type Changelog, type LocalStore } from './restore.ts'
+import { fetchWaits, readWait, type Wait } from './waits.ts'
 
 export interface StandbysOptions {
   readonly client: Client
   readonly codecs: Codecs
   readonly names: Names
   readonly replicas: Replicas
-  readonly warn: (message: string, error: unknown) => void
   readonly fail: (error: unknown) => void
 }
 
@@ -39,6 +39,8 @@ export class Standbys {
   /** Interrupts the current poll. */
   #interrupt = new AbortController()
   #isClosed = false
+  /** The error of the last attempt to open the stores, if it failed. */
+  #error: unknown
 
   constructor(options: StandbysOptions) {
     this.#options = options
@@ -49,7 +51,7 @@ export class Standbys {
    * of tasks that are not in `tasks`.
    */
   follow(tasks: readonly PlannedTask[]): void {
-    const { client, codecs, names, warn } = this.#options
+    const { client, codecs, names } = this.#options
     this.#followed = tasks.flatMap(({ id, part, partition }) =>
       part.stores.map((builder) => {
         const topic = names.changelog(builder.name)
@@ -59,11 +61,17 @@ export class Standbys {
     )
     this.#interrupt.abort()
     if (this.#consumer !== null || this.#followed.length === 0 || this.#isClosed) return
-    const trouble = (error: Error) =>
-      warn('Cannot read the changelog of a standby task, retrying', error)
     const reset = () => 'earliest' as const
-    this.#consumer = new Consumer({ client, codecs, onlyCommitted: true, reset, trouble })
+    this.#consumer = new Consumer({ client, codecs, onlyCommitted: true, reset })
     void this.#run(this.#consumer)
+  }
+
+  waits(): Wait[] {
+    if (this.#consumer === null) return []
+    const unopened = this.#followed.filter(({ kept }) => kept === null).map(({ topic }) => topic)
+    return unopened.length > 0
+      ? [readWait('standbys', unopened, this.#error)]
+      : fetchWaits(this.#consumer)
   }
 
   lags(): { id: string; lag: number | null }[] {
@@ -86,17 +94,18 @@ export class Standbys {
 
   /** Polls the changelogs until `close` is called. Never rejects. */
   async #run(consumer: Consumer): Promise<void> {
-    const { client, warn, fail } = this.#options
+    const { client, fail } = this.#options
     while (!this.#isClosed) {
       try {
         const { signal } = (this.#interrupt = new AbortController())
         await this.#begin(consumer)
+        this.#error = undefined
         const polled = await consumer.poll({ timeoutMs: POLL_MS, maxBytes: POLL_BYTES, signal })
         for (const one of polled) await this.#receive(one)
       } catch (error) {
         if (this.#isClosed) return
         if (!isRetriableError(error)) return fail(error)
-        warn('Cannot read the changelog of a standby task, retrying', error)
+        this.#error = error
         await client.sleep(RETRY_MS).catch(() => undefined)
       }
     }

@@ -11,9 +11,12 @@ import { StreamsError } from '../errors.ts'
 import { type ActiveTask, NOT_FETCHED } from './active-task.ts'
 import { type Outbox, SharedOutput } from './outbox.ts'
 import type { OutputWriter } from './output-writers.ts'
+import { type RejectionOptions, Rejections } from './rejections.ts'
 import { ReleaseCycle } from './release-cycle.ts'
+import type { StallMonitor } from './stall-monitor.ts'
 import { TimeSlice } from './time-slice.ts'
 import { TimestampMerge } from './timestamp-merge.ts'
+import { callWait, type Wait, writeWait, writeWaitId } from './waits.ts'
 
 /** An open task with its output buffer and output writer. */
 export interface OpenTask {
@@ -29,6 +32,10 @@ export interface OpenTask {
 }
 
 export interface TaskGroupOptions {
+  /** Stays the same when the tasks are reopened. */
+  readonly key: number | string
+  readonly monitor: StallMonitor
+  readonly rejections: RejectionOptions
   readonly client: Client
   readonly consumer: Consumer
   readonly clock: Clock
@@ -59,7 +66,7 @@ export const FLUSH_BYTES = 4 * 1024 * 1024
 const BATCH_MS = 1000
 
 export class TaskGroup {
-  readonly output = new SharedOutput()
+  readonly output: SharedOutput
   readonly asyncQueues = new SharedQueues()
   readonly #options: TaskGroupOptions
   /**
@@ -76,9 +83,12 @@ export class TaskGroup {
   /** The timestamp of the record that waits for an upstream group, or null. */
   #heldTime: number | null = null
   #cycle = new ReleaseCycle()
+  /** How often asynchronous calls have let records continue. */
+  #releases = 0
 
   constructor(options: TaskGroupOptions) {
     this.#options = options
+    this.output = new SharedOutput({ keepsInputs: typeof options.rejections.failed === 'object' })
   }
 
   get isEmpty(): boolean {
@@ -102,6 +112,11 @@ export class TaskGroup {
   /** The writer that delivers the output. Undefined while the first task is being opened. */
   get writer(): OutputWriter | undefined {
     return this.#tasks[0]?.writer
+  }
+
+  callWaits(): Wait[] {
+    const waiting = this.#tasks.find(({ active }) => active.task.isWaiting())?.active
+    return waiting === undefined ? [] : [callWait(waiting.id, waiting.topics, this.#releases)]
   }
 
   /** Returns the wall-clock time at which `run` must be called even if no records arrive. */
@@ -157,6 +172,7 @@ export class TaskGroup {
       const waiting = tasks.find(({ task }) => task.isWaiting())
       if (waiting === undefined && end !== null) return end
       await waiting?.task.release()
+      this.#releases++
       if (end !== 'all' && clock.monotonic() > deadline) end = 'slow'
     }
   }
@@ -217,7 +233,7 @@ export class TaskGroup {
 
   /** Writes the buffered output, and commits the offsets of the processed records. */
   async flush(): Promise<void> {
-    const { client, awaitTopic, failed } = this.#options
+    const { client, awaitTopic, failed, key, monitor } = this.#options
     while (!this.#emitCached()) await client.pause()
     const tasks = this.#openTasks()
     const parts = tasks.map(({ active, outbox }, i) => {
@@ -231,6 +247,16 @@ export class TaskGroup {
     const changes = parts.map((part) => part.changes)
     const offsets = parts.flatMap((part) => part.offsets)
     const buffers = results.concat(changes.flat())
+    const rejections = new Rejections(this.#options.rejections, this.output.takeOrigins())
+    for (const buffer of results) rejections.watch(buffer, 'result')
+    for (const buffer of changes.flat()) rejections.watch(buffer, 'changelog record')
+    const deadLetters = async (): Promise<RecordBuffer[]> => {
+      const buffer = rejections.deadLetters((topic) => tasks[0]!.writer.createBuffer(topic))
+      if (buffer === null) return []
+      buffers.push(buffer)
+      await awaitTopic(buffer.topic)
+      return [buffer]
+    }
     let isWritten = false
     const wrote = (markers: number): void => {
       isWritten = true
@@ -238,16 +264,24 @@ export class TaskGroup {
       for (const buffer of results) this.#options.wrote(buffer)
       if (this.#undeliveredTime >= 0) this.#deliveredTime = this.#undeliveredTime
       this.#undeliveredTime = -1
+      for (const { partition } of rejections.report())
+        tasks.find(({ active }) => active.partition === partition)!.active.task.dropped.failed++
     }
-    if (buffers.length === 0 && offsets.length === 0) return wrote(0)
+    if (buffers.length === 0 && offsets.length === 0) {
+      // After a failed delivery, the wait lasts until its input has been processed again.
+      if (!tasks.some(({ active }) => active.hasInput())) monitor.end(writeWaitId(key))
+      return wrote(0)
+    }
+    monitor.begin(writeWait(key, buffers, tasks[0]!.active.topics))
     try {
       for (const { topic } of buffers) await awaitTopic(topic)
-      await tasks[0]!.writer.deliver({ results, changes, offsets, wrote })
+      await tasks[0]!.writer.deliver({ results, changes, deadLetters, offsets, wrote })
     } catch (error) {
       this.#isBehind = true
       await failed(isWritten ? [] : tasks)
       throw error
     }
+    monitor.end(writeWaitId(key))
     for (const { active, outbox, offsets: committed } of parts) {
       active.committed(committed)
       // A timer in the user's code may have written to a store in the meantime.

@@ -3,7 +3,7 @@
 import { DeleteRecords } from '../../../../protocol/api/21-delete-records.ts'
 import { errors } from '../../../../protocol/errors.ts'
 import { createTopics } from '../../../client/admin.ts'
-import { type Client, KafkaError } from '../../../client/index.ts'
+import { type Client, hasCode, KafkaError } from '../../../client/index.ts'
 import { StreamsError } from '../errors.ts'
 import type { Topology } from '../topology.ts'
 import type { InternalTopic, Names } from './plan.ts'
@@ -38,6 +38,21 @@ export async function countPartitions(
   }
   const what = `the topology reads topics that do not exist: ${missing.join(', ')}`
   throw new StreamsError('MISSING_TOPIC', `${what}; create them before the application starts`)
+}
+
+/**
+ * Resolves when an output topic is available. A broker also reports a topic as unknown while it
+ * auto-creates it, so the topic counts as missing only after the request timeout.
+ */
+export async function requireOutputTopic(client: Client, topic: string): Promise<void> {
+  try {
+    await client.topic(topic, true)
+  } catch (error) {
+    if (!hasCode(error, errors.UNKNOWN_TOPIC_OR_PARTITION)) throw error
+    const what = `cannot write to topic ${topic}: it does not exist, and the broker did not create it`
+    const hint = `correct the name, or create the topic: samsa topics create ${topic}`
+    throw new StreamsError('MISSING_TOPIC', `${what}; ${hint}`, error)
+  }
 }
 
 /**

@@ -3,6 +3,7 @@
 // `open`, polling the consumer, and `work`.
 import { minOf } from '../../../../base/arrays.ts'
 import type { Clock } from '../../../../base/clock.ts'
+import type { Warnings } from '../../../../base/warnings.ts'
 import { binaryString } from '../../../../protocol/records/binary.ts'
 import type { Codecs } from '../../../../protocol/records/index.ts'
 import {
@@ -21,19 +22,22 @@ import { Task } from '../task.ts'
 import type { Topology } from '../topology.ts'
 import { ActiveTask } from './active-task.ts'
 import { type Dependencies, dependenciesOf } from './dependencies.ts'
+import type { DropWarnings } from './drop-warnings.ts'
 import { needsAssignment } from './failures.ts'
-import type { LateWarnings } from './late-warnings.ts'
 import { requireNoOpenTransaction } from './open-transactions.ts'
 import { Outbox } from './outbox.ts'
 import type { OpenOutputWriter } from './output-writers.ts'
-import type { Names, PlannedTask } from './plan.ts'
+import { allTopicsOf, type Names, type PlannedTask } from './plan.ts'
 import type { Planner } from './planner.ts'
 import type { Prepare } from './preparation.ts'
 import { fetchTopicOffsets, type Replica, type Replicas } from './replicas.ts'
+import type { StallMonitor } from './stall-monitor.ts'
 import type { Standbys } from './standbys.ts'
+import { StateWarnings } from './state-warnings.ts'
 import { FLUSH_BYTES, type OpenTask, TaskGroup } from './task-group.ts'
 import type { TopicWatch } from './topic-watch.ts'
-import { purge } from './topics.ts'
+import { purge, requireOutputTopic } from './topics.ts'
+import { requestWait, restoreWait, type Wait, writeWaitId } from './waits.ts'
 
 export interface WorkerOptions {
   readonly topology: Topology
@@ -54,11 +58,13 @@ export interface WorkerOptions {
   readonly replicas: Replicas
   readonly standbys: Standbys
   readonly watch: TopicWatch
-  readonly lateWarnings: LateWarnings
+  readonly monitor: StallMonitor
+  readonly warnings: Warnings
+  readonly drops: DropWarnings
   /** Returns the standby tasks that the group has assigned to this instance. */
   readonly standbyTasks: () => readonly string[]
   /** Retries an operation on retriable errors. */
-  readonly persist: <T>(what: string, work: () => Promise<T>) => Promise<T>
+  readonly persist: <T>(work: () => Promise<T>) => Promise<T>
   readonly warn: (message: string, error: unknown) => void
 }
 
@@ -79,6 +85,8 @@ export class Worker {
    * start of a rebalance until `open` has read its result.
    */
   #assigned: readonly PlannedTask[] | undefined
+  /** The groups of the last assignment. A failed delivery counts as a wait while its group stays. */
+  #assignedKeys = new Set<number | string>()
   /** The output topics that are known to exist. */
   readonly #targets = new Set<string>()
   #purgedAt: number
@@ -100,6 +108,10 @@ export class Worker {
     return Array.from(this.#tasks.values(), ({ active }) => active)
   }
 
+  callWaits(): Wait[] {
+    return [...this.#groups.values()].flatMap((group) => group.callWaits())
+  }
+
   /**
    * Called when the consumer's partitions are revoked. The tasks keep their state, because most of
    * them will be assigned here again.
@@ -114,9 +126,10 @@ export class Worker {
    * consumer to their positions. Returns false if it skipped any because the group is rebalancing.
    */
   async open(): Promise<boolean> {
-    const { consumer, watch } = this.#options
+    const { consumer, drops, monitor, planner, watch } = this.#options
     if (!consumer.isSettled()) return false
     if (this.#isOpen()) return true
+    monitor.begin(restoreWait(allTopicsOf(planner.plan())))
     await watch.check()
     this.#assigned ??= await this.#takeAssignment()
     for (const planned of this.#assigned) {
@@ -131,7 +144,10 @@ export class Worker {
       if (fits && this.#sharesTransactions(planned)) await this.#fence(known, planned)
       const task = fits && (await known.active.isCurrent()) ? known : await this.#open(planned)
       const { partition, positions } = task.active
-      for (const [topic, { next }] of positions) consumer.seek({ topic, partition }, next)
+      for (const [topic, { next, topicId }] of positions) {
+        drops.noteTopic(topic, topicId)
+        consumer.seek({ topic, partition }, next)
+      }
       task.isVerified = true
       if (!task.group.isReady) continue
       task.group.throttle()
@@ -182,12 +198,20 @@ export class Worker {
     for (const id of this.#tasks.keys()) {
       if (!assigned.some((task) => task.id === id)) await this.#drop(id)
     }
+    const keys = new Set(assigned.map((task) => this.#groupKey(task)))
+    for (const key of this.#assignedKeys)
+      if (!keys.has(key)) this.#options.monitor.end(writeWaitId(key))
+    this.#assignedKeys = keys
     const spare = standbyTasks()
       .flatMap((id) => tasks.get(id) ?? [])
       .filter((task) => !assigned.includes(task))
     standbys.follow(spare)
     replicas.keepOnly([...assigned, ...spare])
     return assigned
+  }
+
+  #groupKey({ id, part }: PlannedTask): number | string {
+    return this.#dependencies[part.id]!.hasReaders ? part.id : id
   }
 
   #taskOf({ topic, partition }: TopicPartition): OpenTask | undefined {
@@ -238,8 +262,7 @@ export class Worker {
     if (errors.length > 0) throw errors.find(isFinal) ?? errors[0]
     this.#round++
     for (const group of groups) group.endRound(this.#round)
-    const hasBacklog = this.tasks().some((task) => task.hasInput())
-    this.#options.lateWarnings.report({ hasBacklog })
+    if (!this.tasks().some((task) => task.hasInput())) this.#options.drops.reportLate()
     await this.#purge()
   }
 
@@ -250,9 +273,16 @@ export class Worker {
   }
 
   async #distribute(polled: readonly Polled[]): Promise<void> {
-    const { persist, watch } = this.#options
+    const { monitor, persist, watch } = this.#options
     if (polled.some((one) => this.#taskOf(one)?.active.isContinuedBy(one) === false)) {
-      await persist('reading', () => watch.check())
+      const wait = requestWait(
+        'to check the internal topics',
+        polled.map(({ topic }) => topic),
+      )
+      await monitor.during(
+        wait,
+        persist(() => watch.check()),
+      )
     }
     for (const one of polled) {
       const task = this.#taskOf(one)
@@ -263,17 +293,11 @@ export class Worker {
   }
 
   #receive(task: ActiveTask, polled: Polled): void {
-    const { topic, partition, fromOffset } = polled
-    const expected = task.positions.get(topic)!.next
-    if (fromOffset > expected) {
-      const what =
-        `Skipping the records at offsets ${expected} to ${fromOffset - 1} of partition ` +
-        `${topic}-${partition}`
-      this.#options.warn(`${what}: retention deleted them before the application read them`, null)
-    } else if (fromOffset < expected) {
-      const what = `${topic}-${partition} ends before offset ${expected}`
-      this.#options.warn(`${what}. Resuming from offset ${fromOffset}`, null)
-    }
+    const { topic, topicId, partition, fromOffset: offset } = polled
+    const { next, topicId: knownId } = task.positions.get(topic)!
+    const expected = topicId === knownId ? next : 0
+    if (topicId !== knownId) this.#options.drops.noteTopic(topic, topicId)
+    if (offset !== expected) this.#options.drops.jumped({ topic, partition, offset }, expected)
     task.add(polled)
   }
 
@@ -305,19 +329,19 @@ export class Worker {
   async #awaitTarget(topic: string): Promise<void> {
     if (this.#targets.has(topic)) return
     const { client, persist, watch } = this.#options
-    if (watch.has(topic)) await persist('producing', () => watch.check())
-    else await persist('producing', () => client.topic(topic, true))
+    if (watch.has(topic)) await persist(() => watch.check())
+    else await persist(() => requireOutputTopic(client, topic))
     this.#targets.add(topic)
   }
 
   async #open(planned: PlannedTask): Promise<OpenTask> {
     await this.#drop(planned.id)
-    const { names, client, consumer, codecs, prepare } = this.#options
+    const { names, client } = this.#options
     // Open the output first, so that with exactly-once processing the previous owner is fenced
     // before the state is restored.
     const writer = await this.#options.openWriter(planned.id)
-    const { hasReaders } = this.#dependencies[planned.part.id]!
-    const groupKey = hasReaders ? planned.part.id : planned.id
+    const groupKey = this.#groupKey(planned)
+    const stateWarnings = new StateWarnings(this.#options, planned.partition)
     const group = this.#groups.get(groupKey) ?? this.#newGroup(planned)
     const replicas = new Map<string, Replica>()
     const outbox = new Outbox({
@@ -328,6 +352,7 @@ export class Worker {
       shared: group.output,
       createBuffer: (topic) => (group.writer ?? writer).createBuffer(topic),
       changing: (store) => replicas.get(store)?.change(),
+      stateWarnings,
     })
     let active: ActiveTask
     try {
@@ -341,7 +366,8 @@ export class Worker {
         replicas.set(name, replica)
       }
       const task = this.#newTask(planned, { outbox, group }, replicas)
-      active = new ActiveTask({ planned, task, names, client, consumer, codecs, prepare, replicas })
+      outbox.task = task
+      active = new ActiveTask({ ...this.#options, planned, task, replicas, stateWarnings })
       await active.open()
     } catch (error) {
       outbox.close()
@@ -355,10 +381,13 @@ export class Worker {
     return opened
   }
 
-  #newGroup({ part }: PlannedTask): TaskGroup {
-    const { client, consumer, clock } = this.#options
-    const { writers } = this.#dependencies[part.id]!
+  #newGroup(planned: PlannedTask): TaskGroup {
+    const { client, consumer, clock, monitor } = this.#options
+    const { writers } = this.#dependencies[planned.part.id]!
     return new TaskGroup({
+      key: this.#groupKey(planned),
+      monitor,
+      rejections: this.#options,
       client,
       consumer,
       clock,
@@ -397,11 +426,12 @@ export class Worker {
       now: () => clock.now(),
       after: (ms, run) => clock.at(clock.monotonic() + ms, run),
       send: (record) => outbox.add(record),
+      sendDeadLetter: (record, source) => outbox.addDeadLetter(record, source),
       log: (store, key, value, timestamp) =>
         outbox.changelog(store).put(binaryString(key), value, timestamp),
       changelog: (store) => outbox.changelog(store),
       asyncQueues: group.asyncQueues,
-      late: (store, behindMs) => this.#options.lateWarnings.count(store, behindMs),
+      drops: this.#options.drops,
       cache,
       isExactlyOnce,
       entries: (store) => replicas.get(store)?.entries() ?? new MemoryEntries(),
@@ -416,7 +446,7 @@ export class Worker {
    * that have moved to other instances.
    */
   async #purge(): Promise<void> {
-    const { client, clock, names, topology, warn } = this.#options
+    const { client, clock, monitor, names, topology, warn } = this.#options
     if (clock.monotonic() - this.#purgedAt < PURGE_MS) return
     this.#purgedAt = clock.monotonic()
     this.#options.replicas.removeUnused()
@@ -424,9 +454,10 @@ export class Worker {
     for (const { positions, partition } of this.tasks()) {
       for (const [topic, { committed }] of positions) {
         if (!own.has(topic) || committed <= 0) continue
-        await purge(client, topic, partition, committed).catch((error: unknown) =>
-          warn(`Cannot delete processed records of repartition topic ${topic}-${partition}`, error),
-        )
+        const what = `delete processed records of repartition topic ${topic}`
+        await monitor
+          .during(requestWait(`to ${what}`, [topic]), purge(client, topic, partition, committed))
+          .catch((error: unknown) => isRetriableError(error) || warn(`Cannot ${what}`, error))
       }
     }
   }

@@ -202,7 +202,7 @@ const UNARY: Record<string, (from: Table, name: string) => Partial<Table>> = {
   }),
 }
 
-function joined(method: string, left: Table, right: Table, isForeign: boolean): Table {
+function joined(method: string, left: Table, right: Table, { isForeign, as }): Table {
   const join = (one, other) =>
     distinct(
       union(
@@ -220,7 +220,7 @@ function joined(method: string, left: Table, right: Table, isForeign: boolean): 
   )
   const table = isForeign
     ? left.table[method](right.table, keyFor, join, { value: list })
-    : left.table[method](right.table, join, list)
+    : left.table[method](right.table, join, { as, value: list })
   return { ...left, table, rows, isRegrouped: left.isRegrouped || right.isRegrouped }
 }
 
@@ -248,8 +248,9 @@ export function scenarioOf(seed: number, partitions = 1) {
     else {
       const other = pick(tables.filter(({ keyKind }) => keyKind === from.keyKind))
       const isForeign = from.keyKind === 'plain' && method !== 'outerJoin' && below(random, 4) === 0
-      const step = `${call}(t${tables.indexOf(other)}${isForeign ? ', foreignKey' : ''})`
-      add(step, joined(method, from, other, isForeign))
+      const as = (seed + left) % 3 === 0 && !isForeign ? `t${tables.length}` : undefined
+      const step = `${call}(t${tables.indexOf(other)}${isForeign ? ', foreignKey' : ''}${as ? ', as' : ''})`
+      add(step, joined(method, from, other, { isForeign, as }))
     }
   }
   if (partitions > 1) {

@@ -78,7 +78,13 @@ export async function simulate(
     }
     const writer = await atLeastOnce({ sendAll } as never, { commit() {} } as never)('')
     await writer
-      .deliver({ ...output, changes: [output.changes], offsets: [], wrote() {} })
+      .deliver({
+        ...output,
+        changes: [output.changes],
+        deadLetters: async () => [],
+        offsets: [],
+        wrote() {},
+      })
       .catch((error) => {
         if (error !== CRASH) throw error
       })

@@ -1,0 +1,153 @@
+// Warns about input that gives no result, once for each cause. The warning about late records waits
+// for the end of a backlog, so that its count shows the size of the loss.
+import type { Alarm, Clock } from '../../../../base/clock.ts'
+import type { Warnings } from '../../../../base/warnings.ts'
+import { describeRecord, describeTime } from '../failure-policy.ts'
+import type { TimedInput } from '../processor.ts'
+import type { RecordMetadata } from '../record.ts'
+import type { DropListener } from '../task.ts'
+import type { Names } from './plan.ts'
+
+/** The longest time for which a backlog delays a warning. */
+const MAX_DELAY_MS = 8000
+/** A timestamp that is less than this ahead of the clock does not count as a future time. */
+const CLOCK_SKEW_MS = 1000
+
+export const FUTURE_TIME_REMEDY =
+  "Correct the producer's clock, or make the timestamp extractor replace such times, or throw so " +
+  'that unreadableRecords applies'
+
+interface LateRecords {
+  count: number
+  maxBehindMs: number
+  readonly store: string
+  readonly advice: string
+  readonly alarm: Alarm
+}
+
+export interface DropWarningsOptions {
+  readonly clock: Clock
+  readonly warnings: Warnings
+  readonly names: Names
+  /** Returns the record with the highest timestamp of each task. */
+  readonly newestInputs: () => readonly TimedInput[]
+}
+
+export class DropWarnings implements DropListener {
+  readonly #options: DropWarningsOptions
+  /** By cause. */
+  readonly #late = new Map<string, LateRecords>()
+  /** The ID of each input topic, by its name on the cluster. */
+  readonly #topicIds = new Map<string, string>()
+
+  constructor(options: DropWarningsOptions) {
+    this.#options = options
+  }
+
+  late(
+    store: string,
+    timestamp: number,
+    streamTime: number,
+    input: () => RecordMetadata | null,
+  ): void {
+    const { clock, warnings } = this.#options
+    const isFuture = streamTime > clock.now() + CLOCK_SKEW_MS
+    const cause = `${isFuture ? 'future' : 'late'} ${store}`
+    if (warnings.has(cause)) return
+    let late = this.#late.get(cause)
+    if (late === undefined) {
+      const remedy = isFuture
+        ? this.#futureAdvice(streamTime)
+        : 'Raise the grace period. If several instances repartition a backlog, run only one ' +
+          'until it has caught up'
+      const advice = `The first was ${this.#describe(input())}. ${remedy}`
+      const alarm = clock.at(clock.monotonic() + MAX_DELAY_MS, () => this.reportLate())
+      this.#late.set(cause, (late = { count: 0, maxBehindMs: 0, store, advice, alarm }))
+    }
+    late.count++
+    late.maxBehindMs = Math.max(late.maxBehindMs, streamTime - timestamp)
+  }
+
+  #futureAdvice(streamTime: number): string {
+    const { names, newestInputs } = this.#options
+    const found = newestInputs().filter(({ timestamp }) => timestamp === streamTime)
+    // The user knows the original record better than its copy in a repartition topic.
+    const record = found.find(({ topic }) => names.topic(topic) === topic) ?? found[0]
+    return (
+      `Stream time is in the future, because ${record ? this.#describe(record) : 'an earlier record'} ` +
+      `has the timestamp ${describeTime(streamTime)}. ${FUTURE_TIME_REMEDY}`
+    )
+  }
+
+  /** Reports the late records that were counted so far. */
+  reportLate(): void {
+    for (const [cause, { count, maxBehindMs, store, advice, alarm }] of this.#late) {
+      this.#late.delete(cause)
+      alarm.cancel()
+      this.#once(
+        cause,
+        `${count} ${count === 1 ? 'record' : 'records'} arrived too late for the windows of store ` +
+          `${store}, up to ${maxBehindMs} ms behind stream time, so results can be incomplete. ${advice}`,
+      )
+    }
+  }
+
+  keyless(node: string, input: RecordMetadata | null): void {
+    this.#once(
+      `keyless ${input?.topic}`,
+      `Dropping ${this.#describe(input)}, because it has no key at ${node}. Aggregations, joins ` +
+        'and tables need one. Produce records with keys, return a key from groupBy or ' +
+        'selectKey, or filter such records out',
+    )
+  }
+
+  earlyJoin(input: TimedInput, row: TimedInput): void {
+    this.#once(
+      `early ${input.topic} ${row.topic}`,
+      `A join found no match for ${this.#describe(input)}, because its timestamp ` +
+        `${describeTime(input.timestamp)} is before that of the table's first row in ${row.topic}, ` +
+        `${describeTime(row.timestamp)}. To join old records with newer rows, read the table with ` +
+        '{ timestamp: () => 0 }, or use globalTable',
+    )
+  }
+
+  skipped(option: string, error: Error, topic: string): void {
+    this.#once(
+      `${option} ${topic}`,
+      `Skipping a record, because ${error.message}. To keep such records, set ${option} to ` +
+        '{ deadLetterTopic }',
+    )
+  }
+
+  /** Notes the ID of an input topic, and reports a change. */
+  noteTopic(topic: string, topicId: string): void {
+    const known = this.#topicIds.get(topic) ?? topicId
+    this.#topicIds.set(topic, topicId)
+    if (known === topicId) return
+    this.#options.warnings.raise(
+      `recreated ${[known, topicId].sort().join()}`,
+      `Topic ${topic} was deleted and recreated, so any records that the application had not ` +
+        'processed are lost, and must be produced again. Continuing with the new topic',
+    )
+  }
+
+  /** Reports that reading continues at another offset than `expected`. */
+  jumped({ topic, partition, offset }: RecordMetadata, expected: number): void {
+    const message =
+      offset > expected
+        ? `Skipping the records at offsets ${expected} to ${offset - 1} of partition ` +
+          `${topic}-${partition}: retention deleted them before the application read them, or a ` +
+          "DeleteRecords request did. Check the topic's retention.ms and retention.bytes"
+        : `${topic}-${partition} ends before offset ${expected}. Resuming from offset ${offset}`
+    this.#options.warnings.raise(message, message)
+  }
+
+  #describe(input: RecordMetadata | null): string {
+    if (input === null) return 'a record of a punctuator'
+    return describeRecord({ ...input, topic: this.#options.names.topic(input.topic) })
+  }
+
+  #once(cause: string, message: string): void {
+    this.#options.warnings.raise(cause, `${message}. This warning is not repeated`)
+  }
+}

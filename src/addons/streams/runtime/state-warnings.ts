@@ -1,0 +1,135 @@
+// Warns about state that is lost, or will be. Changelog records carry event times, and the broker
+// applies retention.ms to those, so it deletes the open windows of old events.
+import type { Clock } from '../../../../base/clock.ts'
+import type { Warnings } from '../../../../base/warnings.ts'
+import { type Client, committedOffsets } from '../../../client/index.ts'
+import { describeRecord, describeTime } from '../failure-policy.ts'
+import type { RecordMetadata } from '../record.ts'
+import type { StoreBuilder } from '../state/state-store.ts'
+import type { Topology } from '../topology.ts'
+import { ADDITIONAL_RETENTION_MS, type Names } from './plan.ts'
+import type { Planner } from './planner.ts'
+import { listOf } from './waits.ts'
+
+export interface StateWarningsOptions {
+  readonly clock: Clock
+  readonly warnings: Warnings
+  readonly names: Names
+  readonly planner: Planner
+}
+
+/** A restore from a changelog whose first records were deleted. */
+export interface PartialRestore {
+  /** The lowest restored timestamp, or Infinity if the changelog was empty. */
+  readonly oldestTimestamp: number
+  /** The stream time of the last commit, or null if the task's operators keep none. */
+  readonly streamTime: number | null
+  /** True if that time was already old when it was committed. */
+  readonly wasOld: boolean
+}
+
+/** Checks the window and session stores of one task. */
+export class StateWarnings {
+  readonly #options: StateWarningsOptions
+  readonly #partition: number
+  /** By store: a change before this event time may belong to a window that was lost. */
+  readonly #lostBefore = new Map<string, number>()
+
+  constructor(options: StateWarningsOptions, partition: number) {
+    this.#options = options
+    this.#partition = partition
+  }
+
+  restored({ name, retentionMs }: StoreBuilder, restore: PartialRestore): void {
+    if (retentionMs === null) return
+    const { oldestTimestamp, streamTime, wasOld } = restore
+    const oldBefore = this.#options.clock.now() - ADDITIONAL_RETENTION_MS
+    const time = streamTime ?? oldBefore - retentionMs
+    // Normally, retention has deleted only windows that had expired anyway.
+    const isComplete = time >= oldBefore || oldestTimestamp <= time - retentionMs
+    if (isComplete && oldestTimestamp < Infinity) return
+    // The last windows of an application that was merely idle matter only if a record needs them.
+    if (wasOld) this.#reportLost(name)
+    else this.#lostBefore.set(name, time + retentionMs)
+  }
+
+  /** Returns the timestamp before which a change of the store must be passed to `changed`. */
+  checkedBefore(store: string): number {
+    return Math.max(this.#lostBefore.get(store) ?? -Infinity, this.#expiredBefore(store))
+  }
+
+  changed(store: string, timestamp: number, input: RecordMetadata | null): void {
+    const { warnings, names, planner } = this.#options
+    if (timestamp < (this.#lostBefore.get(store) ?? -Infinity)) this.#reportLost(store)
+    if (timestamp >= this.#expiredBefore(store)) return
+    const topic = names.changelog(store)
+    const by = input === null ? 'a punctuator' : describeRecord(input)
+    warnings.raise(
+      `expired ${store}`,
+      `Store ${store} can lose its state in a restart or a rebalance: ${by} changed it with the ` +
+        `timestamp ${describeTime(timestamp)}, which is older than the retention.ms of its ` +
+        `changelog (${planner.retentionMs(topic)}). ${remedyFor(topic)}`,
+    )
+  }
+
+  #expiredBefore(store: string): number {
+    const { clock, warnings, names, planner } = this.#options
+    if (warnings.has(`expired ${store}`)) return -Infinity
+    return clock.now() - planner.retentionMs(names.changelog(store))
+  }
+
+  #reportLost(store: string): void {
+    const topic = this.#options.names.changelog(store)
+    this.#lostBefore.delete(store)
+    this.#options.warnings.raise(
+      `lost ${store}`,
+      `Store ${store} is missing state, because retention has deleted records of ` +
+        `${topic}-${this.#partition}. Open windows can restart empty, and joins can miss matches. ` +
+        `To recompute the results, use a new applicationId. ${remedyFor(topic)}`,
+    )
+  }
+}
+
+function remedyFor(changelog: string): string {
+  return (
+    'To keep such state, raise retention.ms above the age of the events, for example with: ' +
+    `samsa topics alter ${changelog} --config retention.ms=-1`
+  )
+}
+
+/**
+ * Warns about the stores whose changelogs this instance has just created, although the application
+ * has already processed their input. Rejects with KafkaError, PeerError or ClientError.
+ */
+export async function warnOfNewStores(
+  { warnings, names, planner }: StateWarningsOptions,
+  { client, topology, groupId }: { client: Client; topology: Topology; groupId: string },
+): Promise<void> {
+  const created = topology.stores().filter(({ name }) => planner.hasCreated(names.changelog(name)))
+  if (created.length === 0) return
+  const processed = [...(await committedOffsets(client, groupId))]
+    .filter(([, offsets]) => [...offsets.values()].some((offset) => offset > 0))
+    .map(([topic]) => topic)
+  const inputsOf = ({ name }: StoreBuilder): string[] => {
+    const writer = topology.whole().nodes.find((node) => topology.mayUse(node.name, name))!
+    const ancestors = topology.ancestorsOf(writer.name)
+    const sources = topology.sources().filter((source) => ancestors.has(source.name))
+    return processed.filter((topic) => sources.some((source) => names.isRead(source, topic)))
+  }
+  const empty = created.filter((store) => inputsOf(store).length > 0)
+  if (empty.length === 0) return
+  const unused = (await client.metadata(null)).topics
+    .filter(({ name }) => !names.isOwn(name!))
+    .flatMap(({ name }) => names.storeOf(name!) ?? [])
+  const remedy =
+    unused.length === 0
+      ? 'The store is new, or its changelog was deleted'
+      : 'Adding or removing an operator renames unnamed stores. To keep the state, pass the ' +
+        `previous name in the option 'as'. These stores are no longer used: ${listOf(unused)}`
+  warnings.raise(
+    'new stores',
+    `Starting with no state in ${listOf(empty.map(({ name }) => name))}, although the application ` +
+      `has already processed records of ${listOf(empty.flatMap(inputsOf))}. ${remedy}. To process ` +
+      'the input again, use a new applicationId',
+  )
+}
