@@ -1,7 +1,7 @@
 // Simulates MQTT devices that only publish. Usage: load.ts PORT DEVICES WINDOW MESSAGES. To keep
 // the client cheap, packets are built before timing starts, and acknowledgements are counted
-// without parsing. Prints the seconds from the first message to the last acknowledgement. With 0
-// messages it prints `ready` and stays connected.
+// without parsing. Prints the seconds from the first message to the last acknowledgement, and the
+// time of that first message. With 0 messages it prints `ready` and stays connected.
 import { connect, type Socket } from 'node:net'
 import mqtt from 'mqtt-packet'
 
@@ -27,9 +27,9 @@ const all: Device[] = []
 for (let number = 0; number < devices; number++) all.push(await open(`d${number}`))
 if (messages === 0) process.stdout.write('ready\n')
 else {
-  const started = performance.now()
+  const [started, startedAt] = [performance.now(), Date.now()]
   await Promise.all(all.map((device) => send(device)))
-  process.stdout.write(`${(performance.now() - started) / 1000}\n`)
+  process.stdout.write(`${(performance.now() - started) / 1000} ${startedAt}\n`)
   for (const { socket } of all) socket.end(mqtt.generate({ cmd: 'disconnect' }))
 }
 

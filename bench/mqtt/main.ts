@@ -1,7 +1,7 @@
 // Measures QoS 1 messages per second into Samsa's built-in MQTT port and through `samsa mqtt`,
-// compared with Mosquitto alone. The servers take turns and use the same client. Also measures the
-// memory used by 2,000 connected devices. Requires mosquitto. Usage: `npx tsx bench/mqtt/main.ts
-// [--quick]`.
+// compared with Mosquitto alone and with a subscriber that discards. The servers take turns and use
+// the same client. Also measures subscriptions, and the memory used by 2,000 connected devices.
+// Requires mosquitto and mosquitto_sub. Usage: `npx tsx bench/mqtt/main.ts [--quick]`.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -10,8 +10,9 @@ import { systemClock } from '../../base/clock.ts'
 import { connectClient, LATEST, listOffsets } from '../../src/client/index.ts'
 import { tcpNetwork } from '../../src/net/tcp-network.ts'
 import { stablePort } from '../../test/support/port.ts'
-import { type Program, startProgram } from '../../test/support/program.ts'
+import { type Program, programOutput, startProgram } from '../../test/support/program.ts'
 import { type CpuReading, cpuReading, cpuSeconds, residentMegabytes } from '../method/usage.ts'
+import { retainMessages, subscribe } from './subscriptions.ts'
 
 const { values: options } = parseArgs({ options: { quick: { type: 'boolean' } } })
 const ROUNDS = options.quick === true ? 1 : 3
@@ -20,19 +21,26 @@ const DEVICES = 20
 const WINDOW = 200
 const MANY_DEVICES = 2000
 const TOPIC = 'fleet'
+const SUBSCRIPTIONS = [1000, 10_000]
+const LOAD_RESULT = /^([\d.]+) (\d+)\n/
+const PEER = 'Mosquitto, mosquitto_sub'
+const BRIDGED = 'Mosquitto, samsa mqtt, Samsa'
 
 const home = mkdtempSync(path.join(tmpdir(), 'samsa-bench-mqtt-'))
 const programs: Program[] = []
 try {
-  await main()
+  await messageRates()
+  await subscriptionCosts()
+  await deviceMemory()
 } finally {
   for (const program of programs.toReversed()) await program.stop()
   rmSync(home, { recursive: true, force: true })
 }
 
-async function main(): Promise<void> {
+async function messageRates(): Promise<void> {
   const alone = await startMosquitto('alone')
   const behind = await startMosquitto('behind')
+  const peer = await startMosquitto('peer')
   const [kafka, own] = [await stablePort(), await stablePort()]
   const route = `fleet/+/seq => ${TOPIC} key={1}`
   const samsa = await start('samsa', /started/, [
@@ -55,8 +63,9 @@ async function main(): Promise<void> {
     const results = [
       ['Mosquitto alone', await measure([alone.program], () => load(alone.port))],
       ["Samsa's own port", await measure([samsa], () => load(own))],
+      [PEER, await measure([peer.program], () => loadToSubscriber(peer.port))],
       [
-        'Mosquitto, samsa mqtt, Samsa',
+        BRIDGED,
         await measure([behind.program, bridge, samsa], () => loadThrough(behind.port, kafka)),
       ],
     ] as const
@@ -74,18 +83,48 @@ async function main(): Promise<void> {
         `${median(cpu).toFixed(1)} us of CPU each`,
     )
   }
+  const ratio = median(found[BRIDGED]!.rates) / median(found[PEER]!.rates)
+  print(
+    `The bridge has ${ratio.toFixed(2)} of the rate of mosquitto_sub, whose CPU time is not counted`,
+  )
+}
+
+async function subscriptionCosts(): Promise<void> {
+  print('\nOne client subscribes to N filters, each of which matches one of N retained messages')
+  const servers = { Mosquitto: await startMosquitto('retained'), Samsa: await startOwnPort('own') }
+  for (const count of SUBSCRIPTIONS) {
+    for (const [name, { port, program }] of Object.entries(servers)) {
+      await retainMessages(port, count)
+      for (const last of ['state', '#']) {
+        const cpu: number[] = []
+        for (let round = 0; round <= ROUNDS; round++) {
+          cpu.push((await measure([program], () => subscribe(port, count, last))).cpu)
+        }
+        const each = ((median(cpu.slice(1)) / count) * 1e6).toFixed(1)
+        print(`${`${name}, home/N/${last}`.padEnd(30)} N = ${count}: ${each} us of CPU each`)
+      }
+    }
+  }
+}
+
+async function deviceMemory(): Promise<void> {
   print(`\n${MANY_DEVICES} connected devices`)
   // Use new servers, because memory left over from the earlier messages would hide the cost of the
   // devices.
   const fresh = await startMosquitto('fresh')
+  const idle = await startOwnPort('idle')
+  await memory('Mosquitto', fresh.program, fresh.port)
+  await memory('Samsa', idle.program, idle.port)
+}
+
+async function startOwnPort(name: string): Promise<{ port: number; program: Program }> {
   const port = await stablePort()
-  const idle = await start('idle', /started/, [
+  const program = await start(name, /started/, [
     ...`${process.execPath} bin/samsa start --memory --port ${await stablePort()}`.split(' '),
     '--mqtt-port',
     String(port),
   ])
-  await memory('Mosquitto', fresh.program, fresh.port)
-  await memory('Samsa', idle, port)
+  return { port, program }
 }
 
 async function memory(what: string, program: Program, port: number): Promise<void> {
@@ -107,7 +146,7 @@ async function measure(of: readonly Program[], run: () => Promise<number>) {
 
 /** Returns the seconds until every message is acknowledged. */
 async function load(port: number): Promise<number> {
-  const devices = await start('load', /^[\d.]+\n/, loadWords(port, DEVICES, MESSAGES))
+  const devices = await start('load', LOAD_RESULT, loadWords(port, DEVICES, MESSAGES))
   const [seconds] = await devices.line(/^[\d.]+/, 1000)
   await devices.ended
   return Number(seconds)
@@ -125,14 +164,37 @@ async function loadThrough(port: number, kafka: number): Promise<number> {
     return [...ends.values()].reduce((sum, each) => sum + each, 0)
   }
   const wanted = (await end()) + MESSAGES
-  const started = performance.now()
-  const loading = load(port)
-  const startUp = loading.then((seconds) => performance.now() - started - seconds * 1000)
-  while ((await end()) < wanted) await new Promise((resolve) => setTimeout(resolve, 20))
-  const took = performance.now() - started
+  const seconds = await loadUntil(port, async () => {
+    while ((await end()) < wanted) await new Promise((resolve) => setTimeout(resolve, 20))
+  })
   await client.close()
-  // Subtract the client's startup time before its first message.
-  return (took - (await startUp)) / 1000
+  return seconds
+}
+
+/** Returns the seconds until a subscriber with the bridge's settings has received every message. */
+async function loadToSubscriber(port: number): Promise<number> {
+  const words = `-h 127.0.0.1 -p ${port} -V 5 -q 1 -t fleet/+/seq -i peer -c`.split(' ')
+  words.push(...'-D connect receive-maximum 1000'.split(' '))
+  // Replace the session, which may hold the last unacknowledged messages of the previous round.
+  await programOutput('mosquitto_sub', [
+    ...words.filter((word) => word !== '-c'),
+    '-x',
+    '600',
+    '-E',
+  ])
+  // %C is the content type, which the messages lack, so nothing is printed.
+  return loadUntil(port, () =>
+    programOutput('mosquitto_sub', [...words, '-N', '-F', '%C', '-C', `${MESSAGES}`]),
+  )
+}
+
+/** Returns the seconds from the first message until `received` resolves. */
+async function loadUntil(port: number, received: () => Promise<unknown>): Promise<number> {
+  const ending = received().then(() => Date.now())
+  const devices = await start('load', LOAD_RESULT, loadWords(port, DEVICES, MESSAGES))
+  const [, , startedAt] = await devices.line(LOAD_RESULT, 1000)
+  await devices.ended
+  return ((await ending) - Number(startedAt)) / 1000
 }
 
 function loadWords(port: number, devices: number, messages: number): string[] {
