@@ -1,6 +1,7 @@
 // The bridge between an existing MQTT broker and any Kafka cluster. Connects the MQTT side to the
 // Kafka side and stops them in the right order.
 import type { Address, Network } from '../../net/network.ts'
+import { ConnectionLog } from './connection-log.ts'
 import { EchoFilter } from './echo-filter.ts'
 import type { Traffic } from './forwarder.ts'
 import { KafkaSide, type KafkaSideOptions, type LogCallback } from './kafka-side.ts'
@@ -45,8 +46,6 @@ const STOP_TIMEOUT_MS = 5000
 export function startBridge(options: BridgeOptions): RunningBridge {
   const { clock, say, routes, mqtt, failed } = options
   const format = loadPacketFormat()
-  const { host, port } = mqtt.address
-  let said: string | null = null
   let isStopped = false
   let remote: RemoteBroker | undefined
   let outbound: OutboundPublisher | undefined
@@ -56,7 +55,7 @@ export function startBridge(options: BridgeOptions): RunningBridge {
     unrouted,
     facts: () => (outbound === undefined ? {} : { sent: outbound.sentCount }),
   })
-  const { client, forwarder } = kafka
+  const { client, forwarder, stalls } = kafka
   const routesOut = outward(routes)
   const echoFilter = new EchoFilter(mqtt.clientId, inward(routes), routesOut)
   const remoteOptions: RemoteBrokerOptions = {
@@ -69,13 +68,7 @@ export function startBridge(options: BridgeOptions): RunningBridge {
     forwarder,
     say,
     failed,
-    changed: (reason, version) => {
-      if (reason === null)
-        say('info', `Connected to the MQTT broker at ${host}:${port}`, { version })
-      else if (reason !== said)
-        say('warn', `Cannot reach the MQTT broker at ${host}:${port}, retrying: ${reason}`)
-      said = reason
-    },
+    log: new ConnectionLog({ ...mqtt, routes, stalls, say }),
   }
   void kafka.reachable().then((isReached) => {
     if (!isReached || isStopped) return
@@ -87,6 +80,7 @@ export function startBridge(options: BridgeOptions): RunningBridge {
         groupId,
         routes: routesOut,
         forwarder,
+        stalls,
         markOf,
         say,
       })
@@ -97,6 +91,7 @@ export function startBridge(options: BridgeOptions): RunningBridge {
     traffic: () => kafka.forwarder.traffic(),
     async stop() {
       isStopped = true
+      stalls.close()
       await outbound?.stop(STOP_TIMEOUT_MS)
       await remote?.close(STOP_TIMEOUT_MS)
       await kafka.close()

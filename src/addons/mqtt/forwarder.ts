@@ -11,6 +11,8 @@ import { HEADER_WEIGHT, weightOf, withQos } from './headers.ts'
 import { MAX_FORWARDED_BYTES, MAX_WAITING_BYTES } from './limits.ts'
 import type { FinishRetain, RecordPosition, RetainedMessage } from './retained.ts'
 import type { Route } from './routes.ts'
+import { causeOf } from './stall-causes.ts'
+import type { Stalls } from './stalls.ts'
 
 const ERROR_HEADER = 'mqtt.error'
 
@@ -32,12 +34,10 @@ export interface MqttMessage {
 export interface ForwarderOptions {
   readonly clock: Clock
   readonly producer: Pick<Producer, 'send'>
+  readonly stalls: Stalls
   readonly routes: readonly Route[]
   readonly deadLetterTopic: string
-  /**
-   * Called for each message that goes to the dead-letter topic, and again whenever that write fails
-   * and will be retried. `topic` is the message's origin.
-   */
+  /** Called for each message that goes to the dead-letter topic. `topic` is its origin. */
   readonly refused: (topic: string, reason: string) => void
   /** Called with the MQTT topic of each message that matches no route. */
   readonly unrouted?: (topic: string) => void
@@ -238,7 +238,10 @@ export class Forwarder {
     }
     const timestamp = this.#options.clock.now()
     const sent = { timestamp, ...record, headers, mayCreate }
-    this.#options.producer.send(topic, sent, (error, offset = -1, partition = 0) => {
+    const { producer, stalls } = this.#options
+    const wait = stalls.begin('write', topic, mqttTopic)
+    producer.send(topic, sent, (error, offset = -1, partition = 0) => {
+      stalls.end(wait, error === null)
       if (error === null) {
         this.#delivered++
         this.#options.written?.(topic)
@@ -276,16 +279,18 @@ export class Forwarder {
    * after it is stored somewhere.
    */
   #sendToDeadLetterTopic(from: DeadLetter, reason: string, finish: () => void): void {
-    const { producer, deadLetterTopic, refused, clock } = this.#options
+    const { producer, deadLetterTopic, refused, clock, stalls } = this.#options
     const { topic, payload, key = Buffer.from(topic) } = from
     let { headers } = from
     refused(topic, reason)
+    const wait = stalls.begin('write', deadLetterTopic, topic)
     const send = (value: Buffer, why: string): void => {
       const error = { key: ERROR_HEADER, value: Buffer.from(why) }
       const keptKey = value === payload ? key : (key?.subarray(0, KEPT_OF_LARGE_BYTES) ?? null)
       const record = { timestamp: clock.now(), key: keptKey, value, headers: [...headers, error] }
       producer.send(deadLetterTopic, record, (error) => {
         if (error === null || this.#held !== null) {
+          stalls.end(wait, error === null)
           this.#refused++
           finish()
         } else if (isTooLarge(error) && value === payload) {
@@ -295,10 +300,7 @@ export class Forwarder {
           const cut = `${why}; the first ${KEPT_OF_LARGE_BYTES} of ${value.length} bytes are kept`
           send(value.subarray(0, KEPT_OF_LARGE_BYTES), cut)
         } else if (!isClosed(error)) {
-          refused(
-            topic,
-            `the write to ${deadLetterTopic} also failed and will be retried: ${error.message}`,
-          )
+          wait.cause = causeOf(error)
           const endWait = (): void => {
             if (this.#retrying.delete(endWait)) send(value, why)
           }

@@ -7,7 +7,9 @@ import type { Address, Network } from '../../net/network.ts'
 import { PeerLog } from '../../net/peer-log.ts'
 import { Forwarder, type ForwarderOptions, type Traffic } from './forwarder.ts'
 import { routeWarnings } from './route-warnings.ts'
-import { type AnyRoute, inward } from './routes.ts'
+import { type AnyRoute, inputsOf, inward } from './routes.ts'
+import { causeOf } from './stall-causes.ts'
+import { Stalls } from './stalls.ts'
 
 type Level = 'info' | 'warn' | 'error'
 /** Writes a log line with optional structured fields. */
@@ -44,15 +46,22 @@ const DRAIN = { initialMs: 1, timeoutMs: 1000 }
 export class KafkaSide {
   readonly client: Client
   readonly forwarder: Forwarder
+  readonly stalls: Stalls
   readonly #options: KafkaSideOptions
+  /** Writes the MQTT port's own state. */
   readonly producer: Pick<Producer, 'send'> = {
-    send: (topic, record, delivered) => this.#producer.send(topic, record, delivered),
+    send: (topic, record, delivered) => {
+      const wait = this.stalls.begin('write', topic, 'the MQTT port')
+      this.#producer.send(topic, record, (error, ...position) => {
+        this.stalls.end(wait, error === null)
+        delivered(error, ...position)
+      })
+    },
   }
   #producer: Producer
   #reported: Traffic = { received: 0, delivered: 0, refused: 0, waiting: 0 }
   #reportedSent = 0
   #alarm: Alarm | null = null
-  #isTroubled = false
   readonly #closing = new AbortController()
 
   constructor(options: KafkaSideOptions) {
@@ -62,11 +71,15 @@ export class KafkaSide {
     const clientId = 'samsa-mqtt'
     const { prefersBootstrap, warnOfMistake = (message) => say('warn', message) } = options
     this.client = new Client({ network, clock, bootstrap, prefersBootstrap, clientId })
+    this.stalls = new Stalls(this.client, say)
     this.#producer = this.#createProducer()
     const letters = new PeerLog(clock, (_level, line) => warnOfMistake(line))
     this.forwarder = new Forwarder({
       clock,
-      producer: this.producer,
+      producer: {
+        send: (topic, record, delivered) => this.#producer.send(topic, record, delivered),
+      },
+      stalls: this.stalls,
       routes: inward(routes),
       deadLetterTopic,
       ...(unrouted === undefined ? {} : { unrouted }),
@@ -89,13 +102,14 @@ export class KafkaSide {
    */
   async reachable(): Promise<boolean> {
     const { signal } = this.#closing
-    const onRetry = (error: Error): void => this.#troubled(error)
+    const wait = this.stalls.begin('connect', inputsOf(this.#options.routes))
+    const onRetry = (error: Error): void => this.stalls.report(wait, causeOf(error))
     try {
       await retry(this.client.clock, () => this.client.bootstrap(), { signal, onRetry })
     } catch {
       return false
     }
-    this.#troubled(null)
+    this.stalls.end(wait)
     return true
   }
 
@@ -119,29 +133,19 @@ export class KafkaSide {
       client: this.client,
       // The forwarder applies backpressure. A rejected message would become a dead letter.
       maxPendingBytes: Infinity,
-      trouble: (error) => this.#troubled(error),
+      trouble: (error) => {
+        if (error !== null) this.stalls.retrying('write', error)
+      },
     })
   }
 
   async close(): Promise<void> {
     this.#closing.abort()
+    this.stalls.close()
     this.#alarm?.cancel()
     this.#producer.close()
     await this.client.close()
     this.#report()
-  }
-
-  /** Logs one line when Kafka stops accepting messages and one when it recovers. */
-  #troubled(error: Error | null): void {
-    if ((error !== null) === this.#isTroubled) return
-    this.#isTroubled = error !== null
-    const { say } = this.#options
-    if (error === null) say('info', 'Kafka is accepting messages again')
-    else
-      say(
-        'warn',
-        `Cannot write to Kafka, so MQTT messages wait until Kafka recovers: ${error.message}`,
-      )
   }
 
   #reportLater(): void {

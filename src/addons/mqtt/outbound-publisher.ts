@@ -18,8 +18,11 @@ import { MAX_OUTFLOW_BYTES, MAX_QUEUED_MESSAGES } from './limits.ts'
 import { type OutwardRoute, topicOfRecord } from './outward-routes.ts'
 import type { PacketLink } from './packet-link.ts'
 import type { UserProperty } from './properties.ts'
+import { ReadProgress } from './read-progress.ts'
 import { isFailure, reasonText } from './reasons.ts'
 import { SendWindow } from './send-window.ts'
+import type { Cause } from './stall-causes.ts'
+import type { Activity, Stalls, Wait } from './stalls.ts'
 
 export interface OutboundPublisherOptions {
   readonly client: Client
@@ -27,6 +30,7 @@ export interface OutboundPublisherOptions {
   readonly groupId: string
   readonly routes: readonly OutwardRoute[]
   readonly forwarder: Forwarder
+  readonly stalls: Stalls
   /**
    * Returns the user property that lets the bridge recognize its own message, if the message could
    * be delivered back to it.
@@ -41,6 +45,8 @@ interface Outgoing {
   readonly record: ConsumedRecord
   /** The MQTT topic, or an empty string if the route cannot build one. */
   readonly topic: string
+  /** The wait for the acknowledgement, from the first attempt. */
+  wait?: Wait
 }
 
 const POLL_MS = 200
@@ -53,12 +59,18 @@ const COMMIT_AGAIN_MS = 60_000
 /** New topics and partitions are found within this time. */
 const REFRESH_INTERVAL_MS = 1000
 const EMPTY = Buffer.alloc(0)
+const UNACKNOWLEDGED: Cause = {
+  key: 'unacknowledged',
+  text: 'The MQTT broker has not acknowledged the message. Check its log and its limits',
+}
 
 export class OutboundPublisher {
   /** The number of messages that the MQTT broker has acknowledged. */
   sentCount = 0
   readonly #options: OutboundPublisherOptions
   readonly #consumer: Consumer
+  readonly #topics: readonly string[]
+  readonly #progress: ReadProgress
   readonly #bell: Notifier
   /**
    * Records that were read but are not yet acknowledged or dead-lettered, in the order of reading.
@@ -75,22 +87,34 @@ export class OutboundPublisher {
   /** The timer that keeps a new connection idle before a suspected poison message is sent. */
   #quiet: Alarm | undefined
   #sentAt = 0
-  #trouble: string | null = null
+  #commitWait: Wait | undefined
   #isStopping = false
 
   /** Starts reading from Kafka immediately. */
   constructor(options: OutboundPublisherOptions) {
     this.#options = options
-    const { client, groupId } = options
+    const { client, groupId, routes, stalls, say } = options
     this.#bell = new Notifier(client.clock)
     const reading = { onlyCommitted: true, reset: () => 'earliest' as const, codecs: new Codecs() }
     // The consumer does not join the group. Only one bridge uses the client ID, and a restart after
     // a crash should not wait for the old member's session to time out.
-    const trouble = (error: Error): void => this.#troubled(error)
-    this.#consumer = new Consumer({ client, groupId, trouble, ...reading })
-    void this.#repeat(REFRESH_INTERVAL_MS, () => this.#assign())
-    void this.#repeat(0, () => this.#read())
-    void this.#repeat(COMMIT_MS, () => this.#commit())
+    const consumer = (this.#consumer = new Consumer({ client, groupId, ...reading }))
+    const topics = (this.#topics = [...new Set(routes.map((one) => one.kafkaTopic))])
+    this.#progress = new ReadProgress({
+      topics,
+      consumer,
+      stalls,
+      warn: (line) => say('warn', line),
+    })
+    void this.#repeat('read', REFRESH_INTERVAL_MS, () => this.#assign())
+    void this.#repeat('read', 0, () => this.#read())
+    void this.#repeat('read', REFRESH_INTERVAL_MS, () => this.#progress.check(this.#hasRoom()))
+    void this.#repeat('commit', COMMIT_MS, async () => {
+      this.#commitWait ??= stalls.begin('commit', groupId)
+      await this.#commit()
+      stalls.end(this.#commitWait)
+      this.#commitWait = undefined
+    })
   }
 
   /**
@@ -158,59 +182,71 @@ export class OutboundPublisher {
       await this.#bell.wait(deadline)
     }
     const late = new Notifier(clock)
-    const commit = this.#commit().catch((error: unknown) => this.#troubled(error))
+    const commit = this.#commit().catch((error: unknown) =>
+      this.#options.say(
+        'warn',
+        `Cannot commit, so the next start will repeat messages: ${asError(error).message}`,
+      ),
+    )
     await Promise.race([commit, late.wait(clock.monotonic() + timeoutMs)])
     late.notify()
     await this.#consumer.close()
   }
 
-  /** Runs `step` repeatedly until the publisher stops, and logs its errors. Never rejects. */
-  async #repeat(pauseMs: number, step: () => Promise<void>): Promise<void> {
-    const { client } = this.#options
+  /** Runs `step` repeatedly until the publisher stops. Never rejects. */
+  async #repeat(
+    activity: Activity,
+    pauseMs: number,
+    step: () => Promise<void> | void,
+  ): Promise<void> {
+    const { client, stalls } = this.#options
     while (!this.#isStopping) {
       try {
         await step()
         if (pauseMs > 0) await client.sleep(pauseMs)
       } catch (error) {
-        this.#warnUnlessStopping(error)
+        stalls.retrying(activity, asError(error))
         await client.sleep(REFRESH_INTERVAL_MS)
       }
     }
   }
 
-  #warnUnlessStopping(error: unknown): void {
-    if (!this.#isStopping) this.#troubled(error)
-  }
-
-  #troubled(error: unknown): void {
-    const { message } = asError(error)
-    if (message === this.#trouble) return
-    this.#trouble = message
-    this.#options.say('warn', `Publishing from Kafka to the MQTT broker is delayed: ${message}`)
-  }
-
   async #assign(): Promise<void> {
-    const { client, routes } = this.#options
-    const { topics } = await client.metadata([...new Set(routes.map((one) => one.kafkaTopic))])
+    const { topics } = await this.#options.client.metadata(this.#topics)
     const assigned = this.#consumer.assignment()
-    const partitions = topics.flatMap(({ name, errorCode, partitions }): TopicPartition[] => {
-      const topic = name!
-      if (errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION) return []
-      if (errorCode === errors.TOPIC_AUTHORIZATION_FAILED)
-        this.#troubled(`not authorized to read topic ${topic}`)
-      if (errorCode !== errors.NONE) return assigned.filter((one) => one.topic === topic)
-      return partitions.map(({ partitionIndex }) => ({ topic, partition: partitionIndex }))
-    })
+    const partitions = topics.flatMap(
+      ({ name, topicId, errorCode, partitions }): TopicPartition[] => {
+        const topic = name!
+        if (errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION) return []
+        if (errorCode !== errors.NONE) return assigned.filter((one) => one.topic === topic)
+        this.#progress.described(topic, topicId)
+        return partitions.map(({ partitionIndex }) => ({ topic, partition: partitionIndex }))
+      },
+    )
+    const known = new Set(assigned.map(nameOf))
+    const added = partitions.filter((one) => !known.has(nameOf(one)))
+    // Retention may have deleted records after these offsets while the bridge was stopped.
+    const committed = added.length === 0 ? [] : await this.#consumer.committed(added)
+    for (const offset of committed) this.#progress.moveTo(offset)
     const names = new Set(partitions.map(nameOf))
     for (const name of this.#reached.keys()) if (!names.has(name)) this.#reached.delete(name)
     this.#consumer.assign(partitions)
+    const resumed = new Set(committed.map(nameOf))
+    void this.#progress.findStarts(added.filter((one) => !resumed.has(nameOf(one))))
   }
 
   async #read(): Promise<void> {
     const { clock } = this.#options.client
     if (!this.#hasRoom()) return this.#bell.wait(clock.monotonic() + POLL_MS)
     const limits = { maxRecords: MAX_QUEUED_MESSAGES / 2, maxBytes: MAX_OUTFLOW_BYTES / 2 }
-    for (const polled of await this.#consumer.poll({ timeoutMs: POLL_MS, ...limits })) {
+    const all = await this.#consumer
+      .poll({ timeoutMs: POLL_MS, ...limits })
+      .catch((error: unknown) => {
+        this.#progress.pollFailed()
+        throw error
+      })
+    for (const polled of all) {
+      this.#progress.polled(polled)
       this.#take(polled)
     }
     this.#sendUnsent()
@@ -259,7 +295,7 @@ export class OutboundPublisher {
 
   #send(outgoing: Outgoing, messageId: number, dup: boolean): void {
     const { route, record, topic } = outgoing
-    const { client, markOf } = this.#options
+    const { client, markOf, stalls } = this.#options
     const { buffer, byteOffset, length } = record.value ?? EMPTY
     const payload = Buffer.from(buffer, byteOffset, length)
     const properties = propertiesOf(record.headers)
@@ -272,6 +308,7 @@ export class OutboundPublisher {
     const mark = markOf(topic)
     if (mark !== undefined) ofFive = { ...ofFive, user: [...(ofFive.user ?? []), mark] }
     const { retain } = route
+    outgoing.wait ??= stalls.begin('publish', route.kafkaTopic, placeOf(outgoing), UNACKNOWLEDGED)
     this.#sentAt = client.clock.monotonic()
     if (this.#link!.publish({ topic, payload, qos: 1, retain, dup, messageId, ofFive })) return
     this.#window.remove(messageId)
@@ -283,12 +320,13 @@ export class OutboundPublisher {
 
   #sendToDeadLetterTopic(outgoing: Outgoing, reason: string): void {
     const { route, record } = outgoing
-    const place = `${route.kafkaTopic}-${record.partition} at offset ${record.offset}`
-    const letter = { kafkaTopic: route.kafkaTopic, place, record }
+    this.#options.stalls.end(outgoing.wait, false)
+    const letter = { kafkaTopic: route.kafkaTopic, place: placeOf(outgoing), record }
     this.#options.forwarder.deadLetterRecord(letter, reason, () => this.#finish(outgoing))
   }
 
   #finish(outgoing: Outgoing): void {
+    this.#options.stalls.end(outgoing.wait)
     this.#open.delete(outgoing)
     this.#openBytes -= sizeOf(outgoing.record)
     if (this.#hasRoom() || this.#isStopping) this.#bell.notify()
@@ -308,7 +346,6 @@ export class OutboundPublisher {
     if (text === this.#committed.text && !isOld) return
     await this.#consumer.commit([...places.values()])
     this.#committed = { text, at: isOld ? now : this.#committed.at }
-    this.#trouble = null
   }
 
   /**
@@ -319,6 +356,10 @@ export class OutboundPublisher {
     if (silent.length === 0) return
     for (const one of await this.#consumer.committed(silent)) places.set(nameOf(one), one)
   }
+}
+
+function placeOf({ route, record }: Outgoing): string {
+  return `${route.kafkaTopic}-${record.partition} at offset ${record.offset}`
 }
 
 function sizeOf({ key, value, headers }: ConsumedRecord): number {

@@ -5,6 +5,7 @@ import { isError } from '../../../base/built-in-types.ts'
 import type { Alarm, Clock } from '../../../base/clock.ts'
 import { Backoff } from '../../../base/retry.ts'
 import type { Address, Network } from '../../net/network.ts'
+import type { ConnectionLog } from './connection-log.ts'
 import type { EchoFilter } from './echo-filter.ts'
 import type { Forwarder } from './forwarder.ts'
 import { Intake } from './intake.ts'
@@ -43,11 +44,7 @@ export interface RemoteBrokerOptions {
   readonly forwarder: Forwarder
   readonly outbound?: OutboundPublisher | undefined
   readonly say: LogCallback
-  /**
-   * Called with null when the connection is established, and with the reason when a connection or a
-   * connection attempt fails and will be retried.
-   */
-  readonly changed: (reason: string | null, version: string) => void
+  readonly log: ConnectionLog
   /** Called once if the broker rejects the bridge for a reason that retrying cannot fix. */
   readonly failed: (message: string) => void
 }
@@ -58,7 +55,10 @@ export interface RemoteBrokerOptions {
  */
 const MAX_PACKET_BYTES = 256 * 1024 * 1024
 const KEEPALIVE_SECONDS = 30
-const CONNECT_TIMEOUT_MS = 10_000
+const CONNECT_TIMEOUT_MS = 12_000
+/** A silent broker is reported after one or two of these intervals. */
+const PING_MS = 4000
+const NO_RESPONSE = 'the broker is not responding'
 const RECONNECT = { initialMs: 100, maxMs: 5000 }
 /**
  * Two clients with the same ID disconnect each other each time they connect. This many short-lived
@@ -112,7 +112,6 @@ export class RemoteBroker {
   #acceptedAt = 0
   #shortConnections = 0
   #hasSubscribed = false
-  #receivedAtPing = 0
   #openPings = 0
   #closing: Closing | undefined
   #keepAliveSeconds = KEEPALIVE_SECONDS
@@ -220,9 +219,7 @@ export class RemoteBroker {
       },
     })
     this.#intake = new Intake(link, forwarder)
-    this.#alarm = clock.at(clock.monotonic() + CONNECT_TIMEOUT_MS, () =>
-      link.destroy(`no response within ${CONNECT_TIMEOUT_MS / 1000} s`),
-    )
+    this.#watch()
     const opened = (): void => {
       if (this.#state === 'connecting' && link === this.#link) this.#state = 'asking'
     }
@@ -338,6 +335,7 @@ export class RemoteBroker {
     this.#hasIds = link.version === 5 && properties.subscriptionIdsAvailable !== 0
     if (!this.#hasSubscribed) this.#isSessionInherited = sessionPresent
     if (!sessionPresent) {
+      if (this.#isSessionSubscribed) this.#options.log.sessionLost()
       this.#isSessionSubscribed = false
       this.#repeats = new RetainedRepeats()
     }
@@ -378,7 +376,7 @@ export class RemoteBroker {
   }
 
   #ready(): void {
-    const { echoFilter, say, changed, outbound } = this.#options
+    const { echoFilter, say, log, outbound } = this.#options
     const link = this.#link!
     for (const filter of this.#hasSubscribed || link.version === 5 ? [] : echoFilter.crossing) {
       const why =
@@ -392,54 +390,59 @@ export class RemoteBroker {
     this.#old.subscribed()
     this.#state = 'connected'
     this.#backoff.succeeded()
-    changed(null, VERSION_NAMES[link.version])
-    this.#keepAlive()
+    log.connected(VERSION_NAMES[link.version])
+    this.#watch()
     outbound?.connect(link)
   }
 
   /**
-   * Sends PINGREQ twice per keep-alive interval. Closes the connection if nothing was received
-   * since the previous PINGREQ, unless reading is paused.
+   * Sends PINGREQ regularly. Reports a broker that sends nothing, and later closes the connection,
+   * unless reading is paused. A SUBACK may take long, because it follows the queued messages.
    */
-  #keepAlive(): void {
-    const { clock } = this.#options
+  #watch(silentMs = 0): void {
+    const { clock, log } = this.#options
     const link = this.#link!
+    const halfKeepAliveMs = this.#keepAliveSeconds * 500
+    const isConnected = this.#state === 'connected'
+    const intervalMs = Math.min(PING_MS, halfKeepAliveMs)
+    const [received, wasPaused] = [link.receivedBytes, this.#intake!.isPaused()]
+    // A PINGRESP must not hide a missing SUBACK.
+    if (isConnected || wasPaused) this.#ping()
     this.#alarm?.cancel()
-    this.#receivedAtPing = link.receivedCount
-    this.#ping()
-    const next = clock.monotonic() + (this.#keepAliveSeconds / 2) * 1000
-    this.#alarm = clock.at(next, () => {
-      const isSilent = link.receivedCount === this.#receivedAtPing && !this.#intake!.isPaused()
-      if (isSilent) link.destroy('the broker did not respond to PINGREQ')
-      else this.#keepAlive()
+    this.#alarm = clock.at(clock.monotonic() + intervalMs, () => {
+      if (link.receivedBytes > received || wasPaused) {
+        if (silentMs > 0) log.responding()
+        if (clock.monotonic() - this.#acceptedAt >= SHORT_CONNECTION_MS) log.stable()
+        return this.#watch()
+      }
+      log.unreachable(NO_RESPONSE)
+      const limitMs = isConnected ? halfKeepAliveMs : CONNECT_TIMEOUT_MS
+      if (silentMs + intervalMs >= limitMs) link.destroy(NO_RESPONSE)
+      else this.#watch(silentMs + intervalMs)
     })
   }
 
   #lost(link: PacketLink, reason: string): void {
     if (link !== this.#link) return
-    const { clock, outbound, clientId } = this.#options
+    const { clock, outbound, log } = this.#options
     // A disconnect with unacknowledged messages in flight does not count toward a client ID
     // conflict. Its cause may be a poison message, which the outbound publisher detects.
-    const isShort =
-      this.#state === 'connected' &&
-      clock.monotonic() - this.#acceptedAt < SHORT_CONNECTION_MS &&
-      outbound?.hasUnacknowledged() !== true
-    this.#shortConnections = isShort ? this.#shortConnections + 1 : 0
+    const wasAccepted = this.#state === 'connected' || this.#state === 'subscribing'
+    const isShort = wasAccepted && clock.monotonic() - this.#acceptedAt < SHORT_CONNECTION_MS
+    if (!isShort) this.#shortConnections = 0
+    else if (outbound?.hasUnacknowledged() !== true) this.#shortConnections++
     const hasIdConflict = this.#shortConnections >= ID_CONFLICT_CONNECTIONS
     outbound?.disconnect()
     if (this.#state === 'closed') return
     if (this.#closing !== undefined) return this.#closing.done()
     this.#alarm?.cancel()
-    const conflict = `another client may also be using the client id ${clientId}`
-    const advice = hasIdConflict ? conflict : this.#certificateAdvice(reason)
+    const advice = this.#certificateAdvice(reason)
     if (this.#state === 'asking') this.#choice.unanswered()
     this.#state = 'waiting'
     // OpenSSL's messages also have a thread ID, a source file and a line break.
     const brief = /SSL routines:[^:]*:([^:]+)/.exec(reason)?.[1] ?? reason
-    this.#options.changed(
-      advice === undefined ? brief : `${brief}; ${advice}`,
-      VERSION_NAMES[link.version],
-    )
+    if (hasIdConflict) log.idConflict(brief)
+    else log.unreachable(advice === undefined ? brief : `${brief}; ${advice}`)
     const delay = hasIdConflict ? RECONNECT.maxMs : this.#backoff.failed()
     this.#alarm = clock.at(clock.monotonic() + delay, () => this.#connect())
   }

@@ -247,3 +247,14 @@ function parseField(text: string, fail: (why: string) => never): readonly string
   }
   return names
 }
+
+const MAX_NAMED_INPUTS = 10
+
+/** Names the input of the routes for a warning, as in "the messages of a/+, commands". */
+export function inputsOf(routes: readonly AnyRoute[]): string {
+  const names = new Set(
+    routes.map((one) => (one.direction === 'out' ? one.kafkaTopic : one.filter)),
+  )
+  const more = names.size > MAX_NAMED_INPUTS ? ` and ${names.size - MAX_NAMED_INPUTS} more` : ''
+  return `the messages of ${[...names].slice(0, MAX_NAMED_INPUTS).join(', ')}${more}`
+}

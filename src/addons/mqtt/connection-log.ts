@@ -1,0 +1,73 @@
+// Reports the state of the bridge's connection to its MQTT broker, with the routes that it affects.
+import type { Address } from '../../net/network.ts'
+import type { LogCallback } from './kafka-side.ts'
+import { type AnyRoute, inputsOf, inward } from './routes.ts'
+import type { Stalls } from './stalls.ts'
+
+export interface ConnectionLogOptions {
+  readonly address: Address
+  readonly clientId: string
+  readonly routes: readonly AnyRoute[]
+  readonly stalls: Stalls
+  readonly say: LogCallback
+}
+
+export class ConnectionLog {
+  readonly #options: ConnectionLogOptions
+  readonly #broker: string
+  readonly #inputs: string
+
+  constructor(options: ConnectionLogOptions) {
+    this.#options = options
+    this.#broker = `MQTT broker at ${options.address.host}:${options.address.port}`
+    this.#inputs = inputsOf(options.routes)
+  }
+
+  connected(version: string): void {
+    const { stalls, say } = this.#options
+    stalls.resolve('connection')
+    say('info', `Connected to the ${this.#broker}`, { version })
+  }
+
+  unreachable(reason: string): void {
+    this.#options.stalls.warn(
+      'connection',
+      reason,
+      `Cannot reach the ${this.#broker}, retrying: ${reason}. Check that broker and its address. ` +
+        `Meanwhile, ${this.#inputs} are not forwarded`,
+    )
+  }
+
+  responding(): void {
+    this.#options.stalls.resolve('connection', `The ${this.#broker} is responding again`)
+  }
+
+  idConflict(reason: string): void {
+    const { stalls, clientId } = this.#options
+    stalls.warn(
+      'client id',
+      '',
+      `The ${this.#broker} keeps disconnecting the bridge: ${reason}; another client may also be ` +
+        `using the client id ${clientId}, and taking ${this.#inputs}. Give each bridge its own ` +
+        '--client-id',
+    )
+  }
+
+  stable(): void {
+    this.#options.stalls.resolve(
+      'client id',
+      `The connection to the ${this.#broker} is stable again`,
+    )
+  }
+
+  sessionLost(): void {
+    const { routes, clientId, say } = this.#options
+    if (inward(routes).length === 0) return
+    say(
+      'warn',
+      `The ${this.#broker} has lost the session of ${clientId}, and with it ` +
+        `${inputsOf(inward(routes))} since the last connection. Enable persistence on that ` +
+        'broker, and let no other client use this client id',
+    )
+  }
+}
