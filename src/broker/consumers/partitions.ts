@@ -6,6 +6,8 @@ import { Reader } from './reader.ts'
 
 /** Further partitions are ignored until tracked topics are deleted. */
 export const MAX_PARTITIONS = 10_000
+/** Deleted topics without readers are dropped whenever this many partitions have been added. */
+const SWEEP_PARTITIONS = 500
 const MAX_OPEN_READERS = 50_000
 const MAX_CLOSED_READERS = 1000
 export const MAX_CLOSED_READERS_PER_PARTITION = 32
@@ -72,6 +74,7 @@ export class TrackedPartitions {
   #open = 0
   /** The offset of the metadata image that was last used to drop deleted topics from `#topics`. */
   #sweptAt = -1
+  #countAfterSweep = 0
 
   ofTopic({ name, id }: TopicImage): ReadonlyMap<number, TrackedPartition> {
     const tracked = this.#topics.get(name)
@@ -168,13 +171,17 @@ export class TrackedPartitions {
   }
 
   #hasRoom(image: MetadataImage): boolean {
-    if (this.#count >= MAX_PARTITIONS && this.#sweptAt !== image.offset) {
+    const isFull = this.#count >= MAX_PARTITIONS
+    const isDue = isFull || this.#count >= this.#countAfterSweep + SWEEP_PARTITIONS
+    if (isDue && this.#sweptAt !== image.offset) {
       this.#sweptAt = image.offset
       for (const [name, { partitions }] of this.#topics) {
         if (image.topicsByName.has(name)) continue
+        if (!isFull && [...partitions.values()].some((one) => one.open.size > 0)) continue
         this.#topics.delete(name)
         this.#count -= partitions.size
       }
+      this.#countAfterSweep = this.#count
     }
     return this.#count < MAX_PARTITIONS
   }

@@ -2,6 +2,7 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { systemClock } from '../../../base/clock.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
+import { TrackedPartitions } from '../../../src/broker/consumers/partitions.ts'
 import { deleteTopics } from '../../../src/client/admin.ts'
 import { connectClient, Consumer, produce } from '../../../src/client/index.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
@@ -32,4 +33,14 @@ test('forgets closed connections and deleted topics, but not an idle consumer', 
   const isRead = (key) => readers.fetchesOf(key).length + readers.closedFetchesOf(key).length > 0
   expect(names.filter((name) => isRead(readerKey('app', name, 0)))).toEqual(['idle'])
   expect(names.filter((name) => members.topicsOf(name).size > 0)).toEqual(['idle', 'closed'])
+})
+
+test('the tracker drops deleted topics long before it is full', () => {
+  const tracked = new TrackedPartitions()
+  for (let offset = 0; offset < 600; offset++) {
+    const topic = { name: `t${offset}`, id: `${offset}`, partitions: [{}] }
+    const image = { offset, topicsByName: new Set(['t0', topic.name]) }
+    tracked.get(image as never, topic as never, 0)
+  }
+  expect(['t0', 't1'].filter((name) => tracked.find(name, 0))).toEqual(['t0'])
 })
