@@ -239,6 +239,7 @@ const BROKER_ENTRY_POINTS = [
   'coordinator/partition-for.ts',
   'findings/detectors.ts',
   'findings/ignored.ts',
+  'findings/leniencies.ts',
   'flow/observer.ts',
   'handlers/ask-controller.ts',
   'handlers/interceptor.ts',

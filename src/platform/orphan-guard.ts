@@ -6,8 +6,8 @@ import { hasSignals } from './signals.ts'
 const END_TREE = 'end() { set -- $1 $(pgrep -P $1); kill $1; shift; for p; do end $p; done; }'
 
 /**
- * Starts a guard that reads a pipe from this process, and sends SIGTERM to the child when the kernel
- * closes that pipe. On Windows, Node.js already ends the children of a process together with it.
+ * Starts a guard that reads a pipe from this process, and sends SIGTERM to the child when that pipe
+ * closes. On Windows, Node.js already ends the children of a process together with it.
  */
 export function endWithThisProcess(child: ChildProcess, platform: NodeJS.Platform): void {
   if (child.pid === undefined || !hasSignals(platform)) return

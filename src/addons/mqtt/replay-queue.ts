@@ -1,5 +1,5 @@
-// The unfinished replays of one session. A client can have thousands of them, so sending visits only
-// those that can make progress.
+// The unfinished replays of one session. A client can have thousands of them, so sending visits
+// only those that can make progress.
 import type { Clock } from '../../../base/clock.ts'
 import type { OutgoingMessage, Subscription } from './inbox.ts'
 import type { Qos } from './publish.ts'

@@ -1,6 +1,6 @@
-// The one rule of the bridge: waiting input moves, or the user is told why within ten seconds. Other
-// parts only register what they wait for. This file warns once for each topic and cause, and reports
-// when the wait is over. It counts checks instead of time, so a suspended process raises no alarm.
+// The one rule of the bridge: waiting input moves, or the user is told why within ten seconds.
+// Other parts only register what they wait for. This file warns once for each topic and cause, and
+// reports the end. It counts checks instead of time, so a suspended process raises no alarm.
 import type { Alarm, Clock } from '../../../base/clock.ts'
 import type { Client } from '../../client/index.ts'
 import { type Cause, causeOf, NO_RESPONSE, TopicProbe } from './stall-causes.ts'

@@ -5,11 +5,10 @@ import type { Random } from '../../../base/random.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import type { BrokerConfig } from '../../config/load.ts'
 import type { Interceptor, InterceptorSlot } from '../handlers/interceptor.ts'
-import type { RequestObserver } from '../handlers/observer.ts'
+import type { LeniencyWatch, RequestObserver } from '../handlers/observer.ts'
 import type { Network } from '../../net/network.ts'
 import type { Logger } from '../../../base/logger.ts'
 import type { Telemetry } from '../../telemetry/telemetry.ts'
-import type { Warning } from '../../telemetry/finding.ts'
 import type { Inquire } from '../../telemetry/inquiry.ts'
 
 export interface BrokerOptions {
@@ -34,8 +33,8 @@ export interface BrokerOptions {
   readonly onInterceptorSlot?: (slot: InterceptorSlot) => void
   /** Watches client requests for findings. */
   readonly observer?: RequestObserver | undefined
-  /** Called once for each kind of request that only Samsa's lenient defaults accept. */
-  readonly onLeniency?: ((warning: Warning) => void) | undefined
+  /** Watches for requests that only Samsa's lenient defaults accept. */
+  readonly leniencies?: LeniencyWatch | undefined
   /** Records client requests and errors for the console and for metrics. */
   readonly telemetry?: Telemetry | undefined
   /** Provides the reports for `samsa findings` and `samsa flow`. */

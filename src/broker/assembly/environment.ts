@@ -35,7 +35,7 @@ export interface BrokerEnvironment extends HostInterfaces {
   readonly telemetry: Telemetry | undefined
   /** Watches client requests for findings. Undefined if findings are disabled. */
   readonly observer: BrokerOptions['observer']
-  readonly onLeniency: BrokerOptions['onLeniency']
+  readonly leniencies: BrokerOptions['leniencies']
   readonly inquire: BrokerOptions['inquire']
   /** Logs a message at the given level. */
   readonly note: LogLine
@@ -77,7 +77,7 @@ export function createEnvironment(host: HostInterfaces, options: BrokerOptions):
     peers: new PeerLog(clock, note, (client) => telemetry?.connectionRejected(client)),
     telemetry,
     observer: options.observer,
-    onLeniency: options.onLeniency,
+    leniencies: options.leniencies,
     inquire: options.inquire,
     note,
     unexpected,

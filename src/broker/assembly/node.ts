@@ -1,5 +1,4 @@
 // Builds the `Node` object, which is the request handlers' view of the broker.
-import { Leniencies } from '../findings/leniencies.ts'
 import type { ConfigLayers } from '../../config/layers.ts'
 import { SUPPORTED_FEATURES } from '../controller/features.ts'
 import type { Metadata } from '../controller/metadata.ts'
@@ -70,7 +69,7 @@ export function nodeOf(
     notices: env.notices,
     telemetry: env.telemetry,
     observer: env.observer,
-    leniencies: env.onLeniency && new Leniencies(env, env.onLeniency),
+    leniencies: env.leniencies?.(env),
     inquire: env.inquire,
     partitions,
     retention: maintenance.retention,

@@ -1,31 +1,31 @@
 // Warns once about each kind of request that succeeds only because of Samsa's lenient defaults. It
 // needs no history of requests, so it also runs on brokers without a request observer.
-import type { Clock } from '../../../base/clock.ts'
 import { BatchView } from '../../../protocol/records/index.ts'
-import type { ConfigLayers } from '../../config/layers.ts'
 import { isAcceptedBy, LENIENCIES, type Leniency } from '../../config/leniencies.ts'
-import type { BrokerConfig } from '../../config/load.ts'
 import { topicConfig } from '../../config/topic.ts'
 import type { Warning } from '../../telemetry/finding.ts'
 import { MAX_NAME_LENGTH } from '../consumers/peer.ts'
 import { RESOURCE_TOPIC } from '../controller/image.ts'
-import type { Exchange, LeniencyObserver } from '../handlers/observer.ts'
+import type {
+  Exchange,
+  LeniencyObserver,
+  LeniencyWatch,
+  WatchedBroker,
+} from '../handlers/observer.ts'
 import { ignoredBy, type Subject } from './ignored.ts'
 
-interface Environment {
-  readonly clock: Clock
-  readonly config: BrokerConfig
-  readonly layers: () => ConfigLayers
+export function watchLeniencies(warn: (warning: Warning) => void): LeniencyWatch {
+  return (broker) => new Leniencies(broker, warn)
 }
 
-export class Leniencies implements LeniencyObserver {
-  readonly #env: Environment
+class Leniencies implements LeniencyObserver {
+  readonly #env: WatchedBroker
   readonly #warn: (warning: Warning) => void
   readonly #isIgnored: (subject: Subject) => boolean
   /** The kinds that apply to this broker and have not been reported. */
   readonly #watched: Set<Leniency>
 
-  constructor(env: Environment, warn: (warning: Warning) => void) {
+  constructor(env: WatchedBroker, warn: (warning: Warning) => void) {
     const { config } = env
     this.#env = env
     this.#warn = warn

@@ -1,8 +1,10 @@
 // A hook that watches requests without changing them. FindingDetectors implements it to detect
 // application bugs. Without an observer, the cost is a few null checks per request.
+import type { Clock } from '../../../base/clock.ts'
 import type { Api } from '../../../protocol/schema/message.ts'
 import type { RecordParts } from '../../../protocol/wire/part.ts'
 import type { LogSlice } from '../../../storage/log/log-slice.ts'
+import type { ConfigLayers } from '../../config/layers.ts'
 import type { BrokerConfig } from '../../config/load.ts'
 import type { Connection } from '../../net/connection.ts'
 import type { Finding } from '../../telemetry/finding.ts'
@@ -78,3 +80,11 @@ export interface LeniencyObserver {
   joins(exchange: Exchange, groupId: string, sessionTimeoutMs: number): void
   appended(exchange: Exchange, topic: string, batch: Uint8Array): void
 }
+
+export interface WatchedBroker {
+  readonly clock: Clock
+  readonly config: BrokerConfig
+  readonly layers: () => ConfigLayers
+}
+
+export type LeniencyWatch = (broker: WatchedBroker) => LeniencyObserver

@@ -71,7 +71,7 @@ export type StartBroker = (options: {
   readonly telemetry?: Telemetry | undefined
   readonly observer?: RequestObserver | undefined
   readonly inquire?: Inquire
-  readonly onLeniency?: Diagnostics['onLeniency']
+  readonly leniencies?: Diagnostics['leniencies']
 }) => Promise<RunningBroker>
 
 export const startDeclaration = {
@@ -214,8 +214,8 @@ async function runBroker(
   })
   const { telemetry, observer } = watchersOf(context, config, parsed.options, ports)
   const diagnostics = new Diagnostics(environment, observer && telemetry)
-  const { inquire, onLeniency } = diagnostics
-  const wishes = { config, memory, log, failed, givenUp, telemetry, observer, inquire, onLeniency }
+  const { inquire, leniencies } = diagnostics
+  const wishes = { config, memory, log, failed, givenUp, telemetry, observer, inquire, leniencies }
   let broker: RunningBroker
   try {
     broker = await startWithTimeline(context.clock, ports.startBroker ?? startBroker, wishes)

@@ -1,7 +1,8 @@
 // Connects the broker of `samsa start` to its problem log, and to `samsa findings` and `samsa flow`.
 // The code for both is loaded on first use, so that it does not delay the startup.
 import { isLogged } from '../../../base/logger.ts'
-import { formatFinding, type Warning } from '../../telemetry/finding.ts'
+import { watchLeniencies } from '../../broker/findings/leniencies.ts'
+import { formatFinding } from '../../telemetry/finding.ts'
 import type { Inquire } from '../../telemetry/inquiry.ts'
 import type { Question, Reports } from '../../telemetry/report.ts'
 import type { Telemetry } from '../../telemetry/telemetry.ts'
@@ -44,7 +45,7 @@ export class Diagnostics {
     return hasLinks ? { ...report, consoleUrl: broker.consoleUrl } : report
   }
 
-  readonly onLeniency = (warning: Warning): void => {
+  readonly leniencies = watchLeniencies((warning) => {
     const { context, config, log } = this.#environment
     const { message, ...facts } = warning
     if (config.get('samsa.log.format') === 'json') log.warn(message, facts)
@@ -53,7 +54,7 @@ export class Diagnostics {
       log.warn(heading!)
       context.log(`${details.join('\n')}\n`)
     }
-  }
+  })
 
   /** Call this after the banner. In the development profile, it starts printing problems. */
   start(broker: ReadyBroker): void {

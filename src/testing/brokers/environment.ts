@@ -12,6 +12,7 @@ import {
   startBrokerOn,
 } from '../../broker/broker.ts'
 import { FindingDetectors } from '../../broker/findings/detectors.ts'
+import { watchLeniencies } from '../../broker/findings/leniencies.ts'
 import { fetchText } from '../../net/fetch-text.ts'
 import type { Network } from '../../net/network.ts'
 import { tcpNetwork } from '../../net/tcp-network.ts'
@@ -76,10 +77,10 @@ export class TestEnvironment {
   ): Promise<RunningBroker> {
     const { clock, network, traffic, detectors } = this
     const observer = options.config.get('samsa.findings.enable') ? detectors : undefined
-    const onLeniency = (warning: Warning): void => {
+    const leniencies = watchLeniencies((warning) => {
       if (this.leniencies.has(warning.kind)) return
       this.leniencies.set(warning.kind, { ...warning, timestamp: this.machineClock.now() })
-    }
+    })
     const broker = await startBrokerOn(
       {
         clock,
@@ -93,7 +94,7 @@ export class TestEnvironment {
       },
       {
         observer,
-        onLeniency,
+        leniencies,
         ...options,
         interceptor: traffic,
         log: this.recordingLogger(options.log),
