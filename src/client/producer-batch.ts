@@ -8,18 +8,18 @@ import type { NewRecord } from '../../protocol/records/index.ts'
 /** The maximum size of a batch before compression, unless it has only one record. */
 export const BATCH_BYTES = 512 * 1024
 const INITIAL_BYTES = 1024
+const INITIAL_TAGS = 512
 
 /**
  * Called once for each record, with null if Kafka has accepted it or with the error if delivery has
  * failed. The offset is -1 or undefined if the broker did not report one. `rejectedTag` is the
  * record's `tag` if the broker has rejected this very record for its size, timestamp or validity.
  */
-export type Delivered = (
-  error: Error | null,
-  offset?: number,
-  partition?: number,
-  rejectedTag?: number,
-) => void
+export interface Delivered {
+  (error: Error | null, offset?: number, partition?: number, rejectedTag?: number): void
+  /** If present, one call of this replaces the calls for consecutive accepted records. */
+  readonly accepted?: (count: number, lastOffset: number, partition: number) => void
+}
 
 export interface Routing {
   /** The target partition. Default: chosen by the key's hash, or round-robin if there is no key. */
@@ -79,11 +79,16 @@ export class ProducerBatch {
       last.keySuffixBytes === keySuffixBytes &&
       last.mayCreate === mayCreate &&
       (last.tags === null) === (tag === undefined)
-    if (isSame) {
-      if (tag !== undefined) appendTag(last, tag)
-      last.count++
-      return
+    if (!isSame) return this.#startRun({ delivered, partition, keySuffixBytes, mayCreate }, tag)
+    if (last.tags !== null) {
+      if (last.count === last.tags.length) last.tags = grown(last.tags)
+      last.tags[last.count] = tag!
     }
+    last.count++
+  }
+
+  #startRun(run: Omit<Run, 'tags' | 'count'>, tag: number | undefined): void {
+    const { delivered, partition, keySuffixBytes, mayCreate } = run
     const tags = tag === undefined ? null : Int32Array.of(tag)
     this.runs.push({ delivered, partition, keySuffixBytes, mayCreate, tags, count: 1 })
   }
@@ -111,7 +116,7 @@ export class ProducerBatch {
           partition,
           keySuffixBytes,
           mayCreate,
-          ...(tags !== null && { tag: tags[i] }),
+          tag: tags?.[i],
         }
         yield { record, delivered }
       }
@@ -133,18 +138,21 @@ export class ProducerBatch {
   complete(error: Error | null, baseOffset: number, partition: number): void {
     let offset = baseOffset
     for (const { delivered, count } of this.runs) {
+      if (error === null && delivered.accepted !== undefined) {
+        offset += count
+        delivered.accepted(count, baseOffset < 0 ? -1 : offset - 1, partition)
+        continue
+      }
       for (let i = 0; i < count; i++) delivered(error, baseOffset < 0 ? -1 : offset++, partition)
     }
   }
 }
 
-function appendTag(run: Run, tag: number): void {
-  const tags = run.tags!
-  if (run.count === tags.length) {
-    run.tags = new Int32Array(Math.max(16, 4 * run.count))
-    run.tags.set(tags)
-  }
-  run.tags![run.count] = tag
+function grown(tags: Int32Array): Int32Array {
+  // Allocating a typed array is slow, so it grows in few steps.
+  const larger = new Int32Array(Math.max(INITIAL_TAGS, 4 * tags.length))
+  larger.set(tags)
+  return larger
 }
 
 /**

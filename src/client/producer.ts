@@ -521,7 +521,7 @@ export class Producer {
     if (!isNeverAppended) this.#resetProducerId(partitionQueue)
     if (!RECORD_ERRORS.includes(errorCode)) return this.#finish(partitionQueue, error)
     if (records.isTagged && !isNeverAppended && this.#transactions !== undefined) {
-      // The transaction cannot continue without the record, because its sequence number is in doubt.
+      // The transaction cannot continue without the record, whose sequence number is in doubt.
       const why = `${error.message}, after an attempt with an unknown outcome`
       return this.#finish(partitionQueue, new KafkaError(errors.TRANSACTION_ABORTABLE, why))
     }

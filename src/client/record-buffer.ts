@@ -16,6 +16,8 @@ export class RecordBuffer {
   readonly topic: string
   /** The batches, by partition. */
   readonly queues = new Map<number, ProducerBatch[]>()
+  /** The same queues, indexed by partition, which is faster to look up for each record. */
+  readonly #indexed: (ProducerBatch[] | undefined)[] = []
   readonly #metadata: TopicMetadata | null
   readonly #partitioning: Partitioning
   /** The offset of the last acknowledged record, indexed by partition. */
@@ -60,10 +62,10 @@ export class RecordBuffer {
   add(record: BinaryRecord & Routing): void {
     const metadata = this.#metadata
     const partition = metadata === null ? 0 : partitionFor(record, metadata, this.#partitioning)
-    const known = this.queues.get(partition)
+    const known = this.#indexed[partition]
     const queue = known ?? []
     appendTo(queue, record, this.#delivered)
-    if (known === undefined) this.queues.set(partition, queue)
+    if (known === undefined) this.queues.set(partition, (this.#indexed[partition] = queue))
     this.#highestPartition = Math.max(this.#highestPartition, record.partition ?? 0)
     this.#pending++
   }
@@ -107,9 +109,18 @@ export class RecordBuffer {
     return offset < 0 ? NaN : offset + 1
   }
 
-  readonly #delivered: Delivered = (cause, offset, partition, rejectedTag) => {
-    const error = rejectedTag === undefined ? cause : this.#rejected(cause!, rejectedTag)
-    if (partition !== undefined && cause === null) this.#lastOffsets[partition] = offset
+  readonly #delivered: Delivered = Object.assign(this.#completeOne.bind(this), {
+    accepted: this.#accept.bind(this),
+  })
+
+  #accept(count: number, lastOffset?: number, partition?: number): void {
+    if (partition !== undefined) this.#lastOffsets[partition] = lastOffset
+    if ((this.#pending -= count) === 0) this.#done(this.#failure, lastOffset)
+  }
+
+  #completeOne(cause: Error | null, offset?: number, partition?: number, tag?: number): void {
+    if (cause === null) return this.#accept(1, offset, partition)
+    const error = tag === undefined ? cause : this.#rejected(cause, tag)
     if (error !== null && this.#failure === null) this.#failed((this.#failure = error))
     if (--this.#pending === 0) this.#done(this.#failure, offset)
   }

@@ -1,5 +1,5 @@
 // Tests the consumer on real in-memory brokers: poll results and partition assignment.
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { CreatePartitions } from '../../protocol/api/37-create-partitions.ts'
 import { Codecs } from '../../protocol/records/index.ts'
 import {
@@ -8,6 +8,7 @@ import {
   Consumer,
   describeGroup,
   isRetriableError,
+  Link,
   produce,
 } from '../../src/client/index.ts'
 import { clientPort } from '../../src/simulation/cluster.ts'
@@ -121,6 +122,18 @@ test.each([{ partitionMaxBytes: 1000 }, { fetchMaxBytes: 1000 }])(
     expect(values).toContain('b'.repeat(5000))
   },
 )
+
+test('a merge that stays paused does not fetch its idle partition in a busy loop', async () => {
+  const { consumer, poll } = await start()
+  const reader = consumer({ mergesPartitions: true })
+  reader.assign([T0, T1])
+  await poll(reader)
+  reader.pause(T0)
+  await poll(reader)
+  const call = vi.spyOn(Link.prototype, 'call')
+  await poll(reader, { timeoutMs: 5000 })
+  expect(call.mock.calls.length).toBeLessThanOrEqual(11)
+})
 
 test('a seek discards buffered and in-flight fetches', async () => {
   const { bench, consumer, send, poll } = await start()

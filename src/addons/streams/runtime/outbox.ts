@@ -47,6 +47,9 @@ export class SharedOutput {
   bytes = 0
   /** The buffers of the sink topics, by their names in the topology. */
   readonly targets = new Map<string, Target>()
+  /** The most recently used entry of `targets`. It saves a lookup for most records. */
+  lastTarget: Target | null = null
+  lastTopic = ''
   origins: Origins
   readonly #keepsInputs: boolean
 
@@ -99,12 +102,15 @@ export class Outbox {
   }
 
   #sinkFor(topic: string): Target {
+    const { lastTarget, lastTopic } = this.#shared
+    if (lastTarget !== null && topic === lastTopic) return lastTarget
     let target = this.#shared.targets.get(topic)
     if (target === undefined) {
       target = this.targetFor(this.options.names.topic(topic))
       this.#shared.targets.set(topic, target)
     }
-    return target
+    this.#shared.lastTopic = topic
+    return (this.#shared.lastTarget = target)
   }
 
   /** Returns the writer for the changelog of a store. Its methods throw StreamsError. */
@@ -120,6 +126,7 @@ export class Outbox {
     const results = Array.from(this.#shared.targets.values(), ({ buffer }) => buffer)
     const changes = [...this.#changelogs.values()].flatMap((changelog) => changelog.take() ?? [])
     this.#shared.targets.clear()
+    this.#shared.lastTarget = null
     this.#count(-this.bytes)
     return { results: results.filter(hasRecords), changes: changes.filter(hasRecords) }
   }
