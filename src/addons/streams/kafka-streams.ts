@@ -174,7 +174,7 @@ export class KafkaStreams {
       clock: this.#clock,
       warnings: this.#warnings,
       names: this.#names,
-      newestInputs: () => this.#running?.worker.tasks().map(({ task }) => task.newestInput()) ?? [],
+      newestInputs: () => this.#running?.worker.tasks().map((task) => task.newestInput()) ?? [],
     })
     this.#prepare = preparation(this.#monitor, async (error) => {
       if (this.#stopped.signal.aborted) throw error

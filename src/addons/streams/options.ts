@@ -1,6 +1,5 @@
 // The options of KafkaStreams, and their validation.
 import type { Clock } from '../../../base/clock.ts'
-import { nearest } from '../../config/nearest.ts'
 import { invalid, kindOf, requirePolicies } from './arguments.ts'
 import { StreamsError } from './errors.ts'
 import type { ErrorPolicy } from './failure-policy.ts'
@@ -122,7 +121,9 @@ export function optionWarnings(topology: Topology, options: KafkaStreamsOptions)
 
 function suggestionFor(unknown: string): string {
   const known = Object.keys(OPTION_NAMES)
-  const meant = nearest(unknown, known)
+  // Ignore case, the dots of Java's property names, and a plural.
+  const stem = (name: string) => name.toLowerCase().replaceAll(/[^a-z]|s$/g, '')
+  const meant = known.find((name) => stem(name) === stem(unknown))
   return meant === undefined ? `The options are: ${known.join(', ')}` : `Did you mean ${meant}?`
 }
 

@@ -192,7 +192,7 @@ export class Task {
     return this.#recordContext
   }
 
-  /** Returns the record that last advanced the stream time. Its timestamp is -1 if there is none. */
+  /** Returns the record that last advanced stream time. Its timestamp is -1 if there is none. */
   newestInput(): TimedInput {
     const { partition } = this.#options
     return {

@@ -79,11 +79,16 @@ describe('windows over old events', () => {
   )
 })
 
-test('late records name the future record that closed their window, before a repartition topic', async () => {
-  const { send, run, now, messages } = await virtualStage({ in: 1 })
-  await send('in', [now(), now() + HOUR_MS - 1000, now()])
-  await run((builder) => hourly(builder.stream('in', timed).repartition()).count())
-  expect(messages).toEqual(matching(/^1 record .* future, because the record at offset 1 of in-0/))
+test('late records name the future record, across a repartition topic and a restart', async () => {
+  const { send, run, close, now, messages } = await virtualStage({ in: 1 })
+  for (const times of [[now(), now() + HOUR_MS - 1000, now()], [now()]]) {
+    await send('in', times)
+    await run((builder) => hourly(builder.stream('in', timed).repartition()).count())
+    await close()
+    expect(messages.splice(0)).toEqual(
+      matching(/^1 record .* future, because the record at offset 1 of in-0/),
+    )
+  }
 })
 
 test.each([

@@ -47,7 +47,7 @@ export function joinTables<K, V, VO, VR>(
   return table
 }
 
-/** Keeps the result of a join in a store. It uses no node number, so other stores keep their names. */
+/** Stores the result of a join. It uses no node number, so other stores keep their names. */
 export function materializeJoin<K, V>(
   { stage, view }: TableParts<K, V>,
   as: string,

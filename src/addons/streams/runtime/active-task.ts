@@ -16,8 +16,10 @@ import {
   type RecordBuffer,
   type TopicPartitionOffset,
 } from '../../../client/index.ts'
+import type { TimedInput } from '../processor.ts'
 import type { RecordQueue } from '../record-queue.ts'
 import type { Task } from '../task.ts'
+import { isFutureTime } from './drop-warnings.ts'
 import { ADDITIONAL_RETENTION_MS, type Names, type PlannedTask } from './plan.ts'
 import type { Prepare } from './preparation.ts'
 import type { Replica } from './replicas.ts'
@@ -69,6 +71,8 @@ interface CommittedTimes {
   readonly times: readonly (readonly [string, number])[]
   /** Set if the events were so old that retention may delete their open windows. */
   readonly isOld?: true
+  /** The record that has moved stream time into the future, for the warning about late records. */
+  readonly future?: TimedInput
 }
 
 /**
@@ -104,6 +108,8 @@ export class ActiveTask {
   readonly #options: ActiveTaskOptions
   /** The end offset of each changelog, as of the restore or of this instance's last write. */
   readonly #changelogEnds = new Map<string, number>()
+  /** The `future` of the committed offsets. */
+  #committedFuture: TimedInput | undefined
 
   constructor(options: ActiveTaskOptions) {
     this.#options = options
@@ -212,10 +218,19 @@ export class ActiveTask {
    */
   #observedTimes(): string {
     const times = Array.from(this.task.observedTimes, ([name, { ms }]) => [name, ms])
-    if (times.length === 0) return ''
-    const oldBefore = this.#options.client.clock.now() - ADDITIONAL_RETENTION_MS
-    const text = JSON.stringify({ times, ...(this.#streamTime()! < oldBefore && { isOld: true }) })
+    const now = this.#options.client.clock.now()
+    const newest = this.newestInput()
+    const future = isFutureTime(newest.timestamp, now) ? newest : undefined
+    if (times.length === 0 && future === undefined) return ''
+    const isOld = (this.#streamTime() ?? now) < now - ADDITIONAL_RETENTION_MS || undefined
+    const text = JSON.stringify({ times, isOld, future })
     return Buffer.byteLength(text) > MAX_METADATA_BYTES ? '' : text
+  }
+
+  /** Returns the input with the highest timestamp. One with a future time survives a restart. */
+  newestInput(): TimedInput {
+    const [own, earlier = own] = [this.task.newestInput(), this.#committedFuture]
+    return earlier.timestamp > own.timestamp ? earlier : own
   }
 
   /** Returns the highest time that an operator has observed, or null if none keeps a time. */
@@ -227,7 +242,9 @@ export class ActiveTask {
   /** Restores the observed times from offset metadata. */
   #observe(metadata: string | undefined): void {
     const { observedTimes } = this.task
-    for (const [name, ms] of timesOf(metadata).times) {
+    const { times, future } = timesOf(metadata)
+    if (future && future.timestamp > this.newestInput().timestamp) this.#committedFuture = future
+    for (const [name, ms] of times) {
       observedTimes.set(name, { ms: Math.max(ms, observedTimes.get(name)?.ms ?? 0) })
     }
   }

@@ -17,6 +17,10 @@ export const FUTURE_TIME_REMEDY =
   "Correct the producer's clock, or make the timestamp extractor replace such times, or throw so " +
   'that unreadableRecords applies'
 
+export function isFutureTime(timestamp: number, now: number): boolean {
+  return timestamp > now + CLOCK_SKEW_MS
+}
+
 interface LateRecords {
   count: number
   maxBehindMs: number
@@ -51,7 +55,7 @@ export class DropWarnings implements DropListener {
     input: () => RecordMetadata | null,
   ): void {
     const { clock, warnings } = this.#options
-    const isFuture = streamTime > clock.now() + CLOCK_SKEW_MS
+    const isFuture = isFutureTime(streamTime, clock.now())
     const cause = `${isFuture ? 'future' : 'late'} ${store}`
     if (warnings.has(cause)) return
     let late = this.#late.get(cause)

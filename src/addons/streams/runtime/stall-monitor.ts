@@ -62,7 +62,7 @@ export class StallMonitor {
     this.#alarm = null
   }
 
-  /** Begins a wait. If one with the same ID has not ended, as after a failed attempt, it continues. */
+  /** Begins a wait, or continues the one with the same ID, as after a failed attempt. */
   begin(wait: Wait): void {
     this.#put(wait, false)
   }

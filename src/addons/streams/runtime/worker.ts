@@ -85,7 +85,7 @@ export class Worker {
    * start of a rebalance until `open` has read its result.
    */
   #assigned: readonly PlannedTask[] | undefined
-  /** The groups of the last assignment. A failed delivery counts as a wait while its group stays. */
+  /** The groups of the last assignment. A failed delivery remains a wait while its group stays. */
   #assignedKeys = new Set<number | string>()
   /** The output topics that are known to exist. */
   readonly #targets = new Set<string>()
