@@ -12,6 +12,7 @@ export interface Scene {
   readonly pick: <T>(options: readonly T[]) => T
   /** The topic that has its partition 1 on node 2, or null if there is no such node. */
   readonly remote: string | null
+  readonly create: (topic: string) => Promise<void>
   readonly internal: readonly string[]
   /** Sends one input to partition 0. Returns its ID and the words that name it. */
   readonly send: (
@@ -43,14 +44,14 @@ export const having = (...parts: string[]) =>
   new RegExp(parts.map((part) => `(?=.*(${part}))`).join(''))
 
 export const MISTAKES: Record<string, (scene: Scene) => Promise<Mistake>> = {
-  async missingTopic({ stage, pick }) {
+  async missingTopic({ stage, pick, create }) {
     const topic = pick([...SOURCES, ...OUTPUTS])
     await stage.remove(topic)
     return {
       message: having(`\\b${topic}\\b`, 'not exist'),
       isAlwaysReported: SOURCES.includes(topic),
       unavailable: [topic],
-      repair: () => stage.create(topic, 2),
+      repair: () => create(topic),
     }
   },
   async deletedInternalTopic({ stage, pick, internal, mayLose }) {
@@ -60,13 +61,13 @@ export const MISTAKES: Record<string, (scene: Scene) => Promise<Mistake>> = {
     if (topic.endsWith('repartition')) mayLose(message)
     return { message }
   },
-  async recreatedSource({ stage, pick, send, mayLose, unnoticed }) {
+  async recreatedSource({ stage, create, pick, send, mayLose, unnoticed }) {
     const topic = pick(SOURCES)
     const message = having(topic, 'recreated')
     await unnoticed(async () => {
       mayLose(message, [(await send(topic)).id])
       await stage.remove(topic)
-      await stage.create(topic, 2)
+      await create(topic)
     })
     return { message }
   },

@@ -62,15 +62,15 @@ async function setUp(seed: number) {
     cluster.boot(2)
     await cluster.running(2)
   }
-  for (const topic of [...SOURCES, ...OUTPUTS])
-    await cluster.createTopic(topic, [1], [topic === remote ? 2 : 1])
+  const create = (topic: string) => cluster.createTopic(topic, [1], [topic === remote ? 2 : 1])
+  for (const topic of [...SOURCES, ...OUTPUTS]) await create(topic)
   const network = { [NETWORK]: new NodeNetwork(cluster.wires, APP_HOST, cluster.clock) }
   const start = () =>
     stage.start((builder) => define(builder.stream(SOURCES, timed)).to('out', text), {
       ...options,
       ...network,
     })
-  return { stage, pick, remote, internal, mistakes, options, start, shape }
+  return { stage, pick, remote, create, internal, mistakes, options, start, shape }
 }
 
 /** Sends inputs, and finds out what became of them. */
