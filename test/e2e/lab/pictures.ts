@@ -69,6 +69,15 @@ const MOMENTS: Record<string, Moment> = {
   segments: { lesson: '05-retention', steps: 2, clicks: ['[data-open="settings orders"]'] },
   compacted: { lesson: '06-compaction', steps: 3 },
   behind: { lesson: '07-replicas', steps: 2 },
+  cut: {
+    lesson: '07-replicas',
+    steps: 1,
+    then: [
+      ['set min.insync.replicas=3 for orders', 2000],
+      ['cut the link from 1 to 3', 100],
+      ['write "tea"', 40_000],
+    ],
+  },
   acknowledged: { lesson: '08-acks', steps: 2 },
   killed: { lesson: '08-acks', steps: 3, clicks: ['[data-open="node 1"]'] },
   lost: { lesson: '08-acks', steps: 4 },
