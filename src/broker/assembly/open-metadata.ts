@@ -69,6 +69,7 @@ export function openMetadata(
     voterEndpoints: listeners.endpoints(true, env.network.hostName ?? 'localhost'),
     failed,
     starved: (log, failure) => partitions.resourceWaiter.add(log, failure),
+    sessionExpired: (brokerId, why) => env.log.info(`fencing broker ${brokerId}: ${why}`),
     report: (report) => env.log.warn(`${report.what}: ${report.file}`),
   })
   return metadata

@@ -25,6 +25,8 @@ export class BrokerHeartbeatManager {
   readonly #leftAt = new Map<number, number>()
   /** The brokers whose last heartbeat has not been answered yet. */
   readonly #waiting = new Set<number>()
+  /** For each broker whose session was shortened, the event that caused it. */
+  readonly #shortenedBy = new Map<number, string>()
   readonly #limits: SessionLimits
 
   constructor(limits: SessionLimits) {
@@ -38,7 +40,7 @@ export class BrokerHeartbeatManager {
    */
   begin(state: MetadataState, now: number, predecessor: number): void {
     for (const { id, fenced } of state.brokers.values()) if (!fenced) this.heard(id, now)
-    this.disconnected(predecessor, now)
+    this.disconnected(predecessor, now, 'its node was replaced as the active controller')
   }
 
   /**
@@ -56,14 +58,26 @@ export class BrokerHeartbeatManager {
 
   heard(brokerId: number, now: number): void {
     const { sessionMs, ownBroker } = this.#limits
+    this.#shortenedBy.delete(brokerId)
     this.#ends.set(brokerId, brokerId === ownBroker ? Infinity : now + sessionMs)
   }
 
   /** Shortens the session after the broker's side closed its heartbeat connection. */
-  disconnected(brokerId: number, now: number): void {
+  disconnected(brokerId: number, now: number, event = 'its connection closed'): void {
     this.#waiting.delete(brokerId)
     const end = this.#ends.get(brokerId)
-    if (end !== undefined) this.#ends.set(brokerId, Math.min(end, now + this.#limits.reconnectMs))
+    if (end === undefined || end <= now + this.#limits.reconnectMs) return
+    this.#ends.set(brokerId, now + this.#limits.reconnectMs)
+    this.#shortenedBy.set(brokerId, event)
+  }
+
+  /** Returns the reason why a broker's session has expired, for the log. */
+  describeExpiry(brokerId: number): string {
+    const { sessionMs, reconnectMs } = this.#limits
+    const event = this.#shortenedBy.get(brokerId)
+    if (event === undefined)
+      return `no heartbeat within ${sessionMs} ms (broker.session.timeout.ms)`
+    return `no heartbeat within ${reconnectMs} ms after ${event}`
   }
 
   /**

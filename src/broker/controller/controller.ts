@@ -46,6 +46,8 @@ export interface ControllerOptions {
   readonly sessions: SessionLimits
   /** Returns the previous quorum leader, or -1 if it is unknown. */
   readonly predecessor: () => number
+  /** Called when the controller decides to fence a broker that sends no heartbeats. */
+  sessionExpired?(brokerId: number, why: string): void
   readonly elections: ElectionIntervals
   readonly tokens: TokenRules
   /** Whether the file system of the data directory is case-insensitive. */
@@ -117,6 +119,7 @@ export function controllerMachine<Token>(
           // one left.
           const expired = sessions.nextExpired(state, now)
           if (expired === undefined) return { records: [], effects: scheduleSessionCheck() }
+          options.sessionExpired?.(expired, sessions.describeExpiry(expired))
           const again = { kind: 'timer' as const, key: SESSIONS, at: now }
           return {
             records: fenceExpiredBroker(state, expired, options.validators),

@@ -76,6 +76,7 @@ export interface MetadataOptions {
    * snapshot does not preserve.
    */
   mayForget?(): boolean
+  sessionExpired?(brokerId: number, why: string): void
   logDirectories: OwnRegistrationsOptions['logDirectories']
   /** The endpoints of this node's controller. Empty if it has no listener. */
   readonly controllerEndpoints: readonly EndpointImage[]
@@ -222,6 +223,7 @@ export class Metadata {
         nextOffset: () => this.#raft.logEndOffset(),
         sessions: options.cluster?.sessions ?? NO_SESSIONS,
         predecessor: () => this.#otherLeaderId,
+        sessionExpired: (brokerId, why) => options.sessionExpired?.(brokerId, why),
         elections: options.cluster?.elections ?? NO_ELECTIONS,
         tokens: options.tokens ?? NO_TOKENS,
         fetchedEnd: (id) =>

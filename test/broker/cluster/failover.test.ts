@@ -91,3 +91,14 @@ test("only the paused controller's own broker is fenced after a controller failo
   expect([...fenced]).toEqual([controller])
   expect(bench.failures).toEqual([])
 })
+
+test('the controller logs why it fences a broker', async () => {
+  const cluster = await ClusterHarness.start({ voters: 1 })
+  cluster.pause(2)
+  await cluster.kill(3)
+  await cluster.pass(15_000)
+  expect(cluster.lines.filter((line) => line.includes('fencing'))).toEqual([
+    expect.stringContaining('broker 3: no heartbeat within 300 ms after its connection closed'),
+    expect.stringContaining('broker 2: no heartbeat within 9000 ms (broker.session.timeout.ms)'),
+  ])
+})
