@@ -147,7 +147,7 @@ async function deletedRecords(stage: Stage, [a, b, c]: Trio, random: Random): Pr
   if (hasDiverged) await stage.finish('the batch', fill(stage, 'trimmed', 1, { records: 20 }))
   await deleteRecords(stage, 'trimmed', 2 + below(random, 9))
   // A slow follower reports its position long before it learns the leader's log start offset.
-  if (!hasDiverged) slowDown(stage, a, 200)
+  if (!hasDiverged) slowDown(stage, a, b === stage.controller ? 200 : 1000, b)
   await start(stage, a)
 }
 
@@ -156,9 +156,11 @@ function cut({ cluster }: Stage, a: number, b: number): void {
   cluster.wires.cut(b, a)
 }
 
-function slowDown({ cluster: { wires }, slow }: Stage, id: number, ms: number): void {
+/** Slows down the node's links, or only the one to `peer`. */
+function slowDown({ cluster: { wires }, slow }: Stage, id: number, ms: number, peer = id): void {
   const before = wires.delayMs
-  wires.delayMs = (from, to) => (from === id || to === id ? ms : before(from, to))
+  wires.delayMs = (from, to) =>
+    [id, peer].every((one) => one === from || one === to) ? ms : before(from, to)
   slow.add(id)
 }
 

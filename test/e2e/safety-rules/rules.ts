@@ -381,7 +381,7 @@ const lastingFaults: readonly Rule[] = [
     file: 'src/broker/partition/replica-tracker.ts',
     text: 'if (hasDeletedRecords(follower.logStartOffset, log.start)) return false',
     broken: '',
-    ...byLastingRuns(16),
+    ...byLastingRuns(33),
   },
   {
     name: 'lasting faults: reads do not wait for followers',
