@@ -46,10 +46,10 @@ const OF_TOPICS: Record<string, Mistake> = {
     const then = { error: 'TOPIC_AUTHORIZATION_FAILED' }
     return injected(world, /TOPIC_AUTHORIZATION_FAILED/, { api: apiOf(topic), topic, then })
   },
-  async hidden(world, topic) {
-    const then = { error: 'TOPIC_AUTHORIZATION_FAILED' }
-    const rules = [apiOf(topic), 'Metadata'].map((api) => ({ api, topic, then }))
-    return injected(world, /TOPIC_AUTHORIZATION_FAILED/, ...rules)
+  async hidden(world, topic, send) {
+    world.hidden.add(topic)
+    const { cause, repair } = await OF_TOPICS.denied(world, topic, send)
+    return { cause, repair: () => [repair(), world.hidden.delete(topic)] }
   },
   async degraded(world, topic) {
     const error = topic === 'commands' ? 'KAFKA_STORAGE_ERROR' : 'NOT_ENOUGH_REPLICAS'
@@ -94,7 +94,7 @@ const OTHERS: Record<string, Mistake> = {
     mqtt.isFrozen = true
     return {
       cause: /broker is not responding/,
-      repair: () => [(mqtt.isFrozen = false), mqtt.cut()],
+      repair: () => mqtt.thaw(),
     }
   },
   async secondBridge(world, _, send) {
@@ -202,16 +202,17 @@ test.each(seedsOf(1, 96))('input moves, or a warning says why, with seed %i', as
     world.mqtt.publish('in/lamps/0', 'not JSON')
     await world.pass(1500)
     check((await waiting()).length === 0, 'The bridge has not recovered')
-    const stalls = world.warnings().filter((one) => /^Cannot \w+ (to )?Kafka topic/.test(one))
-    const causes = stalls.map((one) => `${one.split(',')[0]} ${one.split('. ').at(-1)}`)
-    check(new Set(causes).size === causes.length, 'A warning is repeated')
-    for (const stall of stalls) {
-      const end = new RegExp(`${/Kafka topic \w+/.exec(stall)![0]}.* again$`)
-      check(
-        world.lines.some(({ text }) => end.test(text)),
-        `No end of: ${stall}`,
-      )
+    // Each cause has one remedy, which ends its warning.
+    const open = new Map()
+    for (const { level, text } of world.lines) {
+      const topic = /Kafka topic (\w+)/.exec(text)?.[1]
+      if (level === 'info') open.delete(topic)
+      if (topic === undefined || !text.startsWith('Cannot')) continue
+      const [remedy, earlier] = [text.split('. ').at(-1), open.get(topic) ?? []]
+      check(!earlier.includes(remedy), 'A warning is repeated')
+      open.set(topic, [...earlier, remedy])
     }
+    check(open.size === 0, 'A warning has no end')
     // The warning about a second bridge ends when a connection has lasted.
     if (history.at(-1).startsWith('second')) await world.pass(12_000)
     world.lines.length = 0

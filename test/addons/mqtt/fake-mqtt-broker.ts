@@ -46,6 +46,7 @@ export class FakeMqttBroker {
   /** Drops messages even if the session has no subscription at all. */
   needsSubscription = false
   readonly #retained = new Map<string, string>()
+  readonly #ignored = new Set<PacketLink>()
   #link: PacketLink | null = null
   #nextId = 1
   readonly #ids = new Map<string, number>()
@@ -115,6 +116,13 @@ export class FakeMqttBroker {
     this.#link!.sendBytes(bytes)
   }
 
+  /** Ends a freeze, and closes the connections that have lost packets to it. */
+  thaw(): void {
+    this.isFrozen = false
+    for (const link of this.#ignored) link.destroy(null)
+    this.cut()
+  }
+
   /** Breaks the connection. */
   cut(): void {
     this.#link?.destroy(null)
@@ -128,7 +136,7 @@ export class FakeMqttBroker {
   }
 
   #receive(link: PacketLink, packet: Packet): void {
-    if (this.isFrozen) return
+    if (this.isFrozen) return void this.#ignored.add(link)
     if (packet.cmd === 'connect') {
       this.levels.push(packet.protocolVersion!)
       const isFive = packet.protocolVersion === 5

@@ -24,11 +24,14 @@ export async function prepareBridge(isFive = true) {
   const faults = new Faults()
   /** The topics whose partition 0 has no leader. */
   const offline = new Set<string>()
+  /** The topics that the bridge may not describe. */
+  const hidden = new Set<string>()
   const arrived = (request) => {
     if (request.clientId !== 'samsa-mqtt') return null
     const isMetadata = request.api.name === 'Metadata'
     return (
-      faults.meet(request) ?? (isMetadata ? { reply: (one) => withOffline(one, offline) } : null)
+      faults.meet(request) ??
+      (isMetadata ? { reply: (one) => withFaults(one, offline, hidden) } : null)
     )
   }
   const harness = await BrokerHarness.start({ set: SETTINGS, interceptor: { arrived } })
@@ -65,6 +68,7 @@ export async function prepareBridge(isFive = true) {
     mqtt,
     faults,
     offline,
+    hidden,
     existing,
     lines,
     done,
@@ -107,9 +111,12 @@ export async function prepareBridge(isFive = true) {
   }
 }
 
-function withOffline(reply, offline) {
+function withFaults(reply, offline, hidden) {
   const leaderless = { leaderId: -1, errorCode: errors.LEADER_NOT_AVAILABLE }
   const topics = reply.topics.map((topic) => {
+    if (hidden.has(topic.name)) {
+      return { ...topic, errorCode: errors.TOPIC_AUTHORIZATION_FAILED, partitions: [] }
+    }
     if (!offline.has(topic.name)) return topic
     const partitions = topic.partitions.map((one, i) => (i === 0 ? { ...one, ...leaderless } : one))
     return { ...topic, partitions }
