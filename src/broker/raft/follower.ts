@@ -31,6 +31,8 @@ export class RaftFollower {
   readonly #raft: KafkaRaftClient
   readonly #options: RaftOptions & { readonly network: QuorumNetwork }
   #state: 'idle' | 'busy' | 'stopped' = 'idle'
+  /** The node to which the request in flight was sent. */
+  #asked: number | undefined
   #download: SnapshotDownload | undefined
   /** The leader's last reported high watermark, or Infinity until it has reported one. */
   leaderHighWatermark = Infinity
@@ -47,6 +49,7 @@ export class RaftFollower {
 
   /** Starts a fetch if this node should be fetching and has none in flight. */
   poll(): void {
+    this.#abandonOutdatedRequest()
     if (this.#state !== 'idle') return
     const source = this.#source()
     if (source === undefined) return
@@ -55,8 +58,21 @@ export class RaftFollower {
     if (this.#isUnsynced() && this.#raft.log.isOpen) return this.#syncThenPoll()
     const { epoch } = this.#raft.quorum
     if (this.#download?.isFrom(source, epoch) === false) this.#dropDownload()
+    this.#asked = source
     if (this.#download === undefined) this.#fetch(source, epoch)
     else this.#fetchSnapshot(source, epoch, this.#download)
+  }
+
+  /**
+   * Fails a request to any node but the known leader. That node may hang, and the new leader cannot
+   * commit until its followers fetch.
+   */
+  #abandonOutdatedRequest(): void {
+    const asked = this.#asked
+    const { role, leaderId } = this.#raft.quorum
+    if (asked === undefined || role.name !== 'follower' || asked === leaderId) return
+    this.#asked = undefined
+    this.#raft.linkTo(asked, 'fetches').close(false)
   }
 
   /**
@@ -97,6 +113,7 @@ export class RaftFollower {
       forgottenTopicsData: [],
     })
     this.#raft.linkTo(source, 'fetches').call({ api: Fetch, draft, isKept: true }, (result) => {
+      this.#asked = undefined
       if (this.#state === 'stopped') return
       if (!('reply' in result)) return this.#later()
       const answer = result.reply.responses[0]?.partitions[0]
@@ -263,6 +280,7 @@ export class RaftFollower {
     this.#raft
       .linkTo(source, 'fetches')
       .call({ api: FetchSnapshot, draft, isKept: true }, (result) => {
+        this.#asked = undefined
         if (this.#state === 'stopped') return
         if (!('reply' in result)) return this.#later()
         const answer = result.reply.topics[0]?.partitions[0]

@@ -102,3 +102,18 @@ test('the controller logs why it fences a broker', async () => {
     expect.stringContaining('broker 2: no heartbeat within 9000 ms (broker.session.timeout.ms)'),
   ])
 })
+
+test.each([1, 2, 3, 4, 5, 6, 7, 8])(
+  "seed %i: a fetch from a paused controller does not delay its successor's first commit",
+  async (seed) => {
+    const cluster = await ClusterHarness.start({ seed })
+    cluster.wires.delayMs = () => 3
+    await cluster.createTopic('t', NODES)
+    const paused = controllerOf(cluster)
+    const others = NODES.filter((id) => id !== paused)
+    cluster.pause(paused)
+    await cluster.until(() => others.some((id) => cluster.node(id)!.parts!.quorum.raft.isLeader()))
+    await cluster.pass(500)
+    expect(cluster.metadata!.brokers.get(paused)!.fenced).toBe(true)
+  },
+)
