@@ -13,6 +13,7 @@ export interface SimulatedGroup {
   readonly group: string
   /** Makes a member join, leave or crash. */
   act(): void
+  addMember?(): void
   /**
    * Removes the members' processing delays. Otherwise they would keep writing state for minutes.
    */

@@ -55,8 +55,8 @@ export class MemberPool<Member extends PoolMember> {
   /** Makes one member join, leave or crash. */
   act(): void {
     const { random, note } = this.#options
-    const isFull = this.#present.length === MAX_MEMBERS
-    if (this.#present.length === 0 || (!isFull && below(random, 2) === 0)) return this.#join()
+    const isFull = this.#present.length >= MAX_MEMBERS
+    if (this.#present.length === 0 || (!isFull && below(random, 2) === 0)) return this.add()
     const [gone] = this.#present.splice(below(random, this.#present.length), 1)
     const { name, member, process } = gone!
     if (below(random, 2) === 0) {
@@ -71,10 +71,11 @@ export class MemberPool<Member extends PoolMember> {
 
   /** Ensures that the group has at least one member. */
   finish(): void {
-    if (this.#present.length === 0) this.#join()
+    if (this.#present.length === 0) this.add()
   }
 
-  #join(): void {
+  /** Makes another member join. */
+  add(): void {
     const { cluster, nodes, firstId, kind, note, join } = this.#options
     const id = firstId + this.#count++
     const name = `${kind} ${id}`

@@ -35,6 +35,10 @@ export class SimulatedReaders {
     this.#pool.act()
   }
 
+  addMember(): void {
+    this.#pool.add()
+  }
+
   /** Ensures that the group has a member to read the remaining records. */
   finish(): void {
     this.#pool.finish()

@@ -49,6 +49,8 @@ export class Applications {
     const transactor = this.#transactor
     if (!this.#mustProgress()) return this.#stage.note('the faults may block the applications')
     this.act()
+    // Like a Java consumer, a member waits minutes for a JoinGroup response from a paused broker.
+    if (this.#type === 'classic') this.group.addMember?.()
     transactor.finish()
     this.group.finish()
     const leaders = cluster.metadata!.topicsByName.get(TOPIC)!.partitions.map((one) => one.leader)
