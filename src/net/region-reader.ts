@@ -7,6 +7,11 @@ import type { ReadableRegion } from './network.ts'
 import type { ReadPace } from './read-pace.ts'
 
 const PIECE_BYTES = 256 * 1024
+/**
+ * For regions that may be truncated, and so cannot use zero-copy. Only the few followers read
+ * them, so larger pieces cost little memory, and save three of four switches to a worker thread.
+ */
+const UNREPLICATED_PIECE_BYTES = 1024 * 1024
 
 export interface RegionPiece {
   /** The caller that takes the piece must return this buffer to the pool. */
@@ -64,7 +69,8 @@ export class RegionReader {
    */
   readAhead(): void {
     const { region, pool, monotonic } = this.#options
-    const length = Math.min(PIECE_BYTES, region.byteLength - this.#from)
+    const maxBytes = region.descriptor < 0 ? UNREPLICATED_PIECE_BYTES : PIECE_BYTES
+    const length = Math.min(maxBytes, region.byteLength - this.#from)
     if (this.#state !== 'idle' || length === 0) return
     const piece = { buffer: pool.take(length), length }
     this.#piece = piece

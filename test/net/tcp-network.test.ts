@@ -211,7 +211,8 @@ test('reads file chunks synchronously while reads are fast, until one is slow', 
   const clock = new VirtualClock()
   const region = (pieces: number): FakeRegion =>
     new FakeRegion(pattern(pieces * PIECE), { mayWait: true })
-  const regions = [region(8), region(4), region(4), region(1)]
+  // A background read of a region without a descriptor covers four pieces.
+  const regions = [region(32), region(4), region(10), region(1)]
   const [unknown, quick, slow, behind] = regions
   const slowRead = slow!.readInto.bind(slow)
   slow!.readInto = (buffer, offset, from, length) => {
