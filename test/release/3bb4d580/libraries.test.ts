@@ -27,6 +27,7 @@ test('a client fetches batches with the functions for whole frames', async () =>
   socket.write(protocol.encodeRequest(protocol.Fetch, 4, { correlationId: 7 }, request))
 
   const { value: frame } = await protocol.readFrames(socket, 10_000).next()
+  if (!frame) throw new Error('The broker closed the connection')
   const { correlationId, response } = protocol.decodeResponse(protocol.Fetch, 4, frame)
   expect(correlationId).toBe(7)
   const batches = [...protocol.intactBatches(response.responses[0].partitions[0].records)]
