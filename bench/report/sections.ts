@@ -88,6 +88,18 @@ machines.`,
     workloads: ['replicated-50', 'replicated'],
     pictures: [],
   },
+  {
+    title: 'Recovery from faults',
+    text: `Both clusters have three nodes, \`broker.session.timeout.ms=6000\` and \`broker.heartbeat.interval.ms=500\`. Every 10 ms, a
+client looks up the leaders of three partitions and writes to them with \`acks=all\`. A gap is the longest time in which one
+partition acknowledges nothing. A client library adds its own timeouts to that. The killed or paused broker is not the
+active controller. A rolling restart waits for a full ISR after each broker.
+
+For the copy, a reassignment adds a third replica to 6 partitions whose records are in the page cache. The clock stops when
+that replica is in every ISR. Meanwhile, a quiet topic on all three brokers gets a write with \`acks=all\` every 5 ms.`,
+    workloads: ['failover', 'catch-up'],
+    pictures: [],
+  },
 ]
 
 /** For each workload, the anchor of its CPU profile in bench/README.md. */
@@ -110,4 +122,5 @@ export const PROFILES: Readonly<Record<string, string>> = {
   'old-on-disk': 'producing-while-consumers-catch-up',
   'replicated-50': 'replication',
   replicated: 'replication',
+  'catch-up': 'replication',
 }

@@ -33,6 +33,7 @@ const JVM_OPTIONS = [
 export async function apachePlace(
   config: Readonly<Record<string, string>>,
   tls?: TlsListener,
+  jvm: readonly string[] = JVM_OPTIONS,
 ): Promise<Place> {
   requireTool('java', ['-version'])
   const home = mkdtempSync(path.join(tmpdir(), 'apache-bench-'))
@@ -52,7 +53,7 @@ export async function apachePlace(
     port,
     dataDir,
     async start() {
-      const args = [...JVM_OPTIONS, ...java, 'kafka.Kafka', properties]
+      const args = [...jvm, ...java, 'kafka.Kafka', properties]
       const logFile = path.join(home, 'server.log')
       const program = startProgram('java', args, { logFile, cwd: home })
       await program.ready(/Kafka Server started/, START_MS)

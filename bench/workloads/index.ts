@@ -6,6 +6,7 @@ import { groupIdle, groupLeave } from './groups.ts'
 import { memory } from './memory.ts'
 import { oldCached, oldOnDisk } from './old-records.ts'
 import { produce, produceFirst, produceLz4 } from './produce.ts'
+import { catchUp, failover } from './recovery.ts'
 import { replicated, replicatedSteady } from './replicated.ts'
 import { single, small } from './requests.ts'
 import { suite } from './suite.ts'
@@ -38,4 +39,6 @@ export const WORKLOADS: readonly Workload[] = [
   consumeTls,
   replicatedSteady,
   replicated,
+  failover,
+  catchUp,
 ]

@@ -3,7 +3,7 @@
 import { countLoad, figuresOf, type Load, runLoad } from '../method/load.ts'
 import { createTopics } from '../method/raw.ts'
 import { TOPIC_SETTINGS } from '../servers/settings.ts'
-import { startThree } from '../servers/three.ts'
+import { ReplicatedCluster } from '../servers/three.ts'
 import type { Measurement, Size, Target, Workload } from '../workload.ts'
 import { unknownSteal } from './shapes.ts'
 
@@ -11,22 +11,22 @@ const PARTITIONS = 6
 const BYTES = 1000
 
 async function measure({ peer }: Target, size: Size): Promise<Measurement> {
-  const nodes = await startThree(peer)
-  const cluster = { ...nodes.first, bootstrap: nodes.bootstrap }
+  const nodes = await ReplicatedCluster.start(peer)
+  const cluster = nodes.node(1)
   const loadOf = (topic: string, records: number): Load => {
     const options = { topic, records, bytes: BYTES, partitions: PARTITIONS, acks: 'all' }
     return { program: 'clients', mode: 'produce', options: { ...options, rate: size['rate'] ?? 0 } }
   }
   try {
     const shape = { partitions: PARTITIONS, settings: TOPIC_SETTINGS, replicationFactor: 3 }
-    await createTopics(nodes.bootstrap, ['warm', 'counted'], shape)
+    await createTopics(cluster.bootstrap, ['warm', 'counted'], shape)
     await runLoad(cluster, loadOf('warm', size['warmUp']!))
     const records = size['records']!
     const load = loadOf('counted', records)
     const counted = await countLoad(cluster, load, 3 * records * BYTES, nodes.pids)
     return { figures: figuresOf(counted), steal: unknownSteal }
   } finally {
-    await nodes.stop()
+    await nodes.remove()
   }
 }
 
@@ -42,6 +42,7 @@ export const replicated: Workload = {
       unit: 'MB/s',
       better: 'more',
       digits: 0,
+      goal: { ratioAtLeast: 2 },
     },
     { figure: 'cpuPerGb', what: 'Full speed: CPU of all brokers', unit: 's/GB', better: 'less' },
   ],
