@@ -241,6 +241,14 @@ export const STAGES: readonly Stage[] = [
     fullNeeds: [...JAVA, 'unshare', 'ip'],
   },
   {
+    name: 'node-clients',
+    covers:
+      "runs the Node.js guide's test with Confluent's and Platformatic's clients on Node.js 22",
+    command: tsx('test/e2e/guides/node-clients/main.ts'),
+    sources: ['src/testing/', 'docs/guides/nodejs.md', 'docs/reference/nodejs-clients.md'],
+    needs: ['micromamba', 'g++', 'make', 'python3'],
+  },
+  {
     name: 'spring',
     covers: 'tests @SamsaKafka and @EmbeddedKafka on Spring Boot 2 to 4, and runs the example',
     command: 'bash sdks/java/spring-tests/run.sh && bash examples/testing/play.sh spring',
@@ -385,6 +393,7 @@ export const STAGES: readonly Stage[] = [
       'src/client/',
       'src/testing/hazards/',
       'src/addons/streams/',
+      'src/addons/mqtt/',
     ],
     skipsBuild: true,
   },
@@ -395,12 +404,18 @@ export const STAGES: readonly Stage[] = [
       '--quorum': 20_000,
       '--groups': '10 * ${SIM_SEEDS:-300}',
       '--nodes 3': '${SIM_SEEDS:-300}',
+      '--lasting': '${SIM_SEEDS:-300}',
       '--elr': 50,
       '--voters': 50,
       '--dirs': 50,
       '--nodes 5 --moves': 50,
     }),
-    short: sim({ '--quorum': 200, '--groups': 5, '--elr --voters --dirs --moves --minutes 1': 1 }),
+    short: sim({
+      '--quorum': 200,
+      '--groups': 5,
+      '--lasting': 5,
+      '--elr --voters --dirs --moves --minutes 1': 1,
+    }),
     sources: [
       ...LOGS,
       ...REPLICATION,
@@ -440,6 +455,14 @@ export const STAGES: readonly Stage[] = [
     short: interop('cluster --seed=$SEED --minutes=0.25'),
     sources: [...REPLICATION, 'src/net/link.ts', 'src/cli/cluster/'],
     needs: [...JAVA, ...LIBRDKAFKA],
+  },
+  {
+    name: 'cluster-faults',
+    covers: 'compares three nodes with three of Apache Kafka under the same lasting faults',
+    command: tsx('test/e2e/cluster-faults/main.ts'),
+    short: tsx('test/e2e/cluster-faults/main.ts below-min-isr'),
+    sources: [...REPLICATION, 'src/broker/machine/', 'src/broker/coordinator/', 'src/net/link.ts'],
+    needs: JAVA,
   },
   {
     name: 'hand-over',
