@@ -130,7 +130,7 @@ export function rejectCombination(
   throw new ToolFailure(`Option "[${used}]" can't be used with option "[${wrong}]"`)
 }
 
-/** Throws ToolFailure if one of the options is given. The message is that of Kafka's option parser. */
+/** Throws ToolFailure if one of the options is given, with Apache Kafka's message. */
 export function rejectUnavailable(options: ToolOptions, names: readonly string[]): void {
   const wrong = names.filter((name) => options.has(name))
   if (wrong.length === 0) return

@@ -3,7 +3,7 @@ import { usageFailure } from '../../config/start-failure.ts'
 
 /**
  * Throws StartFailure if one of the named options was given. A destructive action must not ignore
- * an option, because the user may expect it to limit the action, as --dry-run or --partitions would.
+ * an option, because the user may expect it to limit the action, as --dry-run would.
  */
 export function rejectOptions<Options extends object>(
   command: string,
