@@ -128,14 +128,21 @@ async function extraPartition(player: Player, replicas: number[]): Promise<Parti
     ...KEEP_RECORDS,
     'min.insync.replicas': '1',
   })
-  await write(player, target, 'first')
+  const leader = replicas.find((node) => player.client.running().includes(node))!
+  await write(player, target, leader, 'first')
   return target
 }
 
 /** Writes exactly one record, and waits until it is replicated. A retry with acks=all could repeat it. */
-async function write({ client }: Player, target: Partition, value: string): Promise<void> {
-  const { baseOffset } = await client.retry('Produce', (node) =>
-    client.produce(node, target, batchOf([value]), { acks: 1 }),
+async function write(
+  { client }: Player,
+  target: Partition,
+  leader: number,
+  value: string,
+): Promise<void> {
+  await client.waitFor('the leader', ({ leaderId }) => leaderId === leader, target.topic)
+  const { baseOffset } = await client.retry('Produce', () =>
+    client.produce(leader, target, batchOf([value]), { acks: 1 }),
   )
   await client.retry('the high watermark', async (node) => {
     const fetched = await client.fetch(node, target, baseOffset)
@@ -148,15 +155,15 @@ async function electStaleFollower(player: Player): Promise<string> {
   const { client, nodes, proxies } = player
   const target = await extraPartition(player, [1, 2])
   proxies.cut(replicationOf(1, 2))
-  await write(player, target, 'only on node 1')
+  await write(player, target, 1, 'only on node 1')
   await nodes.kill(1)
   await client.waitFor('no leader', ({ leaderId }) => leaderId === -1, target.topic)
   await client.elect(target, 'unclean')
-  await write(player, target, 'after the election')
+  await write(player, target, 2, 'after the election')
   proxies.repair()
   await nodes.restore(1)
   await client.restoreLeaders()
-  await write(player, target, 'last')
+  await write(player, target, 1, 'last')
   return valuesIn((await client.retry('Fetch', () => client.fetch(1, target))).records).join()
 }
 
@@ -188,6 +195,6 @@ async function deleteWhileDown(player: Player, delayMs: number): Promise<string>
   proxies.delayResponses(replicationOf(1, 2), delayMs)
   await client.elect(target, 'preferred')
   proxies.repair()
-  await write(player, target, 'second')
+  await write(player, target, 2, 'second')
   return String((await client.retry('Fetch', () => client.fetch(2, target, 1))).logStartOffset)
 }
