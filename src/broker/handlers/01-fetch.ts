@@ -379,6 +379,11 @@ class PendingFetch implements ReadWaiter {
     if (throttle?.names(partition) !== true || !throttle.isExceeded()) return undefined
     const isInSync = partition.replicas?.assignment.isr.includes(this.#replicaId) === true
     if (isInSync) return undefined
+    // Without an error, the fetch offset counts as the follower's progress.
+    const { logStartOffset, logEndOffset } = partition.log
+    if (asked.fetchOffset < logStartOffset || asked.fetchOffset > logEndOffset) {
+      return this.#failed(asked, errors.OFFSET_OUT_OF_RANGE)
+    }
     return { asked, reply: withoutRecords(asked.partition, partition), records: null }
   }
 

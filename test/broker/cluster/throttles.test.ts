@@ -1,6 +1,7 @@
 // Tests replication throttles on three nodes in one process.
 import { expect, test } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
+import { Fetch } from '../../../protocol/api/01-fetch.ts'
 import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
 import { AlterPartitionReassignments } from '../../../protocol/api/45-alter-partition-reassignments.ts'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
@@ -9,7 +10,7 @@ import { AlterClientQuotas } from '../../../protocol/api/49-alter-client-quotas.
 import { errors } from '../../../protocol/errors.ts'
 import { batchOf } from '../../support/batches.ts'
 import { ClusterHarness } from '../../support/cluster-harness.ts'
-import { produced, produceDraft } from '../../support/requests.ts'
+import { fetchDraft, fetched, produced, produceDraft } from '../../support/requests.ts'
 
 const [TOPIC, BROKER] = [2, 4]
 
@@ -102,4 +103,24 @@ test('controller_mutation_rate is enforced across the whole cluster', async () =
   const refused = await create(3, 'c', 1)
   expect(refused.errorCode).toBe(errors.THROTTLING_QUOTA_EXCEEDED)
   expect(refused.throttleTimeMs).toBeGreaterThan(5000)
+})
+
+test('rejects a throttled Fetch beyond the log end, which would count as caught up', async () => {
+  const cluster = await ClusterHarness.start({ voters: 1 })
+  await cluster.createTopic('t', [1, 2])
+  await cluster.stop(2)
+  await alter(cluster, TOPIC, 't', { 'leader.replication.throttled.replicas': '*' })
+  await alter(cluster, BROKER, '1', { 'leader.replication.throttled.rate': '1' })
+  await write(cluster, 1000)
+  const fetchAt = (fetchOffset: number) => {
+    const topics = [
+      { topic: 't', partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: 1 }] },
+    ]
+    return fetched(
+      cluster.link(1).ask(Fetch, 12, { ...fetchDraft('t'), replicaId: 2, maxWaitMs: 0, topics }),
+    )
+  }
+  expect(fetchAt(0).records).not.toHaveLength(0)
+  expect(fetchAt(0).records).toHaveLength(0)
+  expect(fetchAt(2).errorCode).toBe(errors.OFFSET_OUT_OF_RANGE)
 })
