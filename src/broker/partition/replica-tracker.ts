@@ -210,10 +210,14 @@ export class ReplicaTracker {
       if (!this.#isLagCheckDue) return true
       return follower.endOffset >= log.end || now - follower.caughtUpAt <= limits.lagMaxMs
     }
-    const hasApplied = this.#applicants.has(id) || this.#proposed.has(id)
-    if (!hasApplied || now - follower.fetchedAt > limits.lagMaxMs) return false
-    // As the next leader, such a follower would serve the deleted records again.
-    if (hasDeletedRecords(follower.logStartOffset, log.start)) return false
+    // An earlier proposal may still reach the controller. A request for the unchanged ISR would not
+    // invalidate it, because that leaves the partition epoch as it is, so the proposal is repeated.
+    if (!this.#proposed.has(id)) {
+      const hasApplied = this.#applicants.has(id)
+      if (!hasApplied || now - follower.fetchedAt > limits.lagMaxMs) return false
+      // As the next leader, such a follower would serve the deleted records again.
+      if (hasDeletedRecords(follower.logStartOffset, log.start)) return false
+    }
     const isSameProcess = limits.liveEpoch(id) === follower.brokerEpoch
     return isSameProcess && follower.endOffset >= Math.max(log.highWatermark, log.epochStart)
   }

@@ -99,3 +99,14 @@ test('a follower that joined behind the log end stays until the next periodic ch
   replicas.allowProposalRetry()
   expect(asked()).toEqual([1, 2])
 })
+
+test.each([
+  ['has stopped fetching', 0, 5000],
+  ['has records that were deleted since', 4, 200],
+])('repeats a proposal that may still be accepted, although the follower %s', (_, start, now) => {
+  asked()
+  replicas.allowProposalRetry()
+  const log = { start, end: END, highWatermark: 8, epochStart: 0 }
+  const isr = replicas.proposeIsr(log, { lagMaxMs: 1000, liveEpoch: () => 1 }, now)
+  expect(isr?.map(({ brokerId }) => brokerId)).toEqual([1, 2, 3])
+})
