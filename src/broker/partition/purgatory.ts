@@ -1,6 +1,6 @@
 // Holds the requests that wait for a partition's log to be written, committed or readable, like
-// Apache Kafka's DelayedOperationPurgatory. Waiters are notified in order, and one that throws does
-// not affect the others.
+// Apache Kafka's DelayedOperationPurgatory. Waiters are notified in offset order, and one that
+// throws does not affect the others.
 import { errors } from '../../../protocol/errors.ts'
 import type { Partition } from './partition.ts'
 
@@ -37,7 +37,11 @@ export class DelayedOperationPurgatory {
   /** Notifies the waiter when its offset is written or, if `replicated` is true, committed. */
   awaitAppend(waiter: AppendWaiter, replicated: boolean): void {
     const queue = replicated ? this.#replicated : this.#written
-    queue.push(waiter)
+    // The retry of an idempotent batch waits for its original offset, which may be committed.
+    let at = queue.length
+    while (at > 0 && queue[at - 1]!.requiredOffset > waiter.requiredOffset) at--
+    if (at === queue.length) queue.push(waiter)
+    else queue.splice(at, 0, waiter)
   }
 
   awaitRecords(waiter: ReadWaiter): void {

@@ -2,7 +2,7 @@
 // follows, and proposes ISR changes to the controller for the partitions that it leads. In Apache
 // Kafka these are ReplicaFetcherManager and AlterPartitionManager.
 import type { Uuid } from '../../../base/uuid.ts'
-import { errors } from '../../../protocol/errors.ts'
+import { errorName, errors } from '../../../protocol/errors.ts'
 import type { RequestTo, ReplyTo } from '../controller/calls.ts'
 import type { MetadataImage } from '../controller/image.ts'
 import type { Link } from '../../net/link.ts'
@@ -29,6 +29,8 @@ export interface ReplicationOptions extends FetcherOptions {
 
 /** The delay before a failed AlterPartition request is sent again. */
 const RETRY_MS = 200
+/** AlterPartition may fail during an election, so a failure is logged only after this long. */
+const GRACE_MS = 5000
 
 export class ReplicationManager {
   readonly #options: ReplicationOptions
@@ -40,6 +42,8 @@ export class ReplicationManager {
   /** Partitions whose ISR is checked as soon as no AlterPartition request is in flight. */
   readonly #toCheck = new Set<Partition>()
   #isAlterInFlight = false
+  /** Set from a failed AlterPartition request until one succeeds. `since` is a monotonic time. */
+  #stall: { readonly since: number; isLogged: boolean } | undefined
   #isStopped = false
 
   constructor(options: ReplicationOptions) {
@@ -199,22 +203,43 @@ export class ReplicationManager {
       brokerEpoch: this.#options.brokerEpoch(),
       topics,
     }
+    const sentAt = this.#options.clock.monotonic()
     this.#options.alterPartition(request, (reply) => {
       this.#isAlterInFlight = false
       if (this.#isStopped) return
       const failed: Partition[] = []
+      let errorCode = 'refused' in reply ? reply.refused : reply.errorCode
       const answers = 'refused' in reply ? [] : reply.topics
       for (const [topicId, partitions] of asked) {
         const ofTopic = answers.find((topic) => topic.topicId === topicId)?.partitions
         for (const { partition } of partitions) {
           const answer = ofTopic?.find((one) => one.partitionIndex === partition.index)
-          if (settleIsr(partition, answer) === 'retry') failed.push(partition)
+          if (settleIsr(partition, answer) === 'retry') {
+            failed.push(partition)
+            errorCode = answer?.errorCode ?? errorCode
+          }
           // A follower that was not admitted to the ISR no longer holds back the high watermark.
           this.#options.settleSoon(partition)
         }
       }
-      if (failed.length > 0) this.#retry(failed)
+      if (failed.length === 0) this.#stall = undefined
+      else {
+        this.#logStall(failed, errorCode, sentAt)
+        this.#retry(failed)
+      }
     })
+  }
+
+  #logStall(failed: readonly Partition[], errorCode: number, since: number): void {
+    const { clock, log } = this.#options
+    const stall = (this.#stall ??= { since, isLogged: false })
+    if (stall.isLogged || clock.monotonic() - stall.since < GRACE_MS) return
+    stall.isLogged = true
+    const others = failed.length > 1 ? ` and ${failed.length - 1} more` : ''
+    log.warn(
+      `cannot change the ISR of ${failed[0]!.name}${others}, and will keep trying: the request ` +
+        `to the controller failed with ${errorName(errorCode)}`,
+    )
   }
 
   #retry(partitions: readonly Partition[]): void {

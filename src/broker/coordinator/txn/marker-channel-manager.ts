@@ -49,11 +49,20 @@ export interface Coordinator {
 }
 
 const RETRY_MS = 100
+/** Markers fail during every election, so a failure is logged only after this long. */
+const GRACE_MS = 15_000
 
 interface Task {
   readonly ended: EndedTransaction
   readonly coordinator: Coordinator
   readonly onWritten: () => void
+  /** The monotonic time of the first attempt. */
+  readonly startedAt: number
+  /** The brokers that have not responded yet. Each gets one marker of a producer at a time. */
+  readonly inFlight: Set<number>
+  /** The partitions for the next retry, which is scheduled whenever this list is not empty. */
+  readonly toRetry: TopicPartitions[]
+  isStallLogged: boolean
   isCancelled: boolean
 }
 
@@ -71,7 +80,16 @@ export class TransactionMarkerChannelManager {
    * has its marker, unless the coordinator resigns or a marker is fenced first.
    */
   send(ended: EndedTransaction, coordinator: Coordinator, onWritten: () => void): void {
-    const task: Task = { ended, coordinator, onWritten, isCancelled: false }
+    const task: Task = {
+      ended,
+      coordinator,
+      onWritten,
+      startedAt: this.#options.clock.monotonic(),
+      inFlight: new Set(),
+      toRetry: [],
+      isStallLogged: false,
+      isCancelled: false,
+    }
     const tasks = this.#tasks.get(coordinator.partition) ?? new Set()
     this.#tasks.set(coordinator.partition, tasks)
     tasks.add(task)
@@ -89,26 +107,44 @@ export class TransactionMarkerChannelManager {
 
   #write(task: Task, partitions: readonly TopicPartitions[]): void {
     if (task.isCancelled) return
-    const { byLeader, waiting } = this.#sort(partitions)
-    let open = 1
-    const settled = (): void => {
-      if (--open > 0 || task.isCancelled) return
-      if (waiting.length === 0) return this.#end(task)
-      const { clock, deadlines } = this.#options
-      deadlines.set(clock.monotonic() + RETRY_MS, () => this.#write(task, waiting))
-    }
+    const { byLeader, waiting } = this.#sort(task, partitions)
+    for (const brokerId of byLeader.keys()) task.inFlight.add(brokerId)
+    this.#retryOrEnd(task, waiting)
     for (const [brokerId, theirs] of byLeader) {
-      open++
       const marker = markerOf(task)
       this.#options.write({ brokerId, marker, partitions: theirs }, (outcome) => {
-        pushAll(waiting, this.#unwritten(task, theirs, outcome))
-        settled()
+        task.inFlight.delete(brokerId)
+        this.#retryOrEnd(task, this.#unwritten(task, theirs, outcome))
       })
     }
-    settled()
   }
 
-  #sort(partitions: readonly TopicPartitions[]): {
+  /** A retry does not wait for other brokers, so a broker that hangs blocks only its partitions. */
+  #retryOrEnd(task: Task, unwritten: readonly TopicPartitions[]): void {
+    if (task.isCancelled) return
+    const { toRetry, inFlight } = task
+    if (toRetry.length === 0 && unwritten.length > 0) {
+      const { clock, deadlines } = this.#options
+      deadlines.set(clock.monotonic() + RETRY_MS, () => this.#write(task, toRetry.splice(0)))
+    }
+    pushAll(toRetry, unwritten)
+    if (toRetry.length === 0 && inFlight.size === 0) this.#end(task)
+  }
+
+  #noteIfStalled(task: Task, topic: string, index: number, errorCode: number): void {
+    if (task.isCancelled || task.isStallLogged) return
+    if (this.#options.clock.monotonic() - task.startedAt < GRACE_MS) return
+    task.isStallLogged = true
+    this.#options.note(
+      `cannot write transaction markers to ${topic}-${index}, and will keep trying: ` +
+        `${errorName(errorCode)}. Transactions that include this partition cannot complete.`,
+    )
+  }
+
+  #sort(
+    task: Task,
+    partitions: readonly TopicPartitions[],
+  ): {
     readonly byLeader: ReadonlyMap<number, readonly TopicPartitions[]>
     readonly waiting: TopicPartitions[]
   } {
@@ -118,8 +154,10 @@ export class TransactionMarkerChannelManager {
       for (const index of indexes) {
         const leader = this.#options.leaderOf(topic, index)
         if (leader === undefined) continue
-        const found = leader < 0 ? waiting : (byLeader.get(leader) ?? [])
-        if (leader >= 0) byLeader.set(leader, found)
+        if (leader < 0) this.#noteIfStalled(task, topic, index, errors.LEADER_NOT_AVAILABLE)
+        const isReady = leader >= 0 && !task.inFlight.has(leader)
+        const found = isReady ? (byLeader.get(leader) ?? []) : waiting
+        if (isReady) byLeader.set(leader, found)
         add(found, topic, index)
       }
     }
@@ -141,6 +179,7 @@ export class TransactionMarkerChannelManager {
         const errorCode = outcome(topic, index)
         if (errorCode === errors.NONE) continue
         if (!isFenced(errorCode)) {
+          this.#noteIfStalled(task, topic, index, errorCode)
           add(again, topic, index)
           continue
         }
