@@ -123,7 +123,7 @@ export class RemoteBroker {
   #isSessionInherited = false
   /** Whether this run has had all filters confirmed in the current session. */
   #isSessionSubscribed = false
-  #repeats = new RetainedRepeats()
+  #repeats: RetainedRepeats
   #old!: OldSubscriptions
   #copies!: MessageCopies
   readonly #choice: VersionChoice
@@ -131,6 +131,7 @@ export class RemoteBroker {
   constructor(options: RemoteBrokerOptions) {
     this.#options = options
     this.#backoff = new Backoff(options.clock, RECONNECT)
+    this.#repeats = new RetainedRepeats(options.filters)
     this.#choice = new VersionChoice(options.version)
     this.#connect()
   }
@@ -337,7 +338,7 @@ export class RemoteBroker {
     if (!sessionPresent) {
       if (this.#isSessionSubscribed) this.#options.log.sessionLost()
       this.#isSessionSubscribed = false
-      this.#repeats = new RetainedRepeats()
+      this.#repeats = new RetainedRepeats(filters)
     }
     this.#keepAliveSeconds = properties.serverKeepAliveSeconds || KEEPALIVE_SECONDS
     if (outbound !== undefined && properties.maximumQos === 0)

@@ -232,8 +232,8 @@ test('a live retained message gets the header mqtt.retain in MQTT 5', async () =
 })
 
 describe.each(['speaks', 'refuses'])('with a broker that %s MQTT 5, a reconnect', (five) => {
-  async function withRetained(window = Infinity) {
-    const { bench, mqtt, texts } = await start(['a/+ => t key=k'], (broker) => {
+  async function withRetained(window = Infinity, routes = ['a/+ => t key=k']) {
+    const { bench, mqtt, texts } = await start(routes, (broker) => {
       Object.assign(broker, { five, window, needsSubscription: true })
       broker.publish('a/1', 'first', {}, true)
     })
@@ -255,6 +255,17 @@ describe.each(['speaks', 'refuses'])('with a broker that %s MQTT 5, a reconnect'
     mqtt.publish('a/1', 'later', {}, true)
     await pass()
     expect(await values()).toEqual(['first', 'live', 'queued', 'later'])
+  })
+
+  test('repeats no retained message that matches several filters', async () => {
+    const routes = ['a/+ => t key=k', '+/1 => t key=k']
+    const { mqtt, pass, values } = await withRetained(Infinity, routes)
+    const before = await values()
+    for (let i = 0; i < 2; i++) {
+      mqtt.cut()
+      await pass()
+    }
+    expect(await values()).toEqual(before)
   })
 
   test('keeps a retained message that the first connection did not receive', async () => {
