@@ -157,3 +157,23 @@ test('a misspelled option is reported by default', async () => {
   await run((builder) => builder.stream('in', text), { failedRecord: 'skip' } as never)
   expect(messages).toEqual(matching(/failedRecord\. Did you mean failedRecords\?/))
 })
+
+describe('a store that gets records only every few days loses no state', () => {
+  const near = JoinWindows.ofTimeDifferenceAndGrace(HOUR_MS, 0)
+  const rare = (builder) => builder.stream('a', timed).filter((key) => key === 'rare')
+
+  test.each([
+    ['after a filter', 'a', (builder) => hourly(rare(builder)).count()],
+    ['in a join', 'b', (builder) => rare(builder).join(builder.stream('b', timed), String, near)],
+  ])('%s', async (_name, busy, define) => {
+    const { send, run, close, now, messages } = await virtualStage({ a: 1, b: 1 })
+    await send('a', [now() - 3 * DAY_MS], { key: 'rare' })
+    await send(busy, [now()])
+    // This run stands for the last three days.
+    await run(define, { warn: () => undefined })
+    await close()
+    await send('a', [now()], { key: 'rare' })
+    await run(define)
+    expect(messages).toEqual([])
+  })
+})

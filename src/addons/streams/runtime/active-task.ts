@@ -153,11 +153,18 @@ export class ActiveTask {
       this.#inputs.push(position)
     }
     const wasOld = [...committed.values()].some(({ metadata }) => timesOf(metadata).isOld === true)
+    const hasWindows = planned.part.stores.some(
+      ({ name, retentionMs }) =>
+        retentionMs !== null &&
+        partial.get(name) !== Infinity &&
+        this.#changelogEnds.get(names.changelog(name))! > 0,
+    )
     for (const store of planned.part.stores.filter(({ name }) => partial.has(name))) {
       const found = {
         oldestTimestamp: partial.get(store.name)!,
         streamTime: this.#streamTime(),
         wasOld,
+        hasWindows,
       }
       this.#options.stateWarnings.restored(store, found)
     }
@@ -222,7 +229,9 @@ export class ActiveTask {
     const newest = this.newestInput()
     const future = isFutureTime(newest.timestamp, now) ? newest : undefined
     if (times.length === 0 && future === undefined) return ''
-    const isOld = (this.#streamTime() ?? now) < now - ADDITIONAL_RETENTION_MS || undefined
+    // An operator after a filter can be idle for days while the task's input is current.
+    const eventTime = Math.max(this.#streamTime() ?? now, newest.timestamp)
+    const isOld = eventTime < now - ADDITIONAL_RETENTION_MS || undefined
     const text = JSON.stringify({ times, isOld, future })
     return Buffer.byteLength(text) > MAX_METADATA_BYTES ? '' : text
   }

@@ -26,6 +26,8 @@ export interface PartialRestore {
   readonly streamTime: number | null
   /** True if that time was already old when it was committed. */
   readonly wasOld: boolean
+  /** True if any window or session store of the task still has records in its changelog. */
+  readonly hasWindows: boolean
 }
 
 /** Checks the window and session stores of one task. */
@@ -42,12 +44,13 @@ export class StateWarnings {
 
   restored({ name, retentionMs }: StoreBuilder, restore: PartialRestore): void {
     if (retentionMs === null) return
-    const { oldestTimestamp, streamTime, wasOld } = restore
+    const { oldestTimestamp, streamTime, wasOld, hasWindows } = restore
     const oldBefore = this.#options.clock.now() - ADDITIONAL_RETENTION_MS
     const time = streamTime ?? oldBefore - retentionMs
     // Normally, retention has deleted only windows that had expired anyway.
     const isComplete = time >= oldBefore || oldestTimestamp <= time - retentionMs
-    if (isComplete && oldestTimestamp < Infinity) return
+    // A store can be empty while another one advances stream time, as on the quiet side of a join.
+    if (isComplete && hasWindows) return
     // The last windows of an application that was merely idle matter only if a record needs them.
     if (wasOld) this.#reportLost(name)
     else this.#lostBefore.set(name, time + retentionMs)
