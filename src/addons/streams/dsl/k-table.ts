@@ -224,11 +224,15 @@ export class KTable<K, V> {
     const table = joinTables(this.source, right, { name, kind, joiner: join })
     const graces = [this.#stage, right.stage].flatMap(({ closesAfterMs }) => closesAfterMs ?? [])
     const closesAfterMs = graces.length === 0 ? undefined : Math.max(...graces)
-    const { as, value }: TableJoined<VR> =
-      result && 'serialize' in result ? { value: result } : (result ?? {})
+    const given = result ?? {}
+    const { as, value }: TableJoined<VR> = isSerde<VR>(given) ? { value: given } : given
     const stage = { ...this.#stage, name, value: value ?? null, sources, closesAfterMs }
     const joined = { stage, view: table }
     const parts = as === undefined ? joined : materializeJoin(joined, as)
     return new KTable(parts.stage, parts.view)
   }
+}
+
+function isSerde<V>(result: Serde<V> | TableJoined<V>): result is Serde<V> {
+  return 'serialize' in result
 }

@@ -59,6 +59,8 @@ export function materializeJoin<K, V>(
     const put = table.supplier(context)
     return (record) => put(withValue(record, record.value.newValue))
   }
+  // Lookups and `suppress` would miss an update that waits in the cache of a joined table.
+  view.disableCache()
   view.retractFailedRows?.()
   stage.graph.process(name, supplier, [stage.name], [store])
   return { stage: { ...stage, name }, view: table }
