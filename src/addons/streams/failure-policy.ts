@@ -93,6 +93,14 @@ export function deadLetter(
   return { topic, partition: null, key, value, timestamp, headers }
 }
 
+/** The default of message.timestamp.after.max.ms. */
+const MAX_AHEAD_MS = 3_600_000
+
+/** Replaces a future timestamp for which the broker would reject the dead letter. */
+export function deadLetterTime(timestamp: number, now: number): number {
+  return timestamp > now + MAX_AHEAD_MS ? now : timestamp
+}
+
 function headersOf({ serializeKey, timestamp }: HeldResult): Headers {
   return [
     { key: '__samsa.errors.result.key', value: serializeKey() },

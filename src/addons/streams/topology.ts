@@ -97,6 +97,8 @@ export class Topology {
   readonly copartitions: Copartition[] = []
   /** The repartition topics, each with the partition count that the user specified, or null. */
   readonly repartitionTopics = new Map<string, number | null>()
+  /** The repartition topics of `KTable.groupBy`, whose records add and subtract rows. */
+  readonly tableUpdateTopics = new Set<string>()
   /** The primary-key joins of tables, by the name of the node that merges their sides. */
   readonly tableJoins = new Map<string, TableJoin>()
   /** Nodes that must not use the record cache. */

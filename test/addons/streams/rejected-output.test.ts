@@ -21,6 +21,15 @@ const placeOf = ({ headers }) =>
     .map((name) => headers.find(({ key }) => key === `__streams.errors.${name}`).value)
     .join(' ')
 
+function fail(): never {
+  throw new Error('The time is in the future')
+}
+
+function failingPunctuator(context) {
+  context.schedule(10, 'stream-time', fail)
+  return () => undefined
+}
+
 async function limited(...topics: string[]) {
   const stage = await virtualStage(TOPICS)
   for (const topic of topics) await stage.configure(topic, 'max.message.bytes', '1000')
@@ -90,6 +99,17 @@ describe.each(GUARANTEES)('%s', (processingGuarantee) => {
     expect(await values('dead')).toEqual(['fast'])
   })
 
+  test.each([
+    ['an extractor', (builder) => builder.stream('in', { ...text, timestamp: fail })],
+    ['a punctuator', (builder) => builder.stream('in', text).process(failingPunctuator)],
+  ])('%s that throws at a future time gets its dead letter', async (_name, define) => {
+    const { send, run, now, records, configure, messages } = await virtualStage(TOPICS)
+    await configure('in', 'message.timestamp.after.max.ms', `${9 * HOUR_MS}`)
+    await send('in', ['fast'], { timestamp: now() + 2 * HOUR_MS })
+    await run(define, { ...tolerant, unreadableRecords: DEAD })
+    expect([(await records('dead')).length, messages]).toEqual([1, []])
+  })
+
   test('an invalid result is skipped for good, even if it is the only one', async () => {
     const { send, run, close, values, configure, messages } = await virtualStage(TOPICS)
     await configure('out', 'cleanup.policy', 'compact')
@@ -147,6 +167,30 @@ describe.each(GUARANTEES)('%s', (processingGuarantee) => {
       expect(await values(topics.at(-1))).toEqual([LARGE])
     },
   )
+
+  test('a rejected update of a regrouped table does not corrupt its aggregate', async () => {
+    const { send, run, close, configure, values, failures, cluster } = await virtualStage(TOPICS)
+    const counting = (builder) =>
+      builder
+        .table('in', text)
+        .groupBy((_key, value) => ['all', value], text)
+        .count({ as: 'c' })
+        .toStream()
+        .mapValues(String)
+        .to('out', text)
+    await run(counting, tolerant)
+    await configure('app-c-repartition', 'max.message.bytes', '1000')
+    await send('in', ['only row'], { key: 'other' })
+    await cluster.pass(1000)
+    await send('in', [LARGE])
+    await cluster.pass(5000)
+    await close()
+    await configure('app-c-repartition', 'max.message.bytes', null)
+    await send('in', [null])
+    await run(counting, tolerant)
+    expect((await values('out')).at(-1)).toBe('1')
+    expect(failures).toMatchObject([{ message: expect.stringContaining('never skipped') }])
+  })
 
   test('no policy applies to another error', async () => {
     const { send, run, failures } = await virtualStage(TOPICS)

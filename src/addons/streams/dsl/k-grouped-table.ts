@@ -80,6 +80,7 @@ export class KGroupedTable<K, V> {
     const key = keySerde(this.#stage, undefined)
     const value = valueSerde(this.#stage, undefined)
     addRepartitionNodes(this.#stage, { topic, sink, source, key, value, partitions: null })
+    graph.topology.tableUpdateTopics.add(topic)
     const store = tableStore(storeName, this.#stage, materialized, null)
     const view = new StoredView(store)
     graph.process(name, aggregateTable(store, add, subtract, view), [source], [store])

@@ -1,17 +1,20 @@
 // Applies the `failedRecords` policy to the records of one flush that the broker rejects for their
 // timestamp, size or validity. Only a result can be left out. Without a changelog record the state
-// would be wrong after a restore, and without a dead letter the input would be lost.
+// would be wrong after a restore, and without a dead letter the input would be lost. Without an
+// update of a regrouped table, its aggregate would later subtract a row that it never added.
 import type { Clock } from '../../../../base/clock.ts'
 import type { Warnings } from '../../../../base/warnings.ts'
 import { errors } from '../../../../protocol/errors.ts'
 import { hasCode, KafkaError, type RecordBuffer } from '../../../client/index.ts'
 import {
   deadLetter,
+  deadLetterTime,
   describeRecord,
   type ErrorPolicy,
   punctuatorOrigin,
 } from '../failure-policy.ts'
 import { rawOf } from '../record-queue.ts'
+import type { Topology } from '../topology.ts'
 import { FUTURE_TIME_REMEDY } from './drop-warnings.ts'
 import { setMessage } from './failures.ts'
 import type { Origins, OutputOrigin } from './origins.ts'
@@ -19,6 +22,7 @@ import type { Names } from './plan.ts'
 
 export interface RejectionOptions {
   readonly failed: ErrorPolicy
+  readonly topology: Topology
   readonly names: Names
   readonly clock: Clock
   readonly warnings: Warnings
@@ -30,7 +34,7 @@ interface Rejection {
   readonly error: KafkaError
 }
 
-type RecordKind = 'result' | 'changelog record' | 'dead letter'
+type RecordKind = 'result' | 'changelog record' | 'dead letter' | 'KTable.groupBy update'
 
 export class Rejections {
   readonly #options: RejectionOptions
@@ -45,11 +49,18 @@ export class Rejections {
   watch(buffer: RecordBuffer, content: RecordKind): void {
     buffer.whenRejected((error, tag) => {
       const rejection = { tag, topic: buffer.topic, error: error as KafkaError }
-      const kind = this.#origins.get(tag).isDeadLetter ? 'dead letter' : content
+      const kind = this.#kindOf(rejection, content)
       if (kind !== 'result' || this.#options.failed === 'fail') return this.#fatal(rejection, kind)
       this.#tolerated.push(rejection)
       return null
     })
+  }
+
+  #kindOf({ tag, topic }: Rejection, content: RecordKind): RecordKind {
+    const { names, topology } = this.#options
+    if (this.#origins.get(tag).isDeadLetter) return 'dead letter'
+    const isUpdate = topology.tableUpdateTopics.has(names.inTopology(topic))
+    return isUpdate ? 'KTable.groupBy update' : content
   }
 
   /** Returns the dead letters for the rejected results, or null if there are none. */
@@ -63,7 +74,9 @@ export class Rejections {
       const origin = input === null ? punctuatorOrigin(clock.now()) : rawOf(topic, input)
       const letter = deadLetter(buffer.topic, origin, error, held)
       // The input's own timestamp may be the one that was rejected.
-      const timestamp = hasCode(error, errors.INVALID_TIMESTAMP) ? clock.now() : letter.timestamp
+      const timestamp = hasCode(error, errors.INVALID_TIMESTAMP)
+        ? clock.now()
+        : deadLetterTime(letter.timestamp, clock.now())
       buffer.add({ ...letter, timestamp, tag })
     }
     this.watch(buffer, 'dead letter')

@@ -14,7 +14,7 @@ import {
   type RecordBuffer,
   type TopicPartition,
 } from '../../../client/index.ts'
-import type { ErrorPolicy } from '../failure-policy.ts'
+import { deadLetterTime, type ErrorPolicy } from '../failure-policy.ts'
 import type { CacheBudget } from '../cache-budget.ts'
 import { MemoryEntries } from '../state/entries.ts'
 import type { StateStore } from '../state/state-store.ts'
@@ -426,7 +426,10 @@ export class Worker {
       now: () => clock.now(),
       after: (ms, run) => clock.at(clock.monotonic() + ms, run),
       send: (record) => outbox.add(record),
-      sendDeadLetter: (record, source) => outbox.addDeadLetter(record, source),
+      sendDeadLetter: (record, source) => {
+        const timestamp = deadLetterTime(record.timestamp, clock.now())
+        outbox.addDeadLetter({ ...record, timestamp }, source)
+      },
       log: (store, key, value, timestamp) =>
         outbox.changelog(store).put(binaryString(key), value, timestamp),
       changelog: (store) => outbox.changelog(store),
