@@ -102,7 +102,10 @@ function isSettled(
     return true
   }
   const lowest = replicas?.lowestStart(when.isAlive) ?? Infinity
-  if (lowest >= result.lowWatermark) return true
+  if (lowest >= result.lowWatermark) {
+    replicas?.recordsDeleted(result.lowWatermark)
+    return true
+  }
   if (when.isLast) {
     Object.assign(result, { lowWatermark: lowest, errorCode: errors.REQUEST_TIMED_OUT })
   }

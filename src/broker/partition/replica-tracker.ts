@@ -78,6 +78,12 @@ export class ReplicaTracker {
    */
   readonly #applicants = new Set<number>()
   #isLagCheckDue = false
+  /**
+   * The log start offset that a follower needs to join the ISR: that of the last acknowledged
+   * DeleteRecords, or else the first that this leader saw. The current one would not do, because it
+   * can move faster than a follower learns of it.
+   */
+  #requiredStart: number | undefined
 
   constructor(ownId: number, assignment: Assignment, now: number) {
     this.#ownId = ownId
@@ -128,6 +134,11 @@ export class ReplicaTracker {
       lowest = Math.min(lowest, this.#followers.get(id)?.logStartOffset ?? -1)
     }
     return lowest
+  }
+
+  /** Call this before a DeleteRecords request is acknowledged. */
+  recordsDeleted(logStartOffset: number): void {
+    this.#requiredStart = Math.max(this.#requiredStart ?? 0, logStartOffset)
   }
 
   fetched(fetch: FollowerFetch, leaderEnd: number, now: number): void {
@@ -216,7 +227,8 @@ export class ReplicaTracker {
       const hasApplied = this.#applicants.has(id)
       if (!hasApplied || now - follower.fetchedAt > limits.lagMaxMs) return false
       // As the next leader, such a follower would serve the deleted records again.
-      if (hasDeletedRecords(follower.logStartOffset, log.start)) return false
+      this.#requiredStart ??= log.start
+      if (hasDeletedRecords(follower.logStartOffset, this.#requiredStart)) return false
     }
     const isSameProcess = limits.liveEpoch(id) === follower.brokerEpoch
     return isSameProcess && follower.endOffset >= Math.max(log.highWatermark, log.epochStart)
@@ -238,6 +250,7 @@ export class ReplicaTracker {
 
   #begin(now: number): void {
     this.#followers = new Map()
+    this.#requiredStart = undefined
     for (const id of this.#assignment.isr) {
       if (id === this.#ownId) continue
       const nothing = { endOffset: -1, logStartOffset: 0, leaderEnd: Infinity, brokerEpoch: -1 }

@@ -111,12 +111,15 @@ test("a former leader rejoins if its log diverges below the new leader's start",
 })
 
 test('a follower learns of deleted records before it rejoins the ISR', async () => {
-  await cluster.stop(FOLLOWER)
-  await deleteBefore(LEADER, 1)
+  await write(LEADER, ['b'])
   cluster.wires.delayMs = (from, to) => (from === LEADER && to === FOLLOWER ? 200 : 0)
-  cluster.boot(FOLLOWER)
-  await cluster.until(() => cluster.partition('t')!.isr.length === 2)
-  expect(replica(FOLLOWER).log.logStartOffset).toBe(1)
+  for (const offset of [1, 2]) {
+    await cluster.stop(FOLLOWER)
+    await deleteBefore(LEADER, offset)
+    cluster.boot(FOLLOWER)
+    await cluster.until(() => cluster.partition('t')!.isr.length === 2)
+    expect(replica(FOLLOWER).log.logStartOffset).toBe(offset)
+  }
 })
 
 test('a write to a new topic does not wait for a held Fetch, even if the leader learns of it last', async () => {
@@ -126,4 +129,17 @@ test('a write to a new topic does not wait for a held Fetch, even if the leader 
   const from = cluster.clock.monotonic()
   await write(LEADER, ['a'], -1, 'new')
   expect(cluster.clock.monotonic() - from).toBeLessThan(100)
+})
+
+test('a follower rejoins although the log start offset moves faster than it can learn', async () => {
+  await write(LEADER, Array(200).fill('x'))
+  await cluster.stop(FOLLOWER)
+  cluster.wires.delayMs = (from, to) => (from === LEADER && to === FOLLOWER ? 200 : 0)
+  cluster.boot(FOLLOWER)
+  for (let offset = 1; offset < 50; offset++) {
+    const topics = [{ name: 't', partitions: [{ partitionIndex: 0, offset }] }]
+    cluster.link(LEADER).send(DeleteRecords, 2, { topics, timeoutMs: 5000 })
+    await cluster.pass(100)
+  }
+  expect(cluster.partition('t')!.isr).toHaveLength(2)
 })

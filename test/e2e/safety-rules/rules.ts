@@ -379,7 +379,7 @@ const lastingFaults: readonly Rule[] = [
   {
     name: "lasting faults: a follower joins the ISR with the leader's log start offset",
     file: 'src/broker/partition/replica-tracker.ts',
-    text: 'if (hasDeletedRecords(follower.logStartOffset, log.start)) return false',
+    text: 'if (hasDeletedRecords(follower.logStartOffset, this.#requiredStart)) return false',
     broken: '',
     ...byLastingRuns(33),
   },
