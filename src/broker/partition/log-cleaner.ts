@@ -71,6 +71,8 @@ const PARTITIONS_PER_TICK = 100
  * I/O rate limit. The value equals the check interval of Apache Kafka's throttler.
  */
 const MAKE_UP_MS = 300
+/** A change of the I/O rate limit takes effect within this time. */
+const MAX_PAUSE_MS = 1000
 const MIN_RETRY_MS = 15_000
 const MAX_RETRY_MS = 3_600_000
 
@@ -84,6 +86,8 @@ export class LogCleaner {
   #next: Deadline | undefined
   /** The monotonic time at which the I/O done so far is within the throttle's limit. */
   #throttledUntil = 0
+  /** The limit, in bytes per second, from which `#throttledUntil` was computed. */
+  #throttledRate = Infinity
 
   constructor(options: LogCleanerOptions) {
     this.#options = options
@@ -181,7 +185,7 @@ export class LogCleaner {
     // Check again, because the search may have taken several ticks.
     const part = best === undefined ? undefined : this.#partOf(best)
     if (best !== undefined && part !== undefined && isDue(part, best)) this.#start(best, part)
-    else this.#findWorkLater()
+    else this.#nextRequest()
   }
 
   #partOf(partition: Partition): CleanablePart | undefined {
@@ -233,8 +237,19 @@ export class LogCleaner {
   #later(job: Job): void {
     const { clock } = this.#options
     const run = (): void => this.#run(job)
-    if (this.#throttledUntil - clock.monotonic() < 1) clock.endOfTurn(run)
-    else clock.at(this.#throttledUntil, run)
+    const now = clock.monotonic()
+    const pauseMs = this.#throttledUntil - now
+    if (pauseMs < 1) clock.endOfTurn(run)
+    else if (pauseMs <= MAX_PAUSE_MS) clock.at(this.#throttledUntil, run)
+    else clock.at(now + MAX_PAUSE_MS, () => this.#checkThrottle(job))
+  }
+
+  /** Continues a long pause, or ends it if the limit has been raised. */
+  #checkThrottle(job: Job): void {
+    if (this.#job !== job) return
+    const { clock, settings } = this.#options
+    if (settings().maxBytesPerSecond > this.#throttledRate) this.#throttledUntil = clock.monotonic()
+    this.#later(job)
   }
 
   #run(job: Job): void {
@@ -260,7 +275,8 @@ export class LogCleaner {
       this.#failed(job, fault)
       return
     }
-    const seconds = (ioBytes(cleaning.counts) - before) / settings().maxBytesPerSecond
+    this.#throttledRate = settings().maxBytesPerSecond
+    const seconds = (ioBytes(cleaning.counts) - before) / this.#throttledRate
     this.#throttledUntil = Math.max(this.#throttledUntil, began - MAKE_UP_MS) + seconds * 1000
     if (step === 'more') this.#later(job)
     else if (step !== 'waiting') this.#ended(job, step)
@@ -287,7 +303,7 @@ export class LogCleaner {
 
   #failed({ request }: Job, fault: unknown): void {
     if (request === undefined) {
-      this.#findWorkLater()
+      this.#nextRequest()
       return
     }
     const at = this.#requests.indexOf(request)

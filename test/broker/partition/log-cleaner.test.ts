@@ -9,6 +9,7 @@ import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
 import { GROUP_METADATA_TOPIC } from '../../../src/broker/handlers/internal-topics.ts'
 import { OffsetCommit } from '../../../protocol/api/08-offset-commit.ts'
 import { OffsetFetch } from '../../../protocol/api/09-offset-fetch.ts'
+import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
 import { changeConfig, SET } from '../../support/configs.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import {
@@ -85,6 +86,40 @@ test('the cleaner deletes expired records of a compact,delete topic', async () =
   bench.advance(16_100)
   expect(pairs('short')).toEqual([])
   expect(offsetAt(link, 'short', -2).offset).toBe(1)
+})
+
+test('raising log.cleaner.io.max.bytes.per.second ends a pause for the old limit', async () => {
+  const name = 'log.cleaner.io.max.bytes.per.second'
+  await start(['log.cleaner.backoff.ms=1000', `${name}=1`])
+  createTopic(link, 'keys', { configs: COMPACT })
+  put('keys', ['a=1', 'a=2'])
+  await roll('keys')
+  bench.advance(5000)
+  expect(pairs('keys')).toEqual(['a=1', 'a=2'])
+  const configs = [{ name, value: '1000000', configOperation: SET }]
+  const resources = [{ resourceType: 4, resourceName: '', configs }]
+  link.ask(IncrementalAlterConfigs, 1, { resources, validateOnly: false })
+  bench.advance(2000)
+  expect(pairs('keys')).toEqual(['a=2'])
+})
+
+test('an on-demand compaction does not wait for the backoff after another log fails', async () => {
+  await start()
+  createTopic(link, 'failing', { configs: COMPACT })
+  createTopic(link, 'keys', { configs: { ...COMPACT, 'min.cleanable.dirty.ratio': '1' } })
+  for (const topic of ['failing', 'keys']) {
+    put(topic, ['a=1', 'a=2'])
+    await roll(topic)
+  }
+  let compacted: Promise<unknown> | undefined
+  bench.files.decide(({ path, kind }) => {
+    if (kind !== 'write' || !/failing.*cleaned/.test(path)) return undefined
+    compacted ??= bench.broker().logs.compact('keys')
+    return { kind: 'fail', code: 'ENOSPC' }
+  })
+  bench.advance(16_000)
+  expect(pairs('keys')).toEqual(['a=2'])
+  await compacted
 })
 
 describe('background compaction', () => {
