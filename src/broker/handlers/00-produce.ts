@@ -527,6 +527,10 @@ class PartitionReply implements AppendWaiter {
     this.index = index
   }
 
+  get isCompleted(): boolean {
+    return !this.#isOpen
+  }
+
   take(result: AppendResult): void {
     this.errorCode = result.errorCode
     this.baseOffset = result.baseOffset

@@ -48,6 +48,10 @@ class ReplicationWaiter implements AppendWaiter {
     this.#cancel = () => deadlines.cancel(timeout)
   }
 
+  get isCompleted(): boolean {
+    return this.#written === undefined
+  }
+
   settled(_: Partition, errorCode: number): void {
     this.#cancel()
     this.#complete(errorCode)

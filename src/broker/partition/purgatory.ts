@@ -8,6 +8,8 @@ import type { Partition } from './partition.ts'
 export interface AppendWaiter {
   /** The offset (exclusive) that the written end or the high watermark must reach. */
   readonly requiredOffset: number
+  /** True once the waiter has timed out. It may then be dropped without a call to `settled`. */
+  readonly isCompleted?: boolean
   /** `errorCode` is NONE on success, or else the reason why the append cannot be acknowledged. */
   settled(partition: Partition, errorCode: number): void
 }
@@ -20,12 +22,16 @@ export interface ReadWaiter {
   readable(partition: Partition): void
 }
 
+/** Timed-out waiters are not purged from a queue that is shorter than this. */
+const MIN_PURGE_LENGTH = 64
+
 export class DelayedOperationPurgatory {
   readonly #partition: Partition
   /** Called with an error that a waiter threw. */
   readonly #onError: (error: unknown) => void
   readonly #written: AppendWaiter[] = []
-  readonly #replicated: AppendWaiter[] = []
+  #replicated: AppendWaiter[] = []
+  #purgeAtLength = MIN_PURGE_LENGTH
   /** Created on first use, because most partitions have no waiting readers. */
   #readers: Set<ReadWaiter> | undefined
 
@@ -42,6 +48,16 @@ export class DelayedOperationPurgatory {
     while (at > 0 && queue[at - 1]!.requiredOffset > waiter.requiredOffset) at--
     if (at === queue.length) queue.push(waiter)
     else queue.splice(at, 0, waiter)
+    if (this.#replicated.length >= this.#purgeAtLength) this.#purge()
+  }
+
+  /**
+   * Drops timed-out waiters, which accumulate while the high watermark is stalled. The next purge
+   * waits until the queue has doubled, so a partition under a steady load is not scanned again.
+   */
+  #purge(): void {
+    this.#replicated = this.#replicated.filter(({ isCompleted }) => isCompleted !== true)
+    this.#purgeAtLength = Math.max(MIN_PURGE_LENGTH, 2 * this.#replicated.length)
   }
 
   awaitRecords(waiter: ReadWaiter): void {

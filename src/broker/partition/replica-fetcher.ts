@@ -8,7 +8,7 @@ import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
 import { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
-import { BatchView, nextBatch } from '../../../protocol/records/batch.ts'
+import { BatchView, MAGIC_V2, nextBatch } from '../../../protocol/records/batch.ts'
 import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import type { Truncated } from '../../../storage/log/log.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
@@ -439,17 +439,21 @@ function isSyncing({ state, log }: Partition): boolean {
 }
 
 /**
- * Returns the position at which the complete batches end, or -1 if a CRC check fails. A partial
+ * Returns the position at which the complete batches end, or -1 if one is corrupt. A partial
  * batch at the end is ignored. So are the batches from a leader epoch after `leaderEpoch`, because
  * this log has not been compared with that leader's yet (KAFKA-18723).
  */
 function wholeBatches(bytes: Uint8Array, leaderEpoch: number): number {
   let at = 0
+  let nextOffset = 0
   while (at < bytes.length) {
     const size = nextBatch(bytes, at, bytes.length)
     if (size === 0) return at
-    if (!batch.at(bytes, at).verifyCrc()) return -1
+    // The CRC covers neither the magic byte nor the base offset.
+    if (batch.at(bytes, at).magic !== MAGIC_V2 || batch.baseOffset < nextOffset) return -1
+    if (!batch.verifyCrc()) return -1
     if (batch.partitionLeaderEpoch > leaderEpoch) return at
+    nextOffset = batch.nextOffset
     at += size
   }
   return at

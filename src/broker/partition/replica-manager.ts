@@ -9,6 +9,7 @@ import { errors } from '../../../protocol/errors.ts'
 import type { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { isFileInUse } from '../../../storage/fs/fs-error.ts'
+import { shortageOf } from '../../../storage/fs/shortage.ts'
 import type { LogOptions } from '../../../storage/log/log.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import type { MetadataImage, PartitionImage, TopicImage } from '../controller/image.ts'
@@ -100,7 +101,7 @@ export class ReplicaManager {
   /** Names of the offline partitions whose only in-sync replica is damaged. */
   readonly #damaged = new Set<string>()
   readonly #unopened = new UnopenedPartitions<TopicLimits, ReplicaRole>()
-  /** Offline partitions that are opened again shortly, because a file was in use. */
+  /** Offline partitions to open again shortly, because a file was in use or descriptors ran out. */
   readonly #postponed = new UnopenedPartitions<TopicLimits, ReplicaRole>()
   #isRetryScheduled = false
   #isOpening = false
@@ -552,8 +553,10 @@ export class ReplicaManager {
       const wasOffline = this.#offline.has(name)
       this.#offline.set(name, topic)
       directory.unopenable.add(name)
-      if (isFileInUse(error)) {
-        const what = `${name} is offline until a file is no longer in use: ${String(error)}`
+      const isInUse = isFileInUse(error)
+      if (isInUse || shortageOf(error) === 'descriptors') {
+        const until = isInUse ? 'a file is no longer in use' : 'file descriptors are available'
+        const what = `${name} is offline until ${until}: ${String(error)}`
         if (!wasOffline) this.#options.note('warn', what)
         this.#postpone(waiting)
         return undefined

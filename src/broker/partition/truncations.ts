@@ -112,11 +112,18 @@ export class Truncations {
     if (this.#truncating.size === 0) this.#writeCheckpoints()
   }
 
+  /** Handles each log directory separately, so that a full disk delays only its own partitions. */
   #writeCheckpoints(): void {
+    const { directories } = this.#options
+    const jobs = this.#truncated.splice(0)
+    const directoryOf = ({ partition }: Job) => directories.of(partition)
+    for (const directory of new Set(jobs.map(directoryOf))) {
+      this.#checkpoint(jobs.filter((job) => directoryOf(job) === directory))
+    }
+  }
+
+  #checkpoint(cut: readonly Job[]): void {
     const { clock, directories } = this.#options
-    const cut = this.#truncated
-    if (cut.length === 0) return
-    this.#truncated = []
     const partitions = cut.map(({ partition }) => partition)
     directories.writeLater(partitions, (isWritten) => {
       if (isWritten) {
