@@ -7,24 +7,14 @@ import { fakeContext } from './fake-context.ts'
 const SERVER = '--bootstrap-server localhost:9092'
 const OF_GROUPS = ['dry-run', 'state=Empty', 'offsets', 'members']
 const IGNORED: Record<string, string[]> = {
-  'topics delete t': [
-    'partitions=1',
-    'replication-factor=1',
-    'config=a=b',
-    'if-not-exists',
-    'internal',
-  ],
+  'topics delete t': ['partitions=1', 'replication-factor=1', 'config=a=b', 'if-not-exists'],
   'log repair data --cut': ['from=5', 'max=1'],
-  'cluster stop': ['nodes=2', 'port=9093'],
-  'cluster kill 1': ['nodes=2', 'port=9093'],
-  'cluster hand-over --to kafka': ['nodes=2'],
   [`kafka topics ${SERVER} --delete --topic .*`]: [
     'partitions=1',
     'replication-factor=1',
     'replica-assignment=1',
     'config=a=b',
     'if-not-exists',
-    'exclude-internal',
     'topics-with-overrides',
     'unavailable-partitions',
     'under-replicated-partitions',

@@ -3,7 +3,6 @@
 import { nearest } from '../../config/nearest.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
-import { rejectOptions } from '../shared/action-options.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
 import { portNumber } from '../shared/configuration.ts'
 import { CONNECTION_OPTIONS } from '../shared/connection.ts'
@@ -168,11 +167,6 @@ function checkWords(action: string, nodes: readonly string[], options: Options):
       `Unexpected argument '${invalid}'. The ${action} action applies to the whole ` +
         `cluster${some}. Use --data-dir to select a cluster.`,
     )
-  }
-  // These options look as if they selected a node or a cluster.
-  if (action === 'hand-over') rejectOptions('cluster hand-over', options, ['nodes'])
-  if (action === 'stop' || ON_NODES.includes(action)) {
-    rejectOptions(`cluster ${action}`, options, ['nodes', 'port'])
   }
   const ofStart = OF_START.find((name) => options[name] !== undefined)
   if (ofStart !== undefined && action !== 'start') {

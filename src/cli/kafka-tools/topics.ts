@@ -62,7 +62,6 @@ const NOT_FOR_DELETE = [
   'unavailable-partitions',
   'topics-with-overrides',
   'if-not-exists',
-  'exclude-internal',
 ]
 
 export async function topics(context: CommandContext, options: ToolOptions): Promise<number> {

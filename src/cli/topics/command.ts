@@ -66,13 +66,7 @@ export const topicsDeclaration = {
 
 type Options = Arguments<typeof topicsDeclaration>['options']
 
-const NOT_FOR_DELETE = [
-  'partitions',
-  'replication-factor',
-  'config',
-  'if-not-exists',
-  'internal',
-] as const
+const NOT_FOR_DELETE = ['partitions', 'replication-factor', 'config', 'if-not-exists'] as const
 
 export async function topics(context: CommandContext, words: readonly string[]): Promise<number> {
   const { options, operands } = parseArguments(topicsDeclaration, words)
