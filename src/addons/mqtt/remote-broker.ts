@@ -91,6 +91,23 @@ const REFUSALS: Readonly<Record<number, string>> = {
   [REASONS.BAD_AUTHENTICATION_METHOD]: 'the broker requires a different authentication method',
 }
 
+/** Mosquitto, among others, responds to a wrong password with "not authorized". */
+const CREDENTIAL_CODES: readonly number[] = [
+  4,
+  5,
+  REASONS.BAD_USER_NAME_OR_PASSWORD,
+  REASONS.NOT_AUTHORIZED,
+]
+
+function credentialAdvice({ username, password }: RemoteBrokerOptions): string {
+  const how =
+    'Pass the user in --connect, as in mqtt://USER@HOST, and the password in the environment ' +
+    'variable MQTT_PASSWORD. A password in the URL takes precedence.'
+  if (username === undefined) return `No user name or password was sent. ${how}`
+  if (!password) return `No password was sent for user '${username}'. ${how}`
+  return `Check the password and the permissions of user '${username}'. ${how}`
+}
+
 interface Closing {
   readonly done: () => void
   /** True until a message arrives that is not a copy of the last accepted one. */
@@ -313,8 +330,10 @@ export class RemoteBroker {
         this.#fail(
           `rejected the connection: it does not support MQTT ${VERSION_NAMES[link.version]}.`,
         )
-    } else if (refusal !== undefined) this.#fail(`rejected the connection: ${refusal}.`)
-    else if (code !== 0)
+    } else if (refusal !== undefined) {
+      const advice = CREDENTIAL_CODES.includes(code) ? ` ${credentialAdvice(this.#options)}` : ''
+      this.#fail(`rejected the connection: ${refusal}.${advice}`)
+    } else if (code !== 0)
       link.destroy(
         `the broker rejected the connection with ${reasonText(code, properties.reasonString)}`,
       )

@@ -11,6 +11,7 @@ const MQTT_PORT = 1883
 async function start(
   routes: readonly string[],
   prepare: (mqtt: FakeMqttBroker, bench: BrokerHarness) => unknown = () => {},
+  credentials: { username?: string; password?: string } = { username: 'ann', password: 'secret' },
 ) {
   const bench = await BrokerHarness.start()
   const { clock, network } = bench
@@ -26,7 +27,7 @@ async function start(
     routes: routes.map((route) => parseRoute(route, '--route')),
     deadLetterTopic: 'dead',
     say: (_level, message) => said.push(message),
-    mqtt: { network, address, clientId: 'bridge', username: 'ann', password: 'secret' },
+    mqtt: { network, address, clientId: 'bridge', ...credentials },
     failed: (sentence) => failures.push(sentence),
   })
   const texts = async (topic: string) =>
@@ -186,7 +187,7 @@ test('unsubscribes from filters of earlier routes that remain in the MQTT sessio
 })
 
 test.each([
-  [5, 1, 'rejected the connection: this client is not authorized to connect.'],
+  [2, 1, 'rejected the connection: the client id is not valid.'],
   [0, 128, 'rejected the subscription to a.'],
 ])(
   'with return code %i and granted QoS %i, the bridge fails with the reason',
@@ -199,6 +200,19 @@ test.each([
     expect(failures).toEqual([`The MQTT broker at localhost:1883 ${why}`])
   },
 )
+
+test.each([
+  [5, {}, 'not authorized to connect. No user name or password was sent.'],
+  [5, { username: 'ann' }, "No password was sent for user 'ann'."],
+  [5, undefined, "Check the password and the permissions of user 'ann'."],
+  [4, undefined, 'the user name or password is wrong. Check the password'],
+])('explains how to pass credentials after return code %i for %j', async (code, given, why) => {
+  const { bench, failures } = await start(['a => t'], (mqtt) => (mqtt.returnCode = code), given)
+  await until(bench, () => failures.length > 0)
+  expect(failures).toEqual([expect.stringContaining(why)])
+  expect(failures[0]).toMatch(/--connect.*MQTT_PASSWORD/)
+  expect(failures[0]).not.toContain('secret')
+})
 
 test('backs off when connections keep closing immediately, and suspects a duplicate client id', async () => {
   const { bench, mqtt, said } = await start(['a => b'])
