@@ -286,7 +286,7 @@ export class Client {
       return error
     const message =
       `Connected to ${formatAddress(answered)}, but the cluster advertises ${formatAddress(address)}, ` +
-      'which is unreachable. Check advertised.listeners on the broker'
+      'which is unreachable. That broker may be down. If it is running, check its advertised.listeners'
     return new ClientError('UNREACHABLE', message, error)
   }
 

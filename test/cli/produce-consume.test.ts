@@ -138,7 +138,7 @@ test('reports a broker that advertises an unreachable address', async () => {
   expect([code, printed.error]).toEqual([
     1,
     `Connected to 127.0.0.1:${cluster.address().port}, but the cluster advertises kafka:9092, ` +
-      'which is unreachable. Check advertised.listeners on the broker.\n',
+      'which is unreachable. That broker may be down. If it is running, check its advertised.listeners.\n',
   ])
 })
 
