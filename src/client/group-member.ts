@@ -157,8 +157,9 @@ export class GroupMember {
     }
     const reply = await this.#send((to) => this.#client.send(SyncGroup, draft, { to }))
     if (this.#hasToRejoin(reply.errorCode)) return undefined
-    this.#assignor.assigned?.(userDataOf(reply.assignment))
-    return assignmentOf(reply.assignment)
+    const assignment = assignmentOf(reply.assignment)
+    this.#assignor.assigned?.(userDataOf(reply.assignment), assignment)
+    return assignment
   }
 
   async #assign(

@@ -5,7 +5,7 @@ import { isoTime } from '../../../base/clock.ts'
 import { messageOf, StreamsError, type StreamsErrorCode } from './errors.ts'
 import type { HeldResult } from './processor.ts'
 import type { Headers, RecordMetadata } from './record.ts'
-import type { RawRecord } from './record-queue.ts'
+import type { DecodeStep, RawRecord } from './record-queue.ts'
 
 /**
  * What to do with a record that cannot be deserialized or processed: 'fail' stops the application,
@@ -41,8 +41,24 @@ export function punctuatorOrigin(timestamp: number): Origin {
   return { topic: null, partition: -1, offset: -1, timestamp, key: null, value: null, headers: [] }
 }
 
-export function unreadableError(raw: RawRecord, cause: unknown): StreamsError {
-  const what = `${describeRecord(raw)} cannot be read: ${messageOf(cause)}${tombstoneHint(raw)}`
+const SERDE_REMEDY =
+  'Check that the serde matches the format of the topic. The option unreadableRecords sets how ' +
+  'such records are handled'
+
+const DECODE_FAILURES: Readonly<Record<DecodeStep, readonly [problem: string, remedy: string]>> = {
+  key: ['the key serde failed', SERDE_REMEDY],
+  value: ['the value serde failed', SERDE_REMEDY],
+  timestamp: ['its timestamp is not usable', "Pass an extractor in the source's timestamp option"],
+  extractor: [
+    'the timestamp extractor failed',
+    "The source's timestamp option must return a number or a Date. Convert text with Date.parse()",
+  ],
+}
+
+export function unreadableError(raw: RawRecord, cause: unknown, step: DecodeStep): StreamsError {
+  const [problem, remedy] = DECODE_FAILURES[step]
+  const hint = (step === 'extractor' && tombstoneHint(raw)) || `. ${remedy}`
+  const what = `${describeRecord(raw)} cannot be read: ${problem}: ${messageOf(cause)}${hint}`
   return new StreamsError('UNREADABLE_RECORD', what, cause)
 }
 

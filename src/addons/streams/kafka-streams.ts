@@ -47,6 +47,7 @@ import { StateDirectory } from './runtime/state-directory.ts'
 import { warnOfNewStores } from './runtime/state-warnings.ts'
 import { TopicWatch } from './runtime/topic-watch.ts'
 import { subscriptionOf } from './runtime/topics.ts'
+import { TopologyConflicts } from './runtime/topology-conflicts.ts'
 import * as waits from './runtime/waits.ts'
 import { Worker } from './runtime/worker.ts'
 import type { Serde } from './serdes.ts'
@@ -142,6 +143,7 @@ export class KafkaStreams {
   readonly #warnings: Warnings
   readonly #monitor: StallMonitor
   readonly #drops: DropWarnings
+  readonly #conflicts: TopologyConflicts
   readonly #prepare: Prepare
   #state: KafkaStreamsState = 'CREATED'
   #client: Client | null = null
@@ -175,6 +177,12 @@ export class KafkaStreams {
       warnings: this.#warnings,
       names: this.#names,
       newestInputs: () => this.#running?.worker.tasks().map((task) => task.newestInput()) ?? [],
+    })
+    this.#conflicts = new TopologyConflicts({
+      applicationId: options.applicationId,
+      topology,
+      names: this.#names,
+      warnings: this.#warnings,
     })
     this.#prepare = preparation(this.#monitor, async (error) => {
       if (this.#stopped.signal.aborted) throw error
@@ -478,7 +486,7 @@ export class KafkaStreams {
     const metadataMaxAgeMs = this.#metadataMaxAgeMs()
     const owned = () => worker.owned()
     const instance = { topology, names, planner, replicas, owned, warn }
-    const group = groupOf(this.#options, { ...instance, monitor })
+    const group = groupOf(this.#options, { ...instance, monitor, conflicts: this.#conflicts })
     const fail = this.#fail.bind(this)
     const standbys = new Standbys({ client, codecs, names, replicas, fail })
     const consumer: Consumer = new Consumer({
@@ -641,6 +649,7 @@ export class KafkaStreams {
     // Applications written for earlier releases read the name of the Kafka error code from `type`.
     if (error instanceof KafkaError) Object.assign(error, { type: error.code })
     addPermissionHint(error)
+    this.#conflicts.addHint(error)
     const { failed } = this.#options
     void this.close().then(() => {
       if (failed === undefined) throw error

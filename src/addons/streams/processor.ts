@@ -110,7 +110,7 @@ export interface OperatorContext<KOut = unknown, VOut = unknown> extends Process
   /** Reports, once for each record, that it missed windows of a store because they had closed. */
   readonly reportLate: (store: string, timestamp: number, streamTime: number) => void
   /** Like `drop`, for a record without a key or a value. A missing key also causes a warning. */
-  dropIncomplete(key: unknown, reason?: DropReason): void
+  dropIncomplete(key: unknown, reason?: DropReason, isRekeyed?: boolean): void
   /** Returns a record that waits for one of these source nodes, because of its later timestamp. */
   laterInput(sources: ReadonlySet<string>): TimedInput | null
   /** Reports that the current record found a table empty, although `row` is in its topic. */

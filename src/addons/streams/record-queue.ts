@@ -39,6 +39,18 @@ interface Decoder {
   readonly timestamp: SourceNode['timestamp']
 }
 
+/** The part of reading a record that failed. 'timestamp' is the record's own timestamp. */
+export type DecodeStep = 'key' | 'value' | 'timestamp' | 'extractor'
+
+class DecodeFailure extends Error {
+  readonly step: DecodeStep
+
+  constructor(step: DecodeStep, cause: unknown) {
+    super(step, { cause })
+    this.step = step
+  }
+}
+
 const NO_RECORDS: readonly InputRecord[] = []
 
 export class RecordQueue {
@@ -55,12 +67,12 @@ export class RecordQueue {
    * Handles a record that cannot be deserialized. The record is skipped unless this function
    * throws.
    */
-  readonly #unreadable: (raw: RawRecord, error: unknown) => void
+  readonly #unreadable: (raw: RawRecord, error: unknown, step: DecodeStep) => void
 
   constructor(
     topic: string,
     sources: readonly SourceNode[],
-    unreadable: (raw: RawRecord, error: unknown) => void,
+    unreadable: (raw: RawRecord, error: unknown, step: DecodeStep) => void,
   ) {
     const [first, ...others] = sources.map(({ key, value, timestamp }) => {
       return { key: binarySerdeOf(key), value: binarySerdeOf(value), timestamp }
@@ -118,8 +130,9 @@ export class RecordQueue {
         const { timestamp } = record
         this.#head = { topic: this.topic, input, timestamp, streamTime: timestamp, record, others }
       } catch (error) {
+        if (!(error instanceof DecodeFailure)) throw error
         this.drop()
-        this.#unreadable(rawOf(this.topic, input), error)
+        this.#unreadable(rawOf(this.topic, input), error.cause, error.step)
       }
     }
     return this.#head
@@ -147,18 +160,28 @@ export function rawOf(topic: string, input: InputRecord): RawRecord {
 function decode(source: Decoder, input: InputRecord): AnyRecord {
   let key: unknown = null
   let value: unknown = null
-  if (input instanceof RecordView) {
-    const { bytes, keyStart, keyLength, valueStart, valueLength } = input
-    if (keyLength >= 0) key = source.key.read(bytes, keyStart, keyStart + keyLength)
-    if (valueLength >= 0) value = source.value.read(bytes, valueStart, valueStart + valueLength)
-  } else {
-    if (input.key !== null) key = source.key.read(input.key, 0, input.key.length)
-    if (input.value !== null) value = source.value.read(input.value, 0, input.value.length)
+  let step: DecodeStep = 'key'
+  try {
+    if (input instanceof RecordView) {
+      const { bytes, keyStart, keyLength, valueStart, valueLength } = input
+      if (keyLength >= 0) key = source.key.read(bytes, keyStart, keyStart + keyLength)
+      step = 'value'
+      if (valueLength >= 0) value = source.value.read(bytes, valueStart, valueStart + valueLength)
+    } else {
+      if (input.key !== null) key = source.key.read(input.key, 0, input.key.length)
+      step = 'value'
+      if (input.value !== null) value = source.value.read(input.value, 0, input.value.length)
+    }
+    step = 'timestamp'
+    const timestamp = timestampOf(
+      source.timestamp?.(key, value, input.timestamp) ?? input.timestamp,
+    )
+    if (timestamp < 0)
+      throw new RangeError(`Invalid timestamp ${timestamp}: expected a number that is 0 or greater`)
+    if (timestamp === Infinity)
+      throw new RangeError('Invalid timestamp Infinity: expected a finite number')
+    return { key, value, timestamp, headers: input.headers }
+  } catch (error) {
+    throw new DecodeFailure(step === 'timestamp' && source.timestamp ? 'extractor' : step, error)
   }
-  const timestamp = timestampOf(source.timestamp?.(key, value, input.timestamp) ?? input.timestamp)
-  if (timestamp < 0)
-    throw new RangeError(`Invalid timestamp ${timestamp}: expected a number that is 0 or greater`)
-  if (timestamp === Infinity)
-    throw new RangeError('Invalid timestamp Infinity: expected a finite number')
-  return { key, value, timestamp, headers: input.headers }
 }

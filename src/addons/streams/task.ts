@@ -31,7 +31,13 @@ import type { CacheBudget } from './cache-budget.ts'
 import { isMissing, wrongType } from './callback-results.ts'
 import { DeferredJoins } from './deferred-joins.ts'
 import { RecordCache, type UpdateSource } from './record-cache.ts'
-import { type QueuedRecord, rawOf, type RawRecord, RecordQueue } from './record-queue.ts'
+import {
+  type DecodeStep,
+  type QueuedRecord,
+  rawOf,
+  type RawRecord,
+  RecordQueue,
+} from './record-queue.ts'
 import {
   isResumable,
   type StateStore,
@@ -61,8 +67,8 @@ export interface DropListener {
     streamTime: number,
     input: () => RecordMetadata | null,
   ): void
-  /** Called once for each node. */
-  keyless(node: string, input: RecordMetadata | null): void
+  /** Called once for each node. `isRekeyed` is true after an operator that sets the key. */
+  keyless(node: string, input: RecordMetadata | null, isRekeyed: boolean): void
   /** A record found a table empty, because the table's first `row` has a later timestamp. */
   earlyJoin(input: TimedInput, row: TimedInput): void
   /** Called for the first record of each topic that a policy skips. */
@@ -212,7 +218,7 @@ export class Task {
       .sources()
       .filter((source) => part.nodes.includes(source) && topology.reads(source, topic))
     if (sources.length === 0) return undefined
-    const queue = new RecordQueue(topic, sources, (raw, error) => this.#refuse(raw, error))
+    const queue = new RecordQueue(topic, sources, this.#refuse.bind(this))
     this.#inputs.push({ queue, forwarders: null })
     return queue
   }
@@ -489,11 +495,11 @@ export class Task {
       drop: (reason) => {
         this.dropped[reason]++
       },
-      dropIncomplete: (key, reason = 'null-key-or-value') => {
+      dropIncomplete: (key, reason = 'null-key-or-value', isRekeyed = false) => {
         this.dropped[reason]++
         if (hasKeyless || !isMissing(key)) return
         hasKeyless = true
-        drops?.keyless(node, this.#currentInput())
+        drops?.keyless(node, this.#currentInput(), isRekeyed)
       },
       reportLate: (store, timestamp, streamTime) =>
         drops?.late(store, timestamp, streamTime, () => this.#currentInput()),
@@ -578,10 +584,10 @@ export class Task {
     }
   }
 
-  #refuse(raw: RawRecord, cause: unknown): void {
+  #refuse(raw: RawRecord, cause: unknown, step: DecodeStep): void {
     if (isFatal(cause)) throw cause
     const { unreadable: policy, send, sendDeadLetter = send } = this.#options
-    const error = unreadableError(raw, cause)
+    const error = unreadableError(raw, cause, step)
     if (policy === 'fail') throw error
     const source = { input: raw, topic: raw.topic, timestamp: raw.timestamp }
     if (policy === 'skip') this.#reportSkipped('unreadableRecords', raw.topic, () => error)

@@ -137,7 +137,7 @@ export function addRepartition<K, V>(
     const made = { from: stage.name, source, keepsNullKeys: false }
     graph.passages.set(topic, made)
     const filter = isGenerated ? numbered[1]! : `${topic}-filter`
-    graph.process(filter, withKey(made), [stage.name])
+    graph.process(filter, withKey(made, stage.isMisplaced), [stage.name])
     const partitions = passage.partitions ?? null
     addRepartitionNodes({ ...stage, name: filter }, { topic, sink, source, key, value, partitions })
   } else if (known.from !== stage.name) throw nameTaken(topic)
@@ -145,10 +145,13 @@ export function addRepartition<K, V>(
   return { ...stage, name, key, value, sources: new Set([name]), isMisplaced: false }
 }
 
-function withKey(passage: { readonly keepsNullKeys: boolean }): OperatorSupplier<unknown, unknown> {
+function withKey(
+  passage: { readonly keepsNullKeys: boolean },
+  isRekeyed: boolean,
+): OperatorSupplier<unknown, unknown> {
   return (context) => (record) => {
     if (isMissing(record.key) && !passage.keepsNullKeys)
-      context.dropIncomplete(null, 'null-key-before-repartition')
+      context.dropIncomplete(null, 'null-key-before-repartition', isRekeyed)
     else context.forward(record)
   }
 }

@@ -4,6 +4,7 @@
 import { maxOf, pushAll } from '../../../../base/arrays.ts'
 import type { Assignor } from '../../../client/index.ts'
 import type { Plan } from './plan.ts'
+import type { TopologyConflicts } from './topology-conflicts.ts'
 
 export interface Member {
   readonly id: string
@@ -27,6 +28,7 @@ export interface Copies {
 
 const WARM = 'warm '
 const STANDBYS = 'standbys '
+const UNASSIGNED = 'unassigned '
 
 /**
  * Returns the active tasks of each member. Each sub-topology is balanced separately, because some
@@ -106,14 +108,16 @@ export function assignStandbys(
  * returns the tasks that run on this instance.
  *
  * The name, version and encoding must stay compatible with all releases, because their instances
- * share a group during an upgrade. Each member sends the leader a list of strings, and earlier
+ * share a group during an upgrade. Members and the leader exchange lists of strings, and earlier
  * releases ignore those that are not task IDs.
  */
 export function taskAssignor(
   plan: () => Promise<Plan>,
   owned: () => readonly string[],
   copies?: Copies,
+  conflicts?: TopologyConflicts,
 ): Assignor {
+  let unassigned: string[] = []
   let standbys = new Map<string, string[]>()
   return {
     name: 'samsa-streams',
@@ -123,11 +127,22 @@ export function taskAssignor(
       const instruction = copies?.standbys ? [STANDBYS + String(copies.standbys)] : []
       return Buffer.from(JSON.stringify([...owned(), ...warm, ...instruction]))
     },
-    userDataFor: (memberId) =>
-      Buffer.from(standbys.has(memberId) ? JSON.stringify(standbys.get(memberId)) : ''),
-    assigned: (userData) => copies?.assigned(wordsOf(userData)),
+    userDataFor(memberId) {
+      const words = [
+        ...(standbys.get(memberId) ?? []),
+        ...unassigned.map((one) => UNASSIGNED + one),
+      ]
+      return Buffer.from(standbys.has(memberId) || words.length > 0 ? JSON.stringify(words) : '')
+    },
+    assigned(userData, assignment) {
+      const words = wordsOf(userData)
+      copies?.assigned(words.filter((word) => !word.startsWith(UNASSIGNED)))
+      conflicts?.noteUnassigned(after(UNASSIGNED, words))
+      conflicts?.noteAssigned([...assignment.keys()])
+    },
     async assign(members) {
       const { tasks } = await plan()
+      unassigned = conflicts?.unread(members.flatMap(({ topics }) => topics)) ?? []
       const all = members.map(({ memberId, userData }) => memberOf(memberId, wordsOf(userData)))
       const active = assignTasks([...tasks.keys()], all)
       const stateful = [...tasks].filter(([, task]) => task.part.stores.length > 0)
@@ -152,9 +167,17 @@ export function taskAssignor(
 }
 
 function memberOf(id: string, words: readonly string[]): Member {
-  const after = (start: string) =>
-    words.filter((word) => word.startsWith(start)).map((word) => word.slice(start.length))
-  return { id, has: words, warm: after(WARM), standbys: Number(after(STANDBYS)[0] ?? 0) }
+  return {
+    id,
+    has: words,
+    warm: after(WARM, words),
+    standbys: Number(after(STANDBYS, words)[0] ?? 0),
+  }
+}
+
+/** Returns the rest of each word that starts with `prefix`. */
+function after(prefix: string, words: readonly string[]): string[] {
+  return words.filter((word) => word.startsWith(prefix)).map((word) => word.slice(prefix.length))
 }
 
 function wordsOf(data: Uint8Array | null): string[] {

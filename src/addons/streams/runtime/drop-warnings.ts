@@ -96,12 +96,15 @@ export class DropWarnings implements DropListener {
     }
   }
 
-  keyless(node: string, input: RecordMetadata | null): void {
+  keyless(node: string, input: RecordMetadata | null, isRekeyed: boolean): void {
+    const why = isRekeyed
+      ? 'the groupBy, selectKey or map callback returned no key (null or undefined), or flatMap, ' +
+        `process or merge passed none on, before ${node}. Check the field names in the callback`
+      : `it has no key at ${node}. Aggregations, joins and tables need one. Produce records with ` +
+        'keys, return a key from groupBy or selectKey'
     this.#once(
       `keyless ${input?.topic}`,
-      `Dropping ${this.#describe(input)}, because it has no key at ${node}. Aggregations, joins ` +
-        'and tables need one. Produce records with keys, return a key from groupBy or ' +
-        'selectKey, or filter such records out',
+      `Dropping ${this.#describe(input)}, because ${why}, or filter such records out`,
     )
   }
 

@@ -14,12 +14,13 @@ import {
 import { leaveGroup } from '../../../client/group-member.ts'
 import { LEAVING } from '../../../client/member-epochs.ts'
 import type { Topology } from '../topology.ts'
-import { taskAssignor } from './assignor.ts'
+import { type Copies, taskAssignor } from './assignor.ts'
 import type { Names, Plan } from './plan.ts'
 import type { Planner } from './planner.ts'
 import type { Replicas } from './replicas.ts'
 import type { StallMonitor } from './stall-monitor.ts'
 import type { Membership } from './state-directory.ts'
+import type { TopologyConflicts } from './topology-conflicts.ts'
 
 export interface Group {
   readonly protocol: GroupProtocol
@@ -41,6 +42,7 @@ interface Instance {
   readonly owned: () => readonly string[]
   readonly warn: (message: string, error: unknown) => void
   readonly monitor: StallMonitor
+  readonly conflicts: TopologyConflicts
 }
 
 const SESSION_TIMEOUT_MS = 30_000
@@ -72,14 +74,15 @@ export function groupOf(options: GroupOptions, instance: Instance): Group {
     }
     return { protocol, standbyTasks }
   }
-  const assignor = taskAssignor(() => planner.refresh(), owned, {
+  const copies: Copies = {
     standbys: standbyReplicas,
     warm: () =>
       [...planner.plan().tasks.values()]
         .filter((task) => replicas.has(task) && !owned().includes(task.id))
         .map(({ id }) => id),
     assigned: (tasks) => (standbys = tasks),
-  })
+  }
+  const assignor = taskAssignor(() => planner.refresh(), owned, copies, instance.conflicts)
   return { protocol: { name: 'classic', assignor, sessionTimeoutMs }, standbyTasks }
 }
 

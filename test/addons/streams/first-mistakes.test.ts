@@ -1,0 +1,65 @@
+// Tests that the first message after a common mistake names its cause.
+import { describe, expect, test } from 'vitest'
+import { Serdes } from '../../../src/addons/streams/index.ts'
+import { text } from './stage.ts'
+import { virtualStage } from './virtual-stage.ts'
+
+const copying = (topics) => (builder) => builder.stream(topics, text).to('out')
+
+describe('a second topology with the same applicationId', () => {
+  test.each([
+    ['another topic', 2, 'a', 'b', [/^No instance processes b,/, /assigned partitions of a,/]],
+    ['another topic and no assignment', 1, 'a', 'b', [/^No instance processes b,/]],
+    ['fewer topics', 2, ['a', 'b'], 'a', [/assigned partitions of b,/]],
+  ])('with %s warns until the first one stops', async (_, count, one, other, expected) => {
+    const { run, pass, cluster } = await virtualStage({ a: count, b: count, out: 1 })
+    const first = await run(copying(one))
+    const messages: string[] = []
+    await run(copying(other), { warn: (message) => messages.push(message) })
+    expect(messages).toEqual(expected.map((pattern) => expect.stringMatching(pattern)))
+    for (const message of messages.splice(0)) expect(message).toContain("applicationId 'app'")
+    await pass(first.close())
+    await cluster.pass(10_000)
+    expect(messages).toEqual(expected.map(() => expect.stringMatching(/^Resolved/)))
+  })
+
+  test('is reported with the streams protocol', async () => {
+    const { run, messages } = await virtualStage({ a: 2, b: 2, out: 1 })
+    for (const topic of ['a', 'b']) await run(copying(topic), { groupProtocol: 'streams' })
+    expect(messages).toEqual([expect.stringMatching(/reads b.*applicationId 'app'/)])
+  })
+
+  test.each(['a', /a|b/])('is not reported if both read %s', async (topics) => {
+    const { run, messages } = await virtualStage({ a: 2, b: 2, out: 1 })
+    const counting = (builder) => builder.stream(topics, text).groupBy(String, text).count()
+    await run(counting)
+    await run(counting)
+    expect(messages).toEqual([])
+  })
+})
+
+test.each([
+  ['groupBy', (stream) => stream.groupBy((_key, value) => value.typo, text)],
+  ['selectKey', (stream) => stream.selectKey(() => null).groupByKey(text)],
+  ['map', (stream) => stream.map((_key, value) => [value.typo, value]).groupByKey(text)],
+])('names the %s callback if it returns no key', async (_, group) => {
+  const { send, run, messages } = await virtualStage({ in: 1 })
+  await send('in', ['a'])
+  await run((builder) => group(builder.stream('in', text)).count())
+  expect(messages).toEqual([
+    expect.stringMatching(/in-0, because the groupBy, selectKey or map callback returned no key/),
+  ])
+})
+
+test.each([
+  [/timestamp extractor.*'2001\/03\/08'.*Date.parse/, { timestamp: () => '2001/03/08' }],
+  [/timestamp extractor.*Invalid timestamp -5/, { timestamp: () => -5 }],
+  [/timestamp extractor.*undefined/, { timestamp: (_key, value) => value.typo.time }],
+  [/the key serde failed: expected 8 bytes.*unreadableRecords/, { key: Serdes.long }],
+  [/the value serde failed: .*JSON.*unreadableRecords/, { value: Serdes.json() }],
+])('an unreadable record fails with %s', async (expected, options) => {
+  const { send, run, messages } = await virtualStage({ in: 1 })
+  await send('in', ['a'])
+  await run((builder) => builder.stream('in', { ...text, ...options }).foreach(() => {}))
+  expect(messages).toEqual([expect.stringMatching(expected)])
+})
