@@ -101,7 +101,7 @@ const CREDENTIAL_CODES: readonly number[] = [
 
 function credentialAdvice({ username, password }: RemoteBrokerOptions): string {
   const how =
-    'Pass the user in --connect, as in mqtt://USER@HOST, and the password in the environment ' +
+    'Pass the user with samsa mqtt --connect mqtt://USER@HOST, and the password in the environment ' +
     'variable MQTT_PASSWORD. A password in the URL takes precedence.'
   if (username === undefined) return `No user name or password was sent. ${how}`
   if (!password) return `No password was sent for user '${username}'. ${how}`

@@ -19,8 +19,10 @@ export const NO_RESPONSE: Cause = {
 const REMEDIES: Readonly<Record<number, string>> = {
   [errors.UNKNOWN_TOPIC_OR_PARTITION]: 'Create the topic, or correct its name',
   [errors.TOPIC_AUTHORIZATION_FAILED]: 'Add an ACL for the topic',
-  [errors.GROUP_AUTHORIZATION_FAILED]: 'Add an ACL to read the group that --client-id names',
-  [errors.UNKNOWN_MEMBER_ID]: "Stop the group's other consumers, or choose another --client-id",
+  [errors.GROUP_AUTHORIZATION_FAILED]:
+    "Add an ACL to read the group named after the bridge's client ID",
+  [errors.UNKNOWN_MEMBER_ID]:
+    "Stop the group's other consumers, or start samsa mqtt with another --client-id",
   [errors.LEADER_NOT_AVAILABLE]: 'Start a broker that has an in-sync replica',
   [errors.NOT_ENOUGH_REPLICAS]: 'Start the missing brokers, or lower min.insync.replicas',
   [errors.THROTTLING_QUOTA_EXCEEDED]: "Raise the client's quota",

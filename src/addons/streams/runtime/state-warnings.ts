@@ -95,8 +95,8 @@ export class StateWarnings {
 
 function remedyFor(changelog: string): string {
   return (
-    'To keep such state, raise retention.ms above the age of the events, for example with: ' +
-    `samsa topics alter ${changelog} --config retention.ms=-1`
+    'To keep such state, raise retention.ms above the age of the events, for example ' +
+    `with: samsa topics alter ${changelog} --config retention.ms=-1`
   )
 }
 
