@@ -98,6 +98,8 @@ export function probeWrites(stage: Stage, topic: string, bytes = 10): void {
       const errorCode = await write(stage, client, { index, bytes })
       // A leader learns of a change after the controller, and may reject a write until then.
       if (errorCode === errors.NONE || (isNew && stage.now === since)) return
+      // The cluster's view of the metadata is updated only between events.
+      await new Promise<void>((resolve) => cluster.clock.at(stage.now, resolve))
       const isSame = cluster.partition(topic, index)!.partitionEpoch === before.partitionEpoch
       if (!isSame || !stage.isWritable(before, since)) return
       if (joiners.some((id) => cluster.linkedSince(id, before.leader) > since)) return
