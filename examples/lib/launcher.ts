@@ -5,6 +5,7 @@ import { createRequire } from 'node:module'
 import path from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
+import { withLocation } from './errors.ts'
 import { choosePort } from './ports.ts'
 
 const MANIFEST = createRequire(import.meta.url).resolve('samsa/package.json')
@@ -19,10 +20,13 @@ export function handleExit(): void {
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGBREAK']) {
     process.on(signal, () => void exit(130))
   }
+  // The default of 10 frames can end before the stack reaches the example's code.
+  Error.stackTraceLimit = 30
   process.on('uncaughtException', (error) => {
     // These errors are usually bugs, which are easier to find with a stack trace.
     const isBug = /^(Type|Reference|Syntax)Error$/.test(error.name) && !('code' in error)
-    warn(isBug ? error : error.message)
+    if (error.name === 'StreamsError') warn(withLocation(error))
+    else warn(isBug ? error : error.message)
     void exit(1)
   })
 }

@@ -33,3 +33,13 @@ function linesOf(node: DescribedNode, all: readonly DescribedNode[]): string[] {
     ...(kind === 'Source' ? [] : [`      <-- ${parents.join(', ')}`]),
   ]
 }
+
+/** Returns true for a name such as KSTREAM-AGGREGATE-0000000022. */
+export function isGeneratedName(name: string): boolean {
+  return /[A-Z]-\d{10}/.test(name)
+}
+
+/** Describes an operator for a message, with its name if the user chose it. */
+export function describeNamed(operator: string, name: string): string {
+  return isGeneratedName(name) ? operator : `${operator} '${name}'`
+}

@@ -110,7 +110,7 @@ export interface OperatorContext<KOut = unknown, VOut = unknown> extends Process
   /** Reports, once for each record, that it missed windows of a store because they had closed. */
   readonly reportLate: (store: string, timestamp: number, streamTime: number) => void
   /** Like `drop`, for a record without a key or a value. A missing key also causes a warning. */
-  dropIncomplete(key: unknown, reason?: DropReason, isRekeyed?: boolean): void
+  dropIncomplete(key: unknown, reason?: DropReason, cause?: KeylessCause): void
   /** Returns a record that waits for one of these source nodes, because of its later timestamp. */
   laterInput(sources: ReadonlySet<string>): TimedInput | null
   /** Reports that the current record found a table empty, although `row` is in its topic. */
@@ -155,3 +155,9 @@ export interface OperatorContext<KOut = unknown, VOut = unknown> extends Process
 export type OperatorSupplier<KIn, VIn, KOut = unknown, VOut = unknown> = (
   context: OperatorContext<KOut, VOut>,
 ) => (record: StreamRecord<KIn, VIn>) => void
+
+/**
+ * Why a record has no key: it arrived without one, a callback returned none, or a callback returned
+ * none for a record whose value is undefined too.
+ */
+export type KeylessCause = 'input' | 'callback' | 'undefined-value'

@@ -6,6 +6,7 @@ import { assert } from '../../../base/assert.ts'
 import type { Binary } from '../../../protocol/records/binary.ts'
 import { Punctuation } from './punctuation.ts'
 import { invalid } from './arguments.ts'
+import { isGeneratedName } from './describe.ts'
 import { StreamsError } from './errors.ts'
 import {
   deadLetter,
@@ -20,6 +21,7 @@ import type {
   Cancellable,
   DropReason,
   HeldResult,
+  KeylessCause,
   ObservedTime,
   OperatorContext,
   PunctuationType,
@@ -67,8 +69,10 @@ export interface DropListener {
     streamTime: number,
     input: () => RecordMetadata | null,
   ): void
-  /** Called once for each node. `isRekeyed` is true after an operator that sets the key. */
-  keyless(node: string, input: RecordMetadata | null, isRekeyed: boolean): void
+  /** Called once for each node. */
+  keyless(operator: string, input: RecordMetadata | null, cause: KeylessCause): void
+  /** Called for the first record of each topic, with the time that a source node has given it. */
+  firstInput(input: TimedInput, eventTime: number): void
   /** A record found a table empty, because the table's first `row` has a later timestamp. */
   earlyJoin(input: TimedInput, row: TimedInput): void
   /** Called for the first record of each topic that a policy skips. */
@@ -256,14 +260,17 @@ export class Task {
       this.#newestTopic = head.topic
       this.#newestOffset = head.input.offset
     } else head.streamTime = this.#streamTime
-    first.forwarders ??= this.#forwardersOf(first.queue)
+    first.forwarders ??= this.#startInput(first.queue, head)
     this.#forwardInput(head, first.forwarders)
     if (this.#streamPunctuations.size > 0) this.#punctuateStreamTime()
     this.#evict()
     return true
   }
 
-  #forwardersOf({ sources }: RecordQueue): Receive[] {
+  /** Reports the first record of a queue, and returns the queue's forwarders. */
+  #startInput({ sources, topic }: RecordQueue, { input, record, others }: QueuedRecord): Receive[] {
+    for (const { timestamp } of [record, ...(others ?? [])])
+      this.#options.drops?.firstInput(rawOf(topic, input), timestamp)
     return sources.map(({ name }) => this.#sources.get(name)!)
   }
 
@@ -495,11 +502,11 @@ export class Task {
       drop: (reason) => {
         this.dropped[reason]++
       },
-      dropIncomplete: (key, reason = 'null-key-or-value', isRekeyed = false) => {
+      dropIncomplete: (key, reason = 'null-key-or-value', cause = 'input') => {
         this.dropped[reason]++
         if (hasKeyless || !isMissing(key)) return
         hasKeyless = true
-        drops?.keyless(node, this.#currentInput(), isRekeyed)
+        drops?.keyless(this.#describeNode(node), this.#currentInput(), cause)
       },
       reportLate: (store, timestamp, streamTime) =>
         drops?.late(store, timestamp, streamTime, () => this.#currentInput()),
@@ -509,6 +516,15 @@ export class Task {
         if (input !== null) drops?.earlyJoin({ ...input, timestamp: this.#timestamp() }, row)
       },
     }
+  }
+
+  /** Describes a node by its store, if the user has named one. */
+  #describeNode(node: string): string {
+    const { topology, part } = this.#options
+    const store = part.stores.find(
+      ({ name }) => topology.mayUse(node, name) && !isGeneratedName(name),
+    )
+    return store === undefined ? node : `the operator that uses store '${store.name}'`
   }
 
   #laterInput(sources: ReadonlySet<string>): TimedInput | null {

@@ -1,6 +1,6 @@
 // Tests that the first message after a common mistake names its cause.
 import { describe, expect, test } from 'vitest'
-import { Serdes } from '../../../src/addons/streams/index.ts'
+import { Serdes, StreamsBuilder } from '../../../src/addons/streams/index.ts'
 import { text } from './stage.ts'
 import { virtualStage } from './virtual-stage.ts'
 
@@ -62,4 +62,45 @@ test.each([
   await send('in', ['a'])
   await run((builder) => builder.stream('in', { ...text, ...options }).foreach(() => {}))
   expect(messages).toEqual([expect.stringMatching(expected)])
+})
+
+test.each([
+  ["to('out')", (stream) => stream.to('out')],
+  ['repartition', (stream) => stream.repartition()],
+  ['reduce', (stream) => stream.groupByKey().reduce(String)],
+  ["the table 'rows'", (stream) => stream.toTable({ as: 'rows' })],
+  ['the grouping', (stream) => stream.groupBy(String, { key: text.key }).count()],
+  ["the grouping 'by'", (stream) => stream.groupBy(String, { key: text.key, name: 'by' }).count()],
+])('a missing serde names %s', (operator, use) => {
+  const stream = new StreamsBuilder().stream('in', text).mapValues(String)
+  expect(() => use(stream)).toThrow(`no serde is known for the values that ${operator} needs`)
+})
+
+test.each([
+  [
+    /value is undefined.*returned nothing/,
+    (stream) => stream.mapValues(() => {}).groupBy((_key, value) => value, text),
+  ],
+  [/no key at the operator that uses store 'visits'/, (stream) => stream.groupByKey()],
+])('a record without a key warns with %s', async (expected, group) => {
+  const { send, run, messages } = await virtualStage({ in: 1 })
+  await send('in', ['a'], { key: null })
+  await run((builder) => group(builder.stream('in', text)).count({ as: 'visits' }))
+  expect(messages).toEqual([expect.stringMatching(expected)])
+})
+
+test.each([
+  [1.6e9, 1e12, 1],
+  [1.6e9, 1.6e9, 0],
+  [1e12, 1e12, 0],
+  [0, 1e12, 0],
+])('extracting %d from records of time %d warns %d times', async (time, timestamp, count) => {
+  const { send, run, messages } = await virtualStage({ in: 2 })
+  for (const partition of [0, 1]) await send('in', ['a', 'b'], { partition, timestamp })
+  let seen = 0
+  await run((builder) =>
+    builder.stream('in', { ...text, timestamp: () => time }).foreach(() => void seen++),
+  )
+  expect(seen).toBe(4)
+  expect(messages).toEqual(Array(count).fill(expect.stringMatching(/in-\d.*looks like seconds/)))
 })

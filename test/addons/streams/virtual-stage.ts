@@ -100,7 +100,7 @@ export async function virtualStage(topics: Record<string, number>, set: string[]
     send(
       topic: string,
       values: unknown[],
-      { key = 'k', ...more }: { key?: string; partition?: number; timestamp?: number } = {},
+      { key = 'k', ...more }: { key?: string | null; partition?: number; timestamp?: number } = {},
     ) {
       const bytes = (one) => (one === null ? null : Buffer.from(`${one}`))
       return pass(

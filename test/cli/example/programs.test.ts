@@ -2,6 +2,7 @@
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { expect, onTestFinished, test, vi } from 'vitest'
+import { withLocation } from '../../../examples/lib/errors.ts'
 import { choosePort } from '../../../examples/lib/ports.ts'
 import { generate } from '../../../examples/reviews/generator.js'
 import { stablePort } from '../../support/port.ts'
@@ -25,4 +26,15 @@ test('the page of reviews gets no test values as course names', () => {
   const courses = new Set(generate(200, 1).map(({ review }) => review.course))
   expect(courses.size).toBe(5)
   expect([...courses].join()).not.toMatch(/[<>"&]/)
+})
+
+test("prints an error with the project's stack frames, and prefers those of its cause", () => {
+  const project = new URL('.', import.meta.url)
+  const frame = (file: string) => `    at ${new URL(file, project).href}:3:7`
+  const errorAt = (files: string[], cause?: unknown) =>
+    Object.assign(new Error('failed', { cause }), { stack: files.map(frame).join('\n') })
+  const cause = errorAt(['node_modules/samsa/task.js', 'topology.ts', '../other.js'])
+  expect(withLocation(errorAt(['main.ts'], cause), project)).toBe(`failed\n${frame('topology.ts')}`)
+  expect(withLocation(errorAt(['main.ts'], 'text'), project)).toBe(`failed\n${frame('main.ts')}`)
+  expect(withLocation(errorAt([]), project)).toBe('failed')
 })

@@ -1,6 +1,7 @@
 // Implements cogroup, which aggregates several grouped streams into one value per key, in a single
 // state store.
 import { invalid, kindOf, synchronous } from '../arguments.ts'
+import { describeNamed } from '../describe.ts'
 import type { Windowed } from '../record.ts'
 import { SessionWindows, type SlidingWindows, type TimeWindows } from '../windows.ts'
 import {
@@ -118,7 +119,12 @@ function cogrouped<K, KR, VR>(
       member.topic ?? (index > 0 ? `${storeName}-${index}` : storeName),
     )
   })
-  const serdes = storeSerdes(stages[0]!, materialized ?? {}, null)
+  const serdes = storeSerdes(
+    stages[0]!,
+    materialized ?? {},
+    null,
+    describeNamed('the aggregation', storeName),
+  )
   const { retentionMs = 0 } = materialized
   const made = kind({ name: storeName, serdes, retentionMs, isShared: true })
   const parents = members.map(({ aggregator }, i) => {

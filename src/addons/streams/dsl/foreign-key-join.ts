@@ -59,8 +59,11 @@ export function joinByForeignKey<K, V, KO, VO, VR>(
   const { graph } = rows.stage
   const { joined } = join
   const names = namesOf(rows.stage, joined)
-  const [key, value] = [keySerde(rows.stage, undefined), valueSerde(rows.stage, undefined)]
-  const foreign = keySerde(others.stage, undefined)
+  const [key, value] = [
+    keySerde(rows.stage, undefined, 'a foreign-key join'),
+    valueSerde(rows.stage, undefined, 'a foreign-key join'),
+  ]
+  const foreign = keySerde(others.stage, undefined, 'a foreign-key join')
   others.view.sendOldValues(true)
   rows.view.sendOldValues(true)
   const meets = (table: Stage<unknown, unknown>, source: string) =>
@@ -80,7 +83,7 @@ export function joinByForeignKey<K, V, KO, VO, VR>(
     ...names.back,
     key,
     writtenKey: Serdes.bytes,
-    value: responseSerde(valueSerde(others.stage, undefined)),
+    value: responseSerde(valueSerde(others.stage, undefined, 'a foreign-key join')),
     partitions: null,
     partitionOf: (answer: unknown) => (answer as Addressed<VO>).partition,
   }
@@ -96,7 +99,10 @@ export function joinByForeignKey<K, V, KO, VO, VR>(
   const stage = { ...rows.stage, name: names.result, value: joined.value ?? null, sources }
   // Build the store lazily, because the serde is required only if the results are materialized.
   const resultsOf = () =>
-    keyValueStoreBuilder(names.results, { key, value: valueSerde(stage, undefined) })
+    keyValueStoreBuilder(names.results, {
+      key,
+      value: valueSerde(stage, undefined, 'a foreign-key join'),
+    })
   const table = new TableSource(graph.topology, stage.name, resultsOf, false)
   graph.process(stage.name, table.supplier, [names.resolver])
   if (joined.as !== undefined) table.stores()

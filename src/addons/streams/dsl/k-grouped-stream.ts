@@ -1,6 +1,7 @@
 // Aggregates a stream by key: unwindowed, in time windows or in sessions. A stream whose keys may
 // have changed passes through a repartition topic first.
 import { synchronous } from '../arguments.ts'
+import { describeNamed } from '../describe.ts'
 import type { Windowed } from '../record.ts'
 import { Serdes } from '../serdes.ts'
 import { SessionWindows, type SlidingWindows, type TimeWindows } from '../windows.ts'
@@ -46,7 +47,10 @@ abstract class Aggregations<K, V, KR> {
       (sum === null ? value : reduce(sum, value)) ?? null
     const merge: Merge<K, V> = (_key, one, other) =>
       (one === null ? other : reduce(one, other)) ?? null
-    const how = { value: valueSerde(this.grouping.stage, materialized.value), ...materialized }
+    const how = {
+      value: valueSerde(this.grouping.stage, materialized.value, 'reduce'),
+      ...materialized,
+    }
     return this.fold('KSTREAM-REDUCE-', fold, this.kind(merge), how)
   }
 
@@ -63,7 +67,12 @@ abstract class Aggregations<K, V, KR> {
     const storeName = materialized.as ?? graph.newStoreName(prefix)
     const name = graph.newName(prefix)
     const from = repartitionIfNeeded(stage, topic ?? storeName)
-    const serdes = storeSerdes(from, materialized, null)
+    const serdes = storeSerdes(
+      from,
+      materialized,
+      null,
+      describeNamed('the aggregation', storeName),
+    )
     const { retentionMs = 0 } = materialized
     const made = kind({ name: storeName, serdes, retentionMs, isShared: false })
     graph.process(name, made.processor({ name: storeName, fold }), [from.name], [made.store])

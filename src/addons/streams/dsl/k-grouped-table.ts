@@ -77,8 +77,8 @@ export class KGroupedTable<K, V> {
     const source = graph.newName('KSTREAM-SOURCE-')
     const name = graph.newName(prefix)
     const topic = `${this.#name ?? storeName}-repartition`
-    const key = keySerde(this.#stage, undefined)
-    const value = valueSerde(this.#stage, undefined)
+    const key = keySerde(this.#stage, undefined, 'groupBy')
+    const value = valueSerde(this.#stage, undefined, 'groupBy')
     addRepartitionNodes(this.#stage, { topic, sink, source, key, value, partitions: null })
     graph.topology.tableUpdateTopics.add(topic)
     const store = tableStore(storeName, this.#stage, materialized, null)

@@ -229,7 +229,7 @@ export class KStream<K, V> {
   /** Repartitions the records by key, through an internal repartition topic. */
   repartition(options: Repartitioned<K, V> = {}): KStream<K, V> {
     const name = options.name ?? this.#stage.graph.newName('KSTREAM-REPARTITION-')
-    return new KStream(this.#through(name, options))
+    return new KStream(this.#through('repartition', name, options))
   }
 
   /**
@@ -238,8 +238,9 @@ export class KStream<K, V> {
    */
   to(topic: string | TopicNameExtractor<K, V>, serdes: SerdeOptions<K, V> = {}): void {
     const { graph } = this.#stage
-    const key = keySerde(this.#stage, serdes.key)
-    const value = valueSerde(this.#stage, serdes.value)
+    const operator = typeof topic === 'string' ? `to('${topic}')` : 'to()'
+    const key = keySerde(this.#stage, serdes.key, operator)
+    const value = valueSerde(this.#stage, serdes.value, operator)
     const target = (typeof topic === 'string' ? topic : synchronous('to', topic)) as
       | string
       | TopicNameExtractor<unknown, unknown>
@@ -253,12 +254,14 @@ export class KStream<K, V> {
     const { graph } = this.#stage
     const name = graph.newName('KSTREAM-TOTABLE-')
     const storeName = materialized.as ?? graph.newStoreName('KSTREAM-TOTABLE-')
-    const from = this.#stage.isMisplaced ? this.#through(name, materialized) : this.#stage
+    const from = this.#stage.isMisplaced
+      ? this.#through('toTable', name, materialized)
+      : this.#stage
     const store = tableStore(storeName, from, materialized, from.value)
     const isNamed = materialized.as !== undefined
     const table = new TableSource(graph.topology, name, () => store, isNamed)
     graph.process(name, table.supplier, [from.name], isNamed ? [store] : [])
-    const key = from.key ?? keySerde(from, materialized.key)
+    const key = from.key ?? keySerde(from, materialized.key, 'toTable')
     return graph.factories.table({ ...from, name, key }, table)
   }
 
@@ -393,7 +396,9 @@ export class KStream<K, V> {
       : (key: K) => key
     const joiner = synchronous(operator, how.at(-1) as Joiner)
     const from =
-      this.#stage.isMisplaced && !isGlobal ? this.#through(this.#stage.name, {}) : this.#stage
+      this.#stage.isMisplaced && !isGlobal
+        ? this.#through('a join with a table', this.#stage.name, {})
+        : this.#stage
     const name = graph.newName(isLeft || isGlobal ? 'KSTREAM-LEFTJOIN-' : 'KSTREAM-JOIN-')
     let { sources } = from
     let stores: readonly StoreBuilder[] = []
@@ -414,10 +419,10 @@ export class KStream<K, V> {
     return new KStream({ ...from, name, value: null, sources })
   }
 
-  #through(name: string, options: Repartitioned<K, V>): Stage<K, V> {
+  #through(operator: string, name: string, options: Repartitioned<K, V>): Stage<K, V> {
     const { partitions } = options
-    const key = keySerde(this.#stage, options.key)
-    const value = valueSerde(this.#stage, options.value)
+    const key = keySerde(this.#stage, options.key, operator)
+    const value = valueSerde(this.#stage, options.value, operator)
     return addRepartition(this.#stage, { name, key, value, partitions })
   }
 

@@ -1,4 +1,5 @@
 // Options for the store of a table or an aggregation: name, serdes, retention.
+import { describeNamed } from '../describe.ts'
 import type { Serde } from '../serdes.ts'
 import type { KeyValueStore } from '../state/key-value-store.ts'
 import { keyValueStoreBuilder } from '../state/key-value-store.ts'
@@ -29,8 +30,12 @@ export function storeSerdes<K, V>(
   stage: Stage<K, unknown>,
   { key, value }: Materialized<K, V>,
   known: Serde<V> | null,
+  neededBy: string,
 ): { key: Serde<K>; value: Serde<V> } {
-  return { key: keySerde(stage, key), value: valueSerde({ ...stage, value: known }, value) }
+  return {
+    key: keySerde(stage, key, neededBy),
+    value: valueSerde({ ...stage, value: known }, value, neededBy),
+  }
 }
 
 export function tableStore<K, V>(
@@ -39,5 +44,8 @@ export function tableStore<K, V>(
   materialized: Materialized<K, V>,
   known: Serde<V> | null,
 ): StoreBuilder<KeyValueStore<K, V>> {
-  return keyValueStoreBuilder(name, storeSerdes(stage, materialized, known))
+  return keyValueStoreBuilder(
+    name,
+    storeSerdes(stage, materialized, known, describeNamed('the table', name)),
+  )
 }

@@ -2,6 +2,7 @@
 // the node numbering. The numbering matches Kafka Streams, so that stores and internal topics get
 // the same names. Also adds repartition topics.
 import { isMissing } from '../callback-results.ts'
+import { describeNamed } from '../describe.ts'
 import { StreamsError } from '../errors.ts'
 import type { OperatorSupplier, ProcessorSupplier } from '../processor.ts'
 import type { Serde } from '../serdes.ts'
@@ -85,20 +86,30 @@ export class Graph {
   }
 }
 
-export function keySerde<K>(stage: Stage<K, unknown>, given: Serde<K> | undefined): Serde<K> {
-  return serdeOr('key', given ?? stage.key, stage.name)
+export function keySerde<K>(
+  stage: Stage<K, unknown>,
+  given: Serde<K> | undefined,
+  neededBy: string,
+): Serde<K> {
+  return serdeOr('key', given ?? stage.key, neededBy)
 }
 
-export function valueSerde<V>(stage: Stage<unknown, V>, given: Serde<V> | undefined): Serde<V> {
-  return serdeOr('value', given ?? stage.value, stage.name)
+export function valueSerde<V>(
+  stage: Stage<unknown, V>,
+  given: Serde<V> | undefined,
+  neededBy: string,
+): Serde<V> {
+  return serdeOr('value', given ?? stage.value, neededBy)
 }
 
-function serdeOr<T>(what: 'key' | 'value', serde: Serde<T> | null, after: string): Serde<T> {
+function serdeOr<T>(what: 'key' | 'value', serde: Serde<T> | null, neededBy: string): Serde<T> {
   if (serde !== null) return serde
-  const hint = `pass one to the operator that needs it, for example { ${what}: Serdes.string }`
+  const origin = what === 'key' ? 'selectKey or map' : 'mapValues or a join'
   throw new StreamsError(
     'MISSING_SERDE',
-    `no serde is known for the ${what}s after ${after}: ${hint}`,
+    `no serde is known for the ${what}s that ${neededBy} needs to write. Pass one in the ` +
+      `options, for example { ${what}: Serdes.string }, or to the earlier operator that created ` +
+      `the ${what}s, such as ${origin}`,
   )
 }
 
@@ -150,9 +161,10 @@ function withKey(
   isRekeyed: boolean,
 ): OperatorSupplier<unknown, unknown> {
   return (context) => (record) => {
-    if (isMissing(record.key) && !passage.keepsNullKeys)
-      context.dropIncomplete(null, 'null-key-before-repartition', isRekeyed)
-    else context.forward(record)
+    if (isMissing(record.key) && !passage.keepsNullKeys) {
+      const cause = record.value === undefined ? 'undefined-value' : 'callback'
+      context.dropIncomplete(null, 'null-key-before-repartition', isRekeyed ? cause : 'input')
+    } else context.forward(record)
   }
 }
 
@@ -166,8 +178,9 @@ function nameTaken(topic: string): StreamsError {
 /** Repartitions the stage if its keys may have changed. Otherwise returns it unchanged. */
 export function repartitionIfNeeded<K, V>(stage: Stage<K, V>, name: string): Stage<K, V> {
   if (!stage.isMisplaced) return stage
-  const key = keySerde(stage, undefined)
-  return addRepartition(stage, { name, key, value: valueSerde(stage, undefined) })
+  const neededBy = describeNamed('the grouping', name)
+  const key = keySerde(stage, undefined, neededBy)
+  return addRepartition(stage, { name, key, value: valueSerde(stage, undefined, neededBy) })
 }
 
 /** A processor that forwards every record unchanged. It merges the outputs of several nodes. */

@@ -63,10 +63,10 @@ export function joinStreams<K, V, VO, VR>(
     throw invalid(`${operator} of two streams expects JoinWindows, but got ${kindOf(windows)}`)
   }
   const { graph } = one
-  const key = keySerde(one, joined.key ?? one.key ?? other.key ?? undefined)
+  const key = keySerde(one, joined.key ?? one.key ?? other.key ?? undefined, operator)
   const values = {
-    left: valueSerde(one, joined.value),
-    right: valueSerde(other, joined.otherValue),
+    left: valueSerde(one, joined.value, operator),
+    right: valueSerde(other, joined.otherValue, operator),
   }
   const place = (stage: Stage<K, unknown>, side: keyof Sides<unknown>) => {
     const topic = joined.name === undefined ? stage.name : `${joined.name}-${side}`

@@ -68,7 +68,10 @@ export function suppress<K, V>({ stage, view }: TableParts<K, V>, how: Suppresse
   const given = how.buffer.name
   const name = given ?? graph.newName('KTABLE-SUPPRESS-')
   const storeName = given === undefined ? graph.newStoreName('KTABLE-SUPPRESS-') : `${given}-store`
-  const serdes = { key: keySerde(stage, undefined), value: valueSerde(stage, undefined) }
+  const serdes = {
+    key: keySerde(stage, undefined, 'suppress'),
+    value: valueSerde(stage, undefined, 'suppress'),
+  }
   const store = resumable('suppression', {
     name: storeName,
     retentionMs: null,

@@ -34,7 +34,9 @@ export function joinTables<K, V, VO, VR>(
   const table = new JoinedTable(left.view, right.view, how.joiner, how.kind)
   const [rightStores, leftStores] = [right.view.stores(), left.view.stores()]
   topology.tableJoins.set(how.name, tablesOf(left, right))
-  const sides = table.sides(how.name, () => keySerde(left.stage, right.stage.key ?? undefined))
+  const sides = table.sides(how.name, () =>
+    keySerde(left.stage, right.stage.key ?? undefined, 'a table join'),
+  )
   const fromLeft = graph.newName('KTABLE-JOINTHIS-')
   const fromRight = graph.newName('KTABLE-JOINOTHER-')
   graph.process(fromLeft, sides.fromLeft, [left.stage.name], rightStores)

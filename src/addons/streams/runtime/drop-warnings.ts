@@ -3,7 +3,7 @@
 import type { Alarm, Clock } from '../../../../base/clock.ts'
 import type { Warnings } from '../../../../base/warnings.ts'
 import { describeRecord, describeTime } from '../failure-policy.ts'
-import type { TimedInput } from '../processor.ts'
+import type { KeylessCause, TimedInput } from '../processor.ts'
 import type { RecordMetadata } from '../record.ts'
 import type { DropListener } from '../task.ts'
 import type { Names } from './plan.ts'
@@ -12,6 +12,9 @@ import type { Names } from './plan.ts'
 const MAX_DELAY_MS = 8000
 /** A timestamp that is less than this ahead of the clock does not count as a future time. */
 const CLOCK_SKEW_MS = 1000
+/** As seconds, this range covers the years 2001 to 2286. As milliseconds, it is in 1970. */
+const MIN_EPOCH_SECONDS = 1e9
+const MAX_EPOCH_SECONDS = 1e10
 
 export const FUTURE_TIME_REMEDY =
   "Correct the producer's clock, or make the timestamp extractor replace such times, or throw so " +
@@ -96,12 +99,30 @@ export class DropWarnings implements DropListener {
     }
   }
 
-  keyless(node: string, input: RecordMetadata | null, isRekeyed: boolean): void {
-    const why = isRekeyed
-      ? 'the groupBy, selectKey or map callback returned no key (null or undefined), or flatMap, ' +
-        `process or merge passed none on, before ${node}. Check the field names in the callback`
-      : `it has no key at ${node}. Aggregations, joins and tables need one. Produce records with ` +
-        'keys, return a key from groupBy or selectKey'
+  firstInput(input: TimedInput, eventTime: number): void {
+    if (eventTime < MIN_EPOCH_SECONDS || eventTime >= MAX_EPOCH_SECONDS) return
+    if (input.timestamp < MAX_EPOCH_SECONDS) return
+    this.#once(
+      `seconds ${input.topic}`,
+      `The timestamp extractor returned ${eventTime} for ${this.#describe(input)}. That looks like ` +
+        'seconds, but is read as milliseconds, which gives a time in 1970. Windows will be wrong, ' +
+        'and retention may soon delete the results. Multiply timestamps in seconds by 1000',
+    )
+  }
+
+  keyless(operator: string, input: RecordMetadata | null, cause: KeylessCause): void {
+    const why = {
+      input:
+        `it has no key at ${operator}. Aggregations, joins and tables need one. Produce records ` +
+        'with keys, return a key from groupBy or selectKey',
+      callback:
+        'the groupBy, selectKey or map callback returned no key (null or undefined), or flatMap, ' +
+        `process or merge passed none on, before ${operator}. Check the field names in the callback`,
+      'undefined-value':
+        `its value is undefined and it has no key at ${operator}. An earlier callback, such as ` +
+        'that of mapValues, probably returned nothing. Check it for a missing return or a wrong ' +
+        'field name',
+    }[cause]
     this.#once(
       `keyless ${input?.topic}`,
       `Dropping ${this.#describe(input)}, because ${why}, or filter such records out`,
