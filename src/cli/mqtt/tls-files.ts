@@ -45,7 +45,8 @@ export function tlsOptionsOf(
 /** Returns the advice for an MQTT broker that ends the TLS connection before it responds. */
 export function certificateAdvice(files: TlsFiles): string {
   return files['cert-file'] === undefined
-    ? 'if the broker requires a client certificate, pass --cert-file and --key-file'
+    ? 'if the port has no TLS, use mqtt://, and ' +
+        'if the broker requires a client certificate, pass --cert-file and --key-file'
     : 'check that the broker trusts the certificate in --cert-file, and that it has not expired'
 }
 
