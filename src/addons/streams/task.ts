@@ -75,8 +75,13 @@ export interface DropListener {
   firstInput(input: TimedInput, eventTime: number): void
   /** A record found a table empty, because the table's first `row` has a later timestamp. */
   earlyJoin(input: TimedInput, row: TimedInput): void
-  /** Called for the first record of each topic that a policy skips. */
-  skipped(option: 'unreadableRecords' | 'failedRecords', error: Error, topic: string): void
+  /** Called for the first record of each topic that is skipped or becomes a dead letter. */
+  skipped(
+    option: 'unreadableRecords' | 'failedRecords',
+    error: Error,
+    topic: string,
+    policy: ErrorPolicy,
+  ): void
 }
 
 export interface TaskOptions {
@@ -606,8 +611,8 @@ export class Task {
     const error = unreadableError(raw, cause, step)
     if (policy === 'fail') throw error
     const source = { input: raw, topic: raw.topic, timestamp: raw.timestamp }
-    if (policy === 'skip') this.#reportSkipped('unreadableRecords', raw.topic, () => error)
-    else sendDeadLetter(deadLetter(policy.deadLetterTopic, raw, error), source)
+    this.#reportSkipped('unreadableRecords', raw.topic, () => error)
+    if (policy !== 'skip') sendDeadLetter(deadLetter(policy.deadLetterTopic, raw, error), source)
     this.dropped.unreadable++
   }
 
@@ -618,7 +623,8 @@ export class Task {
   ): void {
     if (this.#skipped.has(`${option} ${topic}`)) return
     this.#skipped.add(`${option} ${topic}`)
-    this.#options.drops?.skipped(option, error(), topic)
+    const { drops, failed, unreadable } = this.#options
+    drops?.skipped(option, error(), topic, option === 'failedRecords' ? failed : unreadable)
   }
 
   /**
@@ -634,10 +640,9 @@ export class Task {
       const error = processingError(this.id, raw, cause)
       const origin = raw ?? punctuatorOrigin(timestamp)
       sendDeadLetter(deadLetter(policy.deadLetterTopic, origin, error, held), this.#recordContext!)
-    } else {
-      const error = () => processingError(this.id, this.#currentInput(), cause)
-      this.#reportSkipped('failedRecords', this.#recordContext?.topic ?? '', error)
     }
+    const describe = () => processingError(this.id, this.#currentInput(), cause)
+    this.#reportSkipped('failedRecords', this.#recordContext?.topic ?? '', describe)
     this.dropped.failed++
   }
 

@@ -152,6 +152,18 @@ test('a store that a new operator has renamed is reported with the name that res
   expect(await values('out')).toEqual(['1', '1', '2'])
 })
 
+test('only the first dead letter of a topic is reported', async () => {
+  const { send, run, now, messages } = await virtualStage({ in: 1, dead: 1 })
+  await send('in', [now(), now()])
+  const fail = () => {
+    throw new Error('no stock')
+  }
+  await run((builder) => builder.stream('in', text).foreach(fail), {
+    failedRecords: { deadLetterTopic: 'dead' },
+  })
+  expect(messages).toEqual(matching(/Sending a record to dead, .* offset 0 of in-0 .*no stock/))
+})
+
 test('a misspelled option is reported by default', async () => {
   const { run, messages } = await virtualStage({ in: 1 })
   await run((builder) => builder.stream('in', text), { failedRecord: 'skip' } as never)

@@ -107,7 +107,8 @@ describe.each(GUARANTEES)('%s', (processingGuarantee) => {
     await configure('in', 'message.timestamp.after.max.ms', `${9 * HOUR_MS}`)
     await send('in', ['fast'], { timestamp: now() + 2 * HOUR_MS })
     await run(define, { ...tolerant, unreadableRecords: DEAD })
-    expect([(await records('dead')).length, messages]).toEqual([1, []])
+    expect(await records('dead')).toHaveLength(1)
+    expect(messages).toEqual([expect.stringContaining('Sending a record to dead')])
   })
 
   test('an invalid result is skipped for good, even if it is the only one', async () => {

@@ -2,7 +2,7 @@
 // for the end of a backlog, so that its count shows the size of the loss.
 import type { Alarm, Clock } from '../../../../base/clock.ts'
 import type { Warnings } from '../../../../base/warnings.ts'
-import { describeRecord, describeTime } from '../failure-policy.ts'
+import { describeRecord, describeTime, type ErrorPolicy } from '../failure-policy.ts'
 import type { KeylessCause, TimedInput } from '../processor.ts'
 import type { RecordMetadata } from '../record.ts'
 import type { DropListener } from '../task.ts'
@@ -139,11 +139,14 @@ export class DropWarnings implements DropListener {
     )
   }
 
-  skipped(option: string, error: Error, topic: string): void {
+  skipped(option: string, error: Error, topic: string, policy: ErrorPolicy): void {
     this.#once(
       `${option} ${topic}`,
-      `Skipping a record, because ${error.message}. To keep such records, set ${option} to ` +
-        '{ deadLetterTopic }',
+      typeof policy === 'object'
+        ? `Sending a record to ${policy.deadLetterTopic}, because ${error.message}. ` +
+            'Read that topic to see all such records'
+        : `Skipping a record, because ${error.message}. To keep such records, set ${option} to ` +
+            '{ deadLetterTopic }',
     )
   }
 
