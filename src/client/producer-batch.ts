@@ -48,7 +48,9 @@ export interface QueuedRecord {
 
 /** Consecutive records of a batch that have the same callback and routing. */
 interface Run extends Required<Omit<Routing, 'tag'>> {
-  /** The tag of each record, followed by spare room. Null if the records have no tags. */
+  /** The tag of the first record. Undefined if the records have no tags. */
+  readonly firstTag: number | undefined
+  /** The tag of each record, followed by spare room. Null as long as the tags are consecutive. */
   tags: Int32Array | null
   readonly delivered: Delivered
   count: number
@@ -78,23 +80,29 @@ export class ProducerBatch {
       last.partition === partition &&
       last.keySuffixBytes === keySuffixBytes &&
       last.mayCreate === mayCreate &&
-      (last.tags === null) === (tag === undefined)
-    if (!isSame) return this.#startRun({ delivered, partition, keySuffixBytes, mayCreate }, tag)
-    if (last.tags !== null) {
-      if (last.count === last.tags.length) last.tags = grown(last.tags)
-      last.tags[last.count] = tag!
-    }
+      (last.firstTag === undefined) === (tag === undefined)
+    if (!isSame) return this.#startRun(record, delivered)
+    const isImplied =
+      tag === undefined || (last.tags === null && tag === last.firstTag! + last.count)
+    if (!isImplied) storeTag(last, tag)
     last.count++
   }
 
-  #startRun(run: Omit<Run, 'tags' | 'count'>, tag: number | undefined): void {
-    const { delivered, partition, keySuffixBytes, mayCreate } = run
-    const tags = tag === undefined ? null : Int32Array.of(tag)
-    this.runs.push({ delivered, partition, keySuffixBytes, mayCreate, tags, count: 1 })
+  #startRun(routing: Routing, delivered: Delivered): void {
+    const { partition = null, keySuffixBytes = 0, mayCreate, tag: firstTag } = routing
+    this.runs.push({
+      delivered,
+      partition,
+      keySuffixBytes,
+      mayCreate,
+      firstTag,
+      tags: null,
+      count: 1,
+    })
   }
 
   get isTagged(): boolean {
-    return this.runs.every(({ tags }) => tags !== null)
+    return this.runs.every(({ firstTag }) => firstTag !== undefined)
   }
 
   appendAll(other: ProducerBatch): void {
@@ -106,7 +114,8 @@ export class ProducerBatch {
   /** Decodes the records, so that they can be put into other batches. */
   *records(): IterableIterator<QueuedRecord> {
     const cursor = this.builder.cursor()
-    for (const { delivered, partition, keySuffixBytes, mayCreate, tags, count } of this.runs) {
+    for (const run of this.runs) {
+      const { delivered, partition, keySuffixBytes, mayCreate, firstTag, tags, count } = run
       for (let i = 0; i < count && cursor.next(); i++) {
         const record = {
           timestamp: this.builder.timestampAt(cursor),
@@ -116,7 +125,7 @@ export class ProducerBatch {
           partition,
           keySuffixBytes,
           mayCreate,
-          tag: tags?.[i],
+          tag: firstTag === undefined ? undefined : (tags?.[i] ?? firstTag + i),
         }
         yield { record, delivered }
       }
@@ -148,10 +157,17 @@ export class ProducerBatch {
   }
 }
 
-function grown(tags: Int32Array): Int32Array {
+/** Stores the tag of a run's next record. */
+function storeTag(run: Run, tag: number): void {
+  if (run.tags === null || run.count === run.tags.length) run.tags = grownTags(run)
+  run.tags[run.count] = tag
+}
+
+function grownTags({ firstTag = 0, tags, count }: Run): Int32Array {
   // Allocating a typed array is slow, so it grows in few steps.
-  const larger = new Int32Array(Math.max(INITIAL_TAGS, 4 * tags.length))
-  larger.set(tags)
+  const larger = new Int32Array(Math.max(INITIAL_TAGS, 4 * count))
+  if (tags !== null) larger.set(tags)
+  else for (let i = 0; i < count; i++) larger[i] = firstTag + i
   return larger
 }
 
