@@ -329,7 +329,8 @@ function narratePartition(
     }
   }
   for (const node of before.inSync) {
-    if (after.inSync.includes(node)) continue
+    // A partition without a leader takes no writes, and the message above has explained why.
+    if (leader < 0 || after.inSync.includes(node)) continue
     say(t`Node ${node} was removed from the ISR of ${name}, so writes no longer wait for it`, 'bad')
   }
   for (const node of after.inSync) {

@@ -220,7 +220,11 @@ const CLAIMS: Record<string, Record<string, Claim>> = {
   '19-data-loss.md': {
     'Write to the last replica': (view) =>
       expect(logOf(view, 'orders-0')).toEqual({ 0: 'coffee', 1: 'cake' }),
-    'Lose the last in-sync replica': (view) => expect(holds('"cake" is lost', view)).toBe(false),
+    'Lose the last in-sync replica': (view, story) => {
+      expect(holds('"cake" is lost', view)).toBe(false)
+      expect(story.join()).toContain('orders-0 has no leader')
+      expect(story.join()).not.toContain('orders-0, so writes no longer wait')
+    },
     'Restart the old leader': (view) =>
       expect(logOf(view, 'orders-0')).toEqual({ 0: 'coffee', 1: 'soup' }),
   },
