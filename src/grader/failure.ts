@@ -36,6 +36,7 @@ export interface RecordPlace {
 export interface Failure {
   readonly reason: Reason
   readonly message: string
+  /** Empty if the cause is not certain. */
   readonly hint: string
   /** The ID of the order, payment or event that the message is about. */
   readonly id?: string | undefined

@@ -22,9 +22,20 @@ export interface CheckReport {
   readonly output: readonly string[]
   readonly timeline: string | null
   readonly durationMs: number
-  /** Only the stages of the course have these two fields. */
+  /** Only the stages of the course have the remaining fields. */
   readonly scenario?: string | null
   readonly logs?: readonly ReplicaLog[]
+  readonly randomSeed?: number
+  readonly scenarios?: readonly ScenarioReport[]
+}
+
+export interface ScenarioReport extends Omit<CheckReport, 'timeline' | 'randomSeed' | 'scenarios'> {
+  /** The position in its stage, from 1. */
+  readonly number: number
+  readonly scenario: string
+  readonly logs: readonly ReplicaLog[]
+  /** With --keep, the folder that has each node's data directory. */
+  readonly directory: string | null
 }
 
 export function verdictOf(
@@ -34,7 +45,7 @@ export function verdictOf(
     passed: failure === undefined,
     reason: failure?.reason ?? null,
     message: failure?.message ?? null,
-    hint: failure?.hint ?? null,
+    hint: failure?.hint || null,
     id: failure?.id ?? null,
     record: failure?.record ?? null,
   }
@@ -46,6 +57,7 @@ export function reportText(report: CheckReport): string {
   if (report.passed) {
     return `\nPASSED ${exercise} in ${Math.round(report.durationMs / 1000)} s\n${nextStep(exercise)}`
   }
+  const failed = report.scenarios?.find(({ passed }) => !passed)
   const sections = [
     output.length > 0
       ? `The last output of your program, by [${scenario ? 'node' : 'instance'}]:\n${output.map((it) => `  ${it}\n`).join('')}`
@@ -55,10 +67,23 @@ export function reportText(report: CheckReport): string {
       : `What happened last:\n${events.map((event) => indented(event, '    ')).join('')}`,
     logs.some(({ records }) => records.length > 0) ? logsSideBySide(logs) : '',
     `FAILED ${exercise}${scenario ? `: ${scenario}` : ''}\n${indented(report.message ?? '')}`,
-    `Hint:\n${indented(report.hint ?? '')}`,
+    report.hint === null ? '' : `Hint:\n${indented(report.hint)}`,
+    failed
+      ? `To repeat it, add: --scenario ${failed.number} --random-seed ${report.randomSeed}\n`
+      : '',
     timeline === null ? '' : `Timeline: ${timeline}\n`,
   ]
   return `\n${sections.filter((section) => section !== '').join('\n')}`
+}
+
+/** Lists the result of each scenario, for a check of the whole course or of one scenario. */
+export function scoreText({ scenarios = [], randomSeed }: CheckReport): string {
+  const lines = scenarios.map(
+    ({ passed, exercise, number, scenario, message }) =>
+      `${passed ? 'PASSED' : 'FAILED'} ${exercise}, scenario ${number}: ${scenario}\n${message === null ? '' : indented(message)}`,
+  )
+  const score = scenarios.filter(({ passed }) => passed).length
+  return `\n${lines.join('')}\nScenarios passed: ${score} of ${scenarios.length}, with --random-seed ${randomSeed}\n`
 }
 
 function nextStep(passed: string): string {

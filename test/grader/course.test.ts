@@ -1,15 +1,17 @@
 // The course in which a student builds a broker. test/e2e/course checks all planted bugs.
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { createServer } from 'node:net'
 import path from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { pause, systemClock } from '../../base/clock.ts'
-import { Metadata } from '../../protocol/index.ts'
+import { encodeRequest, Metadata } from '../../protocol/index.ts'
 import { runCommand } from '../../src/cli/commands.ts'
 import { withoutStagesFrom } from '../../src/cli/exercise/broker-starter.ts'
+import { checkStages } from '../../src/grader/course/check.ts'
 import { Cluster } from '../../src/grader/course/cluster.ts'
 import { malformation } from '../../src/grader/course/malformed.ts'
 import { freePorts, HOST } from '../../src/grader/course/ports.ts'
+import { plain, Rule } from '../../src/grader/course/rule.ts'
 import { Run } from '../../src/grader/course/run.ts'
 import { STAGES } from '../../src/grader/course/stages.ts'
 import { logsSideBySide } from '../../src/grader/report.ts'
@@ -22,6 +24,7 @@ import { minimalBroker, SOLUTION } from '../support/minimal-broker.ts'
 import { sampleOf } from '../support/sample.ts'
 
 const PATIENT = ['--timeout', '100']
+const SEEDED = [...PATIENT, '--random-seed', '1']
 const read = (...parts) => readFileSync(path.join(...parts), 'utf8')
 
 async function samsa(words, more = {}) {
@@ -32,7 +35,7 @@ async function samsa(words, more = {}) {
 
 test.each(sampleOf(STAGES))('our solution passes $name', async ({ name }) => {
   const command = await minimalBroker(temporaryFolder())
-  const { exitCode, out } = await samsa(['check', name, ...PATIENT, '--', ...command])
+  const { exitCode, out } = await samsa(['check', name, ...SEEDED, '--', ...command])
   expect(out).toContain(`PASSED ${name}`)
   expect(exitCode).toBe(0)
 })
@@ -55,12 +58,93 @@ test('every planted bug still applies to our solution', () => {
 test('a loss names the record, its events and the logs, within 80 columns', async () => {
   const [, , ...edits] = BUGS['wipes-and-recopies']!
   const command = await minimalBroker(temporaryFolder(), applying(edits))
-  const { exitCode, out } = await samsa(['check', 'broker-6', ...PATIENT, '--', ...command])
+  const { exitCode, out } = await samsa([
+    'check',
+    'broker-6',
+    '--scenario=2',
+    ...SEEDED,
+    '--',
+    ...command,
+  ])
   const report = out.slice(out.indexOf('What happened'))
   expect(report).toMatch(/acknowledged "a"[^]*killed node 1[^]*Record "a" is lost/)
   expect(report).toMatch(/0: a \(epoch 0\) +0: c \(epoch 2\) +0: a \(epoch 0\)/)
   expect(report.split('\n').filter((line) => line.length > 80)).toEqual([])
   expect(exitCode).toBe(1)
+})
+
+test('the stress finds a race, prints its seed, and keeps the files on request', async () => {
+  const [, , ...edits] = BUGS['yields-before-append']!
+  const command = await minimalBroker(temporaryFolder(), applying(edits))
+  const { out, error } = await samsa([
+    'check',
+    'broker-2',
+    '--scenario=stress',
+    '--keep',
+    ...SEEDED,
+    '--',
+    ...command,
+  ])
+  const directory = /directories in\s+(.*)/.exec(error)![1]!
+  expect(readdirSync(path.join(directory, '1'))).toContain('payments-0')
+  rmSync(directory, { recursive: true })
+  expect(out).toMatch(/Two records share offset[^]*--scenario 6 --random-seed 1\n$/)
+  expect(out).not.toContain('Hint')
+})
+
+test('grading continues after a failure, and reports each scenario', async () => {
+  const scenarios = {
+    fails: async () => plain.expect('The sum', 1, 2),
+    passes: async () => undefined,
+  }
+  const stages = ['first', 'second'].map((name) => ({ ...STAGES[0]!, name, scenarios }))
+  const context = { ...fakeContext({ environment: process.env }), clock: systemClock(), pause }
+  const report = await checkStages(context, 'broker', stages, {
+    command: await minimalBroker(temporaryFolder()),
+    timeoutMs: 100_000,
+    randomSeed: 7,
+    keepsFiles: false,
+    scenario: undefined,
+    say: () => undefined,
+    print: () => undefined,
+  })
+  expect(report).toMatchObject({ passed: false, scenario: 'fails', hint: null, randomSeed: 7 })
+  expect(report!.scenarios!.map((one) => `${one.exercise} ${one.number} ${one.passed}`)).toEqual([
+    'first 1 false',
+    'first 2 true',
+    'second 1 false',
+    'second 2 true',
+  ])
+})
+
+test.each([
+  ['broker-2 --scenario=Fetch', '6  Stress'],
+  ['broker --scenario=1', 'needs one stage'],
+  ['broker-2 --random-seed=4294967296', 'expected an integer'],
+  ['balances --keep', 'only to the check of a broker'],
+])('rejects check %s', async (words, text) => {
+  const { exitCode, error } = await samsa(['check', ...words.split(' '), '--', 'unused'])
+  expect(error).toContain(text)
+  expect(exitCode).toBe(2)
+})
+
+test.each([
+  [plain.failure('hung', ''), 'Wake up.'],
+  [plain.failure('malformed', ''), ''],
+  [new Rule('Listen.').failure('hung', ''), 'Listen.'],
+])('a rule explains only a failure of its own kind that has no hint (%#)', async (error, hint) => {
+  await expect(new Rule('Wake up.').explains(Promise.reject(error), 'hung')).rejects.toMatchObject({
+    failure: { hint },
+  })
+})
+
+test('the annotated bytes of the first chapter are a Metadata request', () => {
+  const hex = read('docs/course/1-wire-protocol.md')
+    .match(/^([\da-f]{2} )+/gm)!
+    .join('')
+  const body = { topics: [{ name: 'orders' }], allowAutoTopicCreation: false }
+  const frame = encodeRequest(Metadata, 4, { correlationId: 7, clientId: 'kcat' }, body)
+  expect(hex.replaceAll(' ', '')).toBe(frame.toString('hex'))
 })
 
 test.each([

@@ -6,9 +6,10 @@ import { withProgramName } from '../shared/hints.ts'
 import { table } from '../shared/table.ts'
 import { CATALOG, type Exercise, exerciseNamed, EXERCISES } from '../../grader/catalog.ts'
 import { checkExercise, type CheckOptions } from '../../grader/check.ts'
-import { checkStage } from '../../grader/course/check.ts'
+import { checkStages } from '../../grader/course/check.ts'
 import { type Stage, STAGES } from '../../grader/course/stages.ts'
-import { indented, reportText } from '../../grader/report.ts'
+import { indented, reportText, scoreText } from '../../grader/report.ts'
+import { COURSE, courseOptions, rejectCourseOptions } from './course-options.ts'
 import { launch } from './launcher.ts'
 import { writeBrokerStarter, writeStarter } from './starter.ts'
 
@@ -27,7 +28,7 @@ export const exerciseDeclaration = {
   actions: {
     list: 'List the exercises (default)',
     start: 'Write the task and a starter project for the exercise NAME',
-    check: 'Run COMMAND, and exit with 0 if it solves NAME',
+    check: 'Run COMMAND, and exit with 0 if it solves NAME. The name broker grades all stages',
     run: 'Run COMMAND as the brokers of the stage NAME, and control them by hand',
   },
   options: {
@@ -56,6 +57,20 @@ export const exerciseDeclaration = {
       value: 'FILE',
       doc: 'With check: write the timeline of a failed client to FILE (default: NAME-timeline.html)',
     },
+    scenario: {
+      type: 'string',
+      value: 'N',
+      doc: 'With check: run one scenario of a stage, by its number or a part of its title (default: all)',
+    },
+    'random-seed': {
+      type: 'string',
+      value: 'N',
+      doc: "With check: repeat the requests of a broker's stress scenario (default: a new seed)",
+    },
+    keep: {
+      type: 'boolean',
+      doc: "With check: keep a broker's data directories, and print their paths",
+    },
     port: {
       type: 'string',
       value: 'PORT',
@@ -69,10 +84,13 @@ export const exerciseDeclaration = {
     'samsa exercise start ordered-events --language python',
     'samsa exercise check ordered-events -- python3 main.py',
     'samsa exercise start broker-1 --language typescript',
+    'samsa exercise check broker-2 --scenario stress --keep -- python3 main.py',
+    'samsa exercise check broker --json -- python3 main.py',
     'samsa exercise run broker-6 -- python3 main.py',
   ],
 } as const satisfies CommandDeclaration
 
+type Target = Exercise | Stage | typeof COURSE
 type Options = Arguments<typeof exerciseDeclaration>['options']
 
 export async function exercise(context: CommandContext, words: readonly string[]): Promise<number> {
@@ -80,7 +98,7 @@ export async function exercise(context: CommandContext, words: readonly string[]
   const [first, second = '-'] = words
   // Otherwise an option of the learner's command would be reported as an unknown option of Samsa.
   if ((first === 'check' || first === 'run') && end === words.length && !second.startsWith('-')) {
-    throw missingCommand(first, exerciseNamed(second))
+    throw missingCommand(first, targetNamed(second))
   }
   const declaration = { ...exerciseDeclaration, operands: ['[ARGUMENT...]'] }
   const { options, operands } = parseArguments(declaration, words.slice(0, end))
@@ -89,8 +107,9 @@ export async function exercise(context: CommandContext, words: readonly string[]
   if (!Object.hasOwn(exerciseDeclaration.actions, action)) {
     throw usageFailure(`Unknown action '${action}': expected list, start, check or run.`)
   }
+  if (action !== 'check' || 'topics' in targetNamed(name)) rejectCourseOptions(options)
   if (action === 'check' || action === 'run') {
-    const chosen = exerciseNamed(name)
+    const chosen = targetNamed(name)
     if (command.length === 0 || extra !== undefined) throw missingCommand(action, chosen)
     if (action === 'check') {
       const exitCode = await check(context, chosen, command, options)
@@ -123,7 +142,11 @@ export async function exercise(context: CommandContext, words: readonly string[]
   return 0
 }
 
-function missingCommand(action: string, { name }: Exercise | Stage): Error {
+function targetNamed(name: string | undefined): Target {
+  return name === COURSE.name ? COURSE : exerciseNamed(name)
+}
+
+function missingCommand(action: string, { name }: Target): Error {
   return usageFailure(
     `Put the command that runs your program after --, as in 'samsa exercise ${action} ${name} -- ` +
       "python3 main.py'.",
@@ -160,8 +183,8 @@ function portOf({ port = String(DEFAULT_PORT) }: Options): number {
   throw usageFailure(`Invalid value '${port}' for --port: expected 1 to ${MAX_FIRST_PORT}.`)
 }
 
-function timeoutMsOf(chosen: Exercise | Stage, options: Options): number {
-  const seconds = 'stage' in chosen ? STAGE_TIMEOUT_SECONDS : DEFAULT_TIMEOUT_SECONDS
+function timeoutMsOf(chosen: Target, options: Options): number {
+  const seconds = 'topics' in chosen ? DEFAULT_TIMEOUT_SECONDS : STAGE_TIMEOUT_SECONDS
   const { timeout = String(seconds) } = options
   if (/^[1-9]\d{0,4}$/.test(timeout)) return Number(timeout) * 1000
   throw usageFailure(`Invalid value '${timeout}' for --timeout: expected seconds from 1 to 99999.`)
@@ -169,7 +192,7 @@ function timeoutMsOf(chosen: Exercise | Stage, options: Options): number {
 
 async function check(
   context: CommandContext,
-  chosen: Exercise | Stage,
+  chosen: Target,
   command: readonly string[],
   options: Options,
 ): Promise<number> {
@@ -182,14 +205,17 @@ async function check(
       if (options.verbose) context.error(`  ${line}\n`)
     },
   }
+  const stages = 'stage' in chosen ? [chosen] : STAGES
+  const course = courseOptions(stages, options, context.random)
   context.error(`Checking ${chosen.name}: ${chosen.title}\n`)
-  const report = await ('stage' in chosen
-    ? checkStage(context, chosen, settings)
-    : checkExercise(context, chosen, settings))
+  const report = await ('topics' in chosen
+    ? checkExercise(context, chosen, settings)
+    : checkStages(context, chosen.name, stages, { ...settings, ...course }))
   if (report === undefined) return EXIT_INTERRUPTED
   // On a closed pipe, `out` exits with 0, which a script would take for a pass.
   const write = report.passed ? context.out : context.log
   if (options.json) write(`${JSON.stringify(report, null, 2)}\n`)
+  else if (chosen === COURSE || (report.passed && course.scenario)) write(scoreText(report))
   else if (report.passed) write(withProgramName(reportText(report), context.program))
   else write(reportText(report))
   return report.passed ? 0 : EXIT_FAILURE

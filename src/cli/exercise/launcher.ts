@@ -52,7 +52,7 @@ export async function launch(
       await control(context, cluster)
     } catch (error) {
       if (!(error instanceof CheckFailure)) throw error
-      throw new StartFailure(`${error.message} ${error.failure.hint}`, EXIT_FAILURE)
+      throw new StartFailure(`${error.message} ${error.failure.hint}`.trim(), EXIT_FAILURE)
     } finally {
       await cluster.close()
     }

@@ -1,87 +1,157 @@
-// `samsa exercise check` plays a stage's scenarios against a student's broker, until one fails.
+// `samsa exercise check` plays scenarios of the course against a student's broker.
+import { seededRandom } from '../../../base/random.ts'
 import type { GraderContext } from '../context.ts'
 import { CheckFailure } from '../failure.ts'
 import { interruptible } from '../interruptible.ts'
-import { type CheckReport, SHOWN_OUTPUT_LINES, verdictOf } from '../report.ts'
+import { type CheckReport, type ScenarioReport, SHOWN_OUTPUT_LINES, verdictOf } from '../report.ts'
 import type { TrialOptions } from '../trial.ts'
 import { Cluster } from './cluster.ts'
 import { replicaLogs } from './log-files.ts'
 import { Orders } from './orders.ts'
+import { plain } from './rule.ts'
 import { Run } from './run.ts'
+import { STRESS, STRESS_FILES } from './scenarios/stress.ts'
 import type { Stage } from './stages.ts'
 
 /** The limits for one scenario. A correct broker needs less than a hundredth of each. */
 const MAX_OUTPUT_LINES = 100_000
 const MAX_LINK_TRAFFIC = 20_000
+/** A stress scenario sends thousands of requests, and a broker may log each of them. */
+const STRESS_LIMIT_FACTOR = 20
+/** Followers keep polling and retrying while a node is paused in a debugger. */
+const IDLE_LINK_TRAFFIC_PER_MS = 0.1
+const SHOWN_STRESS_EVENTS = 6
+
+export interface CourseOptions extends TrialOptions {
+  readonly randomSeed: number
+  readonly keepsFiles: boolean
+  /** The title of the only scenario to play. */
+  readonly scenario: string | undefined
+}
+
+type Outcome = Omit<ScenarioReport, 'exercise' | 'number' | 'scenario' | 'durationMs'>
 
 /**
+ * A check of one stage stops at its first failure, and a check of several plays everything.
  * Resolves when all processes of the broker are gone, with undefined after Ctrl-C. Rejects with
  * StartFailure if the command cannot be started.
  */
-export function checkStage(
+export function checkStages(
   context: GraderContext,
-  stage: Stage,
-  options: TrialOptions,
+  exercise: string,
+  stages: readonly Stage[],
+  options: CourseOptions,
 ): Promise<CheckReport | undefined> {
+  const since = (ms: number) => Math.round(context.clock.monotonic() - ms)
   const startedAt = context.clock.monotonic()
-  const titles = Object.keys(stage.scenarios)
   return interruptible(context, async (signal) => {
-    let failed: Partial<CheckReport> | undefined
-    for (const [i, title] of titles.entries()) {
-      options.say(`${i + 1}/${titles.length} ${title}`)
-      failed = await play(new Run(context, options.timeoutMs, signal), stage, title, options)
-      if (failed !== undefined) break
+    const scenarios: ScenarioReport[] = []
+    const isGrading = stages.length > 1
+    for (const stage of stages) {
+      const titles = Object.keys(stage.scenarios)
+      for (const [i, scenario] of titles.entries()) {
+        if (scenario !== (options.scenario ?? scenario)) continue
+        options.say(`${isGrading ? `${stage.name} ` : ''}${i + 1}/${titles.length} ${scenario}`)
+        const playedAt = context.clock.monotonic()
+        const outcome = await play(
+          new Run(context, options.timeoutMs, signal),
+          stage,
+          scenario,
+          options,
+        )
+        scenarios.push({
+          exercise: stage.name,
+          number: i + 1,
+          scenario,
+          ...outcome,
+          durationMs: since(playedAt),
+        })
+        if (!outcome.passed && !isGrading) break
+      }
     }
-    const durationMs = Math.round(context.clock.monotonic() - startedAt)
-    const details = { scenario: null, events: [], output: [], logs: [], timeline: null }
-    return { exercise: stage.name, ...verdictOf(undefined), ...details, ...failed, durationMs }
+    const failed = scenarios.find(({ passed }) => !passed)
+    const { passed, reason, message, hint, id, record, events, output, logs } =
+      failed ?? scenarios[0]!
+    const verdict = { passed, reason, message, hint, id, record }
+    const details = { scenario: failed?.scenario ?? null, events, output, logs, timeline: null }
+    return {
+      exercise,
+      ...verdict,
+      ...details,
+      durationMs: since(startedAt),
+      randomSeed: options.randomSeed,
+      scenarios,
+    }
   })
 }
 
-/** Resolves with undefined if the broker passes. */
 async function play(
   run: Run,
   stage: Stage,
   scenario: string,
-  options: TrialOptions,
-): Promise<Partial<CheckReport> | undefined> {
+  options: CourseOptions,
+): Promise<Outcome> {
+  const { command, keepsFiles } = options
+  const isStress = scenario === STRESS
+  const factor = isStress ? STRESS_LIMIT_FACTOR : 1
   const output: string[] = []
   let lineCount = 0
   const print = (line: string): void => {
-    if (++lineCount > MAX_OUTPUT_LINES) return
+    if (++lineCount > factor * MAX_OUTPUT_LINES) return
     options.print(line)
     if (output.push(line) > SHOWN_OUTPUT_LINES) output.shift()
   }
-  const cluster = new Cluster(run, { ...stage.shape, command: options.command, print })
-  run.monitors.push(() => checkFloods(cluster, lineCount))
+  const cluster = new Cluster(run, {
+    ...stage.shape,
+    ...(isStress && STRESS_FILES),
+    command,
+    print,
+    keepsFiles,
+  })
+  const directory = keepsFiles ? cluster.directory : null
+  const startedAt = run.nowMs
+  if (directory !== null) options.say(`Keeping the data directories in ${directory}`)
+  run.monitors.push(() => checkFloods(cluster, lineCount, factor, run.nowMs - startedAt))
   try {
     await cluster.open()
     // The first stage checks ApiVersions before it needs Metadata.
     if (stage.stage > 1) await cluster.announce()
-    await stage.scenarios[scenario]!({ run, cluster, orders: new Orders(cluster) })
+    const random = seededRandom(options.randomSeed)
+    await stage.scenarios[scenario]!({
+      run,
+      cluster,
+      orders: new Orders(cluster),
+      stage: stage.stage,
+      random,
+    })
     await run.pause(0)
-    return undefined
+    return { ...verdictOf(undefined), events: [], output: [], logs: [], directory }
   } catch (error) {
     if (!(error instanceof CheckFailure)) throw error
-    const logs = stage.showsLogs ? replicaLogs(cluster) : []
-    return { ...verdictOf(error.failure), scenario, events: run.events, output: [...output], logs }
+    const logs = stage.showsLogs && !isStress ? replicaLogs(cluster) : []
+    const events = run.events.slice(isStress ? -SHOWN_STRESS_EVENTS : 0)
+    return { ...verdictOf(error.failure), events, output: [...output], logs, directory }
   } finally {
     await cluster.close()
   }
 }
 
-function checkFloods({ run, links }: Cluster, lineCount: number): void {
-  if (lineCount > MAX_OUTPUT_LINES) {
-    const hint = 'Look for a loop that never waits, such as one that reads a closed connection.'
-    throw run.failure('flooded', `The broker printed more than ${MAX_OUTPUT_LINES} lines.`, {
-      hint,
-    })
+function checkFloods(
+  { links }: Cluster,
+  lineCount: number,
+  factor: number,
+  elapsedMs: number,
+): void {
+  const [maxLines, maxTraffic] = [factor * MAX_OUTPUT_LINES, factor * MAX_LINK_TRAFFIC]
+  if (lineCount > maxLines) {
+    throw plain.failure('flooded', `The broker printed more than ${maxLines} lines.`)
   }
-  const link = links.find(({ traffic }) => traffic > MAX_LINK_TRAFFIC)
+  const link = links.find(
+    ({ traffic }) => traffic > maxTraffic + IDLE_LINK_TRAFFIC_PER_MS * elapsedMs,
+  )
   if (link === undefined) return
-  throw run.failure(
+  throw plain.failure(
     'flooded',
-    `Node ${link.from} exchanged more than ${MAX_LINK_TRAFFIC} messages with node ${link.to}.`,
-    { hint: "Let a follower's Fetch wait for records, and pause before retrying after an error." },
+    `Node ${link.from} exchanged more than ${maxTraffic} messages with node ${link.to}.`,
   )
 }

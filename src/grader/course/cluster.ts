@@ -3,7 +3,7 @@ import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import { Metadata } from '../../../protocol/api/03-metadata.ts'
+import { ApiVersions, Metadata } from '../../../protocol/api/index.ts'
 import type { Api, RequestDraft, ResponseOf } from '../../../protocol/schema/message.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { partitionName } from '../failure.ts'
@@ -11,12 +11,19 @@ import { Instance } from '../instance.ts'
 import { Connection } from './connection.ts'
 import { Link } from './link.ts'
 import { freePorts, HOST, isListening } from './ports.ts'
+import { plain, Rule } from './rule.ts'
 import type { Run } from './run.ts'
 
 export const TOPIC = 'orders'
 /** A start may take this many times the timeout, because the command may compile first. */
 const START_FACTOR = 3
 const LAST_OUTPUT_MS = 100
+/** Some servers have a listen backlog of only five connections. */
+const MAX_CONNECTING = 4
+const APPLY_LINES = new Rule(
+  'Apply each line of standard input as it arrives. A Metadata request whose topics are null ' +
+    'must then return all partitions of that line, with their leader, replicas and ISR.',
+)
 
 export interface PartitionState {
   readonly topic: string
@@ -40,6 +47,7 @@ export interface ClusterOptions extends ClusterShape {
   /** Receives each line that a node prints, with the node's ID in front. */
   readonly print: (line: string) => void
   readonly firstPort?: number
+  readonly keepsFiles?: boolean
 }
 
 export class Cluster {
@@ -49,8 +57,10 @@ export class Cluster {
   readonly links: readonly Link[]
   /** The controller's state. `announce` sends it to the nodes. */
   partitions: readonly PartitionState[]
-  readonly #directory = mkdtempSync(path.join(tmpdir(), 'samsa-broker-'))
+  killCount = 0
+  readonly directory = mkdtempSync(path.join(tmpdir(), 'samsa-broker-'))
   readonly #running = new Map<number, Instance>()
+  readonly #readLayouts = new Set<string>()
   #connections: Connection[] = []
   #ports: readonly number[] = []
 
@@ -79,9 +89,10 @@ export class Cluster {
   async close(): Promise<void> {
     await Promise.all([...this.#running.values()].map((instance) => instance.kill()))
     for (const one of [...this.#connections, ...this.links]) one.close()
-    makeRemovable(this.#directory)
+    makeRemovable(this.directory)
+    if (this.options.keepsFiles) return
     // Windows releases the files of a killed process with a delay.
-    rmSync(this.#directory, { recursive: true, force: true, maxRetries: 10 })
+    rmSync(this.directory, { recursive: true, force: true, maxRetries: 10 })
   }
 
   /** The state of the first partition. */
@@ -94,7 +105,7 @@ export class Cluster {
   }
 
   dataDirOf(id: number): string {
-    return path.join(this.#directory, String(id))
+    return path.join(this.directory, String(id))
   }
 
   isRunning(id: number): boolean {
@@ -110,9 +121,22 @@ export class Cluster {
   }
 
   connect(id: number): Connection {
-    const connection = new Connection(this.run, id, this.portOf(id))
+    const connection = new Connection(this.run, id, this.portOf(id), this.#readLayouts)
     this.#connections = [...this.#connections.filter((one) => !one.isClosed), connection]
     return connection
+  }
+
+  /** Resolves when the node is serving all of the connections. */
+  async connectMany(id: number, count: number): Promise<Connection[]> {
+    let all: Connection[] = []
+    while (all.length < count) {
+      const added = Array.from({ length: Math.min(MAX_CONNECTING, count - all.length) }, () =>
+        this.connect(id),
+      )
+      await this.run.together(added.map((one) => one.send(ApiVersions, {}).response()))
+      all = all.concat(added)
+    }
+    return all
   }
 
   /** Sends a request on a connection of its own. */
@@ -130,6 +154,7 @@ export class Cluster {
 
   async kill(id: number): Promise<void> {
     this.run.note(`Samsa killed node ${id}`)
+    this.killCount++
     const instance = this.#running.get(id)
     this.#running.delete(id)
     await instance?.kill()
@@ -140,7 +165,7 @@ export class Cluster {
         `Node ${id} still listens on ${HOST}:${this.portOf(id)} after Samsa killed its command. ` +
         'Stop that process yourself.'
       const hint = 'Start the broker without a daemon, or let it exit when standard input ends.'
-      throw this.run.failure('hung', message, { hint })
+      throw plain.failure('hung', message, { hint })
     }
     for (const link of this.#linksOf(id)) link.disconnect()
   }
@@ -170,7 +195,7 @@ export class Cluster {
   async elect(leader: number, isr: readonly number[], notified = this.nodeIds): Promise<void> {
     const leaderEpoch = this.state.leaderEpoch + 1
     this.partitions = this.partitions.map((state) => ({ ...state, leader, leaderEpoch, isr }))
-    for (const link of this.links) link.fetchOffset = undefined
+    for (const link of this.links) link.startEpoch(leaderEpoch)
     this.run.note(this.#leadership)
     await this.announce(notified)
   }
@@ -179,6 +204,15 @@ export class Cluster {
     this.partitions = this.partitions.map((state) => ({ ...state, isr }))
     this.run.note(`The ISR changed to ${isr.join(', ')}`)
     await this.announce()
+  }
+
+  /** Sends one line for each new partition, without waiting in between. */
+  async addPartitions(added: readonly { topic: string; partition: number }[]): Promise<void> {
+    for (const { topic, partition } of added) {
+      this.partitions = [...this.partitions, { ...this.state, topic, partition }]
+      for (const id of this.nodeIds) this.#sendState(id)
+    }
+    for (const id of this.nodeIds) await this.#untilApplied(id)
   }
 
   /** Sends the state to the running nodes in `ids`, and waits until they have applied it. */
@@ -234,23 +268,18 @@ export class Cluster {
     if (await this.run.until(() => isListening(port), limitMs)) return
     const message = `Node ${id} did not listen on ${HOST}:${port} within ${limitMs / 1000} seconds.`
     const hint = 'Take the port from the variable PORT. Do not wait for the end of standard input.'
-    throw this.run.failure('never-connected', message, { hint })
+    throw plain.failure('never-connected', message, this.killCount === 0 ? { hint } : {})
   }
 
   async #untilApplied(id: number): Promise<void> {
     const { run } = this
-    const { rule } = run
     const expected = this.partitions.map(summaryOf).sort()
     let shown: string[] = []
-    run.rule =
-      'Apply each line of standard input as it arrives. A Metadata request whose topics are null ' +
-      'must then return all partitions of that line.'
     await run.until(async () => {
       shown = partitionsIn(await this.call(id, Metadata, { topics: null }))
       return isDeepStrictEqual(shown, expected)
     })
-    run.expect(`The partitions in the Metadata of node ${id}`, shown, expected)
-    run.rule = rule
+    APPLY_LINES.expect(`The partitions in the Metadata of node ${id}`, shown, expected)
   }
 
   async #checkExits(): Promise<void> {
@@ -261,9 +290,9 @@ export class Cluster {
       await instance.kill()
       this.#running.delete(id)
       const how = typeof exit === 'number' ? `exited with code ${exit}` : `was ended by ${exit}`
-      const hint = `A broker must keep running. Look for the cause in its output. ${this.run.rule}`
+      const hint = 'A broker must keep running. Look for the cause in its output.'
       const reason = exit === 0 ? 'exited' : 'crashed'
-      throw this.run.failure(reason, `Node ${id} ${how}.`, { hint: hint.trim() })
+      throw plain.failure(reason, `Node ${id} ${how}.`, { hint })
     }
   }
 }

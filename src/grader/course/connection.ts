@@ -1,15 +1,17 @@
 // A client's connection to a student's broker. Unlike a real client, it never retries, and it
 // explains every response that it cannot read.
 import { connect, type Socket } from 'node:net'
+import process from 'node:process'
 import { decodeResponse, encodeRequest } from '../../../protocol/frames.ts'
 import type { Api, RequestDraft, ResponseOf } from '../../../protocol/schema/message.ts'
 import { LENGTH_BYTES } from '../../../protocol/wire/frame.ts'
 import { malformation } from './malformed.ts'
 import { HOST } from './ports.ts'
+import { plain } from './rule.ts'
 import type { Run } from './run.ts'
 import { versionOf } from './versions.ts'
 
-/** The largest response that a scenario needs has a twentieth of this size. */
+/** The largest response that a scenario needs has a quarter of this size. */
 const MAX_RESPONSE_BYTES = 4 * 1024 * 1024
 const HEADER_BYTES = 4
 const FRAME_HINT =
@@ -28,6 +30,8 @@ interface Expected {
   readonly version: number
   readonly correlationId: number
   frame?: Buffer
+  /** Ends the wait for the frame. */
+  wake?: () => void
 }
 
 export class Connection {
@@ -39,8 +43,11 @@ export class Connection {
   readonly #expected: Expected[] = []
   #received = Buffer.alloc(0)
   #correlationId = 70_000
+  /** A layout that this run has read before is right, and a hint about it would mislead. */
+  readonly #readLayouts: Set<string>
 
-  constructor(run: Run, nodeId: number, port: number) {
+  constructor(run: Run, nodeId: number, port: number, readLayouts: Set<string>) {
+    this.#readLayouts = readLayouts
     this.#run = run
     this.#nodeId = nodeId
     this.#socket = connect({ host: HOST, port, noDelay: true })
@@ -52,6 +59,18 @@ export class Connection {
   send<A extends Api>(api: A, body: RequestDraft<A>, version?: number): Pending<ResponseOf<A>> {
     this.write(this.encode(api, body, version))
     return this.expect(api, version)
+  }
+
+  /** Resolves with undefined if the connection closes and `isExcused` returns true. */
+  async callUnless<A extends Api>(
+    api: A,
+    body: RequestDraft<A>,
+    isExcused: () => boolean,
+  ): Promise<ResponseOf<A> | undefined> {
+    const pending = this.send(api, body)
+    await this.#untilSettled(this.#expected.at(-1)!)
+    if (!pending.hasResponse() && this.isClosed && isExcused()) return undefined
+    return pending.response()
   }
 
   encode<A extends Api>(api: A, body: RequestDraft<A>, version = versionOf(api)): Buffer {
@@ -69,13 +88,21 @@ export class Connection {
     }
   }
 
+  /** Sends at the end of the tick, so that the requests of many clients arrive together. */
   write(bytes: Uint8Array): void {
+    this.#socket.cork()
+    process.nextTick(() => this.#socket.uncork())
     this.#socket.write(bytes)
+  }
+
+  stopReading(): void {
+    this.#socket.pause()
   }
 
   close(): void {
     this.isClosed = true
     this.#socket.destroy()
+    for (const { wake } of this.#expected) wake?.()
   }
 
   /** Closes the connection with a TCP reset, as the system does for a client that crashed. */
@@ -83,9 +110,14 @@ export class Connection {
     if (!this.isClosed) this.#socket.resetAndDestroy()
   }
 
+  async #untilSettled(expected: Expected): Promise<void> {
+    if (expected.frame !== undefined || expected.wake !== undefined || this.isClosed) return
+    await this.#run.untilQuiet(new Promise((resolve) => (expected.wake = resolve)))
+  }
+
   async #frameOf(expected: Expected): Promise<Buffer> {
     const run = this.#run
-    await run.until(() => expected.frame !== undefined || this.isClosed)
+    await this.#untilSettled(expected)
     if (expected.frame !== undefined) return expected.frame
     // A crash closes the connection before its exit and its output are reported.
     await run.pause()
@@ -94,16 +126,16 @@ export class Connection {
       const message =
         `${node} sent an incomplete ${nameOf(expected)} response. Its length at byte 0 is ` +
         `${this.#received.readInt32BE()}, but ${this.#received.length - LENGTH_BYTES} bytes followed.`
-      throw run.failure('malformed', message, { hint: FRAME_HINT })
+      throw plain.failure('malformed', message, { hint: this.#frameHint })
     }
     if (this.isClosed) {
-      throw run.failure(
+      throw plain.failure(
         'disconnected',
         `${node} closed the connection instead of responding to ${request}.`,
       )
     }
     const seconds = run.timeoutMs / 1000
-    throw run.failure('hung', `${node} did not respond to ${request} within ${seconds} seconds.`)
+    throw plain.failure('hung', `${node} did not respond to ${request} within ${seconds} seconds.`)
   }
 
   #receive(chunk: Buffer): void {
@@ -117,11 +149,13 @@ export class Connection {
       if (length < HEADER_BYTES || length > MAX_RESPONSE_BYTES) {
         const hex = this.#received.toString('hex', 0, LENGTH_BYTES)
         const text = `sent a ${nameOf(expected)} response whose length at byte 0 is ${length}`
-        return this.#fail('malformed', `${text} (0x${hex}).`, FRAME_HINT)
+        return this.#fail('malformed', `${text} (0x${hex}).`, this.#frameHint)
       }
       const end = LENGTH_BYTES + length
       if (this.#received.length < end) return
       this.#accept(this.#expected.shift()!, this.#received.subarray(LENGTH_BYTES, end))
+      this.#run.noteProgress()
+      expected.wake?.()
       this.#received = this.#received.subarray(end)
     }
   }
@@ -136,12 +170,24 @@ export class Connection {
       )
     }
     const problem = malformation(api.response, version, frame, HEADER_BYTES)
-    if (problem === undefined) return void (expected.frame = frame)
+    if (problem === undefined) {
+      this.#readLayouts.add(nameOf(expected))
+      expected.frame = frame
+      return
+    }
     const text = `sent a malformed ${nameOf(expected)} response: ${problem}`
-    this.#fail('malformed', text, layoutHint(api, version))
+    this.#fail(
+      'malformed',
+      text,
+      this.#readLayouts.has(nameOf(expected)) ? '' : layoutHint(api, version),
+    )
   }
 
-  #fail(reason: 'malformed' | 'wrong-response', text: string, hint = this.#run.rule): void {
+  get #frameHint(): string {
+    return this.#readLayouts.size === 0 ? FRAME_HINT : ''
+  }
+
+  #fail(reason: 'malformed' | 'wrong-response', text: string, hint = ''): void {
     this.#run.fail(reason, `Node ${this.#nodeId} ${text}`, { hint })
     this.close()
   }

@@ -5,6 +5,7 @@ import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import { type Cluster, TOPIC } from './cluster.ts'
 import type { Pending } from './connection.ts'
 import { LONG_MS } from './orders.ts'
+import { plain } from './rule.ts'
 import type { Run } from './run.ts'
 
 type Joined = ResponseOf<typeof api.JoinGroup>
@@ -33,8 +34,8 @@ export class GroupMember {
   }
 
   /** The metadata of each protocol names the member and the protocol, as in "A/range". */
-  sendJoin(expected: ErrorName = 'NONE'): Pending<Joined> {
-    const { groupId, protocols: names } = this.#options
+  sendJoin(expected: ErrorName = 'NONE', names = this.#options.protocols): Pending<Joined> {
+    const { groupId } = this.#options
     const protocols = names.map((name) => ({ name, metadata: Buffer.from(`${this.name}/${name}`) }))
     const request = {
       ...this.#options,
@@ -42,11 +43,13 @@ export class GroupMember {
       protocolType: 'consumer',
       protocols,
     }
-    const pending = this.#cluster.connect(1).send(api.JoinGroup, request)
+    const connection = this.#cluster.connect(1)
+    const pending = connection.send(api.JoinGroup, request)
     this.#run.note(`${this.name} sent JoinGroup for ${groupId}, offering ${names.join(' and ')}`)
     const response = async () => {
       const joined = await pending.response()
-      this.#run.expectError(`The JoinGroup of ${this.name}`, joined, expected)
+      connection.close()
+      plain.expectError(`The JoinGroup of ${this.name}`, joined, expected)
       if (expected === 'NONE') this.#adopt(joined)
       return joined
     }
@@ -67,11 +70,11 @@ export class GroupMember {
     this.#run.note(`${this.name} sent SyncGroup${members.length > 0 ? ' with assignments' : ''}`)
     const response = async () => {
       const synced = await pending.response()
-      this.#run.expectError(`The SyncGroup of ${this.name}`, synced, expected)
+      plain.expectError(`The SyncGroup of ${this.name}`, synced, expected)
       if (expected !== 'NONE') return
       const assignment = Buffer.from(synced.assignment).toString()
       const isLeftOut = members.length > 0 && !members.includes(this)
-      this.#run.expect(`The assignment of ${this.name}`, assignment, isLeftOut ? '' : shareOf(this))
+      plain.expect(`The assignment of ${this.name}`, assignment, isLeftOut ? '' : shareOf(this))
     }
     return { ...pending, response }
   }
@@ -81,7 +84,7 @@ export class GroupMember {
   }
 
   async expectHeartbeat(expected: ErrorName): Promise<void> {
-    this.#run.expectError(`The Heartbeat of ${this.name}`, await this.heartbeat(), expected)
+    plain.expectError(`The Heartbeat of ${this.name}`, await this.heartbeat(), expected)
   }
 
   async heartbeatUntilRebalance(): Promise<void> {
@@ -97,7 +100,7 @@ export class GroupMember {
   async leave(expected: ErrorName = 'NONE'): Promise<void> {
     this.#run.note(`${this.name} sent LeaveGroup`)
     const response = await this.#cluster.call(1, api.LeaveGroup, this.#identity)
-    this.#run.expectError(`The LeaveGroup of ${this.name}`, response, expected)
+    plain.expectError(`The LeaveGroup of ${this.name}`, response, expected)
   }
 
   /** Commits one offset for each partition, from partition 0 on. */
@@ -126,7 +129,7 @@ export class GroupMember {
     const { topics } = await this.#cluster.call(1, api.OffsetFetch, request)
     const results = this.#resultsOf('OffsetFetch', topics, offsets.length, 'NONE')
     const actual = results.map(({ committedOffset }) => committedOffset)
-    this.#run.expect(`The committed offsets of ${groupId}, by partition`, actual, offsets)
+    plain.expect(`The committed offsets of ${groupId}, by partition`, actual, offsets)
   }
 
   get #identity(): { groupId: string; memberId: string; generationId: number } {
@@ -136,11 +139,13 @@ export class GroupMember {
 
   #adopt({ memberId, generationId }: Joined): void {
     const run = this.#run
-    if (memberId === '') throw run.failure('wrong-response', `${this.name} got no member ID.`)
-    run.expect(`The member ID of ${this.name}`, memberId, this.memberId || memberId)
+    if (memberId === '') throw plain.failure('wrong-response', `${this.name} got no member ID.`)
+    plain.expect(`The member ID of ${this.name}`, memberId, this.memberId || memberId)
     if (generationId <= Math.max(0, this.generationId)) {
       const hint = 'The first generation is 1, and each completed rebalance increases it.'
-      throw run.failure('wrong-response', `${this.name} got generation ${generationId}.`, { hint })
+      throw plain.failure('wrong-response', `${this.name} got generation ${generationId}.`, {
+        hint,
+      })
     }
     this.memberId = memberId
     this.generationId = generationId
@@ -159,8 +164,8 @@ export class GroupMember {
       .sort((a, b) => a.partitionIndex - b.partitionIndex)
     const indexes = results.map(({ partitionIndex }) => partitionIndex)
     const all = Array.from({ length: count }, (_, i) => i)
-    this.#run.expect(`The partitions of ${TOPIC} in the response to the ${what}`, indexes, all)
-    for (const result of results) this.#run.expectError(`The ${what}`, result, expected)
+    plain.expect(`The partitions of ${TOPIC} in the response to the ${what}`, indexes, all)
+    for (const result of results) plain.expectError(`The ${what}`, result, expected)
     return results
   }
 }

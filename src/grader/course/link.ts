@@ -5,6 +5,7 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
 import { readFrames } from '../../../protocol/frames.ts'
 import { decode } from '../../../protocol/schema/codec.ts'
+import type { RequestOf } from '../../../protocol/schema/message.ts'
 import { LENGTH_BYTES } from '../../../protocol/wire/frame.ts'
 import { readRequestHeader } from '../../../protocol/wire/header.ts'
 import { layoutHint } from './connection.ts'
@@ -21,6 +22,7 @@ export interface PeerMessage {
   readonly kind: 'fetch' | 'other request' | 'response'
   readonly frame: Buffer
   readonly fetchOffset?: number | undefined
+  readonly topics?: RequestOf<typeof Fetch>['topics']
 }
 
 export class Link {
@@ -28,12 +30,15 @@ export class Link {
   readonly to: number
   /** The offset of the first partition in the last Fetch request that was delivered. */
   fetchOffset: number | undefined
+  /** The highest offset of each partition, by name, that a delivered Fetch of this epoch had. */
+  readonly receipts = new Map<string, number>()
   /** The number of connections and messages so far. */
   traffic = 0
   readonly #run: Run
   readonly #server = createServer({ noDelay: true })
   readonly #sockets = new Set<Socket>()
   readonly #held: (() => void)[] = []
+  #leaderEpoch = 0
   #holds: ((message: PeerMessage) => boolean) | undefined
 
   constructor(run: Run, from: number, to: number) {
@@ -64,6 +69,12 @@ export class Link {
 
   get isHoldingMessage(): boolean {
     return this.#held.length > 0
+  }
+
+  startEpoch(leaderEpoch: number): void {
+    this.#leaderEpoch = leaderEpoch
+    this.fetchOffset = undefined
+    this.receipts.clear()
   }
 
   /** Holds the selected messages, and those that follow them on their connection. */
@@ -98,6 +109,7 @@ export class Link {
         if (this.#holds?.(message)) await new Promise<void>((resume) => this.#held.push(resume))
         if (target.destroyed) break
         this.fetchOffset = message.fetchOffset ?? this.fetchOffset
+        this.#recordReceipts(message)
         const bytes = Buffer.concat([Buffer.alloc(LENGTH_BYTES), frame])
         bytes.writeInt32BE(frame.length)
         await new Promise((written) => target.write(bytes, written))
@@ -107,6 +119,18 @@ export class Link {
     }
     this.#sockets.delete(source)
     target.destroy()
+  }
+
+  #recordReceipts({ topics = [] }: PeerMessage): void {
+    for (const { topic, partitions } of topics) {
+      for (const { partition, fetchOffset, currentLeaderEpoch } of partitions) {
+        const name = `${topic}-${partition}`
+        if (currentLeaderEpoch < this.#leaderEpoch || fetchOffset <= (this.receipts.get(name) ?? 0))
+          continue
+        this.receipts.set(name, fetchOffset)
+        this.#run.noteProgress()
+      }
+    }
   }
 
   #readRequest(frame: Buffer): PeerMessage {
@@ -119,11 +143,23 @@ export class Link {
       this.#run.fail('malformed', message, { hint: layoutHint(api, apiVersion) })
     }
     if (problem || apiKey !== Fetch.key) return { kind: 'other request', frame }
-    const { replicaId, topics } = decode(Fetch.request, apiVersion, frame, bodyStart)
+    const { replicaId, topics, minBytes, maxWaitMs } = decode(
+      Fetch.request,
+      apiVersion,
+      frame,
+      bodyStart,
+    )
     if (replicaId !== this.from || apiVersion !== FOLLOWER_FETCH_VERSION) {
       this.#run.fail('malformed', `${sent} a Fetch v${apiVersion} with replicaId ${replicaId}.`, {
         hint: `A follower sends Fetch v${FOLLOWER_FETCH_VERSION}, with its own node ID.`,
       })
+    }
+    if (minBytes !== 1 || maxWaitMs <= 0) {
+      this.#run.fail(
+        'malformed',
+        `${sent} a Fetch with minBytes ${minBytes} and maxWaitMs ${maxWaitMs}.`,
+        { hint: 'A follower sets minBytes to 1, and maxWaitMs to about 500.' },
+      )
     }
     const first = topics[0]?.partitions[0]
     if (first?.currentLeaderEpoch === -1) {
@@ -131,6 +167,6 @@ export class Link {
         hint: "A follower sets currentLeaderEpoch to the controller's leaderEpoch.",
       })
     }
-    return { kind: 'fetch', frame, fetchOffset: first?.fetchOffset }
+    return { kind: 'fetch', frame, topics, fetchOffset: first?.fetchOffset }
   }
 }

@@ -50,7 +50,7 @@ export function unreadableIn(directory: string): string | undefined {
   )
 }
 
-function namesIn(directory: string): string[] {
+export function namesIn(directory: string): string[] {
   return ifReadable(() => readdirSync(directory)) ?? []
 }
 

@@ -7,6 +7,7 @@ import type { RequestDraft, ResponseOf } from '../../../protocol/schema/message.
 import { type Cluster, TOPIC } from './cluster.ts'
 import type { Pending } from './connection.ts'
 import { logDirOf, recordsIn, type StoredRecord, storedRecords } from './log-files.ts'
+import { plain, Rule } from './rule.ts'
 import type { Run } from './run.ts'
 import { FOLLOWER_FETCH_VERSION } from './versions.ts'
 
@@ -14,9 +15,10 @@ export const EARLIEST = -2
 export const LATEST = -1
 /** A timeout in a request that never expires during a check. */
 export const LONG_MS = 3_600_000
-const ACKS_ALL = -1
-const TIMESTAMP = 1_700_000_000_000
-const MAX_FETCH_BYTES = 1024 * 1024
+export const ACKS_ALL = -1
+export const TIMESTAMP = 1_700_000_000_000
+export const MAX_FETCH_BYTES = 1024 * 1024
+export const NO_OFFSETS = new Rule('With an error, return -1 for the offsets.')
 
 interface WriteOptions {
   readonly acks?: number
@@ -33,7 +35,7 @@ interface FetchOptions {
 }
 
 export type Written = ResponseOf<typeof Produce>['responses'][number]['partitionResponses'][number]
-type Fetched = ResponseOf<typeof Fetch>['responses'][number]['partitions'][number]
+export type Fetched = ResponseOf<typeof Fetch>['responses'][number]['partitions'][number]
 
 export function batchOf(letters: string, key: Uint8Array | null = null): Uint8Array {
   const records = letters
@@ -106,7 +108,7 @@ export class Orders {
     const offsets: number[] = []
     for (const letters of words.split(' ')) {
       const result = await this.send(nodeId, letters, options).response()
-      this.#run.expectError(`The write of ${this.#name(letters)}`, result, 'NONE')
+      plain.expectError(`The write of ${this.#name(letters)}`, result, 'NONE')
       offsets.push(result.baseOffset)
     }
     return offsets
@@ -173,7 +175,7 @@ export class Orders {
     while (all.length <= limit) {
       const offset = (all.at(-1)?.offset ?? -1) + 1
       const result = await this.fetch(nodeId, offset)
-      this.#run.expectError(`A Fetch from offset ${offset}`, result, 'NONE')
+      plain.expectError(`A Fetch from offset ${offset}`, result, 'NONE')
       if (result.records!.length === 0) break
       all = all.concat(recordsIn(result.records!))
     }
@@ -184,7 +186,7 @@ export class Orders {
     const records = await this.consume(nodeId, letters.length)
     this.#checkAcknowledged(records, `a consumer of node ${nodeId} reads`)
     const what = `The records that a consumer reads from node ${nodeId}`
-    this.#run.expect(what, listed(records), numbered(letters))
+    plain.expect(what, listed(records), numbered(letters))
   }
 
   /** Waits until the files of the nodes have exactly these records. */
@@ -195,12 +197,7 @@ export class Orders {
       this.expectNoLoss()
       const actual = listed(this.stored(id))
       const reason = expected.startsWith(actual) ? 'not-replicated' : 'diverged'
-      this.#run.expect(
-        `The log of ${TOPIC}-${this.#partition} on node ${id}`,
-        actual,
-        expected,
-        reason,
-      )
+      plain.expect(`The log of ${TOPIC}-${this.#partition} on node ${id}`, actual, expected, reason)
     }
   }
 
@@ -218,7 +215,7 @@ export class Orders {
     for (const { value, offset, nodeId } of this.#acknowledged) {
       const found = records.find((record) => record.offset === offset)
       if (found?.value === value) continue
-      throw this.#run.failure(
+      throw plain.failure(
         'lost',
         `Record "${value}" is lost. Node ${nodeId} acknowledged it at offset ${offset}, but ` +
           `${subject} ${found ? `"${found.value}"` : 'nothing'} at that offset.`,
@@ -231,17 +228,17 @@ export class Orders {
     const subject = `Node ${nodeId} responded to a Fetch from offset ${offset} with`
     if (records === null) {
       const hint = 'Send zero bytes if there are no records, because some clients reject null.'
-      throw this.#run.failure('wrong-response', `${subject} null records.`, { hint })
+      throw plain.failure('wrong-response', `${subject} null records.`, { hint })
     }
     const fault = records.length > 0 ? checkBatch(records, 0, records.length) : undefined
     if (fault !== undefined) {
-      throw this.#run.failure('malformed', `${subject} an invalid first batch. ${fault.reason}`)
+      throw plain.failure('malformed', `${subject} an invalid first batch. ${fault.reason}`)
     }
   }
 
   #only<T>(api: string, results: readonly (readonly [string, number, T])[]): T {
     const names = results.map(([topic, index]) => `${topic}-${index}`)
-    this.#run.expect(`The partitions in a ${api} response`, names, [`${TOPIC}-${this.#partition}`])
+    plain.expect(`The partitions in a ${api} response`, names, [`${TOPIC}-${this.#partition}`])
     return results[0]![2]
   }
 

@@ -1,4 +1,5 @@
 // The type of the scenarios that check a stage.
+import type { Random } from '../../../base/random.ts'
 import type { Cluster } from './cluster.ts'
 import type { Orders } from './orders.ts'
 import type { Run } from './run.ts'
@@ -8,6 +9,8 @@ export interface Setup {
   readonly run: Run
   readonly cluster: Cluster
   readonly orders: Orders
+  readonly stage: number
+  readonly random: Random
 }
 
 /** The scenarios by title, in order. Each rejects with CheckFailure if the broker fails. */

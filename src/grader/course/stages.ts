@@ -6,6 +6,7 @@ import { GROUPS } from './scenarios/groups.ts'
 import { RECORDS } from './scenarios/records.ts'
 import { REPLICATION } from './scenarios/replication.ts'
 import { SEGMENTS } from './scenarios/segments.ts'
+import { STRESS, stress } from './scenarios/stress.ts'
 import { WIRE_PROTOCOL } from './scenarios/wire-protocol.ts'
 
 export interface Stage {
@@ -48,5 +49,5 @@ export const STAGES: readonly Stage[] = (
   title,
   lesson,
   shape,
-  scenarios,
+  scenarios: i === 0 ? scenarios : { ...scenarios, [STRESS]: stress },
 }))

@@ -8,6 +8,7 @@ type Bug = [stage: number, verdict: string, ...edits: Edit[]]
 const FRAMES = 'const frame of readFrames(socket, MAX_FRAME_BYTES)) {'
 const RESPONSE = 'const response = await this.#respond(frame)'
 const TRUNCATE = 'await this.#truncate(peer)'
+const YIELD = 'await new Promise((r) => setImmediate(r))'
 
 // prettier-ignore
 export const BUGS: Record<string, Bug> = {
@@ -47,6 +48,12 @@ export const BUGS: Record<string, Bug> = {
   'responses-overtake': [2, 'wrong-response: keep the order',
     ['server', RESPONSE, 'let response; this.#respond(frame).then((r) => r && socket.write(r))']],
   'ignores-topic-name': [2, 'wrong-response: the topic refunds', ['produce', 'findLeader(topic,', "findLeader('orders',"]],
+  'yields-before-append': [2, 'lost: Two records share offset', ['produce', 'partition.appendAsLeader(batch)', `${YIELD}; $&`]],
+  'loses-wake-up': [2, 'hung: just as it starts to wait', ['purgatory', 'if (isReady()) return', `$&; ${YIELD}`]],
+  'wake-up-restarts-wait': [2, 'hung: maxWaitMs 800', ['purgatory', 'isReady() && finish()', 'isReady() ? finish() : timer.refresh()']],
+  'offset-with-error': [2, 'wrong-response: return -1', ['produce', 'baseOffset: -1', 'baseOffset: 0']],
+  'slow-reader-blocks-all': [2, 'hung: did not respond to Produce',
+    ['server', /await (new Promise.*)/, 'await (this.lock = Promise.resolve(this.lock).then(() => $1))']],
 
   'never-rolls': [3, 'wrong-files: The segments in', ['log', 'sizeInBytes > 0 &&', 'false &&']],
   'absolute-index-offsets': [3, 'wrong-files: expected [[6,154]], but got [[14,154]]',
@@ -63,24 +70,32 @@ export const BUGS: Record<string, Bug> = {
   'silent-rebalance': [4, 'hung: to get REBALANCE_IN_PROGRESS', ['group', 'mustJoin ?', 'false ?']],
   'anyone-completes-sync': [4, 'wrong-response: The assignment of', ['group', ' && member === this.#all[0]', '']],
   'no-session-expiry': [4, 'hung: silent for its sessionTimeoutMs', ['coordinator', 'group.expireSessions()', '0']],
-  'heartbeat-does-not-renew': [4, 'wrong-response: Each Heartbeat restarts',
+  'heartbeat-does-not-renew': [4, 'wrong-response: The Heartbeat of B',
     ['group', 'member.lastSeenMs = performance.now()', '']],
   'old-generation-commits': [4, 'wrong-response: expected error ILLEGAL_GENERATION',
     ['group', 'generation !== this.#generation', 'false']],
   'groups-share-offsets': [4, 'wrong-response: offsets of shipping', ['coordinator', '[groupId, topic,', '[topic,']],
-  'commits-in-memory': [4, 'wrong-response: read the commits at startup', ['coordinator', /this.#commits.append.*/, '']],
+  'commits-in-memory': [4, 'wrong-response: After a restart', ['coordinator', /this.#commits.append.*/, '']],
   'keeps-old-assignments': [4, 'wrong-response: empty bytes',
     ['group', /this.#assignments = new Map\(a.*/, 'for (const one of assignments) this.#assignments.set(one.memberId, one.assignment)']],
   'syncs-while-joining': [4, 'wrong-response: The SyncGroup of A',
     ['group', 'const member = this.#members.get(memberId)!', "$&; if (this.#state === 'joining') return { errorCode, assignment: empty }"]],
   'waits-for-member-that-left': [4, 'hung: has left',
     ['group', 'this.#remove(({ id })', "if (this.#state === 'joining') this.#members.delete(memberId); else $&"]],
+  'member-id-from-size': [4, 'failed', ['group', '|| randomUUID()', "|| 'member-' + this.#members.size"]],
+  'commits-without-topic': [4, 'lost: the last commit was', ['coordinator', '[groupId, topic,', '[groupId,']],
+  'saves-commits-later': [4, 'failed', ['coordinator', /this.#commits.append.*/, 'setTimeout(() => $&, 50)']],
+  'random-group-leader': [4, 'wrong-response: oldest member',
+    ['group', '[...this.#members.values()]', '$&.sort((a, b) => a.id.localeCompare(b.id))']],
+  'smallest-rebalance-timeout': [4, 'wrong-response: largest rebalanceTimeoutMs', ['group', 'Math.max(', 'Math.min(']],
+  'expires-while-syncing': [4, 'wrong-response: The SyncGroup of A', ['group', "member.waitsFor = 'sync'", '']],
+  'late-join-response': [4, 'wrong-response: team-', ['group', 'return this.#members.has(id) ?', `${YIELD}; $&`]],
 
   'early-ack': [5, 'acknowledged-early: "b"', ['produce', 'request.acks === ACKS_ALL', 'false']],
   'majority-commits': [5, 'acknowledged-early: node 3 is in the ISR',
     ['partition', 'this.#followerEndOffsets.get(nodeId) ?? 0', 'Math.max(0, ...this.#followerEndOffsets.values())']],
   'reads-past-watermark': [5, 'uncommitted-read: "b"', ['fetch', '!isFollower', 'false']],
-  'followers-stop-at-watermark': [5, 'not-replicated: beyond the high watermark', ['fetch', '!isFollower', 'true']],
+  'followers-stop-at-watermark': [5, 'not-replicated: on node 2', ['fetch', '!isFollower', 'true']],
   'ignores-isr-change': [5, 'hung: When the ISR shrinks', ['replicas', 'partition.advanceHighWatermark()', ';']],
   'follower-accepts-writes': [5, 'wrong-response: Produce on node 2',
     ['replicas', 'partition.state.leader !== this.#config.nodeId', 'false']],
@@ -92,6 +107,13 @@ export const BUGS: Record<string, Bug> = {
   'ignores-silent-follower': [5, 'acknowledged-early: has not fetched', ['partition', '?? 0', '?? Infinity']],
   'commits-all-at-restart': [5, 'uncommitted-read: from offset 6',
     ['partition', 'this.log = log', '$&; this.highWatermark = log.endOffset']],
+  'watermark-decreases': [5, 'wrong-response: never decreases',
+    ['partition', 'Math.max(this.highWatermark, committed)', 'committed']],
+  'retries-without-pause': [5, 'flooded: about 100 ms', ['follower', 'await sleep(RETRY_BACKOFF_MS)', '']],
+  'append-wakes-no-follower': [5, 'hung: even if the high watermark stays',
+    ['partition', 'this.highWatermark = Math.max', 'if (committed <= this.highWatermark) return; $&']],
+  'early-ack-in-long-log': [5, 'acknowledged-early: has fetched only from',
+    ['produce', 'batch.lastOffset, leaderEpoch', 'partition.highWatermark > 20 ? baseOffset - 1 : batch.lastOffset, leaderEpoch']],
 
   'no-epoch-stamp': [6, 'wrong-files: The epochs', ['partition', /batch.setPartitionLeaderEpoch.*/, '']],
   'no-truncation': [6, 'diverged: on node 1', ['follower', TRUNCATE, '']],
@@ -103,7 +125,7 @@ export const BUGS: Record<string, Bug> = {
   'replaced-leader-acknowledges': [6, 'lost: Record "x"',
     ['produce', 'partition.state.leaderEpoch !== epoch', 'false']],
   'no-fencing': [6, 'wrong-response: expected error FENCED_LEADER_EPOCH', ['replicas', 'leaderEpoch !== NO_EPOCH', 'false']],
-  'one-truncation-round': [6, 'diverged: ask again', ['follower', 'theirs.leaderEpoch === leaderEpoch', 'true']],
+  'one-truncation-round': [6, 'diverged: on node 1', ['follower', 'theirs.leaderEpoch === leaderEpoch', 'true']],
   'appends-late-response': [6, 'diverged: Discard a response', ['follower', 'if (!this.#isCurrent) throw', 'if (false) throw']],
   'stale-follower-offsets': [6, 'acknowledged-early: node 2 is in the ISR',
     ['partition', 'this.#followerEndOffsets.clear()', ';']],
@@ -113,18 +135,27 @@ export const BUGS: Record<string, Bug> = {
     ['follower', 'currentLeaderEpoch: this.#epoch', 'currentLeaderEpoch: -1']],
   'follower-stamps-epoch': [6, 'wrong-files: unchanged',
     ['follower', 'log.append(batch)', '{ batch.setPartitionLeaderEpoch(this.#epoch); $& }']],
-  'ignores-own-epoch-end': [6, 'diverged: the lower of',
+  'ignores-own-epoch-end': [6, 'diverged: on node 1',
     ['follower', /log.truncate\(.*/, 'log.truncate(theirs.endOffset); await sleep(10)']],
-  'follows-leader-not-epoch': [6, 'hung: same leader',
+  'follows-leader-not-epoch': [6, 'hung: did not respond to Produce',
     ['replicas', 'known?.state.leaderEpoch !== state.leaderEpoch', 'known?.state.leader !== state.leader']],
-  'watermark-decreases': [6, 'wrong-response: never decreases',
-    ['partition', 'Math.max(this.highWatermark, committed)', 'committed']],
+  'follower-commits-its-log': [6, 'uncommitted-read: takes its high watermark',
+    ['follower', 'Math.min(highWatermark, log.endOffset)', 'log.endOffset']],
+  'follower-commits-nothing': [6, 'wrong-response: takes its high watermark', ['follower', 'Math.min(highWatermark, log.endOffset)', '0']],
+  'truncation-keeps-index': [6, 'wrong-files: .index', ['segment', 'fs.writeFileSync(', 'if (offsetLimit === Infinity) $&']],
+  'truncation-keeps-bytes': [6, 'failed', ['segment', 'fs.ftruncateSync(', 'if (offsetLimit === Infinity) $&']],
+  'late-truncation': [6, 'lost: Discard a response', ['follower', 'this.#checkResponse(theirs', 'if (theirs.errorCode) $&']],
+  'appends-after-election': [6, 'failed', ['produce', 'const baseOffset =', `${YIELD}; $&`]],
 }
 
-/** A correct broker that is slow, and returns one batch at a time. */
+/** A correct broker that is slow for its first 500 requests, and returns one batch at a time. */
 export const SLOW: Edit[] = [
   ['follower', 'RETRY_BACKOFF_MS = 100', 'RETRY_BACKOFF_MS = 500'],
-  ['server', RESPONSE, 'await new Promise((r) => setTimeout(r, 40)); $&'],
+  [
+    'server',
+    RESPONSE,
+    'if ((this.served = (this.served ?? 0) + 1) < 500) await new Promise((r) => setTimeout(r, 40)); $&',
+  ],
   ['log', 'size > maxBytes && ', ''],
 ]
 

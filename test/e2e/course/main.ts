@@ -4,7 +4,6 @@
 //
 // A case runs if it has a label from each argument. Its labels are its stage, such as broker-3, its
 // kind (solution, starter or bug), and its language or the name of its bug.
-import assert from 'node:assert/strict'
 import { parseArgs } from 'node:util'
 import { pythonStarter, withoutStagesFrom } from '../../../src/cli/exercise/broker-starter.ts'
 import { writeNewFiles } from '../../../src/cli/shared/project/files.ts'
@@ -59,7 +58,6 @@ function caseOf(
   const name = `broker-${stage}`
   const check = async (folder: string) => {
     const report = await checkVerdict({ name, command: await prepare(folder), folder, verdict })
-    assert.ok(report.passed || report.hint, 'The failure has no hint')
     if (values.show) console.log(reportText(report))
     return report
   }

@@ -1,8 +1,10 @@
 // Stage 6: elections, truncation by leader epoch, and fencing. Every new leader comes from the ISR.
-import { OffsetForLeaderEpoch } from '../../../../protocol/api/index.ts'
 import { TOPIC } from '../cluster.ts'
-import { batchOf } from '../orders.ts'
+import { epochEnd, expectEpochEnd } from '../epoch-end.ts'
+import { batchOf, LONG_MS } from '../orders.ts'
+import { plain, Rule } from '../rule.ts'
 import type { Scenarios, Setup } from '../scenario.ts'
+import { checkSegments } from '../segment-checks.ts'
 import {
   ALL,
   commitFirstRecord,
@@ -10,12 +12,14 @@ import {
   expectUncommitted,
   untilFetch,
 } from './replication.ts'
-import { expectIntactFiles } from './segments.ts'
+import { expectLookups } from './segments.ts'
 
 const LEADER_ONLY = { acks: 1 }
-const NEW_LEADER_RULE =
-  'After an election, the leader keeps its whole log. The followers turn to it at once, without ' +
-  'waiting for a response from the former leader.'
+const LOG = `${TOPIC}-0`
+const WHOLE_LOG = new Rule('After an election, the leader keeps its whole log.')
+const FAIL_WAITING = new Rule(
+  'When the epoch changes, fail the waiting writes with NOT_LEADER_OR_FOLLOWER.',
+)
 
 export const FAILOVER: Scenarios = {
   'A former leader returns with extra records': divergentTail,
@@ -25,33 +29,35 @@ export const FAILOVER: Scenarios = {
   "A former leader's response arrives late": lateResponse,
   'A former leader is elected again': reelection,
   'The leader stays the same in a new epoch': sameLeader,
+  'A new leader has uncommitted records': inheritedWatermark,
+  'Truncation leaves a shorter log': truncatedFiles,
 }
 
 async function divergentTail(setup: Setup): Promise<void> {
   const { run, cluster, orders } = setup
   await commitFirstRecord(setup)
-  run.rule = 'The leader writes its epoch into the field partitionLeaderEpoch of each batch.'
-  expectEpochs(setup, 1, [0])
+  const stamping = new Rule(
+    'The leader writes its epoch into the field partitionLeaderEpoch of each batch.',
+  )
+  expectEpochs(setup, 1, [0], stamping)
   cluster.cut(1)
   await orders.write(1, 'v w x y', LEADER_ONLY)
   await cluster.kill(1)
+  await orders.expectStored([2], 'a')
   await cluster.elect(2, [2, 3])
+  await WHOLE_LOG.explains(orders.expectStored([2], 'a'), 'lost')
   await orders.write(2, 'b', LEADER_ONLY)
   orders.expectNoLoss()
-  expectEpochs(setup, 2, [0, 1])
-  await expectEpochEnd(setup, 0, { leaderEpoch: 0, endOffset: 1 })
-  await expectEpochEnd(setup, 1, { leaderEpoch: 1, endOffset: 2 })
-  run.rule = NEW_LEADER_RULE
+  expectEpochs(setup, 2, [0, 1], stamping)
+  await expectEpochEnd(cluster, { leaderEpoch: 0 }, { leaderEpoch: 0, endOffset: 1 })
+  await expectEpochEnd(cluster, { leaderEpoch: 1 }, { leaderEpoch: 1, endOffset: 2 })
   await orders.write(2, 'c')
 
-  run.rule =
-    'Before it fetches, a follower asks the leader where its last epoch ends. It removes the later ' +
-    'records, with their segments and index entries.'
   cluster.heal()
   await cluster.restart(1)
   await orders.expectStored(ALL, 'abc')
   await untilFetch(setup, 1, 3)
-  expectIntactFiles(setup, 1)
+  await run.eventually(() => checkSegments(cluster, 1, LOG))
 }
 
 async function doubleFailover(setup: Setup): Promise<void> {
@@ -63,10 +69,9 @@ async function doubleFailover(setup: Setup): Promise<void> {
   cluster.cut(2)
   run.note('Node 2 has "b", but cannot learn that it gets committed')
   cluster.link(3, 1).release()
-  run.expectError('The write of "b"', await pending.response(), 'NONE')
+  plain.expectError('The write of "b"', await pending.response(), 'NONE')
   await cluster.kill(1)
 
-  run.rule = NEW_LEADER_RULE
   const link = cluster.link(2, 3)
   const untilHeld = () => run.waitFor('node 2 to fetch from node 3', () => link.isHoldingMessage)
   link.hold(({ kind }) => kind === 'fetch')
@@ -79,9 +84,6 @@ async function doubleFailover(setup: Setup): Promise<void> {
   await cluster.kill(3)
   await cluster.elect(2, [2])
 
-  run.rule =
-    'Remove only the records that the leader does not have, also after a restart. Committed ' +
-    "records can lie above a follower's own high watermark."
   await orders.write(2, 'c')
   await orders.expectConsumed(2, 'abc')
 }
@@ -89,45 +91,66 @@ async function doubleFailover(setup: Setup): Promise<void> {
 async function replacedLeader(setup: Setup): Promise<void> {
   const { run, cluster, orders } = setup
   await commitFirstRecord(setup)
-  run.rule = NEW_LEADER_RULE
   cluster.cut(1)
   await cluster.elect(2, [2, 3], [2, 3])
   run.note('Node 1 was not notified of the election')
+  run.note('A consumer is waiting on node 1')
+  const reading = orders.sendFetch(1, 1, { maxWaitMs: LONG_MS })
   await orders.write(2, 'b c')
   const pending = orders.send(1, 'x')
   await orders.expectStored([1], 'ax')
 
-  run.rule = 'When the epoch changes, fail the waiting writes with NOT_LEADER_OR_FOLLOWER.'
   run.note('Node 1 learned of the election')
   await cluster.announce([1])
   const late = await orders.send(1, 'y', LEADER_ONLY).response()
-  run.expectError('The write of "y"', late, 'NOT_LEADER_OR_FOLLOWER')
+  plain.expectError('The write of "y"', late, 'NOT_LEADER_OR_FOLLOWER')
   cluster.heal()
   await orders.expectStored(ALL, 'abc')
   await cluster.setIsr(ALL)
-  const result = await pending.response()
+  const result = await FAIL_WAITING.explains(pending.response(), 'hung')
   orders.expectNoLoss()
-  run.expectError('The write of "x"', result, 'NOT_LEADER_OR_FOLLOWER')
+  FAIL_WAITING.expectError('The write of "x"', result, 'NOT_LEADER_OR_FOLLOWER')
+  plain.expectError(
+    'The Fetch that was waiting on node 1',
+    await reading.response(),
+    'NOT_LEADER_OR_FOLLOWER',
+  )
+  plain.expectError(
+    'OffsetForLeaderEpoch on the follower node 1',
+    await epochEnd(cluster, { leaderEpoch: 0 }, 1),
+    'NOT_LEADER_OR_FOLLOWER',
+  )
+  plain.expectError(
+    'OffsetForLeaderEpoch with currentLeaderEpoch -1',
+    await epochEnd(cluster, { leaderEpoch: 0, currentLeaderEpoch: -1 }),
+    'NONE',
+  )
+  plain.expectError(
+    'A Fetch v9 with currentLeaderEpoch -1',
+    await orders.fetch(2, 3, { replicaId: 3, currentLeaderEpoch: -1 }),
+    'NONE',
+  )
 
-  run.rule = 'Reject a request whose currentLeaderEpoch is older or newer than your epoch.'
+  const fencing = new Rule(
+    'Reject a request whose currentLeaderEpoch is older or newer than your epoch.',
+  )
   for (const [epoch, error] of [
     [0, 'FENCED_LEADER_EPOCH'],
     [2, 'UNKNOWN_LEADER_EPOCH'],
   ] as const) {
     const fetched = await orders.fetch(2, 3, { replicaId: 3, currentLeaderEpoch: epoch })
-    run.expectError(`A Fetch from epoch ${epoch}`, fetched, error)
-    run.expectError(
+    fencing.expectError(`A Fetch from epoch ${epoch}`, fetched, error)
+    fencing.expectError(
       `OffsetForLeaderEpoch from epoch ${epoch}`,
-      await epochEnd(setup, 0, epoch),
+      await epochEnd(cluster, { leaderEpoch: 0, currentLeaderEpoch: epoch }),
       error,
     )
   }
 }
 
 async function alternatingLeaders(setup: Setup): Promise<void> {
-  const { run, cluster, orders } = setup
+  const { cluster, orders } = setup
   await commitFirstRecord(setup)
-  run.rule = NEW_LEADER_RULE
   cluster.cut(1)
   cluster.cut(2)
   await orders.write(1, 'x', LEADER_ONLY)
@@ -140,17 +163,15 @@ async function alternatingLeaders(setup: Setup): Promise<void> {
     await orders.write(leader, letter, LEADER_ONLY)
   }
   await orders.expectStored([2], 'abc')
-  await expectEpochEnd(setup, 2, { leaderEpoch: 1, endOffset: 2 })
-  run.rule =
-    'If the leader responds with an older epoch than you asked for, truncate and ask again.'
+  expectEpochs(setup, 2, [0, 1, 3])
+  await expectEpochEnd(cluster, { leaderEpoch: 2 }, { leaderEpoch: 1, endOffset: 2 })
   cluster.heal()
   await orders.expectStored(ALL, 'abc')
-  run.rule = 'A follower appends the batches unchanged, with the epochs in which they were written.'
-  expectEpochs(setup, 1, [0, 1, 3])
+  const unchanged = new Rule(
+    'A follower appends the batches unchanged, with the epochs in which they were written.',
+  )
+  expectEpochs(setup, 1, [0, 1, 3], unchanged)
 
-  run.rule =
-    'Look up the epoch of the response in your own log too, and truncate to the lower of the two ' +
-    'end offsets.'
   cluster.cut(1)
   cluster.cut(2)
   await orders.write(2, 'd', LEADER_ONLY)
@@ -172,18 +193,37 @@ async function lateResponse(setup: Setup): Promise<void> {
   run.note('The response that carries "x" to node 2 was delayed')
   await cluster.elect(2, [2], [2, 3])
 
-  run.rule = 'Discard a response if the epoch has changed since you sent its request.'
+  const discarding = new Rule(
+    'Discard a response if the epoch has changed since you sent its request.',
+  )
   run.note('The delayed response reached node 2')
   link.release()
   await run.pause()
   await orders.write(2, 'b')
-  await orders.expectStored([2], 'ab')
+  await discarding.explains(orders.expectStored([2], 'ab'), 'diverged')
+
+  await cluster.announce()
+  cluster.heal()
+  await untilFetch(setup, 3, 2)
+  await cluster.setIsr([2, 3])
+  const back = cluster.link(2, 3)
+  back.hold(({ kind }) => kind === 'response')
+  await cluster.elect(3, [2, 3], [3])
+  await cluster.announce()
+  await run.waitFor('node 2 to send a request to node 3', () => back.isHoldingMessage)
+  run.note('The response to the OffsetForLeaderEpoch of node 2 was delayed')
+  await cluster.elect(2, [2])
+  await orders.write(2, 'c')
+  await orders.expectStored([2], 'abc')
+  run.note('The delayed response reached node 2')
+  back.release()
+  await run.pause()
+  await discarding.explains(orders.expectStored([2], 'abc'), 'lost')
 }
 
 async function reelection(setup: Setup): Promise<void> {
   const { run, cluster, orders } = setup
   await commitFirstRecord(setup)
-  run.rule = NEW_LEADER_RULE
   cluster.cut(3)
   await orders.write(1, 'x y z', LEADER_ONLY)
   await untilFetch(setup, 2, 4)
@@ -195,59 +235,102 @@ async function reelection(setup: Setup): Promise<void> {
   cluster.cut(2)
   await cluster.elect(1, ALL)
   await untilFetch(setup, 3, 2)
-  run.rule = "Forget the followers' offsets when the epoch changes, because they may truncate."
-  await expectTimeout(setup, 'c', 2)
+  const forgetting = new Rule(
+    "Forget the followers' offsets when the epoch changes, because they may truncate.",
+  )
+  await forgetting.explains(expectTimeout(setup, 'c', 2), 'acknowledged-early')
 
-  run.rule = 'A rejected Fetch is no receipt. Check its epoch before you record its offset.'
+  const noReceipt = new Rule(
+    'A rejected Fetch is no receipt. Check its epoch before you record its offset.',
+  )
   await untilFetch(setup, 3, 3)
   run.note('A Fetch of node 2 from epoch 0 arrived late, with offset 3')
   const late = await orders.fetch(1, 3, { replicaId: 2, currentLeaderEpoch: 0 })
-  run.expectError('A Fetch from epoch 0', late, 'FENCED_LEADER_EPOCH')
-  await expectUncommitted(setup, 2)
+  plain.expectError('A Fetch from epoch 0', late, 'FENCED_LEADER_EPOCH')
+  await noReceipt.explains(expectUncommitted(setup, 2), 'uncommitted-read')
 }
 
 async function sameLeader(setup: Setup): Promise<void> {
-  const { run, cluster, orders } = setup
+  const { cluster, orders } = setup
   await commitFirstRecord(setup)
   cluster.cut(2)
+  const pending = orders.send(1, 'b')
+  await orders.expectStored([1], 'ab')
   // Metadata has no epoch, so only the smaller ISR shows that a node has applied this election.
   await cluster.elect(1, [1, 2])
-  run.rule = 'The high watermark never decreases on a leader, even in a new epoch.'
-  run.expect('highWatermark', (await orders.fetch(1, 0)).highWatermark, 1)
-  run.rule = 'A follower must fetch with the new epoch, even from the same leader.'
+  const monotonic = new Rule('The high watermark never decreases on a leader, even in a new epoch.')
+  monotonic.expect('highWatermark', (await orders.fetch(1, 0)).highWatermark, 1)
+  const result = await FAIL_WAITING.explains(pending.response(), 'hung')
+  FAIL_WAITING.expectError('The write of "b"', result, 'NOT_LEADER_OR_FOLLOWER')
   cluster.heal()
-  await orders.write(1, 'b')
-  await orders.expectStored(ALL, 'ab')
+  await orders.write(1, 'c')
+  await orders.expectStored(ALL, 'abc')
 }
 
-function expectEpochs({ run, orders }: Setup, nodeId: number, expected: readonly number[]): void {
-  const epochs = orders.stored(nodeId).map(({ leaderEpoch }) => leaderEpoch)
-  run.expect(`The epochs of the records on node ${nodeId}`, epochs, expected, 'wrong-files')
-}
-
-async function expectEpochEnd(
-  setup: Setup,
-  epoch: number,
-  expected: { leaderEpoch: number; endOffset: number },
-): Promise<void> {
-  const { run, cluster } = setup
-  run.rule =
-    'OffsetForLeaderEpoch returns the newest epoch in the log that is not above the requested one, ' +
-    'and the offset after its last record.'
-  const what = `OffsetForLeaderEpoch for epoch ${epoch} on node ${cluster.state.leader}`
-  const { errorCode, leaderEpoch, endOffset } = await epochEnd(
-    setup,
-    epoch,
-    cluster.state.leaderEpoch,
+async function inheritedWatermark(setup: Setup): Promise<void> {
+  const { cluster, orders } = setup
+  await commitFirstRecord(setup)
+  cluster.cut(3)
+  // The Fetch that returns "c" starts after "a" was committed, so it has that high watermark.
+  for (const [i, letter] of ['b', 'c'].entries()) {
+    await orders.write(1, letter, LEADER_ONLY)
+    await untilFetch(setup, 2, i + 2)
+  }
+  await cluster.elect(2, ALL)
+  await WHOLE_LOG.explains(orders.expectStored([2], 'abc'), 'lost', 'not-replicated')
+  const inherited = new Rule(
+    "A follower takes its high watermark from the leader's responses. As the new leader, it " +
+      'starts with that value, and advances it only to the lowest log end offset in the ISR.',
   )
-  run.expectError(what, { errorCode }, 'NONE')
-  run.expect(what, { leaderEpoch, endOffset }, expected)
+  const fetched = await orders.fetch(2, 0)
+  plain.expectError('A Fetch on node 2', fetched, 'NONE')
+  const { highWatermark } = fetched
+  inherited.expect(
+    'The highWatermark of node 2',
+    highWatermark,
+    1,
+    highWatermark > 1 ? 'uncommitted-read' : 'wrong-response',
+  )
+  await orders.expectConsumed(2, 'a')
+  await cluster.elect(1, [1])
+  await orders.expectConsumed(1, 'abc')
 }
 
-async function epochEnd({ run, cluster }: Setup, leaderEpoch: number, currentLeaderEpoch: number) {
-  const topics = [{ topic: TOPIC, partitions: [{ partition: 0, leaderEpoch, currentLeaderEpoch }] }]
-  const response = await cluster.call(cluster.state.leader, OffsetForLeaderEpoch, { topics })
-  const results = response.topics.flatMap(({ partitions }) => partitions)
-  run.expect('The number of partitions in an OffsetForLeaderEpoch response', results.length, 1)
-  return results[0]!
+async function truncatedFiles(setup: Setup): Promise<void> {
+  const { run, cluster, orders } = setup
+  const truncation = new Rule(
+    'Truncation shortens the file, and removes later segments and index entries.',
+  )
+  cluster.cut(1)
+  await orders.write(1, 'uv w x', LEADER_ONLY)
+  await cluster.elect(3, ALL)
+  await cluster.elect(2, ALL)
+  await orders.write(2, 'a', LEADER_ONLY)
+  expectEpochs(setup, 2, [2])
+  await expectEpochEnd(cluster, { leaderEpoch: 1 }, { leaderEpoch: 1, endOffset: 0 })
+  cluster.heal()
+  await orders.expectStored(ALL, 'a')
+
+  cluster.cut(2)
+  await orders.write(2, 'x y z', LEADER_ONLY)
+  checkSegments(cluster, 2, LOG)
+  await cluster.elect(1, ALL)
+  cluster.heal()
+  await untilFetch(setup, 2, 1)
+  run.note('Node 2 fetched from offset 1')
+  await truncation.explains(orders.expectStored([2], 'a'), 'diverged')
+  await run.eventually(() => checkSegments(cluster, 2, LOG, truncation))
+  await orders.write(1, 'bc d efg')
+  await expectLookups(setup, 'abcdefg')
+  for (const id of ALL) await run.eventually(() => checkSegments(cluster, id, LOG))
+}
+
+function expectEpochs(
+  { orders }: Setup,
+  nodeId: number,
+  expected: readonly number[],
+  rule = plain,
+): void {
+  const epochs = orders.stored(nodeId).map(({ leaderEpoch }) => leaderEpoch)
+  rule.expect(`The epochs of the records on node ${nodeId}`, epochs, expected, 'wrong-files')
 }

@@ -1,15 +1,21 @@
 // Stage 4: the classic group protocol, and committed offsets.
 import { FindCoordinator, type JoinGroup } from '../../../../protocol/api/index.ts'
-import { errors } from '../../../../protocol/errors.ts'
+import type { ErrorName } from '../../../../protocol/errors.ts'
 import type { ResponseOf } from '../../../../protocol/schema/message.ts'
+import { CheckFailure } from '../../failure.ts'
 import { GroupMember } from '../group-member.ts'
 import { HOST } from '../ports.ts'
+import { plain, Rule } from '../rule.ts'
 import type { Run } from '../run.ts'
 import type { Scenarios, Setup } from '../scenario.ts'
 import { expectAdvertised } from './wire-protocol.ts'
 
-/** Long enough for the few requests that must fit into it, also on an overloaded machine. */
-const SHORT_MS = 2000
+const SESSION_MS = 1200
+const REBALANCE_MS = 1000
+const BRIEF_MS = 250
+const EXPIRY = new Rule(
+  'Remove a member that is silent for its sessionTimeoutMs, and rebalance without it.',
+)
 
 export const GROUPS: Scenarios = {
   'Members join and leave': membership,
@@ -18,209 +24,376 @@ export const GROUPS: Scenarios = {
   'A member crashes': sessionTimeout,
   'A member does not join again': rebalanceTimeout,
   'Committed offsets survive a restart': commits,
+  'Three members come and go': threeMembers,
 }
 
 async function membership(setup: Setup): Promise<void> {
   const { run, cluster } = setup
   await expectAdvertised(setup, 4)
-  run.rule = "FindCoordinator returns the first broker of the controller's list."
+  const coordinator = new Rule("FindCoordinator returns the first broker of the controller's list.")
   const found = await cluster.call(1, FindCoordinator, { key: 'billing' })
-  run.expectError('FindCoordinator', found, 'NONE')
-  run.expect(
+  plain.expectError('FindCoordinator', found, 'NONE')
+  coordinator.expect(
     'The coordinator',
     [found.nodeId, found.host, found.port],
     [1, HOST, cluster.portOf(1)],
   )
 
   const [a, b] = [new GroupMember(cluster, 'A'), new GroupMember(cluster, 'B')]
-  await joinAlone(run, a)
-  await joinAlone(run, new GroupMember(cluster, 'X', { groupId: 'shipping' }))
-  run.rule = 'A Heartbeat succeeds unless a rebalance of its own group is collecting members.'
+  await joinAlone(a)
+  new Rule('The first generation is 1.').expect('The generation', a.generationId, 1)
+  await joinAlone(new GroupMember(cluster, 'X', { groupId: 'shipping' }))
   await a.expectHeartbeat('NONE')
   await joinSecond(run, a, b)
+  run.note('All members have joined, and the group is waiting for the assignments')
+  await b.expectHeartbeat('NONE')
 
-  run.rule = "Hold a member's SyncGroup until the group leader has sent the assignments."
+  const holding = new Rule(
+    "Hold a member's SyncGroup until the group leader has sent the assignments, and then return its own.",
+  )
   const waiting = b.sendSync()
   await run.pause()
   await a.sendSync([a, b]).response()
-  await waiting.response()
+  await holding.explains(waiting.response(), 'hung', 'wrong-response')
 
-  run.rule = 'LeaveGroup removes the member at once, and starts a rebalance.'
+  const leaving = new Rule('LeaveGroup removes the member at once, and starts a rebalance.')
   await a.leave()
-  await b.expectHeartbeat('REBALANCE_IN_PROGRESS')
-  await joinAlone(run, b)
-  run.rule = 'Reject a member ID that is not in the group, before you look at the generation.'
-  await a.expectHeartbeat('UNKNOWN_MEMBER_ID')
-  await a.sendSync([], 'UNKNOWN_MEMBER_ID').response()
-  await a.sendJoin('UNKNOWN_MEMBER_ID').response()
-  await a.leave('UNKNOWN_MEMBER_ID')
+  await leaving.explains(b.expectHeartbeat('REBALANCE_IN_PROGRESS'), 'wrong-response')
+  await joinAlone(b)
+  const strangers = new Rule(
+    'Reject a member ID that is not in the group, before you look at the generation.',
+  )
+  await strangers.explains(a.expectHeartbeat('UNKNOWN_MEMBER_ID'), 'wrong-response')
+  await strangers.explains(a.sendSync([], 'UNKNOWN_MEMBER_ID').response(), 'wrong-response')
+  await strangers.explains(a.sendJoin('UNKNOWN_MEMBER_ID').response(), 'wrong-response')
+  await strangers.explains(a.leave('UNKNOWN_MEMBER_ID'), 'wrong-response')
 }
 
 async function protocols({ run, cluster }: Setup): Promise<void> {
   const a = new GroupMember(cluster, 'A', { protocols: ['range', 'roundrobin'] })
   const b = new GroupMember(cluster, 'B', { protocols: ['sticky', 'roundrobin'] })
-  await joinAlone(run, a)
-  run.rule = 'Reject a member that shares no protocol with the group, and start no rebalance.'
+  await joinAlone(a)
+  const common = new Rule(
+    'Reject a member that shares no protocol with the group, and start no rebalance.',
+  )
   const other = new GroupMember(cluster, 'X', { protocols: ['sticky'] })
-  await other.sendJoin('INCONSISTENT_GROUP_PROTOCOL').response()
-  await a.expectHeartbeat('NONE')
+  await common.explains(
+    other.sendJoin('INCONSISTENT_GROUP_PROTOCOL').response(),
+    'hung',
+    'wrong-response',
+  )
+  await common.explains(a.expectHeartbeat('NONE'), 'wrong-response')
   await joinSecond(run, a, b, 'roundrobin')
 
-  run.rule = 'When a rebalance starts, end every waiting SyncGroup with REBALANCE_IN_PROGRESS.'
+  const interrupting = new Rule(
+    'When a rebalance starts, end every waiting SyncGroup with REBALANCE_IN_PROGRESS.',
+  )
   const waiting = b.sendSync([], 'REBALANCE_IN_PROGRESS')
   await run.pause()
   await a.leave()
-  await waiting.response()
+  await interrupting.explains(waiting.response(), 'hung', 'wrong-response')
 }
 
 async function leaveWhileJoining({ run, cluster }: Setup): Promise<void> {
   const [a, b] = [new GroupMember(cluster, 'A'), new GroupMember(cluster, 'B')]
-  await joinAlone(run, a)
+  await joinAlone(a)
   await joinSecond(run, a, b)
-  run.rule = 'A member gets empty bytes if the leader assigned it nothing in this generation.'
-  await a.sendSync([b]).response()
+  const unassigned = new Rule(
+    'A member gets empty bytes if the leader assigned it nothing in this generation.',
+  )
+  await unassigned.explains(a.sendSync([b]).response(), 'wrong-response')
   await b.sendSync().response()
   await b.leave()
-  run.rule = 'Reject a SyncGroup with REBALANCE_IN_PROGRESS while members have to join.'
-  await a.sendSync([a], 'REBALANCE_IN_PROGRESS').response()
-  await joinAlone(run, a)
+  const tooLate = new Rule(
+    'Reject a SyncGroup with REBALANCE_IN_PROGRESS while members have to join.',
+  )
+  await tooLate.explains(
+    a.sendSync([a], 'REBALANCE_IN_PROGRESS').response(),
+    'hung',
+    'wrong-response',
+  )
+  await joinAlone(a)
 
-  run.rule = 'Complete a rebalance when the last member that it was waiting for has left.'
+  const completing = new Rule(
+    'Complete a rebalance when the last member that it was waiting for has left.',
+  )
   const c = new GroupMember(cluster, 'C')
   const waiting = c.sendJoin()
   await a.heartbeatUntilRebalance()
   await a.leave()
-  expectLeader(run, await waiting.response(), [c], 'range')
+  expectLeader(await completing.explains(waiting.response(), 'hung'), [c], 'range')
 }
 
-async function sessionTimeout({ run, cluster }: Setup): Promise<void> {
-  const a = new GroupMember(cluster, 'A')
-  const b = new GroupMember(cluster, 'B', { sessionTimeoutMs: SHORT_MS })
-  await joinAlone(run, a)
-  run.note(`The session timeout of B is ${SHORT_MS} ms`)
-  run.rule =
-    'A session does not expire while its member waits for a response, and restarts after it.'
-  const waiting = b.sendJoin()
-  await a.heartbeatUntilRebalance()
-  await run.pause(1.2 * SHORT_MS)
-  run.note('B has waited for longer than its session timeout')
-  let renewedAt = run.nowMs
-  const joined = await a.sendJoin().response()
-  await waiting.response()
-  run.expect('The number of members', joined.members.length, 2)
-  await a.sendSync([a, b]).response()
-  await b.sendSync().response()
+async function threeMembers({ cluster }: Setup): Promise<void> {
+  const member = (name: string, ...names: string[]) =>
+    new GroupMember(cluster, name, { protocols: names })
+  const [a, b] = [
+    member('A', 'range', 'sticky', 'roundrobin'),
+    member('B', 'roundrobin', 'sticky', 'range'),
+  ]
+  const [c, d] = [member('C', 'roundrobin', 'sticky'), member('D', 'sticky', 'roundrobin')]
+  await joinAlone(a)
+  await rebalance([a, b], 'range')
+  await rebalance([a, b, c], 'sticky')
+  await member('X', 'range').sendJoin('INCONSISTENT_GROUP_PROTOCOL').response()
+  await c.sendJoin('INCONSISTENT_GROUP_PROTOCOL', ['custom']).response()
+  await rebalance([a, b, c], 'sticky')
+  await a.leave()
+  await rebalance([b, c], 'roundrobin')
+  await rebalance([b, c, d], 'roundrobin')
+  for (const one of [b, c]) await one.leave()
+  expectLeader(await d.sendJoin('NONE', ['custom']).response(), [d], 'custom')
+  await d.sendSync([a]).response()
+  await d.leave()
+  await d.commit([1], 'UNKNOWN_MEMBER_ID')
+  await member('X').commit([1])
+  await joinAlone(member('E', 'range'))
+}
 
-  run.rule = "Each Heartbeat restarts the member's session timeout."
-  run.note('B sent a Heartbeat every 100 ms')
-  for (const end = run.nowMs + 1.5 * SHORT_MS; run.nowMs < end; await run.pause(100)) {
-    const sentAt = run.nowMs
-    const response = await b.heartbeat()
-    // If the machine has stalled, the broker was right to remove the member.
-    if (response.errorCode !== errors.NONE && run.nowMs - renewedAt >= SHORT_MS) break
-    run.expectError('The Heartbeat of B', response, 'NONE')
-    renewedAt = sentAt
+/** The members are listed by age, and join in the opposite order. */
+async function rebalance(members: readonly GroupMember[], protocol: string): Promise<void> {
+  const [leader, ...others] = members
+  const waiting = []
+  for (const one of others.toReversed()) {
+    waiting.push(one.sendJoin())
+    await leader!.heartbeatUntilRebalance()
+  }
+  const joined = await leader!.sendJoin().response()
+  for (const pending of waiting) await pending.response()
+  expectLeader(joined, members, protocol)
+  await leader!.sendSync(members).response()
+  for (const one of others) await one.sendSync().response()
+}
+
+/** If the machine stalls, the broker is right to end a session, so this retries with a longer one. */
+async function sessionTimeout(setup: Setup): Promise<void> {
+  const { run, cluster } = setup
+  for (let sessionMs = SESSION_MS; ; sessionMs *= 2) {
+    const renewals = new Renewals(run)
+    try {
+      await keepSession(setup, sessionMs, renewals)
+      break
+    } catch (error) {
+      const isExcused =
+        error instanceof CheckFailure &&
+        error.failure.reason === 'wrong-response' &&
+        renewals.longestGapMs > sessionMs / 2
+      if (!isExcused) throw error
+      run.note('B was too slow to keep its session, so Samsa started again with a new group')
+    }
   }
 
-  run.rule = 'Remove a member that is silent for its sessionTimeoutMs, and start a rebalance.'
-  run.note('B crashed')
-  await run.pause(SHORT_MS)
+  const a = new GroupMember(cluster, 'C')
+  await joinAlone(a)
+  const waiting = new GroupMember(cluster, 'D', { sessionTimeoutMs: BRIEF_MS }).sendJoin()
   await a.heartbeatUntilRebalance()
-  await joinAlone(run, a)
+  await a.sendJoin().response()
+  await waiting.response()
+  run.note(`D crashed before its first Heartbeat, with a session timeout of ${BRIEF_MS} ms`)
+  await EXPIRY.explains(a.heartbeatUntilRebalance(), 'hung')
+}
+
+async function keepSession(
+  { run, cluster }: Setup,
+  sessionMs: number,
+  renewals: Renewals,
+): Promise<void> {
+  const groupId = `billing-${sessionMs}`
+  const a = new GroupMember(cluster, 'A', { groupId })
+  const b = new GroupMember(cluster, 'B', { groupId, sessionTimeoutMs: sessionMs })
+  const outwait = async () => {
+    await run.pause(1.3 * sessionMs)
+    run.note(`B has waited for longer than its session timeout of ${sessionMs} ms`)
+    renewals.resume()
+  }
+  const heartbeats = async (expected: ErrorName) => {
+    run.note('B sent a Heartbeat every 100 ms')
+    for (const end = run.nowMs + 1.3 * sessionMs; run.nowMs < end; await run.pause(100)) {
+      await renewals.renew(() => b.expectHeartbeat(expected))
+    }
+  }
+  await joinAlone(a)
+  const joining = b.sendJoin()
+  await a.heartbeatUntilRebalance()
+  await outwait()
+  const joined = await a.sendJoin().response()
+  plain.expect('The number of members', joined.members.length, 2)
+  await joining.response()
+  await run.pause(BRIEF_MS)
+  const syncing = b.sendSync()
+  // This round trip shows whether the broker was running when the SyncGroup of B arrived.
+  await renewals.renew(() => a.expectHeartbeat('NONE'))
+  await outwait()
+  await a.sendSync([a, b]).response()
+  await syncing.response()
+  await run.pause(BRIEF_MS)
+  await heartbeats('NONE')
+  const rejoining = a.sendJoin()
+  await renewals.renew(() => b.heartbeatUntilRebalance())
+  await heartbeats('REBALANCE_IN_PROGRESS')
+  run.note('B crashed')
+  await run.pause(sessionMs)
+  expectLeader(await EXPIRY.explains(rejoining.response(), 'hung'), [a], 'range')
 }
 
 async function rebalanceTimeout({ run, cluster }: Setup): Promise<void> {
-  const options = { rebalanceTimeoutMs: SHORT_MS }
-  const [a, b] = [new GroupMember(cluster, 'A', options), new GroupMember(cluster, 'B', options)]
-  await joinAlone(run, a)
-  run.rule = 'After rebalanceTimeoutMs, continue without the members that have not joined again.'
-  const waiting = b.sendJoin()
-  await run.until(waiting.hasResponse, SHORT_MS)
-  run.note(`A did not join again within the rebalance timeout of ${SHORT_MS} ms`)
-  const joined = await waiting.response()
-  await a.expectHeartbeat('UNKNOWN_MEMBER_ID')
-  expectLeader(run, joined, [b], 'range')
+  const timeout = new Rule(
+    "Wait for the group's largest rebalanceTimeoutMs. Then remove the members that have not " +
+      'joined again, and continue without them.',
+  )
+  for (const [i, [ofA, ofB]] of (
+    [
+      [BRIEF_MS, REBALANCE_MS],
+      [REBALANCE_MS, BRIEF_MS],
+    ] as const
+  ).entries()) {
+    const groupId = `billing-${i + 1}`
+    const a = new GroupMember(cluster, 'A', { groupId, rebalanceTimeoutMs: ofA })
+    const b = new GroupMember(cluster, 'B', { groupId, rebalanceTimeoutMs: ofB })
+    await a.sendJoin().response()
+    await a.sendSync([a]).response()
+    // A timer that is left over from the first rebalance would end the second one early.
+    await run.pause(BRIEF_MS)
+    run.note(
+      `The rebalance timeouts are ${ofA} ms for A, which does not join again, and ${ofB} ms for B`,
+    )
+    const sentAt = run.nowMs
+    const joined = await timeout.explains(b.sendJoin().response(), 'hung')
+    if (run.nowMs - sentAt < 0.9 * REBALANCE_MS) {
+      throw timeout.failure(
+        'wrong-response',
+        `The rebalance ended before ${REBALANCE_MS} ms had passed.`,
+      )
+    }
+    await a.expectHeartbeat('UNKNOWN_MEMBER_ID')
+    expectLeader(joined, [b], 'range')
+  }
 }
 
-async function commits({ run, cluster }: Setup): Promise<void> {
+async function commits({ cluster }: Setup): Promise<void> {
   const [a, b] = [new GroupMember(cluster, 'A'), new GroupMember(cluster, 'B')]
   const tool = new GroupMember(cluster, 'X', { groupId: 'shipping' })
-  await joinAlone(run, a)
-  run.rule = 'Keep the last commit of each group and partition, and return -1 if there is none.'
+  await joinAlone(a)
+  const lastCommit = new Rule(
+    'Keep the last commit of each group and partition, and return -1 if there is none.',
+  )
   await a.expectCommitted([-1, -1])
   await a.commit([7, 0])
   await a.commit([5])
-  await a.expectCommitted([5, 0])
-  await tool.expectCommitted([-1, -1])
-  run.rule = 'Accept a commit with generation -1 only if the group has no members.'
-  await tool.commit([2])
-  await b.commit([99], 'UNKNOWN_MEMBER_ID')
+  await lastCommit.explains(a.expectCommitted([5, 0]), 'wrong-response')
+  await lastCommit.explains(tool.expectCommitted([-1, -1]), 'wrong-response')
+  const standalone = new Rule(
+    'Accept a commit with generation -1 only if the group has no members.',
+  )
+  await standalone.explains(tool.commit([2]), 'wrong-response')
+  await standalone.explains(b.commit([99], 'UNKNOWN_MEMBER_ID'), 'wrong-response')
 
-  run.rule = 'A member can still commit during a rebalance, before it joins again.'
+  const lateCommit = new Rule(
+    'A member can still commit during a rebalance, before it joins again.',
+  )
   const { generationId } = a
   const waiting = b.sendJoin()
   await a.heartbeatUntilRebalance()
-  await a.commit([6])
+  await lateCommit.explains(a.commit([6]), 'wrong-response')
   await a.sendJoin().response()
   await waiting.response()
   await a.sendSync([a, b]).response()
 
-  run.rule = 'Reject a request from an old generation, because its partitions may have moved.'
+  const fencing = new Rule('Reject a request from any generation but the current one.')
   a.generationId = generationId
-  await a.commit([99], 'ILLEGAL_GENERATION')
-  await a.expectHeartbeat('ILLEGAL_GENERATION')
-  await a.sendSync([], 'ILLEGAL_GENERATION').response()
+  await fencing.explains(a.commit([99], 'ILLEGAL_GENERATION'), 'wrong-response')
+  await fencing.explains(a.expectHeartbeat('ILLEGAL_GENERATION'), 'wrong-response')
+  await fencing.explains(a.sendSync([], 'ILLEGAL_GENERATION').response(), 'wrong-response')
+  a.generationId += 100
+  await fencing.explains(a.commit([99], 'ILLEGAL_GENERATION'), 'wrong-response')
+  await fencing.explains(a.expectHeartbeat('ILLEGAL_GENERATION'), 'wrong-response')
   await a.expectCommitted([6, 0])
+  await tool.commit([2 ** 40])
+  await tool.expectCommitted([2 ** 40])
+  await tool.commit([2])
 
-  run.rule = 'Write each commit to DATA_DIR before you respond, and read the commits at startup.'
+  const durable = new Rule(
+    'After a restart, return the last acknowledged commit of each group and partition.',
+  )
   await cluster.kill(1)
   await cluster.restart(1)
-  await a.expectCommitted([6, 0])
-  await tool.expectCommitted([2, -1])
+  await durable.explains(a.expectCommitted([6, 0]), 'wrong-response')
+  await durable.explains(tool.expectCommitted([2, -1]), 'wrong-response')
 }
 
-async function joinAlone(run: Run, member: GroupMember): Promise<void> {
-  run.rule = 'Complete a rebalance as soon as every member of the group has sent JoinGroup.'
-  expectLeader(run, await member.sendJoin().response(), [member], 'range')
-  run.rule = 'Respond to SyncGroup with the bytes that the group leader assigned to the member.'
+async function joinAlone(member: GroupMember): Promise<void> {
+  expectLeader(await member.sendJoin().response(), [member], 'range')
   await member.sendSync([member]).response()
 }
 
 async function joinSecond(run: Run, first: GroupMember, second: GroupMember, protocol = 'range') {
-  run.rule =
+  const barrier = new Rule(
     'Hold a JoinGroup until all members have joined again. Meanwhile, respond to their heartbeats ' +
-    'with REBALANCE_IN_PROGRESS.'
+      'with REBALANCE_IN_PROGRESS.',
+  )
   const waiting = second.sendJoin()
   if (await run.until(waiting.hasResponse, 300)) {
     await waiting.response()
     const message = `${second.name} joined a generation before ${first.name} had joined again.`
-    throw run.failure('wrong-response', message)
+    throw barrier.failure('wrong-response', message)
   }
   await first.heartbeatUntilRebalance()
   const [ofFirst, ofSecond] = [await first.sendJoin().response(), await waiting.response()]
-  expectLeader(run, ofFirst, [first, second], protocol)
+  expectLeader(ofFirst, [first, second], protocol)
   for (const field of ['generationId', 'leader', 'protocolName'] as const) {
-    run.expect(`The ${field} that ${second.name} got`, ofSecond[field], ofFirst[field])
+    barrier.expect(`The ${field} that ${second.name} got`, ofSecond[field], ofFirst[field])
   }
-  run.expect(`The number of members that ${second.name} got`, ofSecond.members.length, 0)
+  barrier.expect(`The number of members that ${second.name} got`, ofSecond.members.length, 0)
 }
 
 /** Checks the response that the first of `members` got. */
 function expectLeader(
-  run: Run,
   joined: ResponseOf<typeof JoinGroup>,
   members: readonly GroupMember[],
   protocol: string,
 ): void {
   const nameOf = (id: string) => members.find(({ memberId }) => memberId === id)?.name ?? id
-  run.rule =
-    'The oldest member is the group leader. Choose its first protocol that all members offer, and ' +
-    "send only the leader the list of members, with each one's metadata for that protocol."
-  run.expect('The group leader', nameOf(joined.leader), members[0]!.name)
-  run.expect('The protocol', joined.protocolName, protocol)
+  const election = new Rule(
+    'The oldest member is the group leader. Choose its first protocol that all members offer.',
+  )
+  const ids = new Set(members.map(({ memberId }) => memberId))
+  plain.expect('The number of different member IDs', ids.size, members.length)
+  if (!ids.has(joined.leader))
+    throw plain.failure(
+      'wrong-response',
+      `The leader "${joined.leader}" is not a member of the group.`,
+    )
+  election.expect('The group leader', nameOf(joined.leader), members[0]!.name)
+  election.expect('The protocol', joined.protocolName, protocol)
   const actual = joined.members.map(
     (one) => `${nameOf(one.memberId)}: ${Buffer.from(one.metadata).toString()}`,
   )
   const expected = members.map(({ name }) => `${name}: ${name}/${protocol}`)
-  run.expect('The members and their metadata', actual.sort(), expected)
+  plain.expect('The members and their metadata', actual.sort(), expected)
+}
+
+/** Measures how long a member can have seemed silent to the broker. */
+class Renewals {
+  longestGapMs = 0
+  readonly #run: Run
+  #renewedAt = 0
+
+  constructor(run: Run) {
+    this.#run = run
+  }
+
+  /** Call this before the response that restarts the session can be sent. */
+  resume(): void {
+    this.#renewedAt = this.#run.nowMs
+  }
+
+  async renew(request: () => Promise<void>): Promise<void> {
+    const sentAt = this.#run.nowMs
+    try {
+      await request()
+    } finally {
+      this.longestGapMs = Math.max(this.longestGapMs, this.#run.nowMs - this.#renewedAt)
+      this.#renewedAt = sentAt
+    }
+  }
 }

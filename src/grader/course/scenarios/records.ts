@@ -1,7 +1,9 @@
 // Stage 2: Produce, Fetch, ListOffsets and long polling.
 import { ApiVersions, Fetch, InitProducerId, Produce } from '../../../../protocol/api/index.ts'
+import { LENGTH_AT } from '../../../../protocol/records/batch.ts'
 import { TOPIC } from '../cluster.ts'
-import { batchOf, EARLIEST, LATEST, listed, LONG_MS, Orders } from '../orders.ts'
+import { batchOf, EARLIEST, LATEST, listed, LONG_MS, NO_OFFSETS, Orders } from '../orders.ts'
+import { plain, Rule } from '../rule.ts'
 import type { Scenarios, Setup } from '../scenario.ts'
 import { expectAdvertised } from './wire-protocol.ts'
 
@@ -18,49 +20,61 @@ export const RECORDS: Scenarios = {
 async function offsets(setup: Setup): Promise<void> {
   const { run, cluster, orders } = setup
   await expectAdvertised(setup, 2)
-  run.rule = 'Respond to InitProducerId with an ID that is not negative, and with epoch 0.'
+  const producerIds = new Rule(
+    'Respond to InitProducerId with an ID that is not negative, and with epoch 0.',
+  )
   const request = { transactionalId: null, transactionTimeoutMs: 60_000 }
   const producer = await cluster.call(1, InitProducerId, request)
-  run.expectError('InitProducerId', producer, 'NONE')
-  run.expect('Whether producerId is negative', producer.producerId < 0, false)
-  run.expect('producerEpoch', producer.producerEpoch, 0)
+  plain.expectError('InitProducerId', producer, 'NONE')
+  producerIds.expect('Whether producerId is negative', producer.producerId < 0, false)
+  producerIds.expect('producerEpoch', producer.producerEpoch, 0)
 
-  run.rule = 'Offsets start at 0 and count records. A batch takes lastOffsetDelta + 1 of them.'
-  run.expect('The base offsets', await orders.write(1, 'a bcd e', { acks: 1 }), [0, 1, 4])
-  run.rule =
+  const counting = new Rule(
+    'Offsets start at 0 and count records. A batch takes lastOffsetDelta + 1 of them.',
+  )
+  counting.expect('The base offsets', await orders.write(1, 'a bcd e', { acks: 1 }), [0, 1, 4])
+  const wholeBatches = new Rule(
     'Write the base offset into each batch. A Fetch returns whole batches, starting with the one ' +
-    'that contains fetchOffset.'
+      'that contains fetchOffset.',
+  )
   await orders.expectConsumed(1, 'abcde')
   const middle = await orders.fetch(1, 2, { partitionMaxBytes: batchOf('bcd').length })
-  run.expect(
+  wholeBatches.expect(
     'The first batch from offset 2',
     listed(middle.records).replace(' 4:e', ''),
     '1:b 2:c 3:d',
   )
 
-  run.rule = 'Set highWatermark and lastStableOffset to the offset that the next record will get.'
-  run.expect('highWatermark', middle.highWatermark, 5)
-  run.expect('lastStableOffset', middle.lastStableOffset, 5)
-  run.rule = 'ListOffsets returns 0 for the timestamp -2, and the high watermark for -1.'
+  const watermarks = new Rule(
+    'Set highWatermark and lastStableOffset to the offset that the next record will get.',
+  )
+  watermarks.expect('highWatermark', middle.highWatermark, 5)
+  watermarks.expect('lastStableOffset', middle.lastStableOffset, 5)
+  const listing = new Rule(
+    'ListOffsets returns 0 for the timestamp -2, and the high watermark for -1.',
+  )
   for (const [timestamp, offset] of [
     [EARLIEST, 0],
     [LATEST, 5],
   ] as const) {
     const result = await orders.listOffset(1, timestamp)
-    run.expectError('ListOffsets', result, 'NONE')
-    run.expect(`The offset for the timestamp ${timestamp}`, result.offset, offset)
+    plain.expectError('ListOffsets', result, 'NONE')
+    listing.expect(`The offset for the timestamp ${timestamp}`, result.offset, offset)
   }
 
-  run.rule = 'Append a batch with acks=0 like any other, but send no response.'
+  const silence = new Rule('Append a batch with acks=0 like any other, but send no response.')
   run.note('A producer sent "f" (acks=0), and then a Fetch on the same connection')
   const connection = cluster.connect(1)
   connection.write(connection.encode(Produce, orders.produceRequest('f', { acks: 0 })))
-  await connection.send(Fetch, orders.fetchRequest(5, { maxWaitMs: SHORT_WAIT_MS })).response()
+  await silence.explains(
+    connection.send(Fetch, orders.fetchRequest(5, { maxWaitMs: SHORT_WAIT_MS })).response(),
+    'wrong-response',
+  )
   await orders.expectConsumed(1, 'abcdef')
 }
 
 async function severalPartitions({ run, cluster, orders }: Setup): Promise<void> {
-  run.rule = 'Each partition has its own log, and gets its own result in a response.'
+  const ownLog = new Rule('Each partition has its own log, and gets its own result in a response.')
   await orders.write(1, 'a')
   run.note('A producer sent "b" for partition 0 and "x" for partition 1 in one request')
   const partitionData = ['b', 'x'].map((one, index) => ({ index, records: batchOf(one) }))
@@ -69,9 +83,11 @@ async function severalPartitions({ run, cluster, orders }: Setup): Promise<void>
   const written = produced.responses
     .flatMap(({ partitionResponses }) => partitionResponses)
     .map(({ index, baseOffset }) => `partition ${index} at ${baseOffset}`)
-  run.expect('The base offsets', written.sort(), ['partition 0 at 1', 'partition 1 at 0'])
+  ownLog.expect('The base offsets', written.sort(), ['partition 0 at 1', 'partition 1 at 0'])
 
-  run.rule = 'Respond to a Fetch as soon as one of its partitions has records, and list them all.'
+  const anyPartition = new Rule(
+    'Respond to a Fetch as soon as one of its partitions has records, and list them all.',
+  )
   run.note('A consumer fetched partition 0 from its end, and partition 1 from offset 0')
   const partitions = [2, 0].map((fetchOffset, partition) => ({
     partition,
@@ -79,83 +95,166 @@ async function severalPartitions({ run, cluster, orders }: Setup): Promise<void>
     partitionMaxBytes: 1000,
   }))
   const topics = [{ topic: TOPIC, partitions }]
-  const fetched = await cluster.call(1, Fetch, { maxWaitMs: LONG_MS, minBytes: 1, topics })
+  const fetched = await anyPartition.explains(
+    cluster.call(1, Fetch, { maxWaitMs: LONG_MS, minBytes: 1, topics }),
+    'hung',
+  )
   const read = fetched.responses
     .flatMap((topic) => topic.partitions)
     .map(({ partitionIndex, records }) => `partition ${partitionIndex} [${listed(records)}]`)
-  run.expect('The records', read.sort(), ['partition 0 []', 'partition 1 [0:x]'])
+  plain.expect('The records', read.sort(), ['partition 0 []', 'partition 1 [0:x]'])
+
+  const ownResult = new Rule(
+    'Each partition of a request gets its own result, even if another fails.',
+  )
+  run.note('A producer sent one request for the unknown partition 7 and for partition 1')
+  const mixed = [
+    { name: TOPIC, partitionData: [7, 1].map((index) => ({ index, records: batchOf('y') })) },
+  ]
+  const { responses } = await cluster.call(1, Produce, {
+    acks: 1,
+    timeoutMs: LONG_MS,
+    topicData: mixed,
+  })
+  const valid = responses
+    .flatMap((topic) => topic.partitionResponses)
+    .find(({ index }) => index === 1)
+  ownResult.expect('The error code for partition 1', valid?.errorCode, 0)
+  run.note('A consumer fetched partition 0 from its end, and the unknown partition 7')
+  const wanted = [0, 7].map((partition) => ({ ...partitions[0]!, partition }))
+  const partial = await cluster.call(1, Fetch, {
+    maxWaitMs: LONG_MS,
+    minBytes: 1,
+    topics: [{ topic: TOPIC, partitions: wanted }],
+  })
+  ownResult.expect(
+    'The number of results',
+    partial.responses.flatMap((topic) => topic.partitions).length,
+    2,
+  )
 }
 
-async function sizeLimit({ run, orders }: Setup): Promise<void> {
-  run.rule = 'Return the first batch whatever its size, and more only within partitionMaxBytes.'
+async function sizeLimit({ run, cluster, orders }: Setup): Promise<void> {
+  const limit = new Rule(
+    'Return the batch that contains fetchOffset whatever its size, and more only within partitionMaxBytes.',
+  )
   await orders.write(1, 'a')
   await orders.write(1, 'b', { records: batchOf('b', Buffer.alloc(200_000)) })
   await orders.write(1, 'c')
   run.note('The batch of "b" has 200 KB. A consumer fetched with a limit of 1,000 bytes')
   for (const [offset, expected] of ['0:a', '1:b'].entries()) {
     const { records } = await orders.fetch(1, offset, { partitionMaxBytes: 1000 })
-    run.expect(`The records from offset ${offset}`, listed(records), expected)
+    limit.expect(`The records from offset ${offset}`, listed(records), expected)
   }
+
+  run.note('A consumer requested "b" 100 times, and read no response')
+  const slow = cluster.connect(1)
+  slow.stopReading()
+  for (let i = 0; i < 100; i++) slow.send(Fetch, orders.fetchRequest(1))
+  await run.pause()
+  await orders.write(1, 'd')
+  await orders.expectConsumed(1, 'abcd')
+  run.note('That consumer crashed, and a producer sent a batch of 2 MB')
+  slow.reset()
+  await orders.write(1, 'e', { records: batchOf('e', Buffer.alloc(2_000_000)) })
 }
 
 async function invalidRequests({ run, cluster, orders }: Setup): Promise<void> {
-  run.rule = 'Reject a batch with a wrong CRC or length, and store nothing of it.'
+  const intact = new Rule('Reject a batch with a wrong CRC or length, and store nothing of it.')
   await orders.write(1, 'a')
   const batch = batchOf('x')
   const damaged = {
     'A batch with a wrong CRC': batch.with(batch.length - 2, 0),
     'An incomplete batch': batch.subarray(0, -3),
+    'A batch without a whole header': batch.subarray(0, 10),
+    'A batch whose length announces one more byte': batch.with(
+      LENGTH_AT + 3,
+      batch[LENGTH_AT + 3]! + 1,
+    ),
   }
   for (const [what, records] of Object.entries(damaged)) {
-    run.expectError(what, await orders.send(1, 'x', { records }).response(), 'CORRUPT_MESSAGE')
+    run.note(`${what} follows`)
+    const result = await orders.send(1, 'x', { records }).response()
+    intact.expectError(what, result, 'CORRUPT_MESSAGE')
+    NO_OFFSETS.expect('baseOffset', result.baseOffset, -1)
   }
   await orders.write(1, 'b')
   await orders.expectConsumed(1, 'ab')
 
-  run.rule = 'Reject a partition that the controller has not announced, without waiting.'
+  const announced = new Rule(
+    'Reject a partition that the controller has not announced, without waiting.',
+  )
   const [unknown, error] = [new Orders(cluster, 7), 'UNKNOWN_TOPIC_OR_PARTITION'] as const
   const waiting = { maxWaitMs: LONG_MS }
-  run.expectError('Produce for partition 7', await unknown.send(1, 'y').response(), error)
-  run.expectError('Fetch for partition 7', await unknown.fetch(1, 0, waiting), error)
-  run.expectError('ListOffsets for partition 7', await unknown.listOffset(1, LATEST), error)
+  announced.expectError('Produce for partition 7', await unknown.send(1, 'y').response(), error)
+  announced.expectError(
+    'Fetch for partition 7',
+    await announced.explains(unknown.fetch(1, 0, waiting), 'hung'),
+    error,
+  )
+  announced.expectError('ListOffsets for partition 7', await unknown.listOffset(1, LATEST), error)
   const topicData = [{ name: 'refunds', partitionData: [{ index: 0, records: batch }] }]
   const { responses } = await cluster.call(1, Produce, { acks: 1, timeoutMs: LONG_MS, topicData })
   const results = responses.flatMap(({ partitionResponses }) => partitionResponses)
-  run.expect('The number of results for the topic refunds', results.length, 1)
-  run.expectError('Produce for the topic refunds', results[0]!, error)
+  announced.expect('The number of results for the topic refunds', results.length, 1)
+  announced.expectError('Produce for the topic refunds', results[0]!, error)
+  NO_OFFSETS.expect('baseOffset', results[0]!.baseOffset, -1)
+  NO_OFFSETS.expect('highWatermark', (await unknown.fetch(1, 0)).highWatermark, -1)
+  NO_OFFSETS.expect('The offset from ListOffsets', (await unknown.listOffset(1, LATEST)).offset, -1)
 
-  run.rule = 'Reject a fetchOffset below 0 or above the log end offset, without waiting.'
+  const range = new Rule(
+    'Reject a fetchOffset below 0 or above the log end offset, without waiting.',
+  )
   for (const offset of [3, -1]) {
     run.note(`A consumer fetched from offset ${offset}`)
-    const result = await orders.fetch(1, offset, waiting)
-    run.expectError(`A Fetch from offset ${offset}`, result, 'OFFSET_OUT_OF_RANGE')
+    const result = await range.explains(orders.fetch(1, offset, waiting), 'hung')
+    range.expectError(`A Fetch from offset ${offset}`, result, 'OFFSET_OUT_OF_RANGE')
+    NO_OFFSETS.expect(
+      'highWatermark and lastStableOffset',
+      [result.highWatermark, result.lastStableOffset],
+      [-1, -1],
+    )
   }
 }
 
 async function longPolling({ run, cluster, orders }: Setup): Promise<void> {
-  run.rule = 'If there are no records, wait for maxWaitMs. Then respond without records or error.'
+  const holding = new Rule(
+    'If there are no records, wait for maxWaitMs. Then respond without records or error.',
+  )
   run.note(`A consumer fetched from the empty log, with maxWaitMs ${SHORT_WAIT_MS}`)
   const sentAt = run.nowMs
-  run.expectError('The Fetch', await orders.fetch(1, 0, { maxWaitMs: SHORT_WAIT_MS }), 'NONE')
+  plain.expectError('The Fetch', await orders.fetch(1, 0, { maxWaitMs: SHORT_WAIT_MS }), 'NONE')
   // Timers can be coarse, and fire a little early.
   if (run.nowMs - sentAt < 0.9 * SHORT_WAIT_MS) {
-    throw run.failure('wrong-response', 'Node 1 responded before maxWaitMs had passed.')
+    throw holding.failure('wrong-response', 'Node 1 responded before maxWaitMs had passed.')
   }
 
-  run.rule =
-    'The responses on a connection keep the order of the requests, even if one has to wait.'
+  run.note('The consumer fetched again, while a producer kept writing to another partition')
+  const idle = orders.sendFetch(1, 0, { maxWaitMs: SHORT_WAIT_MS })
+  await run.waitFor(`the response to a Fetch with maxWaitMs ${SHORT_WAIT_MS}`, async () => {
+    await cluster.call(1, Produce, new Orders(cluster, 1).produceRequest('w'))
+    return run.until(idle.hasResponse, 100)
+  })
+
+  const ordering = new Rule(
+    'The responses on a connection keep the order of the requests, even if one has to wait.',
+  )
   run.note('A consumer sent a Fetch that has to wait, and then ApiVersions')
   const connection = cluster.connect(1)
   connection.send(Fetch, orders.fetchRequest(0, { maxWaitMs: 200 }))
-  await connection.send(ApiVersions, {}).response()
+  await ordering.explains(connection.send(ApiVersions, {}).response(), 'wrong-response')
 
-  run.rule = 'Keep serving other connections, and wake up every waiting Fetch when records arrive.'
+  const wakeUp = new Rule('Always wake up every waiting Fetch when records arrive.')
   run.note('Two consumers fetched with a maxWaitMs of one hour')
   const waiting = [1, 2].map(() => orders.sendFetch(1, 0, { maxWaitMs: LONG_MS }))
   await run.pause()
   await new Orders(cluster, 1).write(1, 'x')
   await orders.write(1, 'a')
   for (const pending of waiting) {
-    run.expect('The records of a waiting Fetch', listed((await pending.response()).records), '0:a')
+    plain.expect(
+      'The records of a waiting Fetch',
+      listed((await wakeUp.explains(pending.response(), 'hung')).records),
+      '0:a',
+    )
   }
 }
